@@ -7,7 +7,7 @@ use std::time::{Duration, Instant};
 use tokio::sync::Mutex;
 
 /// Minimum time between two requests to the engine.
-const FRESH: Duration = Duration::from_secs(1);
+const CACHE_TTL: Duration = Duration::from_secs(1);
 /// A hung engine must not stall an open page, which reconnects after 3 s.
 const TIMEOUT: Duration = Duration::from_millis(1500);
 
@@ -16,12 +16,12 @@ const TIMEOUT: Duration = Duration::from_millis(1500);
 pub(super) struct BalanceCache(Mutex<Option<(Option<Arc<BalanceReport>>, Instant)>>);
 
 /// `None`: there is no load balancing, or the engine does not respond.
-pub(super) async fn report(desk: &WebState) -> Option<Arc<BalanceReport>> {
-    desk.status()?.0.balance.as_ref()?;
-    let mut cached = desk.balance.0.lock().await;
-    if cached.as_ref().is_none_or(|(_, at)| at.elapsed() >= FRESH) {
+pub(super) async fn report(web: &WebState) -> Option<Arc<BalanceReport>> {
+    web.status()?.0.balance.as_ref()?;
+    let mut cached = web.balance.0.lock().await;
+    if cached.as_ref().is_none_or(|(_, at)| at.elapsed() >= CACHE_TTL) {
         let request = ControlRequest::of(Order::Balance);
-        let report = tokio::time::timeout(TIMEOUT, desk.engine.ask(&request)).await;
+        let report = tokio::time::timeout(TIMEOUT, web.engine.ask(&request)).await;
         *cached = Some((report.ok().and_then(Result::ok).map(Arc::new), Instant::now()));
     }
     cached.as_ref()?.0.clone()

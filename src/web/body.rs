@@ -5,11 +5,10 @@ use std::pin::Pin;
 use std::task::{Context, Poll, ready};
 use tokio::sync::mpsc::Receiver;
 
-/// The body of an answer.
 pub(super) enum ResponseBody {
-    /// All of it; `None`: it was taken.
+    /// A complete body, or `None` once it has been sent.
     Whole(Option<Bytes>),
-    /// Piece by piece, until the other end of the channel is gone.
+    /// Chunks, until the sender is dropped.
     Stream(Receiver<Bytes>),
 }
 

@@ -1,16 +1,16 @@
-//! The clock by which this companion dates what it keeps on disk.
+//! The clock for the timestamps in this companion's state files.
 use super::view;
 use latido_platform::clock;
 
-/// Seconds since 1970, as far as that is known. It never goes back, even if the machine has
-/// forgotten the time, and it goes on during a suspend: the other nodes are told ages.
+/// Approximate Unix time in seconds. It never goes back, even if the system clock was reset. It
+/// keeps running during suspend, because ages computed from it are sent to the peers.
 pub(super) struct LedgerClock {
     start: f64,
     booted: latido_core::time::Instant,
 }
 
 impl LedgerClock {
-    /// `written`: the latest time on disk.
+    /// A clock that starts no earlier than `written`, the latest timestamp on disk.
     pub(super) fn after(written: f64) -> LedgerClock {
         LedgerClock::at(view::now().max(written))
     }
@@ -23,7 +23,7 @@ impl LedgerClock {
         self.start + self.elapsed()
     }
 
-    /// Seconds since this process made it.
+    /// Seconds since the clock was created.
     pub(super) fn elapsed(&self) -> f64 {
         clock::now().since(self.booted).micros() as f64 / 1e6
     }

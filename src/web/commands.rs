@@ -8,17 +8,16 @@ use latido_messages::{Message, msg};
 use std::sync::Arc;
 use std::time::Duration;
 
-/// Whoever has asked for a move gets the answer first: the address over which it goes may be one
-/// that moves.
-const FIRST: Duration = Duration::from_millis(200);
+/// Delay before a disruptive command, so that the reply leaves before the page's address moves.
+const REPLY_DELAY: Duration = Duration::from_millis(200);
 
-/// Does it, on the node that is meant. What interrupts a group is done a moment later; if it is
-/// refused, the page says so.
+/// Runs a form's command on its target node. A command that interrupts a group is delayed, and its
+/// refusal appears on the page later.
 ///
 /// # Errors
-/// Why not, and what to do.
-pub(super) async fn carry_out(
-    desk: &Arc<WebState>,
+/// The command is unknown or was refused.
+pub(super) async fn execute(
+    web: &Arc<WebState>,
     user: &str,
     action: &FormAction,
 ) -> Result<(), Message> {
@@ -26,28 +25,24 @@ pub(super) async fn carry_out(
     if ![Order::Takeover, Order::Standby, Order::Failback, Order::RestartResource]
         .contains(&request.command)
     {
-        return send(desk, action, request).await;
+        return send(web, action, request).await;
     }
-    let (desk, action) = (desk.clone(), action.clone());
+    let (web, action) = (web.clone(), action.clone());
     tokio::spawn(async move {
-        tokio::time::sleep(FIRST).await;
-        if let Err(why) = send(&desk, &action, request).await {
+        tokio::time::sleep(REPLY_DELAY).await;
+        if let Err(why) = send(&web, &action, request).await {
             let label = format!("{} {}", action.what, action.group);
-            desk.refuse(msg!(labelled, label, text = why));
+            web.refuse(msg!(labelled, label, text = why));
         }
     });
     Ok(())
 }
 
-async fn send(
-    desk: &WebState,
-    action: &FormAction,
-    request: ControlRequest,
-) -> Result<(), Message> {
+async fn send(web: &WebState, action: &FormAction, request: ControlRequest) -> Result<(), Message> {
     let answer = match action.node.as_str() {
-        "" => desk.order(&request).await,
-        node if node == desk.node() => desk.order(&request).await,
-        node => exchange::order(desk, node, request).await,
+        "" => web.order(&request).await,
+        node if node == web.node() => web.order(&request).await,
+        node => exchange::order(web, node, request).await,
     };
     if answer.ok { Ok(()) } else { Err(answer.refusal()) }
 }

@@ -1,5 +1,4 @@
-//! The connection to the engine's control socket: requests and their answers, and events in
-//! between.
+//! The connection to the engine's control socket, which carries requests, replies and events.
 use latido_api::{ControlReply, ControlRequest, EventsReport};
 use latido_messages::{Message, msg};
 use serde::Deserialize;
@@ -11,12 +10,12 @@ use tokio::io::{AsyncBufReadExt, AsyncReadExt, AsyncWriteExt, BufReader};
 use tokio::net::unix::{OwnedReadHalf, OwnedWriteHalf};
 use tokio::sync::{Mutex, mpsc};
 
-/// The engine answers within two seconds, even if it hangs.
-const PATIENCE: Duration = Duration::from_secs(10);
+/// Timeout for a reply. The control server replies within two seconds even if the engine hangs.
+const TIMEOUT: Duration = Duration::from_secs(10);
 /// Longest line of an answer, in bytes: enough for a report on 2,000 real servers.
 const LINE_MAX: u64 = 4 << 20;
 
-/// Who asks; one question at a time.
+/// An asynchronous client that sends one request at a time.
 pub(super) struct EngineClient {
     connection: Mutex<EngineConn>,
 }
@@ -24,41 +23,41 @@ pub(super) struct EngineClient {
 struct EngineConn {
     writer: OwnedWriteHalf,
     answers: mpsc::Receiver<String>,
-    /// Answers that will still come: some belong to questions that were given up.
-    owed: u32,
+    /// Outstanding replies, including those to requests that timed out or were cancelled.
+    outstanding: u32,
 }
 
-/// Tells news from answers: only those have this field.
+/// Distinguishes event batches from replies: only batches have this field.
 #[derive(Deserialize)]
 struct PushMarker {
     more: Option<bool>,
 }
 
 impl EngineClient {
-    /// Over an open connection. The second value gets the events that are asked for.
+    /// Wraps an open connection. The receiver gets events after [`EngineClient::follow`].
     ///
     /// # Errors
-    /// The connection is none.
+    /// The socket cannot be used asynchronously.
     pub(super) fn connect(
         connection: UnixStream,
     ) -> io::Result<(EngineClient, mpsc::Receiver<EventsReport>)> {
         connection.set_nonblocking(true)?;
         let (reader, writer) = tokio::net::UnixStream::from_std(connection)?.into_split();
         let (answers, answered) = mpsc::channel(4);
-        let (news, events) = mpsc::channel(64);
-        tokio::spawn(read(reader, answers, news));
+        let (batches, events) = mpsc::channel(64);
+        tokio::spawn(read(reader, answers, batches));
         Ok((
             EngineClient {
-                connection: Mutex::new(EngineConn { writer, answers: answered, owed: 0 }),
+                connection: Mutex::new(EngineConn { writer, answers: answered, outstanding: 0 }),
             },
             events,
         ))
     }
 
-    /// Asks, and reads the answer.
+    /// Sends a request, and parses the reply.
     ///
     /// # Errors
-    /// It was refused, or the engine has ended: why, and what to do.
+    /// The request was refused, or the engine does not respond.
     pub(super) async fn ask<T: DeserializeOwned>(
         &self,
         request: &ControlRequest,
@@ -68,34 +67,34 @@ impl EngineClient {
         if answer.ok { read_json(&line) } else { Err(answer.refusal()) }
     }
 
-    /// Has it do something; what it answers.
+    /// Sends a command. A connection error is returned as a refusal.
     pub(super) async fn order(&self, request: &ControlRequest) -> ControlReply {
         let answer = self.send(request).await.and_then(|line| read_json(&line));
         answer.unwrap_or_else(|why| ControlReply::refused(why, Message::default()))
     }
 
-    /// Has events told from now on.
+    /// Subscribes to events.
     ///
     /// # Errors
-    /// The engine has ended.
+    /// The engine has exited.
     pub(super) async fn follow(&self, request: &ControlRequest) -> Result<(), Message> {
         write(&mut self.connection.lock().await.writer, request).await
     }
 
     async fn send(&self, request: &ControlRequest) -> Result<String, Message> {
-        let mut talk = self.connection.lock().await;
-        write(&mut talk.writer, request).await?;
-        talk.owed += 1;
+        let mut connection = self.connection.lock().await;
+        write(&mut connection.writer, request).await?;
+        connection.outstanding += 1;
         let answer = async {
             loop {
-                let line = talk.answers.recv().await?;
-                talk.owed = talk.owed.saturating_sub(1);
-                if talk.owed == 0 {
+                let line = connection.answers.recv().await?;
+                connection.outstanding = connection.outstanding.saturating_sub(1);
+                if connection.outstanding == 0 {
                     return Some(line);
                 }
             }
         };
-        let line = tokio::time::timeout(PATIENCE, answer).await.ok().flatten();
+        let line = tokio::time::timeout(TIMEOUT, answer).await.ok().flatten();
         line.ok_or_else(|| msg!(web_engine_silent))
     }
 }
@@ -114,11 +113,11 @@ async fn write(writer: &mut OwnedWriteHalf, request: &ControlRequest) -> Result<
     written.map_err(|_| msg!(web_engine_ended))
 }
 
-/// Ends with the connection, and with it both channels.
+/// Dispatches incoming lines to the two channels, and closes them when the connection ends.
 async fn read(
     reader: OwnedReadHalf,
     answers: mpsc::Sender<String>,
-    news: mpsc::Sender<EventsReport>,
+    batches: mpsc::Sender<EventsReport>,
 ) {
     let mut reader = BufReader::new(reader);
     loop {
@@ -127,11 +126,11 @@ async fn read(
         if !matches!(read, Ok(1..)) {
             return;
         }
-        let is_news =
-            serde_json::from_str::<PushMarker>(&line).is_ok_and(|news| news.more.is_some());
-        if is_news {
+        let is_batch =
+            serde_json::from_str::<PushMarker>(&line).is_ok_and(|marker| marker.more.is_some());
+        if is_batch {
             if let Ok(events) = serde_json::from_str(&line)
-                && news.send(events).await.is_err()
+                && batches.send(events).await.is_err()
             {
                 return;
             }

@@ -32,19 +32,19 @@ use tokio::time::{sleep, timeout};
 /// The route for requests.
 pub(super) const PATH: &str = "/exchange";
 /// A peer that is silent for this long is unreachable.
-pub(super) const SILENT: Duration = Duration::from_secs(5);
+pub(super) const SILENT_AFTER: Duration = Duration::from_secs(5);
 /// How long a reply waits for a change.
 const HOLD: Duration = Duration::from_secs(2);
 /// Pause between attempts to reach a peer.
-const AGAIN: Duration = Duration::from_secs(1);
+const RETRY_DELAY: Duration = Duration::from_secs(1);
 /// Maximum size of a request or reply, in bytes.
-pub(super) const WORDS_MAX: usize = 2 << 20;
-/// Records in one answer.
+pub(super) const MESSAGE_MAX: usize = 2 << 20;
+/// Maximum number of records in one reply.
 const BATCH: usize = 300;
 /// Size in bytes of each of the two files of a peer's history.
-const KEPT: u64 = 512 << 10;
+const HISTORY_FILE_BYTES: u64 = 512 << 10;
 /// Maximum number of outstanding command tokens.
-const TICKETS: usize = 64;
+const TOKENS_MAX: usize = 64;
 
 /// A request.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
@@ -69,7 +69,8 @@ pub(super) struct PeerUpdate {
     /// Its clock, in seconds since 1970.
     pub(super) time: f64,
     /// Its change counter.
-    pub(super) news: u64,
+    #[serde(rename = "news")]
+    pub(super) changes: u64,
     /// The cluster as that node sees it.
     pub(super) status: Option<Report>,
     /// The age of the status, in seconds: its engine may hang.
@@ -79,7 +80,8 @@ pub(super) struct PeerUpdate {
     /// The number of its last event.
     pub(super) last: u64,
     /// The notifications that it has sent or is sending.
-    pub(super) told: Vec<ChannelReport>,
+    #[serde(rename = "told")]
+    pub(super) channels: Vec<ChannelReport>,
     /// The updates that it has sent to DNS providers.
     pub(super) names: Vec<ddns::SentUpdate>,
     /// The addresses of its status page.
@@ -97,62 +99,62 @@ pub(super) struct PeerUpdate {
 pub(super) struct OneTimeTokens(std::sync::Mutex<VecDeque<String>>);
 
 impl OneTimeTokens {
-    fn give(&self) -> String {
-        let mut tickets = latido_platform::thread::lock(&self.0);
-        if tickets.len() == TICKETS {
-            tickets.pop_front();
+    fn issue(&self) -> String {
+        let mut tokens = latido_platform::thread::lock(&self.0);
+        if tokens.len() == TOKENS_MAX {
+            tokens.pop_front();
         }
         let ticket = to_hex(&random::<16>());
-        tickets.push_back(ticket.clone());
+        tokens.push_back(ticket.clone());
         ticket
     }
 
     fn take(&self, ticket: &str) -> bool {
-        let mut tickets = latido_platform::thread::lock(&self.0);
-        let at = tickets.iter().position(|known| known == ticket);
-        at.is_some_and(|at| tickets.remove(at).is_some())
+        let mut tokens = latido_platform::thread::lock(&self.0);
+        let at = tokens.iter().position(|known| known == ticket);
+        at.is_some_and(|at| tokens.remove(at).is_some())
     }
 }
 
 /// Answers a peer's request; `None`: it is not from a peer.
-pub(super) async fn answer(desk: &Arc<WebState>, sealed: &[u8]) -> Option<Vec<u8>> {
-    let text = desk.open(b"question", sealed).await?;
-    let question: PeerRequest = serde_json::from_slice(&text).ok()?;
-    let mut words = PeerUpdate::default();
-    if let Some((ticket, order)) = &question.order {
-        words.done = Some(match desk.tickets.take(ticket) {
-            true => desk.order(order).await,
+pub(super) async fn answer(web: &Arc<WebState>, sealed: &[u8]) -> Option<Vec<u8>> {
+    let text = web.open(b"question", sealed).await?;
+    let query: PeerRequest = serde_json::from_slice(&text).ok()?;
+    let mut update = PeerUpdate::default();
+    if let Some((ticket, order)) = &query.order {
+        update.done = Some(match web.tokens.take(ticket) {
+            true => web.order(order).await,
             false => ControlReply::refused(msg!(web_order_stale), msg!(web_try_again)),
         });
     } else {
-        desk.with_other(&question.node, |other| other.has_seen = question.seen);
-        let mut news = desk.own_news();
-        let fresh = news.wait_for(|now| *now != question.seen);
+        web.with_peer(&query.node, |other| other.has_seen = query.seen);
+        let mut changes = web.own_changes();
+        let fresh = changes.wait_for(|now| *now != query.seen);
         let _ = timeout(HOLD, fresh).await;
     }
-    words.node = desk.node().to_owned();
-    words.news = *desk.own_news().borrow();
+    update.node = web.node().to_owned();
+    update.changes = *web.own_changes().borrow();
     // Until the engine has reported it, echo the peer's value.
-    words.last = desk.noted().unwrap_or(question.since);
+    update.last = web.last_event().unwrap_or(query.since);
     // The peer's number may refer to a history that has since been removed.
-    let since = if question.since > words.last { 0 } else { question.since };
-    words.events = desk.own_since(since, BATCH);
-    if let Some((report, age)) = desk.status() {
-        (words.status, words.age) = (Some((*report).clone()), age.as_secs_f64());
+    let since = if query.since > update.last { 0 } else { query.since };
+    update.events = web.own_since(since, BATCH);
+    if let Some((report, age)) = web.status() {
+        (update.status, update.age) = (Some((*report).clone()), age.as_secs_f64());
     }
-    words.told = desk.notices.told();
-    words.names = desk.names.told();
-    words.pages.clone_from(&latido_platform::thread::lock(&desk.own_pages));
-    words.logouts = desk.logouts.current();
-    words.ticket = desk.tickets.give();
-    words.time = now();
+    update.channels = web.notifier.peer_report();
+    update.names = web.names.peer_report();
+    update.pages.clone_from(&latido_platform::thread::lock(&web.own_pages));
+    update.logouts = web.logouts.current();
+    update.ticket = web.tokens.issue();
+    update.time = now();
     // Bound to the request, so that an older reply cannot be replayed.
-    Some(seal(&desk.keys(), &purpose(sealed), &serde_json::to_vec(&words).ok()?))
+    Some(seal(&web.keys(), &purpose(sealed), &serde_json::to_vec(&update).ok()?))
 }
 
 /// The encryption context of the reply to this request.
-fn purpose(question: &[u8]) -> Vec<u8> {
-    [b"answer", question.get(..41).unwrap_or(question)].concat()
+fn purpose(query: &[u8]) -> Vec<u8> {
+    [b"answer", query.get(..41).unwrap_or(query)].concat()
 }
 
 fn now() -> f64 {
@@ -161,23 +163,23 @@ fn now() -> f64 {
 }
 
 /// Polls every peer until the process exits.
-pub(super) async fn run(desk: Arc<WebState>) {
-    for node in desk.others().into_keys() {
-        tokio::spawn(ask(desk.clone(), node));
+pub(super) async fn run(web: Arc<WebState>) {
+    for node in web.others().into_keys() {
+        tokio::spawn(ask(web.clone(), node));
     }
 }
 
-async fn ask(desk: Arc<WebState>, node: String) {
-    let ring = Ring::new(kept(&desk, &node), KEPT);
+async fn ask(web: Arc<WebState>, node: String) {
+    let ring = Ring::new(history_dir(&web, &node), HISTORY_FILE_BYTES);
     let mut known = latest_history(ring.read());
     history::settle_times(&mut known);
-    desk.with_other(&node, |other| other.records = known);
+    web.with_peer(&node, |other| other.records = known);
     let (writes, waiting) = mpsc::channel(16);
-    tokio::spawn(keep(ring, kept(&desk, &node), waiting));
+    tokio::spawn(save_history(ring, history_dir(&web, &node), waiting));
     loop {
-        let why = talk(&desk, &node, &writes).await.err();
-        desk.with_other(&node, |other| other.trouble = why);
-        sleep(AGAIN).await;
+        let why = poll_connection(&web, &node, &writes).await.err();
+        web.with_peer(&node, |other| other.error = why);
+        sleep(RETRY_DELAY).await;
     }
 }
 
@@ -188,12 +190,12 @@ fn latest_history(mut records: Vec<Record>) -> Vec<Record> {
 }
 
 /// Where another node's records are kept: `latido events` reads them there.
-fn kept(desk: &WebState, node: &str) -> PathBuf {
-    history::place(&desk.known.place, &desk.known.cluster, node).join(history::ELSEWHERE)
+fn history_dir(web: &WebState, node: &str) -> PathBuf {
+    history::place(&web.settings.place, &web.settings.cluster, node).join(history::ELSEWHERE)
 }
 
 /// Writes a peer's records in the background, because a disk may hang.
-async fn keep(ring: Ring, place: PathBuf, mut waiting: mpsc::Receiver<Vec<Record>>) {
+async fn save_history(ring: Ring, place: PathBuf, mut waiting: mpsc::Receiver<Vec<Record>>) {
     while let Some(events) = waiting.recv().await {
         let (ring, place) = (ring.clone(), place.clone());
         let write = move || {
@@ -208,9 +210,9 @@ async fn keep(ring: Ring, place: PathBuf, mut waiting: mpsc::Receiver<Vec<Record
 
 type PeerConn = SendRequest<Full<Bytes>>;
 
-async fn connect(desk: &WebState, node: &str) -> Result<(PeerConn, SocketAddr), Message> {
+async fn connect(web: &WebState, node: &str) -> Result<(PeerConn, SocketAddr), Message> {
     let mut why = msg!(web_peer_no_address);
-    for address in addresses(desk, node).await {
+    for address in addresses(web, node).await {
         match timeout(Duration::from_secs(2), TcpStream::connect(address)).await {
             Ok(Ok(stream)) => {
                 let _ = stream.set_nodelay(true);
@@ -228,10 +230,10 @@ async fn connect(desk: &WebState, node: &str) -> Result<(PeerConn, SocketAddr), 
 
 /// A peer's candidate addresses: the last working one, the source of its heartbeats, then the
 /// configured ones.
-async fn addresses(desk: &WebState, node: &str) -> Vec<SocketAddr> {
-    let status = desk.status();
+async fn addresses(web: &WebState, node: &str) -> Vec<SocketAddr> {
+    let status = web.status();
     let known = status.iter().flat_map(|(report, _)| &report.nodes).find(|one| one.name == node);
-    let named = desk.known.desk.page.iter().flat_map(|page| &page.nodes).map(String::as_str);
+    let named = web.settings.desk.page.iter().flat_map(|page| &page.nodes).map(String::as_str);
     let hosts =
         latido_api::companion::peer_hosts(known.and_then(|it| it.address.as_deref()), named);
     let mut found = Vec::new();
@@ -247,118 +249,122 @@ async fn addresses(desk: &WebState, node: &str) -> Vec<SocketAddr> {
             }
         }
     }
-    desk.with_other(node, |other| {
+    web.with_peer(node, |other| {
         found.retain(|address| Some(*address) != other.place);
         found.splice(0..0, other.place);
         // If all belonged to other nodes, retry them: they may have changed.
-        if found.iter().all(|address| other.strangers.contains(address)) {
-            other.strangers.clear();
+        if found.iter().all(|address| other.wrong_addresses.contains(address)) {
+            other.wrong_addresses.clear();
         }
-        found.retain(|address| !other.strangers.contains(address));
+        found.retain(|address| !other.wrong_addresses.contains(address));
     });
     found
 }
 
-async fn talk(
-    desk: &Arc<WebState>,
+async fn poll_connection(
+    web: &Arc<WebState>,
     node: &str,
     writes: &mpsc::Sender<Vec<Record>>,
 ) -> Result<(), Message> {
-    let (mut connection, address) = connect(desk, node).await?;
+    let (mut connection, address) = connect(web, node).await?;
     loop {
-        let (since, seen) = desk
-            .with_other(node, |other| {
-                let said = other.said.as_ref();
+        let (since, seen) = web
+            .with_peer(node, |other| {
+                let last_update = other.last_update.as_ref();
                 let last = other.records.last().map_or(0, |record| record.number);
-                (last, said.map_or(0, |(words, _)| words.news))
+                (last, last_update.map_or(0, |(update, _)| update.changes))
             })
             .unwrap_or_default();
-        let node_here = desk.node().to_owned();
-        let question = PeerRequest { node: node_here, since, seen, order: None };
-        let words = send(desk, &mut connection, &question).await?;
-        let right = words.node == node;
-        desk.with_other(node, |other| match right {
+        let node_here = web.node().to_owned();
+        let query = PeerRequest { node: node_here, since, seen, order: None };
+        let update = send(web, &mut connection, &query).await?;
+        let right = update.node == node;
+        web.with_peer(node, |other| match right {
             true => other.place = Some(address),
             false => {
                 other.place = None;
-                other.strangers.push(address);
+                other.wrong_addresses.push(address);
             }
         });
         if !right {
-            return Err(msg!(web_peer_other_node, address, other = words.node));
+            return Err(msg!(web_peer_other_node, address, other = update.node));
         }
-        take(desk, node, words, writes);
+        take(web, node, update, writes);
     }
 }
 
 async fn send(
-    desk: &WebState,
+    web: &WebState,
     connection: &mut PeerConn,
-    question: &PeerRequest,
+    query: &PeerRequest,
 ) -> Result<PeerUpdate, Message> {
-    let text = serde_json::to_vec(question).map_err(|error| error.to_string())?;
-    let sealed = seal(&desk.keys(), b"question", &text);
+    let text = serde_json::to_vec(query).map_err(|error| error.to_string())?;
+    let sealed = seal(&web.keys(), b"question", &text);
     let purpose = purpose(&sealed);
     let request = hyper::Request::post(PATH).header("host", "desk");
     let request =
         request.body(Full::new(Bytes::from(sealed))).map_err(|error| error.to_string())?;
-    let say = |error: &dyn std::fmt::Display| Message::from(error.to_string());
-    connection.ready().await.map_err(|error| say(&error))?;
+    let to_message = |error: &dyn std::fmt::Display| Message::from(error.to_string());
+    connection.ready().await.map_err(|error| to_message(&error))?;
     let work = async {
-        let response = connection.send_request(request).await.map_err(|error| say(&error))?;
+        let response =
+            connection.send_request(request).await.map_err(|error| to_message(&error))?;
         let status = response.status();
-        let body = Limited::new(response.into_body(), WORDS_MAX).collect().await;
-        let body = body.map_err(|error| say(&error))?.to_bytes();
-        let text = desk.open(&purpose, &body).await;
+        let body = Limited::new(response.into_body(), MESSAGE_MAX).collect().await;
+        let body = body.map_err(|error| to_message(&error))?.to_bytes();
+        let text = web.open(&purpose, &body).await;
         let text = text.ok_or_else(|| match status.is_success() {
             true => msg!(web_peer_unsealed),
             false => msg!(web_peer_refuses, status = status.to_string()),
         })?;
-        serde_json::from_slice(&text).map_err(|error| say(&error))
+        serde_json::from_slice(&text).map_err(|error| to_message(&error))
     };
-    timeout(SILENT, work).await.map_err(|_| msg!(web_peer_silent))?
+    timeout(SILENT_AFTER, work).await.map_err(|_| msg!(web_peer_silent))?
 }
 
 /// Stores a peer's update.
 pub(super) fn take(
-    desk: &Arc<WebState>,
+    web: &Arc<WebState>,
     node: &str,
-    mut words: PeerUpdate,
+    mut update: PeerUpdate,
     writes: &mpsc::Sender<Vec<Record>>,
 ) {
-    if desk.logouts.merge(std::mem::take(&mut words.logouts)) {
-        tokio::spawn(desk.logouts.save());
+    if web.logouts.merge(std::mem::take(&mut update.logouts)) {
+        tokio::spawn(web.logouts.save());
         // A third node may not reach the one where it happened.
-        desk.changed();
+        web.changed();
     }
     // Convert to our clock, so that the records of both nodes can be sorted together.
-    let late = now() - words.time;
-    let mut events = std::mem::take(&mut words.events);
+    let clock_offset = now() - update.time;
+    let mut events = std::mem::take(&mut update.events);
     events.retain(|record| record.node == node);
-    events.iter_mut().filter(|record| record.time > 0.0).for_each(|record| record.time += late);
-    let fresh = desk
-        .with_other(node, |other| {
-            let first = other.said.is_none();
-            if words.last < other.records.last().map_or(0, |record| record.number) {
+    events
+        .iter_mut()
+        .filter(|record| record.time > 0.0)
+        .for_each(|record| record.time += clock_offset);
+    let fresh = web
+        .with_peer(node, |other| {
+            let first = other.last_update.is_none();
+            if update.last < other.records.last().map_or(0, |record| record.number) {
                 other.records.clear();
             }
             other.records.extend(events.iter().cloned());
             history::settle_times(&mut other.records);
             let excess = other.records.len().saturating_sub(super::state::RECORDS_MAX);
             other.records.drain(..excess);
-            other.trouble = None;
-            other.said = Some((Arc::new(words), Instant::now()));
+            other.error = None;
+            other.last_update = Some((Arc::new(update), Instant::now()));
             !first
         })
         .unwrap_or(false);
     if events.is_empty() {
-        return desk.changed_elsewhere();
+        return web.update_pages();
     }
     // Events from before the first contact are not announced.
     if fresh {
-        desk.tell(&events);
+        web.broadcast(&events);
     }
-    desk.changed_elsewhere();
+    web.update_pages();
     let _ = writes.try_send(events);
 }
 
@@ -366,19 +372,19 @@ pub(super) fn take(
 ///
 /// # Errors
 /// The reason for the failure, with the remedy.
-pub(super) async fn order(desk: &WebState, node: &str, order: ControlRequest) -> ControlReply {
-    let ticket =
-        desk.with_other(node, |other| other.said.as_ref().map(|(words, _)| words.ticket.clone()));
+pub(super) async fn order(web: &WebState, node: &str, order: ControlRequest) -> ControlReply {
+    let ticket = web.with_peer(node, |other| {
+        other.last_update.as_ref().map(|(update, _)| update.ticket.clone())
+    });
     let sent = async {
         let ticket = ticket.flatten().ok_or_else(|| msg!(web_peer_never_answered))?;
-        let (mut connection, _) = connect(desk, node).await?;
+        let (mut connection, _) = connect(web, node).await?;
         let order = Some((ticket, order));
-        let question =
-            PeerRequest { node: desk.node().to_owned(), order, ..PeerRequest::default() };
-        send(desk, &mut connection, &question).await
+        let query = PeerRequest { node: web.node().to_owned(), order, ..PeerRequest::default() };
+        send(web, &mut connection, &query).await
     };
     match sent.await {
-        Ok(words) => words.done.unwrap_or_default(),
+        Ok(update) => update.done.unwrap_or_default(),
         Err(why) => {
             ControlReply::refused(msg!(web_peer_unreachable, node, why), msg!(web_command_there))
         }
@@ -391,7 +397,7 @@ mod tests {
     use latido_platform::seal::{self, open};
 
     #[test]
-    fn what_a_node_noted_before_it_was_reinstalled_is_not_read_again() {
+    fn history_from_before_a_reinstall_is_dropped() {
         let latest = |numbers: &[u64]| {
             let record = |number: &u64| Record { number: *number, ..Record::default() };
             let records = latest_history(numbers.iter().map(record).collect());
@@ -403,16 +409,16 @@ mod tests {
 
     #[test]
     fn a_ticket_permits_one_order() {
-        let tickets = OneTimeTokens::default();
-        let ticket = tickets.give();
-        assert!(tickets.take(&ticket) && !tickets.take(&ticket) && !tickets.take(""));
-        let first = tickets.give();
-        (0..TICKETS).for_each(|_| _ = tickets.give());
-        assert!(!tickets.take(&first), "too old");
+        let tokens = OneTimeTokens::default();
+        let ticket = tokens.issue();
+        assert!(tokens.take(&ticket) && !tokens.take(&ticket) && !tokens.take(""));
+        let first = tokens.issue();
+        (0..TOKENS_MAX).for_each(|_| _ = tokens.issue());
+        assert!(!tokens.take(&first), "too old");
     }
 
     #[test]
-    fn an_answer_belongs_to_its_question() {
+    fn a_reply_is_bound_to_its_request() {
         let keys = [(1, [5; 32])];
         let ask = |text: &[u8]| seal::seal(&keys, b"question", text);
         let (first, second) = (ask(b"same"), ask(b"same"));

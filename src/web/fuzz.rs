@@ -1,5 +1,5 @@
-//! Fuzz targets for what reaches the web companion from the network. Each panics if a promise is
-//! broken. They are not part of the program.
+//! Fuzz targets for the web companion's network input. Each panics if an invariant is violated.
+//! They are not part of the program.
 use super::engine::EngineClient;
 use super::exchange::{self, PeerRequest, PeerUpdate};
 use super::proxy::RequestOrigin;
@@ -13,10 +13,10 @@ use latido_messages::Language;
 use std::os::unix::net::UnixStream;
 use std::sync::Arc;
 
-/// A message of another node, after its seal was opened: it is stored, and shown as text.
+/// A decrypted update from a peer, which is stored and rendered.
 ///
 /// # Panics
-/// If it ends the companion, or brings its own markup into the page.
+/// If it crashes the companion, or injects markup into the page.
 pub fn exchange(data: &[u8]) {
     let _ = serde_json::from_slice::<PeerRequest>(data);
     let Ok(update) = serde_json::from_slice::<PeerUpdate>(data) else { return };
@@ -28,12 +28,12 @@ pub fn exchange(data: &[u8]) {
     let (engine, _events) = EngineClient::connect(connection).expect("a connection");
     let (node, nodes) = ("pi".to_owned(), vec!["pi".to_owned(), "laptop".to_owned()]);
     let known = DeskReport { node, nodes, place: "/nonexistent".into(), ..DeskReport::default() };
-    let desk = Arc::new(WebState::new(known, engine));
+    let web = Arc::new(WebState::new(known, engine));
     let (writes, _written) = tokio::sync::mpsc::channel(1);
     let status = update.status.clone().map(Arc::new);
-    exchange::take(&desk, "laptop", update.clone(), &writes);
-    exchange::take(&desk, "laptop", update, &writes);
-    let view = View { status, ..View::of(&desk) };
+    exchange::take(&web, "laptop", update.clone(), &writes);
+    exchange::take(&web, "laptop", update, &writes);
+    let view = View { status, ..View::of(&web) };
     for language in [Language::English, Language::Spanish] {
         let text = page::part(&view, language).to_ascii_lowercase();
         assert!(!text.contains("<script"), "{text}");

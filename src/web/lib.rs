@@ -10,10 +10,10 @@
 //! All work runs as asynchronous tasks on one thread:
 //!
 //! ```text
-//!  engine ──events, status──► Desk ◄──what they see── exchange ◄──► the peers
+//!  engine ──events, status──► WebState ◄──peer status── exchange ◄──► the peers
 //!                              │
 //!            page, metrics ◄───┼───► notify ──► mail, webhooks, brokers, programs
-//!                              └───► names ──► DNS providers
+//!                              └───► ddns ──► DNS providers
 //! ```
 mod balance;
 mod body;
@@ -73,18 +73,18 @@ pub fn sample_pages() -> Vec<(String, String)> {
 
 /// The entry point of the process. Returns the exit code.
 pub fn run() -> u8 {
-    companion::main(c"latido-desk", AfterEngine::Killed, Client::desk, role, |client, known| {
+    companion::main(c"latido-desk", AfterEngine::Killed, Client::desk, role, |client, settings| {
         match tokio::runtime::Builder::new_current_thread().enable_all().build() {
-            Ok(runtime) => runtime.block_on(serve(client.into_stream(), known)),
+            Ok(runtime) => runtime.block_on(serve(client.into_stream(), settings)),
             Err(error) => CompanionExit::Failed(format!("cannot create an event loop: {error}")),
         }
     })
 }
 
-/// A user of its own, and a launcher for the programs that notify.
-fn role(known: &DeskReport) -> Privileges {
+/// The companion's own user, with a launcher if notifications need external programs.
+fn role(settings: &DeskReport) -> Privileges {
     let mut list = ProgramList::default();
-    for notify in &known.desk.notify {
+    for notify in &settings.desk.notify {
         match &notify.way {
             NotifyMethod::Exec { command } => list.commands.push(command.clone()),
             NotifyMethod::Mail(mail) if mail.server.is_none() => {
@@ -97,7 +97,7 @@ fn role(known: &DeskReport) -> Privileges {
     Privileges::Role(CompanionRole::Web, has_programs.then_some(list))
 }
 
-async fn serve(connection: UnixStream, known: DeskReport) -> CompanionExit {
+async fn serve(connection: UnixStream, settings: DeskReport) -> CompanionExit {
     let (engine, events) = match EngineClient::connect(connection) {
         Ok(connected) => connected,
         Err(error) => {
@@ -105,22 +105,22 @@ async fn serve(connection: UnixStream, known: DeskReport) -> CompanionExit {
             return CompanionExit::Failed(why);
         }
     };
-    for trouble in &known.troubles {
+    for trouble in &settings.troubles {
         println!("{trouble}");
     }
-    let desk = Arc::new(WebState::new(known, engine));
-    tokio::spawn(exchange::run(desk.clone()));
-    tokio::spawn(ddns::run(desk.clone()));
-    tokio::spawn(notify::run(desk.clone()));
-    tokio::spawn(server::run(desk.clone()));
-    tokio::spawn(live());
+    let web = Arc::new(WebState::new(settings, engine));
+    tokio::spawn(exchange::run(web.clone()));
+    tokio::spawn(ddns::run(web.clone()));
+    tokio::spawn(notify::run(web.clone()));
+    tokio::spawn(server::run(web.clone()));
+    tokio::spawn(keep_alive());
     // Ends when the engine does.
-    state::follow(desk, events).await;
+    state::follow(web, events).await;
     CompanionExit::Ended
 }
 
 /// Signals that this process is alive.
-async fn live() {
+async fn keep_alive() {
     loop {
         companion::keep_alive();
         tokio::time::sleep(ALIVE).await;

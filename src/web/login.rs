@@ -11,18 +11,17 @@ use std::sync::Mutex;
 use std::time::{Duration, Instant, SystemTime};
 
 /// How long a login lasts.
-pub(super) const LASTS: Duration = Duration::from_secs(12 * 3600);
+pub(super) const SESSION_LIFETIME: Duration = Duration::from_secs(12 * 3600);
 /// Consecutive wrong passwords allowed without a delay, for typing mistakes.
-const FREE: u32 = 3;
-/// The same for all clients of a proxy together. The proxy may pass on an address that a client has
-/// made up, and that must not buy more guesses.
-const FREE_BY_PROXY: u32 = 50;
+const FREE_ATTEMPTS: u32 = 3;
+/// The same limit for all clients of a proxy together, because they may forge their addresses.
+const FREE_PROXY_ATTEMPTS: u32 = 50;
 /// Maximum number of tracked addresses; the least recently seen is evicted.
-const COUNTED: usize = 256;
+const SOURCES_MAX: usize = 256;
 /// Back-off after further failed logins.
 const PAUSES: Backoff = Backoff::millis(1000, 300_000);
 /// Maximum password checks running or queued: each takes memory and a good part of a second.
-const WAITING: usize = 4;
+const QUEUE_MAX: usize = 4;
 
 /// The hash cost: OWASP's recommendation with the least memory.
 fn hasher() -> Argon2<'static> {
@@ -64,8 +63,8 @@ impl Session {
         let session: Session = serde_json::from_slice(&text).ok()?;
         let (_, hash) = users.iter().find(|(name, _)| *name == session.user)?;
         // A session created while the clock was far ahead would never expire.
-        let lasts = now()..now() + LASTS.as_secs() + 3600;
-        (lasts.contains(&session.until) && mark(hash) == session.hash).then_some(session)
+        let lasts = now()..now() + SESSION_LIFETIME.as_secs() + 3600;
+        (lasts.contains(&session.until) && salt(hash) == session.hash).then_some(session)
     }
 
     /// The cookie's value.
@@ -80,7 +79,7 @@ pub(super) fn now() -> u64 {
 }
 
 /// The salt, which identifies a hash and reveals nothing about the password.
-fn mark(hash: &str) -> String {
+fn salt(hash: &str) -> String {
     hash.split('$').nth(4).unwrap_or_default().to_owned()
 }
 
@@ -94,7 +93,7 @@ pub(super) enum LoginSource {
 
 impl LoginSource {
     fn free(self) -> u32 {
-        if self == LoginSource::Proxy { FREE_BY_PROXY } else { FREE }
+        if self == LoginSource::Proxy { FREE_PROXY_ATTEMPTS } else { FREE_ATTEMPTS }
     }
 }
 
@@ -118,7 +117,7 @@ struct FailedLogins {
 pub(super) struct Authenticator {
     guesses: Mutex<Vec<FailedLogins>>,
     /// One at a time: hashes take memory.
-    turn: tokio::sync::Semaphore,
+    hashing: tokio::sync::Semaphore,
     waiting: tokio::sync::Semaphore,
 }
 
@@ -133,18 +132,18 @@ pub(super) enum LoginError {
 
 impl Default for Authenticator {
     fn default() -> Authenticator {
-        let turn = tokio::sync::Semaphore::new(1);
+        let hashing = tokio::sync::Semaphore::new(1);
         Authenticator {
             guesses: Mutex::default(),
-            turn,
-            waiting: tokio::sync::Semaphore::new(WAITING),
+            hashing,
+            waiting: tokio::sync::Semaphore::new(QUEUE_MAX),
         }
     }
 }
 
 impl Authenticator {
     /// Verifies a name and password from these sources.
-    pub(super) async fn enter(
+    pub(super) async fn log_in(
         &self,
         (name, password): (&str, String),
         from: &[LoginSource],
@@ -153,22 +152,22 @@ impl Authenticator {
         if let Some(left) = from.iter().filter_map(|one| self.pause(*one)).max() {
             return Err(LoginError::Wait(left));
         }
-        let Ok(_place) = self.waiting.try_acquire() else {
+        let Ok(_queued) = self.waiting.try_acquire() else {
             return Err(LoginError::Wait(Duration::from_secs(2)));
         };
-        let Ok(_turn) = self.turn.acquire().await else { return Err(LoginError::Wrong) };
+        let Ok(_hashing) = self.hashing.acquire().await else { return Err(LoginError::Wrong) };
         let known = users.iter().find(|(user, _)| user == name).map(|(_, hash)| hash.clone());
         // Hash for unknown users too, so timing reveals nothing.
-        let hash = known.clone().unwrap_or_else(|| NOBODY.to_owned());
-        let looked = tokio::task::spawn_blocking(move || fits(&password, &hash)).await;
-        let hash = known.filter(|_| looked.unwrap_or(false));
+        let hash = known.clone().unwrap_or_else(|| DUMMY_HASH.to_owned());
+        let verified = tokio::task::spawn_blocking(move || verify(&password, &hash)).await;
+        let hash = known.filter(|_| verified.unwrap_or(false));
         let Some(hash) = hash else {
-            from.iter().for_each(|one| self.note(*one));
+            from.iter().for_each(|one| self.record_failure(*one));
             return Err(LoginError::Wrong);
         };
         lock(&self.guesses).retain(|one| !from.contains(&one.from));
         let (user, token) = (name.to_owned(), to_hex(&random::<16>()));
-        Ok(Session { user, until: now() + LASTS.as_secs(), token, hash: mark(&hash) })
+        Ok(Session { user, until: now() + SESSION_LIFETIME.as_secs(), token, hash: salt(&hash) })
     }
 
     /// How much longer this source is blocked.
@@ -179,7 +178,7 @@ impl Authenticator {
         PAUSES.nth(excess).checked_sub(one.last.elapsed()).filter(|left| !left.is_zero())
     }
 
-    fn note(&self, from: LoginSource) {
+    fn record_failure(&self, from: LoginSource) {
         let mut guesses = lock(&self.guesses);
         let last = Instant::now();
         if let Some(one) = guesses.iter_mut().find(|one| one.from == from) {
@@ -192,7 +191,7 @@ impl Authenticator {
             }
             return;
         }
-        if guesses.len() == COUNTED {
+        if guesses.len() == SOURCES_MAX {
             let quiet = guesses.iter().enumerate().min_by_key(|(_, one)| one.last);
             let quiet = quiet.map_or(0, |(at, _)| at);
             guesses.swap_remove(quiet);
@@ -202,10 +201,10 @@ impl Authenticator {
 }
 
 /// A hash that no password has.
-const NOBODY: &str = "$argon2id$v=19$m=7168,t=5,p=1$AAAAAAAAAAAAAAAAAAAAAA$\
+const DUMMY_HASH: &str = "$argon2id$v=19$m=7168,t=5,p=1$AAAAAAAAAAAAAAAAAAAAAA$\
                       AAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA";
 
-fn fits(password: &str, hash: &str) -> bool {
+fn verify(password: &str, hash: &str) -> bool {
     let hash = PasswordHash::new(hash);
     hash.is_ok_and(|hash| hasher().verify_password(password.as_bytes(), &hash).is_ok())
 }
@@ -222,14 +221,14 @@ mod tests {
 
     #[test]
     fn made_up_addresses_behind_a_proxy_do_not_buy_endless_guesses() {
-        let door = Authenticator::default();
-        for last in 0..FREE_BY_PROXY {
-            assert_eq!(door.pause(LoginSource::Proxy), None, "after {last}");
-            door.note(LoginSource::Proxy);
+        let authenticator = Authenticator::default();
+        for last in 0..FREE_PROXY_ATTEMPTS {
+            assert_eq!(authenticator.pause(LoginSource::Proxy), None, "after {last}");
+            authenticator.record_failure(LoginSource::Proxy);
         }
-        (0..8).for_each(|_| door.note(LoginSource::Proxy));
+        (0..8).for_each(|_| authenticator.record_failure(LoginSource::Proxy));
         let from = [client([192, 0, 2, 9]), LoginSource::Proxy];
-        let refused = run(door.enter(("ana", "guess".into()), &from, &[]));
+        let refused = run(authenticator.log_in(("ana", "guess".into()), &from, &[]));
         assert!(matches!(refused, Err(LoginError::Wait(_))), "{refused:?}");
     }
 
@@ -238,12 +237,12 @@ mod tests {
     }
 
     #[test]
-    fn who_knows_the_password_comes_in_until_it_is_changed() {
+    fn a_session_is_valid_until_the_password_changes() {
         let users = [("ana".to_owned(), hash("correct horse").expect("hashed"))];
         let from = &[client([192, 0, 2, 1])];
-        let door = Authenticator::default();
+        let authenticator = Authenticator::default();
         run(async {
-            let session = door.enter(("ana", "correct horse".into()), from, &users).await;
+            let session = authenticator.log_in(("ana", "correct horse".into()), from, &users).await;
             let session = session.expect("let in");
             let cookie = session.cookie(&KEYS);
             assert_eq!(Session::read(&cookie, &KEYS, &users), Some(session));
@@ -251,30 +250,33 @@ mod tests {
             assert_eq!(Session::read(&cookie[2..], &KEYS, &users), None);
             let changed = [("ana".to_owned(), hash("another one").expect("hashed"))];
             assert_eq!(Session::read(&cookie, &KEYS, &changed), None);
-            let refused = door.enter(("ana", "wrong".into()), from, &users).await;
+            let refused = authenticator.log_in(("ana", "wrong".into()), from, &users).await;
             assert_eq!(refused, Err(LoginError::Wrong));
-            assert_eq!(door.enter(("eve", "".into()), from, &users).await, Err(LoginError::Wrong));
+            assert_eq!(
+                authenticator.log_in(("eve", "".into()), from, &users).await,
+                Err(LoginError::Wrong)
+            );
         });
     }
 
     #[test]
-    fn guessing_takes_longer_and_longer_and_keeps_nobody_else_out() {
+    fn guessing_is_throttled_per_source() {
         let users = [("ana".to_owned(), hash("secret").expect("hashed"))];
         let (eve, ana) = (client([192, 0, 2, 6]), client([192, 0, 2, 1]));
-        let door = Authenticator::default();
-        (0..10).for_each(|_| door.note(eve));
+        let authenticator = Authenticator::default();
+        (0..10).for_each(|_| authenticator.record_failure(eve));
         run(async {
-            let refused = door.enter(("ana", "secret".into()), &[eve], &users).await;
+            let refused = authenticator.log_in(("ana", "secret".into()), &[eve], &users).await;
             assert!(
                 matches!(refused, Err(LoginError::Wait(left)) if left > Duration::from_secs(60))
             );
-            assert!(door.enter(("ana", "secret".into()), &[ana], &users).await.is_ok());
+            assert!(authenticator.log_in(("ana", "secret".into()), &[ana], &users).await.is_ok());
         });
         for last in 0..=255 {
             for second in 0..8 {
-                door.note(client([10, 0, second, last]));
+                authenticator.record_failure(client([10, 0, second, last]));
             }
         }
-        assert_eq!(lock(&door.guesses).len(), COUNTED);
+        assert_eq!(lock(&authenticator.guesses).len(), SOURCES_MAX);
     }
 }

@@ -2,7 +2,7 @@
 //!
 //! A session is an encrypted cookie that every node accepts, so logouts must be recorded. Each node
 //! keeps the list on disk and includes it in each reply to its peers.
-use super::login::{LASTS, Session, now};
+use super::login::{SESSION_LIFETIME, Session, now};
 use latido_config::{Durability, StateFile};
 use latido_platform::thread::lock;
 use serde::{Deserialize, Serialize};
@@ -43,7 +43,7 @@ impl Logouts {
     pub(super) fn has_ended(&self, session: &Session) -> bool {
         let ended = lock(&self.ended);
         // A time from a clock that was far ahead would end each new session.
-        let is_plausible = ended.all_until < now() + LASTS.as_secs();
+        let is_plausible = ended.all_until < now() + SESSION_LIFETIME.as_secs();
         is_plausible && session.until <= ended.all_until
             || ended.each.contains(&(session.until, session.token.clone()))
     }
@@ -72,7 +72,7 @@ impl Logouts {
     pub(super) fn current(&self) -> EndedSessions {
         let mut ended = lock(&self.ended).clone();
         // Their clocks may be behind ours.
-        let oldest = now().saturating_sub(LASTS.as_secs());
+        let oldest = now().saturating_sub(SESSION_LIFETIME.as_secs());
         ended.each.retain(|(until, _)| *until > oldest);
         ended
     }

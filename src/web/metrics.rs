@@ -15,8 +15,8 @@ use std::fmt::Write;
 use std::time::Duration;
 
 /// The route has just refreshed the status, so an older one means an unresponsive engine.
-const UNANSWERED: Duration = Duration::from_secs(2);
-/// Events that are always about a group, beside `group-…`; and those that may be.
+const UNRESPONSIVE_AFTER: Duration = Duration::from_secs(2);
+/// Events that always have a group (besides `group-…`), and events that may have one.
 const OF_GROUPS: [&str; 4] = ["takeover", "switchover", "split-brain", "health"];
 const OF_EITHER: [&str; 4] = ["held-back", "resource", "data", "command"];
 
@@ -68,12 +68,12 @@ impl MetricsWriter {
     fn states<T: Worded>(&mut self, name: &str, labels: &Labels<'_>, state: &StateWord<T>) {
         for one in T::ALL {
             let labels = [labels, &[("state", one.word())]].concat();
-            self.put(name, &labels, truth(state.known() == Some(*one)));
+            self.put(name, &labels, flag(state.known() == Some(*one)));
         }
     }
 }
 
-fn truth(yes: bool) -> f64 {
+fn flag(yes: bool) -> f64 {
     f64::from(u8::from(yes))
 }
 
@@ -83,77 +83,69 @@ fn escape(text: &str) -> String {
 }
 
 /// All metrics, in the requested format.
-pub(super) async fn text(desk: &WebState, open: bool) -> String {
-    let mut figures = MetricsWriter { open, ..MetricsWriter::default() };
-    figures.family("latido_build_info", MetricKind::Gauge, "The version of Latido on this node.");
-    let build = [("version", env!("CARGO_PKG_VERSION")), ("node", desk.node())];
-    figures.put("latido_build_info", &build, 1.0);
-    let status = desk.status().filter(|(_, age)| *age < UNANSWERED);
-    figures.family("latido_engine_up", MetricKind::Gauge, "Whether this node's engine responds.");
-    figures.put("latido_engine_up", &[], truth(status.is_some()));
+pub(super) async fn text(web: &WebState, open: bool) -> String {
+    let mut out = MetricsWriter { open, ..MetricsWriter::default() };
+    out.family("latido_build_info", MetricKind::Gauge, "The version of Latido on this node.");
+    let build = [("version", env!("CARGO_PKG_VERSION")), ("node", web.node())];
+    out.put("latido_build_info", &build, 1.0);
+    let status = web.status().filter(|(_, age)| *age < UNRESPONSIVE_AFTER);
+    out.family("latido_engine_up", MetricKind::Gauge, "Whether this node's engine responds.");
+    out.put("latido_engine_up", &[], flag(status.is_some()));
     if let Some((report, _)) = &status {
-        own(&mut figures, report);
-        nodes(&mut figures, report);
-        groups(&mut figures, report);
-        services::resources(&mut figures, report);
-        services::checks(&mut figures, report);
-        around(&mut figures, report);
-        files(&mut figures, report);
-        uplinks(&mut figures, report);
-        served(&mut figures, desk, report);
-        let balance = super::balance::report(desk).await;
-        balance::write(&mut figures, balance.as_ref().map_or(&[], |it| &it.services));
+        own(&mut out, report);
+        nodes(&mut out, report);
+        groups(&mut out, report);
+        services::resources(&mut out, report);
+        services::checks(&mut out, report);
+        environment(&mut out, report);
+        files(&mut out, report);
+        uplinks(&mut out, report);
+        served(&mut out, web, report);
+        let balance = super::balance::report(web).await;
+        balance::write(&mut out, balance.as_ref().map_or(&[], |it| &it.services));
     }
-    figures.family(
-        "latido_desk_up",
-        MetricKind::Gauge,
-        "Whether a peer's web companion is reachable.",
-    );
-    for (name, other) in desk.others() {
-        figures.put("latido_desk_up", &[("node", &name)], truth(other.is_there()));
+    out.family("latido_desk_up", MetricKind::Gauge, "Whether a peer's web companion is reachable.");
+    for (name, other) in web.others() {
+        out.put("latido_desk_up", &[("node", &name)], flag(other.is_reachable()));
     }
-    happened(&mut figures, desk);
-    services::watches(&mut figures, desk).await;
+    event_counts(&mut out, web);
+    services::watches(&mut out, web).await;
     if open {
-        figures.text.push_str("# EOF\n");
+        out.text.push_str("# EOF\n");
     }
-    figures.text
+    out.text
 }
 
-fn own(figures: &mut MetricsWriter, report: &Report) {
+fn own(out: &mut MetricsWriter, report: &Report) {
     let mut gauge = |name: &str, help: &str, value: f64| {
-        figures.family(name, MetricKind::Gauge, help);
-        figures.put(name, &[], value);
+        out.family(name, MetricKind::Gauge, help);
+        out.put(name, &[], value);
     };
     let problems = report.problems.len() as f64;
     gauge("latido_problems", "Number of problems listed by `latido status`.", problems);
-    gauge("latido_ready", "Whether this node may claim groups.", truth(report.ready));
-    let cut_off = truth(report.cut_off);
+    gauge("latido_ready", "Whether this node may claim groups.", flag(report.ready));
+    let cut_off = flag(report.cut_off);
     gauge("latido_cut_off", "Whether a local fault isolates this node.", cut_off);
     let uptime = report.uptime_s as f64;
     gauge("latido_engine_uptime_seconds", "Time since the engine was started.", uptime);
-    let safe = truth(report.quorum.safe);
+    let safe = flag(report.quorum.safe);
     gauge("latido_quorum_safe", "Whether the quorum rule prevents split brain.", safe);
-    let maintenance = truth(report.maintenance.is_some());
+    let maintenance = flag(report.maintenance.is_some());
     gauge("latido_maintenance", "Whether this node is in maintenance mode.", maintenance);
-    let unfit = truth(!report.unfit.is_empty());
+    let unfit = flag(!report.unfit.is_empty());
     gauge("latido_unfit", "Whether this machine is unhealthy: heat, voltage, disk.", unfit);
-    let gate = truth(report.gate.active);
+    let gate = flag(report.gate.active);
     gauge("latido_lease_gate_active", "Whether the kernel blocks addresses without a lease.", gate);
     let armed = report.watchdog.kind.known().is_some_and(|kind| kind != WatchdogKind::None);
     gauge(
         "latido_watchdog_armed",
         "Whether a watchdog resets this machine if it hangs.",
-        truth(armed),
+        flag(armed),
     );
     let counters = &report.counters;
-    figures.family("latido_frames_sent_total", MetricKind::Counter, "Heartbeats sent.");
-    figures.put("latido_frames_sent_total", &[], counters.sent as f64);
-    figures.family(
-        "latido_frames_received_total",
-        MetricKind::Counter,
-        "Frames received, by result.",
-    );
+    out.family("latido_frames_sent_total", MetricKind::Counter, "Heartbeats sent.");
+    out.put("latido_frames_sent_total", &[], counters.sent as f64);
+    out.family("latido_frames_received_total", MetricKind::Counter, "Frames received, by result.");
     for (result, count) in [
         ("fresh", counters.fresh),
         ("doubled", counters.doubled),
@@ -162,27 +154,27 @@ fn own(figures: &mut MetricsWriter, report: &Report) {
         ("foreign", counters.foreign),
         ("unsealed", counters.unsealed),
     ] {
-        figures.put("latido_frames_received_total", &[("result", result)], count as f64);
+        out.put("latido_frames_received_total", &[("result", result)], count as f64);
     }
 }
 
-fn nodes(figures: &mut MetricsWriter, report: &Report) {
+fn nodes(out: &mut MetricsWriter, report: &Report) {
     let voters = || {
         let kind = |kind| move |node| (node, kind);
         let nodes = report.nodes.iter().map(kind("node"));
         nodes.chain(report.witnesses.iter().map(kind("witness")))
     };
-    figures.family("latido_node_state", MetricKind::Gauge, "The state of each node and witness.");
+    out.family("latido_node_state", MetricKind::Gauge, "The state of each node and witness.");
     for (node, kind) in voters() {
         // The reporting node is alive.
         let state = if node.me { StateWord::Known(NodeState::Alive) } else { node.state.clone() };
-        figures.states("latido_node_state", &[("node", &node.name), ("type", kind)], &state);
+        out.states("latido_node_state", &[("node", &node.name), ("type", kind)], &state);
     }
-    figures.family("latido_node_standby", MetricKind::Gauge, "Whether a node is in standby.");
+    out.family("latido_node_standby", MetricKind::Gauge, "Whether a node is in standby.");
     for node in &report.nodes {
-        figures.put("latido_node_standby", &[("node", &node.name)], truth(node.standby));
+        out.put("latido_node_standby", &[("node", &node.name)], flag(node.standby));
     }
-    figures.family(
+    out.family(
         "latido_node_silence_seconds",
         MetricKind::Gauge,
         "Time since a node's last heartbeat.",
@@ -190,29 +182,29 @@ fn nodes(figures: &mut MetricsWriter, report: &Report) {
     for node in voters().map(|(node, _)| node) {
         if let Some(ms) = node.silence_ms {
             let labels = [("node", node.name.as_str())];
-            figures.put("latido_node_silence_seconds", &labels, ms as f64 / 1e3);
+            out.put("latido_node_silence_seconds", &labels, ms as f64 / 1e3);
         }
     }
-    figures.family(
+    out.family(
         "latido_link_up",
         MetricKind::Gauge,
         "Whether a link of this node can carry frames.",
     );
     for link in &report.links {
-        figures.put("latido_link_up", &[("link", &link.name)], truth(link.up));
+        out.put("latido_link_up", &[("link", &link.name)], flag(link.up));
     }
-    paths(figures, &report.nodes);
+    paths(out, &report.nodes);
 }
 
 /// Links to other nodes.
-fn paths(figures: &mut MetricsWriter, nodes: &[NodeReport]) {
+fn paths(out: &mut MetricsWriter, nodes: &[NodeReport]) {
     type Value = fn(&latido_api::report::PeerLinkReport) -> Option<f64>;
     let families: [(&str, MetricKind, &str, Value); 6] = [
         (
             "latido_path_up",
             MetricKind::Gauge,
             "Whether a link to a node works both ways.",
-            |link| Some(truth(link.state == LinkState::Up)),
+            |link| Some(flag(link.state == LinkState::Up)),
         ),
         ("latido_path_rtt_seconds", MetricKind::Gauge, "Smoothed round-trip time.", |link| {
             link.rtt_mean_us.map(|us| us as f64 / 1e6)
@@ -240,60 +232,60 @@ fn paths(figures: &mut MetricsWriter, nodes: &[NodeReport]) {
         ),
     ];
     for (name, kind, help, value) in families {
-        figures.family(name, kind, help);
+        out.family(name, kind, help);
         for node in nodes {
             for link in &node.links {
                 if let Some(value) = value(link) {
-                    figures.put(name, &[("node", &node.name), ("link", &link.name)], value);
+                    out.put(name, &[("node", &node.name), ("link", &link.name)], value);
                 }
             }
         }
     }
 }
 
-fn groups(figures: &mut MetricsWriter, report: &Report) {
-    figures.family("latido_group_owner", MetricKind::Gauge, "Which node owns a group.");
+fn groups(out: &mut MetricsWriter, report: &Report) {
+    out.family("latido_group_owner", MetricKind::Gauge, "Which node owns a group.");
     for group in &report.groups {
         for node in &report.nodes {
             let owns = group.owner.as_ref() == Some(&node.name);
             let labels = [("group", group.name.as_str()), ("node", &node.name)];
-            figures.put("latido_group_owner", &labels, truth(owns));
+            out.put("latido_group_owner", &labels, flag(owns));
         }
     }
-    figures.family("latido_group_state", MetricKind::Gauge, "The state of a group on its owner.");
+    out.family("latido_group_state", MetricKind::Gauge, "The state of a group on its owner.");
     for group in &report.groups {
-        figures.states::<Phase>("latido_group_state", &[("group", &group.name)], &group.state);
+        out.states::<Phase>("latido_group_state", &[("group", &group.name)], &group.state);
     }
-    figures.family("latido_group_health", MetricKind::Gauge, "The health of a group.");
+    out.family("latido_group_health", MetricKind::Gauge, "The health of a group.");
     for group in &report.groups {
-        figures.states("latido_group_health", &[("group", &group.name)], &group.health.state);
+        out.states("latido_group_health", &[("group", &group.name)], &group.health.state);
     }
-    group_values(figures, report);
+    group_values(out, report);
 }
 
-/// `None`: this node cannot know.
+/// `None` if this node cannot know the group's health.
 fn known_health(group: &GroupReport) -> Option<HealthState> {
     group.health.state.known().filter(|state| *state != HealthState::Unknown)
 }
 
-fn group_values(figures: &mut MetricsWriter, report: &Report) {
+fn group_values(out: &mut MetricsWriter, report: &Report) {
     type Value = fn(&GroupReport) -> Option<f64>;
     let families: [(&str, &str, Value); 7] = [
         ("latido_group_serving", "Whether a group is running and its checks pass.", |group| {
-            Some(truth(known_health(group)? == HealthState::Serving))
+            Some(flag(known_health(group)? == HealthState::Serving))
         }),
         ("latido_group_outage_seconds", "Duration of the current outage.", |group| {
             known_health(group)?;
             Some(if group.health.is_outage() { group.health.since_s as f64 } else { 0.0 })
         }),
         ("latido_group_able", "Whether this node could run a group.", |group| {
-            Some(truth(group.able && !group.failed_here))
+            Some(flag(group.able && !group.failed_here))
         }),
         ("latido_group_candidates", "How many nodes could own a group now.", |group| {
             Some(group.candidates.len() as f64)
         }),
         ("latido_group_stopped_by_hand", "Whether a group was stopped manually.", |group| {
-            Some(truth(group.stopped_by_hand))
+            Some(flag(group.stopped_by_hand))
         }),
         ("latido_group_term", "Number of ownership changes of a group.", |group| {
             Some(f64::from(group.term.count))
@@ -303,35 +295,27 @@ fn group_values(figures: &mut MetricsWriter, report: &Report) {
         }),
     ];
     for (name, help, value) in families {
-        figures.family(name, MetricKind::Gauge, help);
+        out.family(name, MetricKind::Gauge, help);
         for group in &report.groups {
             if let Some(value) = value(group) {
-                figures.put(name, &[("group", &group.name)], value);
+                out.put(name, &[("group", &group.name)], value);
             }
         }
     }
 }
 
-fn around(figures: &mut MetricsWriter, report: &Report) {
-    figures.family(
-        "latido_condition",
-        MetricKind::Gauge,
-        "The state of each condition of this node.",
-    );
+fn environment(out: &mut MetricsWriter, report: &Report) {
+    out.family("latido_condition", MetricKind::Gauge, "The state of each condition of this node.");
     for condition in &report.conditions {
         let labels = [("condition", condition.name.as_str())];
-        figures.states::<Quality>("latido_condition", &labels, &condition.state);
+        out.states::<Quality>("latido_condition", &labels, &condition.state);
     }
-    figures.family(
-        "latido_reference_reached",
-        MetricKind::Gauge,
-        "Whether a reference host responds.",
-    );
+    out.family("latido_reference_reached", MetricKind::Gauge, "Whether a reference host responds.");
     for reference in &report.references {
         let labels = [("reference", reference.name.as_str())];
-        figures.put("latido_reference_reached", &labels, truth(reference.reached == Some(true)));
+        out.put("latido_reference_reached", &labels, flag(reference.reached == Some(true)));
     }
-    figures.family(
+    out.family(
         "latido_fence_ready",
         MetricKind::Gauge,
         "Whether a fence device has passed its test.",
@@ -340,73 +324,73 @@ fn around(figures: &mut MetricsWriter, report: &Report) {
         for device in &node.fence.devices {
             let labels = [("node", node.name.as_str()), ("device", &device.name)];
             let ready = device.test == SelfTest::Passed;
-            figures.put("latido_fence_ready", &labels, truth(ready));
+            out.put("latido_fence_ready", &labels, flag(ready));
         }
     }
 }
 
 /// The sync lag of each group. The owner reports it for all peers, and each receiver for itself.
-fn files(figures: &mut MetricsWriter, report: &Report) {
+fn files(out: &mut MetricsWriter, report: &Report) {
     type Value = fn(&SyncPeerReport) -> u64;
     let families: [(&str, &str, Value); 2] = [
         ("latido_files_lag_seconds", "Sync lag of a node's files.", |peer| peer.lag_s),
         ("latido_files_missing", "Files missing on a node.", |peer| peer.files),
     ];
     for (name, help, value) in families {
-        figures.family(name, MetricKind::Gauge, help);
+        out.family(name, MetricKind::Gauge, help);
         for sync in &report.syncs {
             for peer in &sync.peers {
                 let ours = sync.role == SyncRole::Receives;
                 let node = if ours { &report.node } else { &peer.node };
                 let labels = [("group", sync.group.as_str()), ("node", node.as_str())];
-                figures.put(name, &labels, value(peer) as f64);
+                out.put(name, &labels, value(peer) as f64);
             }
         }
     }
     let name = "latido_files_put_aside";
-    figures.family(name, MetricKind::Gauge, "Conflict copies on this node.");
+    out.family(name, MetricKind::Gauge, "Conflict copies on this node.");
     for sync in &report.syncs {
-        figures.put(name, &[("group", &sync.group)], sync.kept as f64);
+        out.put(name, &[("group", &sync.group)], sync.kept as f64);
     }
 }
 
-fn uplinks(figures: &mut MetricsWriter, report: &Report) {
+fn uplinks(out: &mut MetricsWriter, report: &Report) {
     type Value = fn(&UplinkReport) -> bool;
     let families: [(&str, &str, Value); 2] = [
-        ("latido_uplink_up", "Whether an uplink reaches the Internet.", |way| {
-            way.state == UplinkState::Up
+        ("latido_uplink_up", "Whether an uplink reaches the Internet.", |uplink| {
+            uplink.state == UplinkState::Up
         }),
-        ("latido_uplink_used", "Whether an uplink is in use.", |way| way.used),
+        ("latido_uplink_used", "Whether an uplink is in use.", |uplink| uplink.used),
     ];
     for (name, help, value) in families {
-        figures.family(name, MetricKind::Gauge, help);
-        for way in report.uplinks.iter().flat_map(|uplinks| &uplinks.ways) {
-            figures.put(name, &[("uplink", &way.name)], truth(value(way)));
+        out.family(name, MetricKind::Gauge, help);
+        for uplink in report.uplinks.iter().flat_map(|uplinks| &uplinks.ways) {
+            out.put(name, &[("uplink", &uplink.name)], flag(value(uplink)));
         }
     }
 }
 
 /// The availability of each group, by the history of all nodes.
-fn served(figures: &mut MetricsWriter, desk: &WebState, report: &Report) {
+fn served(out: &mut MetricsWriter, web: &WebState, report: &Report) {
     let name = "latido_availability_ratio";
-    figures.family(name, MetricKind::Gauge, "Fraction of time a group was available.");
-    for (group, window, ratio) in &desk.past().ratios {
-        figures.put(name, &[("group", group), ("window", window)], *ratio);
+    out.family(name, MetricKind::Gauge, "Fraction of time a group was available.");
+    for (group, window, ratio) in &web.history_stats().ratios {
+        out.put(name, &[("group", group), ("window", window)], *ratio);
     }
     let name = "latido_availability_objective";
-    figures.family(name, MetricKind::Gauge, "A group's availability objective.");
+    out.family(name, MetricKind::Gauge, "A group's availability objective.");
     for group in &report.groups {
         if let Some(objective) = group.objective {
-            figures.put(name, &[("group", &group.name)], objective);
+            out.put(name, &[("group", &group.name)], objective);
         }
     }
 }
 
 /// Event counters since this process started. Each begins at 0, or Prometheus' `increase` would
 /// miss its first step.
-fn happened(figures: &mut MetricsWriter, desk: &WebState) {
-    let (mut events, mut lost) = (desk.happened(), desk.lost());
-    let status = desk.status();
+fn event_counts(out: &mut MetricsWriter, web: &WebState) {
+    let (mut events, mut lost) = (web.event_counts(), web.lost());
+    let status = web.status();
     let groups = || status.iter().flat_map(|(report, _)| &report.groups).map(|it| it.name.clone());
     for (event, _) in EVENTS {
         let of_groups = event.starts_with("group-") || OF_GROUPS.contains(&event);
@@ -417,14 +401,14 @@ fn happened(figures: &mut MetricsWriter, desk: &WebState) {
     }
     groups().for_each(|group| _ = lost.entry(group).or_default());
     let name = "latido_events_total";
-    figures.family(name, MetricKind::Counter, "Events on this node, by type and group.");
+    out.family(name, MetricKind::Counter, "Events on this node, by type and group.");
     for ((event, group), count) in events {
-        figures.put(name, &[("event", &event), ("group", &group)], count as f64);
+        out.put(name, &[("event", &event), ("group", &group)], count as f64);
     }
     let name = "latido_outage_seconds_total";
-    figures.family(name, MetricKind::Counter, "Total duration of outages that ended on this node.");
+    out.family(name, MetricKind::Counter, "Total duration of outages that ended on this node.");
     for (group, seconds) in lost {
-        figures.put(name, &[("group", &group)], seconds);
+        out.put(name, &[("group", &group)], seconds);
     }
 }
 
@@ -433,12 +417,9 @@ mod tests {
     use super::*;
 
     #[test]
-    fn things_of_one_name_have_series_of_their_own() {
-        let mut figures = MetricsWriter::default();
-        [1.0, 0.0].into_iter().for_each(|up| figures.put("up", &[("link", "udp eth0")], up));
-        assert_eq!(
-            figures.text,
-            "up{link=\"udp eth0\"} 1\nup{link=\"udp eth0\",namesake=\"2\"} 0\n"
-        );
+    fn duplicate_names_get_distinct_series() {
+        let mut out = MetricsWriter::default();
+        [1.0, 0.0].into_iter().for_each(|up| out.put("up", &[("link", "udp eth0")], up));
+        assert_eq!(out.text, "up{link=\"udp eth0\"} 1\nup{link=\"udp eth0\",namesake=\"2\"} 0\n");
     }
 }

@@ -6,15 +6,15 @@ use std::net::{IpAddr, SocketAddr};
 use std::sync::Arc;
 use std::time::Duration;
 
-/// An open page tries at most so many for each node.
-const MOST: usize = 6;
+/// Maximum number of fallback addresses per node.
+const ADDRESSES_MAX: usize = 6;
 /// Addresses seldom change.
-const AGAIN: Duration = Duration::from_secs(60);
+const REFRESH_INTERVAL: Duration = Duration::from_secs(60);
 
-/// Keeps [`WebState::own_pages`] up to date. `listen`: where the page listens.
-pub(super) async fn follow(desk: Arc<WebState>, listen: Vec<SocketAddr>) {
+/// Keeps [`WebState::own_pages`] up to date for a page that listens on `listen`.
+pub(super) async fn follow(web: Arc<WebState>, listen: Vec<SocketAddr>) {
     while !listen.iter().all(|at| at.ip().is_loopback()) {
-        let Some((status, _)) = desk.status() else {
+        let Some((status, _)) = web.status() else {
             tokio::time::sleep(Duration::from_millis(100)).await;
             continue;
         };
@@ -25,16 +25,16 @@ pub(super) async fn follow(desk: Arc<WebState>, listen: Vec<SocketAddr>) {
         let global = all.iter().flatten().filter(|it| it.scope == Scope::default());
         let own = global.map(|it| it.address).filter(|address| !moving.contains(address));
         let served = own.filter_map(|address| {
-            Some(SocketAddr::new(address, listen.iter().find(|at| takes(at, address))?.port()))
+            Some(SocketAddr::new(address, listen.iter().find(|at| accepts(at, address))?.port()))
         });
-        *lock(&desk.own_pages) = served.take(MOST).collect();
-        desk.changed();
-        tokio::time::sleep(AGAIN).await;
+        *lock(&web.own_pages) = served.take(ADDRESSES_MAX).collect();
+        web.changed();
+        tokio::time::sleep(REFRESH_INTERVAL).await;
     }
 }
 
-/// Whether a listener takes connections to this address. `[::]` takes IPv4, too.
-pub(super) fn takes(listener: &SocketAddr, address: IpAddr) -> bool {
+/// Whether a listener accepts connections to this address. `[::]` includes IPv4.
+pub(super) fn accepts(listener: &SocketAddr, address: IpAddr) -> bool {
     let ip = listener.ip();
     ip == address || ip.is_unspecified() && (ip.is_ipv6() || address.is_ipv4())
 }

@@ -8,7 +8,7 @@ use std::net::IpAddr;
 const MARKS: [&str; 6] =
     ["forwarded", "via", "x-forwarded-for", "x-forwarded-host", "x-forwarded-proto", "x-real-ip"];
 
-/// What the headers say about who asks. A client can forge each of them, so none grants a right.
+/// The client as described by the headers. They can be forged, so they never grant access.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct RequestOrigin {
     /// It has passed a proxy, so the connection's address is not the client's.
@@ -22,7 +22,7 @@ pub(super) struct RequestOrigin {
 }
 
 impl RequestOrigin {
-    /// `port`: ours, on which the request has come in.
+    /// `port` is the local port that received the request.
     pub(super) fn of(head: &HeaderMap, version: Version, port: u16) -> RequestOrigin {
         let text = |name: &str| head.get_all(name).iter().next_back()?.to_str().ok();
         let last = |name: &str| Some(text(name)?.rsplit(',').next()?.trim());
@@ -35,9 +35,9 @@ impl RequestOrigin {
             || version == Version::HTTP_10
             || lacks_port;
         let is_our_page = match (text("sec-fetch-site"), text("origin")) {
-            // Browsers send it by https only.
+            // Browsers send `Sec-Fetch-Site` only over HTTPS.
             (Some(site), _) => Some(["same-origin", "none"].contains(&site)),
-            // No browser.
+            // The client is not a browser.
             (None, None) => Some(!head.contains_key("origin")),
             (None, Some(origin)) => {
                 let origin = split_port(origin.split_once("://").map_or("", |(_, host)| host));

@@ -1,8 +1,7 @@
-//! Name resolution for servers, which also works when the machine's name server was lost with an
-//! uplink.
+//! Name resolution with a fallback name server.
 //!
-//! Mostly that name server is the first router: it fails just when a name has to be changed, and
-//! people have to be told.
+//! The system's name server is often the first uplink's router, so it fails exactly when DNS
+//! updates and notifications must be sent.
 use latido_checks::CheckLimit;
 use latido_platform::host_names;
 use latido_platform::thread::lock;
@@ -12,35 +11,33 @@ use std::pin::pin;
 use std::sync::Mutex;
 use std::time::Duration;
 
-/// The machine's own name server has so long to itself. A dead one would take ten seconds.
-const FIRST: Duration = Duration::from_secs(1);
-/// So long the spare one may take.
-const PATIENCE: Duration = Duration::from_secs(4);
+/// How long to wait for the system resolver before trying the fallback. A dead one takes 10 s.
+const FALLBACK_DELAY: Duration = Duration::from_secs(1);
+/// Timeout for the fallback server.
+const TIMEOUT: Duration = Duration::from_secs(4);
 
-/// Like /etc/resolv.conf, it is the same for everybody in this process.
-static SPARE: Mutex<Option<Ipv4Addr>> = Mutex::new(None);
+/// The fallback server. Like /etc/resolv.conf, it applies to the whole process.
+static FALLBACK: Mutex<Option<Ipv4Addr>> = Mutex::new(None);
 
-/// This name server is asked for what the machine's own does not find; `None`: nobody is.
-pub(super) fn set_spare(server: Option<Ipv4Addr>) {
-    *lock(&SPARE) = server;
+pub(super) fn set_fallback(server: Option<Ipv4Addr>) {
+    *lock(&FALLBACK) = server;
 }
 
 /// The addresses of a host.
 ///
 /// # Errors
-/// What the machine's own name server has said.
+/// The system resolver's error, if the fallback also fails.
 pub(super) async fn addresses(host: &str, port: u16) -> io::Result<Vec<SocketAddr>> {
     Ok(find(host, port).await?.0)
 }
 
-/// For a library that looks a name up itself: an address to give it instead, if it would not find
-/// the name.
-pub(super) async fn stand_in(host: &str) -> Option<IpAddr> {
+/// An address to pass to a library instead of `host`, if the library's own lookup would fail.
+pub(super) async fn substitute_address(host: &str) -> Option<IpAddr> {
     let (found, _) = find(host, 0).await.ok().filter(|(_, needs_help)| *needs_help)?;
     found.iter().map(SocketAddr::ip).min_by_key(IpAddr::is_ipv6)
 }
 
-/// This machine's address on the way to another one. No packet is sent.
+/// The source address for packets to `to`. No packet is sent.
 pub(super) fn source_towards(to: SocketAddr) -> Option<IpAddr> {
     let any: IpAddr = if to.is_ipv6() { [0u16; 8].into() } else { [0u8; 4].into() };
     let socket = UdpSocket::bind((any, 0)).ok()?;
@@ -57,14 +54,14 @@ async fn find(host: &str, port: u16) -> io::Result<(Vec<SocketAddr>, bool)> {
     let own = tokio::task::spawn_blocking(move || host_names::resolve_and_trace(&name, port));
     let own = async { own.await? };
     let mut own = pin!(own);
-    let Some(server) = *lock(&SPARE) else { return own.await };
-    let failed = match tokio::time::timeout(FIRST, &mut own).await {
+    let Some(server) = *lock(&FALLBACK) else { return own.await };
+    let failed = match tokio::time::timeout(FALLBACK_DELAY, &mut own).await {
         Ok(Ok(found)) => return Ok(found),
         Ok(Err(error)) => Some(error),
         Err(_) => None,
     };
     let name = host.to_owned();
-    let ask = move || latido_checks::look_up(server, &name, CheckLimit::within(PATIENCE));
+    let ask = move || latido_checks::look_up(server, &name, CheckLimit::within(TIMEOUT));
     match (tokio::task::spawn_blocking(ask).await, failed) {
         (Ok(Ok(found)), _) => {
             Ok((found.into_iter().map(|it| SocketAddr::new(it, port)).collect(), true))

@@ -24,23 +24,23 @@ use tokio::time::timeout;
 /// Longest form, in bytes.
 const FORM_MAX: usize = 16 << 10;
 /// Timeout for receiving a whole request.
-const PATIENCE: Duration = Duration::from_secs(10);
+const TIMEOUT: Duration = Duration::from_secs(10);
 /// Keep-alive interval of a live page: a browser does not notice that the node behind an address
 /// has lost power.
-const BEAT: Duration = Duration::from_secs(1);
+const KEEP_ALIVE: Duration = Duration::from_secs(1);
 const ALIVE: &str = "event: alive\ndata:\n\n";
 /// Minimum interval between page updates.
-const GATHER: Duration = Duration::from_millis(50);
+const UPDATE_INTERVAL: Duration = Duration::from_millis(50);
 /// A removed user loses access within this time.
-const USERS_KNOWN: Duration = Duration::from_secs(30);
+const USERS_MAX_AGE: Duration = Duration::from_secs(30);
 /// A new user or password takes effect within this time.
-const USERS_RENEWED: Duration = Duration::from_secs(1);
+const USERS_RETRY_AGE: Duration = Duration::from_secs(1);
 /// Each login attempt rereads the users, but no more often than this.
-const USERS_ASKED: Duration = Duration::from_millis(10);
+const USERS_LOGIN_AGE: Duration = Duration::from_millis(10);
 /// A status older than this after a refresh means that the engine is not responding.
-const UNANSWERED: Duration = Duration::from_secs(2);
+const UNRESPONSIVE_AFTER: Duration = Duration::from_secs(2);
 const SESSION: &str = "latido";
-/// The login page sets this cookie, which a browser sends with no other site's form.
+/// A cookie set by the login page against CSRF. Browsers omit it from cross-site requests.
 const SAME_SITE: &str = "latido-form";
 /// The content security policy: what a page may load, and where it may send forms.
 const POLICY: &str = "default-src 'none'; style-src 'self'; script-src 'self'; \
@@ -79,10 +79,10 @@ pub(super) struct HttpPeer {
 pub(super) type WebResponse = Response<ResponseBody>;
 type FormFields = BTreeMap<String, String>;
 
-/// A request that was read.
+/// A parsed request.
 struct WebRequest<'a> {
-    desk: &'a Arc<WebState>,
-    visitor: HttpPeer,
+    web: &'a Arc<WebState>,
+    peer: HttpPeer,
     head: HeaderMap,
     origin: RequestOrigin,
     query: FormFields,
@@ -90,67 +90,67 @@ struct WebRequest<'a> {
     language: Language,
 }
 
-/// The answer to a request.
+/// Routes a request.
 pub(super) async fn answer(
-    desk: &Arc<WebState>,
-    visitor: HttpPeer,
+    web: &Arc<WebState>,
+    peer: HttpPeer,
     request: Request<Incoming>,
 ) -> WebResponse {
     let (head, body) = request.into_parts();
     let path = head.uri.path().to_owned();
     let query = form(head.uri.query().unwrap_or_default().as_bytes());
-    let scope = visitor.scope;
+    let scope = peer.scope;
     if path == exchange::PATH && scope.exchange && head.method == Method::POST {
         let body = read(body, FORM_MAX).await;
         let answer = match body {
-            Some(body) => exchange::answer(desk, &body).await,
+            Some(body) => exchange::answer(web, &body).await,
             None => None,
         };
         return match answer {
-            Some(words) => plain(StatusCode::OK, "application/octet-stream", words),
+            Some(reply) => plain(StatusCode::OK, "application/octet-stream", reply),
             None => {
                 plain(StatusCode::FORBIDDEN, "text/plain", "not authenticated by a cluster key\n")
             }
         };
     }
     let session = match cookie(&head.headers, SESSION) {
-        Some(cookie) => match desk.session(cookie, USERS_KNOWN).await {
+        Some(cookie) => match web.session(cookie, USERS_MAX_AGE).await {
             // The user may have been added, or the password changed, since the last read.
-            None => desk.session(cookie, USERS_RENEWED).await,
+            None => web.session(cookie, USERS_RETRY_AGE).await,
             session => session,
         },
         None => None,
     };
-    let origin = RequestOrigin::of(&head.headers, head.version, visitor.port);
+    let origin = RequestOrigin::of(&head.headers, head.version, peer.port);
     let accepted = head.headers.get(ACCEPT_LANGUAGE).and_then(|value| value.to_str().ok());
     let language = page::choose_language(query.get("lang").map(String::as_str), accepted);
     if path == "/login" {
         // The login page shows a notice if there are no users.
-        desk.users(USERS_RENEWED).await;
+        web.users(USERS_RETRY_AGE).await;
     }
-    let asked = WebRequest { desk, visitor, head: head.headers, origin, query, session, language };
+    let parsed = WebRequest { web, peer, head: head.headers, origin, query, session, language };
     match (head.method, path.as_str()) {
-        (Method::GET | Method::HEAD, "/metrics") if scope.metrics && !asked.is_kept_out() => {
-            desk.refresh().await;
-            asked.metrics().await
+        (Method::GET | Method::HEAD, "/metrics") if scope.metrics && !parsed.denies_metrics() => {
+            web.refresh().await;
+            parsed.metrics().await
         }
-        (Method::GET | Method::HEAD, "/health") if scope.health => asked.health().await,
-        _ if !scope.page => asked.nothing(&path),
-        (Method::GET | Method::HEAD, path) => asked.look(path).await,
+        (Method::GET | Method::HEAD, "/health") if scope.health => parsed.health().await,
+        _ if !scope.page => parsed.not_served(&path),
+        (Method::GET | Method::HEAD, path) => parsed.get(path).await,
         (Method::POST, path) => match read(body, FORM_MAX).await {
-            Some(body) => asked.post(path, form(&body)).await,
-            None => asked.refuse(StatusCode::PAYLOAD_TOO_LARGE, &msg!(web_too_large)),
+            Some(body) => parsed.post(path, form(&body)).await,
+            None => parsed.refuse(StatusCode::PAYLOAD_TOO_LARGE, &msg!(web_too_large)),
         },
-        _ => asked.refuse(StatusCode::METHOD_NOT_ALLOWED, &msg!(web_wrong_method)),
+        _ => parsed.refuse(StatusCode::METHOD_NOT_ALLOWED, &msg!(web_wrong_method)),
     }
 }
 
 impl WebRequest<'_> {
     fn view(&self) -> View {
-        view(self.desk, self.session.as_ref())
+        view(self.web, self.session.as_ref())
     }
 
-    async fn look(&self, path: &str) -> WebResponse {
+    async fn get(&self, path: &str) -> WebResponse {
         match path {
             "/style.css" => self.file("text/css; charset=utf-8", page::STYLE),
             "/page.js" => self.file("text/javascript; charset=utf-8", page::SCRIPT),
@@ -160,14 +160,14 @@ impl WebRequest<'_> {
                 self.set_cookie(&mut answer, SAME_SITE, "1");
                 answer
             }
-            _ if self.must_log_in() => self.go("/login"),
+            _ if self.must_log_in() => self.redirect("/login"),
             "/" => {
-                self.desk.refresh().await;
-                let view = View { balance: balance::report(self.desk).await, ..self.view() };
+                self.web.refresh().await;
+                let view = View { balance: balance::report(self.web).await, ..self.view() };
                 self.html(StatusCode::OK, page::whole(&view, self.language))
             }
-            "/watches" if self.desk.known.watches => {
-                let (view, known) = (self.view(), watches::look(self.desk).await);
+            "/watches" if self.web.settings.watches => {
+                let (view, known) = (self.view(), watches::overview(self.web).await);
                 let page = WatchesPage { view: &view, known: &known, filter: &self.filter() };
                 self.html(StatusCode::OK, page.whole(self.language))
             }
@@ -181,21 +181,21 @@ impl WebRequest<'_> {
     }
 
     fn must_log_in(&self) -> bool {
-        let page = self.desk.known.desk.page.as_ref();
+        let page = self.web.settings.desk.page.as_ref();
         self.session.is_none() && page.is_some_and(|page| page.login)
     }
 
     /// Metrics reveal as much as the status page. If that needs a login, its addresses serve
     /// metrics only to local clients that do not come through a proxy.
-    fn is_kept_out(&self) -> bool {
-        let is_local = self.visitor.from.is_loopback() && !self.origin.is_proxied;
-        self.visitor.scope.health && self.must_log_in() && !is_local
+    fn denies_metrics(&self) -> bool {
+        let is_local = self.peer.from.is_loopback() && !self.origin.is_proxied;
+        self.peer.scope.health && self.must_log_in() && !is_local
     }
 
     /// For uptime monitors: the HTTP status shows health, and the body lists the problems.
     async fn health(&self) -> WebResponse {
-        self.desk.refresh().await;
-        let problems = match self.desk.status().filter(|(_, age)| *age < UNANSWERED) {
+        self.web.refresh().await;
+        let problems = match self.web.status().filter(|(_, age)| *age < UNRESPONSIVE_AFTER) {
             Some((report, _)) => page::health_problems(&report),
             None => vec!["the engine is not responding".to_owned()],
         };
@@ -216,34 +216,33 @@ impl WebRequest<'_> {
             true => "application/openmetrics-text; version=1.0.0; charset=utf-8",
             false => "text/plain; version=0.0.4; charset=utf-8",
         };
-        plain(StatusCode::OK, kind, metrics::text(self.desk, open).await)
+        plain(StatusCode::OK, kind, metrics::text(self.web, open).await)
     }
 
     /// Sends the changing part of the page whenever it has changed.
     fn follow(&self) -> WebResponse {
         let (sender, pieces) = mpsc::channel(2);
-        let (desk, language) = (self.desk.clone(), self.language);
+        let (web, language) = (self.web.clone(), self.language);
         let session = self.session.clone();
         let key = cookie(&self.head, SESSION).filter(|_| session.is_some()).map(str::to_owned);
-        let mut news = desk.news();
+        let mut changes = web.changes();
         let filter = self.query.contains_key("page").then(|| self.filter());
         tokio::spawn(async move {
             let mut last = String::new();
             loop {
                 // It ends with a logout, and when the user is removed.
                 if let Some(key) = &key
-                    && desk.session(key, USERS_KNOWN).await.is_none()
+                    && web.session(key, USERS_MAX_AGE).await.is_none()
                 {
                     return;
                 }
-                let view = view(&desk, session.as_ref());
+                let view = view(&web, session.as_ref());
                 let part = match &filter {
-                    None => page::part(
-                        &View { balance: balance::report(&desk).await, ..view },
-                        language,
-                    ),
+                    None => {
+                        page::part(&View { balance: balance::report(&web).await, ..view }, language)
+                    }
                     Some(filter) => {
-                        let known = watches::look(&desk).await;
+                        let known = watches::overview(&web).await;
                         WatchesPage { view: &view, known: &known, filter }.part(language)
                     }
                 };
@@ -253,13 +252,14 @@ impl WebRequest<'_> {
                     return;
                 }
                 // Coalesce a burst of changes into one update.
-                tokio::time::sleep(if filter.is_some() { BEAT } else { GATHER }).await;
-                let _ = timeout(BEAT, news.changed()).await;
+                tokio::time::sleep(if filter.is_some() { KEEP_ALIVE } else { UPDATE_INTERVAL })
+                    .await;
+                let _ = timeout(KEEP_ALIVE, changes.changed()).await;
             }
         });
         let mut answer = plain(StatusCode::OK, "text/event-stream", "");
         // nginx would collect the events until its buffer is full.
-        put(&mut answer, HeaderName::from_static("x-accel-buffering"), "no");
+        set_header(&mut answer, HeaderName::from_static("x-accel-buffering"), "no");
         *answer.body_mut() = ResponseBody::Stream(pieces);
         answer
     }
@@ -273,7 +273,7 @@ impl WebRequest<'_> {
         if path == "/login" {
             return self.log_in(get("user"), get("password")).await;
         }
-        let Some(session) = &self.session else { return self.go("/login") };
+        let Some(session) = &self.session else { return self.redirect("/login") };
         if get("token") != session.token {
             return self.refuse(StatusCode::FORBIDDEN, &msg!(web_old_form));
         }
@@ -288,22 +288,25 @@ impl WebRequest<'_> {
         };
         match path {
             "/logout" => {
-                self.desk.logouts.end(session);
-                self.desk.changed();
-                tokio::join!(self.desk.logouts.save(), self.desk.until_shared());
-                let mut answer = self.go("/");
-                put(&mut answer, SET_COOKIE, &format!("{SESSION}=; Max-Age=0; Path=/"));
+                self.web.logouts.end(session);
+                self.web.changed();
+                tokio::join!(self.web.logouts.save(), self.web.until_shared());
+                let mut answer = self.redirect("/");
+                set_header(&mut answer, SET_COOKIE, &format!("{SESSION}=; Max-Age=0; Path=/"));
                 answer
             }
             "/watch" => {
                 let (what, subject) = action.what.split_once(' ').unwrap_or_default();
-                match watches::carry_out(self.desk, &session.user, [what, subject, &get("why")])
-                    .await
+                match watches::execute(self.web, &session.user, [what, subject, &get("why")]).await
                 {
                     Ok(()) => {
-                        let mut answer = self.go("/");
+                        let mut answer = self.redirect("/");
                         let (language, filter) = (self.language.code(), self.filter().query());
-                        put(&mut answer, LOCATION, &format!("/watches?lang={language}{filter}"));
+                        set_header(
+                            &mut answer,
+                            LOCATION,
+                            &format!("/watches?lang={language}{filter}"),
+                        );
                         answer
                     }
                     Err(why) => self.refuse(StatusCode::CONFLICT, &why),
@@ -313,11 +316,11 @@ impl WebRequest<'_> {
                 let text = page::confirm(&self.view(), self.language, &action);
                 self.html(StatusCode::OK, text)
             }
-            "/do" => match commands::carry_out(self.desk, &session.user, &action).await {
+            "/do" => match commands::execute(self.web, &session.user, &action).await {
                 Ok(()) => {
                     // The next request may be for another node.
-                    let mut answer = self.go("/");
-                    put(&mut answer, CONNECTION, "close");
+                    let mut answer = self.redirect("/");
+                    set_header(&mut answer, CONNECTION, "close");
                     answer
                 }
                 Err(why) => self.refuse(StatusCode::CONFLICT, &why),
@@ -328,19 +331,20 @@ impl WebRequest<'_> {
 
     async fn log_in(&self, user: String, password: String) -> WebResponse {
         // Reread, because a user may have been added.
-        let users = self.desk.users(USERS_ASKED).await;
-        let from = match self.origin.client.filter(|_| self.visitor.from.is_loopback()) {
+        let users = self.web.users(USERS_LOGIN_AGE).await;
+        let from = match self.origin.client.filter(|_| self.peer.from.is_loopback()) {
             Some(client) => vec![LoginSource::Client(client), LoginSource::Proxy],
-            None => vec![LoginSource::Client(self.visitor.from)],
+            None => vec![LoginSource::Client(self.peer.from)],
         };
-        let desk = self.desk.clone();
+        let web = self.web.clone();
         // A separate task, so that the attempt counts even if the browser disconnects.
-        let entered = async move { desk.door.enter((&user, password), &from, &users).await };
-        let entered = tokio::spawn(entered).await.unwrap_or(Err(LoginError::Wrong));
-        let (status, why) = match entered {
+        let attempt =
+            async move { web.authenticator.log_in((&user, password), &from, &users).await };
+        let attempt = tokio::spawn(attempt).await.unwrap_or(Err(LoginError::Wrong));
+        let (status, why) = match attempt {
             Ok(session) => {
-                let mut answer = self.go("/");
-                self.set_cookie(&mut answer, SESSION, &session.cookie(&self.desk.keys()));
+                let mut answer = self.redirect("/");
+                self.set_cookie(&mut answer, SESSION, &session.cookie(&self.web.keys()));
                 return answer;
             }
             Err(LoginError::Wrong) => (StatusCode::FORBIDDEN, msg!(page_login_wrong)),
@@ -353,9 +357,9 @@ impl WebRequest<'_> {
     }
 
     fn set_cookie(&self, answer: &mut WebResponse, name: &str, value: &str) {
-        let secure = if self.visitor.secure || self.origin.is_https { "; Secure" } else { "" };
+        let secure = if self.peer.secure || self.origin.is_https { "; Secure" } else { "" };
         let cookie = format!("{name}={value}; Path=/; HttpOnly; SameSite=Strict{secure}");
-        put(answer, SET_COOKIE, &cookie);
+        set_header(answer, SET_COOKIE, &cookie);
     }
 
     fn file(&self, kind: &str, text: &'static str) -> WebResponse {
@@ -369,27 +373,27 @@ impl WebRequest<'_> {
             true => plain(StatusCode::NOT_MODIFIED, kind, ""),
             false => plain(StatusCode::OK, kind, text),
         };
-        put(&mut answer, ETAG, &tag);
-        put(&mut answer, CACHE_CONTROL, "no-cache");
+        set_header(&mut answer, ETAG, &tag);
+        set_header(&mut answer, CACHE_CONTROL, "no-cache");
         answer
     }
 
     fn html(&self, status: StatusCode, text: String) -> WebResponse {
         let mut answer = plain(status, HTML, text);
         // An open page looks for the other nodes' pages when its own address stops answering.
-        let listen = self.desk.known.desk.page.iter().flat_map(|page| &page.listen);
+        let listen = self.web.settings.desk.page.iter().flat_map(|page| &page.listen);
         let ports: String = listen.map(|at| format!(" *:{}", at.port())).collect();
-        put(&mut answer, CONTENT_SECURITY_POLICY, &format!("{POLICY}{ports}"));
+        set_header(&mut answer, CONTENT_SECURITY_POLICY, &format!("{POLICY}{ports}"));
         answer
     }
 
-    fn go(&self, path: &str) -> WebResponse {
+    fn redirect(&self, path: &str) -> WebResponse {
         let mut answer = plain(StatusCode::SEE_OTHER, HTML, "");
         let language = self.query.get("lang").map_or(String::new(), |word| match word.as_str() {
             "es" => "?lang=es".to_owned(),
             _ => "?lang=en".to_owned(),
         });
-        put(&mut answer, LOCATION, &format!("{path}{language}"));
+        set_header(&mut answer, LOCATION, &format!("{path}{language}"));
         answer
     }
 
@@ -398,19 +402,19 @@ impl WebRequest<'_> {
         self.html(status, page::message(self.language, title, why))
     }
 
-    /// Nothing is served here, or not in this way.
-    fn nothing(&self, path: &str) -> WebResponse {
-        if self.visitor.scope.health {
+    /// The response where the page is not served: a certificate error, a redirect to HTTPS, or 404.
+    fn not_served(&self, path: &str) -> WebResponse {
+        if self.peer.scope.health {
             let text = "cannot use the page's certificate: see `latido status`\n";
             return plain(StatusCode::SERVICE_UNAVAILABLE, "text/plain", text);
         }
-        let page = self.desk.known.desk.page.as_ref();
-        let secure = page.is_some_and(|page| page.tls.is_some()) && !self.visitor.secure;
+        let page = self.web.settings.desk.page.as_ref();
+        let secure = page.is_some_and(|page| page.tls.is_some()) && !self.peer.secure;
         let host = self.head.get(HOST).and_then(|value| value.to_str().ok());
         match host.filter(|_| secure) {
             Some(host) => {
                 let mut answer = plain(StatusCode::PERMANENT_REDIRECT, HTML, "");
-                put(&mut answer, LOCATION, &format!("https://{host}{path}"));
+                set_header(&mut answer, LOCATION, &format!("https://{host}{path}"));
                 answer
             }
             None => plain(StatusCode::NOT_FOUND, "text/plain", "not found\n"),
@@ -419,8 +423,8 @@ impl WebRequest<'_> {
 }
 
 /// The data that a page shows to this session.
-fn view(desk: &WebState, session: Option<&Session>) -> View {
-    let mut view = View::of(desk);
+fn view(web: &WebState, session: Option<&Session>) -> View {
+    let mut view = View::of(web);
     if let Some(session) = session {
         (view.user, view.token) = (Some(session.user.clone()), session.token.clone());
     }
@@ -443,13 +447,13 @@ pub(super) fn plain(status: StatusCode, kind: &str, text: impl Into<Bytes>) -> W
         (HeaderName::from_static("x-content-type-options"), "nosniff"),
         (HeaderName::from_static("referrer-policy"), "same-origin"),
     ] {
-        put(&mut answer, name, value);
+        set_header(&mut answer, name, value);
     }
     answer
 }
 
 /// Sets a header; an invalid value is skipped.
-fn put(answer: &mut WebResponse, name: HeaderName, value: &str) {
+fn set_header(answer: &mut WebResponse, name: HeaderName, value: &str) {
     if let Ok(value) = HeaderValue::from_str(value) {
         answer.headers_mut().insert(name, value);
     }
@@ -457,7 +461,7 @@ fn put(answer: &mut WebResponse, name: HeaderName, value: &str) {
 
 /// `None`: the body is too long or timed out.
 async fn read(body: Incoming, most: usize) -> Option<Bytes> {
-    let whole = timeout(PATIENCE, Limited::new(body, most).collect()).await;
+    let whole = timeout(TIMEOUT, Limited::new(body, most).collect()).await;
     Some(whole.ok()?.ok()?.to_bytes())
 }
 

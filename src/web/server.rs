@@ -22,14 +22,14 @@ use tokio::net::{TcpListener, TcpStream};
 use tokio::sync::Notify;
 use tokio::time::{sleep, timeout};
 
-/// Connections at once: in total, and from one address (of IPv6: one network).
+/// Connection limits: in total, and per IPv4 address or IPv6 network.
 const CONNECTIONS: usize = 256;
 const PER_SOURCE: usize = 64;
-/// Whoever has connected has so long to ask for something.
-const PATIENCE: Duration = Duration::from_secs(10);
-/// Between two tries to listen: an address may come later.
-const AGAIN: Duration = Duration::from_secs(3);
-/// Longest head of a request, in bytes.
+/// Timeout for the first byte, the TLS handshake and the request headers.
+const TIMEOUT: Duration = Duration::from_secs(10);
+/// Delay between attempts to bind. The address may appear later.
+const RETRY_DELAY: Duration = Duration::from_secs(3);
+/// Maximum size of the request headers, in bytes.
 const HEAD_MAX: usize = 16 << 10;
 /// The first byte of a TLS connection.
 const HANDSHAKE: u8 = 22;
@@ -37,69 +37,70 @@ const HANDSHAKE: u8 = 22;
 /// What the listeners share.
 #[derive(Clone)]
 struct ServerState {
-    desk: Arc<WebState>,
-    guests: ConnLimiter,
+    web: Arc<WebState>,
+    limiter: ConnLimiter,
 }
 
-/// Serves until the end.
-pub(super) async fn run(desk: Arc<WebState>) {
-    tls::start(&desk);
-    let settings = &desk.known.desk;
-    // Figures are where they are wanted, else where the page is.
-    let figures = settings.metrics.as_ref().map(|metrics| &metrics.listen);
-    let here = |at: &SocketAddr| figures.is_some_and(|own| own.is_empty() || own.contains(at));
+/// Serves until the process exits.
+pub(super) async fn run(web: Arc<WebState>) {
+    tls::start(&web);
+    let settings = &web.settings.desk;
+    // Metrics without their own `listen` use the page's addresses.
+    let metrics_listen = settings.metrics.as_ref().map(|metrics| &metrics.listen);
+    let here =
+        |at: &SocketAddr| metrics_listen.is_some_and(|own| own.is_empty() || own.contains(at));
     let page = |at: &SocketAddr| RouteScope {
         page: true,
         health: true,
         metrics: here(at),
         exchange: true,
     };
-    let places: Vec<SocketAddr> =
+    let page_addresses: Vec<SocketAddr> =
         settings.page.iter().flat_map(|page| page.listen.clone()).collect();
-    let pages = places.iter().map(|at| (*at, page(at)));
+    let pages = page_addresses.iter().map(|at| (*at, page(at)));
     let alone = RouteScope { page: false, health: false, metrics: true, exchange: true };
-    let own = figures.into_iter().flat_map(|own| match &own[..] {
+    let own = metrics_listen.into_iter().flat_map(|own| match &own[..] {
         [] if settings.page.is_none() => Page::usual_listen(),
         own => own.to_vec(),
     });
-    let own = own.filter(|at| !places.contains(at));
+    let own = own.filter(|at| !page_addresses.contains(at));
     let wanted: Vec<(SocketAddr, RouteScope)> = pages.chain(own.map(|at| (at, alone))).collect();
-    let guests = ConnLimiter::new(CONNECTIONS, PER_SOURCE);
-    let house = ServerState { desk: desk.clone(), guests };
+    let limiter = ConnLimiter::new(CONNECTIONS, PER_SOURCE);
+    let shared = ServerState { web: web.clone(), limiter };
     for (address, scope) in &wanted {
         let both =
             wanted.iter().any(|(other, _)| other.is_ipv4() && other.port() == address.port());
-        tokio::spawn(listen(house.clone(), *address, *scope, both));
+        tokio::spawn(listen(shared.clone(), *address, *scope, both));
     }
-    tokio::spawn(own_addresses::follow(desk.clone(), places));
-    meet(house, wanted.into_iter().map(|(at, _)| at).collect()).await;
+    tokio::spawn(own_addresses::follow(web.clone(), page_addresses));
+    listen_for_peers(shared, wanted.into_iter().map(|(at, _)| at).collect()).await;
 }
 
-/// Listens for the other desks where their nodes send heartbeats to. `served`: these
-/// listeners serve them already, and could not bind beside another one.
-async fn meet(house: ServerState, served: Vec<SocketAddr>) {
+/// Listens for peers on each local address that faces one. Skips addresses covered by the listeners
+/// in `served`, which would then fail to bind.
+async fn listen_for_peers(shared: ServerState, served: Vec<SocketAddr>) {
     let scope = RouteScope { page: false, health: false, metrics: false, exchange: true };
     let mut known: BTreeSet<IpAddr> = BTreeSet::new();
     loop {
-        let status = house.desk.status();
+        let status = shared.web.status();
         let nodes = status.iter().flat_map(|(report, _)| &report.nodes);
         for peer in nodes.filter_map(|node| node.address.as_deref()) {
             if let Some(own) = towards(peer).filter(|own| known.insert(*own)) {
                 let address = SocketAddr::new(own, PAGE_PORT);
                 let covers =
-                    |at: &SocketAddr| at.port() == PAGE_PORT && own_addresses::takes(at, own);
+                    |at: &SocketAddr| at.port() == PAGE_PORT && own_addresses::accepts(at, own);
                 if !served.iter().any(covers)
                     && let Ok(listener) = bind(address, true)
                 {
-                    tokio::spawn(serve(house.clone(), listener, scope));
+                    tokio::spawn(serve(shared.clone(), listener, scope));
                 }
             }
         }
-        sleep(AGAIN).await;
+        sleep(RETRY_DELAY).await;
     }
 }
 
-/// This machine's address on the way to another one. No packet is sent.
+/// The source address for packets to `peer`. No packet is sent.
 fn towards(peer: &str) -> Option<IpAddr> {
     let peer: IpAddr = peer.parse().ok()?;
     let any: SocketAddr = match peer {
@@ -111,15 +112,15 @@ fn towards(peer: &str) -> Option<IpAddr> {
     socket.local_addr().ok().map(|own| own.ip()).filter(|own| !own.is_loopback())
 }
 
-async fn listen(house: ServerState, address: SocketAddr, scope: RouteScope, only_v6: bool) {
+async fn listen(shared: ServerState, address: SocketAddr, scope: RouteScope, only_v6: bool) {
     loop {
         let bound = bind(address, only_v6);
         let why = bound.as_ref().err().map(|error| msg!(web_cannot_listen, address, error));
-        house.desk.set_unserved(&address.to_string(), why).await;
+        shared.web.set_unserved(&address.to_string(), why).await;
         if let Ok(listener) = bound {
-            return serve(house, listener, scope).await;
+            return serve(shared, listener, scope).await;
         }
-        sleep(AGAIN).await;
+        sleep(RETRY_DELAY).await;
     }
 }
 
@@ -135,17 +136,17 @@ pub(super) fn bind(address: SocketAddr, only_v6: bool) -> io::Result<TcpListener
     TcpListener::from_std(socket.into())
 }
 
-async fn serve(house: ServerState, listener: TcpListener, scope: RouteScope) {
-    let guests = house.guests.clone();
-    let attend = move |stream, permit, from| attend(house.clone(), stream, (permit, from), scope);
-    accept(listener, guests, attend).await;
+async fn serve(shared: ServerState, listener: TcpListener, scope: RouteScope) {
+    let limiter = shared.limiter.clone();
+    let handle = move |stream, permit, from| handle(shared.clone(), stream, (permit, from), scope);
+    accept(listener, limiter, handle).await;
 }
 
-/// Accepts connections within the limits of `guests`, and runs `attend` for each.
+/// Accepts connections within the limits of `limiter`, and runs `handle` for each.
 pub(super) async fn accept<F: Future<Output = ()> + Send + 'static>(
     listener: TcpListener,
-    guests: ConnLimiter,
-    attend: impl Fn(TcpStream, ConnPermit, IpAddr) -> F,
+    limiter: ConnLimiter,
+    handle: impl Fn(TcpStream, ConnPermit, IpAddr) -> F,
 ) {
     loop {
         match listener.accept().await {
@@ -153,9 +154,9 @@ pub(super) async fn accept<F: Future<Output = ()> + Send + 'static>(
                 let (from, evicted) = (network(from.ip()), Arc::new(Notify::new()));
                 let evict = evicted.clone();
                 let evict = Box::new(move || evict.notify_one());
-                // No room: it is closed at once.
-                if let Some(permit) = guests.admit(Some(from), Some(evict)) {
-                    let work = attend(stream, permit, from);
+                // A connection over the limit is closed.
+                if let Some(permit) = limiter.admit(Some(from), Some(evict)) {
+                    let work = handle(stream, permit, from);
                     tokio::spawn(async move {
                         tokio::select! {
                             () = work => {}
@@ -164,54 +165,54 @@ pub(super) async fn accept<F: Future<Output = ()> + Send + 'static>(
                     });
                 }
             }
-            // No descriptor is left: some of the guests leave soon.
+            // Probably a temporary lack of file descriptors.
             Err(_) => sleep(Duration::from_millis(100)).await,
         }
     }
 }
 
-async fn attend(
-    house: ServerState,
+async fn handle(
+    shared: ServerState,
     stream: TcpStream,
     (permit, from): (ConnPermit, IpAddr),
     scope: RouteScope,
 ) {
     let _ = stream.set_nodelay(true);
     let mut first = [0];
-    let came = timeout(PATIENCE, stream.peek(&mut first)).await;
+    let came = timeout(TIMEOUT, stream.peek(&mut first)).await;
     if !matches!(came, Ok(Ok(1))) {
         return;
     }
-    let desk = house.desk;
-    let by_tls = desk.known.desk.page.as_ref().is_some_and(|page| page.tls.is_some());
-    // Without its certificate the page would expose passwords; everything else goes on.
-    let usable = !by_tls || desk.certificate.is_usable();
+    let web = shared.web;
+    let by_tls = web.settings.desk.page.as_ref().is_some_and(|page| page.tls.is_some());
+    // Without its certificate the page would expose passwords. Other routes stay available.
+    let usable = !by_tls || web.certificate.is_usable();
     let scope = RouteScope { page: scope.page && usable, ..scope };
     let port = stream.local_addr().map_or(PAGE_PORT, |own| own.port());
     let peer = HttpPeer { from, port, scope, secure: false };
-    match desk.certificate.acceptor().filter(|_| scope.health || scope.metrics) {
+    match web.certificate.acceptor().filter(|_| scope.health || scope.metrics) {
         Some(tls) if first[0] == HANDSHAKE => {
-            if let Ok(Ok(stream)) = timeout(PATIENCE, tls.accept(stream)).await {
-                answer(desk, stream, permit, HttpPeer { secure: true, ..peer }).await;
+            if let Ok(Ok(stream)) = timeout(TIMEOUT, tls.accept(stream)).await {
+                answer(web, stream, permit, HttpPeer { secure: true, ..peer }).await;
             }
         }
-        // The other desks seal what they say by themselves.
+        // Peers may use plain HTTP, because their messages are already encrypted.
         _ if by_tls && scope.page => {
-            answer(desk, stream, permit, HttpPeer { scope: scope.without_tls(), ..peer }).await;
+            answer(web, stream, permit, HttpPeer { scope: scope.without_tls(), ..peer }).await;
         }
-        _ => answer(desk, stream, permit, peer).await,
+        _ => answer(web, stream, permit, peer).await,
     }
 }
 
 async fn answer(
-    desk: Arc<WebState>,
+    web: Arc<WebState>,
     stream: impl ByteStream + 'static,
     permit: ConnPermit,
-    visitor: HttpPeer,
+    peer: HttpPeer,
 ) {
     let route = move |request| {
-        let desk = desk.clone();
-        async move { routes::answer(&desk, visitor, request).await }
+        let web = web.clone();
+        async move { routes::answer(&web, peer, request).await }
     };
     serve_connection(stream, permit, route).await;
 }
@@ -228,7 +229,7 @@ pub(super) async fn serve_connection<F: Future<Output = WebResponse>>(
         async { Ok::<_, Infallible>(response.await) }
     });
     let mut server = http1::Builder::new();
-    server.timer(TokioTimer::new()).header_read_timeout(PATIENCE).max_buf_size(HEAD_MAX);
-    // Whoever breaks off or babbles is gone: nobody is to be told.
+    server.timer(TokioTimer::new()).header_read_timeout(TIMEOUT).max_buf_size(HEAD_MAX);
+    // Disconnects and malformed requests are not worth logging.
     let _ = server.serve_connection(TokioIo::new(stream), service).await;
 }

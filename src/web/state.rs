@@ -1,5 +1,4 @@
-//! The web companion's state: of this node from its engine, of the others from their web
-//! companions.
+//! The web companion's shared state: this node's status and events, and those of its peers.
 use super::balance::BalanceCache;
 use super::ddns::DdnsState;
 use super::engine::EngineClient;
@@ -25,16 +24,16 @@ use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
 use tokio::sync::{broadcast, mpsc, watch};
 
-/// While nobody looks, the state is asked for as seldom as this, if nothing happens.
-const IDLE: Duration = Duration::from_secs(10);
-/// While somebody does, or a group is not served.
-const WATCHED: Duration = Duration::from_secs(1);
-/// A status of this age is the present.
+/// Status polling interval when no page is open and all groups are served.
+const IDLE_POLL: Duration = Duration::from_secs(10);
+/// Status polling interval otherwise.
+const ACTIVE_POLL: Duration = Duration::from_secs(1);
+/// A status younger than this is not refreshed.
 const FRESH: Duration = Duration::from_millis(500);
-/// So long the page shows what could not be done.
-const REFUSED: Duration = Duration::from_secs(60);
-/// Another node that answers has our news after so long.
-const SHARED: Duration = Duration::from_secs(2);
+/// How long the page shows a refused command.
+const REFUSAL_SHOWN: Duration = Duration::from_secs(60);
+/// How long to wait for the peers to confirm a change.
+const SHARE_TIMEOUT: Duration = Duration::from_secs(2);
 /// Records of one node that are kept in memory.
 pub(super) const RECORDS_MAX: usize = 4000;
 
@@ -43,119 +42,117 @@ pub(super) type Users = Arc<[(String, String)]>;
 
 /// Everything that the tasks share.
 pub(super) struct WebState {
-    /// What it works by.
-    pub(super) known: DeskReport,
+    /// The settings received from the engine at start-up.
+    pub(super) settings: DeskReport,
     pub(super) engine: EngineClient,
     /// The cluster as this node sees it.
     status: Mutex<Option<(Arc<Report>, Instant)>>,
-    /// When each group got its health, in seconds since 1970.
+    /// When each group's health last changed, in Unix seconds.
     pub(super) health_since: Mutex<BTreeMap<String, f64>>,
-    /// What this node has noted, oldest first.
+    /// This node's history, oldest first.
     own: Mutex<Vec<Record>>,
-    /// The number of the last one, as the engine says it: the old ones take a moment to arrive.
-    noted: Mutex<Option<u64>>,
+    /// The number of the engine's last event. At start-up, `own` takes a moment to catch up.
+    last_event: Mutex<Option<u64>>,
     /// The other nodes, by their names.
     others: Mutex<BTreeMap<String, PeerState>>,
-    /// Grows with everything that a page could show.
-    news: watch::Sender<u64>,
-    /// Grows with what the other desks do not know yet.
-    own_news: watch::Sender<u64>,
-    /// Words by which other desks give orders.
-    pub(super) tickets: OneTimeTokens,
-    /// Each event once, as soon as it is known here, whoever has noted it.
+    /// Counts the changes that may affect a page.
+    changes: watch::Sender<u64>,
+    /// Counts the changes that the peers must receive.
+    own_changes: watch::Sender<u64>,
+    /// The tokens with which peers send commands.
+    pub(super) tokens: OneTimeTokens,
+    /// Broadcasts each new event of any node once.
     events: broadcast::Sender<Arc<Record>>,
-    /// What people were told, and what they have acknowledged.
-    pub(super) notices: Notifier,
-    /// Names in the Internet, and who was told what of them.
+    pub(super) notifier: Notifier,
     pub(super) names: DdnsState,
-    /// How the watched services were a moment ago.
     pub(super) watches: OverviewCache,
     pub(super) balance: BalanceCache,
-    /// Lets people in.
-    pub(super) door: Authenticator,
+    pub(super) authenticator: Authenticator,
     /// Sessions that were ended, on any node.
     pub(super) logouts: Logouts,
     users: Mutex<(Users, Instant)>,
-    /// They change without a new process, and are asked for together with the users.
+    /// Reloaded together with `users`.
     keys: Mutex<Vec<(u8, [u8; 32])>>,
-    /// The files of the page's certificate, which are asked for with them, too.
+    /// The page's certificate and key, also reloaded with `users`.
     pem: Mutex<PemFiles>,
     /// The certificate in use.
     pub(super) certificate: PageCertificate,
-    /// This node's own addresses of the page.
+    /// The page's addresses that stay with this node.
     pub(super) own_pages: Mutex<Vec<SocketAddr>>,
-    /// What is not served, by address or subject, and why.
+    /// Errors that prevent serving the page, by listening address or subject.
     unserved: Mutex<BTreeMap<String, Message>>,
-    /// When [`WebState::refresh`] has asked last.
+    /// When [`WebState::refresh`] last queried the engine.
     refreshed: tokio::sync::Mutex<Option<Instant>>,
-    /// What could not be done, and when.
+    /// The last refusal of a delayed command, and its time.
     refused: Mutex<Option<(Message, Instant)>>,
     counts: Mutex<EventCounts>,
-    pub(super) counted: StatsCache,
+    pub(super) stats_cache: StatsCache,
 }
 
-/// What has happened on this node since the desk was started.
+/// Counters of this node's events since the companion started.
 #[derive(Default)]
 struct EventCounts {
     /// By event and group.
     events: BTreeMap<(String, String), u64>,
-    /// By group: for how many seconds nobody served it.
+    /// Seconds of downtime, by group.
     lost: BTreeMap<String, f64>,
 }
 
-/// What is known of another node by its desk.
+/// The state of a peer, as received from its web companion.
 #[derive(Clone, Default)]
 pub(super) struct PeerState {
-    /// What it said last, and when.
-    pub(super) said: Option<(Arc<PeerUpdate>, Instant)>,
-    /// What it has noted, by our clock, oldest first.
+    /// Its latest update, and when that arrived.
+    pub(super) last_update: Option<(Arc<PeerUpdate>, Instant)>,
+    /// Its history, converted to our clock, oldest first.
     pub(super) records: Vec<Record>,
-    /// The count of our news that it has confirmed.
+    /// The last value of our change counter that it has confirmed.
     pub(super) has_seen: u64,
-    /// Why its desk is not reached.
-    pub(super) trouble: Option<Message>,
-    /// Where it has answered.
+    /// Why it is unreachable.
+    pub(super) error: Option<Message>,
+    /// The last address at which it replied.
     pub(super) place: Option<SocketAddr>,
-    /// Where another one has answered in its place.
-    pub(super) strangers: Vec<SocketAddr>,
+    /// Addresses at which a different node replied.
+    pub(super) wrong_addresses: Vec<SocketAddr>,
 }
 
 impl PeerState {
-    /// Whether its desk has answered lately.
-    pub(super) fn is_there(&self) -> bool {
-        let heard = self.said.as_ref().map(|(_, at)| at.elapsed());
-        heard.is_some_and(|ago| ago < super::exchange::SILENT)
+    /// Whether it has replied recently.
+    pub(super) fn is_reachable(&self) -> bool {
+        let heard = self.last_update.as_ref().map(|(_, at)| at.elapsed());
+        heard.is_some_and(|ago| ago < super::exchange::SILENT_AFTER)
     }
 }
 
 impl WebState {
-    pub(super) fn new(known: DeskReport, engine: EngineClient) -> WebState {
-        let names = known.nodes.iter().filter(|node| **node != known.node);
+    pub(super) fn new(settings: DeskReport, engine: EngineClient) -> WebState {
+        let names = settings.nodes.iter().filter(|node| **node != settings.node);
         let others = names.map(|node| (node.clone(), PeerState::default())).collect();
-        let (notices, door) = (Notifier::new(&known), Authenticator::default());
-        let names = DdnsState::new(&known);
-        let users = Mutex::new((known.users.clone().into(), Instant::now()));
+        let (notifier, authenticator) = (Notifier::new(&settings), Authenticator::default());
+        let names = DdnsState::new(&settings);
+        let users = Mutex::new((settings.users.clone().into(), Instant::now()));
         WebState {
-            keys: Mutex::new(known.keys.clone()),
-            pem: Mutex::new(PemFiles::of(&known)),
-            logouts: Logouts::load(&known.place),
-            known,
+            keys: Mutex::new(settings.keys.clone()),
+            pem: Mutex::new(PemFiles::of(&settings)),
+            logouts: Logouts::load(&settings.place),
+            settings,
             engine,
             status: Mutex::default(),
             health_since: Mutex::default(),
             own: Mutex::default(),
-            noted: Mutex::default(),
+            last_event: Mutex::default(),
             others: Mutex::new(others),
-            news: watch::Sender::new(0),
-            // Another number after each start of this process: the others count from it.
-            own_news: watch::Sender::new(u64::from_le_bytes(latido_platform::seal::random()) >> 16),
-            tickets: OneTimeTokens::default(),
+            changes: watch::Sender::new(0),
+            // Start at a random value, so that the peers see a restart as a change.
+            own_changes: watch::Sender::new(
+                u64::from_le_bytes(latido_platform::seal::random()) >> 16,
+            ),
+            tokens: OneTimeTokens::default(),
             events: broadcast::Sender::new(1024),
-            notices,
+            notifier,
             names,
             watches: OverviewCache::default(),
             balance: BalanceCache::default(),
-            door,
+            authenticator,
             users,
             certificate: PageCertificate::default(),
             own_pages: Mutex::default(),
@@ -163,41 +160,40 @@ impl WebState {
             refreshed: tokio::sync::Mutex::default(),
             refused: Mutex::default(),
             counts: Mutex::default(),
-            counted: StatsCache::default(),
+            stats_cache: StatsCache::default(),
         }
     }
 
-    /// This node.
     pub(super) fn node(&self) -> &str {
-        &self.known.node
+        &self.settings.node
     }
 
-    /// Changes whenever a page could show something else.
-    pub(super) fn news(&self) -> watch::Receiver<u64> {
-        self.news.subscribe()
+    /// Subscribes to changes that may affect a page.
+    pub(super) fn changes(&self) -> watch::Receiver<u64> {
+        self.changes.subscribe()
     }
 
-    /// Changes when the other desks should hear of something.
-    pub(super) fn own_news(&self) -> watch::Receiver<u64> {
-        self.own_news.subscribe()
+    /// Subscribes to changes that the peers must receive.
+    pub(super) fn own_changes(&self) -> watch::Receiver<u64> {
+        self.own_changes.subscribe()
     }
 
-    /// Something has changed here, which the other desks should know, too.
+    /// Signals a local change to open pages and to the peers.
     pub(super) fn changed(&self) {
-        self.own_news.send_modify(|count| *count += 1);
-        self.changed_elsewhere();
+        self.own_changes.send_modify(|count| *count += 1);
+        self.update_pages();
     }
 
-    /// Another desk has said something.
-    pub(super) fn changed_elsewhere(&self) {
-        self.news.send_modify(|count| *count += 1);
+    /// Signals a change to open pages only.
+    pub(super) fn update_pages(&self) {
+        self.changes.send_modify(|count| *count += 1);
     }
 
-    /// Has the engine do something; what it answers.
+    /// Sends a command to the engine.
     pub(super) async fn order(&self, order: &ControlRequest) -> ControlReply {
         let answer = self.engine.order(order).await;
-        // What has changed is on the page at once.
-        self.look().await;
+        // Show its effect on the page immediately.
+        self.fetch_status().await;
         answer
     }
 
@@ -208,27 +204,28 @@ impl WebState {
         self.order(&ControlRequest { event, ..ControlRequest::of(Order::Note) }).await;
     }
 
-    /// The files of the page's certificate, as they were at most so long ago.
-    pub(super) async fn pem(&self, oldest: Duration) -> PemFiles {
-        self.users(oldest).await;
+    /// The page's certificate and key, reloaded if older than `max_age`.
+    pub(super) async fn pem(&self, max_age: Duration) -> PemFiles {
+        self.users(max_age).await;
         lock(&self.pem).clone()
     }
 
-    /// Each node's own addresses of the page, as far as they were ever known.
+    /// The last known page addresses of each node.
     pub(super) fn pages(&self) -> Vec<(String, SocketAddr)> {
         let mut all: Vec<_> =
             lock(&self.own_pages).iter().map(|at| (self.node().to_owned(), *at)).collect();
         for (node, other) in lock(&self.others).iter() {
-            let pages = other.said.iter().flat_map(|(words, _)| &words.pages);
+            let pages = other.last_update.iter().flat_map(|(update, _)| &update.pages);
             all.extend(pages.map(|at| (node.clone(), *at)));
         }
         all
     }
 
-    /// Who may log in, as it was known at most so long ago: `latido page user` changes it.
-    pub(super) async fn users(&self, oldest: Duration) -> Users {
+    /// The users, which `latido page user` may change. If they are older than `max_age`, reloads
+    /// them together with the keys and the certificate.
+    pub(super) async fn users(&self, max_age: Duration) -> Users {
         let (known, at) = lock(&self.users).clone();
-        if at.elapsed() <= oldest {
+        if at.elapsed() <= max_age {
             return known;
         }
         let report = self.engine.ask::<DeskReport>(&engine_requests::request()).await;
@@ -241,38 +238,38 @@ impl WebState {
         users
     }
 
-    /// The session of a cookie, unless it is over.
-    pub(super) async fn session(&self, cookie: &str, oldest: Duration) -> Option<Session> {
-        let users = self.users(oldest).await;
+    /// The session in a cookie, unless it has expired or was logged out.
+    pub(super) async fn session(&self, cookie: &str, max_age: Duration) -> Option<Session> {
+        let users = self.users(max_age).await;
         Session::read(cookie, &self.keys(), &users).filter(|it| !self.logouts.has_ended(it))
     }
 
-    /// Waits a moment at most until the nodes that answer have all our news.
+    /// Waits briefly until all reachable peers have confirmed our latest change.
     pub(super) async fn until_shared(&self) {
-        let (news, begun) = (*self.own_news.borrow(), Instant::now());
-        let lacks = |other: &PeerState| other.is_there() && other.has_seen < news;
-        while lock(&self.others).values().any(lacks) && begun.elapsed() < SHARED {
+        let (changes, begun) = (*self.own_changes.borrow(), Instant::now());
+        let lacks = |other: &PeerState| other.is_reachable() && other.has_seen < changes;
+        while lock(&self.others).values().any(lacks) && begun.elapsed() < SHARE_TIMEOUT {
             tokio::time::sleep(Duration::from_millis(10)).await;
         }
     }
 
-    /// By which the desks know each other and their visitors, as of the last [`WebState::users`].
+    /// The keys for peer messages and session cookies, as of the last [`WebState::users`].
     pub(super) fn keys(&self) -> Vec<(u8, [u8; 32])> {
         lock(&self.keys).clone()
     }
 
-    /// Opens what another desk has sealed, also with a key that was added a moment ago. One that
-    /// was retired opens nothing after [`IDLE`].
+    /// Decrypts a peer's message, reloading the keys if that fails. A retired key stops working
+    /// within [`IDLE_POLL`].
     pub(super) async fn open(&self, purpose: &[u8], sealed: &[u8]) -> Option<Vec<u8>> {
-        self.users(IDLE).await;
+        self.users(IDLE_POLL).await;
         if let Some(text) = open(&self.keys(), purpose, sealed) {
             return Some(text);
         }
-        self.users(WATCHED).await;
+        self.users(ACTIVE_POLL).await;
         open(&self.keys(), purpose, sealed)
     }
 
-    /// The number of the last event that is known of each node.
+    /// The number of each node's last known event.
     pub(super) fn last_known(&self) -> Vec<u64> {
         let last = |records: &[Record]| records.last().map_or(0, |record| record.number);
         let others = lock(&self.others);
@@ -285,8 +282,8 @@ impl WebState {
         !lock(&self.users).0.is_empty()
     }
 
-    /// How often each event has happened here, by its group.
-    pub(super) fn happened(&self) -> BTreeMap<(String, String), u64> {
+    /// The number of local events, by type and group.
+    pub(super) fn event_counts(&self) -> BTreeMap<(String, String), u64> {
         lock(&self.counts).events.clone()
     }
 
@@ -299,7 +296,7 @@ impl WebState {
         let mut counts = lock(&self.counts);
         for record in records {
             let group = record.group.clone().unwrap_or_default();
-            // Every node notes the end of an outage; it counts where the group is served again.
+            // Every node records the end of an outage, but only the owner counts it.
             let is_end = record.event == "health" && record.cause.as_deref() == Some("serving");
             let is_here = record.peer.as_deref() == Some(self.node());
             if let Some(lost) = record.lost_ms.filter(|_| is_end && is_here) {
@@ -309,7 +306,7 @@ impl WebState {
         }
     }
 
-    /// Why something is not served as configured; `None`: it is. `latido status` lists all of it.
+    /// Sets or clears an error that prevents serving the page. `latido status` lists them.
     pub(super) async fn set_unserved(&self, subject: &str, why: Option<Message>) {
         let all: Vec<Message> = {
             let mut all = lock(&self.unserved);
@@ -331,43 +328,43 @@ impl WebState {
         }
     }
 
-    /// Somebody has asked for something that cannot be done: the page says so for a while.
+    /// Shows the refusal of a command on the page for a while.
     pub(super) fn refuse(&self, why: Message) {
         *lock(&self.refused) = Some((why, Instant::now()));
-        self.changed_elsewhere();
+        self.update_pages();
     }
 
-    /// What is wrong with the desk itself, each with what to do.
+    /// The companion's own problems, with their remedies.
     pub(super) fn troubles(&self) -> Vec<Message> {
-        let refused = lock(&self.refused).clone().filter(|(_, at)| at.elapsed() < REFUSED);
+        let refused = lock(&self.refused).clone().filter(|(_, at)| at.elapsed() < REFUSAL_SHOWN);
         let mut all: Vec<Message> = refused.map(|(why, _)| why).into_iter().collect();
-        all.extend(self.known.troubles.iter().map(|text| self.known.messages.get(text)));
+        all.extend(self.settings.troubles.iter().map(|text| self.settings.messages.get(text)));
         let others = lock(&self.others);
-        all.extend(others.iter().filter(|(_, other)| !other.is_there()).filter_map(
+        all.extend(others.iter().filter(|(_, other)| !other.is_reachable()).filter_map(
             |(name, other)| {
-                let why = other.trouble.as_ref().filter(|why| !why.is_empty())?;
+                let why = other.error.as_ref().filter(|why| !why.is_empty())?;
                 Some(msg!(web_peer_unreachable, node = name, why))
             },
         ));
         all
     }
 
-    /// The number of the last event of this node's history; `None`: the engine has not said it yet.
-    pub(super) fn noted(&self) -> Option<u64> {
-        *lock(&self.noted)
+    /// The number of the engine's last event, or `None` before its first report.
+    pub(super) fn last_event(&self) -> Option<u64> {
+        *lock(&self.last_event)
     }
 
     /// Whether the history from before this process has arrived.
     pub(super) fn has_history(&self) -> bool {
-        self.noted().is_some_and(|last| self.last_own() >= last)
+        self.last_event().is_some_and(|last| self.last_own() >= last)
     }
 
-    /// The number of the last event of this node that is known here.
+    /// The number of the last event received from the engine.
     fn last_own(&self) -> u64 {
         lock(&self.own).last().map_or(0, |record| record.number)
     }
 
-    /// Events from now on, each as soon as it is known here.
+    /// Subscribes to new events of all nodes.
     pub(super) fn events(&self) -> broadcast::Receiver<Arc<Record>> {
         self.events.subscribe()
     }
@@ -377,26 +374,25 @@ impl WebState {
         lock(&self.status).as_ref().map(|(report, at)| (report.clone(), at.elapsed()))
     }
 
-    /// What this node has noted after this number, at most so many.
+    /// Up to `most` local records after `number`.
     pub(super) fn own_since(&self, number: u64, most: usize) -> Vec<Record> {
         let own = lock(&self.own);
         own.iter().filter(|record| record.number > number).take(most).cloned().collect()
     }
 
-    /// What all nodes have noted, oldest first.
+    /// The merged history of all nodes, oldest first.
     pub(super) fn history(&self) -> Vec<Record> {
         let own = lock(&self.own).clone();
         let others = lock(&self.others);
         history::merge(std::iter::once(own).chain(others.values().map(|one| one.records.clone())))
     }
 
-    /// The other nodes.
     pub(super) fn others(&self) -> BTreeMap<String, PeerState> {
         lock(&self.others).clone()
     }
 
-    /// Changes what is known of another node.
-    pub(super) fn with_other<T>(
+    /// Runs `work` on a peer's state. Returns `None` for an unknown node.
+    pub(super) fn with_peer<T>(
         &self,
         node: &str,
         work: impl FnOnce(&mut PeerState) -> T,
@@ -404,39 +400,40 @@ impl WebState {
         lock(&self.others).get_mut(node).map(work)
     }
 
-    /// Tells the other tasks of new records, whoever has noted them.
-    pub(super) fn tell(&self, records: &[Record]) {
+    /// Passes new records to the other tasks.
+    pub(super) fn broadcast(&self, records: &[Record]) {
         for record in records {
-            // Nobody listens: as good.
+            // This fails only if there is no subscriber.
             let _ = self.events.send(Arc::new(record.clone()));
         }
     }
 
-    /// Makes [`WebState::status`] the present. However many call, the engine is asked at most once
-    /// in half a second; if it does not answer, the status keeps its age.
+    /// Updates [`WebState::status`], querying the engine at most twice a second. If it does not
+    /// reply, the old status remains.
     pub(super) async fn refresh(&self) {
         let mut asked = self.refreshed.lock().await;
         let is_fresh = self.status().is_some_and(|(_, age)| age < FRESH);
         if !is_fresh && asked.is_none_or(|at| at.elapsed() >= FRESH) {
-            self.look().await;
+            self.fetch_status().await;
             *asked = Some(Instant::now());
         }
     }
 
     /// Whether every group is serving, or stopped on purpose.
-    fn is_calm(&self) -> bool {
+    fn is_all_served(&self) -> bool {
         self.status().is_some_and(|(report, _)| {
             let mut states = report.groups.iter().map(|group| group.health.state.known());
             states.all(|state| matches!(state, Some(HealthState::Serving | HealthState::Stopped)))
         })
     }
 
-    /// Asks the engine how everything is.
-    async fn look(&self) {
+    async fn fetch_status(&self) {
         let Ok(report) = self.engine.ask::<Report>(&engine_requests::status()).await else {
             return;
         };
-        super::resolve::set_spare(report.uplinks.as_ref().and_then(|ways| ways.name_server));
+        super::resolve::set_fallback(
+            report.uplinks.as_ref().and_then(|uplinks| uplinks.name_server),
+        );
         for group in &report.groups {
             let (mut all, since) = (lock(&self.health_since), now() - group.health.since_s as f64);
             if all.get(&group.name).is_none_or(|known| (known - since).abs() >= JITTER) {
@@ -448,7 +445,7 @@ impl WebState {
     }
 
     fn take(&self, events: &EventsReport) {
-        *lock(&self.noted) = Some(events.last);
+        *lock(&self.last_event) = Some(events.last);
         let mut own = lock(&self.own);
         own.extend(events.events.iter().cloned());
         history::settle_times(&mut own);
@@ -457,24 +454,24 @@ impl WebState {
     }
 }
 
-/// Keeps up with the engine until it ends.
-pub(super) async fn follow(desk: Arc<WebState>, mut events: mpsc::Receiver<EventsReport>) {
-    if desk.engine.follow(&engine_requests::events(0)).await.is_err() {
+/// Follows the engine's events and status until it exits.
+pub(super) async fn follow(web: Arc<WebState>, mut events: mpsc::Receiver<EventsReport>) {
+    if web.engine.follow(&engine_requests::events(0)).await.is_err() {
         return;
     }
     let mut old = true;
-    desk.look().await;
+    web.fetch_status().await;
     loop {
-        let is_idle = desk.news.receiver_count() == 0 && desk.is_calm();
-        let patience = if is_idle { IDLE } else { WATCHED };
-        match tokio::time::timeout(patience, events.recv()).await {
+        let is_idle = web.changes.receiver_count() == 0 && web.is_all_served();
+        let interval = if is_idle { IDLE_POLL } else { ACTIVE_POLL };
+        match tokio::time::timeout(interval, events.recv()).await {
             Ok(None) => return,
             Ok(Some(batch)) => {
-                desk.take(&batch);
-                // What has happened before this process began is no news.
+                web.take(&batch);
+                // Do not count or broadcast events from before this process started.
                 if !old && !batch.events.is_empty() {
-                    desk.count(&batch.events);
-                    desk.tell(&batch.events);
+                    web.count(&batch.events);
+                    web.broadcast(&batch.events);
                 }
                 old &= batch.more;
                 if batch.more {
@@ -483,6 +480,6 @@ pub(super) async fn follow(desk: Arc<WebState>, mut events: mpsc::Receiver<Event
             }
             Err(_) => {}
         }
-        desk.look().await;
+        web.fetch_status().await;
     }
 }

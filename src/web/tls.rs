@@ -36,7 +36,7 @@ pub(super) fn provider() -> Arc<rustls::crypto::CryptoProvider> {
 pub(super) struct PemFiles(Result<(String, String), Message>);
 
 impl PemFiles {
-    /// The configured ones.
+    /// The configured certificate and key.
     pub(super) fn of(report: &DeskReport) -> PemFiles {
         let texts = report.certificate.clone().unwrap_or_default();
         PemFiles(report.certificate_error.clone().map_or(Ok(texts), Err))
@@ -56,7 +56,7 @@ impl PemFiles {
             .and_then(|begun| begun.with_no_client_auth().with_single_cert(chain, key))
             .map_err(|error| error.to_string())?;
         let acceptor = TlsAcceptor::from(Arc::new(settings));
-        Ok(LoadedCertificate { acceptor, expires, stands_in: false })
+        Ok(LoadedCertificate { acceptor, expires, is_fallback: false })
     }
 }
 
@@ -67,7 +67,7 @@ struct LoadedCertificate {
     expires: Option<i64>,
     /// It is the self-signed fallback for metrics and `/health`, while the configured one is
     /// unusable.
-    stands_in: bool,
+    is_fallback: bool,
 }
 
 /// The certificate in use.
@@ -75,14 +75,13 @@ struct LoadedCertificate {
 pub(super) struct PageCertificate(Mutex<Option<LoadedCertificate>>);
 
 impl PageCertificate {
-    /// The TLS acceptor.
     pub(super) fn acceptor(&self) -> Option<TlsAcceptor> {
         lock(&self.0).as_ref().map(|loaded| loaded.acceptor.clone())
     }
 
     /// Whether the page may be served with it.
     pub(super) fn is_usable(&self) -> bool {
-        lock(&self.0).as_ref().is_some_and(|loaded| !loaded.stands_in)
+        lock(&self.0).as_ref().is_some_and(|loaded| !loaded.is_fallback)
     }
 
     /// When a configured one expires, in seconds since 1970.
@@ -90,7 +89,7 @@ impl PageCertificate {
         lock(&self.0).as_ref()?.expires
     }
 
-    /// Uses these files from now on, unless they are worse than what is in use.
+    /// Switches to these files, unless they are invalid, or expired while the current ones are not.
     fn replace(&self, files: &PemFiles) -> Result<(), Message> {
         let new = files.load()?;
         let is_over = |at: i64| at <= now() as i64;
@@ -101,81 +100,81 @@ impl PageCertificate {
         Ok(())
     }
 
-    fn use_own(&self, known: &DeskReport, stands_in: bool) -> Result<(), Message> {
-        let own = PemFiles(own(&known.place, &known.nodes)).load()?;
-        *lock(&self.0) = Some(LoadedCertificate { expires: None, stands_in, ..own });
+    fn use_own(&self, settings: &DeskReport, is_fallback: bool) -> Result<(), Message> {
+        let own = PemFiles(own(&settings.place, &settings.nodes)).load()?;
+        *lock(&self.0) = Some(LoadedCertificate { expires: None, is_fallback, ..own });
         Ok(())
     }
 }
 
 /// Loads the certificate, if the page has one, and watches for renewals.
-pub(super) fn start(desk: &Arc<WebState>) {
-    let desk = desk.clone();
-    match desk.known.desk.page.as_ref().and_then(|page| page.tls.clone()) {
+pub(super) fn start(web: &Arc<WebState>) {
+    let web = web.clone();
+    match web.settings.desk.page.as_ref().and_then(|page| page.tls.clone()) {
         None => {}
         Some(Tls::Own) => {
-            if let Err(why) = desk.certificate.use_own(&desk.known, false) {
-                tokio::spawn(async move { report_unusable(&desk, Some(why)).await });
+            if let Err(why) = web.certificate.use_own(&web.settings, false) {
+                tokio::spawn(async move { report_unusable(&web, Some(why)).await });
             }
         }
         Some(Tls::Given { certificate, .. }) => {
-            let files = PemFiles::of(&desk.known);
-            let error = desk.certificate.replace(&files).err();
+            let files = PemFiles::of(&web.settings);
+            let error = web.certificate.replace(&files).err();
             if error.is_some() {
                 // If this fails, metrics and `/health` are still served over HTTP.
-                let _ = desk.certificate.use_own(&desk.known, true);
+                let _ = web.certificate.use_own(&web.settings, true);
             }
-            tokio::spawn(follow(desk, certificate, files, error));
+            tokio::spawn(follow(web, certificate, files, error));
         }
     }
 }
 
 async fn follow(
-    desk: Arc<WebState>,
+    web: Arc<WebState>,
     path: PathBuf,
     mut files: PemFiles,
     mut error: Option<Message>,
 ) {
-    report_unusable(&desk, error.clone()).await;
+    report_unusable(&web, error.clone()).await;
     let mut warned = None;
     loop {
-        let warning = desk.certificate.expires().and_then(|at| expiry_warning(&path, at));
-        if warning != warned && desk.has_history() {
-            report_expiry(&desk, warning.as_ref()).await;
+        let warning = web.certificate.expires().and_then(|at| expiry_warning(&path, at));
+        if warning != warned && web.has_history() {
+            report_expiry(&web, warning.as_ref()).await;
             warned = warning;
         }
         tokio::time::sleep(RELOAD).await;
-        let present = desk.pem(RELOAD / 2).await;
+        let present = web.pem(RELOAD / 2).await;
         if present != files {
             files = present;
-            error = desk.certificate.replace(&files).err();
+            error = web.certificate.replace(&files).err();
             if error.is_some() {
                 // A renewal writes two files: the second one may be about to follow.
                 continue;
             }
         }
-        report_unusable(&desk, error.clone()).await;
+        report_unusable(&web, error.clone()).await;
     }
 }
 
-async fn report_unusable(desk: &WebState, error: Option<Message>) {
+async fn report_unusable(web: &WebState, error: Option<Message>) {
     let fix = msg!(web_certificate_unusable_fix);
-    let why = error.map(|why| match desk.certificate.is_usable() {
+    let why = error.map(|why| match web.certificate.is_usable() {
         true => msg!(web_certificate_kept, why, fix),
         false => msg!(web_certificate_page_off, why = msg!(web_certificate_unusable, why), fix),
     });
-    desk.set_unserved(SUBJECT, why).await;
+    web.set_unserved(SUBJECT, why).await;
 }
 
 /// The cause `certificate` triggers a notification: once per warning, even across restarts.
-async fn report_expiry(desk: &WebState, warning: Option<&Message>) {
+async fn report_expiry(web: &WebState, warning: Option<&Message>) {
     let Some(warning) = warning else {
-        return desk.note("certificate-renewed", &msg!(web_certificate_renewed)).await;
+        return web.note("certificate-renewed", &msg!(web_certificate_renewed)).await;
     };
     let message = Message::join([warning, &msg!(web_certificate_renew)], "; ");
-    let is_known = desk.own_since(0, usize::MAX).iter().any(|record| record.says() == message);
+    let is_known = web.own_since(0, usize::MAX).iter().any(|record| record.says() == message);
     println!("{message}");
-    desk.note(if is_known { "certificate-still" } else { "certificate" }, &message).await;
+    web.note(if is_known { "certificate-still" } else { "certificate" }, &message).await;
 }
 
 fn expiry_warning(path: &Path, expires: i64) -> Option<Message> {

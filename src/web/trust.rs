@@ -15,8 +15,8 @@ use rustls::{
 use std::error::Error;
 use std::sync::Arc;
 
-/// Trusts the authorities that this machine trusts, and these. `identity` is a client certificate
-/// and its key.
+/// A TLS configuration that trusts the system's CAs and those in `ca`. `identity` is a client
+/// certificate and its key.
 ///
 /// # Errors
 /// One of the files cannot be used.
@@ -37,11 +37,10 @@ pub(super) fn client(
     Ok(Arc::new(config))
 }
 
-/// As [`client`], for a library that is given a server's address: the certificate must be for
-/// `host` all the same.
+/// Like [`client`], but verifies the certificate against `host` when connecting by address.
 ///
 /// # Errors
-/// As [`client`].
+/// As for [`client`].
 pub(super) fn client_of(
     host: &str,
     ca: &Option<InlinedFile>,
@@ -54,10 +53,10 @@ pub(super) fn client_of(
     Ok(Arc::new(config))
 }
 
-/// A host as a certificate names it.
+/// The TLS server name of a host.
 ///
 /// # Errors
-/// No certificate can.
+/// It is neither a valid DNS name nor an address.
 pub(super) fn server_name(host: &str) -> Result<ServerName<'static>, HttpError> {
     ServerName::try_from(host.to_owned()).map_err(|_| HttpError::Refused(msg!(http_bad_host, host)))
 }
@@ -83,7 +82,7 @@ fn config(roots: Arc<RootCertStore>) -> Result<ClientConfig, HttpError> {
     Ok(config.with_root_certificates(roots).with_no_client_auth())
 }
 
-/// The usual verification, for this name whatever was connected to.
+/// Standard certificate verification against a fixed name.
 #[derive(Debug)]
 struct NamedServerVerifier {
     name: ServerName<'static>,
@@ -125,7 +124,7 @@ impl ServerCertVerifier for NamedServerVerifier {
     }
 }
 
-/// If a connection has failed because of the other side's certificate: why, and what to do.
+/// Explains a TLS error, with the remedy. Returns `None` for other errors.
 pub(super) fn refusal(error: &(dyn Error + 'static)) -> Option<HttpError> {
     let found = find(error)?;
     let why = match found {
@@ -159,7 +158,7 @@ pub(super) fn refusal(error: &(dyn Error + 'static)) -> Option<HttpError> {
     Some(HttpError::Refused(why))
 }
 
-/// The error of the encryption behind another one.
+/// The TLS error in an error's chain of sources.
 fn find<'a>(error: &'a (dyn Error + 'static)) -> Option<&'a rustls::Error> {
     let mut next = Some(error);
     while let Some(error) = next {

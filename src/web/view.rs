@@ -16,7 +16,7 @@ const DAYS: i32 = 90;
 /// Events on the page.
 pub(super) const EVENTS: usize = 60;
 
-/// Reports count whole seconds, so a moment that is computed from them varies by less than this.
+/// Seconds by which a time computed from a report may vary, because reports use whole seconds.
 pub(super) const JITTER: f64 = 2.0;
 
 /// What a page shows.
@@ -25,13 +25,13 @@ pub(super) struct View {
     /// The node that serves the page.
     pub(super) node: String,
     pub(super) cluster: String,
-    /// This moment, in seconds since 1970.
+    /// Unix time in seconds.
     pub(super) now: f64,
     /// The cluster as this node sees it. `None`: its engine has not answered yet.
     pub(super) status: Option<Arc<Report>>,
-    /// So old is that.
+    /// The age of `status`.
     pub(super) age: Duration,
-    /// When each group got its health, in seconds since 1970: the same from report to report.
+    /// When each group's health last changed, in Unix seconds, without the jitter between reports.
     pub(super) health_since: BTreeMap<String, f64>,
     /// The real servers; only for the main page.
     pub(super) balance: Option<Arc<BalanceReport>>,
@@ -39,17 +39,16 @@ pub(super) struct View {
     pub(super) others: Vec<PeerView>,
     /// The last events of all nodes, newest first.
     pub(super) events: Vec<Record>,
-    /// How the groups were served.
+    /// The availability of each group.
     pub(super) served: Vec<GroupUptime>,
-    /// Who has logged in.
+    /// The logged-in user.
     pub(super) user: Option<String>,
-    /// What a form must bring back, so that no other page can send it.
+    /// The CSRF token for forms.
     pub(super) token: String,
-    /// Somebody can log in.
     pub(super) has_users: bool,
-    /// What nobody has acknowledged yet: its subject, and in words.
+    /// The subject and headline of each unacknowledged incident.
     pub(super) open: Vec<(String, Message)>,
-    /// What is wrong with the desk itself, each with what to do.
+    /// The companion's own problems, with their remedies.
     pub(super) troubles: Vec<Message>,
     /// When the page's certificate expires, in seconds since 1970, if one was configured.
     pub(super) certificate_expires: Option<i64>,
@@ -57,62 +56,62 @@ pub(super) struct View {
     pub(super) pages: Vec<(String, SocketAddr)>,
 }
 
-/// Another node, by its desk.
+/// A peer's status.
 #[derive(Clone, Debug, Default)]
 pub(super) struct PeerView {
     pub(super) name: String,
-    /// The cluster as it sees it. `None`: its desk does not answer.
+    /// `None` if its web companion is unreachable.
     pub(super) status: Option<Arc<Report>>,
-    /// So old is that.
+    /// The age of `status`.
     pub(super) age: Duration,
 }
 
-/// How a group was served.
+/// The availability of a group.
 #[derive(Clone, Debug, Default)]
 pub(super) struct GroupUptime {
     pub(super) group: String,
     pub(super) objective: Option<Objective>,
     /// The last 90 days, oldest first.
     pub(super) days: Vec<Day>,
-    /// Of all these days together.
+    /// The total over those days.
     pub(super) whole: Availability,
-    /// Since when it has run on each node on which it was not stopped since, in seconds since 1970.
+    /// When it started on each node that has recorded no stop since, in Unix seconds.
     pub(super) began: BTreeMap<String, f64>,
 }
 
 impl View {
-    /// Whether the node that serves the page cannot know how the others are.
+    /// Whether the node that serves the page is isolated.
     pub(super) fn is_cut_off(&self) -> bool {
         self.status.as_ref().is_some_and(|status| status.cut_off)
     }
 
-    /// The present moment.
-    pub(super) fn of(desk: &WebState) -> View {
-        let (status, age) = desk.status().unzip();
-        let past = desk.past();
-        let others = desk.others().into_iter().map(|(name, other)| {
-            let there = other.is_there();
-            let (words, heard) = other.said.filter(|_| there).unzip();
-            let before = words.as_ref().map_or(0.0, |words| words.age.clamp(0.0, 1e9));
+    /// Collects the current state.
+    pub(super) fn of(web: &WebState) -> View {
+        let (status, age) = web.status().unzip();
+        let past = web.history_stats();
+        let others = web.others().into_iter().map(|(name, other)| {
+            let reachable = other.is_reachable();
+            let (update, heard) = other.last_update.filter(|_| reachable).unzip();
+            let before = update.as_ref().map_or(0.0, |update| update.age.clamp(0.0, 1e9));
             let age = heard.map(|at| at.elapsed()).unwrap_or_default();
             let age = age + Duration::from_secs_f64(before);
-            let status = words.and_then(|words| words.status.clone()).map(Arc::new);
+            let status = update.and_then(|update| update.status.clone()).map(Arc::new);
             PeerView { name, status, age }
         });
         View {
-            node: desk.node().to_owned(),
-            cluster: desk.known.cluster.clone(),
+            node: web.node().to_owned(),
+            cluster: web.settings.cluster.clone(),
             now: now(),
             age: age.unwrap_or_default(),
             others: others.collect(),
             events: past.events.clone(),
             served: past.served.clone(),
-            has_users: desk.has_users(),
-            open: desk.notices.open(),
-            certificate_expires: desk.certificate.expires(),
-            pages: desk.pages(),
-            health_since: lock(&desk.health_since).clone(),
-            troubles: desk.troubles(),
+            has_users: web.has_users(),
+            open: web.notifier.open(),
+            certificate_expires: web.certificate.expires(),
+            pages: web.pages(),
+            health_since: lock(&web.health_since).clone(),
+            troubles: web.troubles(),
             status,
             ..View::default()
         }
@@ -125,7 +124,7 @@ pub(super) fn now() -> f64 {
 }
 
 impl GroupUptime {
-    /// The last 90 days of a group, today among them, by what all nodes have noted.
+    /// Computes the last 90 days, including today, from the merged history.
     pub(super) fn of(
         history: &[Record],
         group: &str,
@@ -146,12 +145,12 @@ impl GroupUptime {
     }
 }
 
-/// Since when each node has run the group without a stop that it knows of.
+/// When the group started on each node that has recorded no stop since.
 fn began(history: &[Record], group: &str) -> BTreeMap<String, f64> {
     let mut began = BTreeMap::new();
     for record in history.iter().filter(|record| record.group.as_deref() == Some(group)) {
         match record.event.as_str() {
-            // It has never stopped: only the daemon was started again.
+            // The group kept running through a restart of the daemon.
             "group-running" if record.cause.as_deref() == Some("adopted") => {
                 began.entry(record.node.clone()).or_insert(record.time);
             }

@@ -1,5 +1,4 @@
-//! The watched services, which the page has from the companion `monitor`; and what people who have
-//! logged in do with them.
+//! The client of the companion `monitor`: the overview of watched services, and users' commands.
 use super::state::WebState;
 use latido_api::watched::{self, Overview, escape};
 use latido_messages::{Message, msg};
@@ -7,34 +6,33 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 use tokio::sync::Mutex;
 
-/// However many people look, the companion is asked no more often than this.
-const FRESH: Duration = Duration::from_secs(1);
+/// How long the overview is cached.
+const CACHE_TTL: Duration = Duration::from_secs(1);
 
-/// How the services are, or why that is not known.
 pub(super) type OverviewResult = Arc<Result<Overview, Message>>;
 
-/// What the companion has said last, and when.
+/// The last result, and its time.
 #[derive(Default)]
 pub(super) struct OverviewCache(Mutex<Option<(OverviewResult, Instant)>>);
 
-/// How they are now.
-pub(super) async fn look(desk: &WebState) -> OverviewResult {
-    let mut kept = desk.watches.0.lock().await;
-    if let Some((known, _)) = kept.as_ref().filter(|(_, at)| at.elapsed() < FRESH) {
+/// The current overview, from the cache if possible.
+pub(super) async fn overview(web: &WebState) -> OverviewResult {
+    let mut cached = web.watches.0.lock().await;
+    if let Some((known, _)) = cached.as_ref().filter(|(_, at)| at.elapsed() < CACHE_TTL) {
         return known.clone();
     }
-    let text = ask(desk, vec!["overview".to_owned()]).await;
+    let text = ask(web, vec!["overview".to_owned()]).await;
     let known = Arc::new(text.and_then(|text| Ok(Overview::read(&text)?)));
-    *kept = Some((known.clone(), Instant::now()));
+    *cached = Some((known.clone(), Instant::now()));
     known
 }
 
-/// Does what a button says. `subject`: `service WATCH SERVICE`, `watch WATCH` or `host HOST`.
+/// Runs a button's command. `subject` is `service WATCH SERVICE`, `watch WATCH` or `host HOST`.
 ///
 /// # Errors
-/// Why not.
-pub(super) async fn carry_out(
-    desk: &WebState,
+/// The command is unknown or refused, or the companion does not respond.
+pub(super) async fn execute(
+    web: &WebState,
     user: &str,
     [what, subject, why]: [&str; 3],
 ) -> Result<(), Message> {
@@ -46,14 +44,14 @@ pub(super) async fn carry_out(
         other => return Err(msg!(web_unknown_action, action = other)),
     };
     let (login, reason) = (["login ", &escape(user)].concat(), ["because ", &escape(why)].concat());
-    let done = ask(desk, vec![login, reason, command]).await;
-    // What has changed is on the page at once.
-    *desk.watches.0.lock().await = None;
+    let done = ask(web, vec![login, reason, command]).await;
+    // Show its effect on the page immediately.
+    *web.watches.0.lock().await = None;
     done.map(drop)
 }
 
-async fn ask(desk: &WebState, commands: Vec<String>) -> Result<String, Message> {
-    let place = watched::place(&desk.known.place);
+async fn ask(web: &WebState, commands: Vec<String>) -> Result<String, Message> {
+    let place = watched::place(&web.settings.place);
     let asked = tokio::task::spawn_blocking(move || watched::ask_watcher(&place, &commands)).await;
     asked.map_err(|error| error.to_string())?
 }

@@ -1,4 +1,4 @@
-//! The address by which this node is found from outside.
+//! Detection of this node's public address.
 use super::super::http::{HttpCall, fetch, host};
 use super::super::resolve;
 use super::provider::line;
@@ -8,15 +8,15 @@ use latido_platform::netlink::{Flags, IfAddress, NetlinkSocket};
 use std::net::IpAddr;
 use std::time::Duration;
 
-/// Longest time for one page.
-const PATIENCE: Duration = Duration::from_secs(10);
+/// Timeout for each address lookup service.
+const TIMEOUT: Duration = Duration::from_secs(10);
 
-/// `IFA_F_TEMPORARY`: an IPv6 address of the privacy extensions (RFC 8981). It changes daily, and
-/// no firewall lets anything in for it.
+/// `IFA_F_TEMPORARY`: an IPv6 privacy address (RFC 8981). It changes daily, and firewalls do not
+/// admit connections to it.
 const TEMPORARY: Flags = Flags(0x01);
 
-/// One address of each family that is wanted, as far as it is found; and if one is missing why, and
-/// what to do. `of_group`: the addresses of the group that the names belong to.
+/// The public address of each configured family, and the error if one is missing. `of_group` lists
+/// the addresses of the group that the names belong to.
 pub(super) async fn find(ddns: &Ddns, of_group: &[IpAddr]) -> (Vec<IpAddr>, Option<Message>) {
     let wanted: &[bool] = match ddns.family {
         DdnsFamily::V4 => &[false],
@@ -39,14 +39,14 @@ async fn one(ddns: &Ddns, ipv6: bool, of_group: &[IpAddr]) -> Result<IpAddr, Mes
         return Err(msg!(ddns_no_route, version));
     };
     let all = NetlinkSocket::open().ok().and_then(|mut socket| socket.addresses().ok());
-    let own = lasting(own, of_group, &all.unwrap_or_default())
+    let own = stable_address(own, of_group, &all.unwrap_or_default())
         .ok_or_else(|| msg!(ddns_only_temporary, address = own))?;
     if is_public(own) {
         return Ok(own);
     }
     let mut last = msg!(ddns_no_page);
     for page in &ddns.ask {
-        match tokio::time::timeout(PATIENCE, ask(ddns, page, ipv6)).await {
+        match tokio::time::timeout(TIMEOUT, ask(ddns, page, ipv6)).await {
             Ok(Ok(address)) => return Ok(address),
             Ok(Err(why)) => last = why,
             Err(_) => last = msg!(http_no_answer, address = host(page)),
@@ -55,20 +55,19 @@ async fn one(ddns: &Ddns, ipv6: bool, of_group: &[IpAddr]) -> Result<IpAddr, Mes
     Err(msg!(ddns_address_unknown, last))
 }
 
-/// The address that the packets of this node have when they leave it. Nothing is sent for that.
+/// The source address for the default route. No packet is sent.
 fn own(ipv6: bool) -> Option<IpAddr> {
-    // Addresses that nobody has (RFC 5737, RFC 3849): the way to them is the default route.
-    let nobody: IpAddr = match ipv6 {
+    // Documentation addresses (RFC 5737, RFC 3849) match only the default route.
+    let example: IpAddr = match ipv6 {
         false => [192, 0, 2, 1].into(),
         true => [0x2001, 0xdb8, 0, 0, 0, 0, 0, 1].into(),
     };
-    resolve::source_towards((nobody, 9).into())
+    resolve::source_towards((example, 9).into())
 }
 
-/// The address to publish in place of `source`, which the kernel chooses for outgoing packets: the
-/// group's on that interface, else one that stays with this node. `None`: there are only temporary
-/// ones.
-fn lasting(source: IpAddr, of_group: &[IpAddr], all: &[IfAddress]) -> Option<IpAddr> {
+/// The address to publish, given the kernel's `source` address: the group's address on the same
+/// interface, or else a stable one of this node. `None` if there are only temporary ones.
+fn stable_address(source: IpAddr, of_group: &[IpAddr], all: &[IfAddress]) -> Option<IpAddr> {
     let behind_nat = source.is_ipv4() && !is_public(source);
     let Some(own) = all.iter().find(|it| it.address == source).filter(|_| !behind_nat) else {
         return Some(source);
@@ -82,7 +81,7 @@ fn lasting(source: IpAddr, of_group: &[IpAddr], all: &[IfAddress]) -> Option<IpA
         let is_beside = it.index == own.index && it.address.is_ipv6() == source.is_ipv6();
         is_beside && is_public(it.address) && !it.flags.contains(Flags::DADFAILED)
     });
-    // After the provider has changed the prefix, a configured address leads nowhere.
+    // A static address becomes unreachable when the provider changes the prefix.
     let prefix_may_change = is_public(source) && !own.flags.contains(Flags::PERMANENT);
     let is_routed = |it: &IfAddress| !prefix_may_change || has_same_prefix(it);
     let is_serving =
@@ -100,7 +99,7 @@ fn lasting(source: IpAddr, of_group: &[IpAddr], all: &[IfAddress]) -> Option<IpA
     stable.map(|it| it.address).or((!is_temporary(own)).then_some(source))
 }
 
-/// The address from which a page is asked, as it says.
+/// Asks a web service for our public address.
 async fn ask(ddns: &Ddns, page: &str, ipv6: bool) -> Result<IpAddr, Message> {
     let call = HttpCall { url: page.to_owned(), by_ipv6: Some(ipv6), ..HttpCall::default() };
     let server = host(page);
@@ -116,17 +115,17 @@ async fn ask(ddns: &Ddns, page: &str, ipv6: bool) -> Result<IpAddr, Message> {
     }
 }
 
-/// Whether others may reach it from anywhere. Those of examples count: nobody has them.
+/// Whether an address is globally routable. Documentation addresses count as public.
 pub(super) fn is_public(address: IpAddr) -> bool {
     match address {
         IpAddr::V4(address) => {
             let [first, second, ..] = address.octets();
-            // For the networks of providers that have too few (RFC 6598).
+            // Carrier-grade NAT (RFC 6598).
             let is_shared = first == 100 && (64..128).contains(&second);
             let is_own = address.is_private() || address.is_loopback() || address.is_link_local();
             !is_own && !is_shared && first != 0 && first < 224
         }
-        // What was given out so far (RFC 4291): all others are for one's own network.
+        // Global unicast, 2000::/3 (RFC 4291).
         IpAddr::V6(address) => address.segments()[0] & 0xe000 == 0x2000,
     }
 }
@@ -157,20 +156,24 @@ mod tests {
         for (source, of_group, published) in [
             ("2001:db8:5::abcd", "2001:db8:5::20", "2001:db8:5::20"),
             ("2001:db8:5::abcd", "10.0.0.20", "2001:db8:5::11"),
-            // The group's address has the prefix of yesterday.
+            // The group's address has an outdated prefix.
             ("2001:db8:5::abcd", "2001:db8:4::20", "2001:db8:5::11"),
-            // The kernel has chosen that of another group.
+            // The kernel has chosen another group's address.
             ("2001:db8:5::20", "10.0.0.20", "2001:db8:5::11"),
             ("203.0.113.11", "203.0.113.20", "203.0.113.20"),
             ("10.0.0.11", "203.0.113.20", "10.0.0.11"),
         ] {
-            assert_eq!(lasting(ip(source), &[ip(of_group)], &all), Some(ip(published)), "{source}");
+            assert_eq!(
+                stable_address(ip(source), &[ip(of_group)], &all),
+                Some(ip(published)),
+                "{source}"
+            );
         }
-        assert_eq!(lasting(all[0].address, &[], &all[..2]), None);
+        assert_eq!(stable_address(all[0].address, &[], &all[..2]), None);
     }
 
     #[test]
-    fn only_what_others_can_reach_is_told() {
+    fn only_routable_addresses_are_public() {
         for address in ["203.0.113.7", "8.8.8.8", "100.63.0.1", "172.32.0.1", "2001:db8::1"] {
             assert!(is_public(address.parse().unwrap()), "{address}");
         }

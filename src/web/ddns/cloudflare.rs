@@ -7,15 +7,15 @@ use serde::Deserialize;
 use serde_json::{Value, json};
 use std::net::IpAddr;
 
-/// How long others may remember the address, in seconds: the shortest time that is permitted.
+/// The TTL of new records in seconds, which is Cloudflare's minimum.
 const TTL: u32 = 60;
 
-/// Error codes: the token is malformed, unknown or lacks a right.
+/// Error codes: the token is malformed, unknown or lacks a permission.
 const BAD_TOKEN: [u32; 7] = [6003, 6111, 9103, 9106, 9109, 10000, 10001];
 /// Error codes: a CNAME or NS record has this name.
 const OTHER_TYPE: [u32; 4] = [81053, 81054, 81055, 81056];
 
-/// What each answer has.
+/// The envelope of every response.
 #[derive(Deserialize)]
 struct ApiResponse {
     success: bool,
@@ -41,11 +41,8 @@ struct ApiObject {
     content: String,
 }
 
-/// Gives a name these addresses.
-///
-/// # Errors
-/// Why not, and what to do.
-pub(super) async fn tell(ddns: &Ddns, name: &str, addresses: &[IpAddr]) -> Result<(), DdnsError> {
+/// Creates or updates the address records of a name.
+pub(super) async fn update(ddns: &Ddns, name: &str, addresses: &[IpAddr]) -> Result<(), DdnsError> {
     let zone = zone(ddns, name).await?;
     for address in addresses {
         let (kind, records) = (kind(*address), format!("/zones/{zone}/dns_records"));
@@ -56,12 +53,13 @@ pub(super) async fn tell(ddns: &Ddns, name: &str, addresses: &[IpAddr]) -> Resul
                 let record = json!({
                     "type": kind, "name": name, "content": content, "ttl": TTL, "proxied": false,
                 });
-                say(ddns, "POST", &records, Some(record)).await?;
+                api_call(ddns, "POST", &records, Some(record)).await?;
             }
             [only] if only.content == content => {}
             [only] => {
                 let change = json!({ "content": content });
-                say(ddns, "PATCH", &format!("{records}/{}", id(&only.id)?), Some(change)).await?;
+                api_call(ddns, "PATCH", &format!("{records}/{}", id(&only.id)?), Some(change))
+                    .await?;
             }
             _ => {
                 return Err(DdnsError::Refused(msg!(ddns_several_records, kind)));
@@ -71,11 +69,8 @@ pub(super) async fn tell(ddns: &Ddns, name: &str, addresses: &[IpAddr]) -> Resul
     Ok(())
 }
 
-/// The addresses that a name has of the families of `wanted`. DNS would not show those of a proxied
-/// record.
-///
-/// # Errors
-/// As [`tell`].
+/// The name's addresses in the families of `wanted`. Uses the API, because DNS hides the addresses
+/// of a proxied record.
 pub(super) async fn look_up(
     ddns: &Ddns,
     name: &str,
@@ -99,14 +94,15 @@ async fn records_like(
     name: &str,
     address: IpAddr,
 ) -> Result<Vec<ApiObject>, DdnsError> {
-    things(ddns, &format!("/zones/{zone}/dns_records?type={}&name={name}", kind(address))).await
+    list_objects(ddns, &format!("/zones/{zone}/dns_records?type={}&name={name}", kind(address)))
+        .await
 }
 
-/// The zone that a name belongs to: the longest one that there is.
+/// The id of the most specific zone that contains the name.
 async fn zone(ddns: &Ddns, name: &str) -> Result<String, DdnsError> {
     let mut rest = name.strip_prefix("*.").unwrap_or(name);
     while rest.contains('.') {
-        if let Some(zone) = things(ddns, &format!("/zones?name={rest}")).await?.first() {
+        if let Some(zone) = list_objects(ddns, &format!("/zones?name={rest}")).await?.first() {
             return id(&zone.id).map(str::to_owned);
         }
         rest = rest.split_once('.').map_or("", |(_, rest)| rest);
@@ -114,19 +110,19 @@ async fn zone(ddns: &Ddns, name: &str) -> Result<String, DdnsError> {
     Err(DdnsError::Refused(msg!(ddns_no_zone)))
 }
 
-/// It becomes a part of an address.
+/// Validates an id before it is used in a URL.
 fn id(id: &str) -> Result<&str, DdnsError> {
     let plain = !id.is_empty() && id.len() <= 64 && id.chars().all(|c| c.is_ascii_alphanumeric());
     plain.then_some(id).ok_or_else(|| DdnsError::after(10, msg!(ddns_bad_id)))
 }
 
-async fn things(ddns: &Ddns, path: &str) -> Result<Vec<ApiObject>, DdnsError> {
-    let result = say(ddns, "GET", path, None).await?;
+async fn list_objects(ddns: &Ddns, path: &str) -> Result<Vec<ApiObject>, DdnsError> {
+    let result = api_call(ddns, "GET", path, None).await?;
     serde_json::from_value(result)
         .map_err(|error| DdnsError::after(10, msg!(ddns_bad_result, error = error.to_string())))
 }
 
-async fn say(
+async fn api_call(
     ddns: &Ddns,
     method: &'static str,
     path: &str,
@@ -139,10 +135,10 @@ async fn say(
     let body = body.map(|body| body.to_string());
     let url = format!("{}{path}", ddns.server.trim_end_matches('/'));
     let call = HttpCall { url, head, body, method: Some(method), ..HttpCall::default() };
-    judge(ddns, &ask(ddns, call).await?)
+    parse_reply(ddns, &ask(ddns, call).await?)
 }
 
-fn judge(ddns: &Ddns, answer: &HttpReply) -> Result<Value, DdnsError> {
+fn parse_reply(ddns: &Ddns, answer: &HttpReply) -> Result<Value, DdnsError> {
     let server = host(&ddns.server);
     let Ok(said) = serde_json::from_str::<ApiResponse>(&answer.text) else {
         return Err(DdnsError::after(10, msg!(ddns_unreadable, server, status = answer.said)));

@@ -10,7 +10,7 @@ use std::collections::BTreeMap;
 use std::net::IpAddr;
 
 /// Updates the addresses of host names; returns a result for each name.
-pub(super) async fn tell(
+pub(super) async fn update(
     ddns: &Ddns,
     names: &[&str],
     addresses: &[IpAddr],
@@ -19,19 +19,19 @@ pub(super) async fn tell(
     let mut requests = batches(ddns, names);
     while let Some(batch) = requests.pop() {
         let asked: Vec<&str> = batch.iter().map(|index| names[*index]).collect();
-        let judged = match ask(ddns, request(ddns, &asked, addresses)).await {
+        let results = match ask(ddns, request(ddns, &asked, addresses)).await {
             // One wrong name must not keep the others from being updated.
             Ok(answer) if batch.len() > 1 && blames_some_name(&answer) => {
                 requests.extend(batch.iter().rev().map(|index| vec![*index]));
                 continue;
             }
             Ok(answer) if ddns.provider == DdnsProvider::DuckDns => {
-                vec![duck(ddns, &answer); batch.len()]
+                vec![parse_duck_reply(ddns, &answer); batch.len()]
             }
-            Ok(answer) => judge(ddns, &asked, &answer),
-            Err(trouble) => vec![Err(trouble); batch.len()],
+            Ok(answer) => parse_reply(ddns, &asked, &answer),
+            Err(error) => vec![Err(error); batch.len()],
         };
-        batch.into_iter().zip(judged).for_each(|(index, one)| outcomes[index] = Some(one));
+        batch.into_iter().zip(results).for_each(|(index, one)| outcomes[index] = Some(one));
     }
     outcomes.into_iter().flatten().collect()
 }
@@ -97,18 +97,18 @@ fn request(ddns: &Ddns, names: &[&str], addresses: &[IpAddr]) -> HttpCall {
     HttpCall { url, head, ..HttpCall::default() }
 }
 
-fn duck(ddns: &Ddns, answer: &HttpReply) -> Result<(), DdnsError> {
+fn parse_duck_reply(ddns: &Ddns, answer: &HttpReply) -> Result<(), DdnsError> {
     match answer.text.trim() {
         "OK" => Ok(()),
         text if text.starts_with("KO") => {
             Err(DdnsError::Refused(msg!(ddns_duck_refused, file = ddns.login.password_file)))
         }
-        _ => Err(strange(ddns, answer)),
+        _ => Err(unexpected(ddns, answer)),
     }
 }
 
 /// Parses the response: one line per name, or with some providers one line for all.
-fn judge(ddns: &Ddns, names: &[&str], answer: &HttpReply) -> Vec<Result<(), DdnsError>> {
+fn parse_reply(ddns: &Ddns, names: &[&str], answer: &HttpReply) -> Vec<Result<(), DdnsError>> {
     let lines: Vec<&str> = answer.text.lines().filter(|line| !line.trim().is_empty()).collect();
     let outcome = |index: usize| {
         let line = lines.get(index).or(lines.last()).copied().unwrap_or_default();
@@ -142,12 +142,12 @@ fn read(ddns: &Ddns, said: &str, answer: &HttpReply) -> Result<(), DdnsError> {
             Err(DdnsError::after(30, msg!(ddns_server_error, server, said = line(said))))
         }
         _ if answer.status == 404 => Err(DdnsError::Refused(msg!(ddns_not_found, server, status))),
-        _ => Err(strange(ddns, answer)),
+        _ => Err(unexpected(ddns, answer)),
     }
 }
 
 /// The error for an unexpected response.
-fn strange(ddns: &Ddns, answer: &HttpReply) -> DdnsError {
+fn unexpected(ddns: &Ddns, answer: &HttpReply) -> DdnsError {
     let (server, status) = (host(&ddns.server), &answer.said);
     let (page, said) = (answer.text.trim_start().starts_with('<'), line(&answer.text));
     let why = match page {
@@ -184,7 +184,7 @@ mod tests {
     }
 
     #[test]
-    fn each_provider_is_asked_in_its_own_words() {
+    fn each_provider_gets_its_own_query_format() {
         let addresses: Vec<IpAddr> = vec![[203, 0, 113, 7].into(), "2001:db8::7".parse().unwrap()];
         let url = |provider, addresses: &[IpAddr]| {
             let names = ["a.example.org", "b.duckdns.org"];
@@ -207,10 +207,10 @@ mod tests {
     }
 
     #[test]
-    fn what_is_answered_says_whether_it_is_asked_again() {
+    fn the_reply_decides_whether_to_retry() {
         let said = |status: u16, text: &str| {
             let answer = HttpReply { status, text: text.into(), ..HttpReply::default() };
-            judge(&ddns(DdnsProvider::NoIp), &["a.example.org", "b.example.org"], &answer)
+            parse_reply(&ddns(DdnsProvider::NoIp), &["a.example.org", "b.example.org"], &answer)
         };
         assert_eq!(said(200, "good 203.0.113.7\r\nnochg 203.0.113.7\r\n"), [Ok(()), Ok(())]);
         assert_eq!(said(200, "good"), [Ok(()), Ok(())], "one line for all");

@@ -1,11 +1,9 @@
-//! Dynamic DNS: names in the Internet point to the node that owns a group, through the uplink that
-//! works.
+//! Dynamic DNS: points public names at the node that owns a group, through the uplink in use.
 //!
-//! The owner looks at the address by which it is found from outside ([`address`]), and tells it to
-//! whoever answers for the names ([`provider`]) when that is another one than they have. What was
-//! told is kept on disk, and the desks tell it each other ([`book`]): so nothing is told twice,
-//! whichever node dies meanwhile, and nobody who has refused is asked again. Notes that may be
-//! out of date are compared with the record ([`verify`]).
+//! The owner detects its public address ([`address`]), and updates the [`provider`] when it
+//! changes. The results are saved and shared with the peers ([`state`]), so that a takeover repeats
+//! neither a successful update nor a refused one. State that may be stale is compared with the
+//! actual record ([`verify`]).
 mod address;
 mod cloudflare;
 mod dyndns;
@@ -36,64 +34,64 @@ use std::time::{Duration, Instant};
 use tokio::sync::broadcast::error::RecvError;
 use verify::RecordVerifier;
 
-/// Between two looks at who owns the groups, and by which way packets leave.
+/// Interval for checking the group's owner and the uplink.
 const TICK: Duration = Duration::from_secs(1);
-/// An engine that has said nothing for so long may not own anything any more.
-const FRESH: Duration = Duration::from_secs(30);
-/// The address is looked for again after so long, if it was not found.
-const AGAIN: Duration = Duration::from_secs(30);
-/// So long it may stay unknown before that is a trouble: a line needs time after a change.
-const PATIENCE: Duration = Duration::from_secs(120);
+/// An older status is no proof that this node still owns the group.
+const STATUS_AGE_MAX: Duration = Duration::from_secs(30);
+/// Delay before retrying a failed address detection.
+const RETRY_DELAY: Duration = Duration::from_secs(30);
+/// How long an address may be unknown before that is a problem. A new uplink needs time to settle.
+const ADDRESS_GRACE: Duration = Duration::from_secs(120);
 
-/// What is said of all troubles at once, in bytes.
+/// Maximum length of all problems together, in bytes.
 const TROUBLES_MAX: usize = 560;
-/// The engine cuts an event there, in characters.
+/// The engine's limit for the text of an event, in characters.
 const EVENT_MAX: usize = 600;
-/// Who was refused may have corrected his password: the files are read again after so long.
-const READ_AGAIN: Duration = Duration::from_secs(10);
-/// What `latido ddns again` notes in the history.
+/// Interval for rereading the password files after a refusal.
+const RELOAD_INTERVAL: Duration = Duration::from_secs(10);
+/// The cause of the event that `latido ddns again` records.
 pub const ASKED_AGAIN: &str = "ddns again";
 
-/// What is known of the names of all `[[ddns]]`.
+/// The state of all `[[ddns]]` tables.
 pub(super) struct DdnsState {
     tables: Mutex<Vec<Arc<DdnsTable>>>,
-    /// By the place of their table: why the own address is not known.
+    /// Why the public address is unknown, by table index.
     unknown: Mutex<BTreeMap<usize, Message>>,
-    place: PathBuf,
+    directory: PathBuf,
     clock: LedgerClock,
-    book: Mutex<DdnsLedger>,
-    /// Whoever writes the book to the disk.
-    keeper: tokio::sync::Mutex<()>,
-    /// What the engine knows of troubles.
-    said: tokio::sync::Mutex<Message>,
+    ledger: Mutex<DdnsLedger>,
+    /// Held while the ledger is written.
+    save_lock: tokio::sync::Mutex<()>,
+    /// The problems last reported to the engine.
+    reported: tokio::sync::Mutex<Message>,
 }
 
-/// What is known of a name.
+/// The state of a DNS name.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct NameReport {
     /// The name.
     pub name: String,
-    /// The addresses that it has, as whoever answers for it was told.
+    /// The addresses in the last successful update.
     pub addresses: Vec<IpAddr>,
-    /// How long ago; `None`: not yet.
+    /// The time since that update, if there was one.
     pub told: Option<Duration>,
-    /// Those that it is to have instead.
+    /// The addresses of the pending update, if any.
     pub wanted: Vec<IpAddr>,
-    /// After so long they are told: providers shut out whoever tells them something too often.
+    /// How long the pending update is delayed by rate limiting.
     pub waits: Option<Duration>,
-    /// What stands in the way, with what to do.
+    /// The current error, with its remedy.
     pub trouble: Option<String>,
 }
 
-/// What the desk of this node has kept of all names.
-pub fn names_told(known: &DeskReport) -> Vec<NameReport> {
-    let names = DdnsState::new(known);
-    let (tables, book) = (names.tables(), lock(&names.book));
+/// The saved state of all configured names.
+pub fn names_told(settings: &DeskReport) -> Vec<NameReport> {
+    let names = DdnsState::new(settings);
+    let (tables, ledger) = (names.tables(), lock(&names.ledger));
     let all = tables.iter().flat_map(|table| &table.names);
-    all.map(|name| book.report(name, names.now())).collect()
+    all.map(|name| ledger.report(name, names.now())).collect()
 }
 
-/// One `[[ddns]]`, with the words by which all nodes know its names.
+/// One `[[ddns]]`, with the cluster-wide ids of its names.
 #[derive(PartialEq)]
 struct DdnsTable {
     ddns: Ddns,
@@ -101,36 +99,36 @@ struct DdnsTable {
 }
 
 impl DdnsTable {
-    fn all(known: &DeskReport) -> Vec<Arc<DdnsTable>> {
-        let key = known.keys.first().map(|(_, key)| *key).unwrap_or_default();
+    fn all(settings: &DeskReport) -> Vec<Arc<DdnsTable>> {
+        let key = settings.keys.first().map(|(_, key)| *key).unwrap_or_default();
         let table = |ddns: &Ddns| DdnsTable {
             names: ddns.names.iter().map(|name| DdnsName::new(ddns, name, &key)).collect(),
             ddns: ddns.clone(),
         };
-        known.desk.ddns.iter().map(table).map(Arc::new).collect()
+        settings.desk.ddns.iter().map(table).map(Arc::new).collect()
     }
 }
 
 impl DdnsState {
-    pub(super) fn new(known: &DeskReport) -> DdnsState {
-        let book = state::file(&known.place).load().unwrap_or_default();
+    pub(super) fn new(settings: &DeskReport) -> DdnsState {
+        let ledger = state::file(&settings.place).load().unwrap_or_default();
         DdnsState {
-            tables: Mutex::new(DdnsTable::all(known)),
+            tables: Mutex::new(DdnsTable::all(settings)),
             unknown: Mutex::default(),
-            place: known.place.clone(),
-            clock: LedgerClock::after(book.written),
-            book: Mutex::new(book),
-            keeper: tokio::sync::Mutex::default(),
-            said: tokio::sync::Mutex::default(),
+            directory: settings.place.clone(),
+            clock: LedgerClock::after(ledger.written),
+            ledger: Mutex::new(ledger),
+            save_lock: tokio::sync::Mutex::default(),
+            reported: tokio::sync::Mutex::default(),
         }
     }
 
-    /// What was told, for the other desks.
-    pub(super) fn told(&self) -> Vec<SentUpdate> {
+    /// The state to share with the peers.
+    pub(super) fn peer_report(&self) -> Vec<SentUpdate> {
         let tables = self.tables();
-        let (book, now) = (lock(&self.book), self.now());
+        let (ledger, now) = (lock(&self.ledger), self.now());
         let names = tables.iter().flat_map(|table| &table.names);
-        names.filter_map(|name| book.told(name, now)).collect()
+        names.filter_map(|name| ledger.peer_report(name, now)).collect()
     }
 
     fn tables(&self) -> Vec<Arc<DdnsTable>> {
@@ -141,270 +139,273 @@ impl DdnsState {
         self.clock.now()
     }
 
-    /// Keeps on disk what has changed. It is little, and seldom; nobody else waits for the disk.
-    async fn keep(&self) {
-        // One after the other, so that the newest one stays.
-        let _turn = self.keeper.lock().await;
-        let (place, now) = (self.place.clone(), self.now());
-        let book = {
-            let mut book = lock(&self.book);
-            book.written = now;
-            book.clone()
+    /// Saves the ledger on a background thread.
+    async fn save(&self) {
+        // Serialise writes, so that an older state cannot overwrite a newer one.
+        let _guard = self.save_lock.lock().await;
+        let (directory, now) = (self.directory.clone(), self.now());
+        let ledger = {
+            let mut ledger = lock(&self.ledger);
+            ledger.written = now;
+            ledger.clone()
         };
-        let written = tokio::task::spawn_blocking(move || state::file(&place).write(&book)).await;
+        let written =
+            tokio::task::spawn_blocking(move || state::file(&directory).write(&ledger)).await;
         if let Ok(Err(error)) = written {
             println!(
                 "{}: {error}: after a restart names are updated again; make it writable for this \
                  user, or use --state-dir",
-                self.place.display()
+                self.directory.display()
             );
         }
     }
 
-    /// What needs somebody, all in one line.
+    /// All current problems in one line.
     fn troubles(&self) -> Message {
         let tables = self.tables();
         let mut all: Vec<Message> = lock(&self.unknown).values().cloned().collect();
-        let book = lock(&self.book);
+        let ledger = lock(&self.ledger);
         let names = tables.iter().flat_map(|table| &table.names);
-        all.extend(names.filter_map(|name| book.trouble(name)));
-        // Whole sentences: each ends with the remedy.
+        all.extend(names.filter_map(|name| ledger.trouble(name)));
+        // Omit whole problems instead of truncating, because each ends with its remedy.
         let mut length = 0;
         let too_long = all.iter().position(|one| {
             length += one.len() + "; ".len();
             length > TROUBLES_MAX
         });
-        let more = all.split_off(too_long.map_or(all.len(), |place| place.max(1))).len();
+        let more = all.split_off(too_long.map_or(all.len(), |index| index.max(1))).len();
         all.extend((more > 0).then(|| msg!(ddns_more, more)));
         Message::join(all, "; ")
     }
 }
 
-/// Keeps all names right until the engine ends.
-pub(super) async fn run(desk: Arc<WebState>) {
-    let tables = desk.names.tables().len();
+/// Keeps all names up to date until the engine exits.
+pub(super) async fn run(web: Arc<WebState>) {
+    let tables = web.names.tables().len();
     if tables == 0 {
         return;
     }
     for table in 0..tables {
-        tokio::spawn(follow(desk.clone(), table));
+        tokio::spawn(follow(web.clone(), table));
     }
-    let mut events = desk.events();
+    let mut events = web.events();
     let mut read = Instant::now();
     loop {
-        match tokio::time::timeout(READ_AGAIN, events.recv()).await {
+        match tokio::time::timeout(RELOAD_INTERVAL, events.recv()).await {
             Ok(Err(RecvError::Closed)) => return,
             Ok(Ok(event)) if event.cause.as_deref() == Some(ASKED_AGAIN) => {
-                let now = desk.names.now();
-                lock(&desk.names.book).forgive(now);
-                desk.names.keep().await;
+                let now = web.names.now();
+                lock(&web.names.ledger).reset_failures(now);
+                web.names.save().await;
             }
             _ => {}
         }
-        if read.elapsed() >= READ_AGAIN {
+        if read.elapsed() >= RELOAD_INTERVAL {
             read = Instant::now();
-            read_again(&desk).await;
+            reload_passwords(&web).await;
         }
     }
 }
 
-/// Has the engine read the passwords again, if somebody was refused.
-async fn read_again(desk: &WebState) {
-    let tables = desk.names.tables();
+/// Rereads the passwords if a provider has refused an update.
+async fn reload_passwords(web: &WebState) {
+    let tables = web.names.tables();
     let is_refused = {
-        let book = lock(&desk.names.book);
-        tables.iter().flat_map(|table| &table.names).any(|name| book.is_refused(name))
+        let ledger = lock(&web.names.ledger);
+        tables.iter().flat_map(|table| &table.names).any(|name| ledger.is_refused(name))
     };
     if is_refused
-        && let Ok(known) = desk.engine.ask::<DeskReport>(&engine_requests::request()).await
+        && let Ok(settings) = web.engine.ask::<DeskReport>(&engine_requests::request()).await
     {
-        let new = DdnsTable::all(&known);
-        // Other names come with another desk.
+        let new = DdnsTable::all(&settings);
+        // A change of the tables restarts the companion.
         if new.len() == tables.len() {
-            *lock(&desk.names.tables) = new;
+            *lock(&web.names.tables) = new;
         }
     }
 }
 
-/// What was found out about this node.
+/// The result of an address detection.
 struct OwnAddresses {
-    /// By which way out.
-    way: Option<String>,
-    /// By the ledger's clock: after a suspend the node may be somewhere else.
+    /// The uplink in use at the time.
+    uplink: Option<String>,
+    /// Uses the ledger's clock, which includes suspend: the node may wake in another network.
     at: f64,
-    /// Nothing: it was not to be found out.
+    /// Empty if detection failed.
     addresses: Vec<IpAddr>,
-    /// One of two families is missing, since a short time: it may come back soon.
-    is_part: bool,
+    /// An address family went missing recently, and may return soon.
+    is_partial: bool,
 }
 
-async fn follow(desk: Arc<WebState>, place: usize) {
-    let names = &desk.names;
+async fn follow(web: Arc<WebState>, index: usize) {
+    let names = &web.names;
     let (mut found, mut unknown): (Option<OwnAddresses>, Option<Instant>) = (None, None);
-    // Since when one of two families is missing.
-    let mut part: Option<Instant> = None;
+    // Since when an address family has been missing.
+    let mut partial_since: Option<Instant> = None;
     let mut verifier = RecordVerifier::default();
     loop {
         tokio::time::sleep(TICK).await;
-        hear(&desk).await;
-        let Some(table) = names.tables().get(place).cloned() else { return };
-        let Some(way) = is_ours(&desk, &table.ddns.group) else {
-            // Whoever owns it now says what is wrong.
-            (found, unknown, part, verifier) = (None, None, None, RecordVerifier::default());
-            lock(&names.unknown).remove(&place);
-            table.names.iter().for_each(|name| _ = lock(&names.book).leave(name));
-            say_troubles(&desk).await;
+        merge_peer_state(&web).await;
+        let Some(table) = names.tables().get(index).cloned() else { return };
+        let Some(uplink) = uplink_if_owner(&web, &table.ddns.group) else {
+            // Only the owner reports problems.
+            (found, unknown, partial_since, verifier) =
+                (None, None, None, RecordVerifier::default());
+            lock(&names.unknown).remove(&index);
+            table.names.iter().for_each(|name| _ = lock(&names.ledger).release(name));
+            report_problems(&web).await;
             continue;
         };
         let is_old = |found: &OwnAddresses| {
-            let soon = found.addresses.is_empty() || found.is_part;
-            let holds = if soon { AGAIN } else { table.ddns.every };
-            found.way != way || names.now() - found.at >= holds.as_secs_f64()
+            let soon = found.addresses.is_empty() || found.is_partial;
+            let holds = if soon { RETRY_DELAY } else { table.ddns.every };
+            found.uplink != uplink || names.now() - found.at >= holds.as_secs_f64()
         };
         if found.as_ref().is_none_or(is_old) {
-            let of_group = group_addresses(&desk, &table.ddns.group);
+            let of_group = group_addresses(&web, &table.ddns.group);
             let (addresses, missing) = address::find(&table.ddns, &of_group).await;
             let now = Instant::now();
-            part = missing.as_ref().map(|_| part.unwrap_or(now));
+            partial_since = missing.as_ref().map(|_| partial_since.unwrap_or(now));
             unknown = addresses.is_empty().then(|| unknown.unwrap_or(now));
-            let is_part = part.is_some_and(|since| since.elapsed() < PATIENCE);
-            let lasts = unknown.is_some_and(|since| since.elapsed() >= PATIENCE);
-            let news = {
-                let mut book = lock(&names.book);
+            let is_partial = partial_since.is_some_and(|since| since.elapsed() < ADDRESS_GRACE);
+            let lasts = unknown.is_some_and(|since| since.elapsed() >= ADDRESS_GRACE);
+            let changed = {
+                let mut ledger = lock(&names.ledger);
                 let missing = missing.as_deref().filter(|_| addresses.is_empty());
-                let want = |name| book.want(name, &addresses, missing);
-                table.names.iter().map(want).fold(false, |any, new| any | new)
+                let set_wanted = |name| ledger.set_wanted(name, &addresses, missing);
+                table.names.iter().map(set_wanted).fold(false, |any, new| any | new)
             };
-            if news {
-                names.keep().await;
+            if changed {
+                names.save().await;
             }
             let why = missing.filter(|_| lasts);
             let about = table.ddns.names.join(", ");
             match why {
                 Some(why) => {
                     _ = lock(&names.unknown)
-                        .insert(place, msg!(labelled, label = about, text = why))
+                        .insert(index, msg!(labelled, label = about, text = why))
                 }
-                None => _ = lock(&names.unknown).remove(&place),
+                None => _ = lock(&names.unknown).remove(&index),
             }
-            found = Some(OwnAddresses { way, at: names.now(), addresses, is_part });
+            found = Some(OwnAddresses { uplink, at: names.now(), addresses, is_partial });
         }
         if let Some(found) = found.as_ref().filter(|found| !found.addresses.is_empty()) {
-            verifier.run(&desk, &table, &found.addresses).await;
-            tell(&desk, &table, found).await;
+            verifier.run(&web, &table, &found.addresses).await;
+            update(&web, &table, found).await;
         }
-        say_troubles(&desk).await;
+        report_problems(&web).await;
     }
 }
 
-/// Tells whoever answers for them the address of those names that have another one.
-async fn tell(desk: &WebState, table: &DdnsTable, found: &OwnAddresses) {
-    let (names, addresses) = (&desk.names, &found.addresses[..]);
+/// Sends the updates that are due.
+async fn update(web: &WebState, table: &DdnsTable, found: &OwnAddresses) {
+    let (names, addresses) = (&web.names, &found.addresses[..]);
     let due: Vec<&DdnsName> = {
-        let (book, now) = (lock(&names.book), names.now());
-        // Whoever hears of one family alone may forget the other one.
-        let waits = |name: &DdnsName| found.is_part && book.has(name, addresses);
-        let due = |name: &&DdnsName| book.is_due(name, addresses, now) && !waits(name);
+        let (ledger, now) = (lock(&names.ledger), names.now());
+        // An update with only one family might delete the other family's record.
+        let waits = |name: &DdnsName| found.is_partial && ledger.has(name, addresses);
+        let due = |name: &&DdnsName| ledger.is_due(name, addresses, now) && !waits(name);
         table.names.iter().filter(due).collect()
     };
     if due.is_empty() {
         return;
     }
-    // Somebody else may have become the owner meanwhile.
-    desk.refresh().await;
-    if is_ours(desk, &table.ddns.group).is_none() {
+    // The group may have moved during address detection.
+    web.refresh().await;
+    if uplink_if_owner(web, &table.ddns.group).is_none() {
         return;
     }
     let asked: Vec<&str> = due.iter().map(|name| &*name.name).collect();
-    let outcomes = provider::tell(&table.ddns, &asked, addresses).await;
+    let outcomes = provider::update(&table.ddns, &asked, addresses).await;
     for (name, outcome) in due.iter().zip(outcomes) {
-        let told = outcome.is_ok();
-        lock(&names.book).fared(name, addresses, outcome, names.now());
-        if told {
+        let succeeded = outcome.is_ok();
+        lock(&names.ledger).record_result(name, addresses, outcome, names.now());
+        if succeeded {
             let text = msg!(ddns_updated, name = name.name, addresses);
-            note(desk, Some(&table.ddns.group), "told", text).await;
+            note(web, Some(&table.ddns.group), "told", text).await;
         }
     }
-    names.keep().await;
-    desk.changed();
+    names.save().await;
+    web.changed();
 }
 
-/// Takes in what the other desks have told.
-async fn hear(desk: &WebState) {
-    let (tables, mut changed) = (desk.names.tables(), false);
-    for node in desk.known.nodes.iter().filter(|node| *node != desk.node()) {
-        let said = desk.with_other(node, |other| other.said.clone()).flatten();
-        let Some((words, at)) = said else { continue };
-        let now = desk.names.now();
-        let mut book = lock(&desk.names.book);
-        let said = now - at.elapsed().as_secs_f64();
+/// Merges the peers' state into the ledger.
+async fn merge_peer_state(web: &WebState) {
+    let (tables, mut changed) = (web.names.tables(), false);
+    for node in web.settings.nodes.iter().filter(|node| *node != web.node()) {
+        let latest = web.with_peer(node, |other| other.last_update.clone()).flatten();
+        let Some((peer_update, at)) = latest else { continue };
+        let now = web.names.now();
+        let mut ledger = lock(&web.names.ledger);
+        let received_at = now - at.elapsed().as_secs_f64();
         for name in tables.iter().flat_map(|table| &table.names) {
-            changed |= book.hear(name, &words.names, said);
+            changed |= ledger.merge_peer_state(name, &peer_update.names, received_at);
         }
     }
     if changed {
-        desk.names.keep().await;
+        web.names.save().await;
     }
 }
 
-/// By which way out this node tells the address, if it is the one that does: the group's owner.
-fn is_ours(desk: &WebState, group: &str) -> Option<Option<String>> {
-    let (report, age) = desk.status()?;
-    if age > FRESH || !runs(&report, group, desk.node()) {
+/// `None` unless this node should update the group's names. The inner value is the uplink in use.
+fn uplink_if_owner(web: &WebState, group: &str) -> Option<Option<String>> {
+    let (report, age) = web.status()?;
+    if age > STATUS_AGE_MAX || !runs(&report, group, web.node()) {
         return None;
     }
-    // For a moment there may be two owners. They must not contradict each other again and again.
-    let before = desk.known.nodes.iter().take_while(|node| *node != desk.node());
+    // If there are two owners, only the first updates, so that they do not overwrite each other.
+    let before = web.settings.nodes.iter().take_while(|node| *node != web.node());
     let rival = before.filter(|node| {
-        let claims = desk.with_other(node, |other| {
-            let status = other.said.as_ref().and_then(|(words, _)| words.status.as_ref());
-            other.is_there() && status.is_some_and(|status| runs(status, group, node))
+        let claims = web.with_peer(node, |other| {
+            let status =
+                other.last_update.as_ref().and_then(|(peer_update, _)| peer_update.status.as_ref());
+            other.is_reachable() && status.is_some_and(|status| runs(status, group, node))
         });
         claims == Some(true)
     });
     if rival.count() > 0 {
         return None;
     }
-    let ways = report.uplinks.iter().flat_map(|uplinks| &uplinks.ways);
-    Some(ways.into_iter().find(|way| way.used).map(|way| way.name.clone()))
+    let all = report.uplinks.iter().flat_map(|uplinks| &uplinks.ways);
+    Some(all.into_iter().find(|uplink| uplink.used).map(|uplink| uplink.name.clone()))
 }
 
 /// The addresses among a group's resources.
-fn group_addresses(desk: &WebState, group: &str) -> Vec<IpAddr> {
-    let status = desk.status();
+fn group_addresses(web: &WebState, group: &str) -> Vec<IpAddr> {
+    let status = web.status();
     let groups = status.iter().flat_map(|(report, _)| &report.groups);
     let resources = groups.filter(|one| one.name == group).flat_map(|one| &one.resources);
     resources.filter_map(|one| one.name.split('/').next()?.parse().ok()).collect()
 }
 
-/// Whether a node runs a group, as it says itself.
+/// Whether a node runs a group, according to its own report.
 fn runs(report: &Report, group: &str, node: &str) -> bool {
     let found = report.groups.iter().find(|one| one.name == group);
     found.is_some_and(|one| one.owner.as_deref() == Some(node) && one.local == Phase::Running)
 }
 
-/// Has the engine know what needs somebody, or that nothing does any more.
-async fn say_troubles(desk: &WebState) {
-    let mut said = desk.names.said.lock().await;
-    let troubles = desk.names.troubles();
-    if *said == troubles {
+/// Reports the problems to the engine if they have changed.
+async fn report_problems(web: &WebState) {
+    let mut reported = web.names.reported.lock().await;
+    let troubles = web.names.troubles();
+    if *reported == troubles {
         return;
     }
     let (cause, text) = match troubles.is_empty() {
         true => ("working", msg!(ddns_working)),
         false => ("failing", troubles.clone()),
     };
-    note(desk, None, cause, text).await;
-    *said = troubles;
+    note(web, None, cause, text).await;
+    *reported = troubles;
 }
 
-/// Notes in the history what has come of it.
-async fn note(desk: &WebState, group: Option<&str>, cause: &str, text: Message) {
+/// Records a `name` event in the history.
+async fn note(web: &WebState, group: Option<&str>, cause: &str, text: Message) {
     let (cause, group) = (Some(cause.to_owned()), group.map(str::to_owned));
     let event =
         Some(Record { cause, group, ..Record::saying("name", "info", &text.one_line(EVENT_MAX)) });
-    // Without an engine this process ends, too.
-    let _ = desk
+    // If the engine is gone, this process exits anyway.
+    let _ = web
         .engine
         .ask::<ControlReply>(&ControlRequest { event, ..ControlRequest::of(Order::Note) })
         .await;

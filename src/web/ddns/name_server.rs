@@ -16,30 +16,23 @@ use std::time::{SystemTime, UNIX_EPOCH};
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::TcpStream;
 
-/// How long others may remember the address.
 const TTL: Ttl = Ttl::from_secs(60);
 
 type OwnedName = Name<Vec<u8>>;
 type UpdateBuilder = AdditionalBuilder<Vec<u8>>;
 
-/// Gives a name these addresses instead of those that it had.
-///
-/// # Errors
-/// Why not, and what to do.
-pub(super) async fn tell(ddns: &Ddns, name: &str, addresses: &[IpAddr]) -> Result<(), DdnsError> {
+/// Replaces the address records of a name.
+pub(super) async fn update(ddns: &Ddns, name: &str, addresses: &[IpAddr]) -> Result<(), DdnsError> {
     let (mut server, name) = open(ddns, name).await?;
     let zone = server.zone(&name).await?;
-    let update = update(&zone, &name, addresses).map_err(|_| too_long())?;
-    match server.ask(update).await?.header().rcode() {
+    let request = build_update(&zone, &name, addresses).map_err(|_| too_long())?;
+    match server.ask(request).await?.header().rcode() {
         Rcode::NOERROR => Ok(()),
         code => Err(refusal(ddns, code, &zone)),
     }
 }
 
-/// The addresses that a name has of the families of `wanted`, without any cache in between.
-///
-/// # Errors
-/// As [`tell`].
+/// The name's addresses in the families of `wanted`, directly from the authoritative server.
 pub(super) async fn look_up(
     ddns: &Ddns,
     name: &str,
@@ -81,15 +74,15 @@ fn message(opcode: Opcode) -> QuestionBuilder<Vec<u8>> {
     message.question()
 }
 
-/// Removes what the name had, and gives it these addresses, in one step.
-fn update(
+/// Builds a message that atomically replaces the name's records.
+fn build_update(
     zone: &OwnedName,
     name: &OwnedName,
     addresses: &[IpAddr],
 ) -> Result<UpdateBuilder, PushError> {
     let mut message = message(Opcode::UPDATE);
     message.push((zone, Rtype::SOA))?;
-    // So RFC 2136 calls it: the section of updates.
+    // RFC 2136 uses the authority section for updates.
     let mut updates = message.authority();
     for address in addresses {
         if let Ok(nothing) = UnknownRecordData::from_octets(kind(*address), [0u8; 0]) {
@@ -120,7 +113,7 @@ async fn connect(server: &str) -> Result<TcpStream, DdnsError> {
     connected.await.map_err(|error| DdnsError::later(msg!(ddns_unreachable, place, error)))
 }
 
-/// The key, from its text alone or from a file as `tsig-keygen` prints it.
+/// Parses the key, which is either bare base64 or the output of `tsig-keygen`.
 fn key(ddns: &Ddns) -> Result<Key, DdnsError> {
     let (login, file) = (&ddns.login, ddns.login.password_file.display());
     let text = login.password.split_once("secret").map_or(&*login.password, |(_, rest)| {
@@ -146,7 +139,7 @@ struct NameServer<'a> {
 }
 
 impl NameServer<'_> {
-    /// The zone that has this name: the server says whose it is.
+    /// Finds the name's zone with an SOA query.
     async fn zone(&mut self, name: &OwnedName) -> Result<OwnedName, DdnsError> {
         let mut question = message(Opcode::QUERY);
         question.push((name, Rtype::SOA)).map_err(|_| too_long())?;
@@ -171,10 +164,10 @@ impl NameServer<'_> {
         })
     }
 
-    /// Sends a message, sealed; the answer is from who has the same key.
+    /// Sends a signed message, and verifies the signature of the reply.
     async fn ask(&mut self, mut message: UpdateBuilder) -> Result<Message<Vec<u8>>, DdnsError> {
-        let sealed = ClientTransaction::request(self.key.clone(), &mut message, now());
-        let sealed = sealed.map_err(|_| too_long())?;
+        let transaction = ClientTransaction::request(self.key.clone(), &mut message, now());
+        let transaction = transaction.map_err(|_| too_long())?;
         let message = message.finish();
         let server = &self.ddns.server;
         let lost = |error: std::io::Error| DdnsError::later(msg!(ddns_closed, server, error));
@@ -184,19 +177,19 @@ impl NameServer<'_> {
         let length = self.stream.read_u16().await.map_err(lost)?;
         let mut text = vec![0; length.into()];
         self.stream.read_exact(&mut text).await.map_err(lost)?;
-        let strange = || DdnsError::after(30, msg!(ddns_not_dns, server));
-        let mut answer = Message::from_octets(text).map_err(|_| strange())?;
+        let unexpected = || DdnsError::after(30, msg!(ddns_not_dns, server));
+        let mut answer = Message::from_octets(text).map_err(|_| unexpected())?;
         if answer.header().id() != u16::from_be_bytes([message[0], message[1]]) {
-            return Err(strange());
+            return Err(unexpected());
         }
-        match sealed.answer(&mut answer, now()) {
+        match transaction.answer(&mut answer, now()) {
             Ok(()) => Ok(answer),
-            Err(error) => Err(self.unsealed(error, answer.header().rcode())),
+            Err(error) => Err(self.signature_error(error, answer.header().rcode())),
         }
     }
 
-    /// Why an answer does not count.
-    fn unsealed(&self, error: ValidationError, code: Rcode) -> DdnsError {
+    /// Explains a failed TSIG verification.
+    fn signature_error(&self, error: ValidationError, code: Rcode) -> DdnsError {
         let (Ddns { server, login, .. }, file) =
             (self.ddns, self.ddns.login.password_file.display());
         match error {
@@ -217,18 +210,18 @@ impl NameServer<'_> {
     }
 }
 
-/// Why a name server does not do it, and what to do. `what`: the zone, or the name.
+/// Explains an error code. `what` is the zone or name concerned.
 fn refusal(ddns: &Ddns, code: Rcode, what: &dyn std::fmt::Display) -> DdnsError {
     let server = &ddns.server;
-    let say = |why: latido_messages::Message| {
+    let refused = |why: latido_messages::Message| {
         DdnsError::Refused(msg!(ddns_rcode, server, code = code.to_string(), why))
     };
     match code {
-        Rcode::REFUSED => say(msg!(ddns_not_permitted, user = ddns.login.user)),
+        Rcode::REFUSED => refused(msg!(ddns_not_permitted, user = ddns.login.user)),
         Rcode::NOTAUTH | Rcode::NOTZONE | Rcode::NXDOMAIN => {
-            say(msg!(ddns_not_authoritative, what = what.to_string()))
+            refused(msg!(ddns_not_authoritative, what = what.to_string()))
         }
-        Rcode::NOTIMP | Rcode::FORMERR => say(msg!(ddns_no_updates)),
+        Rcode::NOTIMP | Rcode::FORMERR => refused(msg!(ddns_no_updates)),
         Rcode::SERVFAIL => {
             DdnsError::after(10, msg!(ddns_servfail, server, code = code.to_string()))
         }

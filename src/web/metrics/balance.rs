@@ -1,6 +1,6 @@
 //! Metrics of virtual services and their real servers.
 use super::MetricKind::{self, Counter, Gauge};
-use super::{MetricsWriter, truth};
+use super::{MetricsWriter, flag};
 use latido_api::balance::{RealServerReport, RealServerState, VirtualServiceReport};
 
 /// Name, kind, help text and value.
@@ -12,12 +12,12 @@ const STATES: [ServerMetric; 3] = [
         match it.state.known()? {
             RealServerState::Up => Some(1.0),
             RealServerState::Down => Some(0.0),
-            RealServerState::Drained => it.healthy.map(truth),
+            RealServerState::Drained => it.healthy.map(flag),
             _ => None,
         }
     }),
     ("latido_balance_server_drained", Gauge, "Whether a real server is drained.", |it| {
-        Some(truth(it.state == RealServerState::Drained))
+        Some(flag(it.state == RealServerState::Drained))
     }),
     ("latido_balance_server_weight", Gauge, "The current weight of a real server.", |it| {
         Some(it.weight.into())
@@ -42,19 +42,19 @@ const TRAFFIC: [ServerMetric; 5] = [
     }),
 ];
 
-pub(super) fn write(figures: &mut MetricsWriter, services: &[VirtualServiceReport]) {
+pub(super) fn write(out: &mut MetricsWriter, services: &[VirtualServiceReport]) {
     let name = "latido_balance_available_servers";
-    figures.family(name, Gauge, "Real servers that accept new connections.");
+    out.family(name, Gauge, "Real servers that accept new connections.");
     for it in services {
-        figures.put(name, &[("group", &it.group), ("service", &it.name)], it.available.into());
+        out.put(name, &[("group", &it.group), ("service", &it.name)], it.available.into());
     }
     for (number, (name, kind, help, value)) in STATES.iter().chain(&TRAFFIC).enumerate() {
-        figures.family(name, *kind, help);
+        out.family(name, *kind, help);
         for it in services.iter().filter(|it| it.director || number < STATES.len()) {
             for server in &it.servers {
                 let labels =
                     [("group", &*it.group), ("service", &it.name), ("server", &server.address)];
-                value(server).into_iter().for_each(|value| figures.put(name, &labels, value));
+                value(server).into_iter().for_each(|value| out.put(name, &labels, value));
             }
         }
     }
@@ -71,9 +71,9 @@ mod tests {
             let server = json!({ "state": state, "healthy": true, "weight": 2, "active": 3,
                 "inactive": 4, "connections": 5, "bytes_in": 6, "bytes_out": 7 });
             let service = json!({ "director": director, "available": 9, "servers": [server] });
-            let mut figures = MetricsWriter::default();
-            write(&mut figures, &[serde_json::from_value(service).expect("a service")]);
-            String::from_iter(figures.text.lines().filter_map(|it| Some(it.split_once('}')?.1)))
+            let mut out = MetricsWriter::default();
+            write(&mut out, &[serde_json::from_value(service).expect("a service")]);
+            String::from_iter(out.text.lines().filter_map(|it| Some(it.split_once('}')?.1)))
         };
         assert_eq!(values(true, "up"), " 9 1 0 2 3 4 5 6 7");
         assert_eq!(values(false, "down"), " 9 0 0 2");

@@ -1,13 +1,13 @@
 //! Metrics of resources, their checks, and watched services.
 use super::super::state::WebState;
-use super::{Labels, MetricKind, MetricsWriter, truth};
+use super::{Labels, MetricKind, MetricsWriter, flag};
 use latido_api::report::{CheckReport, GroupReport, Report, ResourceReport};
 use latido_api::states::ResourceState;
 use latido_api::watched::{WatchReport, WatchedService};
 use std::time::Duration;
 
 /// A hung monitor companion must not fail the scrape, which Prometheus aborts after 10 s.
-const WATCHER_PATIENCE: Duration = Duration::from_secs(3);
+const WATCHER_TIMEOUT: Duration = Duration::from_secs(3);
 
 /// Visits each resource, with the labels that identify it.
 fn each_resource(
@@ -26,25 +26,25 @@ fn each_resource(
     }
 }
 
-pub(super) fn resources(figures: &mut MetricsWriter, report: &Report) {
+pub(super) fn resources(out: &mut MetricsWriter, report: &Report) {
     let name = "latido_resource_state";
-    figures.family(name, MetricKind::Gauge, "The state of a resource on this node.");
+    out.family(name, MetricKind::Gauge, "The state of a resource on this node.");
     each_resource(report, &mut |_, one, labels| {
         if !one.state.is_unsaid() {
-            figures.states(name, &[labels, &[("kind", one.kind.as_str())]].concat(), &one.state);
+            out.states(name, &[labels, &[("kind", one.kind.as_str())]].concat(), &one.state);
         }
     });
     let name = "latido_resource_restarts";
-    figures.family(name, MetricKind::Gauge, "Recent restarts of a resource.");
-    each_resource(report, &mut |_, one, labels| figures.put(name, labels, one.restarts.into()));
+    out.family(name, MetricKind::Gauge, "Recent restarts of a resource.");
+    each_resource(report, &mut |_, one, labels| out.put(name, labels, one.restarts.into()));
 }
 
 /// Only for the groups that this node owns: its results for other groups are stale.
-pub(super) fn checks(figures: &mut MetricsWriter, report: &Report) {
+pub(super) fn checks(out: &mut MetricsWriter, report: &Report) {
     type Value = fn(&ResourceReport, &CheckReport) -> Option<f64>;
     const WELL: &str = "latido_check_well";
     let families: [(&str, &str, Value); 3] = [
-        (WELL, "Whether a check passes.", |one, check| Some(truth(passes(one, check)))),
+        (WELL, "Whether a check passes.", |one, check| Some(flag(passes(one, check)))),
         ("latido_check_response_seconds", "Response time of the last check.", |one, check| {
             last_seconds(&check.times_us).filter(|_| passes(one, check))
         }),
@@ -55,14 +55,14 @@ pub(super) fn checks(figures: &mut MetricsWriter, report: &Report) {
         ),
     ];
     for (name, help, value) in families {
-        figures.family(name, MetricKind::Gauge, help);
+        out.family(name, MetricKind::Gauge, help);
         each_resource(report, &mut |group, one, labels| {
             let is_ours = group.owner.as_ref() == Some(&report.node);
             for (number, check) in one.checks.iter().enumerate().filter(|_| is_ours) {
                 let (number, question) = (number.to_string(), without_secrets(&check.question));
                 let mut labels = [labels, &[("check", &number)]].concat();
                 labels.extend((name != WELL).then_some(("question", question.as_str())));
-                value(one, check).into_iter().for_each(|value| figures.put(name, &labels, value));
+                value(one, check).into_iter().for_each(|value| out.put(name, &labels, value));
             }
         });
     }
@@ -90,24 +90,24 @@ fn without_secrets(question: &str) -> String {
     format!("{scheme}://{}{path}", site.rsplit('@').next().unwrap_or_default())
 }
 
-pub(super) async fn watches(figures: &mut MetricsWriter, desk: &WebState) {
+pub(super) async fn watches(out: &mut MetricsWriter, web: &WebState) {
     let name = "latido_watches_up";
-    figures.family(name, MetricKind::Gauge, "Whether the monitor companion responds.");
-    if !desk.known.watches {
-        return watched_services(figures, &[]);
+    out.family(name, MetricKind::Gauge, "Whether the monitor companion responds.");
+    if !web.settings.watches {
+        return watched_services(out, &[]);
     }
-    let known = tokio::time::timeout(WATCHER_PATIENCE, super::super::watches::look(desk)).await;
+    let known = tokio::time::timeout(WATCHER_TIMEOUT, super::super::watches::overview(web)).await;
     let overview = known.as_ref().ok().and_then(|known| known.as_ref().as_ref().ok());
-    figures.put(name, &[], truth(overview.is_some()));
-    watched_services(figures, overview.map_or(&[], |overview| &overview.watches));
+    out.put(name, &[], flag(overview.is_some()));
+    watched_services(out, overview.map_or(&[], |overview| &overview.watches));
 }
 
-fn watched_services(figures: &mut MetricsWriter, watches: &[WatchReport]) {
+fn watched_services(out: &mut MetricsWriter, watches: &[WatchReport]) {
     let all = || watches.iter().flat_map(|watch| watch.services.iter().map(move |it| (watch, it)));
     let name = "latido_watch_state";
-    figures.family(name, MetricKind::Gauge, "The state of a watched service.");
+    out.family(name, MetricKind::Gauge, "The state of a watched service.");
     for (watch, one) in all() {
-        figures.states(name, &[("watch", &watch.name), ("service", &one.name)], &one.state);
+        out.states(name, &[("watch", &watch.name), ("service", &one.name)], &one.state);
     }
     type Value = fn(&WatchReport, &WatchedService) -> Option<f64>;
     let families: [(&str, &str, Value); 3] = [
@@ -115,7 +115,7 @@ fn watched_services(figures: &mut MetricsWriter, watches: &[WatchReport]) {
             "latido_watch_silenced",
             "Whether a service is acknowledged or disabled.",
             |watch, one| {
-                Some(truth([&watch.disabled, &one.disabled, &one.acknowledged] != [&None; 3]))
+                Some(flag([&watch.disabled, &one.disabled, &one.acknowledged] != [&None; 3]))
             },
         ),
         ("latido_watch_response_seconds", "Response time of the last check.", |_, one| {
@@ -128,10 +128,10 @@ fn watched_services(figures: &mut MetricsWriter, watches: &[WatchReport]) {
         ),
     ];
     for (name, help, value) in families {
-        figures.family(name, MetricKind::Gauge, help);
+        out.family(name, MetricKind::Gauge, help);
         for (watch, one) in all() {
             if let Some(value) = value(watch, one) {
-                figures.put(name, &[("watch", &watch.name), ("service", &one.name)], value);
+                out.put(name, &[("watch", &watch.name), ("service", &one.name)], value);
             }
         }
     }
@@ -149,10 +149,10 @@ mod tests {
         let resources = [one("running"), one("failed"), json!({ "name": "nginx" })];
         let group = json!({ "name": "web", "owner": owner, "resources": resources });
         let report = serde_json::from_value(json!({ "node": "pi", "groups": [group] }));
-        let (report, mut figures) = (report.expect("a report"), MetricsWriter::default());
-        super::resources(&mut figures, &report);
-        checks(&mut figures, &report);
-        figures.text.lines().filter(|line| !line.starts_with('#')).map(str::to_owned).collect()
+        let (report, mut out) = (report.expect("a report"), MetricsWriter::default());
+        super::resources(&mut out, &report);
+        checks(&mut out, &report);
+        out.text.lines().filter(|line| !line.starts_with('#')).map(str::to_owned).collect()
     }
 
     #[test]
@@ -175,7 +175,7 @@ mod tests {
     }
 
     #[test]
-    fn a_question_is_shown_without_its_secrets() {
+    fn a_check_is_shown_without_its_secrets() {
         for (question, shown) in [
             ("https://me:secret@web/a@b?key=secret", "https://web/a@b"),
             ("/usr/bin/check_pgsql -p secret", "/usr/bin/check_pgsql"),

@@ -1,6 +1,6 @@
 //! The metrics of a witness. docs/fleet.md lists them.
 use super::MetricKind::{Counter, Gauge};
-use super::{MetricsWriter, truth};
+use super::{MetricsWriter, flag};
 use latido_api::witness::{SiteReport, SiteState, WitnessReport};
 
 /// All metrics, in the Prometheus format.
@@ -20,7 +20,7 @@ pub(crate) fn text(report: &WitnessReport) -> String {
     for site in sites() {
         for node in &site.nodes {
             let labels = [witness, ("cluster", &site.name), ("node", &node.name)];
-            out.put(name, &labels, truth(node.heard));
+            out.put(name, &labels, flag(node.heard));
         }
     }
     let name = "latido_witness_vote_held_seconds";
@@ -51,7 +51,7 @@ fn of_process(out: &mut MetricsWriter, report: &WitnessReport) {
     let settings = report.seat.iter().flat_map(|seat| &seat.settings_error);
     let errors = report.clusters.iter().filter(is_bad).count()
         + settings.chain(&report.reload_error).count();
-    put("active", truth(report.active), "Whether this process answers nodes.");
+    put("active", flag(report.active), "Whether this process answers nodes.");
     put("clusters", served.count() as f64, "Clusters whose keys are loaded.");
     put("clusters_heard", report.clusters_heard as f64, "Clusters whose frames arrive.");
     put("config_errors", errors as f64, "Unusable key files, and a refused reload.");
@@ -60,6 +60,6 @@ fn of_process(out: &mut MetricsWriter, report: &WitnessReport) {
     put("throttled_senders", report.throttled.len() as f64, "Senders that flood the witness.");
     put("unknown_senders", report.unknown_senders.len() as f64, "Senders of unknown clusters.");
     if let Some(seat) = &report.seat {
-        put("etcd_up", truth(seat.error.is_none()), "Whether this candidate can use etcd.");
+        put("etcd_up", flag(seat.error.is_none()), "Whether this candidate can use etcd.");
     }
 }

@@ -8,20 +8,20 @@ use sha2::{Digest, Sha256};
 use std::fmt::Write as _;
 use std::time::Duration;
 
-/// Longest time for one try, in seconds.
-const PATIENCE: Duration = Duration::from_secs(30);
+/// Timeout for one delivery attempt.
+const TIMEOUT: Duration = Duration::from_secs(30);
 
 /// One `[[notify]]`.
 #[derive(Clone, Debug, PartialEq)]
 pub(super) struct NotifyChannel {
-    /// The same on all nodes that have the same one.
+    /// Identifies the channel across nodes.
     pub(super) id: String,
-    /// For people. Without secrets: the address of a webhook may be one.
+    /// The display name. It omits a webhook's URL, which may be secret.
     pub(super) label: Message,
     pub(super) notify: Notify,
 }
 
-/// A short name for a text: the same on every machine.
+/// A short hash that is the same on every machine.
 pub(super) fn digest(text: &str) -> String {
     let hash = Sha256::digest(text.as_bytes());
     hash.iter().take(8).fold(String::new(), |mut hex, byte| {
@@ -31,41 +31,41 @@ pub(super) fn digest(text: &str) -> String {
 }
 
 impl NotifyChannel {
-    /// All ways of a configuration.
+    /// The configured channels, with unique ids and labels.
     pub(super) fn all(notify: &[Notify]) -> Vec<NotifyChannel> {
-        let mut ways: Vec<NotifyChannel> = Vec::new();
+        let mut channels: Vec<NotifyChannel> = Vec::new();
         for notify in notify {
-            let (target, label) = name(&notify.way);
-            let wishes = [&notify.events[..], &notify.groups[..]].concat().join(" ");
-            let mut id = digest(&format!("{target}\n{wishes}"));
+            let (target, label) = describe(&notify.way);
+            let filters = [&notify.events[..], &notify.groups[..]].concat().join(" ");
+            let mut id = digest(&format!("{target}\n{filters}"));
             let (mut shown, mut count) = (label.clone(), 1);
-            while ways.iter().any(|way| way.id == id || way.label == shown) {
+            while channels.iter().any(|channel| channel.id == id || channel.label == shown) {
                 count += 1;
                 shown = msg!(channel_numbered, label, count);
-                if ways.iter().any(|way| way.id == id) {
+                if channels.iter().any(|channel| channel.id == id) {
                     id = digest(&format!("{id} {count}"));
                 }
             }
-            ways.push(NotifyChannel { id, label: shown, notify: notify.clone() });
+            channels.push(NotifyChannel { id, label: shown, notify: notify.clone() });
         }
-        ways
+        channels
     }
 
-    /// Whether it gets messages; a ping says only that the cluster lives.
-    pub(super) fn is_told(&self) -> bool {
+    /// False for a ping, which only signals that the cluster is alive.
+    pub(super) fn sends_messages(&self) -> bool {
         !matches!(self.notify.way, NotifyMethod::Ping { .. })
     }
 
-    /// Tells people by it, once.
+    /// Makes one delivery attempt.
     ///
     /// # Errors
-    /// Why they may not have been told.
-    pub(super) async fn tell(&self, message: &Notification) -> Result<(), HttpError> {
-        let told = async {
+    /// Delivery was not confirmed.
+    pub(super) async fn send(&self, message: &Notification) -> Result<(), HttpError> {
+        let attempt = async {
             match &self.notify.way {
                 NotifyMethod::Mail(mail) => mail::send(mail, message).await,
                 NotifyMethod::Webhook(hook) => webhook::call(hook, message).await,
-                NotifyMethod::Mqtt(mqtt) => mqtt::tell(mqtt, message).await,
+                NotifyMethod::Mqtt(mqtt) => mqtt::send(mqtt, message).await,
                 NotifyMethod::Exec { command } => program::run(command, message).await,
                 NotifyMethod::Ping { url, .. } => http::ping(url).await,
             }
@@ -74,20 +74,20 @@ impl NotifyChannel {
             let why = msg!(http_timeout);
             Err(HttpError::Later(why))
         };
-        tokio::time::timeout(PATIENCE, told).await.unwrap_or_else(|_| late())
+        tokio::time::timeout(TIMEOUT, attempt).await.unwrap_or_else(|_| late())
     }
 }
 
-/// What it leads to, and how people call it.
-fn name(way: &NotifyMethod) -> (String, Message) {
-    match way {
+/// A string that identifies the destination, and its display name.
+fn describe(method: &NotifyMethod) -> (String, Message) {
+    match method {
         NotifyMethod::Mail(mail) => {
             let to = mail.to.join(", ");
             (format!("mail {to}"), msg!(channel_mail, to))
         }
         NotifyMethod::Webhook(hook) => {
             let host = http::host(&hook.url);
-            // With another secret it leads to somebody else.
+            // A different secret may mean a different recipient.
             let secret = hook.secret.as_ref().map_or("", |secret| &secret.text);
             let target = format!("webhook {} {}", hook.url, digest(secret));
             (target, msg!(channel_webhook, host))

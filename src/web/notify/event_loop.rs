@@ -1,5 +1,5 @@
 //! The task that follows events and triggers notifications.
-use super::super::exchange::SILENT;
+use super::super::exchange::SILENT_AFTER;
 use super::super::http::HttpError;
 use super::super::state::{PeerState, WebState};
 use super::channels::NotifyChannel;
@@ -19,76 +19,78 @@ use tokio::sync::broadcast::error::RecvError;
 use tokio::task::JoinHandle;
 
 /// Minimum and maximum polling interval without events, in seconds.
-const LOOK: (f64, f64) = (0.2, 2.0);
+const POLL_RANGE: (f64, f64) = (0.2, 2.0);
 /// Time for the peers to learn that this node is about to send a notification.
-const ANNOUNCE: Duration = Duration::from_millis(1500);
+const ANNOUNCE_DELAY: Duration = Duration::from_millis(1500);
 /// Events up to this many seconds before the first contact with a node still count as new.
-const FIRST: f64 = 120.0;
+const FIRST_CONTACT_MARGIN: f64 = 120.0;
 /// How long a test command waits for its result, in seconds.
-const TEST: f64 = 40.0;
+const TEST_TIMEOUT: f64 = 40.0;
 /// Time for a peer to send its whole history, in seconds.
-const MEETING: f64 = 60.0;
+const PEER_HISTORY_TIME: f64 = 60.0;
 /// Records processed at once.
 const BATCH: usize = 500;
 /// Time to read this node's whole history, in seconds.
-const READ: f64 = 15.0;
+const OWN_HISTORY_TIME: f64 = 15.0;
 
 /// Retry delays for recipients that a mail server has deferred, in seconds: two hours in all.
 const RECIPIENT_PAUSES: [u64; 7] = [10, 60, 300, 600, 900, 1800, 3600];
 
 /// Runs until the engine exits.
-pub(in super::super) async fn run(desk: Arc<WebState>) {
-    let notices = &desk.notices;
-    notices.ways.iter().for_each(|way| start(&desk, way));
-    tokio::spawn(super::real_servers::run(desk.clone()));
-    let mut events = desk.events();
-    let (started, mut kept) = (Instant::now(), StateSaver::default());
+pub(in super::super) async fn run(web: Arc<WebState>) {
+    let notifier = &web.notifier;
+    notifier.channels.iter().for_each(|channel| start(&web, channel));
+    tokio::spawn(super::real_servers::run(web.clone()));
+    let mut events = web.events();
+    let (started, mut saver) = (Instant::now(), StateSaver::default());
     loop {
-        let heard = tokio::time::timeout(notices.pause(), events.recv()).await;
+        let heard = tokio::time::timeout(notifier.pause(), events.recv()).await;
         if matches!(heard, Ok(Err(RecvError::Closed))) {
             return;
         }
-        if notices.read(&desk) {
-            desk.changed();
+        if notifier.read(&web) {
+            web.changed();
         }
-        if std::mem::take(&mut lock(&notices.state).test) {
-            test_all(&desk);
+        if std::mem::take(&mut lock(&notifier.state).test) {
+            test_all(&web);
         }
         // Just after the start, the notifications already sent by peers are still unknown.
-        let early = started.elapsed() < SILENT && desk.others().values().any(|one| !one.is_there());
-        for way in notices.ways.iter().filter(|way| way.is_told() && !early) {
-            if let Some(announces) = notices.begin(way) {
-                desk.changed();
-                tokio::spawn(tell(desk.clone(), way.clone(), announces));
+        let early = started.elapsed() < SILENT_AFTER
+            && web.others().values().any(|one| !one.is_reachable());
+        for channel in notifier.channels.iter().filter(|channel| channel.sends_messages() && !early)
+        {
+            if let Some(announces) = notifier.begin(channel) {
+                web.changed();
+                tokio::spawn(send(web.clone(), channel.clone(), announces));
             }
         }
-        kept.save(&desk).await;
+        saver.save(&web).await;
     }
 }
 
 /// Sends the pending notifications of one channel.
-async fn tell(desk: Arc<WebState>, way: NotifyChannel, announces: bool) {
-    let notices = &desk.notices;
+async fn send(web: Arc<WebState>, channel: NotifyChannel, announces: bool) {
+    let notifier = &web.notifier;
     if announces {
-        tokio::time::sleep(ANNOUNCE).await;
+        tokio::time::sleep(ANNOUNCE_DELAY).await;
     }
-    let way = notices.with_present_secrets(&desk, &way).await;
+    let channel = notifier.with_current_secrets(&web, &channel).await;
     // The notification must reflect the current state.
-    desk.refresh().await;
-    notices.read(&desk);
-    let Some((parts, message)) = notices.compose(&way) else { return desk.changed() };
-    let outcome = way.tell(&message).await;
-    let told = is_delivered(&outcome);
+    web.refresh().await;
+    notifier.read(&web);
+    let Some((parts, message)) = notifier.compose(&channel) else { return web.changed() };
+    let outcome = channel.send(&message).await;
+    let delivered = is_delivered(&outcome);
     let deferred = deferred(&outcome);
-    if told {
-        notices.learnt(&way, &parts);
+    if delivered {
+        notifier.mark_delivered(&channel, &parts);
     }
-    notices.done(&way);
-    notices.fared(&desk, &way, outcome).await;
-    if told {
-        desk.note("told", &msg!(labelled, label = way.label, text = message.headline)).await;
+    notifier.done(&channel);
+    notifier.record_result(&web, &channel, outcome).await;
+    if delivered {
+        web.note("told", &msg!(labelled, label = channel.label, text = message.headline)).await;
     }
-    retry_recipients(&desk, way, deferred, &message).await;
+    retry_recipients(&web, channel, deferred, &message).await;
 }
 
 /// The recipients that the mail server deferred while it accepted the others.
@@ -101,27 +103,27 @@ fn deferred(outcome: &Result<(), HttpError>) -> Vec<String> {
 
 /// Resends a mail to the deferred recipients only (greylisting, or a full mailbox).
 async fn retry_recipients(
-    desk: &WebState,
-    mut way: NotifyChannel,
+    web: &WebState,
+    mut channel: NotifyChannel,
     mut lacking: Vec<String>,
     message: &Notification,
 ) {
     let begun = Instant::now();
     for pause in RECIPIENT_PAUSES {
-        match &mut way.notify.way {
+        match &mut channel.notify.way {
             NotifyMethod::Mail(mail) if !lacking.is_empty() => mail.to.clone_from(&lacking),
             _ => return,
         }
         tokio::time::sleep(Duration::from_secs(pause)).await;
-        let late = super::message::delayed(message, &way, begun.elapsed().as_secs_f64());
-        let outcome = match way.tell(&late).await {
+        let late = super::message::delayed(message, &channel, begun.elapsed().as_secs_f64());
+        let outcome = match channel.send(&late).await {
             Err(HttpError::Later(_)) => continue,
             // The first recipients have it: the channel has not failed.
             Err(HttpError::Refused(why)) => Err(HttpError::Partly(why, Vec::new())),
             outcome => outcome,
         };
         lacking = deferred(&outcome);
-        desk.notices.fared(desk, &way, outcome).await;
+        web.notifier.record_result(web, &channel, outcome).await;
     }
 }
 
@@ -130,19 +132,19 @@ fn is_test(record: &Record) -> bool {
     record.event == "command" && record.cause.as_deref() == Some("notify test")
 }
 
-fn test_all(desk: &Arc<WebState>) {
-    for way in &desk.notices.ways {
-        let (desk, way) = (desk.clone(), way.clone());
+fn test_all(web: &Arc<WebState>) {
+    for channel in &web.notifier.channels {
+        let (web, channel) = (web.clone(), channel.clone());
         tokio::spawn(async move {
-            let way = desk.notices.with_present_secrets(&desk, &way).await;
-            let message = super::message::test(&way, desk.notices.from());
-            let outcome = way.tell(&message).await;
+            let channel = web.notifier.with_current_secrets(&web, &channel).await;
+            let message = super::message::test(&channel, web.notifier.from());
+            let outcome = channel.send(&message).await;
             let (cause, text) = match &outcome {
                 Ok(()) => ("test-passed", msg!(notify_works)),
                 Err(failure) => ("test-failed", failure.why().clone()),
             };
-            desk.notices.fared(&desk, &way, outcome).await;
-            desk.note(cause, &msg!(labelled, label = way.label, text)).await;
+            web.notifier.record_result(&web, &channel, outcome).await;
+            web.note(cause, &msg!(labelled, label = channel.label, text)).await;
         });
     }
 }
@@ -150,35 +152,35 @@ fn test_all(desk: &Arc<WebState>) {
 /// Saves changed state in the background, because a disk may hang.
 #[derive(Default)]
 struct StateSaver {
-    under_way: Option<JoinHandle<io::Result<()>>>,
+    in_flight: Option<JoinHandle<io::Result<()>>>,
     /// Saving fails, and this was logged.
-    trouble: bool,
+    failing: bool,
 }
 
 impl StateSaver {
-    async fn save(&mut self, desk: &Arc<WebState>) {
-        let notices = &desk.notices;
-        if self.under_way.as_ref().is_some_and(|task| !task.is_finished()) {
+    async fn save(&mut self, web: &Arc<WebState>) {
+        let notifier = &web.notifier;
+        if self.in_flight.as_ref().is_some_and(|task| !task.is_finished()) {
             return;
         }
-        if let Some(task) = self.under_way.take() {
+        if let Some(task) = self.in_flight.take() {
             let error = task.await.ok().and_then(Result::err);
-            lock(&notices.state).changed |= error.is_some();
-            if let Some(error) = error.as_ref().filter(|_| !self.trouble) {
-                let place = notices.place.display();
+            lock(&notifier.state).changed |= error.is_some();
+            if let Some(error) = error.as_ref().filter(|_| !self.failing) {
+                let directory = notifier.directory.display();
                 println!(
-                    "{place}: {error}: notifications may be repeated after a restart; make it \
+                    "{directory}: {error}: notifications may be repeated after a restart; make it \
                      writable for this user, or use --state-dir"
                 );
             }
-            self.trouble = error.is_some();
+            self.failing = error.is_some();
         }
-        let mut state = lock(&notices.state);
+        let mut state = lock(&notifier.state);
         if std::mem::take(&mut state.changed) {
-            state.book.written = notices.now();
-            let (place, book) = (notices.place.clone(), state.book.clone());
-            let write = move || store(&place).write(&book);
-            self.under_way = Some(tokio::task::spawn_blocking(write));
+            state.ledger.written = notifier.now();
+            let (directory, ledger) = (notifier.directory.clone(), state.ledger.clone());
+            let write = move || store(&directory).write(&ledger);
+            self.in_flight = Some(tokio::task::spawn_blocking(write));
         }
     }
 }
@@ -187,18 +189,22 @@ impl Notifier {
     /// How long to sleep unless an event arrives.
     fn pause(&self) -> Duration {
         let state = lock(&self.state);
-        let due = self.ways.iter().filter(|way| way.is_told()).filter_map(|way| {
-            let due = super::pending::news(&state.book, way, &state.scene).due?;
-            let next = state.book.courses.get(&way.id).map_or(0.0, |course| course.next);
-            Some(due.max(next))
-        });
+        let due =
+            self.channels.iter().filter(|channel| channel.sends_messages()).filter_map(|channel| {
+                let due =
+                    super::pending::next_notification(&state.ledger, channel, &state.snapshot)
+                        .due?;
+                let next =
+                    state.ledger.deliveries.get(&channel.id).map_or(0.0, |delivery| delivery.next);
+                Some(due.max(next))
+            });
         let due = due.min_by(f64::total_cmp).unwrap_or(f64::MAX);
-        Duration::from_secs_f64((due - self.now()).clamp(LOOK.0, LOOK.1))
+        Duration::from_secs_f64((due - self.now()).clamp(POLL_RANGE.0, POLL_RANGE.1))
     }
 
     /// Processes new events. Returns whether the notification state has changed.
-    fn read(&self, desk: &WebState) -> bool {
-        self.listen(desk);
+    fn read(&self, web: &WebState) -> bool {
+        self.update_snapshot(web);
         let mut state = lock(&self.state);
         let state = &mut *state;
         let started = self.clock.elapsed();
@@ -206,26 +212,29 @@ impl Notifier {
         for node in &self.nodes {
             let own = *node == self.node;
             let last = match own {
-                true => desk.noted().unwrap_or(0),
-                false => desk.with_other(node, last_of).unwrap_or(0),
+                true => web.last_event().unwrap_or(0),
+                false => web.with_peer(node, last_of).unwrap_or(0),
             };
-            if started > READ && last > 0 && state.book.seen.get(node).is_some_and(|it| *it > last)
+            if started > OWN_HISTORY_TIME
+                && last > 0
+                && state.ledger.seen.get(node).is_some_and(|it| *it > last)
             {
                 // Its history was removed, so its numbering has restarted.
-                state.book.seen.remove(node);
+                state.ledger.seen.remove(node);
             }
-            let since = state.book.seen.get(node).copied().unwrap_or(0);
+            let since = state.ledger.seen.get(node).copied().unwrap_or(0);
             let records = match own {
-                true => desk.own_since(since, BATCH),
-                false => desk.with_other(node, |other| newer(other, since)).unwrap_or_default(),
+                true => web.own_since(since, BATCH),
+                false => web.with_peer(node, |other| newer(other, since)).unwrap_or_default(),
             };
             changed |= self.take(state, node, &records);
         }
-        if let Some((report, _)) = desk.status() {
+        if let Some((report, _)) = web.status() {
             let bad = StatusView(&report).bad_conditions();
-            changed |= state.book.compare(&StatusView(&report), state.scene.now);
-            state.book.detail_outages(|group, cause, owner| {
-                let update = |node| desk.with_other(node, |other| other.said.clone()).flatten();
+            changed |= state.ledger.reconcile(&StatusView(&report), state.snapshot.now);
+            state.ledger.detail_outages(|group, cause, owner| {
+                let update =
+                    |node| web.with_peer(node, |other| other.last_update.clone()).flatten();
                 let theirs = owner.and_then(update).map(|(update, _)| update);
                 let of_owner = match owner == Some(&self.node) {
                     true => Some(&*report),
@@ -233,55 +242,59 @@ impl Notifier {
                 };
                 StatusView(&report).exact_reason((group, cause), owner, of_owner)
             });
-            changed |= StatusView(&report).note_certificates(&mut state.book, state.scene.now);
-            changed |= state.book.feel(&self.node, &bad, state.scene.now);
+            changed |= StatusView(&report).note_certificates(&mut state.ledger, state.snapshot.now);
+            changed |= state.ledger.update_conditions(&self.node, &bad, state.snapshot.now);
             for peer in report.nodes.iter().filter(|node| !node.me && node.is_heard()) {
                 // A node that has lost its network cannot send its own notification.
-                let is_mute = state.peers.iter().all(|it| it.name != peer.name || !it.there);
+                let is_unreachable =
+                    state.peers.iter().all(|it| it.name != peer.name || !it.reachable);
                 let mut bad = StatusView(&report).unready_groups(&peer.name);
-                bad.retain(|(name, _)| is_mute || state.book.has_condition(name, &peer.name));
-                changed |= state.book.feel(&peer.name, &bad, state.scene.now);
+                bad.retain(|(name, _)| {
+                    is_unreachable || state.ledger.has_condition(name, &peer.name)
+                });
+                changed |= state.ledger.update_conditions(&peer.name, &bad, state.snapshot.now);
             }
         }
-        if let Some(wall) = state.scene.wall {
-            let span = Span { from: 0.0, to: state.scene.now + wall };
-            let last = |group: &str| availability(&desk.history(), group, span).outages.pop();
-            state.book.date_blackouts((state.scene.now, wall), last);
+        if let Some(wall) = state.snapshot.wall {
+            let span = Span { from: 0.0, to: state.snapshot.now + wall };
+            let last = |group: &str| availability(&web.history(), group, span).outages.pop();
+            state.ledger.date_blackouts((state.snapshot.now, wall), last);
         }
         state.changed |= changed;
         changed
     }
 
     pub(super) fn take(&self, state: &mut NotifierState, node: &str, records: &[Record]) -> bool {
-        let ways: Vec<String> = self.ways.iter().map(|way| way.id.clone()).collect();
-        let (now, mut changed) = (state.scene.now, false);
+        let channels: Vec<String> =
+            self.channels.iter().map(|channel| channel.id.clone()).collect();
+        let (now, mut changed) = (state.snapshot.now, false);
         let boot = clock::boot().unwrap_or_default();
-        let begun = *state.book.begun.entry(node.to_owned()).or_insert(now);
+        let begun = *state.ledger.begun.entry(node.to_owned()).or_insert(now);
         for record in records {
             let at = match age(record, &self.node, &boot) {
                 Some(age) => now - age,
                 // That node's clock was not set. Its records since the first contact are new.
-                None if record.node != self.node && now > begun + MEETING => now,
+                None if record.node != self.node && now > begun + PEER_HISTORY_TIME => now,
                 None => f64::MIN,
             };
             // The test may predate this process, if it was run right after a reload.
-            state.test |= is_test(record) && record.node == self.node && now - at < TEST;
-            if at > begun - FIRST {
-                changed |= state.book.take(record, (at, now), &self.node, &ways);
+            state.test |= is_test(record) && record.node == self.node && now - at < TEST_TIMEOUT;
+            if at > begun - FIRST_CONTACT_MARGIN {
+                changed |= state.ledger.take(record, (at, now), &self.node, &channels);
             }
-            state.book.seen.insert(node.to_owned(), record.number);
+            state.ledger.seen.insert(node.to_owned(), record.number);
         }
         changed
     }
 
     /// Reads the current status and the peers' latest updates.
-    fn listen(&self, desk: &WebState) {
-        let status = desk.status().map(|(report, _)| report);
+    fn update_snapshot(&self, web: &WebState) {
+        let status = web.status().map(|(report, _)| report);
         let mut state = lock(&self.state);
         let state = &mut *state;
-        self.moment(&mut state.scene);
+        self.set_time(&mut state.snapshot);
         if let Some(report) = &status {
-            state.scene.look(report);
+            state.snapshot.update(report);
         }
         // A peer whose engine is dead cannot be relied on.
         let alive = |name: &str| {
@@ -290,19 +303,20 @@ impl Notifier {
         };
         let others = self.nodes.iter().filter(|name| **name != self.node);
         let peer = |name: &String| {
-            desk.with_other(name, |other| {
-                let words = other.said.as_ref();
+            web.with_peer(name, |other| {
+                let update = other.last_update.as_ref();
                 NotifyPeer {
                     name: name.clone(),
-                    there: other.is_there() && alive(name),
-                    told: words.map(|(words, _)| words.told.clone()).unwrap_or_default(),
-                    ago: words.map_or(0.0, |(_, at)| at.elapsed().as_secs_f64()),
+                    reachable: other.is_reachable() && alive(name),
+                    reports: update.map(|(update, _)| update.channels.clone()).unwrap_or_default(),
+                    ago: update.map_or(0.0, |(_, at)| at.elapsed().as_secs_f64()),
                 }
             })
         };
         state.peers = others.filter_map(peer).collect();
         for peer in &state.peers {
-            state.changed |= state.book.hear(&peer.told, peer.ago, state.scene.now);
+            state.changed |=
+                state.ledger.merge_peer_reports(&peer.reports, peer.ago, state.snapshot.now);
         }
     }
 }

@@ -9,7 +9,7 @@ pub(super) enum Effect {
     /// Opens or escalates an incident.
     Open(String, IncidentEvent),
     /// Records a one-off event that has no duration.
-    Moment(String, IncidentEvent),
+    OneOff(String, IncidentEvent),
     /// Closes the incident.
     End(String),
     /// Adds detail to this subject's open incident.
@@ -22,9 +22,9 @@ pub(super) enum Effect {
 
 /// The effects of a history record.
 pub(super) fn effects(record: &Record) -> Vec<Effect> {
-    use Effect::{Acknowledged, End, Explain, ExplainOutage, Moment, Open};
+    use Effect::{Acknowledged, End, Explain, ExplainOutage, OneOff, Open};
     use EventClass::{Fence, Group, Link, Node, Switchover, Takeover, Watch};
-    use EventWeight::{Asked, Light, Serious};
+    use EventWeight::{Minor, OptIn, Serious};
     let group = record.group.as_ref();
     let subject = || format!("group:{}", group.map_or("", String::as_str));
     let peer = || format!("node:{}", record.peer.as_deref().unwrap_or_default());
@@ -39,17 +39,17 @@ pub(super) fn effects(record: &Record) -> Vec<Effect> {
     let own = || format!("{}/{}", record.node, record.number);
     let event = |key: &str, class, weight| IncidentEvent::new(key, class, weight);
     match record.event.as_str() {
-        "node-dead" => vec![Open(peer(), event("dead", Node, Light))],
-        "node-left" => vec![Open(peer(), event("left", Node, Asked))],
+        "node-dead" => vec![Open(peer(), event("dead", Node, Minor))],
+        "node-left" => vec![Open(peer(), event("left", Node, OptIn))],
         "node-alive" => vec![End(peer())],
         "node-why" => vec![Explain(peer())],
-        "fenced" => vec![Open(peer(), event("fenced", Fence, Asked))],
+        "fenced" => vec![Open(peer(), event("fenced", Fence, OptIn))],
         "fence-failed" => {
             vec![Open(peer(), event("unfenced", Fence, Serious))]
         }
         "held-back" => {
             let key = format!("held:{}", group.map_or("", String::as_str));
-            vec![Open(peer(), of_group(key, Group, Light))]
+            vec![Open(peer(), of_group(key, Group, Minor))]
         }
         "takeover" => {
             let key = format!("takeover:{}", term());
@@ -57,38 +57,38 @@ pub(super) fn effects(record: &Record) -> Vec<Effect> {
         }
         "switchover" => {
             let key = format!("switchover:{}", term());
-            vec![Moment(subject(), of_group(key, Switchover, Asked))]
+            vec![OneOff(subject(), of_group(key, Switchover, OptIn))]
         }
         // The group may still be running on that node, even if another node serves it.
         "group-failed" if cause != "start" => {
-            vec![Moment(subject(), of_group(format!("{cause}:{}", record.node), Group, Serious))]
+            vec![OneOff(subject(), of_group(format!("{cause}:{}", record.node), Group, Serious))]
         }
         "group-by-hand" => {
             let key = format!("{cause}:{}", own());
-            vec![Moment(subject(), of_group(key, Group, Asked))]
+            vec![OneOff(subject(), of_group(key, Group, OptIn))]
         }
         "split-brain" => {
             let key = format!("two:{}", term());
-            vec![Moment(subject(), of_group(key, Group, Serious))]
+            vec![OneOff(subject(), of_group(key, Group, Serious))]
         }
-        "data" => data(record).map(|point| Moment(subject(), point)).into_iter().collect(),
-        "link-down" => vec![Open(link(record), event("down", Link, Light))],
+        "data" => data(record).map(|entry| OneOff(subject(), entry)).into_iter().collect(),
+        "link-down" => vec![Open(link(record), event("down", Link, Minor))],
         "link-up" => vec![End(link(record))],
-        "started" | "stalled" => vec![Moment(here(), event(&own(), Node, Asked))],
+        "started" | "stalled" => vec![OneOff(here(), event(&own(), Node, OptIn))],
         "resource" if group.is_some() => vec![line(record), ExplainOutage(subject())],
         "resource" => vec![line(record)],
         "notified" if cause == "certificate" => {
-            vec![Moment(format!("certificate:{}", record.node), event(&own(), Node, Serious))]
+            vec![OneOff(format!("certificate:{}", record.node), event(&own(), Node, Serious))]
         }
         "notified" if [DOWN, UP].contains(&cause) => vec![real_servers::effect(record)],
         // The watch's alert period has already decided to notify, and also controls repeats.
         "watch" => {
             let subject = format!("watch:{}", record.peer.as_deref().unwrap_or_default());
-            let point = event(&format!("{cause}:{}", own()), Watch, Serious);
+            let entry = event(&format!("{cause}:{}", own()), Watch, Serious);
             match cause {
-                "failure" => vec![Open(subject, point)],
-                "up" => vec![Moment(subject.clone(), point), End(subject)],
-                _ => vec![Moment(subject, point)],
+                "failure" => vec![Open(subject, entry)],
+                "up" => vec![OneOff(subject.clone(), entry), End(subject)],
+                _ => vec![OneOff(subject, entry)],
             }
         }
         "acknowledged" => {
@@ -104,7 +104,7 @@ fn data(record: &Record) -> Option<IncidentEvent> {
     let (node, number) = (&record.node, record.number);
     let (key, weight) = match record.cause.as_deref()? {
         "conflict" => (format!("conflict:{node}/{number}"), EventWeight::Serious),
-        "not-copied" => (format!("not-copied:{node}"), EventWeight::Light),
+        "not-copied" => (format!("not-copied:{node}"), EventWeight::Minor),
         _ => return None,
     };
     Some(IncidentEvent::new(key, EventClass::Group, weight).of(&record.group))
@@ -123,16 +123,16 @@ fn line(record: &Record) -> Effect {
     let label = record.resource.as_ref().or(record.group.as_ref()).unwrap_or(&record.node);
     let own = format!("{}/{}", record.node, record.number);
     if record.group.is_some() {
-        let point =
-            IncidentEvent::new(own, EventClass::Resource, EventWeight::Asked).of(&record.group);
-        return Effect::Moment(format!("resource:{label}"), point);
+        let entry =
+            IncidentEvent::new(own, EventClass::Resource, EventWeight::OptIn).of(&record.group);
+        return Effect::OneOff(format!("resource:{label}"), entry);
     }
     let (key, weight) = match record.level.as_str() {
         // Key by node: a device that is tested hourly reports the same error every hour.
         "error" => (record.node.clone(), EventWeight::Serious),
-        _ => (own, EventWeight::Asked),
+        _ => (own, EventWeight::OptIn),
     };
-    Effect::Moment(format!("fence:{label}"), IncidentEvent::new(key, EventClass::Fence, weight))
+    Effect::OneOff(format!("fence:{label}"), IncidentEvent::new(key, EventClass::Fence, weight))
 }
 
 #[cfg(test)]
@@ -168,18 +168,18 @@ mod tests {
     }
 
     #[test]
-    fn every_event_that_needs_somebody_is_told_without_being_asked_for() {
-        let told = |event: &str| {
+    fn events_that_need_attention_are_notified_by_default() {
+        let notified = |event: &str| {
             let cause = (event == "group-failed").then(|| "stop".to_owned());
             effects(&Record { cause, ..record(event) }).iter().any(|effect| match effect {
-                Effect::Open(_, point) | Effect::Moment(_, point) => {
-                    point.weight != EventWeight::Asked
+                Effect::Open(_, entry) | Effect::OneOff(_, entry) => {
+                    entry.weight != EventWeight::OptIn
                 }
                 _ => false,
             })
         };
-        let told: Vec<&str> =
-            EVENTS.iter().map(|(event, _)| *event).filter(|it| told(it)).collect();
+        let notified: Vec<&str> =
+            EVENTS.iter().map(|(event, _)| *event).filter(|it| notified(it)).collect();
         let expected = [
             "takeover",
             "group-failed",
@@ -190,6 +190,6 @@ mod tests {
             "fence-failed",
             "watch",
         ];
-        assert_eq!(told, expected);
+        assert_eq!(notified, expected);
     }
 }

@@ -9,20 +9,20 @@ use latido_api::health::{HealthState, is_planned};
 use latido_messages::{Message, msg};
 
 /// The headline and its importance.
-pub(super) fn of(part: &IncidentUpdate, scene: &ServingSnapshot) -> (Importance, Message) {
+pub(super) fn of(part: &IncidentUpdate, snapshot: &ServingSnapshot) -> (Importance, Message) {
     let incident = &part.incident;
     let (kind, name) = incident.kind();
     let over = incident.ended.is_some();
-    let has = |prefix: &str| incident.points.iter().any(|point| point.key.starts_with(prefix));
+    let has = |prefix: &str| incident.events.iter().any(|event| event.key.starts_with(prefix));
     let text = match (kind, &incident.outage) {
         _ if has(super::ledger::REMOVED) => msg!(notify_removed, name),
-        // No alert of its periods says so.
+        // The failure ended without an upalert.
         ("watch", _) if incident.ended > Some(incident.began) && !has("up:") => {
             msg!(notify_watch_over, name)
         }
-        (_, Some(facts)) => outage(part, facts, scene),
-        ("node", _) => node(part, name, scene),
-        ("group", _) => group(incident, name, scene),
+        (_, Some(facts)) => outage(part, facts, snapshot),
+        ("node", _) => node(part, name, snapshot),
+        ("group", _) => group(incident, name, snapshot),
         (real_servers::KIND, _) => real_servers::headline(incident),
         ("link", _) => {
             let (ends, link) = name.split_once('/').unwrap_or(("", name));
@@ -37,25 +37,28 @@ pub(super) fn of(part: &IncidentUpdate, scene: &ServingSnapshot) -> (Importance,
         }
         _ => last_line(incident),
     };
-    let moment = incident.ended == Some(incident.began) && incident.outage.is_none();
-    let is_well = incident.points.last().is_some_and(|point| point.key.starts_with("up:"));
-    let importance = match scene.is_urgent(incident) {
+    let is_one_off = incident.ended == Some(incident.began) && incident.outage.is_none();
+    let is_up = incident.events.last().is_some_and(|event| event.key.starts_with("up:"));
+    let importance = match snapshot.is_urgent(incident) {
         true => Importance::Urgent,
-        false if kind == "watch" && is_well => Importance::News,
-        false if incident.matters() && (!over || moment) => Importance::Trouble,
-        false if failed_node(incident, scene).is_some() => Importance::Trouble,
-        false => Importance::News,
+        false if kind == "watch" && is_up => Importance::Info,
+        false if incident.needs_attention() && (!over || is_one_off) => Importance::Warning,
+        false if failed_node(incident, snapshot).is_some() => Importance::Warning,
+        false => Importance::Info,
     };
     (importance, if part.again { msg!(notify_still, text) } else { text })
 }
 
 /// The node that a group moved away from after failing there, and that still needs fixing.
-pub(super) fn failed_node<'a>(incident: &'a Incident, scene: &ServingSnapshot) -> Option<&'a str> {
+pub(super) fn failed_node<'a>(
+    incident: &'a Incident,
+    snapshot: &ServingSnapshot,
+) -> Option<&'a str> {
     let has_failed = |it: &&OutageFacts| {
         ["check", "resource", "start-failed", "outside", "notify"].contains(&&*it.cause)
     };
     let before = incident.outage.as_ref().filter(has_failed)?.owner.as_deref()?;
-    let now = scene.group(incident.kind().1)?.server()?;
+    let now = snapshot.group(incident.kind().1)?.server()?;
     (now != before).then_some(before)
 }
 
@@ -63,10 +66,10 @@ fn last_line(incident: &Incident) -> Message {
     incident.lines.last().map(super::incident::IncidentLine::says).unwrap_or_default()
 }
 
-fn outage(part: &IncidentUpdate, facts: &OutageFacts, scene: &ServingSnapshot) -> Message {
+fn outage(part: &IncidentUpdate, facts: &OutageFacts, snapshot: &ServingSnapshot) -> Message {
     let incident = &part.incident;
     let group = incident.kind().1;
-    let now = scene.group(group);
+    let now = snapshot.group(group);
     let detailed = |why: &Message, is_check: bool| match incident.bad_answer().filter(|_| is_check)
     {
         Some(answer) => msg!(labelled, label = why, text = answer),
@@ -74,11 +77,11 @@ fn outage(part: &IncidentUpdate, facts: &OutageFacts, scene: &ServingSnapshot) -
     };
     if incident.ended.is_none() {
         // While the group is starting, the failure that caused the outage is more informative.
-        let is_telling = |it: &&super::snapshot::GroupService| {
+        let is_informative = |it: &&super::snapshot::GroupService| {
             matches!(it.health, HealthState::Failing | HealthState::Down) && !it.planned
                 || it.health == HealthState::Starting && is_planned(&facts.cause)
         };
-        let why = match now.filter(is_telling) {
+        let why = match now.filter(is_informative) {
             Some(now) => detailed(&now.why, now.reason == "check"),
             None => detailed(&facts.why, facts.cause == "check"),
         };
@@ -97,17 +100,17 @@ fn outage(part: &IncidentUpdate, facts: &OutageFacts, scene: &ServingSnapshot) -
     }
 }
 
-fn node(part: &IncidentUpdate, node: &str, scene: &ServingSnapshot) -> Message {
+fn node(part: &IncidentUpdate, node: &str, snapshot: &ServingSnapshot) -> Message {
     let incident = &part.incident;
-    let has = |key: &str| incident.points.iter().any(|point| point.key == key);
+    let has = |key: &str| incident.events.iter().any(|event| event.key == key);
     let why = match incident.ended {
-        None if scene.no_quorum => {
-            let groups = Vec::from_iter(scene.groups.iter().map(|group| &*group.name));
-            return msg!(notify_no_quorum, node = scene.node, groups);
+        None if snapshot.no_quorum => {
+            let groups = Vec::from_iter(snapshot.groups.iter().map(|group| &*group.name));
+            return msg!(notify_no_quorum, node = snapshot.node, groups);
         }
-        None if scene.cut_off => return msg!(notify_cut_off, node = scene.node),
+        None if snapshot.cut_off => return msg!(notify_cut_off, node = snapshot.node),
         Some(_) if has(super::snapshot::CUT_OFF) => {
-            return msg!(notify_connected_again, node = scene.node);
+            return msg!(notify_connected_again, node = snapshot.node);
         }
         Some(_) if part.known || has("left") => return msg!(notify_node_back, node),
         Some(_) => msg!(notify_node_was_dead, node),
@@ -117,7 +120,7 @@ fn node(part: &IncidentUpdate, node: &str, scene: &ServingSnapshot) -> Message {
         None if has("left") => msg!(notify_node_left, node),
         None => msg!(health_owner_dead, node),
     };
-    let all = scene.concerned(incident);
+    let all = snapshot.affected_groups(incident);
     let idle = all.iter().filter(|one| one.is_unserved() && incident.ended.is_none());
     let groups: Vec<&str> = idle.map(|one| &*one.name).collect();
     if !groups.is_empty() {
@@ -130,7 +133,7 @@ fn node(part: &IncidentUpdate, node: &str, scene: &ServingSnapshot) -> Message {
         };
     }
     // Usually all groups move to the same node.
-    let taken = |group: &str| incident.points.iter().any(|point| point.taken() == Some(group));
+    let taken = |group: &str| incident.events.iter().any(|event| event.taken() == Some(group));
     let moved: Vec<_> = all.iter().filter(|one| taken(&one.name)).collect();
     let mut owners: Vec<&str> = moved.iter().filter_map(|one| one.server()).collect();
     // Skip the dead node: it served these groups between an earlier failure and this one.
@@ -146,9 +149,9 @@ fn node(part: &IncidentUpdate, node: &str, scene: &ServingSnapshot) -> Message {
 }
 
 /// The headline for a group incident other than an outage.
-fn group(incident: &Incident, group: &str, scene: &ServingSnapshot) -> Message {
-    let has = |prefix: &str| incident.points.iter().any(|point| point.key.starts_with(prefix));
-    match scene.group(group).and_then(|it| it.server()) {
+fn group(incident: &Incident, group: &str, snapshot: &ServingSnapshot) -> Message {
+    let has = |prefix: &str| incident.events.iter().any(|event| event.key.starts_with(prefix));
+    match snapshot.group(group).and_then(|it| it.server()) {
         node if has("two:") => msg!(notify_two_owners, group, node),
         Some(node) if has("switchover:") => msg!(notify_runs_now, groups = vec![group], node),
         // The incident was opened by an earlier release.

@@ -6,23 +6,23 @@ use latido_config::Mqtt;
 use latido_messages::Language;
 use serde_json::{Value, json};
 
-/// A topic, and what it holds.
+/// A topic and its payload.
 pub(super) type RetainedTopic = (String, String);
 
 /// The topics of a cluster.
 pub(super) struct Topics<'a> {
     mqtt: &'a Mqtt,
     cluster: &'a str,
-    /// Before each of them.
+    /// The common prefix.
     base: String,
 }
 
-/// A name as a part of a topic: `+`, `#` and `/` have a meaning there.
+/// Makes a name safe as a topic level, in which `+`, `#` and `/` are special.
 pub(super) fn part(name: &str) -> String {
     let fits = |c: char| c.is_ascii_alphanumeric() || c == '-' || c == '_';
     let mut part: String = name.chars().map(|c| if fits(c) { c } else { '_' }).collect();
     if part != name {
-        // Two names stay two.
+        // Keep different names distinct.
         part.push_str(&format!("_{}", &super::channels::digest(name)[..6]));
     }
     part
@@ -34,12 +34,12 @@ impl<'a> Topics<'a> {
         Topics { mqtt, cluster, base }
     }
 
-    /// Says whether the desk of a node is connected.
+    /// The availability topic of a node's web companion.
     pub(super) fn available(&self, node: &str) -> String {
         format!("{}/available/{}", self.base, part(node))
     }
 
-    /// Where messages for people go.
+    /// The topic for notifications.
     pub(super) fn message(&self) -> String {
         format!("{}/message", self.base)
     }
@@ -56,7 +56,7 @@ impl<'a> Topics<'a> {
         all
     }
 
-    /// What tells Home Assistant of the device; nothing if it is not to know.
+    /// The discovery messages for Home Assistant. Empty if discovery is disabled.
     pub(super) fn discovery(&self, nodes: &[String], report: &Report) -> Vec<RetainedTopic> {
         if self.mqtt.discovery.is_empty() {
             return Vec::new();
@@ -118,7 +118,7 @@ impl<'a> Topics<'a> {
         all
     }
 
-    /// How everything is.
+    /// The current values of the state topics.
     pub(super) fn states(&self, report: &Report, language: Language) -> Vec<RetainedTopic> {
         let on = |on: bool| if on { "ON" } else { "OFF" }.to_owned();
         let base = &self.base;
@@ -176,7 +176,7 @@ mod tests {
     }
 
     #[test]
-    fn names_stay_apart_and_mean_nothing_in_a_topic() {
+    fn topic_names_are_escaped_and_stay_distinct() {
         assert_eq!(part("web-1"), "web-1");
         let odd = ["a/b", "a+b", "a#b", "a b", "ä"].map(part);
         assert!(odd.iter().all(|one| !one.contains(['/', '+', '#', ' '])), "{odd:?}");

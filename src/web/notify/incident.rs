@@ -5,51 +5,54 @@ use latido_messages::{Message, MessageSource};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 
-/// Most lines that one incident keeps; what is in the middle is left out.
-const LINES: usize = 20;
-/// Most points of one incident.
-const POINTS: usize = 40;
+/// Maximum number of log lines per incident. Those in the middle are dropped first.
+const LINES_MAX: usize = 20;
+/// Maximum number of events per incident.
+const EVENTS_MAX: usize = 40;
 /// Longest text of a line, in characters.
-const TEXT: usize = 600;
+const TEXT_MAX: usize = 600;
 
-/// Something that happened to one subject: a node, a group, a link.
+/// Related events about one subject, such as a node, group or link.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
 pub(super) struct Incident {
-    /// `node:laptop`, `group:web`: the same word on all nodes.
+    /// The cluster-wide name, such as `node:laptop` or `group:web`.
     pub(super) subject: String,
-    /// When it began, in seconds by the desk's clock.
+    /// When it began, in seconds on the companion's `LedgerClock`.
     pub(super) began: f64,
-    /// When it was over.
+    /// `None` while it is open. Equal to `began` for a one-off event.
     pub(super) ended: Option<f64>,
-    /// What is worth telling of it, each once.
-    pub(super) points: Vec<IncidentEvent>,
-    /// What the log says of it.
+    /// The events that can trigger a notification, unique by key.
+    #[serde(rename = "points")]
+    pub(super) events: Vec<IncidentEvent>,
+    /// The related log lines.
     pub(super) lines: Vec<IncidentLine>,
-    /// For how long clients were without a group, in milliseconds.
+    /// Downtime by group, in milliseconds.
     pub(super) lost: BTreeMap<String, f64>,
-    /// It is an outage of the group that its subject names.
+    /// Set if the incident is an outage of the group in `subject`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(super) outage: Option<OutageFacts>,
-    /// Who takes care of it.
+    /// Who acknowledged it.
     pub(super) acknowledged: Option<String>,
-    /// What people know of it, by each way.
-    pub(super) said: BTreeMap<String, Notified>,
+    /// What has been notified, by channel id.
+    #[serde(rename = "said")]
+    pub(super) notified: BTreeMap<String, Notified>,
 }
 
-/// What people know of an incident by one way.
+/// What one channel has notified about an incident.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
 pub(super) struct Notified {
-    /// The keys of its points.
-    pub(super) points: Vec<String>,
-    /// That it is over.
+    /// The keys of the notified events.
+    #[serde(rename = "points")]
+    pub(super) events: Vec<String>,
+    /// The all-clear has been sent.
     pub(super) over: bool,
-    /// When they were told last.
+    /// The time of the last notification.
     pub(super) at: f64,
 }
 
-/// One thing that is worth telling.
+/// An event that can trigger a notification.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub(super) struct IncidentEvent {
     /// The same on all nodes: `dead`, `takeover:web@4`.
@@ -58,12 +61,12 @@ pub(super) struct IncidentEvent {
     /// The group that it is about.
     pub(super) group: Option<String>,
     pub(super) weight: EventWeight,
-    /// When this desk heard of it.
+    /// When this node learned of it.
     #[serde(default)]
     pub(super) at: f64,
 }
 
-/// What people can ask to be told of: the words of `events` in the configuration.
+/// The values of `events` in `[[notify]]`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) enum EventClass {
     Node,
@@ -77,14 +80,16 @@ pub(super) enum EventClass {
     Watch,
 }
 
-/// Who hears of it.
+/// When an event is notified.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) enum EventWeight {
-    /// Who has asked for it by name.
-    Asked,
-    /// Everybody, unless it is over before they are told.
-    Light,
-    /// Everybody, even if it is over meanwhile.
+    /// Only if its class is listed in `events`.
+    #[serde(rename = "Asked")]
+    OptIn,
+    /// By default, unless the incident ends before the notification is sent.
+    #[serde(rename = "Light")]
+    Minor,
+    /// By default, even if the incident has already ended.
     Serious,
 }
 
@@ -100,7 +105,7 @@ pub(super) struct IncidentLine {
 }
 
 impl EventClass {
-    /// As the configuration has it.
+    /// The name in the configuration.
     pub(super) fn word(self) -> &'static str {
         match self {
             EventClass::Node => "node",
@@ -125,12 +130,12 @@ impl IncidentEvent {
         IncidentEvent { key: key.into(), class, group: None, weight, at: 0.0 }
     }
 
-    /// The same, about this group.
+    /// Sets the group.
     pub(super) fn of(self, group: &Option<String>) -> IncidentEvent {
         IncidentEvent { group: group.clone(), ..self }
     }
 
-    /// The group that it says was taken over.
+    /// The group, if this is a takeover.
     pub(super) fn taken(&self) -> Option<&str> {
         self.group.as_deref().filter(|_| self.class == EventClass::Takeover)
     }
@@ -142,7 +147,7 @@ impl IncidentLine {
     }
 
     pub(super) fn new(node: &str, message: Message, at: f64) -> IncidentLine {
-        let message = message.one_line(TEXT);
+        let message = message.one_line(TEXT_MAX);
         IncidentLine {
             at,
             node: clean(node),
@@ -156,9 +161,9 @@ impl IncidentLine {
     }
 }
 
-/// One line of bounded length, whatever it was.
+/// Reduces text to one line of bounded length without control characters.
 pub(in super::super) fn clean(text: &str) -> String {
-    text.chars().map(|c| if c.is_control() { ' ' } else { c }).take(TEXT).collect()
+    text.chars().map(|c| if c.is_control() { ' ' } else { c }).take(TEXT_MAX).collect()
 }
 
 impl Incident {
@@ -166,41 +171,42 @@ impl Incident {
         Incident { subject: subject.to_owned(), began: at, ..Incident::default() }
     }
 
-    /// `node` and `laptop` of `node:laptop`.
+    /// Splits the subject: `node:laptop` becomes `("node", "laptop")`.
     pub(super) fn kind(&self) -> (&str, &str) {
         self.subject.split_once(':').unwrap_or((&self.subject, ""))
     }
 
-    /// Notes a point, once. Whether it is new.
-    pub(super) fn add(&mut self, point: IncidentEvent) -> bool {
-        let known = self.points.iter().any(|one| one.key == point.key);
-        let new = !known && self.points.len() < POINTS;
+    /// Adds an event unless it is a duplicate or over the limit. Returns whether it was added.
+    pub(super) fn add(&mut self, event: IncidentEvent) -> bool {
+        let known = self.events.iter().any(|one| one.key == event.key);
+        let new = !known && self.events.len() < EVENTS_MAX;
         if new {
-            self.points.push(point);
+            self.events.push(event);
         }
         new
     }
 
-    /// Keeps a line, in the order of time.
-    pub(super) fn tell(&mut self, line: IncidentLine) {
+    /// Inserts a log line in chronological order, unless it is a duplicate.
+    pub(super) fn add_line(&mut self, line: IncidentLine) {
         if self.lines.iter().any(|one| one.node == line.node && one.text == line.text) {
             return;
         }
-        let place = self.lines.partition_point(|one| one.at <= line.at);
-        self.lines.insert(place, line);
-        if self.lines.len() > LINES {
-            self.lines.remove(LINES / 2);
+        let index = self.lines.partition_point(|one| one.at <= line.at);
+        self.lines.insert(index, line);
+        if self.lines.len() > LINES_MAX {
+            self.lines.remove(LINES_MAX / 2);
         }
     }
 
-    /// Whether it needs somebody: not only those who asked for it hear of it.
-    pub(super) fn matters(&self) -> bool {
-        self.points.iter().any(|point| point.weight != EventWeight::Asked)
+    /// Whether it has an event that is notified by default.
+    pub(super) fn needs_attention(&self) -> bool {
+        self.events.iter().any(|event| event.weight != EventWeight::OptIn)
     }
 
-    /// People know all of it that there is, by this way.
-    pub(super) fn settle(&mut self, way: &str, at: f64) {
-        let points = self.points.iter().map(|point| point.key.clone()).collect();
-        self.said.insert(way.to_owned(), Notified { points, over: self.ended.is_some(), at });
+    /// Marks the whole incident as notified on a channel.
+    pub(super) fn mark_notified(&mut self, channel: &str, at: f64) {
+        let events = self.events.iter().map(|event| event.key.clone()).collect();
+        self.notified
+            .insert(channel.to_owned(), Notified { events, over: self.ended.is_some(), at });
     }
 }

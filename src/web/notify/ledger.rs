@@ -10,23 +10,23 @@ use latido_messages::{Message, msg};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 
-/// Most incidents that are kept.
-const INCIDENTS: usize = 100;
-/// What is over and told is forgotten after so long, in seconds.
-const REMEMBERED: f64 = 3600.0;
-/// The same for what has no end of its own, such as a failed test of a fence device.
-const MOMENTS_REMEMBERED: f64 = 86_400.0;
-/// What comes again so soon is the same incident.
-pub(super) const SAME: f64 = 60.0;
-/// By so much two nodes may differ about when something began.
-const APART: f64 = 30.0;
-/// The same for what they know from each other's heartbeats, or note at the same moment.
-const TOGETHER: f64 = 5.0;
-/// What another node has noted so long ago is told by that node, or was.
-const LATE: f64 = 900.0;
-/// Nobody is told any more of what is older than this: a week.
-const OLD: f64 = 7.0 * 86_400.0;
-/// The point of an incident whose subject was removed from the configuration.
+/// Maximum number of incidents kept.
+const INCIDENTS_MAX: usize = 100;
+/// Seconds for which a closed incident is kept.
+const RETENTION: f64 = 3600.0;
+/// Seconds for which a one-off event is kept, such as a failed test of a fence device.
+const ONE_OFF_RETENTION: f64 = 86_400.0;
+/// A recurrence within this many seconds reopens the incident.
+pub(super) const REOPEN_WITHIN: f64 = 60.0;
+/// Seconds by which two nodes may disagree about the start of an incident.
+const START_TOLERANCE: f64 = 30.0;
+/// The same tolerance for events that all nodes see at once, such as outages.
+const SIMULTANEOUS_TOLERANCE: f64 = 5.0;
+/// A peer's events older than this many seconds are left for that peer to notify.
+const PEER_EVENT_AGE_MAX: f64 = 900.0;
+/// Seconds for which a closed incident is kept while a channel fails to deliver it.
+const UNDELIVERED_RETENTION: f64 = 7.0 * 86_400.0;
+/// The event key for an incident whose subject was removed from the configuration.
 pub(super) const REMOVED: &str = "removed";
 
 /// All incidents.
@@ -34,88 +34,92 @@ pub(super) const REMOVED: &str = "removed";
 #[serde(default)]
 pub(super) struct IncidentLog {
     pub(super) incidents: Vec<Incident>,
-    /// Of each node, the number of the last record that stands in here.
+    /// The number of the last processed record, by node.
     pub(super) seen: BTreeMap<String, u64>,
-    /// When this desk first heard of each node: what happened before that is no news.
+    /// When each node's history was first read. Earlier events are not notified.
     pub(super) begun: BTreeMap<String, f64>,
-    /// How each way has fared.
-    pub(super) courses: BTreeMap<String, DeliveryState>,
+    /// By channel id.
+    #[serde(rename = "courses")]
+    pub(super) deliveries: BTreeMap<String, DeliveryState>,
     /// When this was written.
     pub(super) written: f64,
 }
 
-/// How a way to tell people has fared.
+/// The delivery state of a channel.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
 pub(super) struct DeliveryState {
-    /// Tries in a row that have failed.
+    /// Consecutive failed attempts.
     pub(super) failures: u32,
-    /// Since when, and why.
+    /// Since when delivery has been failing, and why.
     pub(super) failing: Option<(f64, String)>,
-    /// The same reason as a message; it is found again after a restart.
+    /// The translatable reason. After a restart, the next failure sets it again.
     #[serde(skip)]
     pub(super) why: Message,
-    /// No try before this moment.
+    /// The earliest time for a retry.
     pub(super) next: f64,
-    /// Until then its server wants no request, from the other nodes neither.
+    /// The end of the server's `Retry-After`, which the peers also respect.
     #[serde(skip)]
     pub(super) paused_until: f64,
-    /// The trouble stands in the history and in the status.
-    pub(super) complained: bool,
-    /// Since when it has been telling somebody, or has been about to.
+    /// The failure has been reported in the history and the status.
+    #[serde(rename = "complained")]
+    pub(super) reported: bool,
+    /// When the current attempt, or its announcement to the peers, began.
     #[serde(skip)]
     pub(super) busy: Option<f64>,
 }
 
 impl IncidentLog {
-    /// Takes in a record that was noted at `at`. `ways`: the ways of this desk. Whether it has
-    /// changed anything that people could be told.
+    /// Applies a history record from the time `at`. `channels` lists this node's channel ids.
+    /// Returns whether an incident changed.
     pub(super) fn take(
         &mut self,
         record: &Record,
         (at, now): (f64, f64),
         me: &str,
-        ways: &[String],
+        channels: &[String],
     ) -> bool {
         let is_own_health = record.event == HEALTH_EVENT && record.node == me;
-        let mut changed = is_own_health && self.take_health(record, at, ways);
-        let late = record.node != me && now - at > LATE;
+        let mut changed = is_own_health && self.take_health(record, at, channels);
+        let late = record.node != me && now - at > PEER_EVENT_AGE_MAX;
         for effect in effects(record) {
             let Some(index) = self.apply(effect, record, at, now) else { continue };
             changed = true;
             if late {
-                ways.iter().for_each(|way| self.incidents[index].settle(way, at));
+                channels
+                    .iter()
+                    .for_each(|channel| self.incidents[index].mark_notified(channel, at));
             }
         }
         self.prune(now);
         changed
     }
 
-    /// Which incident it has changed.
+    /// Returns the index of the incident that changed.
     fn apply(&mut self, effect: Effect, record: &Record, at: f64, now: f64) -> Option<usize> {
         let line = IncidentLine::of(record, at);
         match effect {
-            Effect::Open(subject, point) => {
-                let index = self.place(&subject, at);
-                self.incidents[index].add(IncidentEvent { at: now, ..point });
-                self.incidents[index].tell(line);
+            Effect::Open(subject, event) => {
+                let index = self.find_or_open(&subject, at);
+                self.incidents[index].add(IncidentEvent { at: now, ..event });
+                self.incidents[index].add_line(line);
                 Some(index)
             }
-            Effect::Moment(subject, point) => self.moment(&subject, point, line, now),
+            Effect::OneOff(subject, event) => self.add_one_off(&subject, event, line, now),
             Effect::End(subject) => {
                 let index = self.open(&subject)?;
                 let incident = &mut self.incidents[index];
-                // Another node's older news.
+                // A delayed record from a peer, which predates this incident.
                 if at < incident.began {
                     return None;
                 }
                 incident.ended = Some(at);
-                incident.tell(line);
+                incident.add_line(line);
                 Some(index)
             }
             Effect::Explain(subject) => {
                 let index = self.open(&subject)?;
-                self.incidents[index].tell(line);
+                self.incidents[index].add_line(line);
                 Some(index)
             }
             Effect::ExplainOutage(subject) => self.explain_outage(&subject, line),
@@ -127,20 +131,20 @@ impl IncidentLog {
         }
     }
 
-    /// Something that has no end, unless it is known.
-    pub(super) fn moment(
+    /// Adds a one-off event, unless it is a duplicate. Returns the index of its incident.
+    pub(super) fn add_one_off(
         &mut self,
         subject: &str,
-        point: IncidentEvent,
+        event: IncidentEvent,
         line: IncidentLine,
         now: f64,
     ) -> Option<usize> {
         // Terms begin at 1 again when all nodes have rebooted.
-        let by_term = ["two:", "switchover:"].iter().any(|key| point.key.starts_with(key));
+        let by_term = ["two:", "switchover:"].iter().any(|key| event.key.starts_with(key));
         let is_same = |one: &Incident| {
-            let has_point =
-                one.subject == subject && one.points.iter().any(|it| it.key == point.key);
-            has_point && (!by_term || (one.began - line.at).abs() < 2.0 * TOGETHER)
+            let has_event =
+                one.subject == subject && one.events.iter().any(|it| it.key == event.key);
+            has_event && (!by_term || (one.began - line.at).abs() < 2.0 * SIMULTANEOUS_TOLERANCE)
         };
         if self.incidents.iter().any(is_same) {
             return None;
@@ -151,30 +155,30 @@ impl IncidentLog {
                 .push(Incident { ended: Some(line.at), ..Incident::new(subject, line.at) });
             self.incidents.len() - 1
         });
-        self.incidents[index].add(IncidentEvent { at: now, ..point });
-        self.incidents[index].tell(line);
+        self.incidents[index].add(IncidentEvent { at: now, ..event });
+        self.incidents[index].add_line(line);
         Some(index)
     }
 
-    /// The incident of this subject that is not over.
+    /// The index of the subject's open incident.
     pub(super) fn open(&self, subject: &str) -> Option<usize> {
         let open = |one: &Incident| one.subject == subject && one.ended.is_none();
         self.incidents.iter().rposition(open)
     }
 
-    /// The incident to which something belongs that happened at `at`; a new one if there is none.
-    pub(super) fn place(&mut self, subject: &str, at: f64) -> usize {
+    /// The index of the incident for an event at `at`. Reopens or creates one if necessary.
+    pub(super) fn find_or_open(&mut self, subject: &str, at: f64) -> usize {
         let known = self.open(subject).or_else(|| {
-            // What has no end of its own is no part of something else.
+            // One-off incidents are never reopened.
             let lasted = |one: &Incident| one.ended.is_some_and(|ended| ended > one.began);
             let same = |one: &Incident| one.subject == subject && lasted(one) && at >= one.began;
             let index = self.incidents.iter().rposition(same)?;
             let incident = &mut self.incidents[index];
-            let ended = incident.ended.filter(|ended| at < ended + SAME)?;
-            let told = incident.said.values().any(|known| known.over);
-            // Another node's older news ends nothing and begins nothing.
+            let ended = incident.ended.filter(|ended| at < ended + REOPEN_WITHIN)?;
+            let has_all_clear = incident.notified.values().any(|known| known.over);
+            // A delayed record from before the end does not reopen the incident.
             if at > ended {
-                if told {
+                if has_all_clear {
                     return None;
                 }
                 incident.ended = None;
@@ -192,17 +196,22 @@ impl IncidentLog {
         self.open(&format!("condition:{name}/{node}")).is_some()
     }
 
-    /// Takes all bad conditions of the node `me`, each with its reason.
-    pub(super) fn feel(&mut self, me: &str, bad: &[(String, Message)], now: f64) -> bool {
+    /// Opens and closes incidents to match the `bad` conditions (name and reason) of the node `me`.
+    pub(super) fn update_conditions(
+        &mut self,
+        me: &str,
+        bad: &[(String, Message)],
+        now: f64,
+    ) -> bool {
         let mut changed = false;
         let subject = |name: &str| format!("condition:{name}/{me}");
         for (name, why) in bad {
             if self.open(&subject(name)).is_none() {
-                let index = self.place(&subject(name), now);
-                let point = IncidentEvent::new("bad", EventClass::Condition, EventWeight::Light);
-                self.incidents[index].add(IncidentEvent { at: now, ..point });
+                let index = self.find_or_open(&subject(name), now);
+                let event = IncidentEvent::new("bad", EventClass::Condition, EventWeight::Minor);
+                self.incidents[index].add(IncidentEvent { at: now, ..event });
                 let text = msg!(labelled, label = name, text = why);
-                self.incidents[index].tell(IncidentLine::new(me, text, now));
+                self.incidents[index].add_line(IncidentLine::new(me, text, now));
                 changed = true;
             }
         }
@@ -219,20 +228,22 @@ impl IncidentLog {
         changed
     }
 
-    /// Ends what the engine knows to be over, and what the configuration no longer has: an
-    /// event can be lost, and a node can be removed while it is dead.
-    pub(super) fn compare(&mut self, facts: &StatusView, now: f64) -> bool {
+    /// Closes incidents that the status shows to be over, or whose subject is no longer configured.
+    /// An event can be lost, and a node can be removed while it is dead.
+    pub(super) fn reconcile(&mut self, facts: &StatusView, now: f64) -> bool {
         let before = self.incidents.len();
-        self.incidents
-            .retain(|one| one.ended.is_some() || !one.said.is_empty() || facts.knows(one));
+        self.incidents.retain(|one| {
+            one.ended.is_some() || !one.notified.is_empty() || facts.is_configured(one)
+        });
         let mut changed = self.incidents.len() != before;
-        for removed in self.incidents.iter_mut().filter(|it| it.ended.is_none() && !facts.knows(it))
+        for removed in
+            self.incidents.iter_mut().filter(|it| it.ended.is_none() && !facts.is_configured(it))
         {
-            removed.add(IncidentEvent::new(REMOVED, EventClass::Group, EventWeight::Asked));
+            removed.add(IncidentEvent::new(REMOVED, EventClass::Group, EventWeight::OptIn));
             (removed.ended, changed) = (Some(now), true);
         }
         let open = self.incidents.iter_mut().filter(|one| one.ended.is_none());
-        for incident in open.filter(|one| now - one.began > SAME && facts.is_over(one)) {
+        for incident in open.filter(|one| now - one.began > REOPEN_WITHIN && facts.is_over(one)) {
             incident.ended = Some(now);
             incident.outage.iter_mut().for_each(|facts| facts.lost += now - facts.since);
             changed = true;
@@ -240,57 +251,64 @@ impl IncidentLog {
         changed | facts.note_absences(self, now)
     }
 
-    /// These are the ways from now on. A new one tells of what lasts, and not of the past.
-    pub(super) fn welcome(&mut self, ways: &[String]) {
-        self.courses.retain(|way, _| ways.contains(way));
-        for way in ways {
-            if !self.courses.contains_key(way) {
+    /// Sets the configured channels. A new channel is notified only of open incidents.
+    pub(super) fn set_channels(&mut self, channels: &[String]) {
+        self.deliveries.retain(|channel, _| channels.contains(channel));
+        for channel in channels {
+            if !self.deliveries.contains_key(channel) {
                 let over = self.incidents.iter_mut().filter(|one| one.ended.is_some());
-                over.for_each(|incident| incident.settle(way, incident.began));
-                self.courses.insert(way.clone(), DeliveryState::default());
+                over.for_each(|incident| incident.mark_notified(channel, incident.began));
+                self.deliveries.insert(channel.clone(), DeliveryState::default());
             }
         }
     }
 
-    /// How often the same has been notified within the last hour before this incident.
-    pub(super) fn rounds(&self, incident: &Incident) -> usize {
+    /// The number of notified incidents with the same subject in the hour before this one.
+    pub(super) fn recent_count(&self, incident: &Incident) -> usize {
         let before = |one: &&Incident| {
             one.subject == incident.subject
-                && !one.said.is_empty()
+                && !one.notified.is_empty()
                 && one.began < incident.began
-                && incident.began - one.began < REMEMBERED
+                && incident.began - one.began < RETENTION
         };
         self.incidents.iter().filter(before).count()
     }
 
-    /// This node has delivered a message about an incident, in the state that it had when the
-    /// message was written. After one that says it lasts, an all-clear is due, whatever the other
-    /// nodes have sent before.
-    pub(super) fn delivered(&mut self, way: &str, told: &Incident, at: f64) {
-        let points = told.points.iter().map(|point| point.key.clone()).collect();
-        let known = Notified { points, over: told.ended.is_some(), at };
-        self.know(way, &told.subject, told.began, &known);
-        let is_it = |one: &&mut Incident| one.subject == told.subject && one.began == told.began;
-        let said = self.incidents.iter_mut().filter(is_it).filter_map(|one| one.said.get_mut(way));
-        said.for_each(|said| said.over &= known.over);
+    /// Records that this node has notified an incident in the state `sent`. If it was open then, an
+    /// all-clear must follow, even if a peer has already sent one.
+    pub(super) fn delivered(&mut self, channel: &str, sent: &Incident, at: f64) {
+        let events = sent.events.iter().map(|event| event.key.clone()).collect();
+        let known = Notified { events, over: sent.ended.is_some(), at };
+        self.merge_notified(channel, &sent.subject, sent.began, &known);
+        let is_it = |one: &&mut Incident| one.subject == sent.subject && one.began == sent.began;
+        let notified =
+            self.incidents.iter_mut().filter(is_it).filter_map(|one| one.notified.get_mut(channel));
+        notified.for_each(|notified| notified.over &= known.over);
     }
 
-    /// People know this by that way.
-    pub(super) fn know(&mut self, way: &str, subject: &str, began: f64, known: &Notified) -> bool {
+    /// Merges a delivered notification into the matching incident. Returns whether that changed it.
+    pub(super) fn merge_notified(
+        &mut self,
+        channel: &str,
+        subject: &str,
+        began: f64,
+        known: &Notified,
+    ) -> bool {
         let apart = |one: &Incident| (one.began - began).abs();
-        let of_outage = known.points.iter().any(|key| key == super::outage::OUTAGE);
+        let of_outage = known.events.iter().any(|key| key == super::outage::OUTAGE);
         let same = |one: &&mut Incident| {
             let both_last = !known.over && one.ended.is_none();
-            // A node that was off has noticed it late.
+            // A node that was off detects the outage late.
             let since = one.outage.as_ref().map_or(one.began, |it| it.since.min(one.began));
-            let is_during = began > since - TOGETHER && one.ended.is_some_and(|end| began < end);
+            let is_during =
+                began > since - SIMULTANEOUS_TOLERANCE && one.ended.is_some_and(|end| began < end);
             let is_near = match of_outage {
-                true => apart(one) < TOGETHER || both_last || is_during,
-                false => apart(one) < APART,
+                true => apart(one) < SIMULTANEOUS_TOLERANCE || both_last || is_during,
+                false => apart(one) < START_TOLERANCE,
             };
-            // A moment has all its points, and is not what happened shortly before or after it.
-            let is_moment = one.ended == Some(one.began) && one.outage.is_none();
-            let is_it = !is_moment || one.points.iter().any(|it| known.points.contains(&it.key));
+            // Match one-off incidents by event key too, so that neighbours in time stay distinct.
+            let is_one_off = one.ended == Some(one.began) && one.outage.is_none();
+            let is_it = !is_one_off || one.events.iter().any(|it| known.events.contains(&it.key));
             one.subject == subject && one.outage.is_some() == of_outage && is_near && is_it
         };
         let all = self.incidents.iter_mut().filter(same);
@@ -301,76 +319,82 @@ impl IncidentLog {
         if known.over && incident.outage.as_ref().is_some_and(is_later) {
             return incident.begin_after_all_clear(known.at);
         }
-        let ours = incident.said.entry(way.to_owned()).or_default();
-        if known.over && !ours.points.is_empty() && known.at < ours.at {
-            // Since that all-clear people have heard again that it is down.
+        let ours = incident.notified.entry(channel.to_owned()).or_default();
+        if known.over && !ours.events.is_empty() && known.at < ours.at {
+            // Ignore an all-clear that predates the last notification.
             return false;
         }
-        let new = known.points.iter().filter(|key| !ours.points.contains(key));
+        let new = known.events.iter().filter(|key| !ours.events.contains(key));
         let new: Vec<String> = new.cloned().collect();
-        // A few seconds are no news: two clocks tell the same moment.
+        // A small difference is only clock jitter.
         let changed = !new.is_empty() || (known.over && !ours.over) || known.at > ours.at + 5.0;
-        ours.points.extend(new);
+        ours.events.extend(new);
         ours.over |= known.over;
         ours.at = ours.at.max(known.at);
         changed
     }
 
-    /// What another desk has told people, as it said `ago` seconds before `now`.
-    pub(super) fn hear(&mut self, told: &[ChannelReport], ago: f64, now: f64) -> bool {
+    /// Merges a peer's reports, received `ago` seconds before `now`. Returns whether any was new.
+    pub(super) fn merge_peer_reports(
+        &mut self,
+        reports: &[ChannelReport],
+        ago: f64,
+        now: f64,
+    ) -> bool {
         let mut changed = false;
-        for told in told {
-            for said in &told.said {
+        for report in reports {
+            for notified in &report.notified {
                 let known = Notified {
-                    points: said.points.clone(),
-                    over: said.over,
-                    at: now - ago - said.ago,
+                    events: notified.events.clone(),
+                    over: notified.over,
+                    at: now - ago - notified.ago,
                 };
-                let began = now - ago - said.age;
-                changed |= self.know(&told.way, &said.subject, began, &known);
+                let began = now - ago - notified.age;
+                changed |= self.merge_notified(&report.channel, &notified.subject, began, &known);
             }
         }
         changed
     }
 
-    /// What the other desks must know of this way.
-    pub(super) fn told(&self, way: &str, now: f64) -> ChannelReport {
-        let course = self.courses.get(way);
-        let said = self.incidents.iter().rev().filter_map(|incident| {
-            let known = incident.said.get(way)?;
+    /// The state of a channel, to share with the peers.
+    pub(super) fn peer_report(&self, channel: &str, now: f64) -> ChannelReport {
+        let delivery = self.deliveries.get(channel);
+        let notified = self.incidents.iter().rev().filter_map(|incident| {
+            let known = incident.notified.get(channel)?;
             Some(NotifiedReport {
                 subject: incident.subject.clone(),
                 age: now - incident.began,
                 ago: now - known.at,
-                points: known.points.clone(),
+                events: known.events.clone(),
                 over: known.over,
             })
         });
         ChannelReport {
-            way: way.to_owned(),
-            busy: course.is_some_and(|course| course.busy.is_some()),
-            failing: course.is_some_and(|course| course.failing.is_some()),
-            pause: course
+            channel: channel.to_owned(),
+            busy: delivery.is_some_and(|delivery| delivery.busy.is_some()),
+            failing: delivery.is_some_and(|delivery| delivery.failing.is_some()),
+            pause: delivery
                 .filter(|it| it.failing.is_some())
                 .map_or(0.0, |it| it.paused_until - now)
                 .max(0.0),
-            said: said.take(INCIDENTS / 2).collect(),
+            notified: notified.take(INCIDENTS_MAX / 2).collect(),
         }
     }
 
-    /// Forgets what nobody needs any more.
+    /// Drops old incidents.
     pub(super) fn prune(&mut self, now: f64) {
         self.incidents.retain(|one| {
-            let moment = one.ended == Some(one.began) && one.outage.is_none();
-            let kept = if moment { MOMENTS_REMEMBERED } else { REMEMBERED };
-            // What could not be told yet waits longer.
-            let waits = self.courses.iter().any(|(way, course)| {
-                course.failing.is_some() && one.said.get(way).is_none_or(|known| !known.over)
+            let is_one_off = one.ended == Some(one.began) && one.outage.is_none();
+            let kept = if is_one_off { ONE_OFF_RETENTION } else { RETENTION };
+            // Keep undelivered incidents longer.
+            let waits = self.deliveries.iter().any(|(channel, delivery)| {
+                delivery.failing.is_some()
+                    && one.notified.get(channel).is_none_or(|known| !known.over)
             });
-            let kept = if waits { OLD } else { kept };
+            let kept = if waits { UNDELIVERED_RETENTION } else { kept };
             one.ended.is_none_or(|ended| now - ended < kept)
         });
-        while self.incidents.len() > INCIDENTS {
+        while self.incidents.len() > INCIDENTS_MAX {
             let over = self.incidents.iter().position(|one| one.ended.is_some());
             self.incidents.remove(over.unwrap_or(0));
         }

@@ -1,4 +1,4 @@
-//! Mail: by a mail server, or by this machine's own `sendmail`.
+//! Mail delivery, by SMTP or the local `sendmail`.
 use super::super::http::{CONNECT, HttpError};
 use super::super::{resolve, trust};
 use super::message::{Importance, Notification};
@@ -16,8 +16,8 @@ use std::path::Path;
 use std::process::Command;
 use std::time::Duration;
 
-/// The mail is taken by then: a server that does not answer QUIT is not waited for.
-const GOODBYE: Duration = Duration::from_secs(1);
+/// Timeout for QUIT. It is short because the server has already accepted the mail.
+const QUIT_TIMEOUT: Duration = Duration::from_secs(1);
 
 /// The recipients that do not get a mail, each with the reason.
 type MailFailures = Vec<(String, HttpError)>;
@@ -25,25 +25,25 @@ type MailFailures = Vec<(String, HttpError)>;
 /// Sends a message to every recipient that is accepted.
 ///
 /// # Errors
-/// It was not taken, or not for all.
+/// Delivery failed for at least one recipient.
 pub(super) async fn send(mail: &Mail, message: &Notification) -> Result<(), HttpError> {
-    let letter = letter(mail, message)?;
+    let email = email(mail, message)?;
     let mut failed = match &mail.server {
-        Some(server) => by_smtp(mail, server, &letter).await?,
-        None => by_sendmail(&letter).await?,
+        Some(server) => by_smtp(mail, server, &email).await?,
+        None => by_sendmail(&email).await?,
     };
     let invalid = mail.to.iter().filter(|to| to.parse::<Address>().is_err());
     failed.extend(invalid.map(|to| (to.clone(), bad_address(to))));
-    let passing = failed.iter().position(|(_, why)| matches!(why, HttpError::Later(_)));
+    let temporary = failed.iter().position(|(_, why)| matches!(why, HttpError::Later(_)));
     if failed.is_empty() {
         return Ok(());
     }
     if failed.len() == mail.to.len() {
-        return Err(failed.swap_remove(passing.unwrap_or(0)).1);
+        return Err(failed.swap_remove(temporary.unwrap_or(0)).1);
     }
     let each = failed.iter().map(|(to, why)| msg!(labelled, label = to, text = why.why()));
     let why = msg!(mail_partly, why = Message::join(each, "; "));
-    let again = failed.into_iter().map(|(to, _)| to).filter(|_| passing.is_some());
+    let again = failed.into_iter().map(|(to, _)| to).filter(|_| temporary.is_some());
     Err(HttpError::Partly(why, again.collect()))
 }
 
@@ -51,10 +51,10 @@ fn bad_address(text: &str) -> HttpError {
     HttpError::Refused(msg!(mail_bad_address, text))
 }
 
-fn letter(mail: &Mail, message: &Notification) -> Result<lettre::Message, HttpError> {
+fn email(mail: &Mail, message: &Notification) -> Result<lettre::Message, HttpError> {
     let mailbox = |text: &str| text.parse().map(|one| Mailbox::new(None, one));
     let login = mail.login.as_ref().map(|login| login.user.clone());
-    // Most servers take mail only from the address that belongs to the name.
+    // Most servers require the sender's address to match the login.
     let from = mail.from.clone().or_else(|| login.filter(|user| user.contains('@')));
     let from = from.unwrap_or_else(|| format!("latido@{}", host()));
     let host = from.rsplit_once('@').map_or("localhost", |(_, host)| host).to_owned();
@@ -81,8 +81,8 @@ fn letter(mail: &Mail, message: &Notification) -> Result<lettre::Message, HttpEr
         builder = builder.raw_header(HeaderValue::new(name, value.to_owned()));
     }
     let text = format!("{}\n\n{}\n", message.title, message.text);
-    let letter = builder.header(ContentType::TEXT_PLAIN).body(text);
-    letter.map_err(|error| HttpError::Refused(msg!(mail_not_built, error = error.to_string())))
+    let email = builder.header(ContentType::TEXT_PLAIN).body(text);
+    email.map_err(|error| HttpError::Refused(msg!(mail_not_built, error = error.to_string())))
 }
 
 fn host() -> String {
@@ -90,8 +90,8 @@ fn host() -> String {
     if name.is_empty() { "localhost".to_owned() } else { name }
 }
 
-/// The name in EHLO: the host's, if it is a full one, else the address of this end (RFC 5321,
-/// 4.1.4). Servers refuse `[127.0.0.1]`, and many a name without a dot.
+/// The EHLO argument: the host name if fully qualified, or else the local address (RFC 5321,
+/// 4.1.4). Servers refuse `[127.0.0.1]`, and many refuse names without a dot.
 fn greeting(name: String, own: Option<IpAddr>) -> ClientId {
     let is_plain = |c: char| c.is_ascii_alphanumeric() || c == '-' || c == '.';
     let is_full =
@@ -103,14 +103,14 @@ fn greeting(name: String, own: Option<IpAddr>) -> ClientId {
     }
 }
 
-/// One transaction for all recipients. lettre's own would end at the first that is refused.
+/// Sends to all recipients in one transaction. lettre's own `send` aborts at the first refusal.
 async fn by_smtp(
     mail: &Mail,
     server: &str,
-    letter: &lettre::Message,
+    email: &lettre::Message,
 ) -> Result<MailFailures, HttpError> {
     let mut session = open(mail, server).await?;
-    let (envelope, explain) = (letter.envelope(), |error| explain(&error, mail));
+    let (envelope, explain) = (email.envelope(), |error| explain(&error, mail));
     let is_ascii = |address: &Address| address.to_string().is_ascii();
     let utf8 = session.server_info().supports_feature(Extension::SmtpUtfEight)
         && !envelope.to().iter().chain(envelope.from()).all(is_ascii);
@@ -132,20 +132,20 @@ async fn by_smtp(
     }
     if failed.len() < envelope.to().len() {
         session.command(commands::Data).await.map_err(explain)?;
-        session.message(&letter.formatted()).await.map_err(explain)?;
+        session.message(&email.formatted()).await.map_err(explain)?;
     }
-    let _ = tokio::time::timeout(GOODBYE, session.quit()).await;
+    let _ = tokio::time::timeout(QUIT_TIMEOUT, session.quit()).await;
     Ok(failed)
 }
 
-/// A connection that is encrypted and logged in, as far as that is configured.
+/// Connects, with TLS and authentication if configured.
 async fn open(mail: &Mail, server: &str) -> Result<AsyncSmtpConnection, HttpError> {
-    let usual = match mail.security {
+    let default_port = match mail.security {
         Security::StartTls => 587,
         Security::Tls => 465,
         Security::None => 25,
     };
-    let (own_name, (host, port)) = (host(), split(server, usual));
+    let (own_name, (host, port)) = (host(), split(server, default_port));
     let encrypted = || {
         let mut parameters = TlsParameters::builder(host.to_owned());
         if let Some(ca) = &mail.ca {
@@ -158,10 +158,10 @@ async fn open(mail: &Mail, server: &str) -> Result<AsyncSmtpConnection, HttpErro
     let found = resolve::addresses(host, port).await;
     let found = found.map_err(|error| HttpError::Later(msg!(http_lookup_failed, host, error)))?;
     let hello = greeting(own_name, found.iter().find_map(|to| resolve::source_towards(*to)));
-    let at_once = (mail.security == Security::Tls).then(encrypted).transpose()?;
+    let implicit_tls = (mail.security == Security::Tls).then(encrypted).transpose()?;
     let explain = |error| explain(&error, mail);
     let session =
-        AsyncSmtpConnection::connect_tokio1(&found[..], Some(CONNECT), &hello, at_once, None);
+        AsyncSmtpConnection::connect_tokio1(&found[..], Some(CONNECT), &hello, implicit_tls, None);
     let mut session = session.await.map_err(explain)?;
     if mail.security == Security::StartTls {
         session.starttls(encrypted()?, &hello).await.map_err(explain)?;
@@ -173,13 +173,13 @@ async fn open(mail: &Mail, server: &str) -> Result<AsyncSmtpConnection, HttpErro
     Ok(session)
 }
 
-/// `smtp.example.org:2525`, `[2001:db8::1]:25`
-pub(super) fn split(server: &str, usual: u16) -> (&str, u16) {
+/// Splits `smtp.example.org:2525` or `[2001:db8::1]:25` into host and port.
+pub(super) fn split(server: &str, default_port: u16) -> (&str, u16) {
     let (host, port) = match server.rsplit_once(':') {
         Some((host, port)) if !host.contains(':') || host.ends_with(']') => {
-            (host, port.parse().unwrap_or(usual))
+            (host, port.parse().unwrap_or(default_port))
         }
-        _ => (server, usual),
+        _ => (server, default_port),
     };
     (host.trim_start_matches('[').trim_end_matches(']'), port)
 }
@@ -210,19 +210,19 @@ fn explain(error: &lettre::transport::smtp::Error, mail: &Mail) -> HttpError {
 }
 
 /// Once for each recipient: a `sendmail` without a queue (msmtp) fails for all if one is refused.
-async fn by_sendmail(letter: &lettre::Message) -> Result<MailFailures, HttpError> {
+async fn by_sendmail(email: &lettre::Message) -> Result<MailFailures, HttpError> {
     let Some(program) = Mail::SENDMAIL.iter().find(|path| Path::new(path).exists()) else {
         let why = msg!(mail_no_sendmail);
         return Err(HttpError::Refused(why));
     };
-    // Programs get lines as this system ends them.
-    let text = String::from_utf8_lossy(&letter.formatted()).replace("\r\n", "\n");
+    // sendmail expects Unix line ends.
+    let text = String::from_utf8_lossy(&email.formatted()).replace("\r\n", "\n");
     let mut runs = Vec::new();
-    for to in letter.envelope().to() {
+    for to in email.envelope().to() {
         let mut command = Command::new(program);
-        // A line with one dot ends nothing.
+        // Do not treat a lone dot as the end of the input.
         command.arg("-i");
-        if let Some(from) = letter.envelope().from() {
+        if let Some(from) = email.envelope().from() {
             command.arg("-f").arg(from);
         }
         command.arg("--").arg(to);
@@ -240,7 +240,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn no_text_becomes_a_line_of_the_head() {
+    fn text_cannot_inject_headers() {
         let nasty = "web\r\nBcc: all@example.org\r\n\r\n<b>ü";
         let message = Notification {
             title: super::super::incident::clean(nasty),
@@ -257,7 +257,7 @@ mod tests {
             login: None,
             ca: None,
         };
-        let text = String::from_utf8(letter(&mail, &message).expect("a letter").formatted());
+        let text = String::from_utf8(email(&mail, &message).expect("a letter").formatted());
         let text = text.expect("a mail is plain letters");
         let (head, _) = text.split_once("\r\n\r\n").expect("a head");
         assert!(!head.to_lowercase().contains("\nbcc:"), "{head}");
@@ -276,8 +276,8 @@ mod tests {
                 login: None,
                 ca: None,
             };
-            let letter = letter(&mail, &Notification::default()).expect(address);
-            assert_eq!(letter.envelope().to()[0].to_string(), address);
+            let email = email(&mail, &Notification::default()).expect(address);
+            assert_eq!(email.envelope().to()[0].to_string(), address);
         }
     }
 
@@ -291,7 +291,7 @@ mod tests {
     }
 
     #[test]
-    fn servers_are_taken_apart() {
+    fn a_server_is_split_into_host_and_port() {
         assert_eq!(split("smtp.example.org", 587), ("smtp.example.org", 587));
         assert_eq!(split("smtp.example.org:2525", 587), ("smtp.example.org", 2525));
         assert_eq!(split("[2001:db8::1]:25", 587), ("2001:db8::1", 25));

@@ -1,9 +1,9 @@
 //! Notifications: mail, webhooks, brokers, programs.
 //!
-//! Events open and end *incidents* ([`ledger`], [`outage`]), which have the same names on all
-//! nodes. For each channel, [`pending`] says what has not been sent yet, and [`sender_election`]
-//! which node sends it. The desks exchange what they have sent ([`ChannelReport`]), and each keeps
-//! it on disk ([`store`]): so everything is sent once, whichever node dies meanwhile.
+//! Events open and close *incidents* ([`ledger`], [`outage`]), which have the same names on all
+//! nodes. For each channel, [`pending`] finds what has not been sent yet, and [`sender_election`]
+//! picks the node that sends it. The nodes exchange what they have sent ([`ChannelReport`]) and
+//! save it ([`store`]), so that each notification is sent once even if a node dies.
 mod channels;
 mod event_loop;
 mod events;
@@ -47,333 +47,347 @@ use std::path::{Path, PathBuf};
 use std::sync::Mutex;
 use std::time::{Duration, SystemTime};
 
-/// Between two tries by a way that does not answer, in seconds; then always the last one.
-const PAUSES: [f64; 5] = [5.0, 10.0, 20.0, 40.0, 60.0];
-/// The same for one that refuses: somebody has to change something first.
-const REFUSED_PAUSES: [f64; 4] = [30.0, 60.0, 300.0, 900.0];
-/// Who does not answer for so long is a trouble, in seconds.
-const TROUBLE: f64 = 300.0;
-/// An engine that hangs delays a message by no more than this.
-const REREAD: Duration = Duration::from_secs(2);
-/// Whatever a server asks for, an alarm waits no longer for its next try.
+/// Seconds before each retry after a temporary failure. The last value repeats.
+const RETRY_DELAYS: [f64; 5] = [5.0, 10.0, 20.0, 40.0, 60.0];
+/// The same after a refusal, which needs a fix by an administrator.
+const REFUSED_RETRY_DELAYS: [f64; 4] = [30.0, 60.0, 300.0, 900.0];
+/// Seconds of temporary failures after which a channel is reported as failing.
+const REPORT_AFTER: f64 = 300.0;
+/// Timeout for rereading secrets, so that a hung engine cannot block a notification.
+const RELOAD_TIMEOUT: Duration = Duration::from_secs(2);
+/// Upper limit for a server's `Retry-After`.
 const RETRY_AFTER_MAX: Duration = Duration::from_secs(3600);
 
-/// What one way has told people; for the other desks.
+/// The state of a channel, as sent to the peers.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
 pub(super) struct ChannelReport {
-    /// Which way: the same word on all nodes that have it.
-    pub(super) way: String,
-    /// It is telling somebody at this moment, or is about to.
+    /// The channel's id.
+    #[serde(rename = "way")]
+    pub(super) channel: String,
+    /// A delivery is in progress or about to start.
     pub(super) busy: bool,
-    /// Its last try has failed.
+    /// The last attempt failed.
     pub(super) failing: bool,
-    /// For so many more seconds its server wants no request.
+    /// Remaining seconds of the server's `Retry-After`.
     pub(super) pause: f64,
-    /// What people know by it.
-    pub(super) said: Vec<NotifiedReport>,
+    #[serde(rename = "said")]
+    pub(super) notified: Vec<NotifiedReport>,
 }
 
-/// What people know of one incident. Times are ages: clocks differ.
+/// What has been notified about one incident. Uses ages, because the nodes' clocks differ.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
 pub(super) struct NotifiedReport {
-    /// What it is about, by the same word on all nodes.
     pub(super) subject: String,
-    /// So many seconds ago it began.
+    /// Seconds since the incident began.
     pub(super) age: f64,
-    /// So many seconds ago they were told last.
+    /// Seconds since the last notification.
     pub(super) ago: f64,
-    /// What they know of it.
-    pub(super) points: Vec<String>,
-    /// They know that it is over.
+    /// The keys of the notified events.
+    #[serde(rename = "points")]
+    pub(super) events: Vec<String>,
+    /// The all-clear has been sent.
     pub(super) over: bool,
 }
 
-/// What people were told, and what they have acknowledged.
+/// The channels, the incidents and their delivery state.
 pub(super) struct Notifier {
-    ways: Vec<NotifyChannel>,
+    channels: Vec<NotifyChannel>,
     cluster: String,
     node: String,
     nodes: Vec<String>,
-    place: PathBuf,
+    directory: PathBuf,
     clock: LedgerClock,
     state: Mutex<NotifierState>,
 }
 
 /// The incidents on disk, in the one directory that this process may write to.
-fn store(place: &Path) -> StateFile<IncidentLog> {
-    StateFile::json(place.join("notices.json"), 0o600, Durability::PowerCut).at_most(4 << 20)
+fn store(directory: &Path) -> StateFile<IncidentLog> {
+    StateFile::json(directory.join("notices.json"), 0o600, Durability::PowerCut).at_most(4 << 20)
 }
 
 #[derive(Default)]
 struct NotifierState {
-    book: IncidentLog,
-    scene: ServingSnapshot,
+    ledger: IncidentLog,
+    snapshot: ServingSnapshot,
     peers: Vec<NotifyPeer>,
-    /// Somebody has asked for a test of all ways.
+    /// `latido notify test` is pending.
     test: bool,
-    /// It differs from what is kept on disk.
+    /// The ledger has unsaved changes.
     changed: bool,
 }
 
 impl Notifier {
-    pub(super) fn new(known: &DeskReport) -> Notifier {
-        let mut book = store(&known.place).load().unwrap_or_default();
-        // What is wrong is said again by whoever finds it.
-        book.courses
+    pub(super) fn new(settings: &DeskReport) -> Notifier {
+        let mut ledger = store(&settings.place).load().unwrap_or_default();
+        // After a restart, retry at once and report failures again.
+        ledger
+            .deliveries
             .values_mut()
-            .for_each(|course| (course.complained, course.next) = (false, 0.0));
-        let ways = NotifyChannel::all(&known.desk.notify);
-        book.welcome(&ways.iter().map(|way| way.id.clone()).collect::<Vec<_>>());
+            .for_each(|delivery| (delivery.reported, delivery.next) = (false, 0.0));
+        let channels = NotifyChannel::all(&settings.desk.notify);
+        ledger.set_channels(&channels.iter().map(|channel| channel.id.clone()).collect::<Vec<_>>());
         Notifier {
-            ways,
-            cluster: known.cluster.clone(),
-            node: known.node.clone(),
-            nodes: known.nodes.clone(),
-            place: known.place.clone(),
-            clock: LedgerClock::after(book.written),
-            state: Mutex::new(NotifierState { book, ..NotifierState::default() }),
+            channels,
+            cluster: settings.cluster.clone(),
+            node: settings.node.clone(),
+            nodes: settings.nodes.clone(),
+            directory: settings.place.clone(),
+            clock: LedgerClock::after(ledger.written),
+            state: Mutex::new(NotifierState { ledger, ..NotifierState::default() }),
         }
     }
 
-    /// What was told, for the other desks.
-    pub(super) fn told(&self) -> Vec<ChannelReport> {
+    /// The state to share with the peers.
+    pub(super) fn peer_report(&self) -> Vec<ChannelReport> {
         let (state, now) = (lock(&self.state), self.now());
-        self.ways.iter().map(|way| state.book.told(&way.id, now)).collect()
+        self.channels.iter().map(|channel| state.ledger.peer_report(&channel.id, now)).collect()
     }
 
-    /// What nobody has acknowledged yet: its subject, and in words.
+    /// The subject and headline of each open, unacknowledged incident.
     pub(super) fn open(&self) -> Vec<(String, Message)> {
         let state = lock(&self.state);
-        let all = message::summaries(&state.book, &state.scene);
+        let all = message::summaries(&state.ledger, &state.snapshot);
         let all = all.into_iter().filter(|(incident, _)| incident.acknowledged.is_none());
         all.map(|(incident, text)| (incident.subject.clone(), text)).collect()
     }
 
-    /// In seconds; it only goes forward.
+    /// Monotonic seconds.
     fn now(&self) -> f64 {
         self.clock.now()
     }
 
-    /// The present moment, as far as clocks tell.
-    fn moment(&self, scene: &mut ServingSnapshot) {
+    /// Sets the snapshot's times to now.
+    fn set_time(&self, snapshot: &mut ServingSnapshot) {
         let wall = SystemTime::now().duration_since(SystemTime::UNIX_EPOCH).unwrap_or_default();
-        scene.now = self.now();
-        scene.wall = calendar::is_set(wall).then_some(wall.as_secs_f64() - scene.now);
+        snapshot.now = self.now();
+        snapshot.wall = calendar::is_set(wall).then_some(wall.as_secs_f64() - snapshot.now);
         let local = Calendar::local(SystemTime::now());
-        scene.minute = local.and_then(|at| u16::try_from(at.hour * 60 + at.minute).ok());
+        snapshot.minute = local.and_then(|at| u16::try_from(at.hour * 60 + at.minute).ok());
     }
 
-    /// Whether this is the first of the nodes that have this way and whose desks are there: it
-    /// speaks for all where one is enough.
-    fn is_first(&self, way: &NotifyChannel) -> bool {
-        !sender_election::announces(&self.node, &self.nodes, &lock(&self.state).peers, &way.id)
+    /// Whether this is the first reachable node that has this channel.
+    fn is_first(&self, channel: &NotifyChannel) -> bool {
+        !sender_election::announces(&self.node, &self.nodes, &lock(&self.state).peers, &channel.id)
     }
 
-    /// A channel with the passwords and certificates that its files hold now: they may have been
-    /// changed since this process was started.
-    async fn with_present_secrets(&self, desk: &WebState, way: &NotifyChannel) -> NotifyChannel {
+    /// The channel with its passwords and certificates reread, as they may have changed.
+    async fn with_current_secrets(&self, web: &WebState, channel: &NotifyChannel) -> NotifyChannel {
         let request = super::engine_requests::request();
-        let known = tokio::time::timeout(REREAD, desk.engine.ask::<DeskReport>(&request)).await;
-        let present = known.ok().and_then(Result::ok).and_then(|known| {
-            let place = self.ways.iter().position(|one| one.id == way.id)?;
-            NotifyChannel::all(&known.desk.notify).into_iter().nth(place)
+        let settings =
+            tokio::time::timeout(RELOAD_TIMEOUT, web.engine.ask::<DeskReport>(&request)).await;
+        let present = settings.ok().and_then(Result::ok).and_then(|settings| {
+            let index = self.channels.iter().position(|one| one.id == channel.id)?;
+            NotifyChannel::all(&settings.desk.notify).into_iter().nth(index)
         });
-        // Other channels come with another process.
-        let present = present.filter(|one| one.label == way.label);
-        NotifyChannel { id: way.id.clone(), ..present.unwrap_or_else(|| way.clone()) }
+        // A change of the channels restarts the companion.
+        let present = present.filter(|one| one.label == channel.label);
+        NotifyChannel { id: channel.id.clone(), ..present.unwrap_or_else(|| channel.clone()) }
     }
 
     fn from(&self) -> MessageOrigin<'_> {
         MessageOrigin { cluster: &self.cluster, node: &self.node }
     }
 
-    /// What this way has to tell at this moment, if this node is to tell it.
+    /// The updates that this node should send on a channel now.
     fn due(
         &self,
         state: &NotifierState,
-        way: &NotifyChannel,
+        channel: &NotifyChannel,
     ) -> Option<Vec<pending::IncidentUpdate>> {
-        let now = state.scene.now;
-        let course = state.book.courses.get(&way.id);
-        if course.is_some_and(|course| now < course.next) {
+        let now = state.snapshot.now;
+        let delivery = state.ledger.deliveries.get(&channel.id);
+        if delivery.is_some_and(|delivery| now < delivery.next) {
             return None;
         }
-        let news = pending::news(&state.book, way, &state.scene);
-        let late = news.due.map(|due| now - due).filter(|late| *late >= 0.0)?;
-        let ours = sender_election::is_ours(&self.node, &self.nodes, &state.peers, &way.id, late);
-        ours.then_some(news.parts)
+        let next = pending::next_notification(&state.ledger, channel, &state.snapshot);
+        let late = next.due.map(|due| now - due).filter(|late| *late >= 0.0)?;
+        let ours =
+            sender_election::is_ours(&self.node, &self.nodes, &state.peers, &channel.id, late);
+        ours.then_some(next.parts)
     }
 
-    /// Begins to tell people; whether another desk must hear of that first. `None`: there is
-    /// nothing to do.
-    fn begin(&self, way: &NotifyChannel) -> Option<bool> {
+    /// Marks the channel as busy if a notification is due, and otherwise returns `None`. The value
+    /// is whether to announce the attempt to the peers first.
+    fn begin(&self, channel: &NotifyChannel) -> Option<bool> {
         let mut state = lock(&self.state);
-        let busy = state.book.courses.get(&way.id).is_some_and(|course| course.busy.is_some());
-        if busy || self.due(&state, way).is_none() {
+        let busy = state
+            .ledger
+            .deliveries
+            .get(&channel.id)
+            .is_some_and(|delivery| delivery.busy.is_some());
+        if busy || self.due(&state, channel).is_none() {
             return None;
         }
-        let now = state.scene.now;
-        state.book.courses.entry(way.id.clone()).or_default().busy = Some(now);
-        Some(sender_election::announces(&self.node, &self.nodes, &state.peers, &way.id))
+        let now = state.snapshot.now;
+        state.ledger.deliveries.entry(channel.id.clone()).or_default().busy = Some(now);
+        Some(sender_election::announces(&self.node, &self.nodes, &state.peers, &channel.id))
     }
 
-    /// What is to be told now, in words; `None`: another desk has told it meanwhile.
-    fn compose(&self, way: &NotifyChannel) -> Option<(Vec<pending::IncidentUpdate>, Notification)> {
+    /// Renders the due notification, or returns `None` if a peer has sent it meanwhile.
+    fn compose(
+        &self,
+        channel: &NotifyChannel,
+    ) -> Option<(Vec<pending::IncidentUpdate>, Notification)> {
         let mut state = lock(&self.state);
-        self.moment(&mut state.scene);
-        let parts = self.due(&state, way);
+        self.set_time(&mut state.snapshot);
+        let parts = self.due(&state, channel);
         if parts.is_none() {
-            state.book.courses.entry(way.id.clone()).or_default().busy = None;
+            state.ledger.deliveries.entry(channel.id.clone()).or_default().busy = None;
         }
         let parts = parts?;
-        let message = message::write(&parts, way, &state.scene, self.from());
+        let message = message::write(&parts, channel, &state.snapshot, self.from());
         Some((parts, message))
     }
 
-    /// People know these things.
-    fn learnt(&self, way: &NotifyChannel, parts: &[pending::IncidentUpdate]) {
+    fn mark_delivered(&self, channel: &NotifyChannel, parts: &[pending::IncidentUpdate]) {
         let now = self.now();
         let mut state = lock(&self.state);
-        parts.iter().for_each(|part| state.book.delivered(&way.id, &part.incident, now));
+        parts.iter().for_each(|part| state.ledger.delivered(&channel.id, &part.incident, now));
         state.changed = true;
     }
 
-    /// Nothing is under way by this way any more.
-    fn done(&self, way: &NotifyChannel) {
-        lock(&self.state).book.courses.entry(way.id.clone()).or_default().busy = None;
+    /// Marks the channel as idle.
+    fn done(&self, channel: &NotifyChannel) {
+        lock(&self.state).ledger.deliveries.entry(channel.id.clone()).or_default().busy = None;
     }
 
-    /// Notes how a way has fared. Whoever does not get through for a while is a trouble.
-    async fn fared(&self, desk: &WebState, way: &NotifyChannel, outcome: Result<(), HttpError>) {
-        let complaint = self.judge(way, outcome, self.now());
-        desk.changed();
-        if let Some((cause, text)) = complaint {
-            desk.note(cause, &text).await;
+    /// Records the result of an attempt, and an event if the channel starts or stops failing.
+    async fn record_result(
+        &self,
+        web: &WebState,
+        channel: &NotifyChannel,
+        outcome: Result<(), HttpError>,
+    ) {
+        let event = self.update_delivery(channel, outcome, self.now());
+        web.changed();
+        if let Some((cause, text)) = event {
+            web.note(cause, &text).await;
         }
     }
 
-    /// What has to be said of it: `failing` or `working`, and the words.
-    fn judge(
+    /// Updates the retry state. Returns the cause and text of the event to record, if any.
+    fn update_delivery(
         &self,
-        way: &NotifyChannel,
+        channel: &NotifyChannel,
         outcome: Result<(), HttpError>,
         now: f64,
     ) -> Option<(&'static str, Message)> {
         let mut state = lock(&self.state);
         let state = &mut *state;
-        let course = state.book.courses.entry(way.id.clone()).or_default();
-        // What could not be told is kept longer: a restart must not forget why.
-        state.changed |= course.failing.is_some() == is_delivered(&outcome);
-        let news = match outcome {
+        let delivery = state.ledger.deliveries.entry(channel.id.clone()).or_default();
+        // Save the failure, because it keeps undelivered incidents from being pruned.
+        state.changed |= delivery.failing.is_some() == is_delivered(&outcome);
+        let must_report = match outcome {
             Ok(()) => {
-                (course.failures, course.failing, course.next) = (0, None, 0.0);
-                std::mem::take(&mut course.complained)
+                (delivery.failures, delivery.failing, delivery.next) = (0, None, 0.0);
+                std::mem::take(&mut delivery.reported)
             }
-            // The others must neither wait for that recipient, nor get it twice.
+            // Count it as delivered, or the accepted recipients would get it twice.
             Err(HttpError::Partly(why, _)) => {
-                (course.failures, course.failing, course.next) = (0, None, 0.0);
-                let is_new = !course.complained || course.why != why;
-                (course.why, course.complained) = (why, true);
+                (delivery.failures, delivery.failing, delivery.next) = (0, None, 0.0);
+                let is_new = !delivery.reported || delivery.why != why;
+                (delivery.why, delivery.reported) = (why, true);
                 is_new
             }
             Err(failure) => {
                 let refused = matches!(failure, HttpError::Refused(_));
-                let pauses: &[f64] = if refused { &REFUSED_PAUSES } else { &PAUSES };
-                let at = (course.failures as usize).min(pauses.len() - 1);
-                course.failures = course.failures.saturating_add(1);
-                let asked = asked_pause(&failure).as_secs_f64();
-                (course.next, course.paused_until) = (now + pauses[at].max(asked), now + asked);
-                let since = course.failing.as_ref().map_or(now, |(since, _)| *since);
-                course.failing = Some((since, failure.why().to_string()));
-                course.why = failure.why().clone();
-                let bad = refused || now + asked - since >= TROUBLE;
-                bad && !std::mem::replace(&mut course.complained, bad)
+                let pauses: &[f64] = if refused { &REFUSED_RETRY_DELAYS } else { &RETRY_DELAYS };
+                let at = (delivery.failures as usize).min(pauses.len() - 1);
+                delivery.failures = delivery.failures.saturating_add(1);
+                let asked = retry_after(&failure).as_secs_f64();
+                (delivery.next, delivery.paused_until) = (now + pauses[at].max(asked), now + asked);
+                let since = delivery.failing.as_ref().map_or(now, |(since, _)| *since);
+                delivery.failing = Some((since, failure.why().to_string()));
+                delivery.why = failure.why().clone();
+                let bad = refused || now + asked - since >= REPORT_AFTER;
+                bad && !std::mem::replace(&mut delivery.reported, bad)
             }
         };
-        news.then(|| {
-            let wrong = self.ways.iter().filter_map(|way| {
-                let course = state.book.courses.get(&way.id).filter(|one| one.complained)?;
-                Some(msg!(labelled, label = way.label, text = course.why))
+        must_report.then(|| {
+            let wrong = self.channels.iter().filter_map(|channel| {
+                let delivery =
+                    state.ledger.deliveries.get(&channel.id).filter(|one| one.reported)?;
+                Some(msg!(labelled, label = channel.label, text = delivery.why))
             });
             let why = Message::join(wrong, "; ");
             match why.is_empty() {
-                true => ("working", msg!(notify_works_again, channel = way.label)),
+                true => ("working", msg!(notify_works_again, channel = channel.label)),
                 false => ("failing", msg!(notify_failing, why)),
             }
         })
     }
 }
 
-/// Whether anybody has got the message.
+/// Whether at least one recipient got the message.
 fn is_delivered(outcome: &Result<(), HttpError>) -> bool {
     matches!(outcome, Ok(()) | Err(HttpError::Partly(..)))
 }
 
-/// For how long the server wants no request.
-fn asked_pause(failure: &HttpError) -> Duration {
+/// The server's `Retry-After`, capped.
+fn retry_after(failure: &HttpError) -> Duration {
     match failure {
         HttpError::Busy(_, pause) => RETRY_AFTER_MAX.min(*pause),
         _ => Duration::ZERO,
     }
 }
 
-/// Something that needs somebody.
+/// An open incident that needs attention.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct OpenIncident {
     /// Its name: `node:laptop`.
     pub subject: String,
-    /// In words.
+    /// The headline.
     pub text: String,
     /// The time of day when it began.
     pub since: String,
-    /// Who takes care of it.
+    /// Who acknowledged it.
     pub by: Option<String>,
 }
 
-/// What needs somebody, by what a desk has kept in `place` and by how everything is.
-pub fn open_notices(place: &Path, report: &Report) -> Vec<OpenIncident> {
+/// The open incidents, from the state saved in `directory` and the current status.
+pub fn open_notices(directory: &Path, report: &Report) -> Vec<OpenIncident> {
     let wall = SystemTime::now().duration_since(SystemTime::UNIX_EPOCH).unwrap_or_default();
-    let mut scene =
+    let mut snapshot =
         ServingSnapshot { now: wall.as_secs_f64(), wall: Some(0.0), ..ServingSnapshot::default() };
-    scene.look(report);
-    let book = store(place).load().unwrap_or_default();
-    let all = message::summaries(&book, &scene).into_iter();
+    snapshot.update(report);
+    let ledger = store(directory).load().unwrap_or_default();
+    let all = message::summaries(&ledger, &snapshot).into_iter();
     let open = all.map(|(incident, text)| OpenIncident {
         subject: incident.subject.clone(),
         text: text.into(),
-        since: scene.clock(incident.began).into(),
+        since: snapshot.clock(incident.began).into(),
         by: incident.acknowledged.clone(),
     });
     open.collect()
 }
 
-/// How the ways are called in the history and in the log, in the order of the configuration.
+/// The channels' names in the history and the log, in configuration order.
 pub fn way_labels(notify: &[latido_config::Notify]) -> Vec<String> {
-    NotifyChannel::all(notify).into_iter().map(|way| way.label.into()).collect()
+    NotifyChannel::all(notify).into_iter().map(|channel| channel.label.into()).collect()
 }
 
-/// Calls an address as long as the cluster lives.
-async fn ping(desk: std::sync::Arc<WebState>, way: NotifyChannel, every: Duration) {
+/// Requests a URL periodically, for a dead man's switch service.
+async fn ping(web: std::sync::Arc<WebState>, channel: NotifyChannel, every: Duration) {
     loop {
-        let outcome = way.tell(&Notification::default()).await;
-        // A lost one is made good soon: who watches waits for little more than one.
+        let outcome = channel.send(&Notification::default()).await;
+        // Retry soon, because such services tolerate little more than one missed ping.
         let soon = every.min(Duration::from_secs(30));
-        let pause = outcome.as_ref().err().map_or(every, |failure| soon.max(asked_pause(failure)));
-        desk.notices.fared(&desk, &way, outcome).await;
+        let pause = outcome.as_ref().err().map_or(every, |failure| soon.max(retry_after(failure)));
+        web.notifier.record_result(&web, &channel, outcome).await;
         tokio::time::sleep(pause).await;
     }
 }
 
-/// Starts what a way does all the time.
-fn start(desk: &std::sync::Arc<WebState>, way: &NotifyChannel) {
-    match &way.notify.way {
+/// Starts a channel's background task, if it has one.
+fn start(web: &std::sync::Arc<WebState>, channel: &NotifyChannel) {
+    match &channel.notify.way {
         NotifyMethod::Mqtt(mqtt) => {
-            _ = tokio::spawn(mqtt::keep(desk.clone(), way.clone(), mqtt.clone()))
+            _ = tokio::spawn(mqtt::publish_state(web.clone(), channel.clone(), mqtt.clone()))
         }
         NotifyMethod::Ping { every, .. } => {
-            _ = tokio::spawn(ping(desk.clone(), way.clone(), *every))
+            _ = tokio::spawn(ping(web.clone(), channel.clone(), *every))
         }
         _ => {}
     }

@@ -17,24 +17,24 @@ use std::convert::Infallible;
 use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
 
-/// Between two looks at the state. It is published only when it changes.
-const LOOK: Duration = Duration::from_millis(200);
-/// Between two comparisons with what the broker holds. Separated nodes contradict each other no
-/// more often than this.
-const REPAIR: Duration = Duration::from_secs(5);
-/// A broker that does not answer is tried again after so long.
-const AGAIN: Duration = Duration::from_secs(5);
-/// What one client may have waiting; more than all topics of the largest cluster.
-const WAITING: usize = 1024;
-const PACKET: usize = 128 << 10;
-/// The broker notices within one and a half times as long that this node is gone.
-const ALIVE: Duration = Duration::from_secs(10);
+/// Interval for checking the state. Only changes are published.
+const POLL_INTERVAL: Duration = Duration::from_millis(200);
+/// Interval for correcting the broker's retained topics. It also limits how often partitioned nodes
+/// overwrite each other.
+const REPAIR_INTERVAL: Duration = Duration::from_secs(5);
+/// Delay before reconnecting.
+const RETRY_DELAY: Duration = Duration::from_secs(5);
+/// The client's queue size, which exceeds the number of topics of the largest cluster.
+const QUEUE_SIZE: usize = 1024;
+const PACKET_MAX: usize = 128 << 10;
+/// The broker detects a dead node after 1.5 times this interval.
+const KEEP_ALIVE: Duration = Duration::from_secs(10);
 
 async fn options(mqtt: &Mqtt, id: &str) -> Result<MqttOptions, HttpError> {
     let (host, port) = super::mail::split(&mqtt.broker, if mqtt.tls { 8883 } else { 1883 });
-    let address = resolve::stand_in(host).await.map(|address| address.to_string());
+    let address = resolve::substitute_address(host).await.map(|address| address.to_string());
     let mut options = MqttOptions::new(id, address.as_deref().unwrap_or(host), port);
-    options.set_keep_alive(ALIVE).set_max_packet_size(PACKET, PACKET);
+    options.set_keep_alive(KEEP_ALIVE).set_max_packet_size(PACKET_MAX, PACKET_MAX);
     if mqtt.tls {
         let config = TlsConfiguration::Rustls(match address {
             Some(_) => trust::client_of(host, &mqtt.ca)?,
@@ -60,11 +60,11 @@ fn explain(error: &ConnectionError) -> HttpError {
     }
 }
 
-/// Gives the broker a message, and waits until it has it.
+/// Publishes a notification, and waits for the acknowledgement.
 ///
 /// # Errors
-/// It does not take it.
-pub(super) async fn tell(mqtt: &Mqtt, message: &Notification) -> Result<(), HttpError> {
+/// The broker is unreachable or refuses it.
+pub(super) async fn send(mqtt: &Mqtt, message: &Notification) -> Result<(), HttpError> {
     let id = format!("latido-{}", message.id);
     let (client, mut events) = AsyncClient::new(options(mqtt, &id).await?, 4);
     let topic = Topics::new(mqtt, &message.cluster).message();
@@ -85,43 +85,44 @@ pub(super) async fn tell(mqtt: &Mqtt, message: &Notification) -> Result<(), Http
     }
 }
 
-/// Keeps the state of the cluster at the broker for as long as this process lives.
-pub(super) async fn keep(desk: Arc<WebState>, way: NotifyChannel, mqtt: Mqtt) {
-    let topics = Topics::new(&mqtt, &desk.known.cluster);
-    let id = format!("latido-{}-{}", super::home_assistant::part(&desk.known.cluster), desk.node());
-    let mut session = BrokerSession { desk: &desk, way: &way, topics, may_subscribe: true };
+/// Publishes the cluster's state until the process exits, reconnecting as needed.
+pub(super) async fn publish_state(web: Arc<WebState>, channel: NotifyChannel, mqtt: Mqtt) {
+    let topics = Topics::new(&mqtt, &web.settings.cluster);
+    let id =
+        format!("latido-{}-{}", super::home_assistant::part(&web.settings.cluster), web.node());
+    let mut session = BrokerSession { web: &web, channel: &channel, topics, may_subscribe: true };
     loop {
-        let present = desk.notices.with_present_secrets(&desk, &way).await.notify.way;
+        let present = web.notifier.with_current_secrets(&web, &channel).await.notify.way;
         let mqtt = if let NotifyMethod::Mqtt(present) = &present { present } else { &mqtt };
         let failure = match options(mqtt, &id).await {
             Ok(options) => explain(&session.run(options).await),
             Err(failure) => failure,
         };
-        desk.notices.fared(&desk, &way, Err(failure)).await;
-        tokio::time::sleep(AGAIN).await;
+        web.notifier.record_result(&web, &channel, Err(failure)).await;
+        tokio::time::sleep(RETRY_DELAY).await;
     }
 }
 
-/// The connections by which a node keeps the retained topics, one after the other.
+/// The publisher of the retained topics. It outlives individual connections.
 struct BrokerSession<'a> {
-    desk: &'a WebState,
-    way: &'a NotifyChannel,
+    web: &'a WebState,
+    channel: &'a NotifyChannel,
     topics: Topics<'a>,
-    /// Some brokers hang up on a client that may only publish when it subscribes.
+    /// Cleared if the broker disconnects on a subscription, as some do for publish-only clients.
     may_subscribe: bool,
 }
 
 impl BrokerSession<'_> {
-    /// Until the connection ends.
+    /// Connects, and publishes until the connection ends.
     async fn run(&mut self, mut options: MqttOptions) -> ConnectionError {
-        let available = self.topics.available(self.desk.node());
-        // The broker says it when this node no longer can.
+        let available = self.topics.available(self.web.node());
+        // The broker publishes "offline" if the connection is lost.
         options.set_last_will(LastWill::new(available, "offline", QoS::AtLeastOnce, true));
-        let (client, mut events) = AsyncClient::new(options, WAITING);
+        let (client, mut events) = AsyncClient::new(options, QUEUE_SIZE);
         if let Err(error) = events.poll().await {
             return error;
         }
-        self.desk.notices.fared(self.desk, self.way, Ok(())).await;
+        self.web.notifier.record_result(self.web, self.channel, Ok(())).await;
         let mut unanswered = self.may_subscribe;
         if self.may_subscribe {
             let filters = self.topics.filters().into_iter();
@@ -138,18 +139,18 @@ impl BrokerSession<'_> {
     }
 
     async fn publish(&self, client: &AsyncClient, retained: &Mutex<RetainedTopics>) -> Infallible {
-        let (desk, topics, nodes) = (self.desk, &self.topics, &self.desk.known.nodes);
+        let (web, topics, nodes) = (self.web, &self.topics, &self.web.settings.nodes);
         let publish = |topic: &str, text: &str| {
             client.try_publish(topic, QoS::AtLeastOnce, true, text).is_ok()
         };
-        let language = Language::of(&self.way.notify.language).unwrap_or_default();
+        let language = Language::of(&self.channel.notify.language).unwrap_or_default();
         let (mut seen, mut repaired, mut was_first) = (None, Instant::now(), false);
         loop {
-            tokio::time::sleep(LOOK).await;
-            let Some((report, _)) = desk.status() else { continue };
-            // Two nodes see the same, but not at the same moment: one of them speaks.
+            tokio::time::sleep(POLL_INTERVAL).await;
+            let Some((report, _)) = web.status() else { continue };
+            // Only one node publishes, to avoid conflicting updates.
             let (is_first, is_time) =
-                (desk.notices.is_first(self.way), repaired.elapsed() >= REPAIR);
+                (web.notifier.is_first(self.channel), repaired.elapsed() >= REPAIR_INTERVAL);
             let is_seen = seen.as_ref().is_some_and(|seen| Arc::ptr_eq(seen, &report));
             if is_seen && is_first == was_first && !is_time {
                 continue;
@@ -158,13 +159,13 @@ impl BrokerSession<'_> {
             if is_first && !was_first {
                 retained.forget_sent();
             }
-            let mut wanted = vec![(topics.available(desk.node()), "online".to_owned())];
+            let mut wanted = vec![(topics.available(web.node()), "online".to_owned())];
             if is_first {
                 wanted.extend(topics.discovery(nodes, &report));
                 wanted.extend(topics.states(&report, language));
             }
             if is_time {
-                // What this node does not know may be another one's.
+                // If the configurations differ, an unknown topic may belong to a peer.
                 let is_sure = is_first && !report.nodes.iter().any(|node| node.config_differs);
                 let spared =
                     |topic: &str| !is_sure || nodes.iter().any(|it| topics.available(it) == topic);
@@ -177,7 +178,7 @@ impl BrokerSession<'_> {
     }
 }
 
-/// Drives the connection until it ends. `unanswered`: the broker owes the answer to a subscription.
+/// Drives the connection until it ends. Clears `unanswered` when the subscription is acknowledged.
 async fn receive(
     events: &mut EventLoop,
     retained: &Mutex<RetainedTopics>,
@@ -187,7 +188,7 @@ async fn receive(
         match events.poll().await {
             Ok(Event::Incoming(Packet::Publish(message))) => {
                 let text = String::from_utf8_lossy(&message.payload).into_owned();
-                lock(retained).hear(message.topic, text);
+                lock(retained).receive(message.topic, text);
             }
             Ok(Event::Incoming(Packet::SubAck(_))) => *unanswered = false,
             Ok(_) => {}

@@ -10,10 +10,10 @@ use serde_json::{Value, json};
 use std::process::Command;
 use std::time::{Duration, Instant};
 
-/// Longest time for one program.
-const PATIENCE: Duration = Duration::from_secs(25);
+/// Timeout for one program.
+const TIMEOUT: Duration = Duration::from_secs(25);
 
-/// A message for programs.
+/// A notification as JSON, for webhooks and MQTT.
 pub(super) fn json(message: &Notification) -> Value {
     json!({
         "title": message.title,
@@ -25,10 +25,10 @@ pub(super) fn json(message: &Notification) -> Value {
     })
 }
 
-/// Gives a program the message: the first line, an empty one, and the rest.
+/// Runs a program with the title, an empty line and the body on standard input.
 ///
 /// # Errors
-/// It could not be run, or did not end with 0.
+/// It could not be run, or did not exit with 0.
 pub(super) async fn run(command: &[String], message: &Notification) -> Result<(), HttpError> {
     let Some((program, arguments)) = command.split_first() else {
         return Err(HttpError::Refused(msg!(exec_unnamed)));
@@ -40,22 +40,22 @@ pub(super) async fn run(command: &[String], message: &Notification) -> Result<()
         ("LATIDO_CLUSTER", &message.cluster),
         ("LATIDO_NODE", &message.node),
     ];
-    // A variable cannot hold a zero byte.
+    // Environment variables cannot contain NUL.
     call.envs(values.map(|(name, value)| (name, value.replace('\0', " "))));
     call.env("LATIDO_LEVEL", message.importance.word());
     let text = format!("{}\n\n{}\n", message.title, message.text);
     feed(call, text.into_bytes()).await
 }
 
-/// Starts a program with this input at once; the future is its end.
+/// Starts a program immediately. The future completes when it exits.
 ///
 /// # Errors
-/// As [`run`].
+/// As for [`run`].
 pub(super) fn feed(
     command: Command,
     input: Vec<u8>,
 ) -> impl Future<Output = Result<(), HttpError>> {
-    // A thread of its own: the program ends with the thread that has started it.
+    // Start and wait on one thread, because the program is killed if that thread exits.
     let done = tokio::task::spawn_blocking(move || wait(command, &input));
     async { done.await.unwrap_or_else(|error| Err(HttpError::Later(error.to_string().into()))) }
 }
@@ -69,12 +69,12 @@ fn wait(command: Command, input: &[u8]) -> Result<(), HttpError> {
         process::spawn_connected(command, input, &Launch::default()).map_err(refused)?;
     // Its last line says why it failed.
     let mut output = CapturedOutput::tail(pipe, 1024);
-    let how = child.run_until(Instant::now() + PATIENCE, Duration::ZERO, &mut output);
-    let said = output.text();
-    let last = said.lines().rfind(|line| !line.trim().is_empty()).unwrap_or_default();
+    let exit = child.run_until(Instant::now() + TIMEOUT, Duration::ZERO, &mut output);
+    let text = output.text();
+    let last = text.lines().rfind(|line| !line.trim().is_empty()).unwrap_or_default();
     let last = super::incident::clean(last.trim());
     let last = if last.is_empty() { last } else { format!(": {last}") };
-    match how {
+    match exit {
         Some(ChildExit::Exited(0)) => Ok(()),
         Some(ChildExit::Exited(code)) => {
             Err(HttpError::Later(msg!(exec_exit_code, name, code, last)))

@@ -26,32 +26,33 @@ const GATHER: f64 = 30.0;
 const NAMED_MAX: usize = 3;
 
 /// Records the changes in the groups that this node owns.
-pub(super) async fn run(desk: Arc<WebState>) {
+pub(super) async fn run(web: Arc<WebState>) {
     let (mut seen, mut recorded) = (Arc::default(), Vec::new());
     loop {
         tokio::time::sleep(POLL).await;
         // The status is renewed after every event, such as a server's failure.
-        let Some((status, _)) = desk.status().filter(|(it, _)| !Arc::ptr_eq(it, &seen)) else {
+        let Some((status, _)) = web.status().filter(|(it, _)| !Arc::ptr_eq(it, &seen)) else {
             continue;
         };
         seen = status;
         let owned = || seen.groups.iter().filter(|it| it.owner.as_ref() == Some(&seen.node));
-        let is_open = |group| lock(&desk.notices.state).book.open(&subject(group)).is_some();
+        let is_open = |group| lock(&web.notifier.state).ledger.open(&subject(group)).is_some();
         let any_down = seen.balance.as_ref().is_some_and(|it| it.down > 0);
         let mut events = Vec::new();
         if !seen.cut_off
             && owned().any(|group| any_down || is_open(&group.name))
-            && let Some(report) = balance::report(&desk).await
+            && let Some(report) = balance::report(&web).await
         {
-            let state = lock(&desk.notices.state);
+            let state = lock(&web.notifier.state);
             events.extend(
-                owned().filter_map(|it| change(&state.book, &report, &it.name, state.scene.now)),
+                owned()
+                    .filter_map(|it| change(&state.ledger, &report, &it.name, state.snapshot.now)),
             );
         }
         // The previous events may not have reached the incidents yet.
         for event in events.iter().filter(|event| !recorded.contains(&event.text)) {
             let event = Some(event.clone());
-            desk.order(&ControlRequest { event, ..ControlRequest::of(Order::Note) }).await;
+            web.order(&ControlRequest { event, ..ControlRequest::of(Order::Note) }).await;
         }
         recorded = events.into_iter().map(|event| event.text).collect();
     }
@@ -63,7 +64,7 @@ fn subject(group: &str) -> String {
 
 /// The event that opens, escalates or closes a group's incident, if one is due.
 pub(super) fn change(
-    book: &IncidentLog,
+    ledger: &IncidentLog,
     report: &BalanceReport,
     group: &str,
     now: f64,
@@ -75,11 +76,11 @@ pub(super) fn change(
         is_unsure |= server.state == RealServerState::Unchecked;
         failed.extend((server.state == RealServerState::Down).then_some(server.address.as_str()));
     }
-    let (down, open) = (failed.len(), book.open(&subject(group)).map(|at| &book.incidents[at]));
+    let (down, open) = (failed.len(), ledger.open(&subject(group)).map(|at| &ledger.incidents[at]));
     let has_grown = |incident: &Incident| {
-        let counts = incident.points.iter().filter_map(|point| point.key.parse::<usize>().ok());
+        let counts = incident.events.iter().filter_map(|event| event.key.parse::<usize>().ok());
         let most = counts.max().unwrap_or(0);
-        let is_gathering = incident.said.is_empty() && now - incident.began < GATHER;
+        let is_gathering = incident.notified.is_empty() && now - incident.began < GATHER;
         down > most && (is_gathering || down / 2 >= most)
     };
     let (cause, message) = if down > 0 && open.is_none_or(has_grown) {
@@ -104,15 +105,15 @@ pub(super) fn change(
     Some(Record { group, cause, ..Record::saying("notified", "info", &message) })
 }
 
-/// The effect of such an event. The key of a point is the number of servers that are down.
+/// The effect of a record from [`change`]. The event key is the number of servers that are down.
 pub(super) fn effect(record: &Record) -> Effect {
     let subject = subject(record.group.as_deref().unwrap_or_default());
     if record.cause.as_deref() == Some(UP) {
         return Effect::End(subject);
     }
     let down = record.says().part("down").unwrap_or_default();
-    let point = IncidentEvent::new(down, EventClass::Group, EventWeight::Light);
-    Effect::Open(subject, point.of(&record.group))
+    let event = IncidentEvent::new(down, EventClass::Group, EventWeight::Minor);
+    Effect::Open(subject, event.of(&record.group))
 }
 
 pub(super) fn headline(incident: &Incident) -> Message {

@@ -1,29 +1,29 @@
-//! The retained MQTT topics of a cluster: what they should hold, and what the broker says they do.
+//! Reconciliation of the cluster's retained MQTT topics with the broker.
 //!
-//! What this node has published need not be there any more: another node may have written over it
-//! while the two were separated, and an earlier configuration may have left topics behind.
+//! A peer may have overwritten a topic during a partition, and an earlier configuration may have
+//! left topics behind.
 use super::home_assistant::RetainedTopic;
 use std::collections::BTreeMap;
 
-/// More topics than these are not remembered, whatever the broker sends.
+/// Maximum number of received topics that are stored.
 const TOPICS_MAX: usize = 2048;
 
-/// One session with the broker.
+/// The payloads sent and received on one connection.
 #[derive(Default)]
 pub(super) struct RetainedTopics {
     sent: BTreeMap<String, String>,
-    heard: BTreeMap<String, String>,
+    received: BTreeMap<String, String>,
 }
 
 impl RetainedTopics {
-    /// The broker has sent this. An empty text deletes a topic.
-    pub(super) fn hear(&mut self, topic: String, text: String) {
-        if self.heard.len() < TOPICS_MAX || self.heard.contains_key(&topic) {
-            self.heard.insert(topic, text);
+    /// Stores a message from the broker. An empty payload means that the topic was deleted.
+    pub(super) fn receive(&mut self, topic: String, text: String) {
+        if self.received.len() < TOPICS_MAX || self.received.contains_key(&topic) {
+            self.received.insert(topic, text);
         }
     }
 
-    /// Another node publishes from now on.
+    /// Makes the next update publish everything, after this node has become the publisher.
     pub(super) fn forget_sent(&mut self) {
         self.sent.clear();
     }
@@ -36,15 +36,14 @@ impl RetainedTopics {
     ) {
         for (topic, text) in wanted {
             if self.sent.get(topic) != Some(text) && publish(topic, text) {
-                // Until its echo comes, nothing else is known of it.
-                self.heard.remove(topic);
+                // The broker's value is unknown until it echoes this one.
+                self.received.remove(topic);
                 self.sent.insert(topic.clone(), text.clone());
             }
         }
     }
 
-    /// Has the next update correct the topics that hold something else, and deletes those that are
-    /// neither wanted nor `spared`.
+    /// Marks wrong topics for the next update, and deletes those neither wanted nor `spared`.
     pub(super) fn repair(
         &mut self,
         wanted: &[RetainedTopic],
@@ -52,7 +51,7 @@ impl RetainedTopics {
         publish: &dyn Fn(&str, &str) -> bool,
     ) {
         let sent = &mut self.sent;
-        self.heard.retain(|topic, text| {
+        self.received.retain(|topic, text| {
             let right = wanted.iter().find(|(one, _)| one == topic).map(|(_, text)| text);
             if right != Some(text) {
                 sent.remove(topic);

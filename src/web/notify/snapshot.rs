@@ -8,42 +8,43 @@ use latido_api::resources::expiring_certificates;
 use latido_core::io::LinkState;
 use latido_messages::{Message, ids, msg};
 
-/// The point of a node's incident that says: this node was cut off meanwhile.
+/// The event key that marks a peer's incident as seen while this node was isolated.
 pub(super) const CUT_OFF: &str = "cut-off";
-/// The point that says: it has been off for longer than a reboot takes, in seconds.
+/// The event key for a node that has been off for longer than [`REBOOT`] seconds.
 pub(super) const STAYS_OFF: &str = "off";
 const REBOOT: u32 = 180;
-/// A condition of one of these names is about the whole machine.
+/// Conditions that affect the whole machine.
 const MACHINE_CONDITIONS: [&str; 2] = ["health", "failfast"];
 /// A state directory that cannot be written is notified as a condition of this name.
 const STATE_DIR: &str = "state-dir";
-/// With a group's name: the condition of a standby that cannot start it. Real ones have no blank.
+/// Prefix of the pseudo-condition for a standby that cannot start a group. Real conditions have no
+/// spaces in their names.
 pub(super) const STANDBY: &str = "standby for ";
 
-/// The present moment.
+/// The current time and the state of the groups.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub(super) struct ServingSnapshot {
-    /// In seconds, by the desk's clock.
+    /// Seconds on the companion's `LedgerClock`.
     pub(super) now: f64,
-    /// The time on the wall minus that; `None`: nobody has set the clock.
+    /// Unix time minus `now`, or `None` if the system clock has not been set.
     pub(super) wall: Option<f64>,
     /// The local time in minutes after midnight.
     pub(super) minute: Option<u16>,
     /// This node, and whether it is cut off.
     pub(super) node: String,
     pub(super) cut_off: bool,
-    /// It is cut off under the rule `majority`: if the others are off, nothing is served.
+    /// This node is isolated under `majority`, so nothing is served if the peers are off.
     pub(super) no_quorum: bool,
     pub(super) groups: Vec<GroupService>,
 }
 
-/// A group.
+/// The state of one group.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(super) struct GroupService {
     pub(super) name: String,
     pub(super) owner: Option<String>,
     pub(super) health: HealthState,
-    /// Why it is not serving, in one word and in a few.
+    /// Why it is not serving, as a keyword. `why` has the text.
     pub(super) reason: String,
     pub(super) why: Message,
     pub(super) planned: bool,
@@ -59,13 +60,13 @@ impl GroupService {
         self.owner.as_deref().filter(|_| self.health == HealthState::Serving)
     }
 
-    /// It is meant to be served, and is not known to be.
+    /// Whether it should be serving but is not known to be.
     pub(super) fn is_unserved(&self) -> bool {
         !matches!(self.health, HealthState::Serving | HealthState::Stopped)
     }
 }
 
-/// What the engine knows of the subjects of incidents.
+/// Queries about incidents, answered from the engine's status.
 #[derive(Clone, Copy)]
 pub(super) struct StatusView<'a>(pub(super) &'a Report);
 
@@ -78,24 +79,24 @@ impl StatusView<'_> {
         self.0.groups.iter().find(|group| group.name == name)
     }
 
-    /// The other end of a link of this node, and how the link is.
+    /// The state of the link to a peer, from the name in an incident's subject.
     fn link(&self, name: &str) -> Option<&PeerLinkReport> {
         let (ends, link) = name.split_once('/')?;
         let other = ends.split(' ').find(|end| *end != self.0.node)?;
         self.node(other)?.links.iter().find(|one| one.name == link)
     }
 
-    /// Whether the configuration has what it is about.
-    pub(super) fn knows(&self, incident: &Incident) -> bool {
+    /// Whether the incident's subject is still configured.
+    pub(super) fn is_configured(&self, incident: &Incident) -> bool {
         match incident.kind() {
             ("node", name) => self.node(name).is_some(),
             ("group", name) => self.group(name).is_some(),
             (super::real_servers::KIND, name) => {
                 self.group(name).is_some() && self.0.balance.is_some()
             }
-            // The companion that watches has reported by then, if there is one.
+            // Give the monitor companion time to send its first report.
             ("watch", _) => self.0.watches.is_some() || self.0.uptime_s < REBOOT.into(),
-            // Links of two other nodes are theirs.
+            // Only this node's own links can be checked.
             ("link", name) if name.split([' ', '/']).any(|end| end == self.0.node) => {
                 let own = name.split_once('/').map_or("", |(_, link)| link);
                 self.0.links.iter().any(|link| link.name == own)
@@ -104,12 +105,12 @@ impl StatusView<'_> {
         }
     }
 
-    /// Whether the engine sees that it is over.
+    /// Whether the status shows that the incident is over.
     pub(super) fn is_over(&self, incident: &Incident) -> bool {
         match incident.kind() {
             ("node", name) => self.node(name).is_some_and(|node| node.is_heard()),
             ("group", name) => self.group(name).is_some_and(|group| {
-                // The event says when, and is waited for.
+                // Wait for the event, which has the exact time.
                 group.health.state == HealthState::Serving && group.health.since_s > 10
             }),
             ("watch", name) => self.0.watches.as_ref().is_some_and(|watches| {
@@ -121,7 +122,7 @@ impl StatusView<'_> {
         }
     }
 
-    /// Why a group is not served, with the checks or voters. `of_owner`: the owner's own report.
+    /// Why a group is not served, naming the checks or voters. `of_owner` is the owner's status.
     pub(super) fn exact_reason(
         &self,
         (group, cause): (&str, &str),
@@ -151,38 +152,40 @@ impl StatusView<'_> {
         }
     }
 
-    /// Notes the nodes that stay off, and that this one is cut off. Whether that is news.
-    pub(super) fn note_absences(&self, book: &mut IncidentLog, now: f64) -> bool {
+    /// Adds events for peers that stay off, or for this node's isolation. Returns whether any is
+    /// new.
+    pub(super) fn note_absences(&self, ledger: &mut IncidentLog, now: f64) -> bool {
         let mut changed = false;
         for node in self.0.nodes.iter().filter(|node| !node.me && !node.is_heard()) {
             let subject = format!("node:{}", node.name);
-            let index = match book.open(&subject) {
+            let index = match ledger.open(&subject) {
                 Some(index) => index,
                 None if self.0.uptime_s > REBOOT.into() => {
-                    book.place(&subject, now - f64::from(REBOOT))
+                    ledger.find_or_open(&subject, now - f64::from(REBOOT))
                 }
                 None => continue,
             };
-            let incident = &mut book.incidents[index];
+            let incident = &mut ledger.incidents[index];
             let (key, weight) = match self.0.cut_off {
-                true => (CUT_OFF, EventWeight::Asked),
-                false if !incident.matters() && now - incident.began >= REBOOT.into() => {
-                    (STAYS_OFF, EventWeight::Light)
+                true => (CUT_OFF, EventWeight::OptIn),
+                false if !incident.needs_attention() && now - incident.began >= REBOOT.into() => {
+                    (STAYS_OFF, EventWeight::Minor)
                 }
                 false => continue,
             };
-            let point = IncidentEvent::new(key, EventClass::Node, weight);
-            changed |= incident.add(IncidentEvent { at: now, ..point });
+            let event = IncidentEvent::new(key, EventClass::Node, weight);
+            changed |= incident.add(IncidentEvent { at: now, ..event });
         }
         changed
     }
 
-    /// The bad conditions of this node that matter, each with its reason.
+    /// This node's bad conditions that warrant a notification, each with its reason.
     pub(super) fn bad_conditions(&self) -> Vec<(String, Message)> {
         let report = self.0;
         let bad = report.conditions.iter().filter(|one| {
-            let matters = !one.needed_by.is_empty() || MACHINE_CONDITIONS.contains(&&*one.name);
-            one.state == Quality::Bad && matters && !report.awaits_comparison(&one.name)
+            let needs_attention =
+                !one.needed_by.is_empty() || MACHINE_CONDITIONS.contains(&&*one.name);
+            one.state == Quality::Bad && needs_attention && !report.awaits_comparison(&one.name)
         });
         let bad = bad.map(|one| (one.name.clone(), report.messages.get(&one.why)));
         let unsaved = [
@@ -209,17 +212,17 @@ impl StatusView<'_> {
         groups.map(|group| (format!("{STANDBY}{}", group.name), why(&group.name))).collect()
     }
 
-    /// Notes the certificates of checked servers that expire soon. Whether that is news.
-    pub(super) fn note_certificates(&self, book: &mut IncidentLog, now: f64) -> bool {
+    /// Adds events for checked certificates that expire soon. Returns whether any is new.
+    pub(super) fn note_certificates(&self, ledger: &mut IncidentLog, now: f64) -> bool {
         let mut changed = false;
         for group in &self.0.groups {
             for (check, warning) in expiring_certificates(group) {
                 let key = format!("expires:{}", check.certificate_expires.unwrap_or_default());
-                let point = IncidentEvent::new(key, EventClass::Resource, EventWeight::Serious);
-                let point = point.of(&Some(group.name.clone()));
+                let event = IncidentEvent::new(key, EventClass::Resource, EventWeight::Serious);
+                let event = event.of(&Some(group.name.clone()));
                 let subject = format!("certificate:{}", check.question);
                 let line = IncidentLine::new(&self.0.node, warning, now);
-                changed |= book.moment(&subject, point, line, now).is_some();
+                changed |= ledger.add_one_off(&subject, event, line, now).is_some();
             }
         }
         changed
@@ -227,24 +230,23 @@ impl StatusView<'_> {
 }
 
 impl ServingSnapshot {
-    /// Takes over what the engine says.
-    pub(super) fn look(&mut self, report: &Report) {
+    /// Updates the snapshot from the engine's status.
+    pub(super) fn update(&mut self, report: &Report) {
         (self.node, self.cut_off) = (report.node.clone(), report.cut_off);
         self.no_quorum = report.cut_off && report.quorum.counts_majority();
         self.groups = report.groups.iter().map(|group| service(group, report)).collect();
     }
 
-    /// The group of this name.
     pub(super) fn group(&self, name: &str) -> Option<&GroupService> {
         self.groups.iter().find(|group| group.name == name)
     }
 
     /// The groups that an incident is about: those that it names, and those of a dead node.
-    pub(super) fn concerned(&self, incident: &Incident) -> Vec<&GroupService> {
+    pub(super) fn affected_groups(&self, incident: &Incident) -> Vec<&GroupService> {
         let (kind, name) = incident.kind();
         let named = |group: &GroupService| match kind {
             "group" => group.name == name,
-            _ => incident.points.iter().any(|point| point.group.as_ref() == Some(&group.name)),
+            _ => incident.events.iter().any(|event| event.group.as_ref() == Some(&group.name)),
         };
         let lost = |group: &GroupService| {
             let is_reason =
@@ -255,31 +257,31 @@ impl ServingSnapshot {
         self.groups.iter().filter(|group| kinds && (named(group) || lost(group))).collect()
     }
 
-    /// Whether it is known who serves from now on, or that nobody does.
+    /// Whether every affected group has either a new owner or no prospect of one.
     pub(super) fn is_settled(&self, incident: &Incident) -> bool {
         let is_decided = |group: &&GroupService| match group.health {
             HealthState::Starting => false,
             HealthState::Down => group.reason != "node-dead" && !group.planned,
             HealthState::Unknown => {
                 let held = format!("held:{}", group.name);
-                self.cut_off || incident.points.iter().any(|point| point.key == held)
+                self.cut_off || incident.events.iter().any(|event| event.key == held)
             }
             HealthState::Serving | HealthState::Failing | HealthState::Stopped => true,
         };
-        incident.outage.is_some() || self.concerned(incident).iter().all(is_decided)
+        incident.outage.is_some() || self.affected_groups(incident).iter().all(is_decided)
     }
 
-    /// Whether clients are without service for it, or data is in danger.
+    /// Whether the incident leaves clients without service, or endangers data.
     pub(super) fn is_urgent(&self, incident: &Incident) -> bool {
         let two = |key: &str| key.starts_with("two:");
         let is_unserved = self.no_quorum && incident.kind().0 == "node"
-            || self.concerned(incident).iter().any(|it| it.is_unserved());
+            || self.affected_groups(incident).iter().any(|it| it.is_unserved());
         incident.ended.is_none() && is_unserved
-            || incident.points.iter().any(|point| two(&point.key))
+            || incident.events.iter().any(|event| two(&event.key))
     }
 
-    /// So many seconds are left of the quiet hours; `None`: it is none of them.
-    pub(super) fn left_of(&self, (from, to): (u16, u16)) -> Option<f64> {
+    /// The remaining seconds of the quiet hours, or `None` outside them.
+    pub(super) fn quiet_seconds_left(&self, (from, to): (u16, u16)) -> Option<f64> {
         const DAY: u16 = 1440;
         let after = |at: u16, since: u16| (DAY + at - since) % DAY;
         let minute = self.minute?;

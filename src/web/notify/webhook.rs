@@ -5,41 +5,40 @@ use latido_config::{UrlParts, Webhook};
 use latido_messages::msg;
 use serde_json::{Value, json};
 
-/// The characters of one message that each takes, with room for the first line.
+/// Each service's limit for the body in characters, leaving room for the title.
 const NTFY: usize = 3000;
 const DISCORD: usize = 1800;
 const TELEGRAM: usize = 3800;
 const SLACK: usize = 10_000;
-/// Nobody reads more.
-const LONGEST: usize = 20_000;
+/// The limit for all other services.
+const TEXT_MAX: usize = 20_000;
 
-/// Sends a message.
+/// Sends a notification.
 ///
 /// # Errors
-/// The server does not take it.
+/// The server is unreachable or refuses it.
 pub(super) async fn call(hook: &Webhook, message: &Notification) -> Result<(), HttpError> {
     http::send(&request(hook, message)?, &hook.ca).await
 }
 
-/// What is sent.
 fn request(hook: &Webhook, message: &Notification) -> Result<HttpCall, HttpError> {
     let secret = hook.secret.as_ref().map(|secret| secret.text.as_str()).unwrap_or_default();
     if let Some(file) = hook.secret.as_ref().filter(|secret| secret.text.is_empty()) {
         let why = msg!(http_no_secret, file = file.file);
         return Err(HttpError::Refused(why));
     }
-    let fill = TemplateVars { message, secret };
+    let vars = TemplateVars { message, secret };
     let mut head: Vec<(String, String)> = hook
         .headers
         .iter()
-        .map(|(name, value)| (name.clone(), fill.put(value, &str::to_owned)))
+        .map(|(name, value)| (name.clone(), vars.expand(value, &str::to_owned)))
         .collect();
     let content = head.iter().find(|(name, _)| name.eq_ignore_ascii_case("content-type"));
     let is_form = content.is_some_and(|(_, value)| value.contains("form-urlencoded"));
-    let url = fill.put_into_url(&hook.url);
-    let (url, (body, content)) = match ready_made(hook, UrlParts::of(&url), message) {
+    let url = vars.expand_url(&hook.url);
+    let (url, (body, content)) = match built_in(hook, UrlParts::of(&url), message) {
         Some((url, body)) => (url, (body.to_string(), JSON)),
-        None => (url, own(&hook.template, &fill, is_form)),
+        None => (url, custom(&hook.template, &vars, is_form)),
     };
     head.extend(hook.token_header().map(|name| {
         let scheme = if name == "Authorization" { "Bearer " } else { "" };
@@ -53,14 +52,10 @@ fn request(hook: &Webhook, message: &Notification) -> Result<HttpCall, HttpError
 
 const JSON: &str = "application/json";
 
-/// The URL and the body for a service that is known by name.
-fn ready_made(
-    hook: &Webhook,
-    url: UrlParts<'_>,
-    message: &Notification,
-) -> Option<(String, Value)> {
+/// The URL and body for a built-in template, or `None` for a custom one.
+fn built_in(hook: &Webhook, url: UrlParts<'_>, message: &Notification) -> Option<(String, Value)> {
     let Notification { title, importance, .. } = message;
-    let text = |most: usize| cut(&message.text, most);
+    let text = |most: usize| truncate(&message.text, most);
     let body = match hook.template.as_str() {
         "ntfy" => return Some(ntfy(hook, url, message)),
         "gotify" => {
@@ -68,8 +63,8 @@ fn ready_made(
             let path = format!("{}/message", base.strip_suffix("/message").unwrap_or(base));
             let priority = [4, 7, 10][*importance as usize];
             let mut body =
-                json!({ "title": title, "message": text(LONGEST), "priority": priority });
-            // Beside a JSON body it reads only `token` from the query.
+                json!({ "title": title, "message": text(TEXT_MAX), "priority": priority });
+            // With a JSON body, Gotify ignores all query parameters except `token`.
             move_into(&mut body, &url, &|name| ["title", "priority"].contains(&name));
             return Some((UrlParts { path: &path, ..url }.to_string(), body));
         }
@@ -80,7 +75,7 @@ fn ready_made(
             json!({ "text": format!("*{}*\n{}", plain(title), plain(&text(SLACK))) })
         }
         "discord" => {
-            // A name such as @everyone calls nobody.
+            // Disable mentions such as @everyone.
             let content = format!("**{title}**\n{}", text(DISCORD));
             json!({ "content": content, "allowed_mentions": { "parse": [] } })
         }
@@ -95,16 +90,16 @@ fn ready_made(
     Some((url.to_string(), body))
 }
 
-/// As JSON, sent to the server itself and not to the topic: headers take only ASCII.
+/// Posts JSON to the server's root. Posting to the topic needs headers, which allow only ASCII.
 fn ntfy(hook: &Webhook, url: UrlParts<'_>, message: &Notification) -> (String, Value) {
     let (base, topic) = url.path.trim_end_matches('/').rsplit_once('/').unwrap_or_default();
     let (priority, tag) = match message.importance {
-        Importance::News => (3, "information_source"),
-        Importance::Trouble => (4, "warning"),
+        Importance::Info => (3, "information_source"),
+        Importance::Warning => (4, "warning"),
         Importance::Urgent => (5, "rotating_light"),
     };
-    let mut body = json!({ "topic": topic, "message": cut(&message.text, NTFY) });
-    // A field of the body would win over the user's parameter or header of that meaning.
+    let mut body = json!({ "topic": topic, "message": truncate(&message.text, NTFY) });
+    // Omit fields that would override the user's own parameter or header.
     for (names, value) in [
         (["title", "x-title", "t"].as_slice(), json!(message.title)),
         (&["priority", "x-priority", "prio", "p"], json!(priority)),
@@ -118,7 +113,7 @@ fn ntfy(hook: &Webhook, url: UrlParts<'_>, message: &Notification) -> (String, V
     (UrlParts { path: &format!("{base}/"), ..url }.to_string(), body)
 }
 
-/// Makes fields of the body of the `wanted` parameters. Of two with one name the first counts.
+/// Copies the `wanted` query parameters into the body. The first of duplicates wins.
 fn move_into(body: &mut Value, url: &UrlParts<'_>, wanted: &dyn Fn(&str) -> bool) {
     let query = url.query.unwrap_or_default();
     let pairs: Vec<_> = form_urlencoded::parse(query.as_bytes()).collect();
@@ -129,19 +124,19 @@ fn move_into(body: &mut Value, url: &UrlParts<'_>, wanted: &dyn Fn(&str) -> bool
     }
 }
 
-/// A template of one's own. JSON stays JSON whatever is put into it, and so do forms.
-fn own(template: &str, fill: &TemplateVars<'_>, is_form: bool) -> (String, &'static str) {
+/// Expands a custom template, escaping values for JSON or forms. Also returns the content type.
+fn custom(template: &str, vars: &TemplateVars<'_>, is_form: bool) -> (String, &'static str) {
     if let Ok(mut value) = serde_json::from_str::<Value>(template) {
-        fill.put_into(&mut value);
+        vars.expand_json(&mut value);
         return (value.to_string(), JSON);
     }
     if is_form {
-        return (fill.put(template, &in_url), "application/x-www-form-urlencoded");
+        return (vars.expand(template, &in_url), "application/x-www-form-urlencoded");
     }
-    (fill.put(template, &str::to_owned), "text/plain; charset=utf-8")
+    (vars.expand(template, &str::to_owned), "text/plain; charset=utf-8")
 }
 
-/// What can stand in a template.
+/// The values of a template's placeholders.
 struct TemplateVars<'a> {
     message: &'a Notification,
     secret: &'a str,
@@ -152,7 +147,7 @@ impl TemplateVars<'_> {
         let message = self.message;
         Some(match name {
             "title" => message.title.clone(),
-            "text" => cut(&message.text, LONGEST),
+            "text" => truncate(&message.text, TEXT_MAX),
             "level" => message.importance.word().to_owned(),
             "cluster" => message.cluster.clone(),
             "node" => message.node.clone(),
@@ -162,9 +157,8 @@ impl TemplateVars<'_> {
         })
     }
 
-    /// Puts the values into a text, each made fit for its place. What was put in is not looked at
-    /// again.
-    fn put(&self, text: &str, fit: &dyn Fn(&str) -> String) -> String {
+    /// Replaces the placeholders with their escaped values. Values are not expanded recursively.
+    fn expand(&self, text: &str, escape: &dyn Fn(&str) -> String) -> String {
         let mut filled = String::new();
         let mut rest = text;
         while let Some((before, after)) = rest.split_once('{') {
@@ -175,7 +169,7 @@ impl TemplateVars<'_> {
             });
             match value {
                 Some((value, after)) => {
-                    filled.push_str(&fit(&value));
+                    filled.push_str(&escape(&value));
                     rest = after;
                 }
                 None => {
@@ -188,33 +182,33 @@ impl TemplateVars<'_> {
         filled
     }
 
-    /// The same for a URL. Slack's and Discord's secrets are several segments of the path.
-    fn put_into_url(&self, url: &str) -> String {
+    /// Expands a URL. Slack's and Discord's secrets span several path segments, so `/` is kept.
+    fn expand_url(&self, url: &str) -> String {
         let parts = UrlParts::of(url);
         let pieces: Vec<String> =
-            parts.path.split("{secret}").map(|it| self.put(it, &in_url)).collect();
+            parts.path.split("{secret}").map(|it| self.expand(it, &in_url)).collect();
         let path = pieces.join(&http::encode(self.secret, ":/"));
-        // What has been filled in has no braces left.
-        self.put(&UrlParts { path: &path, ..parts }.to_string(), &in_url)
+        // The path is not expanded twice, because braces in its values are now percent-encoded.
+        self.expand(&UrlParts { path: &path, ..parts }.to_string(), &in_url)
     }
 
-    fn put_into(&self, value: &mut Value) {
+    fn expand_json(&self, value: &mut Value) {
         match value {
-            Value::String(text) => *text = self.put(text, &str::to_owned),
-            Value::Array(all) => all.iter_mut().for_each(|one| self.put_into(one)),
-            Value::Object(all) => all.values_mut().for_each(|one| self.put_into(one)),
+            Value::String(text) => *text = self.expand(text, &str::to_owned),
+            Value::Array(all) => all.iter_mut().for_each(|one| self.expand_json(one)),
+            Value::Object(all) => all.values_mut().for_each(|one| self.expand_json(one)),
             _ => {}
         }
     }
 }
 
-/// As a part of an address or of a form (RFC 3986). The colon stays: Telegram's secrets have one.
+/// Percent-encodes text (RFC 3986). Keeps colons, which Telegram's tokens contain.
 fn in_url(text: &str) -> String {
     http::encode(text, ":")
 }
 
-/// At most so many characters.
-fn cut(text: &str, most: usize) -> String {
+/// Truncates text after `most` characters, adding an ellipsis.
+fn truncate(text: &str, most: usize) -> String {
     match text.char_indices().nth(most) {
         Some((end, _)) => format!("{}…", &text[..end]),
         None => text.to_owned(),
@@ -226,7 +220,7 @@ mod tests {
     use super::*;
     use latido_config::InlinedFile;
 
-    /// What a script or a name may say.
+    /// Hostile text, as it might come from a script's output or a name.
     const NASTY: &str = "a\"b\\ <!channel> @everyone {secret} 100% & ü\r\nX-Evil: 1";
 
     fn message() -> Notification {
@@ -259,7 +253,7 @@ mod tests {
     }
 
     #[test]
-    fn whatever_a_text_says_it_stays_a_text() {
+    fn text_is_escaped_for_each_service() {
         let (url, body, _) = sent(&hook("https://ntfy.sh/my-topic", "ntfy"));
         assert_eq!((url.as_str(), &body["topic"]), ("https://ntfy.sh/", &json!("my-topic")));
         assert_eq!((&body["title"], &body["priority"]), (&json!(NASTY), &json!(5)));
@@ -293,9 +287,9 @@ mod tests {
         let (url, ..) = sent(&secret(hook("https://messages.lan/message-hub", "gotify")));
         assert_eq!(url, "https://messages.lan/message-hub/message");
 
-        let mut own = secret(hook("https://x/?t={title}", "{text}"));
-        own.headers = vec![("X-Key".into(), "{secret}".into())];
-        let call = request(&own, &message()).expect("a request");
+        let mut custom = secret(hook("https://x/?t={title}", "{text}"));
+        custom.headers = vec![("X-Key".into(), "{secret}".into())];
+        let call = request(&custom, &message()).expect("a request");
         assert!(call.url.is_ascii() && !call.url.contains([' ', '\n', '"']), "{}", call.url);
         assert_eq!(call.head[0].1, "12:a/b");
         let body = call.body.expect("a body");

@@ -1,15 +1,15 @@
-//! Availability of the groups: a bar of 90 days for each, and every interruption in words.
-use super::html::daemon;
+//! Availability of the groups: a chart of 90 days for each, and a list of its outages.
+use super::html::render_message;
 use super::times;
 use crate::view::{GroupUptime, View};
 use latido_api::history::{Day, Outage};
 use latido_messages::{Language, Message, msg};
 use maud::{Markup, html};
 
-/// Interruptions in words.
+/// Maximum number of outages listed.
 const OUTAGES: usize = 10;
 const DAY: f64 = 86_400.0;
-/// Width of a day in the drawing, and the height of all of it.
+/// The width of one day in the chart, and the chart's height.
 const WIDTH: usize = 4;
 const HEIGHT: f64 = 20.0;
 
@@ -39,7 +39,7 @@ fn figures(view: &View, language: Language, served: &GroupUptime) -> Markup {
     };
     let known = served.whole.known;
     if known.seconds() < DAY {
-        // A second in the first minute says nothing of the months to come.
+        // A percentage over less than a day would be misleading.
         let moment = times::moment(known.from, view.now, language);
         return html! { (say!(language, page_known_since, time = moment)) };
     }
@@ -61,7 +61,7 @@ fn figures(view: &View, language: Language, served: &GroupUptime) -> Markup {
     }
 }
 
-/// A quiet row of ticks; a day with an interruption stands out, the higher the longer it was, and
+/// One tick per day. A day with downtime has a bar whose height shows the duration, and which is
 /// narrow if all of it was planned.
 fn bar(served: &GroupUptime, language: Language) -> Markup {
     let is_down = |day: &&Day| day.planned + day.unplanned >= 0.05;
@@ -70,22 +70,22 @@ fn bar(served: &GroupUptime, language: Language) -> Markup {
     let wide = served.days.len() * WIDTH;
     let size = format!("0 0 {wide} {HEIGHT}");
     let unknown = served.days.iter().take_while(|day| day.known <= 0.0).count() * WIDTH;
-    let mut towers = String::new();
+    let mut bars = String::new();
     for (number, day) in served.days.iter().enumerate().filter(|(_, day)| is_down(day)) {
         let seconds = day.planned + day.unplanned;
-        // From a tenth of a second to a whole day.
+        // A logarithmic scale from 0.1 s to about a day.
         let part = ((seconds.log10() + 1.0) / 6.0).clamp(0.0, 1.0);
         let high = 6.0 + (HEIGHT - 6.0) * part;
         let (left, wide) = match day.unplanned >= 0.05 {
             true => (number * WIDTH, 3),
             false => (number * WIDTH + 1, 1),
         };
-        towers.push_str(&format!("M{left} 20h{wide}v-{high:.0}h-{wide}z"));
+        bars.push_str(&format!("M{left} 20h{wide}v-{high:.0}h-{wide}z"));
     }
     html! { svg.bar preserveAspectRatio="none" role="img" aria-label=(text) viewBox=(size) {
         @if unknown > 0 { path.none d={ "M1 19H" (unknown) } {} }
         path.ok d={ "M" (unknown) " 17H" (wide) } {}
-        @if !towers.is_empty() { path d=(towers) {} }
+        @if !bars.is_empty() { path d=(bars) {} }
     } }
 }
 
@@ -97,14 +97,14 @@ fn outages(view: &View, language: Language, served: &GroupUptime, number: usize)
         ul.parts { @for outage in all.iter().rev().take(OUTAGES) { li {
             (times::moment(outage.span.from, view.now, language)) ": "
             b { (times::length(outage.span.seconds(), language)) } ", "
-            (daemon(&why(outage), language))
+            (render_message(&why(outage), language))
             @if outage.planned { ", " (say!(language, page_planned)) }
             @if outage.lasts { ", " (say!(language, page_lasts)) }
         } } }
     } } }
 }
 
-/// The words of [`latido_api::history::Outage::cause`].
+/// The text for an [`Outage::cause`].
 fn why(outage: &Outage) -> Message {
     match outage.cause.as_str() {
         "node-dead" | "silent" => msg!(page_why_dead),

@@ -1,5 +1,5 @@
 //! The virtual services and their real servers, failures first.
-use super::html::daemon;
+use super::html::render_message;
 use crate::view::View;
 use latido_api::balance::{BalanceReport, RealServerReport, RealServerState, VirtualServiceReport};
 use latido_messages::{Language, msg};
@@ -92,7 +92,7 @@ fn server(
     html! { li.bad[rank == ServerRank::Down] {
         b { (address) } " " (say!(language, page_balance_state, state))
         @if rank != ServerRank::Normal && !why.is_empty() {
-            ": " (daemon(&report.messages.get(why), language))
+            ": " (render_message(&report.messages.get(why), language))
         }
         @if is_director && (rank != ServerRank::Down || *active > 0) {
             p.soft { (say!(language, page_balance_load, weight, active, inactive)) }
@@ -101,5 +101,5 @@ fn server(
 }
 
 fn omitted(count: usize, language: Language) -> Markup {
-    html! { @if count > 0 { p.soft { (daemon(&msg!(page_balance_omitted, count), language)) } } }
+    html! { @if count > 0 { p.soft { (render_message(&msg!(page_balance_omitted, count), language)) } } }
 }

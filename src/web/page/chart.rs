@@ -45,7 +45,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn each_answer_is_a_bar_and_a_bad_one_is_the_highest() {
+    fn each_result_is_a_bar_and_failures_are_highest() {
         let draw = |times: &[Option<u32>]| response_times(times, Language::English).into_string();
         let chart = draw(&[Some(u32::MAX), None, Some(0)]);
         assert!(chart.contains("d=\"M81 20h2v-15h-2zM87 20h2v-1h-2z\""), "{chart}");

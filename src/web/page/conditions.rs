@@ -1,5 +1,5 @@
 //! The conditions that groups need, with their state on each node.
-use super::html::daemon;
+use super::html::render_message;
 use super::serving::reports;
 use crate::view::View;
 use latido_api::report::Report;
@@ -42,6 +42,6 @@ fn one(report: &Report, language: Language, condition: &ConditionReport) -> Mark
         span class=[bad.then_some("bad")] { (label.render(language)) }
         " " (say!(language, page_on, nodes = report.node))
         @let why = report.messages.get(&condition.why);
-        @if !why.is_empty() { " (" (daemon(&why, language)) ")" }
+        @if !why.is_empty() { " (" (render_message(&why, language)) ")" }
     }
 }

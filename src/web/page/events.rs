@@ -1,16 +1,16 @@
 //! The event list, newest first: one line for each event, whichever node has recorded it.
-use super::html::daemon;
+use super::html::render_message;
 use super::times;
 use crate::view::View;
 use latido_api::history::Record;
 use latido_messages::{Language, Message, msg};
 use maud::{Markup, html};
 
-/// Events that stand on the page at once; as many again can be unfolded three times.
+/// Number of events visible at first. Expanding the list shows three times as many more.
 const SHOWN: usize = 7;
-/// What both ends of a link note within so many seconds is one thing.
+/// Records from different nodes within this many seconds describe the same event.
 const TOGETHER: f64 = 10.0;
-/// So many seconds after the start of a node it is no news that it is heard.
+/// Seconds after a node's start during which `node-alive` and `link-up` are hidden.
 const START: f64 = 60.0;
 
 pub(super) fn section(view: &View, language: Language) -> Markup {
@@ -29,7 +29,7 @@ pub(super) fn section(view: &View, language: Language) -> Markup {
     } }
 }
 
-/// Whether it belongs to the start of a node, as always.
+/// Whether the event is a normal part of a node's start.
 fn is_of_start(event: &Record, view: &View) -> bool {
     view.events.iter().filter(|other| other.event == "started").any(|start| {
         let about = start.node == event.node || Some(&start.node) == event.peer.as_ref();
@@ -37,18 +37,18 @@ fn is_of_start(event: &Record, view: &View) -> bool {
     })
 }
 
-/// Whether it says something that no other line does.
+/// False for an event that another line already covers.
 fn is_shown(event: &Record, view: &View) -> bool {
     let moves = |other: &&Record| ["takeover", "switchover"].contains(&other.event.as_str());
     match event.event.as_str() {
-        // Its end follows.
+        // `group-stopped` follows.
         "group-stopping" => false,
-        // The line of the takeover says it, too.
+        // Implied by a takeover or switchover.
         "group-running" => !view.events.iter().filter(moves).any(|claim| {
             claim.node == event.node && claim.group == event.group && claim.term == event.term
         }),
         "group-stopped" => event.cause.as_deref() != Some("hand-over"),
-        "health" => is_news_of_health(event, view),
+        "health" => is_health_shown(event, view),
         "node-alive" | "link-up" if is_of_start(event, view) => false,
         "node-alive" | "link-up" | "link-down" => !view.events.iter().any(|other| {
             other.event == event.event
@@ -62,8 +62,8 @@ fn is_shown(event: &Record, view: &View) -> bool {
     }
 }
 
-/// Every node notes each change of health, and most changes have a line of their own.
-fn is_news_of_health(event: &Record, view: &View) -> bool {
+/// Shows one node's record of a health change, and only if no other event covers it.
+fn is_health_shown(event: &Record, view: &View) -> bool {
     let near =
         |other: &&Record| other.group == event.group && (other.time - event.time).abs() < TOGETHER;
     let mut near = view.events.iter().filter(near);
@@ -86,17 +86,17 @@ fn list(view: &View, language: Language, events: &[&Record]) -> Markup {
         li id={ "e" (event.number) "-" (event.node) } {
             time { (times::moment(event.time, view.now, language)) } " "
             p {
-                (daemon(&sentence(event), language))
-                @if let Some(cost) = cost(event, view) {
-                    @let cost = times::length(cost, language);
-                    " " span { "· " (say!(language, page_interrupted, length = cost)) }
+                (render_message(&sentence(event), language))
+                @if let Some(downtime) = downtime(event, view) {
+                    @let downtime = times::length(downtime, language);
+                    " " span { "· " (say!(language, page_interrupted, length = downtime)) }
                 }
             }
         }
     } } }
 }
 
-/// The page's own words for it, or else the line of the log.
+/// The page's own text for an event, or else the logged one.
 fn sentence(event: &Record) -> Message {
     let Record { node, group, peer, link, .. } = event;
     let cause = event.cause.as_deref().unwrap_or_default();
@@ -134,8 +134,8 @@ fn sentence(event: &Record) -> Message {
     }
 }
 
-/// For so many seconds nobody served the group, as its availability counts it.
-fn cost(event: &Record, view: &View) -> Option<f64> {
+/// The duration in seconds of the outage that this event ended.
+fn downtime(event: &Record, view: &View) -> Option<f64> {
     if !["takeover", "switchover", "group-running"].contains(&event.event.as_str()) {
         return None;
     }
@@ -146,7 +146,7 @@ fn cost(event: &Record, view: &View) -> Option<f64> {
             && other.term == event.term
     })?;
     let past = view.served.iter().find(|served| Some(&served.group) == event.group.as_ref())?;
-    // It ends with the first good answer: at that moment, or later.
+    // The outage ends at the first passed check, which may be after the group has started.
     let mut ended = past.whole.outages.iter().filter(|outage| !outage.lasts);
     let outage = ended.rfind(|it| (it.span.from..it.span.to + 1.0).contains(&ends.time))?;
     Some(outage.span.seconds())

@@ -1,5 +1,5 @@
 //! Forms for logged-in users, and the confirmation before each action.
-use super::html::{daemon, hidden};
+use super::html::{hidden, render_message};
 use super::serving::{self, GroupView};
 use super::times;
 use crate::view::View;
@@ -7,19 +7,19 @@ use latido_api::report::Report;
 use latido_messages::{Language, Message, msg};
 use maud::{Markup, html};
 
-/// Lengths of a maintenance, in minutes.
+/// The maintenance durations on offer.
 const MINUTES: [u32; 4] = [30, 60, 240, 1440];
 
-/// What somebody wants to be done: the fields of the form, empty where there is none.
+/// The fields of a command form. Missing fields are empty.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct FormAction {
     /// `do`: takeover, standby, failback, maintenance, acknowledge, restart or clear.
     pub(crate) what: String,
-    /// `group`: all of them, if it is empty.
+    /// `group`: empty for all groups.
     pub(crate) group: String,
     /// `resource`: of that group, for restart and clear.
     pub(crate) resource: String,
-    /// `node`: where; the node that serves the page, if it is empty.
+    /// `node`: the target node, or empty for the one that serves the page.
     pub(crate) node: String,
     /// `state`: on or off, for a maintenance.
     pub(crate) state: String,
@@ -30,7 +30,7 @@ pub(crate) struct FormAction {
 }
 
 impl FormAction {
-    /// The fields as a form has them, without those that are empty.
+    /// The non-empty fields, by their names in the form.
     fn fields(&self) -> impl Iterator<Item = (&'static str, &str)> {
         let all = [
             ("do", &self.what),
@@ -45,14 +45,14 @@ impl FormAction {
     }
 }
 
-/// Something about a group or a node. `node` is left out where it is the one that serves the page.
+/// An action on a group or node. Omits `node` if it is the one that serves the page.
 fn action(view: &View, what: &str, group: &str, node: &str) -> FormAction {
     let node = if node == view.node { "" } else { node };
     let [what, group, node] = [what, group, node].map(str::to_owned);
     FormAction { what, group, node, ..FormAction::default() }
 }
 
-/// A form that asks for this, with `controls` in it.
+/// A form that posts `action` to the path `to`.
 fn form(
     view: &View,
     language: Language,
@@ -77,7 +77,7 @@ fn button(
     form(view, language, to, action, html! { button { (text.render(language)) } })
 }
 
-/// Where a group can go.
+/// The buttons that move a group.
 pub(super) fn of_group(view: &View, language: Language, serving: &GroupView) -> Markup {
     if view.user.is_none() || serving.group.stopped_by_hand {
         return html! {};
@@ -123,7 +123,7 @@ pub(super) fn of_resource(
     } } }
 }
 
-/// Work on each node whose desk answers.
+/// The maintenance and standby controls of each reachable node.
 pub(super) fn of_nodes(view: &View, language: Language) -> Markup {
     html! { @if view.user.is_some() {
         @for (number, (report, _)) in serving::reports(view).enumerate() {
@@ -166,7 +166,7 @@ pub(super) fn open(view: &View, language: Language) -> Markup {
     html! { @if !view.open.is_empty() { div.open {
         p { (say!(language, page_unacknowledged)) }
         ul.parts { @for (subject, words) in &view.open { li {
-            (daemon(words, language))
+            (render_message(words, language))
             @if view.user.is_some() {
                 @let subject = subject.clone();
                 @let action = FormAction { subject, ..action(view, "acknowledge", "", "") };
@@ -176,7 +176,7 @@ pub(super) fn open(view: &View, language: Language) -> Markup {
     } } }
 }
 
-/// The question: what will happen, and the button that does it.
+/// The confirmation of an action: its effect, and the button that runs it.
 pub(super) fn confirm(view: &View, language: Language, action: &FormAction) -> Markup {
     let (title, text) = question(view, language, action, &serving::all(view));
     html! {
@@ -184,7 +184,7 @@ pub(super) fn confirm(view: &View, language: Language, action: &FormAction) -> M
         @if !text.is_empty() { p.lead { (text) } }
         div.do {
             (button(view, language, "/do", action, &msg!(page_yes)))
-            (super::way_back(&msg!(page_no), language))
+            (super::home_link(&msg!(page_no), language))
         }
     }
 }
@@ -247,7 +247,7 @@ fn question(
     }
 }
 
-/// How long clients waited when the group was moved last.
+/// The downtime of the group's last switchover, in seconds.
 fn last_move(serving: &GroupView) -> Option<f64> {
     let moved = ["hand-over", "handed-over", "connected"];
     let all = &serving.past?.whole.outages;
@@ -255,7 +255,7 @@ fn last_move(serving: &GroupView) -> Option<f64> {
     Some(ended.find(|outage| moved.contains(&outage.cause.as_str()))?.span.seconds())
 }
 
-/// The fields of the login. `wrong`: why the last one was refused.
+/// The login form. `wrong` is the error of the previous attempt.
 pub(super) fn login(view: &View, language: Language, wrong: Option<&Message>) -> Markup {
     html! {
         h1 { (say!(language, page_log_in_to, cluster = view.cluster)) }
@@ -263,7 +263,7 @@ pub(super) fn login(view: &View, language: Language, wrong: Option<&Message>) ->
             p.wrong role="alert" { (wrong.render(language)) }
         }
         @if !view.has_users {
-            p.lead { (daemon(&msg!(page_no_users), language)) }
+            p.lead { (render_message(&msg!(page_no_users), language)) }
         }
         form.login method="post" action={ "/login?lang=" (language.code()) } {
             label for="user" { (say!(language, page_user)) }
@@ -274,7 +274,7 @@ pub(super) fn login(view: &View, language: Language, wrong: Option<&Message>) ->
                 required;
             div.do {
                 button { (say!(language, page_log_in)) }
-                (super::way_back(&msg!(page_back), language))
+                (super::home_link(&msg!(page_back), language))
             }
         }
     }

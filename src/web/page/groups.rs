@@ -1,5 +1,5 @@
-//! The groups: the health of each, its node, and what it consists of.
-use super::html::{daemon, stress};
+//! The groups, each with its health, owner and resources.
+use super::html::{emphasize, render_message};
 use super::serving::GroupView;
 use super::{chart, forms, times};
 use crate::view::View;
@@ -16,7 +16,7 @@ pub(super) fn section(view: &View, language: Language, groups: &[GroupView]) -> 
         h2 { (say!(language, page_services)) }
         @if groups.is_empty() { p { (say!(language, page_no_services)) } }
         @for (number, serving) in groups.iter().enumerate() {
-            @let is_bad = serving.group.health.is_alarming() || serving.is_twice();
+            @let is_bad = serving.group.health.is_alarming() || serving.has_two_owners();
             article id={ "g" (number) } class=[is_bad.then_some("bad")] {
                 (heading(serving, language))
                 (parts(view, language, serving, number))
@@ -35,11 +35,10 @@ fn heading(serving: &GroupView, language: Language) -> Markup {
         ([], _) => msg!(page_nowhere),
         (nodes, _) => msg!(page_on, nodes),
     };
-    html! { h3 { (serving.group.name) " " span { (stress(&place, language)) } } }
+    html! { h3 { (serving.group.name) " " span { (emphasize(&place, language)) } } }
 }
 
-/// Its health and its resources, in one line that unfolds to what is known of each resource. What
-/// does not work has a line of its own.
+/// A summary line that expands to the resources' details. Problems are always visible.
 fn parts(view: &View, language: Language, serving: &GroupView, number: usize) -> Markup {
     let known = |one: &&ResourceReport| {
         view.user.is_some() || !one.watched_by.is_empty() || !one.checks.is_empty()
@@ -57,8 +56,8 @@ fn parts(view: &View, language: Language, serving: &GroupView, number: usize) ->
         } @else {
             p.soft { (summary(view, language, serving)) }
         }
-        @if !serving.why.is_empty() { p { (daemon(&serving.why, language)) } }
-        @for why in placement::explanations(serving.group) { p.soft { (daemon(&why, language)) } }
+        @if !serving.why.is_empty() { p { (render_message(&serving.why, language)) } }
+        @for why in placement::explanations(serving.group) { p.soft { (render_message(&why, language)) } }
         @if all().any(|one| troubled(&one)) {
             ul.parts { @for one in all().filter(troubled) {
                 (trouble(view, language, serving, one))
@@ -74,7 +73,7 @@ fn summary(view: &View, language: Language, serving: &GroupView) -> Markup {
         HealthState::Starting => Some(msg!(page_is_starting)),
         HealthState::Failing => Some(msg!(page_is_failing)),
         HealthState::Down => Some(msg!(page_is_down)),
-        // The heading says it.
+        // Already in the heading.
         HealthState::Stopped => None,
         HealthState::Unknown => serving.node().map(|_| msg!(page_not_known)),
     };
@@ -87,7 +86,7 @@ fn summary(view: &View, language: Language, serving: &GroupView) -> Markup {
         serving.group.pinned.then(|| say!(language, page_pinned)),
     ];
     let names = serving.resources.iter().map(|one| one.name.clone());
-    // The dot stays with what stands before it.
+    // A non-breaking space keeps the dot from starting a line.
     html! { (notes.into_iter().flatten().chain(names).collect::<Vec<_>>().join("\u{a0}· ")) }
 }
 
@@ -99,9 +98,9 @@ fn charts(language: Language, serving: &GroupView) -> Markup {
     } }
 }
 
-/// How it is watched, what its checks have said last, and its buttons.
+/// A resource's monitoring method, latest check results and buttons.
 fn details(view: &View, language: Language, serving: &GroupView, one: &ResourceReport) -> Markup {
-    let text = |field: &str| daemon(&serving.messages.get(field), language);
+    let text = |field: &str| render_message(&serving.messages.get(field), language);
     html! { li {
         b { (one.name) } " "
         @if !one.watched_by.is_empty() {
@@ -116,7 +115,7 @@ fn details(view: &View, language: Language, serving: &GroupView, one: &ResourceR
     } }
 }
 
-/// What does not work, or did not lately.
+/// A resource's current failure or recent restarts.
 fn trouble(view: &View, language: Language, serving: &GroupView, one: &ResourceReport) -> Markup {
     let label = label_of(one);
     let why = if label.is_some() { &one.why } else { &one.last_failure };
@@ -130,11 +129,11 @@ fn trouble(view: &View, language: Language, serving: &GroupView, one: &ResourceR
         } @else {
             (say!(language, page_restarts, count = one.restarts))
         }
-        @if let Some(why) = why { ": " (daemon(&serving.messages.get(why), language)) }
+        @if let Some(why) = why { ": " (render_message(&serving.messages.get(why), language)) }
     } }
 }
 
-/// What is wrong with it, if anything is.
+/// The label for an abnormal state.
 fn label_of(resource: &ResourceReport) -> Option<Message> {
     match resource.state.known()? {
         ResourceState::Failed => Some(msg!(page_does_not_work)),

@@ -3,7 +3,7 @@ use latido_messages::{Language, Message, TextPiece};
 use maud::{Markup, html};
 
 /// A message, with its arguments emphasised.
-pub(super) fn stress(message: &Message, language: Language) -> Markup {
+pub(super) fn emphasize(message: &Message, language: Language) -> Markup {
     let mut pieces = Vec::new();
     message.render_pieces(language, &mut |piece| {
         pieces.push(match piece {
@@ -14,15 +14,15 @@ pub(super) fn stress(message: &Message, language: Language) -> Markup {
     html! { @for piece in pieces { (piece) } }
 }
 
-/// A text, with the commands between its backticks set apart, so that they can be copied.
+/// Renders text in backticks as `<code>`.
 pub(super) fn commands(text: &str) -> Markup {
     html! { @for (number, part) in text.split('`').enumerate() {
         @if number % 2 == 1 { code { (part) } } @else { (part) }
     } }
 }
 
-/// The same for a message. Outside text is marked as English.
-pub(super) fn daemon(message: &Message, language: Language) -> Markup {
+/// Renders a message like [`commands`]. Untranslatable text is marked as English.
+pub(super) fn render_message(message: &Message, language: Language) -> Markup {
     let sentence = commands(&message.render(language));
     if language != Language::English && message.source().is_none() {
         html! { span lang="en" { (sentence) } }
@@ -37,8 +37,7 @@ pub(super) fn hidden(name: &str, value: &str) -> Markup {
 }
 
 /// The text to send. `maud` escapes only `&<>"`; this also escapes the apostrophe, and replaces
-/// control characters and those that turn the direction of what follows. The markup itself
-/// contains none of them.
+/// control and bidirectional formatting characters. The markup itself contains none of them.
 pub(super) fn finish(page: Markup) -> String {
     let mut out = String::with_capacity(page.0.len());
     for c in page.into_string().chars() {
@@ -58,12 +57,12 @@ mod tests {
     use latido_messages::msg;
 
     #[test]
-    fn text_stays_text_whatever_is_in_it() {
+    fn text_is_escaped() {
         let odd = "</b><script>alert(\"1\")</script>'&\u{0}\u{202e}";
         let (language, on) = (Language::English, msg!(page_on, nodes = odd));
         let page = finish(html! {
-            b title=(odd) { (odd) (daemon(&odd.into(), language)) (on.render(language)) }
-            (stress(&on, language)) (hidden("x", odd))
+            b title=(odd) { (odd) (render_message(&odd.into(), language)) (on.render(language)) }
+            (emphasize(&on, language)) (hidden("x", odd))
         });
         assert!(!page.contains("<script") && !page.contains('\'') && !page.contains('\u{0}'));
         assert_eq!(page.matches("&lt;script&gt;").count(), 6, "{page}");
@@ -71,8 +70,9 @@ mod tests {
     }
 
     #[test]
-    fn commands_stand_apart() {
-        let text = daemon(&"run `latido status` there".into(), Language::English).into_string();
+    fn backticks_become_code() {
+        let text =
+            render_message(&"run `latido status` there".into(), Language::English).into_string();
         assert_eq!(text, "run <code>latido status</code> there");
     }
 }

@@ -1,11 +1,11 @@
-//! The page as HTML: complete without JavaScript. With it the page follows by itself (`page.js`).
+//! The status page as HTML. It works without JavaScript; `page.js` adds live updates.
 //!
-//! It answers in this order: is all well, and if not, what is to be done? Who serves, and since
-//! when? Is the other node ready? Was it like this before? While all is well nothing is coloured.
+//! It shows, in this order: problems and their remedies, the owner of each group, the readiness of
+//! the other nodes, and the history. Colour is used only for problems.
 //!
-//! The server sends [`part`] over `/follow` as the event `page` whenever it has changed, and the
-//! event `alive` each second: a browser does not notice when the node behind an address loses its
-//! power, and waits for silence.
+//! Over `/follow`, the server sends [`part`] as the event `page` after each change, and the event
+//! `alive` each second. The script needs the latter because a browser does not notice when the
+//! server loses power.
 
 /// A message of the catalogue, rendered in a language.
 macro_rules! say {
@@ -36,7 +36,7 @@ pub(super) use verdict::health_problems;
 pub(super) use watches::{WatchFilter, WatchesPage};
 
 use super::view::View;
-use html::{daemon, finish, hidden};
+use html::{finish, hidden, render_message};
 use latido_messages::{Language, Message, msg};
 use maud::{DOCTYPE, Markup, html};
 use serving::GroupView;
@@ -47,8 +47,8 @@ pub(super) const STYLE: &str = include_str!("page.css");
 /// `/page.js`
 pub(super) const SCRIPT: &str = include_str!("page.js");
 
-/// The language that is asked for by `?lang=`, or else the first one that the browser's
-/// `Accept-Language` has and the page too (RFC 9110, 12.5.4; browsers write the best one first).
+/// The language in `?lang=`, or else the first supported one in `Accept-Language` (RFC 9110,
+/// 12.5.4; browsers list the preferred one first).
 pub(super) fn choose_language(asked: Option<&str>, accepted: Option<&str>) -> Language {
     let accepted = accepted.into_iter().flat_map(|tags| tags.split(','));
     asked.into_iter().chain(accepted).find_map(Language::of).unwrap_or_default()
@@ -61,14 +61,14 @@ pub(super) fn whole(view: &View, language: Language) -> String {
     let main = html! {
         main data-lang=(language.code()) { (content(view, language, &groups, &verdict)) }
     };
-    following(view, language, (&verdict.title(view, language), verdict.mood), main)
+    live_document(view, language, (&verdict.title(view, language), verdict.level), main)
 }
 
-/// A page that follows by itself, around its `<main>`.
-fn following(
+/// Wraps `<main>` in a document with live updates.
+fn live_document(
     view: &View,
     language: Language,
-    (title, mood): (&str, verdict::OverallHealth),
+    (title, level): (&str, verdict::OverallHealth),
     main: Markup,
 ) -> String {
     let rest = html! {
@@ -78,26 +78,26 @@ fn following(
         p id="news" class="sr" role="status" {}
         noscript { p.still {
             (say!(language, page_as_of, time = times::clock(view.now))) " "
-            (way_back(&msg!(page_reload), language))
+            (home_link(&msg!(page_reload), language))
         } }
         (main)
     };
-    document(language, title, mood.icon(), rest)
+    document(language, title, level.icon(), rest)
 }
 
-/// What changes: the content of `<main>`. Its first heading has the window's title.
+/// The content of `<main>`, for live updates. Its first heading carries the window's title.
 pub(super) fn part(view: &View, language: Language) -> String {
     let groups = serving::all(view);
     let verdict = Headline::of(view, &groups);
     finish(content(view, language, &groups, &verdict))
 }
 
-/// The question before something is moved.
+/// The confirmation page for a disruptive action.
 pub(super) fn confirm(view: &View, language: Language, action: &FormAction) -> String {
     single(language, &view.cluster, forms::confirm(view, language, action))
 }
 
-/// Where people log in. `wrong`: why they could not.
+/// The login page. `wrong` is the error of the previous attempt.
 pub(super) fn login(view: &View, language: Language, wrong: Option<&Message>) -> String {
     single(language, &view.cluster, forms::login(view, language, wrong))
 }
@@ -105,14 +105,14 @@ pub(super) fn login(view: &View, language: Language, wrong: Option<&Message>) ->
 /// A refusal or an error.
 pub(super) fn message(language: Language, title: &Message, text: &Message) -> String {
     let content = html! {
-        h1 { (daemon(title, language)) }
-        p.lead { (daemon(text, language)) }
-        div.do { (way_back(&msg!(page_back), language)) }
+        h1 { (render_message(title, language)) }
+        p.lead { (render_message(text, language)) }
+        div.do { (home_link(&msg!(page_back), language)) }
     };
     single(language, &title.render(language), content)
 }
 
-/// A page that says one thing.
+/// A simple page without live updates.
 fn single(language: Language, title: &str, content: Markup) -> String {
     let icon = verdict::OverallHealth::Well.icon();
     document(language, title, icon, html! { main.single { (content) } })
@@ -133,8 +133,8 @@ fn document(language: Language, title: &str, icon: &str, rest: Markup) -> String
     })
 }
 
-/// A link to the page itself.
-fn way_back(label: &Message, language: Language) -> Markup {
+/// A link to the main page.
+fn home_link(label: &Message, language: Language) -> Markup {
     html! { a href={ "/?lang=" (language.code()) } { (label.render(language)) } }
 }
 
@@ -158,7 +158,7 @@ fn content(view: &View, language: Language, groups: &[GroupView], verdict: &Head
     }
 }
 
-/// Which cluster, and who answers; the language and the login. `path`: of this page.
+/// The header: cluster, serving node, language switch and login. `path` is the current page's.
 fn top(view: &View, language: Language, path: &str) -> Markup {
     let other = if language == Language::English { Language::Spanish } else { Language::English };
     let (code, other) = (language.code(), other.code());

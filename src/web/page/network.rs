@@ -1,4 +1,4 @@
-//! The nodes and their links as a small drawing: a line for each link, on which the nodes stand.
+//! A diagram of the nodes and their links, with a column for each link and a row for each node.
 //!
 //! ```text
 //!  ●  ●  pi       runs web
@@ -15,13 +15,13 @@ use latido_core::io::{LinkState, NodeState};
 use latido_messages::{Language, msg};
 use maud::{Markup, html};
 
-/// Where a node stands on a link.
+/// The state of one link to one node.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum LinkContact {
     Works,
     OneWay,
     Silent,
-    /// It is not asked, or has only just met us.
+    /// This node cannot tell, or the link is too new.
     Unknown,
 }
 
@@ -44,7 +44,7 @@ pub(super) fn section(
                     (node.name) " " span { (state(view, language, groups, node, witness)) }
                 }
             } }
-            // From the inside outwards: a line ends where its name begins.
+            // Label the rightmost link first, so that the lines do not cross.
             @for (number, link) in status.links.iter().enumerate().rev() {
                 tr.names aria-hidden="true" {
                     @for _ in 0..number { td.pass {} }
@@ -67,7 +67,13 @@ fn cell(link: &str, language: Language, contact: LinkContact) -> Markup {
     html! { td class=(class) { span.sr { (link) ": " (label.render(language)) } } }
 }
 
-fn contact(view: &View, status: &Report, node: &NodeReport, link: usize, far: bool) -> LinkContact {
+fn contact(
+    view: &View,
+    status: &Report,
+    node: &NodeReport,
+    link: usize,
+    is_witness: bool,
+) -> LinkContact {
     let Some(own) = status.links.get(link) else { return LinkContact::Unknown };
     if node.me {
         return if own.up { LinkContact::Works } else { LinkContact::Silent };
@@ -85,8 +91,8 @@ fn contact(view: &View, status: &Report, node: &NodeReport, link: usize, far: bo
     };
     match known.state.known() {
         Some(LinkState::Up) => LinkContact::Works,
-        // A witness hears a node on any of its links.
-        _ if far && node.is_heard() => LinkContact::Unknown,
+        // A witness needs only one working link.
+        _ if is_witness && node.is_heard() => LinkContact::Unknown,
         Some(LinkState::OneWay) => LinkContact::OneWay,
         Some(LinkState::Down) => LinkContact::Silent,
         None => LinkContact::Unknown,

@@ -1,19 +1,19 @@
-// Lets the open page follow the cluster. Without this script it is as complete, and stands still.
+// Live updates for the status page, which also works without this script.
 (() => {
   const main = document.querySelector('main');
   const lost = document.getElementById('lost');
   const news = document.getElementById('news');
   const icon = document.querySelector('link[rel=icon]');
-  // The server says something each second. After this silence, in milliseconds, somebody else may
-  // have its address: a node without power does not say goodbye.
+  // The server sends an event each second. Reconnect after this many milliseconds without one: the
+  // node may have lost power without closing the connection.
   const SILENCE = 3000;
-  // After this silence the address is not coming back: the page goes to a node's own address.
+  // After this many milliseconds, give up on the address and try the nodes' own addresses.
   const GONE = 10000;
   const { version } = document.querySelector('h1').dataset;
   let source, asked, refused, tried = 0, heard = Date.now();
 
-  // Makes an element like another one and changes only what differs: focus, selection, scroll
-  // position and what is unfolded or typed stay.
+  // Patches `old` to match `now`, preserving focus, selection, scroll position, open details and
+  // typed text.
   const become = (old, now) => {
     for (const { name } of [...old.attributes])
       if (name !== 'open' && !now.hasAttribute(name)) old.removeAttribute(name);
@@ -23,7 +23,7 @@
     for (const next of [...now.childNodes]) {
       const same = next.id && [...old.children].find((child) => child.id === next.id);
       if (same && same !== at) {
-        // What stood before it has gone, or what is new comes before it.
+        // Move the element with the same id into position.
         old.insertBefore(same, at);
         at = same;
       }
@@ -50,7 +50,7 @@
     for (const { name, value } of main.attributes) now.setAttribute(name, value);
     become(main, now);
     const first = document.querySelector('h1');
-    // Another version of the program: its style and its script may differ from these.
+    // Another version may need a different style sheet and script.
     if (first.dataset.version !== version) location.reload();
     document.title = first.dataset.title;
     if (icon.getAttribute('href') !== first.dataset.icon) icon.href = first.dataset.icon;
@@ -73,8 +73,8 @@
       show(event.data);
     });
     source.onerror = () => {
-      // The server has answered, and not with events: most likely one has to log in there. Not at
-      // once: a server that always refuses would be asked without end.
+      // The response was not an event stream, probably because a login is needed. Delay the reload,
+      // to avoid a tight loop if the server always refuses.
       if (source.readyState !== EventSource.CLOSED || refused) return;
       const again = () => (refused = 0);
       refused = setTimeout(() => fetch(location.href).then(() => location.reload(), again), 5000);
@@ -101,7 +101,7 @@
     if (!lost.textContent) {
       const time = new Date(heard).toTimeString().slice(0, 5);
       lost.textContent = lost.dataset.text.replace('{0}', time);
-      // For people: a script cannot reach a node whose certificate the browser does not trust.
+      // Offer links too, because a script cannot reach a node with an untrusted certificate.
       if (elsewhere().length) lost.append(' ', lost.dataset.nodes);
       for (const [node, url] of elsewhere()) {
         const link = { href: url, textContent: `${node} (${url.hostname})` };

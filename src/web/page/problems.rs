@@ -33,7 +33,7 @@ pub(super) fn all(view: &View) -> Vec<Problem<'_>> {
             }
         }
     }
-    // The page of a node that is known to be away cannot answer.
+    // Do not also report the web companion of a node that is known to be down.
     let nodes = view.status.iter().flat_map(|status| &status.nodes);
     let away: Vec<&str> =
         nodes.filter(|node| !node.me && !node.is_heard()).map(|node| &*node.name).collect();
@@ -43,7 +43,7 @@ pub(super) fn all(view: &View) -> Vec<Problem<'_>> {
 }
 
 impl Problem<'_> {
-    /// Whether another node reports the same, or each of the two reports it of the other one.
+    /// Whether `node` reports the same problem, or its mirror image with the two nodes swapped.
     fn is_same(&self, node: &str, message: &Message) -> bool {
         node != self.by
             && (alike(&self.message, message, None)
@@ -52,7 +52,7 @@ impl Problem<'_> {
     }
 }
 
-/// The same id and arguments, but for numbers and times. `swapped`: these names change places.
+/// Compares ids and arguments, ignoring numbers and durations, and exchanging the `swapped` names.
 fn alike(one: &Message, other: &Message, swapped: Option<[&str; 2]>) -> bool {
     if one.source().is_none() {
         return one == other;
@@ -62,7 +62,7 @@ fn alike(one: &Message, other: &Message, swapped: Option<[&str; 2]>) -> bool {
 }
 
 fn alike_values(one: &Argument, other: &Argument, swapped: Option<[&str; 2]>) -> bool {
-    // `12 s`; an address has no blank.
+    // A duration such as `12 s` contains a space, unlike an address.
     let is_time = |text: &str| text.starts_with(|c: char| c.is_ascii_digit()) && text.contains(' ');
     match (one, other) {
         (Argument::Number(_), Argument::Number(_)) => true,
@@ -85,7 +85,7 @@ mod tests {
     use latido_messages::msg;
 
     #[test]
-    fn what_two_nodes_report_of_each_other_is_one_problem_and_of_themselves_two() {
+    fn mirrored_problems_are_merged_but_local_ones_are_not() {
         let about = |node: &str, time: &str| msg!(page_maintenance_until, node, time);
         let known = |message| Problem { by: "pi", shared: false, message };
         assert!(known(about("nas", "3 s")).is_same("debian", &about("nas", "12 s")));

@@ -1,5 +1,5 @@
-//! Each group as the page shows it: its health as the engine reports it, its resources as its
-//! owner does, and a second owner that only the exchange between the pages reveals.
+//! The page's view of each group: health from the local engine, resources from the owner, and any
+//! second owner that the peers' reports reveal.
 use crate::view::{GroupUptime, JITTER, View};
 use latido_api::health::HealthState;
 use latido_api::report::{GroupReport, NodeReport, Report, ResourceReport};
@@ -7,30 +7,27 @@ use latido_core::io::{NodeState, Phase};
 use latido_messages::{Message, MessageTable};
 use std::time::Duration;
 
-/// What nodes say is as old as the last look at them. Two must have run a group at the same time
-/// for at least so long, in seconds, before that is said of them: else one says what it did before
-/// the other has taken the group.
-const CERTAIN: f64 = 1.5;
+/// Minimum overlap in seconds before two owners are reported. A shorter one may only mean that one
+/// report predates a takeover.
+const OVERLAP_MIN: f64 = 1.5;
 
-/// An engine answers each second, and ten seconds after nobody has looked at a page. What is older
-/// than this is not the present.
+/// An older status means an unresponsive engine. It is normally refreshed at least every 10 s.
 pub(super) const STALE: Duration = Duration::from_secs(15);
 
-/// A group as all nodes together see it.
+/// A group, combined from the reports of all nodes.
 pub(super) struct GroupView<'a> {
-    /// As the node reports it that serves the page, or else its unheard owner.
+    /// From the local status, or from the owner's if only its heartbeats are lost.
     pub(super) group: &'a GroupReport,
-    /// Who runs it. More than one: that must never be.
+    /// The nodes that run it. More than one means split brain.
     pub(super) nodes: Vec<&'a str>,
     /// Why it is not serving; empty if it is.
     pub(super) why: Message,
-    /// Since when it has its health, in seconds since 1970.
+    /// When its health last changed, in Unix seconds.
     pub(super) since: Option<f64>,
-    /// What it consists of, as its owner reports it.
+    /// From the owner's report.
     pub(super) resources: &'a [ResourceReport],
     /// The messages of that report.
     pub(super) messages: &'a MessageTable,
-    /// How it was served.
     pub(super) past: Option<&'a GroupUptime>,
 }
 
@@ -45,7 +42,7 @@ pub(super) fn all(view: &View) -> Vec<GroupView<'_>> {
     status.groups.iter().map(of).collect()
 }
 
-/// Where only the heartbeats are lost this node does not know a group's health, but its owner does.
+/// The owner's report, if the group's health is unknown here only because heartbeats are lost.
 fn unheard_owner<'a>(
     view: &'a View,
     status: &Report,
@@ -61,16 +58,16 @@ fn unheard_owner<'a>(
     })
 }
 
-/// A node that sends no heartbeats, and whose desk has answered long after the last one: it runs,
-/// and the links between the two are cut.
+/// Whether a node is running but its heartbeat links are down: its web companion has replied well
+/// after its last heartbeat.
 pub(super) fn is_unheard(view: &View, node: &NodeReport) -> bool {
-    let desk = view.others.iter().find(|other| other.name == node.name && other.status.is_some());
+    let peer = view.others.iter().find(|other| other.name == node.name && other.status.is_some());
     let silence = node.silence_ms.unwrap_or(0) as f64 / 1e3;
     node.state == NodeState::Dead
-        && desk.is_some_and(|desk| silence - desk.age.as_secs_f64() > 2.0 * CERTAIN)
+        && peer.is_some_and(|peer| silence - peer.age.as_secs_f64() > 2.0 * OVERLAP_MIN)
 }
 
-/// What each node says, this one first, and how old that is.
+/// Each node's status and its age, starting with this node.
 pub(super) fn reports(view: &View) -> impl Iterator<Item = (&Report, Duration)> {
     let own = view.status.iter().map(|status| (&**status, view.age));
     let others = view.others.iter();
@@ -110,22 +107,20 @@ impl<'a> GroupView<'a> {
         }
     }
 
-    /// Whether its clients are served.
     pub(super) fn health(&self) -> HealthState {
         self.group.health.state.known().unwrap_or_default()
     }
 
-    /// The one node that runs it.
+    /// The owner, or the first of several.
     pub(super) fn node(&self) -> Option<&'a str> {
         self.nodes.first().copied()
     }
 
-    /// Two nodes run it.
-    pub(super) fn is_twice(&self) -> bool {
+    pub(super) fn has_two_owners(&self) -> bool {
         self.nodes.len() > 1
     }
 
-    /// Who could run it instead.
+    /// The nodes that could take it over.
     pub(super) fn others(&self) -> impl Iterator<Item = &'a str> + '_ {
         let candidates = self.group.candidates.iter().map(String::as_str);
         candidates.filter(|node| !self.nodes.contains(node))
@@ -134,7 +129,7 @@ impl<'a> GroupView<'a> {
 
 /// The nodes that have run a group at the same time: none, or at least two.
 fn simultaneous_owners<'a>(view: &'a View, name: &str, past: Option<&GroupUptime>) -> Vec<&'a str> {
-    // Since when it has run on a node, and until when that is certain.
+    // The interval in which a node is known to have run the group.
     let run = |(report, age): (&'a Report, Duration)| {
         let group =
             report.groups.iter().find(|it| it.name == name && it.local == Phase::Running)?;
@@ -147,7 +142,7 @@ fn simultaneous_owners<'a>(view: &'a View, name: &str, past: Option<&GroupUptime
     };
     let runs: Vec<(&str, f64, f64)> = reports(view).filter_map(run).collect();
     let overlaps = |(node, began, until): &&(&str, f64, f64)| {
-        runs.iter().any(|it| it.0 != *node && until.min(it.2) - began.max(it.1) >= CERTAIN)
+        runs.iter().any(|it| it.0 != *node && until.min(it.2) - began.max(it.1) >= OVERLAP_MIN)
     };
     runs.iter().filter(overlaps).map(|run| run.0).collect()
 }

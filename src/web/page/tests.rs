@@ -66,7 +66,7 @@ fn a_report_from_before_a_takeover_is_no_second_owner() {
 }
 
 #[test]
-fn nobody_is_told_to_confirm_the_death_of_a_node_that_answers() {
+fn confirm_dead_is_not_suggested_for_a_responding_node() {
     let mut view = samples::two_owners();
     let owner = Arc::make_mut(view.status.as_mut().expect("a report"));
     (owner.groups[0].owner, owner.groups[0].local) = (None, Phase::Stopped.into());
@@ -77,7 +77,7 @@ fn nobody_is_told_to_confirm_the_death_of_a_node_that_answers() {
 }
 
 #[test]
-fn a_missing_node_is_missing_once() {
+fn a_missing_node_is_reported_once() {
     let mut view = samples::dead_node();
     let said = |view: &View| whole(view, English).matches("<li").count();
     let before = said(&view);
@@ -146,7 +146,7 @@ fn certificates_have_their_days_and_a_warning_two_weeks_before() {
 }
 
 #[test]
-fn everything_together_is_small() {
+fn the_page_and_its_assets_fit_the_size_limit() {
     for (name, view) in samples::all() {
         let page = whole(&View { user: Some("ana".into()), ..view }, Spanish);
         let all = page.len() + STYLE.len() + SCRIPT.len();
@@ -200,7 +200,7 @@ fn nothing_from_outside_becomes_markup() {
 }
 
 #[test]
-fn the_page_says_nothing_in_the_style_of_another_origin() {
+fn the_page_obeys_its_content_security_policy() {
     for (name, view) in samples::all() {
         let page = whole(&view, English);
         // The server forbids them: Content-Security-Policy.
@@ -214,7 +214,7 @@ fn the_page_says_nothing_in_the_style_of_another_origin() {
 }
 
 #[test]
-fn a_page_without_news_stays_the_same() {
+fn the_page_changes_only_with_the_state() {
     let mut later = samples::well();
     let before = part(&later, English);
     (later.now, later.age) = (later.now + 1.0, Duration::from_millis(900));
@@ -234,7 +234,7 @@ fn actions_are_for_those_who_have_logged_in() {
 }
 
 #[test]
-fn the_question_says_what_will_happen() {
+fn the_confirmation_describes_the_effect() {
     let group = "mail".to_owned();
     let action = FormAction {
         what: "takeover".into(),
@@ -254,7 +254,7 @@ fn the_question_says_what_will_happen() {
 }
 
 #[test]
-fn the_language_is_what_is_asked_for_or_what_the_browser_likes_best() {
+fn the_language_comes_from_the_query_or_the_browser() {
     let choose = choose_language;
     assert_eq!(choose(Some("es"), Some("en")), Spanish);
     assert_eq!(choose(None, Some("de-DE,es-ES;q=0.9,en;q=0.8")), Spanish);
@@ -263,7 +263,7 @@ fn the_language_is_what_is_asked_for_or_what_the_browser_likes_best() {
 }
 
 #[test]
-fn watched_services_stand_in_minotaurs_order_and_can_be_filtered() {
+fn watched_services_are_sorted_and_can_be_filtered() {
     let (view, known) = (samples::logged_in(), Ok(samples::watched()));
     let page = |query: &[(&str, &str)]| {
         let field = |name: &str| query.iter().find(|it| it.0 == name).map(|it| it.1.to_owned());

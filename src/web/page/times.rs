@@ -1,4 +1,4 @@
-//! Moments and lengths of time as people say them, by the clock of the node that serves the page.
+//! Formatting of times and durations, in the time zone of the node that serves the page.
 use latido_messages::Language;
 use latido_platform::calendar::{Calendar, day_start, midnight};
 use std::time::{Duration, SystemTime};
@@ -7,7 +7,7 @@ fn calendar(seconds: f64) -> Option<Calendar> {
     Calendar::local(SystemTime::UNIX_EPOCH + Duration::from_secs_f64(seconds.clamp(0.0, 1e11)))
 }
 
-/// `23 Dec`, and the year where it is another one.
+/// `23 Dec`, with the year unless it is the current one.
 pub(super) fn date(seconds: f64, now: f64, language: Language) -> String {
     let Some(day) = calendar(seconds) else { return String::new() };
     let text = say!(language, page_date, day = day.day, month = day.month);
@@ -20,7 +20,7 @@ pub(super) fn clock(seconds: f64) -> String {
     calendar(seconds).map_or(String::new(), |at| format!("{:02}:{:02}", at.hour, at.minute))
 }
 
-/// `03:12` of today, `yesterday 23:50`, `4 Dec 12:00`. Empty: no clock was set at that moment.
+/// `03:12` for today, `yesterday 23:50`, or `4 Dec 12:00`. Empty if the clock was not set.
 pub(super) fn moment(seconds: f64, now: f64, language: Language) -> String {
     let (day, clock) = (midnight(seconds), clock(seconds));
     if clock.is_empty() || day == midnight(now) {
@@ -80,7 +80,7 @@ mod tests {
     const DAY: f64 = 86_400.0;
 
     #[test]
-    fn lengths_and_parts_are_short_and_never_flatter() {
+    fn durations_are_short_and_percentages_round_down() {
         let said = [0.34, 12.4, 62.0, 200.0, 700.0, 7_200.0, 11_520.0, 200_000.0]
             .map(|seconds| length(seconds, English));
         let expected =
@@ -97,7 +97,7 @@ mod tests {
     }
 
     #[test]
-    fn moments_are_as_near_as_they_are() {
+    fn recent_times_omit_the_date() {
         let noon = midnight(1_797_984_000.0) + DAY / 2.0;
         assert_eq!(moment(noon - 60.0, noon, English), "11:59");
         assert_eq!(moment(noon - DAY, noon, Spanish), "ayer 12:00");

@@ -1,5 +1,5 @@
-//! The page's headline: all is well, or what is wrong; and then what to do.
-use super::html::{daemon, stress};
+//! The page's headline, and the list of problems with their remedies.
+use super::html::{emphasize, render_message};
 use super::problems::{self, Problem};
 use super::serving::{self, GroupView};
 use super::times;
@@ -10,16 +10,15 @@ use latido_core::io::{NodeState, Phase};
 use latido_messages::{Language, Message, ids, msg};
 use maud::{Markup, html};
 
-/// Problems that stand on the page at once; the rest can be unfolded.
+/// Number of problems visible without expanding the list.
 const SHOWN: usize = 3;
 
-/// How the page looks from afar.
+/// The overall state, which sets the page's colour and icon.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum OverallHealth {
-    /// Nothing is coloured.
     Well,
     /// Everything is served, and something needs attention.
-    Look,
+    Warning,
     /// Clients are without service, or may lose data.
     Alarm,
 }
@@ -28,19 +27,19 @@ impl OverallHealth {
     fn word(self) -> &'static str {
         match self {
             OverallHealth::Well => "well",
-            OverallHealth::Look => "look",
+            OverallHealth::Warning => "look",
             OverallHealth::Alarm => "alarm",
         }
     }
 
-    /// The picture in the browser's tab: a ring, or a triangle.
+    /// The favicon: a ring, or a warning triangle.
     pub(super) fn icon(self) -> &'static str {
         match self {
             OverallHealth::Well => {
                 "data:image/svg+xml,<svg xmlns='http://www.w3.org/2000/svg' viewBox='0 0 16 16'>\
                  <circle cx='8' cy='8' r='5.5' fill='none' stroke='%23888' stroke-width='3'/></svg>"
             }
-            OverallHealth::Look | OverallHealth::Alarm => {
+            OverallHealth::Warning | OverallHealth::Alarm => {
                 "data:image/svg+xml,<svg xmlns='http://www.w3.org/2000/svg' viewBox='0 0 16 16'>\
                  <path d='M8 1l8 14H0z' fill='%23c4281c'/><path d='M7 6h2v4H7zm0 5h2v2H7z' \
                  fill='%23fff'/></svg>"
@@ -51,7 +50,7 @@ impl OverallHealth {
 
 /// The first sentence.
 pub(super) struct Headline {
-    pub(super) mood: OverallHealth,
+    pub(super) level: OverallHealth,
     message: Message,
 }
 
@@ -62,25 +61,24 @@ impl Headline {
     }
 
     pub(super) fn of(view: &View, groups: &[GroupView]) -> Headline {
-        let alarm = |message| Headline { mood: OverallHealth::Alarm, message };
+        let alarm = |message| Headline { level: OverallHealth::Alarm, message };
         let Some(status) = view.status.as_deref().filter(|_| view.age < serving::STALE) else {
             return alarm(msg!(page_silent, node = view.node));
         };
-        if let Some(twice) = groups.iter().find(|group| group.is_twice()) {
+        if let Some(twice) = groups.iter().find(|group| group.has_two_owners()) {
             return alarm(msg!(page_runs_twice, group = twice.group.name, nodes = twice.nodes));
         }
         let unserved = unserved(status, groups.iter().map(|it| it.group));
         let blocked = serving::reports(view).any(|(report, _)| !report.blocking.is_empty());
         match unserved {
-            Some(headline) if headline.mood == OverallHealth::Alarm || !blocked => headline,
+            Some(headline) if headline.level == OverallHealth::Alarm || !blocked => headline,
             _ if blocked => alarm(msg!(page_no_clients)),
-            _ => calm(view, status),
+            _ => all_served(view, status),
         }
     }
 }
 
-/// What `/health` says; nothing if every group is served or stopped on purpose, and there is no
-/// problem.
+/// The problems for `/health`. Empty only if every group is serving or deliberately stopped.
 pub(crate) fn health_problems(status: &Report) -> Vec<String> {
     match &status.problems[..] {
         [] => unserved(status, status.groups.iter())
@@ -91,7 +89,7 @@ pub(crate) fn health_problems(status: &Report) -> Vec<String> {
     }
 }
 
-/// `None`: every group is serving, or stopped on purpose.
+/// The headline about unserved groups, or `None` if all are serving or deliberately stopped.
 fn unserved<'a>(
     status: &Report,
     groups: impl Iterator<Item = &'a GroupReport> + Clone,
@@ -99,7 +97,7 @@ fn unserved<'a>(
     use HealthState::{Down, Failing, Serving, Starting, Stopped, Unknown};
     if status.cut_off {
         let message = msg!(page_cut_off, node = status.node);
-        return Some(Headline { mood: OverallHealth::Alarm, message });
+        return Some(Headline { level: OverallHealth::Alarm, message });
     }
     let all = || groups.clone().map(|it| (it.health.state.known().unwrap_or_default(), it));
     let (state, first) = all()
@@ -121,13 +119,13 @@ fn unserved<'a>(
         _ => msg!(page_paused, group),
     };
     Some(Headline {
-        mood: if alarms { OverallHealth::Alarm } else { OverallHealth::Look },
+        level: if alarms { OverallHealth::Alarm } else { OverallHealth::Warning },
         message,
     })
 }
 
-/// Everything is served.
-fn calm(view: &View, status: &Report) -> Headline {
+/// The headline when all groups are served.
+fn all_served(view: &View, status: &Report) -> Headline {
     let well = problems::all(view).is_empty();
     let unheard = status.nodes.iter().find(|node| serving::is_unheard(view, node));
     let away = |state: NodeState| matches!(state, NodeState::Dead | NodeState::Unknown);
@@ -141,10 +139,10 @@ fn calm(view: &View, status: &Report) -> Headline {
         None if nodes.is_empty() => msg!(page_attention),
         None => msg!(page_missing, nodes),
     };
-    Headline { mood: if well { OverallHealth::Well } else { OverallHealth::Look }, message }
+    Headline { level: if well { OverallHealth::Well } else { OverallHealth::Warning }, message }
 }
 
-/// The first sentence and what belongs to it.
+/// The headline, maintenance notices, problems and open incidents.
 pub(super) fn section(
     view: &View,
     language: Language,
@@ -156,17 +154,17 @@ pub(super) fn section(
     let nodes = view.status.iter().flat_map(|status| &status.nodes);
     let unheard: Vec<_> = nodes.filter(|node| serving::is_unheard(view, node)).collect();
     for node in &unheard {
-        // By heartbeats alone each of the two reports the other one as dead.
+        // Drop the problems in which the two nodes wrongly report each other as dead.
         let pair = [(&view.node, &node.name), (&node.name, &view.node)];
         found.retain(|it| !pair.iter().any(|(by, of)| it.by == *by && it.message.mentions(of)));
     }
     let (first, rest) = found.split_at(found.len().min(SHOWN));
-    html! { section.verdict data-mood=(verdict.mood.word()) {
+    html! { section.verdict data-mood=(verdict.level.word()) {
         @for (report, _) in serving::reports(view) { (maintenance(report, view.now, language)) }
-        h1 data-title=(verdict.title(view, language)) data-icon=(verdict.mood.icon())
+        h1 data-title=(verdict.title(view, language)) data-icon=(verdict.level.icon())
             data-version=(env!("CARGO_PKG_VERSION")) {
-            // What a triangle says without words; the words stand behind it.
-            @if verdict.mood != OverallHealth::Well {
+            // Hidden from screen readers, because the text that follows says the same.
+            @if verdict.level != OverallHealth::Well {
                 svg.mark viewBox="0 0 24 24" aria-hidden="true" {
                     path d="M12 2 23 22H1z" {}
                     path.in d="M11 9h2v6h-2zm0 7.5h2v2h-2z" {}
@@ -174,7 +172,7 @@ pub(super) fn section(
             }
             (verdict.message.render(language))
         }
-        @if let Some(lead) = lead(verdict, groups) { p.lead { (daemon(&lead, language)) } }
+        @if let Some(lead) = lead(verdict, groups) { p.lead { (render_message(&lead, language)) } }
         @for peer in unheard {
             p.lead { (say!(language, page_apart_fix, node = view.node, peer = peer.name)) }
         }
@@ -194,7 +192,7 @@ fn lead(verdict: &Headline, groups: &[GroupView]) -> Option<Message> {
     match &verdict.message {
         it if it.is(ids::page_silent) => Some(msg!(page_silent_fix)),
         it if it.is(ids::page_runs_twice) => Some(msg!(page_twice_fix)),
-        _ if verdict.mood == OverallHealth::Well => ready(groups),
+        _ if verdict.level == OverallHealth::Well => ready(groups),
         _ => None,
     }
 }
@@ -215,9 +213,9 @@ fn maintenance(report: &Report, now: f64, language: Language) -> Markup {
     html! { @if let Some(maintenance) = &report.maintenance { p.notice {
         @if let Some(left) = maintenance.left_s {
             @let time = times::clock(now + left as f64 + 30.0);
-            (stress(&msg!(page_maintenance_until, node = report.node, time), language))
+            (emphasize(&msg!(page_maintenance_until, node = report.node, time), language))
         } @else {
-            (stress(&msg!(page_maintenance, node = report.node), language))
+            (emphasize(&msg!(page_maintenance, node = report.node), language))
         }
     } } }
 }
@@ -229,7 +227,7 @@ fn list_problems(view: &View, language: Language, problems: &[Problem]) -> Marku
             @if several && !problem.shared && !problem.message.mentions(problem.by) {
                 b.by { (say!(language, page_says, node = problem.by)) } " "
             }
-            (daemon(&problem.message, language))
+            (render_message(&problem.message, language))
         } }
     } } }
 }

@@ -1,6 +1,6 @@
-//! The page of the watched services: Minotaur's three tables, in its order, and by its rule that
-//! nothing is coloured while all is well.
-use super::html::{commands, daemon, finish, hidden};
+//! The page of the watched services. It follows Minotaur, a web front end of mon: the same three
+//! tables, with colour only for problems.
+use super::html::{commands, finish, hidden, render_message};
 use super::verdict::OverallHealth;
 use super::{certificates, chart, times};
 use crate::view::View;
@@ -8,24 +8,24 @@ use latido_api::watched::{Overview, PastAlert, ServiceHealth, WatchReport, Watch
 use latido_messages::{Language, Message, ids, msg};
 use maud::{Markup, html};
 
-/// So many lines of the history are shown, unless more are asked for.
+/// Default number of history lines.
 const HISTORY: usize = 20;
-/// How far back the history may be asked for, in hours.
+/// The history lengths on offer.
 const HOURS: [u32; 7] = [1, 6, 12, 24, 48, 168, 2208];
 
-/// What somebody wants to see.
+/// The filter in the page's query string.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct WatchFilter {
-    /// `find`: only what has this in its name, its hosts or its description.
+    /// `find`: text to search for in names, hosts and descriptions.
     text: String,
-    /// `only`: only what fails or is disabled.
+    /// `only`: hide healthy, enabled services.
     only_trouble: bool,
-    /// `hours`: the history of so many hours; `None`: its last lines.
+    /// `hours`: the length of the history. By default the last few lines are shown.
     hours: Option<u32>,
 }
 
 impl WatchFilter {
-    /// By the fields of the page's address.
+    /// `field` looks up a query parameter.
     pub(crate) fn of(field: &dyn Fn(&str) -> Option<String>) -> WatchFilter {
         WatchFilter {
             text: field("find").unwrap_or_default().trim().to_owned(),
@@ -34,7 +34,7 @@ impl WatchFilter {
         }
     }
 
-    /// These fields again, each behind a `&`.
+    /// The filter as query parameters, each preceded by `&`.
     pub(crate) fn query(&self) -> String {
         let text: String = form_urlencoded::byte_serialize(self.text.as_bytes()).collect();
         let mut query = if text.is_empty() { text } else { format!("&find={text}") };
@@ -48,9 +48,9 @@ impl WatchFilter {
         let hosts = watch.hosts.join(" ");
         let is_off = watch.disabled.is_some() || !watch.disabled_hosts.is_empty();
         let is_shown = |it: &&WatchedService| {
-            let is_calm = it.state == ServiceHealth::Well && it.disabled.is_none() && !is_off;
+            let is_healthy = it.state == ServiceHealth::Well && it.disabled.is_none() && !is_off;
             let name = format!("{}/{}", watch.name, it.name);
-            !(self.only_trouble && is_calm) && self.finds(&[&name, &hosts, &it.description])
+            !(self.only_trouble && is_healthy) && self.finds(&[&name, &hosts, &it.description])
         };
         watch.in_order().into_iter().filter(is_shown).collect()
     }
@@ -67,7 +67,7 @@ pub(crate) struct WatchesPage<'a> {
     pub(crate) filter: &'a WatchFilter,
 }
 
-/// For the first page: a line that leads here.
+/// The summary and link on the main page.
 pub(super) fn link(view: &View, language: Language) -> Markup {
     let Some(watches) = view.status.as_ref().and_then(|status| status.watches.as_ref()) else {
         return html! {};
@@ -86,15 +86,15 @@ pub(super) fn link(view: &View, language: Language) -> Markup {
 impl WatchesPage<'_> {
     /// The whole page.
     pub(crate) fn whole(&self, language: Language) -> String {
-        let (mood, sentence) = self.verdict(language);
+        let (level, sentence) = self.verdict(language);
         let main = html! {
             main data-lang=(language.code()) data-follow={ "&page=watches" (self.filter.query()) }
                 class="watches" { (self.content(language)) }
         };
-        super::following(self.view, language, (&self.title(&sentence), mood), main)
+        super::live_document(self.view, language, (&self.title(&sentence), level), main)
     }
 
-    /// What changes: the content of `<main>`.
+    /// The content of `<main>`, for live updates.
     pub(crate) fn part(&self, language: Language) -> String {
         finish(self.content(language))
     }
@@ -105,7 +105,7 @@ impl WatchesPage<'_> {
 
     fn verdict(&self, language: Language) -> (OverallHealth, String) {
         let Ok(known) = self.known else {
-            return (OverallHealth::Look, say!(language, page_watches_silent));
+            return (OverallHealth::Warning, say!(language, page_watches_silent));
         };
         let failing = known.watches.iter().flat_map(|watch| {
             let failing = watch.services.iter().filter(|it| is_red(watch, it));
@@ -115,14 +115,14 @@ impl WatchesPage<'_> {
             [] if known.troubles.is_empty() => {
                 (OverallHealth::Well, say!(language, page_nothing_fails))
             }
-            [] => (OverallHealth::Look, say!(language, page_watches_problem)),
-            [one] => (OverallHealth::Look, say!(language, page_one_fails, service = one)),
-            all => (OverallHealth::Look, say!(language, page_several_fail, count = all.len())),
+            [] => (OverallHealth::Warning, say!(language, page_watches_problem)),
+            [one] => (OverallHealth::Warning, say!(language, page_one_fails, service = one)),
+            all => (OverallHealth::Warning, say!(language, page_several_fail, count = all.len())),
         }
     }
 
     fn content(&self, language: Language) -> Markup {
-        let (mood, sentence) = self.verdict(language);
+        let (level, sentence) = self.verdict(language);
         let troubles: Vec<Message> = match self.known {
             Ok(known) => known.troubles.iter().map(|it| known.messages.get(it)).collect(),
             Err(why) => vec![why.clone()],
@@ -130,11 +130,11 @@ impl WatchesPage<'_> {
         html! {
             (super::top(self.view, language, "/watches"))
             div.verdict {
-                h1 data-title=(self.title(&sentence)) data-icon=(mood.icon())
+                h1 data-title=(self.title(&sentence)) data-icon=(level.icon())
                     data-version=(env!("CARGO_PKG_VERSION"))
-                    class=[(mood != OverallHealth::Well).then_some("bad")] { (sentence) }
-                @for trouble in &troubles { p.lead { (daemon(trouble, language)) } }
-                p.do { (super::way_back(&msg!(page_the_cluster), language)) }
+                    class=[(level != OverallHealth::Well).then_some("bad")] { (sentence) }
+                @for trouble in &troubles { p.lead { (render_message(trouble, language)) } }
+                p.do { (super::home_link(&msg!(page_the_cluster), language)) }
             }
             @if let Ok(known) = self.known {
                 (self.filters(language))
@@ -208,7 +208,7 @@ impl WatchesPage<'_> {
             }
             (self.form(language, &msg!(page_change_watch), html! {
                 (offer("watch", &watch.name, watch.disabled.is_some()))
-                // A watch goes with its only host.
+                // Disabling the only host would be the same as disabling the watch.
                 @for host in watch.hosts.iter().filter(|it| watch.hosts.len() > 1 || is_off(it)) {
                     (offer("host", host, is_off(host)))
                 }
@@ -223,7 +223,7 @@ impl WatchesPage<'_> {
         known: &Overview,
     ) -> Markup {
         let (now, text) = (known.now as f64, |field: &str| known.messages.get(field));
-        // Green is for what is well beside something that is not.
+        // A healthy service is green only if another one in its watch fails.
         let (class, label) = match service.state.known() {
             _ if service.disabled.is_some() || watch.disabled.is_some() => {
                 ("off", msg!(page_disabled))
@@ -269,7 +269,7 @@ impl WatchesPage<'_> {
                 @if service.dependency_fails { p { (say!(language, page_dependency_fails)) } }
                 (self.buttons(language, watch, service))
             }
-            // A phone has no room for the heads of the columns.
+            // On a phone, `data-label` replaces the column headings.
             @for (label, time) in [(msg!(page_last_at), last), (msg!(page_next_in), next)] {
                 td.time data-label=(label.render(language)) { (time.unwrap_or_default()) }
             }
@@ -291,7 +291,7 @@ impl WatchesPage<'_> {
         self.form(language, &msg!(page_actions), buttons)
     }
 
-    /// A folded form with these buttons; nothing unless somebody has logged in.
+    /// A collapsed form with these buttons, for logged-in users only.
     fn form(&self, language: Language, title: &Message, buttons: Markup) -> Markup {
         let query = self.filter.query();
         html! { @if self.view.user.is_some() { details {
@@ -305,7 +305,7 @@ impl WatchesPage<'_> {
     }
 
     fn cross_views(&self, language: Language, known: &Overview) -> Markup {
-        // Those in which something fails come first.
+        // Views with failures come first.
         let all = || {
             known
                 .cross_views
@@ -361,7 +361,7 @@ impl WatchesPage<'_> {
                 _ => (msg!(page_fails), past.summary.as_str()),
             };
             let said = known.messages.get(said).render(language);
-            // What is over is not red any more: a wall is calm while all is well.
+            // Only ongoing failures are red.
             let watch = known.watches.iter().find(|watch| watch.name == past.watch);
             let lasts = |it: &WatchedService| {
                 it.name == past.service && it.failing_since.is_some_and(|since| since <= past.time)
@@ -386,7 +386,7 @@ impl WatchesPage<'_> {
     }
 }
 
-/// Whether it fails, and nobody has switched it off.
+/// Whether a service is failing and not disabled.
 fn is_red(watch: &WatchReport, service: &WatchedService) -> bool {
     service.state == ServiceHealth::Failing
         && service.disabled.is_none()
@@ -404,7 +404,7 @@ fn table(title: &Message, language: Language, columns: &[Message], rows: Markup)
     } }
 }
 
-/// The command that enables what is off or disables what is on, and its label.
+/// The `enable` or `disable` command, and its label.
 fn toggle(is_off: bool, name: &str) -> (&'static str, Message) {
     if is_off { ("enable", msg!(page_enable, name)) } else { ("disable", msg!(page_disable, name)) }
 }

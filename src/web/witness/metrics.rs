@@ -28,17 +28,17 @@ pub(super) async fn run(witness: UnixStream) -> io::Result<Infallible> {
     let addresses: Vec<SocketAddr> = request(&witness, PING)?;
     let source = Arc::new(MetricsSource { witness, cache: Mutex::default() });
     // Each connection may keep a text of several megabytes alive.
-    let guests = ConnLimiter::new(16, 4);
+    let limiter = ConnLimiter::new(16, 4);
     for &address in &addresses {
         let listener = bind(address, addresses.iter().any(SocketAddr::is_ipv4))
             .map_err(|error| io::Error::other(msg!(witness_cannot_listen, address, error)))?;
-        let (source, guests) = (source.clone(), guests.clone());
-        let attend = move |stream, permit, _| {
+        let (source, limiter) = (source.clone(), limiter.clone());
+        let handle = move |stream, permit, _| {
             let source = source.clone();
             let route = move |request| std::future::ready(source.answer(&request));
             serve_connection(stream, permit, route)
         };
-        tokio::spawn(accept(listener, guests, attend));
+        tokio::spawn(accept(listener, limiter, handle));
     }
     loop {
         request::<Vec<SocketAddr>>(&source.witness, PING)?;

@@ -14,8 +14,9 @@ use std::time::Duration;
 
 /// How often a holder asks its witness whether it is stopping.
 const POLL: Duration = Duration::from_millis(100);
-/// A holder that reaches less than half as many clusters for so long loses its seat. It may have a
-/// network failure, or lack key files. Within this time, it publishes its number twice.
+/// A holder loses its seat after hearing less than half as many clusters as a candidate for this
+/// long. It may have a network failure, or lack key files. It publishes its count twice in this
+/// time.
 const OUTHEARD: latido_core::time::Duration = SEAT_TIME.ratio(2, 3);
 
 pub(super) async fn run(witness: UnixStream) -> io::Result<Infallible> {

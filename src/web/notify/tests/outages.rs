@@ -4,31 +4,35 @@ use super::*;
 const CAUSE: &str = "nginx fails its check on laptop: 403 Forbidden";
 
 fn levels(pair: &Pair) -> Vec<Importance> {
-    pair.desks.iter().flat_map(|desk| &desk.told).map(|(_, it)| it.importance).collect()
+    pair.companions
+        .iter()
+        .flat_map(|companion| &companion.sent)
+        .map(|(_, it)| it.importance)
+        .collect()
 }
 
 #[test]
 fn an_outage_is_one_message_when_it_begins_and_one_when_it_ends() {
     let mut pair = Pair::new(&notify());
     pair.check_fails(10.0);
-    pair.pass(19.9);
+    pair.advance(19.9);
     pair.served("pi");
-    pair.pass(600.0);
+    pair.advance(600.0);
     let back = format!("web is back on pi after 30 s (cause: {CAUSE})");
     assert_eq!(pair.titles(), [format!("web is down: {CAUSE}"), back]);
-    assert_eq!(levels(&pair), [Importance::Urgent, Importance::Trouble], "laptop is not fixed");
-    assert!(pair.desks[0].told[1].1.text.contains("latido resource clear web"));
+    assert_eq!(levels(&pair), [Importance::Urgent, Importance::Warning], "laptop is not fixed");
+    assert!(pair.companions[0].sent[1].1.text.contains("latido resource clear web"));
 }
 
 #[test]
-fn one_that_is_over_before_its_message_is_one_message() {
+fn a_short_outage_is_one_message() {
     let mut pair = Pair::new(&notify());
     pair.check_fails(0.0);
-    pair.pass(1.9);
+    pair.advance(1.9);
     pair.served("laptop");
-    pair.pass(600.0);
+    pair.advance(600.0);
     let title = format!("web had an outage of 2.00 s and is back on laptop (cause: {CAUSE})");
-    assert_eq!((pair.titles(), levels(&pair)), (vec![&*title], vec![Importance::News]));
+    assert_eq!((pair.titles(), levels(&pair)), (vec![&*title], vec![Importance::Info]));
 }
 
 #[test]
@@ -36,9 +40,9 @@ fn a_switchover_is_an_incident_only_if_it_takes_long() {
     for (takes, messages) in [(8.0, 0), (30.0, 2)] {
         let mut pair = Pair::new(&notify());
         pair.outage(web("pi", Starting), ("hand-over", msg!(health_switchover)), 0.0);
-        pair.pass(takes);
+        pair.advance(takes);
         pair.served("pi");
-        pair.pass(600.0);
+        pair.advance(600.0);
         assert_eq!(pair.titles().len(), messages, "{:?}", pair.titles());
     }
 }
@@ -48,11 +52,11 @@ fn a_relapse_before_the_all_clear_is_the_same_incident() {
     let mut pair = Pair::new(&notify());
     for _ in 0..2 {
         pair.check_fails(0.0);
-        pair.pass(20.1);
+        pair.advance(20.1);
         pair.served("laptop");
-        pair.pass(2.0);
+        pair.advance(2.0);
     }
-    pair.pass(600.0);
+    pair.advance(600.0);
     assert_eq!(pair.titles()[1..], [format!("web is back on laptop after 40 s (cause: {CAUSE})")]);
 }
 
@@ -63,7 +67,7 @@ fn two_owners_are_notified_again_when_the_term_is_the_same_after_a_reboot() {
         let (group, term) = (Some("web".into()), Some(RecordTerm { count: 2, node: "pi".into() }));
         let record = Record { group, term, ..Record::new("split-brain", "error", "two") };
         (0..2).for_each(|node| pair.note(node, record.clone()));
-        pair.pass(30.0);
+        pair.advance(30.0);
         assert_eq!(pair.titles().len(), round);
     }
 }
@@ -77,15 +81,16 @@ fn a_node_that_stays_off_is_notified_and_one_that_is_cut_off_blames_nobody() {
         let nodes = serde_json::json!([{ "name": "pi", "me": true }, { "name": "laptop" }]);
         let report = serde_json::json!({ "node": "pi", "nodes": nodes, "cut_off": cut_off });
         let report = serde_json::from_value(report).expect("a report");
-        let (way, mut book) = (NotifyChannel::all(&[notify()]).remove(0), IncidentLog::default());
+        let (channel, mut ledger) =
+            (NotifyChannel::all(&[notify()]).remove(0), IncidentLog::default());
         let record = Record { peer: Some("laptop".into()), ..Record::new(event, "error", event) };
-        book.take(&record, (0.0, 0.0), "pi", &[]);
+        ledger.take(&record, (0.0, 0.0), "pi", &[]);
         let mut due = |now| {
-            book.compare(&super::super::snapshot::StatusView(&report), now);
-            let mut scene = ServingSnapshot { now, ..ServingSnapshot::default() };
-            scene.look(&report);
-            let parts = news(&book, &way, &scene).parts;
-            write(&parts, &way, &scene, MessageOrigin { cluster: "home", node: "pi" })
+            ledger.reconcile(&super::super::snapshot::StatusView(&report), now);
+            let mut snapshot = ServingSnapshot { now, ..ServingSnapshot::default() };
+            snapshot.update(&report);
+            let parts = next_notification(&ledger, &channel, &snapshot).parts;
+            write(&parts, &channel, &snapshot, MessageOrigin { cluster: "home", node: "pi" })
         };
         assert_eq!(due(100.0).title.is_empty(), !cut_off, "it may be rebooting");
         let message = due(200.0);
@@ -98,53 +103,53 @@ fn a_node_that_stays_off_is_notified_and_one_that_is_cut_off_blames_nobody() {
 fn an_outage_that_was_only_presumed_is_taken_back() {
     let mut pair = Pair::new(&notify());
     pair.check_fails(0.0);
-    pair.pass(20.0);
+    pair.advance(20.0);
     pair.groups[0] = web("attic", Serving);
     let record = Record::new("health", "notice", "served");
     pair.health(Record { cause: Some("serving".into()), ..record });
-    pair.pass(600.0);
+    pair.advance(600.0);
     assert_eq!(pair.titles()[1..], ["web is served by attic"]);
 }
 
 #[test]
-fn an_all_clear_of_another_desk_does_not_cover_an_outage_that_began_after_it() {
-    let (way, mut book) = (NotifyChannel::all(&[notify()]).remove(0), IncidentLog::default());
+fn a_peers_all_clear_does_not_cover_a_later_outage() {
+    let (channel, mut ledger) = (NotifyChannel::all(&[notify()]).remove(0), IncidentLog::default());
     let record = Record::new("health", "warning", "not served");
     let record = Record { group: Some("web".into()), cause: Some("check".into()), ..record };
-    book.take_health(&record, 103.0, &[]);
-    let points = vec![super::super::outage::OUTAGE.to_owned()];
-    let all_clear = super::super::incident::Notified { points, over: true, at: 102.0 };
-    book.know(&way.id, "group:web", 101.0, &all_clear);
-    assert!(book.incidents[0].said.is_empty());
+    ledger.take_health(&record, 103.0, &[]);
+    let events = vec![super::super::outage::OUTAGE.to_owned()];
+    let all_clear = super::super::incident::Notified { events, over: true, at: 102.0 };
+    ledger.merge_notified(&channel.id, "group:web", 101.0, &all_clear);
+    assert!(ledger.incidents[0].notified.is_empty());
 
     // Nor does an all-clear cancel a notification that was sent after it.
-    let told = |over, at| super::super::incident::Notified { over, at, ..all_clear.clone() };
-    book.know(&way.id, "group:web", 103.0, &told(false, 110.0));
-    book.know(&way.id, "group:web", 103.0, &told(true, 105.0));
-    assert!(!book.incidents[0].said[&way.id].over);
+    let sent = |over, at| super::super::incident::Notified { over, at, ..all_clear.clone() };
+    ledger.merge_notified(&channel.id, "group:web", 103.0, &sent(false, 110.0));
+    ledger.merge_notified(&channel.id, "group:web", 103.0, &sent(true, 105.0));
+    assert!(!ledger.incidents[0].notified[&channel.id].over);
 }
 
 #[test]
-fn two_interruptions_in_a_row_get_their_all_clear_from_desks_that_were_apart() {
+fn two_interruptions_during_a_partition_get_one_all_clear() {
     let mut pair = Pair::new(&notify());
     let unplugged = |pair: &mut Pair, node: &str| {
         pair.outage(web(node, Failing), ("unreachable", msg!(health_unreachable, node)), 0.0);
     };
-    pair.desks.iter_mut().for_each(|desk| desk.heard = false);
+    pair.companions.iter_mut().for_each(|companion| companion.heard = false);
     unplugged(&mut pair, "laptop");
     pair.now += 0.004;
     pair.served("pi");
     pair.now += 0.06;
     unplugged(&mut pair, "pi");
-    pair.pass(14.0);
+    pair.advance(14.0);
     assert!(
-        pair.desks[0].told[0].1.text.contains("Check the cable of pi"),
+        pair.companions[0].sent[0].1.text.contains("Check the cable of pi"),
         "{:?}",
-        pair.desks[0].told
+        pair.companions[0].sent
     );
-    pair.desks.iter_mut().for_each(|desk| desk.heard = true);
+    pair.companions.iter_mut().for_each(|companion| companion.heard = true);
     pair.served("pi");
-    pair.pass(600.0);
+    pair.advance(600.0);
     let down = "web is down: no network connection on pi";
     let back = "web is back on pi after 14 s (cause: no network connection on laptop)";
     assert_eq!(pair.titles(), [down, down, back]);
@@ -154,13 +159,13 @@ fn two_interruptions_in_a_row_get_their_all_clear_from_desks_that_were_apart() {
 fn a_group_that_is_removed_while_it_is_down_gets_a_last_message() {
     let mut pair = Pair::new(&notify());
     pair.check_fails(0.0);
-    pair.pass(60.0);
+    pair.advance(60.0);
     let without_groups = latido_api::report::Report::default();
-    for desk in &pair.desks {
-        let mut state = desk.notices.state.lock().expect("free");
-        state.book.compare(&crate::notify::snapshot::StatusView(&without_groups), pair.now);
+    for companion in &pair.companions {
+        let mut state = companion.notifier.state.lock().expect("free");
+        state.ledger.reconcile(&crate::notify::snapshot::StatusView(&without_groups), pair.now);
     }
     pair.groups.clear();
-    pair.pass(60.0);
+    pair.advance(60.0);
     assert_eq!(pair.titles()[1..], ["web is no longer configured"]);
 }

@@ -17,11 +17,11 @@ fn titles(steps: &[(usize, usize, &str, f64)]) -> Vec<String> {
         let servers = (0..1000).map(server).collect();
         let service = VirtualServiceReport { group: "web".into(), servers, ..Default::default() };
         let report = BalanceReport { services: vec![service], ..BalanceReport::default() };
-        let book = pair.desks[director].notices.state.lock().expect("free").book.clone();
-        if let Some(event) = change(&book, &report, "web", pair.now) {
+        let ledger = pair.companions[director].notifier.state.lock().expect("free").ledger.clone();
+        if let Some(event) = change(&ledger, &report, "web", pair.now) {
             pair.note(director, event);
         }
-        pair.pass(seconds);
+        pair.advance(seconds);
     }
     pair.titles().into_iter().map(str::to_owned).collect()
 }
