@@ -6,8 +6,7 @@ use latido_node::hooks;
 use std::ffi::OsString;
 use std::path::Path;
 
-/// Acts in the role that the arguments of this process name, and returns the exit code. `None`:
-/// they name none.
+/// Runs the role named in this process's arguments. Returns its exit code, or `None` for no role.
 pub fn run_child_role() -> Option<u8> {
     let mut args = std::env::args_os();
     let called = args.next().unwrap_or_default();
@@ -17,7 +16,7 @@ pub fn run_child_role() -> Option<u8> {
         return Some(code);
     }
     match (words.first()?.as_str(), &args[1..]) {
-        // Starts, stops or looks at a disk, a route and the like.
+        // Starts, stops or probes a built-in resource, such as a mount or a route.
         ("resource-action", [action]) => {
             return Some(latido_resource::act(&action.to_string_lossy()));
         }

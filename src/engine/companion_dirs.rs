@@ -7,18 +7,18 @@ use std::io;
 use std::os::unix::fs::{DirBuilderExt, MetadataExt, PermissionsExt};
 use std::path::Path;
 
-/// No companion makes deeper directories.
+/// Recursion limit. No companion nests its directories deeper.
 const DEPTH_MAX: usize = 4;
 
-/// Makes a companion's directory, and gives it to the role's user with all that is in it: an
-/// earlier version, or this one before the account was made, has written it as another user.
+/// Creates a companion's directory, and makes the role's user its owner, recursively. The files may
+/// have been written by another user before that account existed.
 ///
 /// # Errors
-/// It cannot be made, or handed over.
+/// It cannot be created, or its owner cannot be changed.
 pub(super) fn prepare(path: &Path, role: CompanionRole) -> io::Result<()> {
     DirBuilder::new().recursive(true).mode(0o755).create(path)?;
-    // That user has to pass the state directory, which a service manager may have made for root
-    // alone. What else is in it has permissions of its own.
+    // The user must be able to traverse the state directory, which a service manager may have made
+    // private. The other files in it have their own permissions.
     if let Some(above) = path.parent()
         && let Ok(mode) = above.metadata().map(|known| known.mode())
         && mode & 0o001 == 0
@@ -32,21 +32,21 @@ pub(super) fn prepare(path: &Path, role: CompanionRole) -> io::Result<()> {
     let user = |role: CompanionRole| role.user().map_err(|why| io::Error::other(why.to_string()));
     let (owner, page) = (user(role)?, user(CompanionRole::Web)?);
     if path.metadata()?.uid() != owner.uid {
-        // The former user is locked out first, and the new one comes in last: so a hand-over that
-        // is interrupted is repeated.
+        // Lock out the old owner first. Set the new one last, so that an interrupted run is
+        // repeated.
         std::os::unix::fs::chown(path, Some(0), Some(0))?;
         set_mode(0o700)?;
         let ids = (Uid::from_raw(owner.uid), Gid::from_raw(owner.gid));
-        hand_over(File::open(path)?.as_fd(), ids, DEPTH_MAX)?;
+        chown_contents(File::open(path)?.as_fd(), ids, DEPTH_MAX)?;
     }
-    // The page asks the watcher through a socket in that one's directory.
+    // The web companion needs access to the socket in the watcher's directory.
     std::os::unix::fs::chown(path, Some(owner.uid), Some(page.gid))?;
     set_mode(if role == CompanionRole::Web { 0o700 } else { 0o750 })
 }
 
-/// Changes the owner of what is in a directory. Other programs have run as the former owner, so it
-/// follows no link, and leaves alone a file that has another name elsewhere.
-fn hand_over(dir: BorrowedFd<'_>, (uid, gid): (Uid, Gid), depth: usize) -> io::Result<()> {
+/// Changes the owner of a directory's contents. Skips symbolic and hard links, which other programs
+/// of the old owner may have planted.
+fn chown_contents(dir: BorrowedFd<'_>, (uid, gid): (Uid, Gid), depth: usize) -> io::Result<()> {
     for entry in Dir::read_from(dir)? {
         let entry = entry?;
         if [c".", c".."].contains(&entry.file_name()) {
@@ -62,7 +62,7 @@ fn hand_over(dir: BorrowedFd<'_>, (uid, gid): (Uid, Gid), depth: usize) -> io::R
                 give(Uid::ROOT)?;
                 let flags = OFlags::DIRECTORY | OFlags::CLOEXEC;
                 let inner = rustix::fs::openat(&file, c".", flags, Mode::empty())?;
-                hand_over(inner.as_fd(), (uid, gid), depth - 1)?;
+                chown_contents(inner.as_fd(), (uid, gid), depth - 1)?;
                 give(uid)?;
             }
             FileType::RegularFile if found.st_nlink == 1 => give(uid)?,
@@ -79,7 +79,7 @@ mod tests {
         use latido_testing::TempDir;
 
         #[test]
-        fn the_files_of_the_former_user_are_handed_over_but_nothing_that_a_link_leads_to() {
+        fn files_change_owner_but_link_targets_do_not() {
             let dir = TempDir::new();
             let made = "mkdir -p desk/history outside; touch desk/history/ring outside/a outside/b
                         chown -R nobody desk; ln -s ../outside desk/dir; ln -s ../outside/a desk/a

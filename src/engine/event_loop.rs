@@ -41,7 +41,7 @@ use std::net::SocketAddr;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 
-/// Events taken from the kernel at once: all descriptors there are.
+/// Size of the epoll event buffer.
 const EVENTS: usize = 2 * LINKS_MAX + 8;
 
 /// Tokens of the descriptors in the epoll set; links are `0..LINKS_MAX`.
@@ -56,11 +56,11 @@ const FENCES: u64 = 107;
 const FINDINGS: u64 = 108;
 const KEYS: u64 = 109;
 
-/// What the loop works with.
+/// The components of the event loop, built at start-up.
 pub(super) struct EngineParts {
     pub(super) cluster: RecordedCluster,
     pub(super) groups: usize,
-    /// What this node owns it has for the time of a lease.
+    /// Ownership is limited by leases.
     pub(super) leased: bool,
     pub(super) interval: Duration,
     pub(super) dead: Duration,
@@ -72,24 +72,24 @@ pub(super) struct EngineParts {
     pub(super) link_witnesses: [Option<NodeId>; LINKS_MAX],
     pub(super) reports: Mailbox<JobResult>,
     pub(super) senses: Mailbox<SensorEvent>,
-    // Before the threads that put into it: none of them may wait for it when they are to end.
+    // Dropped before the threads that write to it, so that they cannot block on it at shutdown.
     pub(super) findings: Mailbox<GuardFinding>,
     pub(super) guards: Guards,
     pub(super) inquest: Diagnoser,
     pub(super) recorder: StatsRecorder,
     pub(super) control: EnginePort,
-    /// What the other nodes tell of their files.
+    /// The peers' configurations.
     pub(super) files: crate::control::OtherFiles,
-    /// Who sends for another cluster of our name.
+    /// The sender of frames from another cluster with our name.
     pub(super) copy: crate::control::CopySender,
     pub(super) troubles: LinkProblems,
     pub(super) signals: Signals,
     pub(super) guardian: Option<OwnedFd>,
-    /// Notes that the list of voters is in force.
+    /// Requests saving the active voter list.
     pub(super) voters: std::sync::mpsc::SyncSender<()>,
-    /// Notes the longest leases, and says which order was carried out last.
+    /// Saves the longest leases.
     pub(super) leases: super::leases::LeaseWriter,
-    /// Notes what people want beyond a reboot.
+    /// Saves the administrative state.
     pub(super) wishes: super::admin_state::AdminStopWriter,
     pub(super) notify: SdNotify,
     pub(super) tongue: NoticeSender,
@@ -101,10 +101,10 @@ pub(super) struct EngineParts {
     pub(super) own: Option<SelfFencer>,
     pub(super) ring: super::keys::KeyInbox,
     pub(super) watchdog: WatchdogFeeder,
-    /// Writes down what needs explaining.
+    /// Writes flight recorder dumps.
     pub(super) flight: DumpSender,
     pub(super) wires: Wires,
-    /// Has files copied before a switchover.
+    /// Requests the file copy before a switchover.
     pub(super) copier: std::sync::mpsc::SyncSender<super::file_sync::CopyOrder>,
     /// Requests about DRBD disks, for their thread.
     pub(super) disks: super::drbd::SharedDisks,
@@ -125,9 +125,9 @@ pub(super) struct Engine {
     link_errno: [i32; LINKS_MAX],
     /// Serial links whose modem lines say that the other end is gone.
     lines_down: LinkSet,
-    /// Runs of bytes on each serial link that were no frame, and when the last one came.
+    /// For each serial link, the number of damaged frames and the time of the last.
     noise: [(u64, Option<Instant>); LINKS_MAX],
-    /// From where each node's frames came, on each link.
+    /// The source address of each node's frames, per link.
     sources: [[Option<SocketAddr>; LINKS_MAX]; VOTERS_MAX],
     frame: Box<FrameBuf>,
     received: Box<FrameBuf>,
@@ -135,16 +135,15 @@ pub(super) struct Engine {
     now: Instant,
     armed: Instant,
     next_pet: Instant,
-    /// A fence that nothing here can carry out.
+    /// A fence request that no device accepted. Its failure is still to be reported to the core.
     unarmed: Option<(NodeId, JobId)>,
     /// Copies for a switchover that found their queue full.
     unqueued: [Option<JobId>; latido_core::limits::GROUPS_MAX],
-    /// What a witness is asked.
+    /// The last power request for a witness that was passed to the core.
     asked: Option<SwitchRequest>,
-    /// The note of the longest leases that is being written.
+    /// The pending write of the longest leases.
     noting: Option<JobId>,
-    /// Another machine runs as a copy (clone) of this node. So this engine has emptied its memory
-    /// file, and writes nothing more to it.
+    /// A clone of this node is running, so the memory file was emptied and must stay empty.
     forgotten: bool,
     leave: restart::ExitTimer,
     exit: Option<u8>,
@@ -201,7 +200,7 @@ impl Engine {
         Ok(engine)
     }
 
-    /// Ends everything but the gate, which comes last. `orderly`: no other engine follows.
+    /// Shuts down all parts except the gate, which is returned. `orderly` means no engine follows.
     pub(super) fn dismiss(mut self, orderly: bool) -> LeaseGate {
         if orderly {
             self.parts.fences.finish();
@@ -212,7 +211,7 @@ impl Engine {
         self.parts.gate
     }
 
-    /// Runs until the core says that the end has come; the exit code.
+    /// Runs until shutdown or restart. Returns the exit code.
     pub(super) fn run(&mut self, memory: &mut MemoryFile) -> u8 {
         let mut events =
             [Event { flags: EventFlags::empty(), data: EventData::new_u64(0) }; EVENTS];
@@ -220,11 +219,11 @@ impl Engine {
         self.inherit_leases();
         let (group, health) = Default::default();
         self.parts.cluster.handle(self.now, Input::Health { group, health });
-        // What was sensed and opened before the loop began belongs before the first frame.
+        // The first frame must reflect the sensor events and links from start-up.
         self.senses();
         self.take_opened(memory);
         self.feed(Input::Tick, memory);
-        // What our predecessor vouched for ends soon.
+        // The previous engine's deadlines expire soon.
         self.vouch();
         self.parts.notify.ready();
         loop {
@@ -240,7 +239,7 @@ impl Engine {
             self.now = clock::now();
             self.note_lateness();
             let ready = events.get(..count).unwrap_or_default();
-            // Links first: no timer decides before what has arrived is read.
+            // Read the links first, so that no timer expires while a frame is waiting.
             let mut read = LinkSet::EMPTY;
             for link in ready.iter().filter_map(|event| Ports::link_of(event.data.u64())) {
                 self.read_link(link, memory);
@@ -252,7 +251,7 @@ impl Engine {
             self.take_noted(memory);
             self.ask_witness(memory);
             self.feed(Input::Tick, memory);
-            // What follows may have been sent after this turn began, and counts from its receipt.
+            // Reread the clock, because the next frames may have been sent after this turn began.
             self.now = clock::now();
             for link in self.parts.ports.with_copies(read).iter() {
                 self.read_link(link, memory);
@@ -272,8 +271,8 @@ impl Engine {
         }
     }
 
-    /// The leases of the engine before this one: what runs under one that has ended since is not
-    /// adopted, and its orderly stop would take too long.
+    /// Passes the previous engine's leases to the workers. A group whose lease has expired is not
+    /// adopted, and there is no time for an orderly stop.
     fn inherit_leases(&self) {
         for group in group_ids(self.parts.groups).filter(|_| self.parts.leased) {
             let end = Instant::from_micros(self.parts.vouch.get(group.index()));
@@ -290,7 +289,7 @@ impl Engine {
             REPORTS => {
                 self.parts.reports.hush();
                 while let Some(JobResult { group, job, outcome }) = self.parts.reports.take() {
-                    // What the job did to the files was told before its end.
+                    // The core must see the job's file changes before its result.
                     self.senses();
                     self.feed(Input::Report { group, job, outcome }, memory);
                 }
@@ -313,7 +312,7 @@ impl Engine {
                 }
             }
             SIGNALS => self.signals(memory),
-            // Setting it anew makes it unreadable again: no need to read it.
+            // Rearming clears the timerfd, so it need not be read.
             TIMER => self.armed = Instant::default(),
             GUARDIAN => {
                 self.parts.tongue.tell(self.now, Notice::SupervisorGone);
@@ -373,7 +372,7 @@ impl Engine {
         }
     }
 
-    /// The note of the longest leases stands on the disk.
+    /// Informs the core once the longest leases have been saved.
     fn take_noted(&mut self, memory: &mut MemoryFile) {
         let done = JobId(self.parts.leases.1.load(Ordering::Acquire));
         if let Some(number) = self.noting.take_if(|number| *number == done) {
@@ -381,8 +380,8 @@ impl Engine {
         }
     }
 
-    /// What a witness is to be asked. A thread that waits for its answer has time until the next
-    /// heartbeat wakes this loop.
+    /// Passes a changed power request for a witness to the core. The requesting thread does not
+    /// wake the loop, because it can wait for the next heartbeat.
     fn ask_witness(&mut self, memory: &mut MemoryFile) {
         let request = self.parts.fences.post().wanted();
         if self.asked != request {
@@ -399,7 +398,7 @@ impl Engine {
         }
     }
 
-    /// Carries out everything that the core says.
+    /// Carries out all outputs of the core.
     fn act(&mut self, memory: &mut MemoryFile) {
         // Before a claim turns into a start: BACKUP precedes MASTER.
         self.report_roles();
@@ -424,12 +423,12 @@ impl Engine {
                 Output::Remember => self.remember(memory),
                 Output::Stop { group, job } => self.parts.resources.stop(group, job),
                 Output::Probe { group, job } => {
-                    // As for a start: what is found vouched for is kept alive from then on.
+                    // Publish the deadline first, so that the worker renews what it finds running.
                     self.vouch();
                     self.parts.resources.probe(group, job);
                 }
                 Output::Start { group, job } => {
-                    // Vouched for before the worker looks.
+                    // The worker needs the deadline before it starts.
                     self.vouch();
                     self.parts.resources.start(group, job);
                 }
@@ -439,12 +438,12 @@ impl Engine {
                     }
                 }
                 Output::Transmit { links, len } => self.transmit(links, usize::from(len)),
-                // Full: it is being noted.
+                // A full queue means that a write is already pending.
                 Output::InForce => drop(self.parts.voters.try_send(())),
                 Output::Note { number } => {
                     self.noting = Some(number);
                     let order = super::leases::LeaseWrite::of(&self.parts.cluster, number);
-                    // One at a time: there is room.
+                    // Cannot overflow: the core requests one write at a time.
                     let _ = self.parts.leases.0.try_send(order);
                 }
                 Output::Fence { node, request } => {
@@ -483,7 +482,7 @@ impl Engine {
                     self.parts.flight.tell(self.now, event);
                 }
                 Output::Restart => {
-                    // The next engine must not take this memory for its own.
+                    // The next engine must not resume from this state.
                     let _ = memory.write(&[]);
                     self.forgotten = true;
                     self.exit = Some(super::EXIT_AGAIN);
@@ -494,8 +493,8 @@ impl Engine {
         }
     }
 
-    /// A way to another node is back: behind it may be clients who still send to whoever owned the
-    /// address before it was cut. What is not owned here is not announced.
+    /// Passes peer events to the workers. When a peer or link returns, the owned addresses are
+    /// announced again, because clients behind it may still use the previous owner.
     fn note_return(&self, event: latido_core::io::Event) {
         use latido_core::io::{Event, LinkState};
         match event {
@@ -514,8 +513,7 @@ impl Engine {
         }
     }
 
-    /// Groups that may still run here although this engine is ending: those given to the others
-    /// all the same, and those that are blocked.
+    /// The groups that failed to stop: those released anyway, and those that are blocked.
     pub(super) fn not_stopped(&self) -> (GroupSet, GroupSet) {
         self.parts.cluster.not_stopped()
     }
@@ -523,7 +521,7 @@ impl Engine {
     fn remember(&mut self, memory: &mut MemoryFile) {
         self.parts.wishes.note(self.parts.cluster.wishes());
         let len = self.parts.cluster.memory(&mut self.remembered[..]);
-        // What does not fit is not written either, and counts for as little.
+        // State that does not fit the buffer counts as a failed write.
         let bytes = len.and_then(|len| self.remembered.get(..len));
         let written = bytes.map_or(Err(io::ErrorKind::FileTooLarge.into()), |it| memory.write(it));
         if let Err(error) = written {
@@ -533,13 +531,12 @@ impl Engine {
         }
     }
 
-    /// Stores until when each group may run here: for the kernel's gate, for the resources'
-    /// threads, and for the next engine of this boot.
+    /// Publishes each group's deadline to the lease gate, the resource threads and the next engine.
     fn vouch(&mut self) {
         self.vouch_for(Duration::ZERO);
     }
 
-    /// The same, and so much longer.
+    /// The same, with the deadlines extended by `longer`.
     fn vouch_for(&mut self, longer: Duration) {
         for group in group_ids(self.parts.groups) {
             let until = self.parts.cluster.vouched_until(group).map(|until| until + longer);

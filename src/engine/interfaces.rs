@@ -75,12 +75,12 @@ struct WatchedLink {
     carrier: bool,
     /// Its frames contain the MAC address that the interface had when the link was opened.
     is_raw: bool,
-    /// The interface that had the name last time.
+    /// The interface that last had this name.
     card: Option<Interface>,
 }
 
 impl WatchedLink {
-    /// Notes the interface that has its name now. True: a socket for the earlier one is useless.
+    /// Updates the interface. Returns true if it was replaced, so the socket must be reopened.
     fn replace_card(&mut self, card: Option<&Interface>) -> bool {
         let identity = |it: &Interface| (it.index, it.mac.filter(|_| self.is_raw));
         let before = std::mem::replace(&mut self.card, card.cloned());

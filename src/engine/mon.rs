@@ -7,7 +7,7 @@ use latido_config::{ConfigSource, monitor_key};
 use latido_node::run_dir::RuntimeDir;
 use std::path::PathBuf;
 
-/// What the control socket's thread asks when that companion does.
+/// The hook that returns the settings of the companion `monitor`.
 pub(super) fn hook(
     (source, state_dir): (ConfigSource, PathBuf),
     me: usize,

@@ -12,7 +12,7 @@ use std::fmt;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, OnceLock};
 
-/// Who has made an observation. It holds while any of them has a reason for it.
+/// The source of an observation, which holds while any source has a reason for it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Observer {
     /// The inspection of the group's resources and programs.
@@ -87,7 +87,7 @@ impl Observations {
         let holds = |all: &Reasons| of(all, group, what).next().is_some();
         let held = holds(&all);
         let before = all.insert((group, what, by), reasons).unwrap_or_default();
-        // The core ends these with the owner's term, so a repetition may be news to it.
+        // The core clears these when the owner's term ends, so they must be repeated.
         let is_about_owner = Observation::OF_OWNER.contains(&what);
         if let (Some(engine), Some(id)) = (self.0.engine.get(), GroupId::new(group))
             && (held != holds(&all) || held && is_about_owner)

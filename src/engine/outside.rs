@@ -22,7 +22,7 @@ use std::time::{Duration, Instant};
 
 /// A failure that the companion has not repeated in time is discarded, with this margin.
 const OVERDUE: Duration = Duration::from_secs(30);
-/// Between two readings of this node's firewall rules, and the time allowed for one.
+/// Interval and timeout for reading this node's firewall rules.
 const FIREWALL: Duration = Duration::from_secs(10);
 /// Seconds in which a notify program may open the firewall for a group that has just started.
 const FIREWALL_GRACE_S: u64 = 3;

@@ -1,14 +1,14 @@
-//! Detection of resources that a reload would add to a group that runs here while another node has
-//! it in another group: an address, say, that the file has moved from one group to the other.
+//! Detection of resources that a reload would add to a local group while a peer runs them in
+//! another group, such as an address that was moved between groups.
 //!
-//! The core holds back whole groups whose resources run elsewhere under another name. What is added
-//! to one that runs is started at once, so it is looked at here, before anything changes.
+//! The core only holds back whole groups. A resource added to a running group starts at once, so it
+//! must be checked before the reload.
 use latido_api::report::{NodeReport, Report};
 use latido_config::{GroupConfig, NodeConfig, Resource, identity, resources_told};
 use latido_core::io::NodeState;
 
-/// Whose `resource` is at the moment, if another node runs it in another group than `group`: the
-/// node, and its group. `ours`: the configuration in force.
+/// The peer and group that run `resource`, unless that is `group`. `ours` is the active
+/// configuration.
 pub(super) fn holder(
     resource: &Resource,
     group: &GroupConfig,
@@ -27,8 +27,7 @@ pub(super) fn holder(
     })
 }
 
-/// The groups in the file of `node`, and what they consist of: ours, and what it has told to be
-/// otherwise.
+/// The groups and resources in a peer's configuration: ours, with its reported differences.
 fn groups_of(node: &NodeReport, ours: &NodeConfig) -> Vec<(String, Vec<String>)> {
     let ours = ours.groups.iter();
     let mut groups: Vec<(String, Vec<String>)> = ours
@@ -43,7 +42,7 @@ fn groups_of(node: &NodeReport, ours: &NodeConfig) -> Vec<(String, Vec<String>)>
     groups
 }
 
-/// Whether something of the group runs on `node`, as far as it is known.
+/// Whether any part of the group may be running on `node`.
 fn runs(node: &NodeReport, group: &str, status: &Report) -> bool {
     let known = status.groups.iter().find(|known| known.name == group);
     match known {

@@ -8,19 +8,20 @@ use latido_messages::{Message, msg};
 use latido_resource::{Inspection, Obstacle, obstacles, prepare_units};
 use std::time::{Duration, Instant};
 
-/// Between two runs of programs. While they find something they run each time: its fix shows soon.
-const PROGRAMS: Duration = Duration::from_secs(60);
-/// Between two requests for a unit that does not start.
-const REQUESTS: Duration = Duration::from_secs(10);
+/// Interval between inspections that run programs. While there is an obstacle they run on every
+/// turn, so that a fix is noticed quickly.
+const PROGRAM_INTERVAL: Duration = Duration::from_secs(60);
+/// Interval between attempts to start a unit.
+const UNIT_RETRY: Duration = Duration::from_secs(10);
 
 /// The groups that this node may run, and that have more than addresses.
 pub(super) struct StandbyInspection(Vec<StandbyGroup>);
 
 struct StandbyGroup {
     index: usize,
-    /// What programs have found.
-    asked: Vec<Obstacle>,
-    /// What its units would wait for.
+    /// The obstacles found by running programs.
+    from_programs: Vec<Obstacle>,
+    /// The dependencies that its systemd units would wait for.
     awaited: Vec<Obstacle>,
     /// When programs are run again.
     next: Instant,
@@ -33,8 +34,13 @@ impl StandbyInspection {
                 |one: &latido_config::Resource| one.is_address() && one.checks.is_empty();
             group.prefer.contains(&me) && !group.resources.iter().all(is_plain)
         };
-        let (asked, awaited, next) = (Vec::new, Vec::new, Instant::now());
-        let new = |(index, _)| StandbyGroup { index, asked: asked(), awaited: awaited(), next };
+        let (from_programs, awaited, next) = (Vec::new, Vec::new, Instant::now());
+        let new = |(index, _)| StandbyGroup {
+            index,
+            from_programs: from_programs(),
+            awaited: awaited(),
+            next,
+        };
         StandbyInspection(config.groups.iter().enumerate().filter(concerns_us).map(new).collect())
     }
 
@@ -46,7 +52,7 @@ impl StandbyInspection {
         observations: &Observations,
     ) {
         for one in &mut self.0 {
-            let now = one.look(all, running[one.index], may_act);
+            let now = one.inspect(all, running[one.index], may_act);
             let what = (Observation::NotReady, Observer::Resources);
             let before = observations.set(one.index, what, now.clone());
             log_changes(&all[one.index].name, &before, &now);
@@ -55,25 +61,27 @@ impl StandbyInspection {
 }
 
 impl StandbyGroup {
-    fn look(&mut self, all: &[GroupConfig], runs_here: bool, may_act: bool) -> Vec<Message> {
+    fn inspect(&mut self, all: &[GroupConfig], runs_here: bool, may_act: bool) -> Vec<Message> {
         let group = &all[self.index];
         if runs_here {
-            (self.asked, self.awaited, self.next) = (Vec::new(), Vec::new(), Instant::now());
+            (self.from_programs, self.awaited, self.next) =
+                (Vec::new(), Vec::new(), Instant::now());
             return Vec::new();
         }
         let is_due = Instant::now() >= self.next;
-        if is_due || !self.awaited.is_empty() || !self.asked.is_empty() {
+        if is_due || !self.awaited.is_empty() || !self.from_programs.is_empty() {
             self.awaited = prepare_units(group, all, is_due && may_act);
-            self.asked = obstacles(group, all, Inspection::Programs);
+            self.from_programs = obstacles(group, all, Inspection::Programs);
         }
         if is_due {
-            self.next = Instant::now() + if self.awaited.is_empty() { PROGRAMS } else { REQUESTS };
+            self.next = Instant::now()
+                + if self.awaited.is_empty() { PROGRAM_INTERVAL } else { UNIT_RETRY };
         }
         let seen = obstacles(group, all, Inspection::Files);
         let labelled = |one: &Obstacle| {
             msg!(labelled, label = group.resources[one.resource].name, text = one.why)
         };
-        seen.iter().chain(&self.asked).chain(&self.awaited).map(labelled).collect()
+        seen.iter().chain(&self.from_programs).chain(&self.awaited).map(labelled).collect()
     }
 }
 

@@ -26,15 +26,15 @@ pub(super) fn start(runtime: &Path) -> std::io::Result<()> {
     }
     let runtime: PathBuf = runtime.to_owned();
     thread::start("status", STACK, move || {
-        let mut told = (StatusLine::default(), Instant::now());
+        let mut last_sent = (StatusLine::default(), Instant::now());
         loop {
             // Reconnect each time: the server sleeps longer without clients.
             let report = Client::connect(&runtime).and_then(|mut client| client.status());
             if let Ok(line) = report.map(|report| StatusLine::of(&report))
-                && line.replaces(&told.0, told.1.elapsed())
+                && line.replaces(&last_sent.0, last_sent.1.elapsed())
             {
                 notify.status(&line.text());
-                told = (line, Instant::now());
+                last_sent = (line, Instant::now());
             }
             std::thread::sleep(ASK);
         }
@@ -79,10 +79,12 @@ impl StatusLine {
         }
     }
 
-    /// Whether it is sent in place of a line of this age.
-    fn replaces(&self, told: &StatusLine, age: Duration) -> bool {
+    /// Whether to send this line, given the last one sent and its age.
+    fn replaces(&self, last_sent: &StatusLine, age: Duration) -> bool {
         let kind = |line: &StatusLine| line.problem.as_ref().map(|(it, more)| (ids(it), *more));
-        self.state != told.state || kind(self) != kind(told) || (self != told && age >= REFRESH)
+        self.state != last_sent.state
+            || kind(self) != kind(last_sent)
+            || (self != last_sent && age >= REFRESH)
     }
 }
 
@@ -128,11 +130,11 @@ mod tests {
             problem: Some((msg!(labelled, label = "web", text), 0)),
         };
         let days = |days: u32| msg!(span_days, days);
-        let told = line("runs web1", days(2));
-        assert!(line("runs web2", days(2)).replaces(&told, ASK));
-        assert!(line("runs web1", msg!(safety_unsaved)).replaces(&told, ASK));
-        assert!(!line("runs web1", days(3)).replaces(&told, ASK));
-        assert!(line("runs web1", days(3)).replaces(&told, REFRESH));
-        assert!(!line("runs web1", days(2)).replaces(&told, REFRESH));
+        let last_sent = line("runs web1", days(2));
+        assert!(line("runs web2", days(2)).replaces(&last_sent, ASK));
+        assert!(line("runs web1", msg!(safety_unsaved)).replaces(&last_sent, ASK));
+        assert!(!line("runs web1", days(3)).replaces(&last_sent, ASK));
+        assert!(line("runs web1", days(3)).replaces(&last_sent, REFRESH));
+        assert!(!line("runs web1", days(2)).replaces(&last_sent, REFRESH));
     }
 }

@@ -7,17 +7,16 @@ use latido_messages::{Message, MessageTable, msg};
 use latido_node::run_dir::RuntimeDir;
 use std::path::{Path, PathBuf};
 
-/// More than this of a file is not read, in bytes.
+/// Maximum number of bytes read from a file.
 const FILE_MAX: u64 = 256 << 10;
 
-/// Where the desk keeps what it must not forget: what people were told, what the other nodes have
-/// seen.
+/// The web companion's state directory.
 pub(super) fn place(state_dir: &Path, config: &NodeConfig, me: usize) -> PathBuf {
     let node = config.nodes.get(me).map_or("", String::as_str);
     state_dir.join(format!("desk-{}-{node}", config.cluster.replace('/', "_")))
 }
 
-/// What the control socket's thread asks when the desk does.
+/// The hook that returns the web companion's settings.
 pub(super) fn hook(
     (source, state_dir): (ConfigSource, PathBuf),
     me: usize,
@@ -97,8 +96,7 @@ fn read(path: &Path, troubles: &mut Vec<Message>) -> String {
     text
 }
 
-/// `name:hash`, a line for each: `latido page user add` writes them. Without the file nobody can
-/// log in, which the page says.
+/// Reads the `name:hash` lines written by `latido page user add`. A missing file means no users.
 fn users(desk: &WebConfig) -> Vec<(String, String)> {
     let Some(page) = &desk.page else { return Vec::new() };
     let text = std::fs::read_to_string(&page.users).unwrap_or_default();

@@ -7,15 +7,15 @@ use latido_node::reachability::Rival;
 use latido_platform::neighbour;
 use latido_platform::netlink::NetlinkSocket;
 
-/// The rivals that are known.
+/// The current address conflicts.
 pub(super) fn known(nodes: &[NodeReport], snapshot: &Snapshot, facts: &Facts) -> Vec<RivalReport> {
     let heard = nodes.iter().all(|node| node.me || node.is_heard());
     // A rival that may have been the other node counts only while that node is silent.
     let lasts = |rival: &Rival| rival.certain || !heard;
     let mut rivals = facts.references.rivals(snapshot.at);
     rivals.retain(lasts);
-    // The kernel is asked only when there is a rival to tell of: while a command waits, a report is
-    // made up to a hundred times a second.
+    // Query the kernel only if there is a conflict. While a command waits, up to a hundred reports
+    // are built each second.
     let Some(mut socket) = (!rivals.is_empty()).then(NetlinkSocket::open).and_then(Result::ok)
     else {
         return Vec::new();

@@ -5,7 +5,7 @@ use latido_core::id::GroupId;
 use latido_resource::ResourceTable;
 use std::time::Duration;
 
-/// All of them.
+/// All configured checks of resources.
 pub(super) fn placed(config: &NodeConfig) -> Vec<PlacedCheck> {
     let mut checks = Vec::new();
     for (group, known) in config.groups.iter().enumerate() {
@@ -24,7 +24,7 @@ pub(super) fn placed(config: &NodeConfig) -> Vec<PlacedCheck> {
     checks
 }
 
-/// The same, each with whether it is to be asked now.
+/// The checks with their current state: whether each is active, and for which resource start.
 pub(super) fn current(checks: &[PlacedCheck], board: &ResourceTable) -> Vec<PlacedCheck> {
     let one = |check: &PlacedCheck| {
         let known = board.of(check.place.0).into_iter().nth(check.place.1).unwrap_or_default();
@@ -35,7 +35,7 @@ pub(super) fn current(checks: &[PlacedCheck], board: &ResourceTable) -> Vec<Plac
     checks.iter().map(one).collect()
 }
 
-/// The group's number, if it is one.
+/// The id of a check's group, unless it is out of range.
 pub(super) fn group_of(place: CheckId) -> Option<GroupId> {
     GroupId::new(place.0)
 }

@@ -8,20 +8,20 @@ use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use std::sync::{Arc, Condvar, Mutex, MutexGuard, PoisonError};
 
-/// More of them are refused.
+/// Maximum number of conditions.
 const CONDITIONS_MAX: usize = 256;
 
-/// Longest reason, in letters.
+/// Maximum length of a reason, in characters.
 const WHY_MAX: usize = 400;
 
-/// One condition, as it was told last.
+/// The last reported state of a condition.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 struct ConditionEntry {
     bad: bool,
     why: String,
-    /// When, in µs since the machine's start.
+    /// When it entered this state, in µs since boot.
     since: u64,
-    /// It holds until then, unless it is told again.
+    /// When it expires, unless it is reported again.
     until: Option<u64>,
     /// What `why` was rendered from. It is missing in the file of an earlier release.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -38,15 +38,14 @@ impl ConditionEntry {
     }
 }
 
-/// All of them, and since when people are at work on this machine. Shared by who tells and who acts
-/// on it.
+/// This node's conditions and maintenance mode, shared between threads.
 #[derive(Clone, Debug, Default)]
 pub struct Conditions(Arc<(Mutex<ConditionTable>, Condvar)>);
 
 #[derive(Debug, Default, Serialize, Deserialize)]
 struct ConditionTable {
     conditions: BTreeMap<String, ConditionEntry>,
-    /// Maintenance: until when; the last moment there is, if nobody has said.
+    /// When maintenance ends, in µs since boot. `u64::MAX` if it has no time limit.
     maintained: Option<u64>,
     /// The conditions that hold results of tracked checks, each with what is checked.
     #[serde(default)]
@@ -56,10 +55,10 @@ struct ConditionTable {
 }
 
 impl Conditions {
-    /// Notes a condition, for so long, or until it is told again.
+    /// Sets a condition, which expires after `lasts` if that is given.
     ///
     /// # Errors
-    /// It cannot have this name, or there are too many.
+    /// The name is invalid, or there are too many conditions.
     pub fn set(
         &self,
         name: &str,
@@ -90,8 +89,9 @@ impl Conditions {
         let (message, why) = (why.source().cloned(), why.into());
         let until = lasts.map(|span| (now + span).micros());
         let before = table.conditions.get(name);
-        let same = before.filter(|told| told.bad == bad && told.quality(now) != Quality::Unknown);
-        let since = same.map_or(began.micros(), |told| told.since);
+        let same =
+            before.filter(|entry| entry.bad == bad && entry.quality(now) != Quality::Unknown);
+        let since = same.map_or(began.micros(), |entry| entry.since);
         table
             .conditions
             .insert(name.to_owned(), ConditionEntry { bad, why, since, until, message });
@@ -99,7 +99,7 @@ impl Conditions {
         Ok(())
     }
 
-    /// [`Conditions::set`] with outside text.
+    /// Like [`Conditions::set`], with an untranslated reason.
     pub fn tell(
         &self,
         name: &str,
@@ -110,7 +110,7 @@ impl Conditions {
         Ok(self.set(name, bad, &why.into(), lasts)?)
     }
 
-    /// Nobody says anything of it any more.
+    /// Removes a condition.
     pub fn forget(&self, name: &str) {
         let mut table = self.lock();
         if table.conditions.remove(name).is_some() {
@@ -142,14 +142,14 @@ impl Conditions {
         self.lock().conditions.get(name).map(|entry| entry.bad)
     }
 
-    /// Whether nothing that is needed is bad. What nobody tells any more moves nothing: it counts
-    /// as it was told last.
+    /// Whether none of these conditions is bad. An expired one keeps its last value, so that expiry
+    /// moves no group.
     pub fn suit(&self, needs: &[String]) -> bool {
         let table = self.lock();
-        !needs.iter().any(|name| table.conditions.get(name).is_some_and(|told| told.bad))
+        !needs.iter().any(|name| table.conditions.get(name).is_some_and(|entry| entry.bad))
     }
 
-    /// Each condition that was told or is needed. `needs`: the groups, and what they need.
+    /// Every condition that is set or needed. `needs` lists each group with its conditions.
     pub fn report(&self, needs: &[(String, Vec<String>)], now: Instant) -> Vec<ConditionReport> {
         self.report_with(needs, now, &mut MessageTable::default())
     }
@@ -167,15 +167,16 @@ impl Conditions {
         names.sort();
         names.dedup();
         let report = |name: &String| {
-            let told = table.conditions.get(name);
+            let entry = table.conditions.get(name);
             let by = needs.iter().filter(|(_, names)| names.contains(name));
             ConditionReport {
                 name: name.clone(),
-                state: told.map_or(Quality::Unknown, |told| told.quality(now)).into(),
-                why: told.map_or(String::new(), |told| {
-                    messages.add(&Message::from_parts(&told.why, told.message.as_ref()))
+                state: entry.map_or(Quality::Unknown, |entry| entry.quality(now)).into(),
+                why: entry.map_or(String::new(), |entry| {
+                    messages.add(&Message::from_parts(&entry.why, entry.message.as_ref()))
                 }),
-                since_s: told.map_or(0, |told| now.micros().saturating_sub(told.since) / 1_000_000),
+                since_s: entry
+                    .map_or(0, |entry| now.micros().saturating_sub(entry.since) / 1_000_000),
                 needed_by: by.map(|(group, _)| group.clone()).collect(),
                 required: None,
             }
@@ -183,7 +184,7 @@ impl Conditions {
         names.into_iter().map(report).collect()
     }
 
-    /// People are at work on this machine from now on, for so long at most; or they are done.
+    /// Starts maintenance with an optional time limit (`Some`), or ends it (`None`).
     pub fn maintain(&self, lasts: Option<Option<Duration>>) {
         let mut table = self.lock();
         let end =
@@ -192,19 +193,18 @@ impl Conditions {
         self.changed(table);
     }
 
-    /// What is left of that; `None`: they are not. The longest time there is: nobody has said.
+    /// The remaining time, or `None` outside maintenance. Without a limit it is nearly the maximum.
     pub fn maintained(&self, now: Instant) -> Option<Duration> {
         let until = self.lock().maintained?;
         (now.micros() < until).then(|| Duration::from_micros(until.saturating_sub(now.micros())))
     }
 
-    /// Waits until something has changed since `seen`, or something ends by itself; what to wait
-    /// for next.
+    /// Waits until the change counter differs from `seen` or an entry expires. Returns the counter.
     pub fn wait(&self, seen: u64) -> u64 {
         let mut table = self.lock();
         while table.changes == seen {
             let now = clock::now().micros();
-            let ends = table.conditions.values().filter_map(|told| told.until);
+            let ends = table.conditions.values().filter_map(|entry| entry.until);
             let next = ends.chain(table.maintained).filter(|at| *at > now).min();
             let Some(next) = next.filter(|next| *next < u64::MAX) else {
                 table = self.0.1.wait(table).unwrap_or_else(PoisonError::into_inner);
@@ -221,12 +221,12 @@ impl Conditions {
         table.changes
     }
 
-    /// For the next engine.
+    /// Serialises the table for the next engine.
     pub fn save(&self) -> Vec<u8> {
         serde_json::to_vec(&*self.lock()).unwrap_or_default()
     }
 
-    /// What an earlier engine of this boot has saved.
+    /// Restores the table that an earlier engine of this boot saved.
     pub fn recall(&self, saved: &[u8]) {
         if let Ok(table) = serde_json::from_slice::<ConditionTable>(saved) {
             *self.lock() = table;
@@ -248,7 +248,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_condition_holds_until_it_ends_and_then_moves_nothing() {
+    fn an_expired_condition_keeps_its_effect() {
         let conditions = Conditions::default();
         let needs = ["uplink".to_owned()];
         assert!(conditions.suit(&needs), "never told");
@@ -256,11 +256,11 @@ mod tests {
         conditions.tell("uplink", true, "no answer\nfrom 1.1.1.1", Some(span)).expect("told");
         assert!(!conditions.suit(&needs) && conditions.suit(&[]));
         let needs = [("web".to_owned(), needs.to_vec())];
-        let look = |at| conditions.report(&needs, at).remove(0);
-        let report = look(clock::now());
+        let report_at = |at| conditions.report(&needs, at).remove(0);
+        let report = report_at(clock::now());
         assert!(report.state == Quality::Bad && report.why == "no answer from 1.1.1.1");
         assert_eq!(report.needed_by, ["web"]);
-        assert_eq!(look(clock::now() + span).state, Quality::Unknown);
+        assert_eq!(report_at(clock::now() + span).state, Quality::Unknown);
         assert!(!conditions.suit(&needs[0].1), "whoever told it is gone: nothing moves");
         conditions.tell("uplink", false, "", None).expect("told");
         assert!(conditions.suit(&needs[0].1));
@@ -268,7 +268,7 @@ mod tests {
     }
 
     #[test]
-    fn what_was_told_outlives_the_engine() {
+    fn conditions_survive_an_engine_restart() {
         let before = Conditions::default();
         before.tell("data:www", true, "behind", None).expect("told");
         before.maintain(Some(None));

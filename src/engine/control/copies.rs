@@ -4,7 +4,7 @@ use latido_api::copies::CopyReport;
 use latido_core::id::NodeId;
 use latido_core::{Bar, CopiesStatus, CopyStatus};
 
-/// Those of which something is known.
+/// The copies whose state is known.
 pub(super) fn report(status: &CopiesStatus, names: &Names) -> Vec<CopyReport> {
     let report = |(node, copy): (NodeId, &Option<CopyStatus>)| {
         let copy = copy.as_ref()?;

@@ -11,7 +11,7 @@ const BRIEF: Duration = Duration::from_secs(3);
 const BRIEF_MAX: usize = 16;
 const BRIEF_CHARACTERS: usize = 1000;
 
-/// What cannot be written or used now, in words, each with its cure. Not the engine's thread's.
+/// The current defects, each with its remedy. It takes locks, so the event loop must not use it.
 #[derive(Clone, Debug, Default)]
 pub struct Defects(Arc<Mutex<BTreeMap<&'static str, Defect>>>, Arc<Mutex<BriefDefects>>);
 
@@ -21,17 +21,17 @@ type BriefDefects = Vec<(Message, Instant)>;
 #[derive(Debug, PartialEq, Eq)]
 struct Defect {
     why: Message,
-    /// Clients are without service for it, whatever else is said to run.
+    /// It leaves clients without service, even if the groups appear to run.
     blocks: bool,
 }
 
 impl Defects {
-    /// `what` does not work, for this reason. Whether that is news.
+    /// Sets the defect named `what`. Returns whether it is new or has changed.
     pub fn add(&self, what: &'static str, why: impl Into<Message>) -> bool {
         self.put(what, Defect { why: why.into(), blocks: false })
     }
 
-    /// The same, but clients are without service for it: it is told first.
+    /// Like [`Defects::add`], for a defect that leaves clients without service. It is listed first.
     pub fn block(&self, what: &'static str, why: impl Into<Message>) -> bool {
         self.put(what, Defect { why: why.into(), blocks: true })
     }
@@ -53,22 +53,22 @@ impl Defects {
         all
     }
 
-    /// `what` works.
+    /// Clears the defect named `what`.
     pub fn remove(&self, what: &'static str) {
         self.lock().remove(what);
     }
 
-    /// All of it, but for what blocks.
+    /// The defects that do not block service.
     pub fn list(&self) -> Vec<String> {
         self.messages(false).into_iter().map(String::from).collect()
     }
 
-    /// What clients are without service for.
+    /// The defects that block service.
     pub fn blocking(&self) -> Vec<String> {
         self.messages(true).into_iter().map(String::from).collect()
     }
 
-    /// Those that block, or the others.
+    /// The blocking or the non-blocking defects.
     pub(super) fn messages(&self, blocks: bool) -> Vec<Message> {
         let (defects, brief) = (self.lock(), self.brief());
         let lasting = defects.values().filter(|it| it.blocks == blocks).map(|it| &it.why);
@@ -77,9 +77,9 @@ impl Defects {
 
     fn put(&self, what: &'static str, defect: Defect) -> bool {
         let mut defects = self.lock();
-        let news = defects.get(what) != Some(&defect);
+        let changed = defects.get(what) != Some(&defect);
         defects.insert(what, defect);
-        news
+        changed
     }
 
     fn lock(&self) -> MutexGuard<'_, BTreeMap<&'static str, Defect>> {
@@ -87,31 +87,31 @@ impl Defects {
     }
 }
 
-/// Why links could not be opened, in words. Rarely written, so a lock will do: the engine only
-/// tries it, and moves into it what the opener has written.
+/// Why links could not be opened. The event loop only uses `try_lock` and moves in texts that the
+/// opener has built, so it neither blocks nor allocates.
 #[derive(Clone, Debug, Default)]
 pub struct LinkProblems(Arc<Mutex<[Option<LinkProblem>; LINKS_MAX]>>);
 
-/// What stands in the way of a link, and what to do about it.
+/// Why a link cannot be opened.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct LinkProblem {
-    /// What stands in the way.
+    /// The cause.
     pub why: String,
-    /// What to do about it.
+    /// The remedy.
     pub cure: String,
     /// Both in one message.
     pub message: Message,
 }
 
 impl LinkProblems {
-    /// Notes a trouble, or its end. Never waits; what cannot be noted now is told by the log.
-    pub fn note(&self, link: LinkId, trouble: Option<LinkProblem>) {
-        if let Ok(mut troubles) = self.0.try_lock() {
-            troubles[link.index()] = trouble;
+    /// Sets or clears a link's problem. Does nothing if the lock is busy; the log still has it.
+    pub fn note(&self, link: LinkId, problem: Option<LinkProblem>) {
+        if let Ok(mut problems) = self.0.try_lock() {
+            problems[link.index()] = problem;
         }
     }
 
-    /// The trouble of a link.
+    /// The current problem of a link.
     pub fn of(&self, link: LinkId) -> Option<LinkProblem> {
         self.0.lock().ok()?[link.index()].clone()
     }

@@ -195,7 +195,7 @@ fn checked(request: &ControlRequest, facts: &Facts) -> Result<ControlReply, Cont
     else {
         return Err(ControlReply::no("no such check", "request the list again"));
     };
-    // The resource was restarted since: whether it works is not known yet.
+    // Ignore a result from before the resource's last restart.
     if facts.resource_board.of(place.0).get(place.1).is_none_or(|known| known.run != run) {
         return Err(ControlReply::no(
             "the check predates the resource's last start",

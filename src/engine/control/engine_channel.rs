@@ -13,9 +13,9 @@ use std::net::SocketAddr;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
-/// Requests and answers that may be under way at once; more than clients.
+/// Size of the command, reply and order queues. It exceeds the maximum number of clients.
 const QUEUE: usize = 32;
-/// Snapshots that may be under way at once.
+/// Size of the snapshot queue.
 const SNAPSHOTS: usize = 3;
 
 /// The id of commands for whose reply nobody waits.
@@ -28,36 +28,35 @@ pub struct Snapshot {
     pub at: Instant,
     /// The core's view.
     pub status: Status,
-    /// Why each link is down, as the kernel's `errno`; 0: it is not, or nobody knows.
+    /// Why each link is down, as an `errno`. 0 if it is up or the reason is unknown.
     pub link_errno: [i32; LINKS_MAX],
     /// The modem lines of the serial links that have any.
     pub lines: [Option<LinesSeen>; LINKS_MAX],
-    /// How good each path is.
+    /// The quality statistics of each path.
     pub quality: latido_node::link_stats::Qualities,
-    /// From where each node's frames come, if any come by UDP.
+    /// The source address of each node's UDP frames.
     pub sources: [Option<SocketAddr>; VOTERS_MAX],
 }
 
 /// What the server shares with the engine besides the queues.
 #[derive(Debug)]
 pub(super) struct Wakeups {
-    /// Rings the engine.
+    /// Wakes the engine.
     pub(super) engine: OwnedFd,
-    /// Rings the server.
+    /// Wakes the server.
     pub(super) server: OwnedFd,
-    /// Somebody waits for a snapshot.
+    /// A snapshot has been requested.
     pub(super) wanted: AtomicBool,
-    /// The engine was told by a signal to read the configuration again.
+    /// A signal has requested a reload.
     pub(super) reload: AtomicBool,
-    /// Another configuration waits for the next engine.
+    /// The engine must restart to apply a new configuration.
     pub(super) restart: AtomicBool,
-    /// The server's thread is to end.
+    /// The server's thread must exit.
     pub(super) end: AtomicBool,
 }
 
 pub(super) fn ring(bell: &OwnedFd) {
-    // The descriptor does not block. If its counter is full, the other side has not yet answered an
-    // earlier call, and will wake anyway.
+    // The write fails only if the counter is full, in which case the other side wakes anyway.
     let _ = rustix::io::write(bell, &1u64.to_ne_bytes());
 }
 
@@ -127,7 +126,7 @@ impl AsFd for EnginePort {
 }
 
 impl EnginePort {
-    /// Makes the descriptor unreadable again; to be called before [`EnginePort::take`].
+    /// Clears the wake-up signal. Call it before [`EnginePort::take`].
     pub fn hush(&self) {
         hush(&self.bells.engine);
     }
@@ -141,31 +140,31 @@ impl EnginePort {
         })
     }
 
-    /// Has the server log what a shutdown that begins now means for the clients.
+    /// Makes the server log how a shutdown would now affect clients.
     pub(crate) fn begin_shutdown(&self) {
         self.bells.wanted.store(true, Ordering::Release);
     }
 
     /// Hands the core's reply to whoever gave the command.
     pub fn answer(&mut self, id: u32, reply: Reply) {
-        // There are fewer clients than places, and each has one command under way.
+        // Cannot overflow: each client has at most one pending command.
         let _ = self.replies.enqueue((id, reply));
         ring(&self.bells.server);
     }
 
-    /// Has the server carry out an order for all nodes.
+    /// Passes a cluster-wide order to the server.
     pub fn obey(&mut self, order: ClusterOrder) {
-        // People give them: there is room.
+        // These orders come from administrators, too rarely to fill the queue.
         let _ = self.orders.enqueue(order);
         ring(&self.bells.server);
     }
 
-    /// Whether the engine is to end, so that the next one takes up another configuration.
+    /// Whether the engine must restart to apply a new configuration.
     pub fn restarts(&self) -> bool {
         self.bells.restart.load(Ordering::Acquire)
     }
 
-    /// Whether somebody waits for a snapshot.
+    /// Whether a snapshot has been requested.
     pub fn wanted(&self) -> bool {
         self.bells.wanted.load(Ordering::Acquire)
     }
@@ -180,7 +179,7 @@ impl EnginePort {
         }
     }
 
-    /// Has the configuration read again, on the server's thread (after SIGHUP).
+    /// Asks the server's thread to reload the configuration, after SIGHUP.
     pub fn ask_reload(&self) {
         self.bells.reload.store(true, Ordering::Release);
         ring(&self.bells.server);

@@ -1,5 +1,5 @@
-//! The server's data besides the engine's snapshots: the configuration's part of a report, and what
-//! other threads note while the daemon runs.
+//! The inputs for reports besides the engine's snapshots: the configuration, and state shared with
+//! other threads.
 use super::safety::{Basis, GateCoverage};
 use super::{
     CompanionReports, Conditions, CopySender, Defects, LinkProblems, OtherFiles, checks, own_links,
@@ -20,33 +20,33 @@ use latido_platform::gate::Ungated;
 use latido_platform::health::Unfit;
 use latido_platform::watchdog;
 
-/// What does not change while the daemon runs, except by a reload.
+/// Settings that are fixed until a reload, and handles to shared state.
 #[derive(Clone, Debug, Default)]
 pub struct Facts {
     /// Names of nodes, links and groups.
     pub names: Names,
-    /// For each link: its interface, and what it needs of it.
+    /// The interface or port of each link.
     pub cards: Vec<Option<own_links::LinkInterface>>,
     /// For each link with a vote-only key, its witness.
     pub link_witnesses: [Option<NodeId>; LINKS_MAX],
     /// Where the configuration was read.
     pub source: String,
-    /// Digest of what must be the same on all nodes, in hexadecimal.
+    /// Digest of the settings that must match on all nodes, in hexadecimal.
     pub digest: String,
-    /// False: frames are not sealed with a secret, so anybody on a link can forge them.
+    /// Whether frames are authenticated with a secret key. If not, anybody on a link can forge
+    /// them.
     pub authenticated: bool,
     /// The quorum rule.
     pub rule: StateWord<Rule>,
-    /// What the judgement rests on whether two nodes can own one group.
+    /// The static inputs of the safety verdict.
     pub basis: Basis,
     /// The resources of each group: name and kind.
     pub resources: Vec<Vec<ResourceReport>>,
     /// The nodes of each group, best first.
     pub prefer: Vec<Vec<String>>,
-    /// The part of the time in which each group is to be served.
+    /// The availability objective of each group, as a fraction.
     pub objectives: Vec<Option<f64>>,
-    /// For each group: the time within which it starts elsewhere after a power cut of its owner
-    /// ([`takeovers`]).
+    /// Each group's worst-case takeover time; see [`takeovers`].
     pub takeovers: Vec<std::time::Duration>,
     /// How the engine is scheduled.
     pub realtime: Realtime,
@@ -62,43 +62,43 @@ pub struct Facts {
     pub node: String,
     /// The devices that fence the other nodes.
     pub fences: devices::FenceStatus,
-    /// The references.
+    /// The state of the reference hosts.
     pub references: reachability::ReferenceStatus,
     /// The configuration is Heartbeat's.
     pub heartbeat: bool,
-    /// The times in force.
+    /// The active timing settings.
     pub times: latido_api::link_stats::CurrentTiming,
-    /// What the heartbeats have shown.
+    /// Statistics of the received heartbeats.
     pub gaps: latido_node::link_stats::QualityReader,
     /// Why the peers fell silent.
     pub inquests: reachability::Diagnoses,
     /// The watchdog.
     pub watchdog: watchdog::WatchdogStatus,
-    /// Why this machine is not fit.
+    /// Why this machine is unhealthy.
     pub unfit: Unfit,
-    /// What is told of this node from outside.
+    /// This node's conditions and maintenance mode.
     pub conditions: Conditions,
     /// The groups, and the conditions that each needs.
     pub needs: Vec<(String, Vec<String>)>,
     /// The tracked checks of this node.
     pub tracked: Vec<latido_config::TrackedCheck>,
-    /// What is known of each resource here.
+    /// The local state of each resource.
     pub resource_board: latido_resource::ResourceTable,
     /// What would make a takeover fail here, and the other observations about the groups.
     pub obstacles: crate::observations::Observations,
-    /// Where what people want of a resource goes.
+    /// The channel for commands to the resource workers.
     pub orders: Option<latido_resource::Orders>,
-    /// What is asked of resources while they run here.
+    /// The health checks of the resources.
     pub checks: Vec<PlacedCheck>,
-    /// What cannot be written or used here.
+    /// Local defects, such as an unwritable state file.
     pub defects: Defects,
-    /// This configuration in words, as it is sent to nodes whose file differs.
+    /// An outline of this configuration, which is sent to nodes whose file differs.
     pub file: String,
-    /// What those nodes have sent of theirs.
+    /// The outlines received from those nodes.
     pub files: OtherFiles,
-    /// From where the frames of another cluster come that has our name.
+    /// The sender of frames from another cluster with our name.
     pub copy: CopySender,
-    /// What the companions `sync` and `uplink` tell.
+    /// The latest reports of the companions.
     pub told: CompanionReports,
     /// The load balancer, if it is configured.
     pub balancer: Option<std::sync::Arc<latido_resource::balance::Balancer>>,
@@ -113,25 +113,25 @@ fn link_witnesses(config: &NodeConfig) -> [Option<NodeId>; LINKS_MAX] {
     })
 }
 
-/// What is known of the lease gate.
+/// The state of the lease gate.
 #[derive(Clone, Debug, Default)]
 pub enum GateFact {
     /// No group has an address.
     #[default]
     Unneeded,
-    /// There is none, for this reason.
+    /// The gate is unavailable, for this reason.
     Off(String),
-    /// It is there.
+    /// The gate is active.
     On {
-        /// Except on these interfaces; kept up to date.
+        /// The interfaces that it currently does not cover.
         ungated: Ungated,
-        /// Nor on the interfaces of these addresses.
+        /// The addresses that it cannot cover.
         outside: Vec<String>,
     },
 }
 
 impl GateFact {
-    /// The places that it does not guard at this moment.
+    /// The interfaces and addresses that it currently does not cover.
     fn gaps(&self, messages: &MessageTable) -> Vec<Message> {
         match self {
             GateFact::Unneeded | GateFact::Off(_) => Vec::new(),
@@ -143,7 +143,6 @@ impl GateFact {
         }
     }
 
-    /// What it guards at this moment.
     pub(super) fn stands(&self, messages: &mut MessageTable) -> GateCoverage {
         match self {
             GateFact::Unneeded => GateCoverage::Unneeded,
@@ -179,7 +178,7 @@ impl Facts {
         self.tracked.iter().find(|check| check.condition == condition)
     }
 
-    /// What a configuration says. `silencer`: by what the leases are counted here.
+    /// The facts of a configuration. `silencer` is the mechanism that the leases are based on.
     pub fn of(
         config: &impl ToNodeConfig,
         silencer: Silencer,

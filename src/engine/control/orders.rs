@@ -49,7 +49,8 @@ pub(super) struct OpenOrders {
 }
 
 impl OpenOrders {
-    /// Takes a request for the core. False: it is no order about groups, so send it as it is.
+    /// Starts tracking an order about groups. Returns false for other requests, which the caller
+    /// sends to the core directly.
     pub(super) fn begin(&mut self, id: u32, request: &ControlRequest, command: Command) -> bool {
         if request.command == Order::Force {
             self.forced = Some((request.groups.clone(), clock::now() + FORCED));
@@ -101,7 +102,7 @@ impl OpenOrders {
         is_due
     }
 
-    /// Takes the core's reply to a command.
+    /// Handles the core's reply to a command.
     pub(super) fn replied(&mut self, id: u32, reply: Reply, facts: &Facts) -> Vec<OrderAction> {
         let sent = self.open.extract_if(.., |order| order.id == id).next();
         let (request, before) = match (sent, reply) {
@@ -142,7 +143,7 @@ impl OpenOrders {
         actions
     }
 
-    /// Takes a report of the engine's state at that time.
+    /// Advances all orders, using a report taken at `at`.
     pub(super) fn look(&mut self, report: &Report, at: Instant, facts: &Facts) -> Vec<OrderAction> {
         let (mut actions, forced) = (Vec::new(), &mut self.forced);
         self.open.retain_mut(|OpenOrder { id, request, stage }| match stage {

@@ -133,7 +133,7 @@ fn trial(snapshot: &Snapshot, facts: &Facts) -> Option<TrialReport> {
 
 fn maintenance(snapshot: &Snapshot, facts: &Facts) -> Option<MaintenanceReport> {
     let left = facts.conditions.maintained(snapshot.at)?.micros() / 1_000_000;
-    // Nobody has said when it ends.
+    // Such a long time means that there is no limit.
     Some(MaintenanceReport { left_s: (left < 400 * 86_400).then_some(left) })
 }
 
@@ -157,7 +157,7 @@ fn own_link(
     let mut peers = snapshot.status.nodes.iter();
     let mut up = snapshot.status.links_up.contains(link);
     let card = facts.cards.get(link.index()).and_then(Option::as_ref);
-    // Over what carries frames both ways nothing stands in the way.
+    // Look for obstacles only if the link does not work in both directions.
     let asked = card.filter(|_| !up || !peers.any(|node| works(&node.links[link.index()])));
     let obstacle = asked.and_then(own_links::LinkInterface::obstacle);
     up &= obstacle.is_none();
@@ -171,7 +171,7 @@ fn own_link(
     LinkReport { name: facts.names.link(link).to_owned(), up, error, direct, modem }
 }
 
-/// When a namesake was last heard.
+/// When another machine last used this node's name, if that was within the last hour.
 fn namesake(snapshot: &Snapshot) -> Option<String> {
     let last = snapshot.status.namesake?;
     let lately = snapshot.at.since(last) < Duration::from_millis(3_600_000);
@@ -195,7 +195,7 @@ fn node_report(
     NodeReport {
         name: facts.names.node(node).to_owned(),
         state: match known.state {
-            // It was heard, and what has started there since does not hear us.
+            // The node has restarted, and no longer hears us.
             NodeState::Dead if known.deaf => NodeState::Seen,
             state => state,
         }
@@ -226,7 +226,7 @@ fn node_report(
     }
 }
 
-/// `192.168.0.11`, or `fe80::1%2` where the interface belongs to it.
+/// `192.168.0.11`, or `fe80::1%2` for a scoped address.
 fn address(source: SocketAddr) -> String {
     match (source.ip().to_canonical(), source) {
         (IpAddr::V6(ip), SocketAddr::V6(whole)) if whole.scope_id() > 0 => {
@@ -305,7 +305,7 @@ fn group_report(
 }
 
 fn counters(counters: Counters) -> CounterReport {
-    // Named one by one: a new counter must not be forgotten here.
+    // No `..`, so that a new counter causes a compile error here.
     let Counters {
         sent,
         fresh,

@@ -104,7 +104,7 @@ fn describe(
             let all =
                 facts.tracked.iter().filter(|it| it.groups.iter().any(|it| it.0 == id.index()));
             let all: Vec<&str> = all.map(|it| it.condition.as_str()).collect();
-            // Of another node it is only known that one of them fails.
+            // A peer reports only that some check fails, not which.
             let fails = |name: &&str| all.len() == 1 || facts.conditions.is_bad(name) == Some(true);
             let checks: Vec<&str> = all.iter().copied().filter(fails).collect();
             let checks = (!checks.is_empty()).then_some(checks);
@@ -150,7 +150,7 @@ fn names(nodes: NodeSet, facts: &Facts) -> Vec<String> {
     nodes.iter().map(|node| facts.names.node(node).to_owned()).collect()
 }
 
-/// What is worth knowing about a group, although it may serve its clients.
+/// Warnings about a group that may still be serving its clients.
 fn warnings(id: GroupId, known: &GroupStatus, facts: &Facts) -> Vec<Message> {
     let GroupHealth { replacements, unconfirmed_by, reason, .. } = known.health;
     let group = facts.names.group(id);

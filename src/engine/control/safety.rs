@@ -1,8 +1,7 @@
-//! The safety verdict: whether two nodes can never own one group at once, judged here and nowhere
-//! else.
+//! The safety verdict: whether the cluster rules out two owners of one group.
 //!
-//! What is not known counts against it. A node judges its own gate, clock and files; of the others
-//! it knows what their frames say, and `latido status` there says the rest.
+//! Anything unknown counts as unsafe. A node can assess only its own gate, clock and files, and
+//! what its peers' frames show. `latido status` on each peer covers the rest.
 use latido_config::lease::{KERNEL_LIFETIME, Silencer};
 use latido_config::{StopFailure, ToNodeConfig, format_duration};
 use latido_core::Rule;
@@ -11,31 +10,29 @@ use latido_messages::{Message, MessageTable, msg};
 use latido_node::fence::{DeviceState, Test};
 use latido_platform::slew::Slew;
 
-/// How wrong a clock may run, in parts per million; the lease allows for it.
+/// The clock rate error that the leases tolerate, in parts per million.
 const SLEW_MAX_PPM: u64 = 10_000;
 
-/// What is configured, and what was found when the engine started.
+/// The inputs of the verdict that are fixed when the engine starts.
 #[derive(Clone, Debug)]
 pub struct Basis {
-    /// Who may own a group.
+    /// The quorum rule.
     pub rule: Rule,
-    /// By what the leases are counted.
+    /// The mechanism that the leases are based on.
     pub silencer: Silencer,
-    /// Frames are sealed.
+    /// Frames are authenticated.
     pub sealed: bool,
-    /// What cannot be stopped is given away all the same.
+    /// A group is released even if it fails to stop.
     pub releases: bool,
     /// Some group has an address.
     pub addresses: bool,
-    /// The names of all other resources (services, scripts): the kernel cannot silence them, and
-    /// they do not end by themselves.
+    /// The resources that outlive the daemon, such as services. The kernel cannot silence them.
     pub others: Vec<String>,
-    /// The engine pets a watchdog that resets this machine when it no longer does.
+    /// A watchdog resets this machine if the engine hangs.
     pub watchdog: bool,
-    /// Under `majority`: every node has a fence device, and these resources are not started
-    /// elsewhere before the silent node was switched off.
+    /// Under `majority`: every node has a fence device, and is powered off before `others` move.
     pub cycled: bool,
-    /// Fence devices whose word proves nothing, and why.
+    /// Fence devices whose confirmation does not prove that a node is off, each with the reason.
     pub hollow: Vec<(String, &'static str)>,
     /// The messages of `hollow`.
     pub messages: MessageTable,
@@ -59,7 +56,7 @@ impl Default for Basis {
 }
 
 impl Basis {
-    /// What a configuration says, and by what the leases are counted.
+    /// The basis for a configuration.
     pub fn of(config: &impl ToNodeConfig, silencer: Silencer) -> Basis {
         let config = &*config.to_node_config();
         let resources = || config.groups.iter().flat_map(|group| &group.resources);
@@ -84,7 +81,7 @@ impl Basis {
         }
     }
 
-    /// The judgement if everything works that is configured. `gate`: as far as it was tried.
+    /// The verdict if everything works as configured, given this coverage of the gate.
     pub fn as_configured(&self, config: &impl ToNodeConfig, gate: GateCoverage) -> Judgement {
         let config = &*config.to_node_config();
         // The judgement is made as if this were the first node; any other gives the same result.
@@ -122,16 +119,16 @@ impl Basis {
     }
 }
 
-/// Where the lease gate stands.
+/// The interfaces that the lease gate covers.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum GateCoverage {
     /// No group has an address.
     Unneeded,
-    /// On every interface that it can be needed on.
+    /// All that may need it.
     Everywhere,
-    /// Not on these.
+    /// All except these.
     Gaps(Vec<String>),
-    /// Nowhere, for this reason.
+    /// None, for this reason.
     Missing(String),
 }
 
@@ -140,7 +137,7 @@ pub enum GateCoverage {
 pub struct VoterFacts {
     /// Its name.
     pub name: String,
-    /// It owns nothing.
+    /// Whether it is a witness.
     pub witness: bool,
     /// Whether it is heard.
     pub state: NodeState,
@@ -148,14 +145,14 @@ pub struct VoterFacts {
     pub differs: bool,
     /// It has another list of voters.
     pub other_voters: bool,
-    /// What stands against its name and its device.
+    /// Reasons to distrust its name or fence device.
     pub doubts: Doubts,
 }
 
 /// Signs that a node's name or its fence device cannot be trusted.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Doubts {
-    /// Its device has said that it was off when it was not.
+    /// Its fence device reported it as off while it was running.
     pub lied: bool,
     /// It hears another machine in our place.
     pub elsewhere: bool,
@@ -163,7 +160,7 @@ pub struct Doubts {
     pub twins: bool,
 }
 
-/// What can switch off another node's power.
+/// The fence devices of a peer.
 #[derive(Clone, Debug)]
 pub struct Power {
     /// The node.
@@ -172,43 +169,43 @@ pub struct Power {
     pub devices: Vec<DeviceState>,
 }
 
-/// Everything that the judgement rests on.
+/// All inputs of the verdict.
 #[derive(Clone, Debug)]
 pub struct Evidence<'a> {
     /// What is configured.
     pub basis: &'a Basis,
-    /// Where the lease gate stands now.
+    /// The current coverage of the lease gate.
     pub gate: GateCoverage,
-    /// How wrong this machine's clock runs now; or why that is not known.
+    /// The current rate error of this machine's clock, or why it is unknown.
     pub slew: Result<Slew, String>,
     /// All voters but this node.
     pub voters: Vec<VoterFacts>,
-    /// What can switch off the other nodes' power.
+    /// The fence devices of the peers.
     pub power: Vec<Power>,
-    /// Every voter was heard showing this list of voters.
+    /// Every voter has announced this voter list.
     pub in_force: bool,
-    /// What must not be forgotten could not be written down.
+    /// State that must survive a restart could not be saved.
     pub unsaved: bool,
     /// The messages of `gate`.
     pub messages: MessageTable,
 }
 
-/// Whether two nodes can never own one group at once.
+/// The safety verdict.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Judgement {
-    /// They cannot.
+    /// Two nodes can never own one group at once.
     pub safe: bool,
     /// Why, or why not: one sentence.
     pub why: String,
-    /// Everything that stands against it, most important first, each with its cure.
+    /// All reasons for an unsafe verdict with their remedies, most important first.
     pub warnings: Vec<String>,
-    /// Those of them that ask for somebody now.
+    /// The warnings that need immediate attention.
     pub urgent: Vec<String>,
     /// The messages of these texts.
     pub messages: MessageTable,
 }
 
-/// What stands against it.
+/// A reason for an unsafe verdict.
 struct SafetyIssue {
     what: Message,
     fix: Message,
@@ -225,7 +222,7 @@ impl SafetyIssue {
     }
 }
 
-/// The judgement.
+/// Computes the verdict.
 pub fn judge(evidence: &Evidence<'_>) -> Judgement {
     let basis = evidence.basis;
     let mut reasons = names(evidence);
@@ -273,7 +270,7 @@ fn judgement(reasons: Vec<SafetyIssue>, why: Message) -> Judgement {
     Judgement { safe: reasons.is_empty(), why, warnings, urgent, messages }
 }
 
-/// At least three, all heard, lists agreed.
+/// Requires at least three voters, all alive and with the same voter list.
 fn voters(evidence: &Evidence<'_>) -> Vec<SafetyIssue> {
     let mut reasons = Vec::new();
     let all = evidence.voters.len() + 1;
@@ -305,7 +302,7 @@ fn voters(evidence: &Evidence<'_>) -> Vec<SafetyIssue> {
     reasons
 }
 
-/// Two machines of one name, and a device that has lied.
+/// Reports duplicate node names, and false confirmations by fence devices.
 fn names(evidence: &Evidence<'_>) -> Vec<SafetyIssue> {
     let mut reasons = Vec::new();
     for voter in &evidence.voters {
@@ -340,7 +337,7 @@ fn unheard(voter: &VoterFacts) -> Message {
     }
 }
 
-/// Something that can switch off each other node, and was found to work.
+/// Requires a fence device that has passed its test for each peer.
 fn power(evidence: &Evidence<'_>) -> Vec<SafetyIssue> {
     let mut reasons = Vec::new();
     for (device, what) in &evidence.basis.hollow {
@@ -391,7 +388,7 @@ fn memory(evidence: &Evidence<'_>) -> Option<SafetyIssue> {
 
 fn addresses(evidence: &Evidence<'_>) -> Option<SafetyIssue> {
     let basis = evidence.basis;
-    // Under `fencing` a node that does not fall silent is switched off, or nobody takes over.
+    // `fencing` does not rely on the gate: the old owner is powered off before a takeover.
     let matters = basis.rule == Rule::Majority && basis.silencer == Silencer::Gate;
     if !basis.addresses || !matters {
         return None;
@@ -419,7 +416,7 @@ fn addresses(evidence: &Evidence<'_>) -> Option<SafetyIssue> {
     }
 }
 
-/// What is neither silenced by the kernel nor ends by itself.
+/// Reports resources that might keep running after their lease.
 fn services(basis: &Basis) -> Vec<SafetyIssue> {
     let mut reasons = Vec::new();
     let Some(first) = basis.others.first() else { return reasons };

@@ -4,7 +4,7 @@ use latido_api::watchdog::WatchdogReport;
 use latido_messages::msg;
 use latido_platform::watchdog::WatchdogStatus;
 
-/// Begins or ends the test: nobody pets the watchdog any more, or again.
+/// Starts the test by no longer feeding the watchdog, or cancels it.
 pub(super) fn test(board: &WatchdogStatus, begin: bool, sure: bool) -> ControlReply {
     let report = WatchdogReport::of(board);
     let Some(line) = report.summary(&board.fact().messages).filter(|_| report.bound_ms.is_some())

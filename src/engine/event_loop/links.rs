@@ -1,4 +1,4 @@
-//! The loop's handling of its links: frames come and go, ports are opened and lost.
+//! The loop's link handling: receiving and sending frames, and opening and closing ports.
 use super::Engine;
 use crate::control::LinkProblem;
 use latido_core::id::{LinkId, LinkSet};
@@ -14,7 +14,7 @@ use latido_node::run_dir::MemoryFile;
 const FRAMES_PER_TURN: usize = 64;
 
 impl Engine {
-    /// Gives the core what has come on a link.
+    /// Passes a link's pending input to the core.
     pub(super) fn read_link(&mut self, link: LinkId, memory: &mut MemoryFile) {
         for _ in 0..FRAMES_PER_TURN {
             match self.parts.ports.receive(link, &mut self.received) {
@@ -112,7 +112,6 @@ impl Engine {
     }
 }
 
-/// The kernel's number for why a link was lost.
 fn errno(loss: LossCause) -> i32 {
     match loss {
         LossCause::Interface => rustix::io::Errno::NODEV.raw_os_error(),

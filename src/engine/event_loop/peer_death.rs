@@ -11,27 +11,27 @@ impl Engine {
         let serial = self.parts.ports.get(link).filter(|port| port.is_serial());
         let Some(damaged) = serial.map(|port| port.tally().damaged) else { return };
         let (before, at) = &mut self.noise[link.index()];
-        // Less than before: the port was opened anew.
+        // The counter restarts when the port is reopened.
         if damaged > std::mem::replace(before, damaged) {
             *at = Some(self.now);
         }
     }
 
-    /// People will ask why.
+    /// Starts the diagnosis of a peer that has fallen silent.
     pub(super) fn note_death(&self, event: Event) {
         let dead = self.parts.dead;
         let (node, silence, again) = match event {
-            // One that was never heard has been silent for no time that is known.
+            // A peer that was never heard has no measured silence.
             Event::NodeDead(node, Duration::ZERO) => (node, dead, false),
-            // Whoever does not answer counts as dead before `dead` is over.
+            // A peer may be declared dead before `dead` has elapsed.
             Event::NodeDead(node, silence) => (node, silence.min(dead), false),
-            // It answers now; what was found out when it fell silent may be over.
+            // The peer responds now, so the earlier diagnosis may be outdated.
             Event::HeldBack(_, node, Doubt::Answers) => (node, dead, true),
             _ => return,
         };
         if !self.parts.cluster.is_renamed(node) {
-            // Only what came in the second half of the silence counts. What came before may have
-            // been under way when the peer fell silent, and says nothing.
+            // Use only the second half of the silence. Earlier data may have been in transit when
+            // the peer failed.
             let lately = silence.ratio(1, 2);
             let noisy = |link: &LinkId| {
                 self.noise[link.index()].1.is_some_and(|at| self.now.since(at) < lately)

@@ -1,29 +1,27 @@
-//! The end of an engine that another one follows, with another configuration: until that one
-//! speaks, the peers hear nothing.
+//! The timing of an engine restart for a reload, during which the peers get no heartbeats.
 use super::Engine;
 use crate::EXIT_AGAIN;
 use latido_core::time::{Duration, Instant};
 
-/// So long at most it is waited for a heartbeat.
-const SOON: Duration = Duration::from_millis(100);
+/// Maximum wait for the next heartbeat before exiting.
+const HEARTBEAT_WAIT: Duration = Duration::from_millis(100);
 
-/// When to leave.
 #[derive(Clone, Copy, Debug, Default)]
 pub(super) struct ExitTimer {
-    /// At the latest; `None`: it is not wanted.
+    /// The deadline for the exit, or `None` if no restart was requested.
     latest: Option<Instant>,
-    /// When the last frame left.
+    /// When the last frame was sent.
     pub(super) sent: Instant,
 }
 
 impl ExitTimer {
-    /// Another engine is to follow.
+    /// Requests a restart.
     pub(super) fn wish(&mut self, now: Instant, interval: Duration) {
-        self.latest.get_or_insert(now + interval.min(SOON));
+        self.latest.get_or_insert(now + interval.min(HEARTBEAT_WAIT));
     }
 
-    /// The exit code, if it is time: right after a heartbeat, so that the next engine has the
-    /// longest time until it is missed.
+    /// The exit code, once the restart is due. Exiting right after a heartbeat gives the next
+    /// engine the most time before the peers miss it.
     pub(super) fn exit(&self, now: Instant) -> Option<u8> {
         let due = self.latest.is_some_and(|latest| self.sent == now || now >= latest);
         due.then_some(EXIT_AGAIN)
@@ -31,7 +29,7 @@ impl ExitTimer {
 }
 
 impl Engine {
-    /// Ends what would go on without us.
+    /// Aborts resource actions that would outlive this engine.
     pub(crate) fn cut_off(&self) {
         self.parts.resources.cut_off();
     }

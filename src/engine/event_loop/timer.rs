@@ -5,7 +5,7 @@ use latido_node::logging::Notice;
 use rustix::time::{Itimerspec, TimerfdTimerFlags, Timespec, timerfd_settime};
 
 impl Engine {
-    /// Tells when the engine woke much too late.
+    /// Logs a wake-up that came much too late.
     pub(super) fn note_lateness(&mut self) {
         let late = self.now.since(self.armed);
         if late > Duration::from_millis(10) && late > self.parts.interval {
@@ -17,7 +17,7 @@ impl Engine {
     pub(super) fn arm(&mut self) {
         let mut at = self.parts.cluster.deadline().at;
         if self.parts.notify.watchdog_interval().is_some() && !self.parts.watchdog.is_manager() {
-            // Between slow heartbeats the loop lives, too, and has to say so.
+            // Feed the service manager's watchdog even if heartbeats are infrequent.
             at = at.min(self.next_pet);
         }
         if at == self.armed && at > self.now {
