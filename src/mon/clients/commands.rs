@@ -337,7 +337,8 @@ mod tests {
                 site.second(&|_, _, _, _| (1, format!("220 {output}\n520 {output}")));
                 let (scheduler, now) = (site.schedulers[0].as_mut().expect("it is on"), site.now);
                 for rest in (1..=5).map(|end| line[1..end].join(" ")) {
-                    let data = session.run_on_scheduler(scheduler, (line[0], &rest), &now).unwrap_or_default();
+                    let reply = session.run_on_scheduler(scheduler, (line[0], &rest), &now);
+                    let data = reply.unwrap_or_default();
                     let is_end = |line: &str| line.starts_with("220 ") || line.starts_with("520 ");
                     prop_assert!(!data.lines().any(is_end));
                 }

@@ -101,5 +101,7 @@ fn server(
 }
 
 fn omitted(count: usize, language: Language) -> Markup {
-    html! { @if count > 0 { p.soft { (render_message(&msg!(page_balance_omitted, count), language)) } } }
+    html! {
+        @if count > 0 { p.soft { (render_message(&msg!(page_balance_omitted, count), language)) } }
+    }
 }

@@ -57,7 +57,9 @@ fn parts(view: &View, language: Language, serving: &GroupView, number: usize) ->
             p.soft { (summary(view, language, serving)) }
         }
         @if !serving.why.is_empty() { p { (render_message(&serving.why, language)) } }
-        @for why in placement::explanations(serving.group) { p.soft { (render_message(&why, language)) } }
+        @for why in placement::explanations(serving.group) {
+            p.soft { (render_message(&why, language)) }
+        }
         @if all().any(|one| troubled(&one)) {
             ul.parts { @for one in all().filter(troubled) {
                 (trouble(view, language, serving, one))
