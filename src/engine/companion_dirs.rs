@@ -75,7 +75,7 @@ fn chown_contents(dir: BorrowedFd<'_>, (uid, gid): (Uid, Gid), depth: usize) -> 
 #[cfg(test)]
 mod tests {
     mod as_root {
-        use super::super::*;
+        use crate::companion_dirs::*;
         use latido_testing::TempDir;
 
         #[test]

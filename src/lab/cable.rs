@@ -387,7 +387,7 @@ mod tests {
     /// Reads until `length` bytes have come.
     fn read(file: &mut File, length: usize) -> Vec<u8> {
         let mut all = Vec::new();
-        let _ = super::super::wait::until(Duration::from_secs(5), "bytes", || {
+        let _ = crate::wait::until(Duration::from_secs(5), "bytes", || {
             let mut buffer = [0; 4096];
             if let Ok(length) = file.read(&mut buffer) {
                 all.extend_from_slice(&buffer[..length]);
@@ -454,15 +454,14 @@ mod tests {
         let (mut one, mut two) = (fixture.open(CableEnd::First), fixture.open(CableEnd::Second));
         fixture.cable.unplug(CableEnd::First);
         assert!(!fixture.cable.path(CableEnd::First).exists());
-        let gone = super::super::wait::until(
-            Duration::from_secs(5),
-            "the end of the device",
-            || match one.read(&mut [0; 8]) {
-                Ok(0) => Some(()),
-                Err(why) if why.raw_os_error() == Some(5) => Some(()),
-                _ => None,
-            },
-        );
+        let gone =
+            crate::wait::until(Duration::from_secs(5), "the end of the device", || {
+                match one.read(&mut [0; 8]) {
+                    Ok(0) => Some(()),
+                    Err(why) if why.raw_os_error() == Some(5) => Some(()),
+                    _ => None,
+                }
+            });
         gone.unwrap();
         fixture.cable.plug(CableEnd::First).unwrap();
         let mut one = fixture.open(CableEnd::First);
@@ -474,7 +473,7 @@ mod tests {
     fn a_sender_faster_than_the_line_has_to_wait() {
         let fixture = Fixture::new(Some(1200));
         let (mut one, _two) = (fixture.open(CableEnd::First), fixture.open(CableEnd::Second));
-        let full = super::super::wait::until(Duration::from_secs(5), "a full line", || {
+        let full = crate::wait::until(Duration::from_secs(5), "a full line", || {
             one.write(&[0; 1024]).err().map(|why| why.kind())
         });
         assert_eq!(full.unwrap(), std::io::ErrorKind::WouldBlock);

@@ -120,7 +120,7 @@ mod tests {
         let pid = i32::try_from(child.id()).unwrap();
         let me = i32::try_from(std::process::id()).unwrap();
         // The child shows its parent's command line until it calls exec.
-        let found = super::super::wait::until(Duration::from_secs(5), "sleep to show", || {
+        let found = crate::wait::until(Duration::from_secs(5), "sleep to show", || {
             descendants(me).into_iter().find(|one| one.pid == pid && one.command == ["sleep", "60"])
         });
         child.kill().unwrap();

@@ -261,7 +261,7 @@ fn is_private_group(path: &Path, gid: u32) -> bool {
 #[cfg(test)]
 mod tests {
     mod as_root {
-        use super::super::*;
+        use crate::permissions::*;
         use crate::process::{printed_by, spawn};
         use latido_testing::{TempDir, write_script};
         use std::time::Duration;

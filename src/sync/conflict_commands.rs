@@ -246,8 +246,8 @@ fn make_parents(batch: &Path, parent: &Path) -> io::Result<()> {
 
 #[cfg(test)]
 mod as_root {
-    use super::super::conflict_store::stamp;
     use super::*;
+    use crate::conflict_store::stamp;
     use latido_testing::TempDir;
     use std::time::{SystemTime, UNIX_EPOCH};
 

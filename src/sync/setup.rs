@@ -326,8 +326,8 @@ fn read_line(mut stream: &TcpStream, end: Instant) -> io::Result<String> {
 
 #[cfg(test)]
 mod tests {
-    use super::super::known_versions::{KnownVersions, place_of};
     use super::*;
+    use crate::known_versions::{KnownVersions, place_of};
     use latido_config::FileSync;
     use latido_testing::TempDir;
     use std::net::TcpListener;

@@ -309,7 +309,7 @@ mod tests {
     fn records_and_their_numbering_survive_a_restart() {
         let temp = TempDir::new();
         let dir = temp.path("state");
-        let place = super::super::place(&dir, "a/b", "pi");
+        let place = crate::history::place(&dir, "a/b", "pi");
         let journal = start(&place);
         assert_eq!(journal.last(), 0);
         let listener = journal.listen().expect("a descriptor");
@@ -322,8 +322,8 @@ mod tests {
         wait_readable(&[Some(listener.as_fd())], Some(Duration::from_secs(20)));
         journal.note(Record::new("ending", "notice", "text"));
         journal.finish(Duration::from_secs(20));
-        assert_eq!(super::super::places(&dir), std::slice::from_ref(&place));
-        let all = super::super::read(&place);
+        assert_eq!(crate::history::places(&dir), std::slice::from_ref(&place));
+        let all = crate::history::read(&place);
         assert_eq!(all.iter().map(|one| one.number).collect::<Vec<_>>(), Vec::from_iter(1..=151));
         assert!(all.iter().all(|one| one.node == "pi" && one.time > 1.7e9 && one.boot.len() == 8));
 
@@ -372,6 +372,6 @@ mod tests {
         assert!(writer.due() > Some(Duration::ZERO), "it would keep a CPU busy");
         std::fs::remove_file(&obstacle).expect("removed");
         writer.write();
-        assert_eq!((super::super::read(&place).len(), writer.due()), (1, None));
+        assert_eq!((crate::history::read(&place).len(), writer.due()), (1, None));
     }
 }

@@ -60,8 +60,8 @@ fn is_before(a: &Record, b: &Record) -> bool {
 
 #[cfg(test)]
 mod tests {
-    use super::super::RecordTerm;
     use super::*;
+    use crate::history::RecordTerm;
 
     fn of(node: &str, number: u64, time: f64, count: u32) -> Record {
         let term = Some(RecordTerm { count, node: node.to_owned() });

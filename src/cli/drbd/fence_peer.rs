@@ -17,7 +17,7 @@ const ANSWER_MAX: u64 = 4096;
 
 /// The same arguments as Heartbeat's `drbd-peer-outdater`.
 #[derive(clap::Args, Clone, Debug, Default)]
-pub(in super::super) struct FencePeerArgs {
+pub(in crate::cli) struct FencePeerArgs {
     /// The DRBD resource [default: from DRBD's environment variables].
     #[arg(short, long, value_name = "NAME")]
     resource: Option<String>,
@@ -30,7 +30,7 @@ pub(in super::super) struct FencePeerArgs {
 }
 
 /// The exit code for DRBD, and the reason.
-pub(in super::super) fn run(args: &FencePeerArgs, runtime: &Path) -> (u8, String) {
+pub(in crate::cli) fn run(args: &FencePeerArgs, runtime: &Path) -> (u8, String) {
     let variable = |name: &str| std::env::var(name).ok().filter(|value| !value.is_empty());
     let resource = args.resource.clone().or_else(|| variable("DRBD_RESOURCE"));
     let Some(resource) = resource.filter(|name| name.split_whitespace().eq([name.as_str()])) else {
@@ -81,7 +81,7 @@ fn ask(mut stream: UnixStream, line: &str, end: Instant) -> io::Result<(u8, Stri
 }
 
 /// Entry point when invoked as Heartbeat's `drbd-peer-outdater`; parses the command line.
-pub(in super::super) fn as_outdater(words: &[String], runtime: &Path) -> (u8, String) {
+pub(in crate::cli) fn as_outdater(words: &[String], runtime: &Path) -> (u8, String) {
     #[derive(clap::Parser)]
     #[command(name = "drbd-peer-outdater", no_binary_name = true)]
     struct Outdater {

@@ -1,6 +1,6 @@
 //! `latido events`: the event history, with causes and durations.
-use super::super::command::{CommandError, conclude};
 use super::{HistoryArgs, LoadedHistory, now};
+use crate::cli::command::{CommandError, conclude};
 use latido_api::history::{HEALTH_EVENT, Record};
 use latido_api::{Order, span_message};
 use latido_config::parse_duration;
@@ -55,8 +55,8 @@ fn long_time(text: &str) -> Result<Duration, String> {
 
 pub(in crate::cli) fn run(args: &EventsArgs) -> ExitCode {
     match show(args) {
-        Ok(true) => ExitCode::from(super::super::DONE),
-        Ok(false) => ExitCode::from(super::super::FAILED),
+        Ok(true) => ExitCode::from(crate::cli::DONE),
+        Ok(false) => ExitCode::from(crate::cli::FAILED),
         Err(trouble) => conclude(Order::Events, Err(trouble)),
     }
 }
@@ -78,9 +78,9 @@ fn show(args: &EventsArgs) -> Result<bool, CommandError> {
     let text: String =
         chosen[skip..].iter().map(|record| line(record, args.json, language)).collect();
     if chosen.is_empty() && !args.follow && !args.json {
-        return Ok(super::super::show(&(msg!(history_no_events).render(language) + "\n")));
+        return Ok(crate::cli::show(&(msg!(history_no_events).render(language) + "\n")));
     }
-    if !super::super::show(&text) || !args.follow {
+    if !crate::cli::show(&text) || !args.follow {
         return Ok(!args.follow || client.is_some());
     }
     let Some(mut client) = client else {
@@ -92,7 +92,7 @@ fn show(args: &EventsArgs) -> Result<bool, CommandError> {
             // Skip events that were already printed.
             let news = record.number > last;
             last = last.max(record.number);
-            if news && wanted(&record) && !super::super::show(&line(record, args.json, language)) {
+            if news && wanted(&record) && !crate::cli::show(&line(record, args.json, language)) {
                 return Ok(false);
             }
         }

@@ -1,6 +1,6 @@
 //! `latido report`: the monthly availability of each group and watched service.
-use super::super::command::{CommandError, conclude};
 use super::{HistoryArgs, now, render};
+use crate::cli::command::{CommandError, conclude};
 use latido_api::Order;
 use latido_api::history::{Availability, Objective, Record, Span, availability, present_state};
 use latido_api::report::Report;
@@ -64,8 +64,8 @@ fn month(text: &str) -> Result<(i32, u32), String> {
 
 pub(in crate::cli) fn run(args: &ReportArgs) -> ExitCode {
     match write(args) {
-        Ok(text) if super::super::show(&text) => ExitCode::from(super::super::DONE),
-        Ok(_) => ExitCode::from(super::super::FAILED),
+        Ok(text) if crate::cli::show(&text) => ExitCode::from(crate::cli::DONE),
+        Ok(_) => ExitCode::from(crate::cli::FAILED),
         Err(trouble) => conclude(Order::Events, Err(trouble)),
     }
 }

@@ -3,10 +3,10 @@
 //! It asks a peer to mark its data as outdated while the handler waits, and afterwards until DRBD
 //! reconnects. DRBD's metadata records that the peer is outdated, so the request resumes after a
 //! reboot without a state file. The thread also carries out the peers' requests.
-use super::super::interfaces::SensorEvent;
 use super::answer::{self, OutdateContext};
 use super::call::{HandlerCall, HandlerResult, UNREACHABLE};
 use super::socket::{HandlerConn, HandlerSocket};
+use crate::interfaces::SensorEvent;
 use latido_api::{Client, Level};
 use latido_config::{NodeConfig, ResourceSpec, Rule, name_hash};
 use latido_core::Cluster;
@@ -32,7 +32,7 @@ const LATER: Duration = Duration::from_secs(5);
 const NOTICES: Duration = Duration::from_secs(30);
 
 /// What the engine's loop shares with the thread.
-pub(in super::super) struct DiskRequests {
+pub(crate) struct DiskRequests {
     disks: Mutex<Disks>,
     /// Set when the requests or DRBD's state have changed.
     pub(super) wake: Wake,
@@ -40,7 +40,7 @@ pub(in super::super) struct DiskRequests {
 
 impl DiskRequests {
     /// Publishes the core's requests to the thread. Never blocks: the next loop iteration retries.
-    pub(in super::super) fn show(&self, cluster: &Cluster) {
+    pub(crate) fn show(&self, cluster: &Cluster) {
         if let Ok(mut shown) = self.disks.try_lock()
             && *shown != *cluster.disks()
         {

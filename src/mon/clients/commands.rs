@@ -1,13 +1,13 @@
 //! The commands of mon's protocol: moncmd(1). Each is one line. The reply is any number of data
 //! lines, then a status line: 220 for success, 5xx for an error.
-use super::super::Trap;
-use super::super::alert::AlertKind;
-use super::super::escape::{escape, unescape};
-use super::super::now::{MonTime, format_ctime};
-use super::super::scheduler::{DisableTarget, RunResult, Scheduler, ServiceAction};
-use super::super::service_state::one_line;
-use super::super::watcher::Watcher;
 use super::lists;
+use crate::Trap;
+use crate::alert::AlertKind;
+use crate::escape::{escape, unescape};
+use crate::now::{MonTime, format_ctime};
+use crate::scheduler::{DisableTarget, RunResult, Scheduler, ServiceAction};
+use crate::service_state::one_line;
+use crate::watcher::Watcher;
 use latido_config::monitor::FREE_COMMANDS;
 use latido_platform::password;
 use std::net::IpAddr;
@@ -314,8 +314,8 @@ fn test_alerts(
 
 #[cfg(test)]
 mod tests {
-    use super::super::super::virtual_time::SimSite;
     use super::*;
+    use crate::virtual_time::SimSite;
     use latido_config::plan_of;
     use proptest::collection::vec;
     use proptest::prelude::*;

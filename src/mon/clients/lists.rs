@@ -1,9 +1,9 @@
 //! The responses to mon's `list` and `get`, word for word as its clients expect them.
-use super::super::escape::escape;
-use super::super::now::MonTime;
-use super::super::scheduler::{DisableTarget, Scheduler};
-use super::super::service_state::{FAILURES, SUCCESSES};
 use super::commands::MonReply;
+use crate::escape::escape;
+use crate::now::MonTime;
+use crate::scheduler::{DisableTarget, Scheduler};
+use crate::service_state::{FAILURES, SUCCESSES};
 use latido_config::monitor::{Dependency, MonPlan, depends_on};
 
 /// Sanitises a data line, and indents it if it looks like a status line.

@@ -1,9 +1,9 @@
 //! Delivery of alerts: by a program, or as mon's own `mail.alert` and `file.alert` would.
-use super::super::alert::{Alert, AlertKind, detail, summary};
-use super::super::now::format_ctime;
-use super::super::scheduler::RunResult;
-use super::super::service_state::one_line;
 use super::programs::{ProgramRole, ServiceCall, user};
+use crate::alert::{Alert, AlertKind, detail, summary};
+use crate::now::format_ctime;
+use crate::scheduler::RunResult;
+use crate::service_state::one_line;
 use latido_api::{Client, ControlReply, ControlRequest, Order};
 use latido_config::monitor::{AlertBy, MonPlan};
 use latido_messages::Message;

@@ -1,7 +1,7 @@
 //! Execution of external monitors and alerts by mon's contract: mon(8), "MONITOR PROGRAMS".
-use super::super::alert::Alert;
-use super::super::monitors;
-use super::super::scheduler::RunResult;
+use crate::alert::Alert;
+use crate::monitors;
+use crate::scheduler::RunResult;
 use latido_config::format_duration;
 use latido_config::monitor::{MonPlan, Service, Watch};
 use latido_messages::Message;

@@ -1,7 +1,7 @@
 //! The dialogues of mon's monitors for mail and FTP servers. Unlike Latido's own checks, they also
 //! require the server to end the session properly.
-use super::super::service_state::one_line;
 use super::bad;
+use crate::service_state::one_line;
 use latido_checks::{CheckError, CheckLimit, CheckResult, Dialogue};
 use latido_config::Protocol;
 use latido_messages::{Message, msg};

@@ -1,7 +1,7 @@
 //! mon's `dns.monitor`: checks that name servers are in sync with the masters, resolve given names,
 //! or reply at all.
-use super::super::scheduler::RunResult;
 use super::{CheckMeasures, bad, each_host, summarize};
+use crate::scheduler::RunResult;
 use latido_checks::{CheckError, CheckLimit, CheckResult, Records};
 use latido_config::monitor::Dns;
 use latido_messages::Message;

@@ -1,6 +1,6 @@
 //! mon's `ping.monitor` and `fping.monitor`.
-use super::super::scheduler::RunResult;
 use super::{CheckMeasures, bad, each_host, summarize};
+use crate::scheduler::RunResult;
 use latido_checks::{CheckError, CheckLimit};
 use latido_config::format_duration;
 use latido_config::monitor::BuiltinCall;

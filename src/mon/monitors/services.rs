@@ -1,6 +1,6 @@
 //! Per-host monitors for pages, greetings, prompts and echoes.
-use super::super::service_state::one_line;
 use super::{CheckMeasures, bad, dialogues, in_url};
+use crate::service_state::one_line;
 use latido_checks::{CheckError, CheckLimit, CheckResult, Dialogue};
 use latido_config::PerlRegex;
 use latido_config::monitor::{Builtin, MonitorKind};

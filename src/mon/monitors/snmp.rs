@@ -1,8 +1,8 @@
 //! mon's `process.monitor`: asks Net-SNMP's agent whether the `proc` lines of `snmpd.conf` hold.
 //!
 //! That takes one kind of request of SNMP version 2c (RFC 3416), for one column of one table.
-use super::super::service_state::one_line;
 use super::bad;
+use crate::service_state::one_line;
 use latido_checks::{CheckLimit, CheckResult};
 use latido_messages::Message;
 use latido_messages::msg;

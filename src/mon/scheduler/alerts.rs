@@ -2,11 +2,11 @@
 //!
 //! An alert enters the ledger when it is raised, with the node that must send it. If that node dies
 //! first, the service's next decider sends it.
-use super::super::alert::{Alert, AlertKind, summary};
-use super::super::ledger::LedgerItem;
-use super::super::now::MonTime;
-use super::super::service_state::{AlertEvent, ServiceRecord};
 use super::{DisableTarget, RunResult, Scheduler};
+use crate::alert::{Alert, AlertKind, summary};
+use crate::ledger::LedgerItem;
+use crate::now::MonTime;
+use crate::service_state::{AlertEvent, ServiceRecord};
 use latido_config::monitor::Dependency;
 use latido_messages::msg;
 
@@ -19,10 +19,10 @@ const PROBLEM_SECONDS: u64 = 3600;
 
 /// An alert that is being sent.
 #[derive(Clone, Debug, PartialEq)]
-pub(in super::super) struct PendingAlert {
+pub(crate) struct PendingAlert {
     /// Its key, if it is in the ledger.
     key: Option<String>,
-    pub(in super::super) alert: Alert,
+    pub(crate) alert: Alert,
 }
 
 impl Scheduler {
@@ -122,7 +122,7 @@ impl Scheduler {
     }
 
     /// Sends test alerts for one period, or for all. Returns their number.
-    pub(in super::super) fn test_alerts(
+    pub(crate) fn test_alerts(
         &mut self,
         slot: usize,
         (occasion, exit): (AlertKind, i32),
@@ -210,7 +210,7 @@ impl Scheduler {
     }
 
     /// The alerts to start now. Those with the same service and program are sent one at a time.
-    pub(in super::super) fn due_alerts(&mut self, now: &MonTime) -> Vec<PendingAlert> {
+    pub(crate) fn due_alerts(&mut self, now: &MonTime) -> Vec<PendingAlert> {
         if !self.ready || self.shutting_down {
             return Vec::new();
         }
@@ -263,12 +263,7 @@ impl Scheduler {
     }
 
     /// Records the result of an alert program. As in mon, a failed alert is not retried.
-    pub(in super::super) fn sent(
-        &mut self,
-        sending: PendingAlert,
-        outcome: &RunResult,
-        now: &MonTime,
-    ) {
+    pub(crate) fn sent(&mut self, sending: PendingAlert, outcome: &RunResult, now: &MonTime) {
         if let Some(at) = self.sending.iter().position(|known| *known == sending) {
             self.sending.remove(at);
         }
@@ -298,20 +293,20 @@ impl Scheduler {
     }
 
     /// Begins shutdown, and leaves the alert pending for the next watcher.
-    pub(in super::super) fn leave_to_successor(&mut self, sending: &PendingAlert) {
+    pub(crate) fn leave_to_successor(&mut self, sending: &PendingAlert) {
         self.sending.retain(|known| known != sending);
         self.shutting_down = true;
     }
 
     /// Whether no alert is being sent.
-    pub(in super::super) fn is_quiet(&self) -> bool {
+    pub(crate) fn is_quiet(&self) -> bool {
         self.sending.is_empty()
     }
 }
 
 impl PendingAlert {
     /// Whether the alert is recorded in the history.
-    pub(in super::super) fn is_noted(&self) -> bool {
+    pub(crate) fn is_noted(&self) -> bool {
         self.key.is_some()
     }
 }

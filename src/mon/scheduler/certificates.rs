@@ -1,6 +1,6 @@
 //! Expiry warnings for the certificates of watched services: a lasting problem, and one event.
-use super::super::now::MonTime;
 use super::Scheduler;
+use crate::now::MonTime;
 use jiff::Timestamp;
 use jiff::tz::Offset;
 use latido_messages::{Message, msg};
@@ -20,10 +20,7 @@ impl Scheduler {
 
     /// The `WATCH SERVICE` and warning of the next certificate that needs an event. Each check
     /// queues it again until [`Scheduler::certificate_noted`] is called.
-    pub(in super::super) fn certificate_to_note(
-        &mut self,
-        now: &MonTime,
-    ) -> Option<(String, Message)> {
+    pub(crate) fn certificate_to_note(&mut self, now: &MonTime) -> Option<(String, Message)> {
         loop {
             let name = self.certificates_to_note.pop_first()?;
             let due = self.ledger.record(&name).and_then(|record| record.due_certificate());
@@ -34,7 +31,7 @@ impl Scheduler {
         }
     }
 
-    pub(in super::super) fn certificate_noted(&mut self, name: &str, now: &MonTime) {
+    pub(crate) fn certificate_noted(&mut self, name: &str, now: &MonTime) {
         let Some(slot) = self.find(name) else { return };
         let mut record = self.record(slot);
         record.certificate.iter_mut().for_each(|certificate| certificate.is_noted = true);

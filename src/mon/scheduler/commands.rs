@@ -1,9 +1,9 @@
 //! Commands and traps. Any node can set a flag; other actions go to the service's decider.
-use super::super::alert::AlertKind;
-use super::super::ledger::{AdminFlag, LedgerItem};
-use super::super::now::MonTime;
-use super::super::service_state::{FAILURES, PeriodCounters, ServiceRecord, one_line};
 use super::{RunResult, Scheduler};
+use crate::alert::AlertKind;
+use crate::ledger::{AdminFlag, LedgerItem};
+use crate::now::MonTime;
+use crate::service_state::{FAILURES, PeriodCounters, ServiceRecord, one_line};
 use latido_config::monitor::Watch;
 use latido_messages::msg;
 use serde::{Deserialize, Serialize};
@@ -18,7 +18,7 @@ const STOPPED: &str = "stopped";
 
 /// What can be disabled.
 #[derive(Clone, Copy, Debug)]
-pub(in super::super) enum DisableTarget<'a> {
+pub(crate) enum DisableTarget<'a> {
     /// None of the watch's services is checked.
     Watch(&'a str),
     /// The service in this slot is still checked, but raises no alerts.
@@ -32,33 +32,33 @@ pub(in super::super) enum DisableTarget<'a> {
 /// An action for a service's decider.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
-pub(in super::super) struct ServiceAction {
+pub(crate) struct ServiceAction {
     /// `WATCH SERVICE`.
-    pub(in super::super) service: String,
+    pub(crate) service: String,
     /// `test`, `clear`, `set` or `trap`.
-    pub(in super::super) what: String,
+    pub(crate) what: String,
     /// The result in a trap. For `set`, the exit code is the new status.
-    pub(in super::super) outcome: RunResult,
+    pub(crate) outcome: RunResult,
     /// Where a trap came from.
-    pub(in super::super) from: String,
+    pub(crate) from: String,
     /// The unknown service that it was meant for.
-    pub(in super::super) intended: Option<String>,
+    pub(crate) intended: Option<String>,
     /// When it was queued on this node, in monotonic seconds.
     #[serde(skip)]
-    pub(in super::super) waits_since: u64,
+    pub(crate) waits_since: u64,
 }
 
 impl Scheduler {
-    pub(in super::super) fn is_stopped(&self) -> bool {
+    pub(crate) fn is_stopped(&self) -> bool {
         self.stopped_since().is_some()
     }
 
-    pub(in super::super) fn stopped_since(&self) -> Option<u64> {
+    pub(crate) fn stopped_since(&self) -> Option<u64> {
         self.ledger.flag(STOPPED).map(|flag| flag.time)
     }
 
     /// The flag that disables the target, or `None` if it is enabled.
-    pub(in super::super) fn disabled(&self, subject: DisableTarget) -> Option<&AdminFlag> {
+    pub(crate) fn disabled(&self, subject: DisableTarget) -> Option<&AdminFlag> {
         self.ledger.flag(&self.key(subject))
     }
 
@@ -88,12 +88,7 @@ impl Scheduler {
 
     /// Disables the target if `text` (the user and the reason) is given, and otherwise enables it.
     /// As in mon, a change to a watch's only host also applies to the watch.
-    pub(in super::super) fn disable(
-        &mut self,
-        subject: DisableTarget,
-        text: Option<&str>,
-        now: &MonTime,
-    ) {
+    pub(crate) fn disable(&mut self, subject: DisableTarget, text: Option<&str>, now: &MonTime) {
         if let DisableTarget::Host(host) = subject {
             for watch in self.plan.clone().watches.iter().filter(|watch| watch.hosts == [host]) {
                 self.disable(DisableTarget::Watch(&watch.name), text, now);
@@ -108,7 +103,7 @@ impl Scheduler {
     }
 
     /// The acknowledgement of the current failure.
-    pub(in super::super) fn acknowledgement(
+    pub(crate) fn acknowledgement(
         &self,
         slot: usize,
         record: &ServiceRecord,
@@ -118,7 +113,7 @@ impl Scheduler {
     }
 
     /// Suppresses further alerts for the current failure. Returns false if there is none.
-    pub(in super::super) fn acknowledge(&mut self, slot: usize, text: &str, now: &MonTime) -> bool {
+    pub(crate) fn acknowledge(&mut self, slot: usize, text: &str, now: &MonTime) -> bool {
         let record = self.record(slot);
         if record.is_failing() {
             let (text, failure_id) = (one_line(text), record.failure_id);
@@ -130,7 +125,7 @@ impl Scheduler {
     }
 
     /// Executes an action, or queues it for the service's decider.
-    pub(in super::super) fn submit(&mut self, action: ServiceAction, now: &MonTime) {
+    pub(crate) fn submit(&mut self, action: ServiceAction, now: &MonTime) {
         let Some(slot) = self.find(&action.service) else { return };
         if self.slots[slot].decides {
             // Preserve the order of actions.
@@ -169,18 +164,14 @@ impl Scheduler {
         }
     }
 
-    pub(in super::super) fn has_actions_for(&self, node: &str, now: &MonTime) -> bool {
+    pub(crate) fn has_actions_for(&self, node: &str, now: &MonTime) -> bool {
         self.actions
             .iter()
             .any(|action| self.cluster.holder(&action.service, now.monotonic) == Some(node))
     }
 
     /// Dequeues a batch of actions for a peer. Call [`Scheduler::put_back`] if sending fails.
-    pub(in super::super) fn take_actions_for(
-        &mut self,
-        node: &str,
-        now: &MonTime,
-    ) -> Vec<ServiceAction> {
+    pub(crate) fn take_actions_for(&mut self, node: &str, now: &MonTime) -> Vec<ServiceAction> {
         let (mut taken, mut bytes) = (Vec::new(), 0);
         for action in std::mem::take(&mut self.actions) {
             if bytes < BATCH_BYTES
@@ -195,7 +186,7 @@ impl Scheduler {
         taken
     }
 
-    pub(in super::super) fn put_back(&mut self, actions: Vec<ServiceAction>) {
+    pub(crate) fn put_back(&mut self, actions: Vec<ServiceAction>) {
         actions.into_iter().rev().for_each(|action| self.actions.push_front(action));
         (self.actions_scanned, self.urgent) = (0, true);
     }

@@ -1,7 +1,7 @@
 //! Evaluation of a service's dependencies.
-use super::super::now::MonTime;
-use super::super::service_state::{SUCCESSES, ServiceRecord};
 use super::Scheduler;
+use crate::now::MonTime;
+use crate::service_state::{SUCCESSES, ServiceRecord};
 use latido_config::monitor::{Dependency, depends_on, holds};
 use std::collections::BTreeMap;
 
@@ -20,12 +20,7 @@ struct DependSearch<'a> {
 
 impl Scheduler {
     /// Whether the service's dependencies of this kind are satisfied.
-    pub(in super::super) fn dependencies_met(
-        &self,
-        slot: usize,
-        of: Dependency,
-        now: &MonTime,
-    ) -> bool {
+    pub(crate) fn dependencies_met(&self, slot: usize, of: Dependency, now: &MonTime) -> bool {
         let depth = self.plan.settings.count("dep_recur_limit").unwrap_or(10).min(DEPTH_MAX);
         // In a cycle the service counts as healthy, so that it cannot suppress its own alerts.
         let found = BTreeMap::from([(slot, true)]);
@@ -78,7 +73,7 @@ impl Scheduler {
 impl ServiceRecord {
     /// The words of the last failure's summary, among which are the hosts that have failed.
     pub(super) fn failing_words(&self) -> impl Iterator<Item = &str> {
-        let whole = super::super::alert::summary(&self.output);
+        let whole = crate::alert::summary(&self.output);
         let summary = if self.is_failing() { whole } else { &self.failure };
         let words = summary.split(|c: char| c.is_whitespace() || ",;()".contains(c));
         // Some monitors write `host:port` or `host: why`.

@@ -1,8 +1,8 @@
 //! Reports for `latido monitor list`, the status page and `latido status`.
-use super::super::alert::summary;
-use super::super::now::MonTime;
-use super::super::service_state::{OK, ServiceRecord, UNTESTED};
 use super::{DisableTarget, Scheduler, certificates};
+use crate::alert::summary;
+use crate::now::MonTime;
+use crate::service_state::{OK, ServiceRecord, UNTESTED};
 use latido_api::protocol::REQUEST_MAX;
 use latido_api::watched::{
     CrossRow, CrossView, Overview, PastAlert, ServiceHealth, WatchReport, WatchedService,
@@ -26,7 +26,7 @@ const TRANSLATED_MAX: usize = 200;
 const REPORT_MAX: usize = REQUEST_MAX - 1024;
 
 impl Scheduler {
-    pub(in super::super) fn overview(&self, now: &MonTime) -> Overview {
+    pub(crate) fn overview(&self, now: &MonTime) -> Overview {
         let mut watches: Vec<WatchReport> = Vec::new();
         let mut translatable: Vec<Message> = Vec::new();
         for (slot, known) in self.slots.iter().enumerate() {
@@ -174,7 +174,7 @@ impl Scheduler {
     }
 
     /// The summary for `latido status`.
-    pub(in super::super) fn report(&mut self, now: &MonTime) -> WatchesReport {
+    pub(crate) fn report(&mut self, now: &MonTime) -> WatchesReport {
         if self.reported.0 != (self.ledger.events, self.claims) {
             self.reported = ((self.ledger.events, self.claims), self.failing());
             self.reported_certificates = self.due_certificates();

@@ -1,10 +1,10 @@
 //! Handling of monitor results and traps.
-use super::super::alert::{AlertKind, detail, summary};
-use super::super::ledger::{LedgerItem, WatchDowntime};
-use super::super::now::MonTime;
-use super::super::output::OutputMessages;
-use super::super::service_state::{AlertEvent, OK, ServiceRecord, UNKNOWN, one_line};
 use super::{MonitorRun, Scheduler};
+use crate::alert::{AlertKind, detail, summary};
+use crate::ledger::{LedgerItem, WatchDowntime};
+use crate::now::MonTime;
+use crate::output::OutputMessages;
+use crate::service_state::{AlertEvent, OK, ServiceRecord, UNKNOWN, one_line};
 use latido_config::monitor::On;
 use latido_messages::Message;
 use latido_messages::msg;
@@ -17,52 +17,52 @@ const OUTPUT_MAX: usize = 16 << 10;
 /// The result of a monitor or another program.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
-pub(in super::super) struct RunResult {
+pub(crate) struct RunResult {
     /// The exit code. `None` if the program could not run, which is not a failure of the service.
-    pub(in super::super) exit: Option<i32>,
+    pub(crate) exit: Option<i32>,
     /// The summary line and the detail, or why the program could not run.
-    pub(in super::super) output: String,
+    pub(crate) output: String,
     /// The translatable lines of `output`.
     #[serde(skip_serializing_if = "OutputMessages::is_empty")]
-    pub(in super::super) messages: OutputMessages,
+    pub(crate) messages: OutputMessages,
     /// How long a monitor's answer took, in microseconds.
     #[serde(skip_serializing_if = "Option::is_none")]
-    pub(in super::super) took_us: Option<u32>,
+    pub(crate) took_us: Option<u32>,
     /// When the first certificate of its hosts expires, in seconds since 1970.
     #[serde(skip_serializing_if = "Option::is_none")]
-    pub(in super::super) certificate_expires: Option<i64>,
+    pub(crate) certificate_expires: Option<i64>,
     /// An `exec` check has passed with exit code 1.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
-    pub(in super::super) warns: bool,
+    pub(crate) warns: bool,
 }
 
 impl RunResult {
     /// Maximum length of `output`, in bytes.
-    pub(in super::super) const LONGEST: usize = OUTPUT_MAX;
+    pub(crate) const LONGEST: usize = OUTPUT_MAX;
 
-    pub(in super::super) fn of(exit: i32, mut output: String) -> RunResult {
+    pub(crate) fn of(exit: i32, mut output: String) -> RunResult {
         output.truncate(output.floor_char_boundary(OUTPUT_MAX));
         // Environment variables cannot contain NUL.
         RunResult { exit: Some(exit), output: output.replace('\0', " "), ..RunResult::default() }
     }
 
-    pub(in super::super) fn not_run(why: Message) -> RunResult {
+    pub(crate) fn not_run(why: Message) -> RunResult {
         RunResult { output: why.to_string(), ..RunResult::default() }.with_messages([why])
     }
 
     /// Attaches the messages for the output lines that Latido wrote itself.
-    pub(in super::super) fn with_messages(self, lines: impl IntoIterator<Item = Message>) -> Self {
+    pub(crate) fn with_messages(self, lines: impl IntoIterator<Item = Message>) -> Self {
         RunResult { messages: OutputMessages::of(lines), ..self }
     }
 
     /// Sets the response time, unless the monitor has measured a better one.
-    pub(in super::super) fn or_took(self, took: Duration) -> RunResult {
+    pub(crate) fn or_took(self, took: Duration) -> RunResult {
         let took_us = u32::try_from(took.as_micros()).unwrap_or(u32::MAX);
         RunResult { took_us: self.took_us.or(Some(took_us)), ..self }
     }
 
     /// Why it could not be run.
-    pub(in super::super) fn why(&self) -> Message {
+    pub(crate) fn why(&self) -> Message {
         self.messages.line(&self.output)
     }
 }
@@ -74,12 +74,7 @@ fn seen_by(service: &str, node: &str) -> String {
 
 impl Scheduler {
     /// Handles the result of a monitor.
-    pub(in super::super) fn handle_result(
-        &mut self,
-        run: &MonitorRun,
-        outcome: &RunResult,
-        now: &MonTime,
-    ) {
+    pub(crate) fn handle_result(&mut self, run: &MonitorRun, outcome: &RunResult, now: &MonTime) {
         self.running_monitors = self.running_monitors.saturating_sub(1);
         self.urgent |= self.throttled;
         let MonitorRun { watch, service, .. } = run;
@@ -252,7 +247,7 @@ impl Scheduler {
     }
 
     /// The conditions that services set, each with why it is bad; `None`: it is good.
-    pub(in super::super) fn conditions(&self) -> Vec<(String, Option<Message>)> {
+    pub(crate) fn conditions(&self) -> Vec<(String, Option<Message>)> {
         let mut all: Vec<(String, Option<Message>)> = Vec::new();
         for (at, slot) in self.slots.iter().enumerate() {
             let Some(name) = slot.of(&self.plan).1.settings.text("condition") else { continue };

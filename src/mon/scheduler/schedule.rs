@@ -1,9 +1,9 @@
 //! The schedule: which services this node tests, when, and on which hosts.
-use super::super::alert::AlertKind;
-use super::super::now::MonTime;
-use super::super::placement::{Decider, STAND_IN_DELAY};
-use super::super::service_state::{OK, ServiceRecord, UNTESTED};
 use super::{RunResult, Scheduler};
+use crate::alert::AlertKind;
+use crate::now::MonTime;
+use crate::placement::{Decider, STAND_IN_DELAY};
+use crate::service_state::{OK, ServiceRecord, UNTESTED};
 use latido_config::monitor::{Dependency, MONITORS_MAX, MonPlan, MonSettings, On};
 use latido_messages::msg;
 
@@ -16,17 +16,17 @@ const RETIRE_EVERY: u64 = 30;
 
 /// A request to run a monitor.
 #[derive(Clone, Debug, Default, PartialEq)]
-pub(in super::super) struct MonitorRun {
-    pub(in super::super) watch: String,
-    pub(in super::super) service: String,
-    pub(in super::super) hosts: Vec<String>,
+pub(crate) struct MonitorRun {
+    pub(crate) watch: String,
+    pub(crate) service: String,
+    pub(crate) hosts: Vec<String>,
     /// The `MON_…` environment variables.
-    pub(in super::super) variables: Vec<(String, String)>,
+    pub(crate) variables: Vec<(String, String)>,
 }
 
 impl Scheduler {
     /// Reassigns services if a peer has timed out. Call it once a second.
-    pub(in super::super) fn review_peers(&mut self, now: &MonTime) {
+    pub(crate) fn review_peers(&mut self, now: &MonTime) {
         if now.monotonic.is_multiple_of(RETIRE_EVERY) {
             self.retire(now);
         }
@@ -41,7 +41,7 @@ impl Scheduler {
     }
 
     /// Recomputes which services this node decides for, and which it checks.
-    pub(in super::super) fn assign_services(&mut self, now: &MonTime) {
+    pub(crate) fn assign_services(&mut self, now: &MonTime) {
         self.ready |= self.cluster.groups.is_some() && self.cluster.has_heard_all(now.monotonic);
         if !self.ready {
             return;
@@ -105,7 +105,7 @@ impl Scheduler {
     }
 
     /// Handles expired timers, and returns the monitors to start.
-    pub(in super::super) fn tick(&mut self, now: &MonTime) -> Vec<MonitorRun> {
+    pub(crate) fn tick(&mut self, now: &MonTime) -> Vec<MonitorRun> {
         (self.urgent, self.throttled) = (false, false);
         self.troubles.retain(|_, (_, until)| *until > now.monotonic);
         self.ledger.prune(now);
@@ -149,7 +149,7 @@ impl Scheduler {
         if self.slots[slot].trap_due.is_some_and(|due| due < now.monotonic) {
             let settings = &self.slots[slot].of(&self.plan).1.settings;
             let time = settings.seconds("traptimeout").unwrap_or(1);
-            let at = super::super::now::format_ctime(now.wall);
+            let at = crate::now::format_ctime(now.wall);
             let summary = msg!(monitor_trap_timeout);
             let detail = msg!(monitor_trap_timeout_detail, seconds = time, at);
             let outcome = RunResult::of(
@@ -194,10 +194,7 @@ impl Scheduler {
         hosts.retain(|host| !failing.contains(host));
         let needs_none = service.settings.is_on("allow_empty_group")
             || service.settings.text("monitor").is_some_and(|line| line.ends_with(";;"))
-            || service
-                .check
-                .as_ref()
-                .is_some_and(|check| !super::super::monitors::is_per_host(check));
+            || service.check.as_ref().is_some_and(|check| !crate::monitors::is_per_host(check));
         if hosts.is_empty() && !needs_none {
             // Without hosts, no result would ever end the failure.
             if has_none && record.is_failing() && self.slots[slot].decides {
@@ -217,7 +214,7 @@ impl Scheduler {
     }
 
     /// Seconds until the next check on any node.
-    pub(in super::super) fn next_in(&self, slot: usize, now: &MonTime) -> Option<u64> {
+    pub(crate) fn next_in(&self, slot: usize, now: &MonTime) -> Option<u64> {
         let known = &self.slots[slot];
         if let Some(next) = known.next {
             return Some(next.saturating_sub(now.monotonic));

@@ -1,8 +1,8 @@
 //! Tests of several schedulers in virtual time, with takeovers and restarts in every order.
-use super::super::now::MonTime;
-use super::super::virtual_time::SimSite;
-use super::super::{Trap, downtime};
 use super::RunResult;
+use crate::now::MonTime;
+use crate::virtual_time::SimSite;
+use crate::{Trap, downtime};
 use latido_api::history::Span;
 use latido_config::monitor::MonPlan;
 use latido_config::plan_of;

@@ -1,9 +1,9 @@
 //! The watcher's connection to the engine: fetches group owners, and reports service states.
-use super::super::alert::{Alert, AlertKind, summary};
-use super::super::now::MonTime;
-use super::super::scheduler::{RunResult, Scheduler};
-use super::super::service_state::one_line;
 use super::{SECOND, Watcher, log_line};
+use crate::alert::{Alert, AlertKind, summary};
+use crate::now::MonTime;
+use crate::scheduler::{RunResult, Scheduler};
+use crate::service_state::one_line;
 use latido_api::history::Record;
 use latido_api::report::Report;
 use latido_api::{ClientError, ControlRequest, Order};
@@ -135,7 +135,7 @@ impl Watcher {
     }
 
     /// Records a user's command in the history.
-    pub(in super::super) fn note_command(&self, user: &str, command: &str) {
+    pub(crate) fn note_command(&self, user: &str, command: &str) {
         let text = one_line(&format!("{user}: monitor {command}"));
         let (cause, by) = (Some("monitor".to_owned()), Some(one_line(user)));
         if let Err(error) = self.note(Record { cause, by, ..Record::new("command", "info", text) })

@@ -1,7 +1,7 @@
 //! The watcher's connection to the executor. Any thread can submit a job and wait for its result.
-use super::super::executor::ExecJob;
-use super::super::scheduler::RunResult;
 use super::spawn;
+use crate::executor::ExecJob;
+use crate::scheduler::RunResult;
 use latido_platform::thread::lock;
 use std::collections::BTreeMap;
 use std::io::{BufRead, BufReader, Write};

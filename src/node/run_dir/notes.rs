@@ -114,7 +114,7 @@ mod tests {
         assert!(!second.restore().expect("nothing to do"));
         std::fs::remove_dir_all(&dir).expect("removed");
         assert!(second.restore().expect("made again"));
-        assert!(super::super::is_locked(&dir));
+        assert!(crate::run_dir::is_locked(&dir));
         assert!(!second.restore().expect("nothing to do"));
     }
 }

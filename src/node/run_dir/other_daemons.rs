@@ -109,8 +109,8 @@ fn since(pid: u32) -> Option<String> {
 
 #[cfg(test)]
 mod tests {
-    use super::super::RuntimeDir;
     use super::*;
+    use crate::run_dir::RuntimeDir;
     use latido_testing::TempDir;
 
     #[test]

@@ -23,8 +23,8 @@ macro_rules! with_both_means {
         }
         mod fanotify {
             mod as_root {
-                use super::super::Means;
-                $(#[test] fn $test() { super::super::$test(Means::Fanotify) })+
+                use crate::changes::tests::Means;
+                $(#[test] fn $test() { crate::changes::tests::$test(Means::Fanotify) })+
             }
         }
     };

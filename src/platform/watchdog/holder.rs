@@ -1,5 +1,5 @@
 //! Lookup of the process that has a watchdog device open.
-use super::super::process::printed_by;
+use crate::process::printed_by;
 use std::fmt;
 use std::os::unix::fs::{FileTypeExt, MetadataExt};
 use std::path::Path;

@@ -30,7 +30,7 @@ const EXT: u64 = 1024;
 const BTRFS: u64 = 65536;
 
 /// What a name of a device leads to.
-pub(in super::super) enum MountSource {
+pub(crate) enum MountSource {
     Disk(PathBuf),
     /// An image of a disk, in a file.
     File(PathBuf),
@@ -40,7 +40,7 @@ pub(in super::super) enum MountSource {
 }
 
 /// `None`: it is the name of a disk, and there is no such disk.
-pub(in super::super) fn find(it: &Mount) -> Option<MountSource> {
+pub(crate) fn find(it: &Mount) -> Option<MountSource> {
     let name = it.device.as_str();
     // `//server/share`, unless it is a path with a slash too many.
     let is_smb = matches!(it.fs.as_deref(), Some("cifs" | "smb3"));
@@ -79,7 +79,7 @@ fn escaped(name: &str) -> String {
 }
 
 /// The number of a disk.
-pub(in super::super) fn number(path: &Path) -> Option<(u32, u32)> {
+pub(crate) fn number(path: &Path) -> Option<(u32, u32)> {
     let meta = path.metadata().ok().filter(|meta| meta.file_type().is_block_device())?;
     Some((rustix::fs::major(meta.rdev()), rustix::fs::minor(meta.rdev())))
 }

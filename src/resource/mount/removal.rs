@@ -1,7 +1,7 @@
 //! Unmounting of a file system, with all that is mounted on it and all that keeps it busy.
-use super::super::native::{ActionDeadline, NativeResult};
 use super::holders::{self, MountHolder};
 use super::{MountTarget, RESERVE, share};
+use crate::native::{ActionDeadline, NativeResult};
 use latido_messages::{Message, msg};
 use latido_platform::backoff::Backoff;
 use latido_platform::mount_table::{MountTable, Mounted};

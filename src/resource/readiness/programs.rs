@@ -1,7 +1,7 @@
 //! Readiness of programs, scripts and OCF agents.
-use super::super::ocf::{self, Agent};
-use super::super::script::{ScriptKind, executable_by};
 use super::{EarlierResources, Inspection, Readiness};
+use crate::ocf::{self, Agent};
+use crate::script::{ScriptKind, executable_by};
 use latido_config::{ResourceSpec, RunSpec};
 use latido_messages::msg;
 use latido_platform::permissions::is_interpreter;

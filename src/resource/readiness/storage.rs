@@ -1,7 +1,7 @@
 //! Readiness of mounts and DRBD resources.
-use super::super::drbd;
-use super::super::mount::{self, disk};
 use super::{EarlierResources, Inspection, Readiness};
+use crate::drbd;
+use crate::mount::{self, disk};
 use disk::MountSource;
 use latido_config::Mount;
 use latido_messages::msg;

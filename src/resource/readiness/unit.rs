@@ -1,8 +1,8 @@
 //! Readiness of systemd units, by what `systemctl show` prints.
-use super::super::systemd::{UnitProperties, show};
 use super::programs::{file, interpreter};
 use super::storage::installed;
 use super::{EarlierResources, Readiness};
+use crate::systemd::{UnitProperties, show};
 use latido_messages::msg;
 use latido_platform::permissions::is_interpreter;
 use latido_platform::user::User;

@@ -1,12 +1,12 @@
 //! The companion's answers to the requests of `latido sync`: `requests.rs`.
-use super::super::conflict_store::{
+use super::{SyncGroup, SyncGroups, SyncMode};
+use crate::conflict_store::{
     ConflictStore, batches, recount, remove_with_parents, review, room_of, walk,
 };
-use super::super::differences::Differences;
-use super::super::protocol::{HeldFiles, WirePath};
-use super::super::requests::{QueryKind, QueryReply, RestoreScope, SavedFile, SyncQuery};
-use super::super::restore::{RestoreJob, while_stopped};
-use super::{SyncGroup, SyncGroups, SyncMode};
+use crate::differences::Differences;
+use crate::protocol::{HeldFiles, WirePath};
+use crate::requests::{QueryKind, QueryReply, RestoreScope, SavedFile, SyncQuery};
+use crate::restore::{RestoreJob, while_stopped};
 use latido_api::Client;
 use latido_api::replica::new_epoch;
 use latido_core::replica::Replica;
@@ -25,7 +25,7 @@ impl SyncGroups {
     ///
     /// # Errors
     /// The reason for the failure, with the remedy.
-    pub(in super::super) fn answer(
+    pub(crate) fn answer(
         &self,
         node: &str,
         question: &SyncQuery,

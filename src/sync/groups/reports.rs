@@ -1,8 +1,8 @@
 //! The companion's reports on each group's files each second: to the engine, and in their record.
-use super::super::conflict_store::ConflictStore;
-use super::super::differences::Differences;
-use super::super::receive::Receiver;
 use super::{CONFLICT, SyncGroup, SyncGroupState, SyncGroups, SyncMode};
+use crate::conflict_store::ConflictStore;
+use crate::differences::Differences;
+use crate::receive::Receiver;
 use latido_api::replica::SampleResult;
 use latido_api::{ControlRequest, CopyReport, Order, SyncPeerReport, SyncReport, SyncRole};
 use latido_config::format_duration;
@@ -12,7 +12,7 @@ use latido_platform::thread::lock;
 
 impl SyncGroups {
     /// Keeps the records up to date.
-    pub(in super::super) fn look_after(&self) {
+    pub(crate) fn look_after(&self) {
         for part in &self.parts {
             part.count_conflicts();
             let mut state = part.lock();
@@ -41,7 +41,7 @@ impl SyncGroups {
     }
 
     /// How the files of each group are. `shared`: the troubles that concern all groups.
-    pub(in super::super) fn reports(&self, shared: &[Message]) -> Vec<ControlRequest> {
+    pub(crate) fn reports(&self, shared: &[Message]) -> Vec<ControlRequest> {
         let report = |part: &SyncGroup| {
             let state = part.lock();
             let (role, peers, mut troubles, behind) = match &state.work {

@@ -2,7 +2,7 @@
 //!
 //! It keeps where to look, not what is there: a path that changes a thousand times is one entry,
 //! and a directory that is new stands for all that is in it.
-use super::super::protocol::{Amount, BIG, ENTRIES_MAX};
+use crate::protocol::{Amount, BIG, ENTRIES_MAX};
 use latido_platform::backoff::Backoff;
 use latido_replication::cut::ChangedPath;
 use std::collections::{BTreeMap, BTreeSet};
@@ -612,8 +612,8 @@ impl Backlog {
 
 #[cfg(test)]
 mod tests {
-    use super::super::super::protocol::{ChangeBatch, ChangeEntry, LINE_MAX, WirePath};
     use super::*;
+    use crate::protocol::{ChangeBatch, ChangeEntry, LINE_MAX, WirePath};
 
     fn changed(path: &str) -> NoticedChange {
         let amount = Amount { files: 1, bytes: 10 };

@@ -1,12 +1,12 @@
 //! The session with one receiver; its messages are in `protocol.rs`.
-use super::super::known_versions::{self, KnownVersions};
-use super::super::protocol::{
-    Amount, BIG, ChangeBatch, ChangeEntry, CutRequest, CutSignal, Hello, LINE_MAX, OwnerLayout,
-    ReceiverReport, UsedAccount, Welcome, WirePath,
-};
 use super::backlog::{InFlightBatch, InFlightPath, NextUpdate, StartTime};
 use super::cuts::Cutter;
 use super::{OutboxState, STACK, SyncOutbox};
+use crate::known_versions::{self, KnownVersions};
+use crate::protocol::{
+    Amount, BIG, ChangeBatch, ChangeEntry, CutRequest, CutSignal, Hello, LINE_MAX, OwnerLayout,
+    ReceiverReport, UsedAccount, Welcome, WirePath,
+};
 use latido_api::replica::{ChangeLog, new_epoch};
 use latido_core::replica::{Integrity, Replica};
 use latido_messages::{Message, msg};
@@ -58,7 +58,7 @@ struct SentSoFar {
 impl SyncOutbox {
     /// Tells one receiver what it lacks, until the connection or the outbox ends. Its `Hello` has
     /// been read; `term`: the ownership under which this node sends.
-    pub(in super::super) fn attend(self: &Arc<Self>, hello: Hello, term: u32, stream: UnixStream) {
+    pub(crate) fn attend(self: &Arc<Self>, hello: Hello, term: u32, stream: UnixStream) {
         let _ = self.converse(&hello, term, &stream);
         let _ = stream.shutdown(std::net::Shutdown::Both);
     }

@@ -86,7 +86,7 @@ impl SourceDirs {
 }
 
 /// A file system that counts no blocks or no inodes has no end of them.
-pub(in super::super) fn is_full(disk: &Path) -> bool {
+pub(crate) fn is_full(disk: &Path) -> bool {
     statvfs(disk).is_ok_and(|it| {
         let used_up = (it.f_blocks > 0 && it.f_bavail == 0) || (it.f_files > 0 && it.f_favail == 0);
         used_up && !it.f_flag.contains(StatVfsMountFlags::RDONLY)

@@ -1,7 +1,7 @@
 //! The wait until receivers have the owner's files: before a switchover, and after the group's
 //! stop.
-use super::super::protocol::Amount;
 use super::{LOOK, OutboxPeer, OutboxState, SyncOutbox};
+use crate::protocol::Amount;
 use latido_core::generation::Generation;
 use std::time::{Duration, Instant};
 
@@ -33,7 +33,7 @@ impl SyncOutbox {
     ///
     /// # Errors
     /// Why the files could not be copied.
-    pub(in super::super) fn copy_first(&self, node: &str) -> Result<(), String> {
+    pub(crate) fn copy_first(&self, node: &str) -> Result<(), String> {
         for _ in 0..ROUNDS {
             let began = Instant::now();
             let upto = self.notice_all(began + ARRIVES, &|| false);
@@ -65,7 +65,7 @@ impl SyncOutbox {
 
     /// After the group has stopped, waits up to `limit` for all connected receivers to catch up.
     /// Returns whether the record covers all writes, and what each peer is missing.
-    pub(in super::super) fn flush(
+    pub(crate) fn flush(
         &self,
         limit: Duration,
         given_up: &dyn Fn() -> bool,
@@ -96,7 +96,7 @@ impl SyncOutbox {
     }
 
     /// The group starts here again.
-    pub(in super::super) fn resume(&self) {
+    pub(crate) fn resume(&self) {
         let mut state = self.lock();
         state.handed_until = None;
         let was_stopped = std::mem::take(&mut state.is_stopped);

@@ -1,8 +1,8 @@
 //! Tests of the outbox with real files and a mock receiver.
-use super::super::area::OWN;
-use super::super::known_versions::{self, KnownVersions};
-use super::super::protocol::{ChangeBatch, ChangeEntry, Hello, LINE_MAX, ReceiverReport, Welcome};
 use super::*;
+use crate::area::OWN;
+use crate::known_versions::{self, KnownVersions};
+use crate::protocol::{ChangeBatch, ChangeEntry, Hello, LINE_MAX, ReceiverReport, Welcome};
 use latido_testing::{on_own_disk, wait_for};
 use serde::Serialize;
 use serde::de::DeserializeOwned;

@@ -1,8 +1,8 @@
 //! Recording of the owner's writes in its generation record, and detection of files that disappear
 //! without anybody having removed them.
-use super::super::protocol::EXACT_MAX;
 use super::backlog::NoticedChange;
 use super::{SyncOutbox, rested};
+use crate::protocol::EXACT_MAX;
 use latido_api::replica::{ChangeLog, FileTime, ReplicaRecord, Sample, SampleResult, new_epoch};
 use latido_core::replica::Integrity;
 use latido_platform::changes::WatchedDirs;

@@ -5,9 +5,9 @@ mod local_changes;
 mod random;
 mod rig;
 
-use super::super::area::OWN;
-use super::super::protocol::ChangeEntry;
 use super::*;
+use crate::area::OWN;
+use crate::protocol::ChangeEntry;
 use rig::{Rig, TERM, snapshot, until};
 use std::fs;
 use std::os::unix::ffi::OsStrExt;

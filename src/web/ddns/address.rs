@@ -1,7 +1,7 @@
 //! Detection of this node's public address.
-use super::super::http::{HttpCall, fetch, host};
-use super::super::resolve;
 use super::provider::line;
+use crate::http::{HttpCall, fetch, host};
+use crate::resolve;
 use latido_config::{Ddns, DdnsFamily};
 use latido_messages::{Message, msg};
 use latido_platform::netlink::{Flags, IfAddress, NetlinkSocket};

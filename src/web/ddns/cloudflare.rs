@@ -1,6 +1,6 @@
 //! Cloudflare's API, version 4: <https://developers.cloudflare.com/api/resources/dns/>
-use super::super::http::{HttpCall, HttpReply, host};
 use super::provider::{DdnsError, ask, line};
+use crate::http::{HttpCall, HttpReply, host};
 use latido_config::Ddns;
 use latido_messages::msg;
 use serde::Deserialize;

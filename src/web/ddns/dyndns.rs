@@ -2,8 +2,8 @@
 //!
 //! <https://help.dyn.com/remote-access-api/return-codes/>,
 //! <https://www.noip.com/integrate/response>, <https://www.duckdns.org/spec.jsp>
-use super::super::http::{HttpCall, HttpReply, basic, host};
 use super::provider::{DdnsError, ask, line};
+use crate::http::{HttpCall, HttpReply, basic, host};
 use latido_config::{Ddns, DdnsProvider, UrlParts};
 use latido_messages::{Message, msg};
 use std::collections::BTreeMap;

@@ -107,7 +107,7 @@ async fn connect(server: &str) -> Result<TcpStream, DdnsError> {
     let connected = async {
         let (host, port) = place.rsplit_once(':').unwrap_or_default();
         let host = host.trim_matches(['[', ']']);
-        let found = super::super::resolve::addresses(host, port.parse().unwrap_or(53)).await?;
+        let found = crate::resolve::addresses(host, port.parse().unwrap_or(53)).await?;
         TcpStream::connect(&found[..]).await
     };
     connected.await.map_err(|error| DdnsError::later(msg!(ddns_unreachable, place, error)))

@@ -1,6 +1,6 @@
 //! Dispatch of DNS updates to their provider, and the errors common to all providers.
-use super::super::http::{HttpCall, HttpError, HttpReply, fetch, host};
 use super::{clean, cloudflare, dyndns, name_server};
+use crate::http::{HttpCall, HttpError, HttpReply, fetch, host};
 use latido_config::{Ddns, DdnsProvider};
 use latido_messages::{Message, msg};
 use std::net::IpAddr;

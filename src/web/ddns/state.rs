@@ -111,7 +111,7 @@ struct DdnsEntry {
 /// The state of a name, as sent to the peers.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
-pub(in super::super) struct SentUpdate {
+pub(crate) struct SentUpdate {
     id: String,
     addresses: Vec<IpAddr>,
     /// The age of the update, in seconds.

@@ -1,9 +1,9 @@
 //! Verification of DNS records. The saved state of a name may be stale after a restart, or while a
 //! peer that might also update it is unreachable.
-use super::super::resolve;
-use super::super::state::WebState;
 use super::address::is_public;
 use super::{DdnsTable, cloudflare, name_server, note};
+use crate::resolve;
+use crate::state::WebState;
 use latido_config::{Ddns, DdnsProvider};
 use latido_messages::msg;
 use latido_platform::thread::lock;

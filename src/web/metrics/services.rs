@@ -1,6 +1,6 @@
 //! Metrics of resources, their checks, and watched services.
-use super::super::state::WebState;
 use super::{Labels, MetricKind, MetricsWriter, flag};
+use crate::state::WebState;
 use latido_api::report::{CheckReport, GroupReport, Report, ResourceReport};
 use latido_api::states::ResourceState;
 use latido_api::watched::{WatchReport, WatchedService};
@@ -96,7 +96,7 @@ pub(super) async fn watches(out: &mut MetricsWriter, web: &WebState) {
     if !web.settings.watches {
         return watched_services(out, &[]);
     }
-    let known = tokio::time::timeout(WATCHER_TIMEOUT, super::super::watches::overview(web)).await;
+    let known = tokio::time::timeout(WATCHER_TIMEOUT, crate::watches::overview(web)).await;
     let overview = known.as_ref().ok().and_then(|known| known.as_ref().as_ref().ok());
     out.put(name, &[], flag(overview.is_some()));
     watched_services(out, overview.map_or(&[], |overview| &overview.watches));

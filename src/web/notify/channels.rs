@@ -1,7 +1,7 @@
 //! Notification channels.
-use super::super::http::{self, HttpError};
 use super::message::Notification;
 use super::{mail, mqtt, program, webhook};
+use crate::http::{self, HttpError};
 use latido_config::{Notify, NotifyMethod};
 use latido_messages::{Message, msg};
 use sha2::{Digest, Sha256};

@@ -1,12 +1,12 @@
 //! The task that follows events and triggers notifications.
-use super::super::exchange::SILENT_AFTER;
-use super::super::http::HttpError;
-use super::super::state::{PeerState, WebState};
 use super::channels::NotifyChannel;
 use super::message::Notification;
 use super::sender_election::NotifyPeer;
 use super::snapshot::StatusView;
 use super::{Notifier, NotifierState, is_delivered, start, store};
+use crate::exchange::SILENT_AFTER;
+use crate::http::HttpError;
+use crate::state::{PeerState, WebState};
 use latido_api::history::{Record, Span, availability};
 use latido_config::NotifyMethod;
 use latido_messages::msg;
@@ -37,7 +37,7 @@ const OWN_HISTORY_TIME: f64 = 15.0;
 const RECIPIENT_PAUSES: [u64; 7] = [10, 60, 300, 600, 900, 1800, 3600];
 
 /// Runs until the engine exits.
-pub(in super::super) async fn run(web: Arc<WebState>) {
+pub(crate) async fn run(web: Arc<WebState>) {
     let notifier = &web.notifier;
     notifier.channels.iter().for_each(|channel| start(&web, channel));
     tokio::spawn(super::real_servers::run(web.clone()));

@@ -162,7 +162,7 @@ impl IncidentLine {
 }
 
 /// Reduces text to one line of bounded length without control characters.
-pub(in super::super) fn clean(text: &str) -> String {
+pub(crate) fn clean(text: &str) -> String {
     text.chars().map(|c| if c.is_control() { ' ' } else { c }).take(TEXT_MAX).collect()
 }
 

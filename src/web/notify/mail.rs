@@ -1,7 +1,7 @@
 //! Mail delivery, by SMTP or the local `sendmail`.
-use super::super::http::{CONNECT, HttpError};
-use super::super::{resolve, trust};
 use super::message::{Importance, Notification};
+use crate::http::{CONNECT, HttpError};
+use crate::{resolve, trust};
 use latido_config::{Mail, Security};
 use latido_messages::{Message, msg};
 use lettre::Address;
@@ -243,7 +243,7 @@ mod tests {
     fn text_cannot_inject_headers() {
         let nasty = "web\r\nBcc: all@example.org\r\n\r\n<b>ü";
         let message = Notification {
-            title: super::super::incident::clean(nasty),
+            title: crate::notify::incident::clean(nasty),
             text: nasty.to_owned(),
             cluster: "home".into(),
             id: "1".into(),

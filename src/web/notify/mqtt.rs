@@ -1,11 +1,11 @@
 //! MQTT notifications: messages for people, and the state of the cluster for Home Assistant.
-use super::super::http::HttpError;
-use super::super::{resolve, trust};
 use super::channels::NotifyChannel;
 use super::home_assistant::Topics;
 use super::message::Notification;
 use super::retained::RetainedTopics;
+use crate::http::HttpError;
 use crate::state::WebState;
+use crate::{resolve, trust};
 use latido_config::{Mqtt, NotifyMethod};
 use latido_messages::{Language, msg};
 use latido_platform::thread::lock;

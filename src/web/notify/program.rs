@@ -1,7 +1,7 @@
 //! Notification programs: those of the configuration, and this machine's `sendmail`. The launcher
 //! runs them, as another user than the web companion.
-use super::super::http::HttpError;
 use super::message::Notification;
+use crate::http::HttpError;
 use latido_messages::msg;
 use latido_platform::process::{self, ChildExit, Launch};
 use latido_platform::runner::CapturedOutput;

@@ -1,6 +1,6 @@
 //! Webhook requests: ready-made ones for popular services, and a custom text for all others.
-use super::super::http::{self, HttpCall, HttpError};
 use super::message::{Importance, Notification};
+use crate::http::{self, HttpCall, HttpError};
 use latido_config::{UrlParts, Webhook};
 use latido_messages::msg;
 use serde_json::{Value, json};

@@ -146,7 +146,7 @@ fn a_disk_that_drbd_does_not_take_is_no_split_brain() {
 #[test]
 fn a_primary_whose_writes_hang_or_fail_does_not_work() {
     let (sound, _) = SPLIT_9.split_once("\nchange").expect("the state at the beginning");
-    let judge = super::super::judge;
+    let judge = crate::drbd::judge;
     assert_eq!((read(sound).flaw(), judge(&read(sound)).is_ok()), (None, true));
     for (change, word) in [
         ("device name:r0 volume:0 minor:0 quorum:no", "no quorum"),

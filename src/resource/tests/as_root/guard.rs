@@ -254,15 +254,14 @@ fn no_address_appears_on_a_new_interface_before_the_gate_stands_there() {
 
 #[test]
 fn a_claim_is_judged_by_what_ownership_rests_on() {
-    use super::super::super::claim::{RivalClaim, meaning};
+    use crate::claim::{RivalClaim, meaning};
     let mut lab = Lab::new();
     let ResourceSpec::Address(mut wanted) = address("192.168.7.20").kind else {
         panic!("an address")
     };
     let claim = RivalClaim { mac: [2, 0, 0, 0, 0, 9], more: 3 };
     let mut said = |wanted: &AddressConfig, rule, heard| {
-        let plan =
-            super::super::super::address::resolve(&mut lab.socket, wanted, &[]).expect("a plan");
+        let plan = crate::address::resolve(&mut lab.socket, wanted, &[]).expect("a plan");
         meaning(claim, &plan, rule, heard)
     };
     for rule in [Rule::Majority, Rule::Fencing] {

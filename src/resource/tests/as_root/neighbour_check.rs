@@ -1,8 +1,8 @@
 //! Tests that neighbours are probed until they have learnt the address, but not indefinitely.
-use super::super::super::address::resolve;
-use super::super::super::listeners::Listeners;
-use super::super::super::neighbour_check::{Learnt, NeighbourCheck};
 use super::*;
+use crate::address::resolve;
+use crate::listeners::Listeners;
+use crate::neighbour_check::{Learnt, NeighbourCheck};
 use latido_platform::packet;
 use smoltcp::wire::{
     ArpOperation, ArpPacket, ArpRepr, EthernetAddress, EthernetFrame, EthernetProtocol,

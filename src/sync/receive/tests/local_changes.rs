@@ -1,7 +1,7 @@
 //! Tests that a node that takes over knows whether its files are still those that it has received.
-use super::super::super::protocol::ChangeEntry;
-use super::super::Receiver;
 use super::rig::{Rig, text, until};
+use crate::protocol::ChangeEntry;
+use crate::receive::Receiver;
 use latido_testing::on_own_disk;
 use std::fs;
 use std::os::unix::fs::symlink;

@@ -1,6 +1,6 @@
 //! Random changes on both sides: both are the same in the end, and nothing is lost.
-use super::super::super::protocol::ChangeEntry;
 use super::rig::{Rig, snapshot, text, until};
+use crate::protocol::ChangeEntry;
 use proptest::prelude::*;
 use rustix::fs::{AtFlags, CWD, Timespec, Timestamps, utimensat};
 use std::collections::BTreeSet;

@@ -1,7 +1,7 @@
 //! An owner on the same machine. It sends no generation record, like the release before them.
-use super::super::super::protocol::{ChangeBatch, ChangeEntry, Hello, ReceiverReport, Welcome};
-use super::super::super::record::RecordWriter;
-use super::super::{OwnerLink, Receiver};
+use crate::protocol::{ChangeBatch, ChangeEntry, Hello, ReceiverReport, Welcome};
+use crate::receive::{OwnerLink, Receiver};
+use crate::record::RecordWriter;
 use latido_config::FileSync;
 use latido_testing::{TempDir, wait_for, write_script};
 use std::collections::BTreeMap;

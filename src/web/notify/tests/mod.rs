@@ -2,7 +2,6 @@
 mod outages;
 mod real_servers;
 
-use super::super::http::HttpError;
 use super::channels::NotifyChannel;
 use super::ledger::IncidentLog;
 use super::message::{Importance, MessageOrigin, Notification, write};
@@ -10,6 +9,7 @@ use super::pending::next_notification;
 use super::sender_election::{self, NotifyPeer};
 use super::snapshot::{GroupService, ServingSnapshot};
 use super::{Notifier, NotifierState};
+use crate::http::HttpError;
 use latido_api::DeskReport;
 use latido_api::health::HealthState::{self, Down, Failing, Serving, Starting};
 use latido_api::history::{Record, RecordTerm};

@@ -86,7 +86,7 @@ fn a_node_that_stays_off_is_notified_and_one_that_is_cut_off_blames_nobody() {
         let record = Record { peer: Some("laptop".into()), ..Record::new(event, "error", event) };
         ledger.take(&record, (0.0, 0.0), "pi", &[]);
         let mut due = |now| {
-            ledger.reconcile(&super::super::snapshot::StatusView(&report), now);
+            ledger.reconcile(&crate::notify::snapshot::StatusView(&report), now);
             let mut snapshot = ServingSnapshot { now, ..ServingSnapshot::default() };
             snapshot.update(&report);
             let parts = next_notification(&ledger, &channel, &snapshot).parts;
@@ -117,13 +117,13 @@ fn a_peers_all_clear_does_not_cover_a_later_outage() {
     let record = Record::new("health", "warning", "not served");
     let record = Record { group: Some("web".into()), cause: Some("check".into()), ..record };
     ledger.take_health(&record, 103.0, &[]);
-    let events = vec![super::super::outage::OUTAGE.to_owned()];
-    let all_clear = super::super::incident::Notified { events, over: true, at: 102.0 };
+    let events = vec![crate::notify::outage::OUTAGE.to_owned()];
+    let all_clear = crate::notify::incident::Notified { events, over: true, at: 102.0 };
     ledger.merge_notified(&channel.id, "group:web", 101.0, &all_clear);
     assert!(ledger.incidents[0].notified.is_empty());
 
     // Nor does an all-clear cancel a notification that was sent after it.
-    let sent = |over, at| super::super::incident::Notified { over, at, ..all_clear.clone() };
+    let sent = |over, at| crate::notify::incident::Notified { over, at, ..all_clear.clone() };
     ledger.merge_notified(&channel.id, "group:web", 103.0, &sent(false, 110.0));
     ledger.merge_notified(&channel.id, "group:web", 103.0, &sent(true, 105.0));
     assert!(!ledger.incidents[0].notified[&channel.id].over);

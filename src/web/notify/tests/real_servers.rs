@@ -1,6 +1,6 @@
 //! Tests of the notifications about real servers.
-use super::super::real_servers::change;
 use super::{Pair, notify};
+use crate::notify::real_servers::change;
 use latido_api::balance::{BalanceReport, RealServerReport, VirtualServiceReport};
 
 const BACK: &str = "web no longer has real servers down";

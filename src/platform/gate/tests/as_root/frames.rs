@@ -1,6 +1,6 @@
 //! The program alone, run by the kernel on frames made by hand (`BPF_PROG_TEST_RUN`).
-use super::super::super::program::{DROP, PASS};
 use super::*;
+use crate::gate::program::{DROP, PASS};
 use std::net::{Ipv4Addr, Ipv6Addr};
 
 const OTHER_V4: Ipv4Addr = Ipv4Addr::new(192, 0, 2, 1);

@@ -433,13 +433,13 @@ fn a_gate_of_another_runtime_directory_is_noticed() {
     for method in METHODS {
         let lab = Lab::new();
         let strangers = |tag: &'static [u8]| {
-            lab.node.run(move || super::super::super::strangers(Tag::of(tag))).expect("looked")
+            lab.node.run(move || crate::gate::strangers(Tag::of(tag))).expect("looked")
         };
         assert_eq!(strangers(b"other"), [""; 0]);
         let gate = lab.gate(method);
         assert_eq!(strangers(b"living"), [""; 0], "{method:?}: ours");
         let places = |tag: &'static [u8]| {
-            lab.node.run(move || super::super::super::places(Tag::of(tag))).expect("looked")
+            lab.node.run(move || crate::gate::places(Tag::of(tag))).expect("looked")
         };
         assert!(!places(b"living").is_empty() && places(b"other").is_empty(), "{method:?}");
         drop(gate);
@@ -536,7 +536,7 @@ fn nothing_is_left_behind_and_others_stay() {
 /// A third-party filter. It drops packets to `dropped` and passes the rest on; with `None` it
 /// accepts everything, which skips later filters.
 fn foreign_filter(dropped: Option<[u8; 4]>) -> BpfProgram {
-    use super::super::super::assembler::{Assembler, If, Reg, Size};
+    use crate::gate::assembler::{Assembler, If, Reg, Size};
     let mut code = Assembler::new();
     if let Some(address) = dropped {
         let other = code.label();
@@ -558,7 +558,7 @@ fn foreign_filter(dropped: Option<[u8; 4]>) -> BpfProgram {
 
 /// A program that sends everything out through another interface.
 fn redirect_filter(index: u32) -> BpfProgram {
-    use super::super::super::assembler::{Assembler, Reg};
+    use crate::gate::assembler::{Assembler, Reg};
     const REDIRECT: i32 = 23;
     let mut code = Assembler::new();
     code.set(Reg::R1, index as i32);
