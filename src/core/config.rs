@@ -1,11 +1,11 @@
 //! The core's initial settings, checked once.
-use super::id::{GroupId, GroupSet, Incarnation, LinkSet, NodeId, NodeSet};
-use super::limits::{GROUPS_MAX, LINKS_MAX, VOTERS_MAX};
-use super::mutation::{Mutation, on};
-use super::outline::Outline;
-use super::seal::Keys;
-use super::time::{Duration, Instant};
-use super::wire::NameHash;
+use crate::id::{GroupId, GroupSet, Incarnation, LinkSet, NodeId, NodeSet};
+use crate::limits::{GROUPS_MAX, LINKS_MAX, VOTERS_MAX};
+use crate::mutation::{Mutation, on};
+use crate::time::{Duration, Instant};
+use crate::wire::NameHash;
+use crate::wire::outline::Outline;
+use crate::wire::seal::Keys;
 use heapless::Vec;
 
 /// The raw settings; [`Config::new`] checks them against each other.
@@ -48,7 +48,7 @@ pub struct Settings {
     /// Under `majority`: the groups whose resources can outlive a dead or hung engine. They start
     /// only after the nodes that might still run them have stopped them or been fenced.
     pub off_first: GroupSet,
-    /// The longest time from [`Reset`](super::io::Watchdog::Reset) until nothing runs here any
+    /// The longest time from [`Reset`](crate::io::Watchdog::Reset) until nothing runs here any
     /// more; `None`: this node cannot reset itself.
     pub reset_takes: Option<Duration>,
     /// The watchdog's timeout, if there is a watchdog.

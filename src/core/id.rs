@@ -1,5 +1,5 @@
 //! Identifiers: newtypes for every index and number, and bit sets of them.
-use super::limits::{GROUPS_MAX, LINKS_MAX, VOTERS_MAX};
+use crate::limits::{GROUPS_MAX, LINKS_MAX, VOTERS_MAX};
 use serde::{Deserialize, Serialize};
 
 macro_rules! index {

@@ -168,138 +168,70 @@
 #![cfg_attr(not(test), no_std)]
 #![forbid(unsafe_code)]
 
-#[path = "groups/admin_stop.rs"]
-mod admin_stop;
-#[path = "wire/appendix.rs"]
-mod appendix;
-#[path = "effects/back_off.rs"]
-mod back_off;
-pub mod balance;
-mod cluster;
-#[path = "health/cluster_orders.rs"]
-pub mod cluster_orders;
-#[path = "ownership/orders.rs"]
-mod command;
+// Types and formats that all parts use.
 pub mod config;
-#[path = "local/identity.rs"]
-mod duplicate_names;
-#[path = "effects/events.rs"]
-mod events;
-#[path = "placement/failures.rs"]
-mod failures;
-#[path = "fencing/mod.rs"]
-mod fence;
-#[path = "peers/foreign_frames.rs"]
-mod foreign_frames;
-#[path = "wire/framing.rs"]
-pub mod framing;
-#[path = "io/generation.rs"]
-pub mod generation;
-#[path = "groups/mod.rs"]
-mod group;
-mod guard;
-#[path = "io/handicap.rs"]
-pub mod handicap;
-#[path = "peers/hangup.rs"]
-mod hangup;
-pub mod health;
-#[path = "health/frames.rs"]
-mod health_frames;
+mod context;
+mod effects;
 pub mod id;
-#[path = "cluster/inspect.rs"]
-mod inspect;
-mod invariants;
 pub mod io;
-mod jobs;
-#[path = "peers/mod.rs"]
-mod last_reported;
-#[path = "quorum/longest_lease.rs"]
-mod leases;
 pub mod limits;
-#[path = "peers/links.rs"]
-mod links;
-mod memory;
 #[cfg_attr(not(feature = "_mutate"), allow(dead_code, unreachable_pub))]
 pub mod mutation;
-#[path = "health/observations.rs"]
-pub mod observations;
-#[path = "peers/one_way.rs"]
-mod one_way_peers;
-#[path = "sending/mod.rs"]
-mod outbox;
-#[path = "disks/mod.rs"]
-pub mod outdating;
-#[path = "wire/outline.rs"]
-pub mod outline;
-mod ownership;
-mod pause;
-#[path = "peers/peer.rs"]
-mod peer;
-#[path = "peers/configs.rs"]
-mod peer_configs;
-mod placement;
-#[path = "placement/frames.rs"]
-mod placement_frames;
-#[path = "fencing/power.rs"]
-mod power;
 pub mod provision;
-#[path = "peers/quality/mod.rs"]
-pub mod quality;
-mod quorum;
-#[path = "placement/ranking.rs"]
-pub mod ranking;
-#[path = "peers/receive.rs"]
-mod receive;
-#[path = "sending/rekey/mod.rs"]
-mod rekey;
-#[path = "io/replica.rs"]
-pub mod replica;
-#[path = "replicas/comparison.rs"]
-mod replica_placement;
-mod replicas;
-#[path = "effects/mod.rs"]
-mod save_state;
-#[path = "wire/seal.rs"]
-pub mod seal;
-#[path = "local/shutdown.rs"]
-mod shutdown;
+mod quorum_rule;
 #[cfg(feature = "_record")]
-#[path = "cluster/snapshot.rs"]
 mod snapshot;
-#[path = "local/startup_wait.rs"]
-mod startup_wait;
-#[path = "cluster/status.rs"]
-mod status;
-#[path = "replicas/switchover.rs"]
-mod switchover;
-#[cfg(test)]
-mod test_settings;
 pub mod time;
-#[path = "io/tracking.rs"]
-pub mod tracking;
-#[path = "cluster/frames.rs"]
-mod transmit;
-#[path = "wire/vote_key.rs"]
-mod vote_key;
-#[path = "quorum/voter.rs"]
-mod voter;
-#[path = "quorum/voter_lists.rs"]
-mod voter_lists;
-#[path = "quorum/watchdog.rs"]
-mod watchdog;
 pub mod wire;
-#[path = "placement/wish.rs"]
-mod wish;
+
+// The parts of a node. ARCHITECTURE.md shows their order.
+mod disks;
+mod fencing;
+mod groups;
+mod guard;
+pub mod health;
+mod local;
+mod memory;
+mod ownership;
+mod peers;
+mod placement;
+mod quorum;
+mod replicas;
+mod sending;
+
+// The two state machines.
+mod cluster;
 pub mod witness;
 
-pub use admin_stop::Wishes;
+#[cfg(test)]
+mod test_parts;
+#[cfg(test)]
+mod test_settings;
+
 pub use cluster::Cluster;
-pub use config::{Config, ConfigError, GroupSettings, Identity, Rule, Settings, StopFailure};
 #[doc(hidden)]
-pub use inspect::{Inspected, identify_body};
+pub use cluster::accessors::Inspected;
+pub use config::{Config, ConfigError, GroupSettings, Identity, Rule, Settings, StopFailure};
+pub use io::copies::{Bar, CopiesStatus, CopyStatus};
+pub use io::{balance, cluster_orders, generation, handicap, observations, replica, tracking};
+pub use memory::wishes::Wishes;
 pub use memory::{MEMORY_MAX, change_voters, rename_groups};
-pub use outline::Outline;
-pub use replica_placement::{Bar, CopiesStatus, CopyStatus};
+#[doc(hidden)]
+pub use peers::identify_body;
+pub use peers::quality;
 #[cfg(feature = "_record")]
 pub use snapshot::seal_for_replay;
+pub use wire::outline::Outline;
+pub use wire::{framing, outline, seal};
 pub use witness::Witness;
+
+/// Requests to mark a replicated disk as outdated, and their answers.
+pub mod outdating {
+    pub use crate::disks::{DISKS_MAX, Disk, DiskReply, Disks, Exchange};
+    pub use crate::io::disks::{Answer, Request, Step};
+}
+
+/// The result of ranking the nodes for a group.
+pub mod ranking {
+    pub use crate::io::health::WhyNot;
+}

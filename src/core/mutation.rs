@@ -223,7 +223,7 @@ impl From<PlacementMutation> for AnyMutation {
 
 #[cfg(feature = "_mutate")]
 mod chosen {
-    use super::AnyMutation;
+    use crate::mutation::AnyMutation;
     use core::sync::atomic::{AtomicU8, Ordering};
 
     static CHOSEN: AtomicU8 = AtomicU8::new(0);

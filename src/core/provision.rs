@@ -3,9 +3,9 @@
 //! Messages use the serial [`framing`](crate::framing), and their first byte distinguishes them
 //! from sealed frames. Keys can be written but never read back. A board that has keys must be
 //! erased completely before it accepts others.
-use super::wire::NameHash;
-use super::witness::KEYS_MAX;
-use super::witness::health::{Cause, Version};
+use crate::wire::NameHash;
+use crate::witness::KEYS_MAX;
+use crate::witness::health::{Cause, Version};
 use heapless::Vec;
 use serde::{Deserialize, Serialize};
 
@@ -121,9 +121,9 @@ pub fn decode<'a, T: Deserialize<'a>>(frame: &'a [u8]) -> Option<Result<T, ()>> 
 
 #[cfg(test)]
 mod tests {
-    use super::super::limits::FRAME_MAX;
-    use super::super::wire::VERSION;
     use super::*;
+    use crate::limits::FRAME_MAX;
+    use crate::wire::VERSION;
 
     #[test]
     fn messages_round_trip_and_differ_from_sealed_frames() {

@@ -1,9 +1,9 @@
 //! The settings that the core's unit tests start from.
 use crate::config::{GroupSettings, Rule, Settings, StopFailure};
 use crate::id::{GroupSet, NodeId, NodeSet};
-use crate::seal::Keys;
 use crate::time::Duration;
 use crate::wire::NameHash;
+use crate::wire::seal::Keys;
 
 /// One of two nodes with one link and no group: a heartbeat every 10 ms, dead after 100 ms.
 pub(crate) fn pair(me: NodeId) -> Settings {

@@ -2,6 +2,7 @@
 //!
 //! Each complaint is `file:line: what, and what to do`. The rules are tested below on small
 //! samples, good and bad.
+mod core_parts;
 mod layers;
 mod links;
 mod messages;

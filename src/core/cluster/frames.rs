@@ -1,192 +1,245 @@
-//! Frame construction: each frame is built at the moment it is sent, from the tables as they are.
-use super::cluster::Cluster;
-use super::group::{Grant, Group};
-use super::id::{GroupId, LinkId, LinkSet};
-use super::io::Output;
-use super::mutation::{Mutation, on};
-use super::time::{Duration, Instant};
-use super::wire::{Body, ClaimPart, FrameBuf, GrantPart, GroupPart, Header, Heard, NodeFlags};
-
-/// The allowance for early heartbeats recovers by one interval over this many heartbeats.
-const FORGOTTEN: u64 = 256;
+//! The routing of a received frame to the parts, and the assembly of an outgoing frame from them.
+use crate::cluster::Cluster;
+use crate::context::base_context;
+use crate::fencing::GoodbyeState;
+use crate::groups::Group;
+use crate::groups::context::group_context;
+use crate::id::{LinkId, LinkSet};
+use crate::io::{Output, Phase};
+use crate::limits::FRAME_MAX;
+use crate::peers::peer_context;
+use crate::peers::receive::{DiscardedFrame, PeerFrame};
+use crate::placement::placement_context;
+use crate::wire::appendix::Mark;
+use crate::wire::freshness::Freshness;
+use crate::wire::places::{Places, places_of};
+use crate::wire::{Body, ClaimPart, FrameBuf, GroupPart, Header, NodeFlags, appendix};
+use crate::witness::health::Health;
 
 impl Cluster {
-    /// The frame that is due, if one is.
-    pub(super) fn transmit(&mut self, frame: &mut FrameBuf) -> Option<Output> {
-        let beat = self.now >= self.outbox.next_beat;
-        let sequence = self.now.micros();
-        if self.own.cloned {
-            // A clone with the same incarnation might use the same sequence number.
-            return None;
+    /// Returns whether the frame has changed anything but counters.
+    pub(super) fn receive(&mut self, link: LinkId, bytes: &[u8], show: impl FnOnce(&[u8])) -> bool {
+        match self.route_frame(link, bytes, show) {
+            Ok(has_changed) => return has_changed,
+            Err(DiscardedFrame::Ignored) => {}
+            Err(DiscardedFrame::FirstAfterSilence) => self.groups.announce_all(),
+            Err(DiscardedFrame::FromClone) => self.local.note_clone(self.config.me, &mut self.fx),
         }
-        if sequence <= self.outbox.sent {
-            // Two frames in one microsecond: the second waits for the next one.
-            return None;
-        }
-        if !beat && !self.outbox.urgent {
-            let (key, links) = self.trial_due()?;
-            return self.send(frame, key, links);
-        }
-        let links = if self.outbox.urgent { self.links_out() } else { self.beat_links() };
-        if beat {
-            self.outbox.beats += 1;
-            self.outbox.pet = true;
-            let next = self.outbox.next_beat + self.config.interval;
-            self.outbox.next_beat =
-                if next > self.now { next } else { self.now + self.config.interval };
-            self.outbox.moved_forward =
-                self.outbox.moved_forward - self.config.interval.ratio(1, FORGOTTEN);
-            self.next_trial();
-        }
-        self.outbox.urgent = false;
-        self.farewell();
-        if links.is_empty() {
-            // The watchdog must still be fed now.
-            return self.watchdog().map(Output::Watchdog);
-        }
-        self.send(frame, self.config.keys.sealing(), links)
+        false
     }
 
-    /// Aligns our heartbeats with a peer's. If ours is due within half an interval, it is sent now
-    /// and the next one an interval later. Both nodes then send at the same moment, so one wake-up
-    /// both receives and sends. This never lengthens the gap between heartbeats.
-    ///
-    /// One shift is normally enough. If the peer sends more often, or frames take half an interval
-    /// to arrive, `moved_forward` limits the shifts to one extra heartbeat in [`FORGOTTEN`].
-    pub(super) fn keep_step(&mut self, header: &Header) {
-        let interval = self.config.interval;
-        if self.is_parting() || self.is_trying() {
-            return;
-        }
-        if self.peers[header.node.index()].key != Some(header.key) {
-            // The peer is trying another key in a frame after each heartbeat. Our frame echoes only
-            // the last one received, so it must be sent before the peer's next heartbeat arrives.
-            self.outbox.next_beat = self.outbox.next_beat.min(self.now + interval.ratio(7, 8));
-            return;
-        }
-        let early = self.outbox.next_beat.since(self.now);
-        let moved = self.outbox.moved_forward + early;
-        if early > Duration::ZERO && early <= interval.ratio(1, 2) && moved <= interval {
-            self.outbox.moved_forward = moved;
-            self.outbox.next_beat = self.now;
-        }
-    }
-
-    /// Builds the current frame, with a sequence number larger than any before.
-    fn send(&mut self, frame: &mut FrameBuf, key: u8, links: LinkSet) -> Option<Output> {
-        let sequence = self.now.micros();
-        debug_assert!(sequence > self.outbox.sent, "sequence number reused, and with it the nonce");
-        for group in &mut self.groups {
-            if let Some(claim) = &mut group.claim {
-                claim.number.get_or_insert(sequence);
-            }
-        }
-        let header = Header {
-            key,
-            tag: self.config.tag,
-            node: self.config.me,
-            incarnation: self.own.incarnation,
-            sequence,
-        };
+    fn route_frame(
+        &mut self,
+        link: LinkId,
+        bytes: &[u8],
+        show: impl FnOnce(&[u8]),
+    ) -> Result<bool, DiscardedFrame> {
+        let (sent, mut clear) = (self.schedule.last_sequence(), [0; FRAME_MAX]);
+        let (header, text) = self.peers.decrypt(
+            &peer_context!(self),
+            (link, bytes),
+            sent,
+            &mut clear,
+            show,
+            &mut self.fx,
+        )?;
         let mut body = Body::default();
-        self.fill(&mut body, sequence);
-        let tail = self.tell(sequence);
-        let request = self.power_request.request;
-        let (parts, sections) =
-            ((&body, request, tail.as_ref()), |out: &mut _| self.sections(&body, out));
+        let rest =
+            self.peers.parse(&peer_context!(self), link, &header, text, &mut body, &mut self.fx)?;
+        let (node, is_witness) = (header.node, body.flags.witness());
+        let health = appendix::read(Mark::Health, rest).filter(|_| self.health.is_used());
+        let observations = appendix::read(Mark::Observations, rest);
+        let placement = appendix::read(Mark::Placement, rest);
+        let needs_places = health.or(observations).or(placement).is_some()
+            || !self.replicas.replicated().is_empty();
+        let places = (needs_places && !is_witness).then(|| places_of(&self.config, &body));
+        let places = places.as_ref();
+
+        let frame = self.peers.accept(
+            &peer_context!(self),
+            link,
+            header,
+            (&mut body, rest),
+            sent,
+            &mut self.fx,
+        );
+        self.route_body(&frame, places.zip(placement));
+        let has_changed =
+            !matches!(frame.freshness, Freshness::Stale | Freshness::Replaced | Freshness::Doubled);
+        if !self.cx().peers.get(node).is_newest(&header) {
+            return Ok(has_changed);
+        }
+
+        let has_restarted = frame.before != Some(header.incarnation);
+        if let Some(places) = places {
+            let refused = self.replicas.read_section(node, (places, rest), has_restarted);
+            refused.iter().for_each(|id| self.placement.drop_refused_order(id));
+        }
+        if has_changed && !is_witness {
+            if self.health.is_used() {
+                let has_booted = has_restarted && body.predecessor.is_none();
+                let repaired = self.health.read_section(
+                    &group_context!(self),
+                    node,
+                    places.zip(health),
+                    has_booted,
+                    &mut self.fx,
+                );
+                self.ownership().clear_failures(repaired);
+            }
+            self.balance.read_section(&base_context!(self), node, rest);
+            self.health.read_observations(node, places.zip(observations));
+        }
+        self.disks.read_section(&group_context!(self), &header, rest, has_restarted, &mut self.fx);
+        let (board, answers) = Health::behind(rest).filter(|_| is_witness).unzip();
+        self.peers.set_board(node, board);
+        self.fences.read_power_answer(&base_context!(self), node, answers.unwrap_or_default());
+        Ok(has_changed)
+    }
+
+    /// Routes the body, and the placement section, because a vote depends on the ranking.
+    fn route_body(&mut self, frame: &PeerFrame, placement: Option<(&Places, &[u8])>) {
+        let (header, node) = (&frame.header, frame.header.node);
+        let goodbyes = match (self.cx().peers.get(node).left, self.local.is_saying_goodbye()) {
+            (false, _) => GoodbyeState::NotPeer,
+            (true, false) => GoodbyeState::OnlyPeer,
+            (true, true) => GoodbyeState::Both,
+        };
+        self.fences.check_proof(
+            &base_context!(self),
+            header,
+            frame.freshness,
+            frame.echo,
+            goodbyes,
+            &mut self.fx,
+        );
+        self.peers.count_frame(frame, &mut self.fx);
+        if frame.needs_answer {
+            self.schedule.answer(&base_context!(self), &mut self.fx);
+        }
+        match frame.freshness {
+            Freshness::Fresh(is_new) => {
+                let cx = &group_context!(self);
+                self.quorum.check_list(cx, node, &mut self.fx);
+                self.quorum.watch_agreement(cx, header);
+                if is_new {
+                    self.quorum.note_restart(cx, node, frame.before, &mut self.fx);
+                }
+                self.quorum.count_votes(cx, header);
+                self.schedule.trial_echo(&base_context!(self), node, frame.echo);
+                if !self.local.is_saying_goodbye() {
+                    let is_key_trial = cx.peers.get(node).key != Some(header.key);
+                    self.schedule.keep_step(&base_context!(self), is_key_trial);
+                }
+            }
+            Freshness::Deaf => {}
+            Freshness::FromTheFuture => return self.local.note_clone(node, &mut self.fx),
+            _ => return,
+        }
+        self.placement.read_section(&placement_context!(self), node, placement, &mut self.fx);
+        self.ownership().vote(header);
+        let peers = self.peers.presence(&peer_context!(self));
+        self.groups.read_stops(&base_context!(self), &peers, node, &mut self.fx);
+    }
+
+    /// The frame that is due, if any.
+    pub(super) fn transmit(&mut self, frame: &mut FrameBuf) -> Option<Output> {
+        // A sequence number must not repeat, as it could in a clone or within one microsecond.
+        if self.local.is_cloned() || self.now.micros() <= self.schedule.last_sequence() {
+            return None;
+        }
+        let Some(links) = self.schedule.take_due_frame(
+            &base_context!(self),
+            self.peers.links_out(),
+            &mut self.fx,
+        ) else {
+            if self.local.is_saying_goodbye() {
+                self.schedule.end_trial();
+            }
+            let (key, links) =
+                self.schedule.take_due_trial(&base_context!(self), self.peers.links_up())?;
+            return self.seal_frame(frame, key, links);
+        };
+        if self.local.is_saying_goodbye() {
+            self.local.count_goodbye();
+            self.schedule.set_next_beat(self.now + self.config.interval.ratio(1, 4));
+        }
+        if links.is_empty() {
+            // The watchdog must still be petted now.
+            return self.poll_watchdog();
+        }
+        self.seal_frame(frame, self.config.keys.sealing(), links)
+    }
+
+    /// Builds a frame from the current state.
+    fn seal_frame(&mut self, frame: &mut FrameBuf, key: u8, links: LinkSet) -> Option<Output> {
+        let (sequence, incarnation) = (self.now.micros(), self.local.incarnation());
+        let header =
+            Header { key, tag: self.config.tag, node: self.config.me, incarnation, sequence };
+        self.groups.number_claims(sequence);
+        let mut body = Body::default();
+        self.write_body(&mut body, sequence);
+        let left = self.groups.select(&self.config, Group::is_left_running);
+        let tail = self.cx().peers.frame_tail(sequence, left);
+        let parts = (&body, self.fences.power_request(), tail.as_ref());
+        let sections = |out: &mut _| self.write_sections(&body, out);
         let len = self.config.keys.seal_sections(&header, parts, sections, frame)?;
-        self.outbox.sent = sequence;
-        self.counters.sent += 1;
+        self.schedule.note_sent(sequence, &mut self.fx);
         Some(Output::Transmit { links, len: u16::try_from(len).ok()? })
     }
 
-    /// Writes the sections that end a frame into `out`; their length.
-    fn sections(&self, body: &Body, out: &mut [u8]) -> usize {
-        let mut len = self.write_disks(out);
-        len += self.write_placement(body, out.get_mut(len..).unwrap_or_default());
-        len += self.write_health(out.get_mut(len..).unwrap_or_default());
-        len += self.write_replicas(out.get_mut(len..).unwrap_or_default());
-        len += self.write_balance(out.get_mut(len..).unwrap_or_default());
-        len + self.write_observations(out.get_mut(len..).unwrap_or_default())
-    }
-
-    /// The links whose turn it is: a slow one carries every n-th heartbeat.
-    fn beat_links(&self) -> LinkSet {
-        let due = |link: &LinkId| {
-            let every = self.config.every.get(link.index()).copied().unwrap_or(1);
-            self.outbox.beats.is_multiple_of(u64::from(every.max(1)))
-        };
-        self.links_out().iter().filter(due).fold(LinkSet::EMPTY, LinkSet::with)
-    }
-
-    /// The links to send on, including those whose other end has hung up but may still receive.
-    fn links_out(&self) -> LinkSet {
-        self.hung_up.links().iter().fold(self.links_up, LinkSet::with)
-    }
-
-    /// Fills an empty body with this frame's contents.
-    fn fill(&mut self, body: &mut Body, sequence: u64) {
-        body.count = (self.counters.sent & 0xffff) as u16; // cast: masked
+    fn write_body(&mut self, body: &mut Body, sequence: u64) {
+        body.predecessor = self.local.predecessor_to_name(self.cx().peers.has_heard());
+        self.peers.write_echoes(&peer_context!(self), body);
+        let cx = &self.cx();
+        // A goodbye is a proof. So nothing may be blocked, and a crossing goodbye must be gone from
+        // the memory.
+        let is_goodbye = self.local.is_saying_goodbye()
+            && !self.fx.needs_save()
+            && self.config.group_ids().all(|id| self.groups.get(id).phase == Phase::Stopped);
+        body.count = (self.fx.counters().sent & 0xffff) as u16; // cast: masked
         body.flags = NodeFlags::default()
-            .with_standby(self.standby)
-            .with_leaving(self.parting.begun)
-            .with_goodbye(self.says_goodbye())
-            .with_ready(self.ready)
-            .with_asks(self.asks_at_once())
+            .with_standby(self.local.is_standby())
+            .with_leaving(self.local.is_shutting_down())
+            .with_goodbye(is_goodbye)
+            .with_ready(self.local.is_ready())
+            .with_asks(cx.peers.awaits_answer())
             .with_heeds(true);
         body.digest = self.config.digest;
         body.voters = self.config.voters_digest;
-        body.predecessor = self.predecessor_to_name();
-        body.references = self.guard.references;
-        body.longest = self.longest_told();
+        body.references = self.guard.references();
+        body.longest = self.quorum.longest_lease_millis(cx);
         body.witnesses.clone_from(&self.config.witnesses);
-        // Proven incarnations first: `GrantPart::Heard` names the first entry of its node.
-        let now = self.now;
-        let mut unproven = heapless::Vec::<Heard, { super::limits::VOTERS_MAX }>::new();
-        for node in self.config.voters() {
-            let dead = self.dead(node);
-            let [proven, candidate] = self.peers[node.index()].heard(node, now, dead);
-            // Cannot fail: there is room for two of every voter.
-            proven.map(|heard| body.heard.push(heard));
-            candidate.map(|heard| unproven.push(heard));
-        }
-        for heard in unproven {
-            let _ = body.heard.push(heard);
-        }
-        for id in self.config.group_ids() {
-            let group = &self.groups[id.index()];
-            let _ = body.groups.push(self.group_part(id, group, sequence));
-            let grant = grant_part(group, &body.heard, now, self.config.me);
-            let _ = body.grants.push(grant);
+        for (id, name) in self.config.group_ids().zip(self.config.names()) {
+            let group = self.groups.get(id);
+            let is_blind = self.quorum.is_blind(cx, id) || self.health.awaits_tracking(id);
+            let flags =
+                self.placement.flags(cx, id).with_blind(is_blind).with_word(group.stops.count());
+            let claim = group.claim.map(|claim| ClaimPart {
+                behind: sequence.saturating_sub(claim.number.unwrap_or(sequence)),
+                lease: self.config.lease(id).micros(),
+            });
+            let term = group.claim.map_or(group.term, |claim| claim.term);
+            let score = self.placement.score(cx, id);
+            // Cannot fail: there is room for every group.
+            let _ =
+                body.groups.push(GroupPart { name, phase: group.phase, flags, claim, term, score });
+            let _ = body.grants.push(self.quorum.grant_part(cx, id, &body.heard));
         }
     }
 
-    fn group_part(&self, id: GroupId, group: &Group, sequence: u64) -> GroupPart {
-        let lease = self.config.lease(id).micros();
-        let claim = group.claim.map(|claim| ClaimPart {
-            behind: sequence.saturating_sub(claim.number.unwrap_or(sequence)),
-            lease,
-        });
-        let name = self.config.groups.get(id.index()).map(|group| group.name);
-        GroupPart {
-            name: name.unwrap_or_default(),
-            phase: group.phase,
-            flags: self
-                .placement_flags(id)
-                .with_blind(self.is_blind(id) || self.awaits_tracking(id))
-                .with_word(group.word.count()),
-            claim,
-            term: group.claim.map_or(group.term, |claim| claim.term),
-            score: self.score(id),
-        }
+    /// Writes the sections that end a frame into `out`, and returns their length.
+    fn write_sections(&self, body: &Body, out: &mut [u8]) -> usize {
+        let cx = &self.cx();
+        let (sent, is_stuck) = (self.fx.counters().sent, |id| self.placement.is_stuck(cx, id));
+        let mut len = self.disks.write_section(out);
+        len += self.placement.write_section(cx, body, out.get_mut(len..).unwrap_or_default());
+        len +=
+            self.health.write_section(cx, out.get_mut(len..).unwrap_or_default(), sent, is_stuck);
+        len += self.replicas.write_section(cx, out.get_mut(len..).unwrap_or_default(), sent);
+        len += self
+            .balance
+            .write_section(&base_context!(self), out.get_mut(len..).unwrap_or_default());
+        len + self.health.write_observations(cx, out.get_mut(len..).unwrap_or_default())
     }
-}
-
-fn grant_part(group: &Group, heard: &[Heard], now: Instant, me: super::id::NodeId) -> GrantPart {
-    // A grant is not announced until it is saved.
-    let told = |grant: &Grant| grant.node != me && (grant.saved || on(Mutation::GrantsUnsaved));
-    let Some(grant) = group.binding(now).filter(told) else {
-        return GrantPart::None;
-    };
-    GrantPart::of(grant.node, grant.incarnation, grant.sequence, heard)
 }

@@ -1,174 +1,107 @@
-//! One node of the cluster: everything comes in by `handle` and goes out by `poll`.
+//! One node of the cluster: the routing of inputs to the parts, and the collection of their
+//! outputs.
 //!
-//! ```text
-//!  handle ─► frame ─► peer (fresh? newest?) ─► grants ─┐
-//!         ├► report ─► group ──────────────────────────┤
-//!         ├► command ──────────────────────────────────┼─► turn: silence, votes, ownership
-//!         └► tick, link, able ─────────────────────────┘            │
-//!  poll  ◄── Remember ◄ Stop ◄ Transmit ◄ Start ◄ … ◄───────────────┘
-//! ```
-//!
-//! This file only says what is called, and in which order. The rules of ownership are in
-//! `ownership`, `voter` and `quorum`.
-use super::back_off::BackOff;
-use super::config::{Config, Identity};
-use super::duplicate_names::OwnName;
-use super::events::Events;
-use super::fence::Fence;
-use super::foreign_frames::Strangers;
-use super::group::{Group, JobKind};
-use super::guard::Guard;
-use super::hangup::HungUp;
-use super::health::HealthTable;
-use super::id::LinkSet;
-use super::io::{Counters, Deadline, Input, Output, Reply, Timer};
-use super::jobs::Jobs;
-use super::last_reported::Told;
-use super::leases::Leases;
-use super::limits::{GROUPS_MAX, VOTERS_MAX};
-use super::outbox::Outbox;
-use super::outdating::Disks;
-use super::peer::Peer;
-use super::peer_configs::PeerConfigs;
-use super::power::PowerRequest;
-use super::quality::Reception;
-use super::rekey::Trying;
-use super::replicas::Replicas;
-use super::save_state::Saving;
-use super::shutdown::Parting;
-use super::startup_wait::Patience;
-use super::time::Instant;
-use super::voter_lists::VoterList;
-use super::wire::FrameBuf;
+//! The rules are in the parts; ARCHITECTURE.md has a drawing. This file fixes the order in which
+//! they run, and `frames.rs` does the same for a frame.
+pub(crate) mod accessors;
+#[cfg(test)]
+mod disk_tests;
+mod frames;
+#[cfg(test)]
+mod key_tests;
+#[cfg(feature = "_record")]
+mod snapshot;
+
+use crate::config::{Config, Identity};
+use crate::context::base_context;
+use crate::disks::DiskTable;
+use crate::effects::Effects;
+use crate::fencing::FenceTable;
+use crate::groups::context::group_context;
+use crate::groups::{GroupTable, JobKind};
+use crate::guard::{Guard, expects_takeover};
+use crate::health::HealthMonitor;
+use crate::id::{GroupId, Incarnation, JobId, LinkId, NodeId};
+use crate::io::observations::Observation;
+use crate::io::{
+    Command, Deadline, Event, Fenced, Input, Output, Phase, Refusal, Reply, Timer, Watchdog,
+};
+use crate::local::LocalNode;
+use crate::ownership::{OwnershipRules, ownership_rules};
+use crate::peers::{PeerTable, peer_context};
+use crate::placement::{PlacementContext, PlacementTable, placement_context};
+use crate::quorum::VoteTable;
+use crate::replicas::Replicas;
+use crate::sending::FrameSchedule;
+use crate::sending::balance::BalanceNotes;
+use crate::time::Instant;
+use crate::wire::FrameBuf;
 
 /// The state machine of one node.
 #[derive(Clone)]
-#[cfg_attr(feature = "_record", derive(serde::Serialize, serde::Deserialize))]
 pub struct Cluster {
-    pub(super) config: Config,
-    /// Who this node is to the others.
-    pub(super) own: OwnName,
-    /// The latest time that the caller has told.
-    pub(super) now: Instant,
-    /// What falls due next by the tables, since the last turn.
-    pub(super) due: Deadline,
+    config: Config,
+    /// The time of the latest input.
+    now: Instant,
+    /// The parts' earliest deadline as of the last turn, without heartbeats.
+    due: Deadline,
+    /// The reply to the last command, until it is polled.
+    reply: Option<(u32, Reply)>,
+    fx: Effects,
 
-    // What is known of the others.
-    pub(super) peers: [Peer; VOTERS_MAX],
-    pub(super) fences: [Fence; VOTERS_MAX],
-    /// Saved apart: `snapshot.rs`.
-    #[cfg_attr(feature = "_record", serde(skip))]
-    pub(super) disks: Disks,
-    pub(super) peer_configs: PeerConfigs,
-    pub(super) list: VoterList,
-    pub(super) leases: Leases,
-    pub(super) guard: Guard,
-    pub(super) strangers: Strangers,
-    /// All nodes' copies of the groups' files. Saved apart: `snapshot.rs`.
-    #[cfg_attr(feature = "_record", serde(skip))]
-    pub(super) replicas: Replicas,
-    /// Saved apart, too.
-    #[cfg_attr(feature = "_record", serde(skip))]
-    pub(super) health: HealthTable,
-    /// Likewise.
-    #[cfg_attr(feature = "_record", serde(skip))]
-    pub(super) balance: super::balance::BalanceNotes,
-    /// The results of this node's tracked checks, and since when. Saved apart, too.
-    #[cfg_attr(feature = "_record", serde(skip))]
-    pub(super) tracking: [(super::tracking::Tracking, Instant); GROUPS_MAX],
-    /// Saved apart, too.
-    #[cfg_attr(feature = "_record", serde(skip))]
-    pub(super) observations: super::observations::ObservationTable,
-
-    // What this node does.
-    pub(super) groups: [Group; GROUPS_MAX],
-    pub(super) standby: bool,
-    /// People are at work on this machine.
-    pub(super) maintained: bool,
-    pub(super) links_up: LinkSet,
-    pub(super) hung_up: HungUp,
-
-    // How far it trusts what it knows.
-    pub(super) started: Instant,
-    pub(super) patience: Patience,
-    /// Claims may be made: the others were seen, or waited for.
-    pub(super) ready: bool,
-    /// After a pause of this node, the silence of others means nothing before then.
-    pub(super) silence_counts_from: Instant,
-
-    // What is still to be said.
-    pub(super) outbox: Outbox,
-    pub(super) saving: Saving,
-    pub(super) parting: Parting,
-    pub(super) jobs: Jobs,
-    pub(super) back_off: BackOff,
-    pub(super) trying: Option<Trying>,
-    /// What this node asks a witness to switch.
-    pub(super) power_request: PowerRequest,
-    pub(super) reply: Option<(u32, Reply)>,
-
-    // For people.
-    pub(super) events: Events,
-    pub(super) told: Told,
-    pub(super) counters: Counters,
-    /// What the last frame has shown.
-    #[cfg_attr(feature = "_record", serde(skip))]
-    pub(super) reception: Option<Reception>,
+    local: LocalNode,
+    fences: FenceTable,
+    peers: PeerTable,
+    groups: GroupTable,
+    guard: Guard,
+    quorum: VoteTable,
+    disks: DiskTable,
+    health: HealthMonitor,
+    replicas: Replicas,
+    placement: PlacementTable,
+    schedule: FrameSchedule,
+    balance: BalanceNotes,
 }
 
 impl Cluster {
     /// A node that has just started at `now`.
     pub fn new(config: Config, identity: &Identity<'_>, now: Instant) -> Cluster {
-        let mut cluster = Cluster {
-            own: OwnName::new(identity.incarnation),
-            now,
-            due: Deadline { at: now, timer: Timer::InitialDead },
-            peers: Default::default(),
-            fences: Default::default(),
-            disks: Disks::new(),
-            peer_configs: PeerConfigs::default(),
-            list: VoterList::new(&config),
-            leases: Leases::EMPTY,
-            guard: Guard::default(),
-            strangers: Strangers::default(),
-            replicas: Replicas::default(),
-            health: HealthTable::default(),
-            balance: Default::default(),
-            tracking: Default::default(),
-            observations: Default::default(),
-            groups: Default::default(),
-            standby: false,
-            maintained: false,
-            links_up: LinkSet::EMPTY,
-            hung_up: HungUp::default(),
-            started: now,
-            patience: Patience::new(now),
-            ready: false,
-            silence_counts_from: now,
-            outbox: Outbox::new(now),
-            saving: Saving::new(),
-            parting: Parting::new(),
-            jobs: Jobs::default(),
-            back_off: BackOff::new(identity.seed),
-            trying: None,
-            power_request: PowerRequest::default(),
-            reply: None,
-            events: Events::default(),
-            told: Told::default(),
-            counters: Counters::default(),
-            reception: None,
-            config,
-        };
-        cluster.know_own_leases();
-        for group in &mut cluster.groups {
-            group.able = true;
-            group.forgotten = cluster.config.rule.waits_without_memory().then_some(now);
-        }
+        let mut cluster = Cluster::blank(config, identity.incarnation, identity.seed, now);
         if let Some(memory) = identity.memory {
-            cluster.recall(memory, &identity.held_until);
+            cluster.memory_reader().recall(memory, &identity.held_until);
         }
         cluster.turn();
         cluster
+    }
+
+    fn blank(config: Config, incarnation: Incarnation, seed: u64, now: Instant) -> Cluster {
+        Cluster {
+            now,
+            due: Deadline { at: now, timer: Timer::InitialDead },
+            reply: None,
+            fx: Effects::new(seed),
+            local: LocalNode::new(incarnation, now),
+            fences: FenceTable::default(),
+            peers: PeerTable::default(),
+            groups: GroupTable::default(),
+            guard: Guard::default(),
+            quorum: VoteTable::new(&config, now),
+            disks: DiskTable::default(),
+            health: HealthMonitor::default(),
+            replicas: Replicas::default(),
+            placement: PlacementTable::default(),
+            schedule: FrameSchedule::new(now),
+            balance: BalanceNotes::default(),
+            config,
+        }
+    }
+
+    fn cx(&self) -> PlacementContext<'_> {
+        placement_context!(self)
+    }
+
+    fn ownership(&mut self) -> OwnershipRules<'_> {
+        ownership_rules!(self)
     }
 
     /// Takes one input. Never fails, does bounded work; drain [`poll`](Self::poll) afterwards.
@@ -176,221 +109,322 @@ impl Cluster {
         self.handle_showing(now, input, |_| {});
     }
 
-    /// The same; `show` is given what stands in a frame that one of our keys opens.
+    /// The same, and passes the plaintext of a frame to `show` if one of our keys decrypts it.
     pub fn handle_showing(&mut self, now: Instant, input: Input<'_>, show: impl FnOnce(&[u8])) {
         let now = now.max(self.now);
-        self.leases.awake = true;
-        self.notice_pause(now);
-        let later = now > self.now;
+        self.quorum.end_recall();
+        self.detect_stall(now);
+        // A frame that changes nothing causes no turn, so that a flood costs little.
+        let is_later = now > self.now && !matches!(input, Input::Frame { .. });
         self.now = now;
-        let saved = !matches!(input, Input::NotRemembered) && self.remembered();
-        if self.take_input(input, later, show) || saved || now >= self.due.at {
+        let is_saved = !matches!(input, Input::NotRemembered) && self.confirm_save();
+        if self.route(input, show) || is_later || is_saved || now >= self.due.at {
             self.turn();
         }
     }
 
-    /// Brings an input into the tables. Whether anything has changed; `changed`: the time has.
-    fn take_input(
-        &mut self,
-        input: Input<'_>,
-        mut changed: bool,
-        show: impl FnOnce(&[u8]),
-    ) -> bool {
+    /// Takes an observation of this node, or its end. Drain [`poll`](Self::poll) afterwards.
+    pub fn observe(&mut self, now: Instant, id: GroupId, what: Observation, holds: bool) {
+        self.health.observe(&group_context!(self), id, what, holds, &mut self.fx);
+        self.due.at = self.now;
+        self.handle(now, Input::Tick);
+    }
+
+    /// Passes an input to its part. Returns whether it needs a turn.
+    fn route(&mut self, input: Input<'_>, show: impl FnOnce(&[u8])) -> bool {
+        // These change nothing that a decision reads.
+        let mut needs_turn = !matches!(
+            input,
+            Input::Tick
+                | Input::Power { .. }
+                | Input::Beat { .. }
+                | Input::NotRemembered
+                | Input::Balance { .. }
+                | Input::Keys { .. }
+        );
+        let cx = &group_context!(self);
         match input {
             Input::Tick => {}
-            // Frames that change nothing cause no decisions before some are due: a flood costs
-            // little.
-            Input::Frame { link, bytes } => changed = self.frame(link, bytes, show),
-            Input::Link { link, up } => changed |= self.link(link, up),
-            Input::HungUp { link } => changed |= self.hang_up(link),
-            Input::CarrierLost { link } => changed |= self.lose_carrier(link),
-            Input::Able { group, able } => {
-                // The others count on it: told at once.
-                let before = core::mem::replace(&mut self.groups[group.index()].able, able);
-                self.outbox.urgent |= before != able;
-                changed = true;
+            Input::Frame { link, bytes } => needs_turn = self.receive(link, bytes, show),
+            Input::Link { link, up } => needs_turn = self.route_link(link, up),
+            Input::HungUp { link } => {
+                needs_turn = self.peers.hang_up(&peer_context!(self), link, &mut self.fx)
             }
-            Input::Failing { group, failing } => changed |= self.set_failing(group, failing),
-            Input::Suits { group, suits } => changed |= self.set_conditions(group, suits),
-            Input::Tracked { group, result, since } => changed |= self.track(group, result, since),
-            Input::Maintained { on } => changed |= self.maintain(on),
+            Input::CarrierLost { link } => {
+                needs_turn = self.peers.lose_carrier(&peer_context!(self), link, &mut self.fx)
+            }
+            Input::Beat { node } => self.peers.note_wire_beat(node, self.now),
+            Input::Able { group, able } => self.health.set_network(group, able, &mut self.fx),
             Input::Health { group, health } => {
-                self.take_health(group, health);
-                changed = true;
+                self.health.set_local_health(group, health, &mut self.fx)
             }
-            Input::Report { group, job, outcome } => {
-                self.report(group, job, outcome);
-                changed = true;
+            Input::Tracked { group, result, since } => {
+                needs_turn = self.health.set_tracking(group, result, since, &mut self.fx)
             }
-            Input::Fenced { node, request, outcome } => {
-                self.fenced(node, request, outcome);
-                changed = true;
+            Input::Maintained { on } => needs_turn = self.route_maintenance(on),
+            Input::Failing { group, failing } => {
+                needs_turn = self.placement.set_failing(cx, group, failing, &mut self.fx)
             }
-            Input::References { reached } => {
-                self.reaches(reached);
-                changed = true;
+            Input::Suits { group, suits } => {
+                needs_turn = self.placement.set_conditions(group, suits, &mut self.fx)
             }
-            Input::Apart { reached, of } => {
-                self.tell_apart(reached, of);
-                changed = true;
+            Input::Report { group, job, outcome } => self.ownership().report(group, job, outcome),
+            Input::Contested { group } => needs_turn = self.ownership().contested(group),
+            Input::Fenced { node, request, outcome } => self.route_fenced(node, request, outcome),
+            Input::Power { request } => self.fences.set_power_request(request, &mut self.fx),
+            Input::References { reached } => self.guard.set_references(cx, reached, &mut self.fx),
+            Input::Apart { reached, of } => self.guard.set_apart(cx, reached, of),
+            Input::Confirmed { references } => self.guard.set_confirmed(cx, references),
+            Input::Answered { group } => self.guard.note_answer(group, self.now),
+            Input::Disk { step } => {
+                needs_turn =
+                    self.disks.apply_step(step, self.schedule.last_sequence(), &mut self.fx)
             }
-            Input::Confirmed { references } => {
-                self.confirmed(references);
-                changed = true;
-            }
-            Input::Answered { group } => changed |= self.answered(group),
-            Input::Contested { group } => changed |= self.contested(group),
-            Input::Disk { step } => changed |= self.take_disk_step(step),
-            Input::Power { request } => self.ask_witness(request),
-            Input::Beat { node } => self.peers[node.index()].beat = Some(self.now),
-            Input::NotRemembered => self.not_remembered(),
-            Input::Noted { number } => {
-                self.noted(number);
-                changed = true;
-            }
+            Input::NotRemembered => self.fx.fail_save(self.now + self.config.interval),
+            Input::Noted { number } => self.quorum.record_written(number, &mut self.fx),
             Input::Replica { group, replica } => {
-                self.take_replica(group, replica);
-                changed = true;
+                self.replicas.set_replica(cx, group, replica, &mut self.fx)
             }
             Input::Copied { group, job, all } => {
-                self.copied(group, job, all);
-                changed = true;
+                self.replicas.copied(group, job, all, &mut self.fx)
             }
-            Input::Balance { note } => self.balance[self.config.me.index()] = Some(note),
-            Input::Keys { keys } => self.rekey(keys),
-            Input::Command { id, command } => {
-                self.reply = Some((id, self.command(command)));
-                changed = true;
+            Input::Balance { note } => self.balance.set_note(self.config.me, note),
+            Input::Keys { keys } => {
+                // The incarnation and the sequence numbers continue, so no nonce repeats.
+                self.config.rekey(keys.clone());
+                self.schedule.end_trial();
+            }
+            Input::Command { id, command } => self.reply = Some((id, self.route_command(command))),
+        }
+        needs_turn
+    }
+
+    fn route_link(&mut self, link: LinkId, up: bool) -> bool {
+        let has_changed = self.peers.set_link(&peer_context!(self), link, up, &mut self.fx);
+        if has_changed && up {
+            self.local.link_opened(self.now);
+        }
+        has_changed
+    }
+
+    fn route_maintenance(&mut self, on: bool) -> bool {
+        let has_changed = self.local.set_maintenance(on);
+        if has_changed {
+            self.health.note_maintenance(on, &mut self.fx);
+        }
+        has_changed
+    }
+
+    fn route_fenced(&mut self, node: NodeId, request: JobId, outcome: Fenced) {
+        if let Some(off) =
+            self.fences.fenced(&base_context!(self), node, request, outcome, &mut self.fx)
+        {
+            self.quorum.void_votes(&group_context!(self), off, &mut self.fx);
+        }
+    }
+
+    fn route_command(&mut self, command: Command) -> Reply {
+        match command {
+            Command::Standby => self.ownership().order_standby()?,
+            Command::HandOver(groups) => self.ownership().order_switchover(groups)?,
+            Command::Takeover(groups) => self.ownership().order_takeover(groups)?,
+            Command::Failback(groups) => self.ownership().order_failback(groups)?,
+            Command::KeepStopped(groups) => self.ownership().stop_or_start(groups, true)?,
+            Command::Start(groups) => self.ownership().stop_or_start(groups, false)?,
+            Command::Force(groups) => self.ownership().force(groups),
+            Command::CallOff(groups) => self.ownership().call_off(groups),
+            Command::Everywhere(order) => {
+                let repaired = self.health.order_all(&group_context!(self), order, &mut self.fx);
+                self.ownership().clear_failures(repaired);
+            }
+            Command::Fence(node) | Command::ConfirmDead(node)
+                if self.config.others().all(|other| other != node) =>
+            {
+                return Err(Refusal::NoSuchNode(node));
+            }
+            Command::Fence(node) => {
+                let known = self.cx().peers.get(node).incarnation;
+                self.fences.fence_by_hand(node, known, &mut self.fx)?;
+            }
+            Command::ConfirmDead(node) => self.confirm_dead(node)?,
+            Command::TryKey(key) => self.schedule.try_key(&base_context!(self), key)?,
+            Command::Shutdown => self.local.shut_down(&mut self.fx),
+        }
+        Ok(())
+    }
+
+    fn confirm_dead(&mut self, node: NodeId) -> Reply {
+        self.quorum.may_confirm_dead(&self.cx(), node)?;
+        if self.config.rule.takes_operators_word() {
+            let known = self.cx().peers.get(node).incarnation;
+            let off = self.fences.prove_by_hand(&base_context!(self), node, known, &mut self.fx);
+            self.quorum.void_votes(&group_context!(self), off, &mut self.fx);
+        } else {
+            // This frees no vote. It only rules out that the node runs with other voters.
+            self.quorum.accepts_list(&group_context!(self), node, &mut self.fx);
+            if self.quorum.is_list_in_force() {
+                self.local.end_startup_wait(&mut self.fx);
             }
         }
-        changed
+        Ok(())
+    }
+
+    /// Notifies the parts if this input comes much later than the deadline.
+    fn detect_stall(&mut self, now: Instant) {
+        let late = now.since(self.deadline().at.max(self.now));
+        if late < self.config.dead.ratio(1, 2) {
+            return;
+        }
+        self.fx.emit(Event::Stalled(late));
+        self.local.ignore_silence_until(now + self.cx().peers.longest_dead());
+        self.schedule.set_next_beat(now);
+        self.peers.discount_stall(late, now);
+        self.quorum.note_stall(&group_context!(self), now.since(self.now), &mut self.fx);
+    }
+
+    /// Counts the last [`Output::Remember`] as done. Returns whether a vote was waiting for it.
+    fn confirm_save(&mut self) -> bool {
+        self.fx.finish_save() && self.quorum.mark_saved()
+    }
+
+    /// Lets each part act on the current state and time.
+    fn turn(&mut self) {
+        if self.peers.watch_peers(&peer_context!(self), &mut self.fx) {
+            // While the peer was not heard, it may have announced our addresses.
+            self.groups.announce_all();
+        }
+        self.peers.watch_names(&peer_context!(self), &mut self.fx);
+        let is_shut_out = self.cx().peers.is_shut_out();
+        self.local.watch_renewal(&base_context!(self), is_shut_out, &mut self.fx);
+        if !self.local.is_ready() && self.cx().peers.may_end_startup_wait() {
+            self.local.end_startup_wait(&mut self.fx);
+        }
+        self.peers.watch_deaf_peers(&peer_context!(self), &mut self.fx);
+        self.config.others().for_each(|node| self.turn_fence(node));
+        let is_expected = expects_takeover(&self.cx(), |id| self.placement.is_able(&self.cx(), id));
+        self.guard.watch_probes(&group_context!(self), is_expected);
+        self.quorum.watch_leases(&group_context!(self));
+        self.health.watch_observations(&group_context!(self), &self.guard, &mut self.fx);
+        for id in self.config.group_ids() {
+            self.ownership().decide(id);
+        }
+        let served = self.health.watch_health(&group_context!(self), &self.guard, &mut self.fx);
+        served.iter().for_each(|id| self.placement.note_served(id));
+        self.turn_shutdown();
+        self.due = self.next_due();
+        // A mutation must be caught by its effect on the cluster, not here.
+        if cfg!(debug_assertions) && !cfg!(feature = "_mutate") {
+            for id in self.config.group_ids() {
+                self.groups.check_invariants(id, self.schedule.last_sequence());
+            }
+        }
+    }
+
+    fn turn_fence(&mut self, node: NodeId) {
+        let cx = &self.cx();
+        if self.quorum.must_fence(cx, node, |id| self.placement.is_able(cx, id)) {
+            let (known, delay) =
+                (cx.peers.get(node).incarnation, self.quorum.fence_delay(cx, node));
+            self.fences.want_fence(&base_context!(self), node, known, delay, &mut self.fx);
+        } else {
+            self.fences.want_no_fence(node);
+        }
+    }
+
+    fn turn_shutdown(&mut self) {
+        let is_over = |id| matches!(self.groups.get(id).phase, Phase::Stopped | Phase::Blocked);
+        if self.local.is_stopping_groups() && self.config.group_ids().all(is_over) {
+            self.local.begin_goodbyes(&mut self.fx);
+            self.schedule.set_next_beat(self.now);
+            for node in NodeId::all() {
+                let heard_at = self.cx().peers.get(node).heard_at;
+                self.fences.forget_goodbye(&base_context!(self), node, heard_at, &mut self.fx);
+            }
+        }
     }
 
     /// The next thing to do, or `None`: wait for the next input.
     #[must_use]
     pub fn poll(&mut self, frame: &mut FrameBuf) -> Option<Output> {
-        if let Some(output) = self.own.news(self.now) {
+        if let Some(output) = self.local.poll_restart(self.now).or_else(|| self.poll_watchdog()) {
             return Some(output);
         }
-        if let Some(watchdog) = self.watchdog() {
-            return Some(Output::Watchdog(watchdog));
-        }
-        if self.remembered() {
+        if self.confirm_save() {
             self.turn();
         }
-        if self.saving.begins(self.now) {
+        if self.fx.begin_save(self.now) {
             return Some(Output::Remember);
         }
-        if let Some((group, job)) = self.unissued(|kind| matches!(kind, JobKind::Stop(_))) {
-            return Some(Output::Stop { group, job });
+        self.poll_group_job(|kind| matches!(kind, JobKind::Stop(_)))
+            .or_else(|| self.transmit(frame))
+            .or_else(|| self.fences.poll_fence(&base_context!(self)))
+            .or_else(|| self.fences.poll_power())
+            .or_else(|| self.guard.poll_probes(&group_context!(self)))
+            .or_else(|| self.poll_group_job(|kind| matches!(kind, JobKind::Start | JobKind::Adopt)))
+            .or_else(|| self.poll_group_job(|kind| kind == JobKind::Probe))
+            .or_else(|| self.replicas.poll_copy())
+            .or_else(|| self.groups.poll_announcement(&base_context!(self)))
+            .or_else(|| self.quorum.poll_list())
+            .or_else(|| self.quorum.poll_record(&mut self.fx).map(|number| Output::Note { number }))
+            .or_else(|| self.health.poll_order())
+            .or_else(|| self.reply.take().map(|(id, reply)| Output::Reply { id, reply }))
+            .or_else(|| self.fx.poll_event().map(Output::Event))
+            .or_else(|| self.local.poll_exit())
+    }
+
+    fn poll_group_job(&mut self, wanted: impl Fn(JobKind) -> bool) -> Option<Output> {
+        self.groups.poll_job(&base_context!(self), wanted)
+    }
+
+    fn poll_watchdog(&mut self) -> Option<Output> {
+        if let Some(id) = self.groups.poll_reset(&base_context!(self)) {
+            return Some(Output::Watchdog(Watchdog::Reset(id)));
         }
-        if let Some(transmit) = self.transmit(frame) {
-            return Some(transmit);
-        }
-        if let Some((node, request)) = self.unissued_fence() {
-            return Some(Output::Fence { node, request });
-        }
-        if let Some(output) = self.power_news().or_else(|| self.ask()) {
-            return Some(output);
-        }
-        if let Some((group, job)) =
-            self.unissued(|kind| matches!(kind, JobKind::Start | JobKind::Adopt))
-        {
-            return Some(Output::Start { group, job });
-        }
-        if let Some((group, job)) = self.unissued(|kind| kind == JobKind::Probe) {
-            return Some(Output::Probe { group, job });
-        }
-        if let Some(copy) = self.unissued_copy() {
-            return Some(copy);
-        }
-        if let Some(group) = self.unannounced() {
-            return Some(Output::Announce { group });
-        }
-        if core::mem::take(&mut self.list.untold) {
-            return Some(Output::InForce);
-        }
-        if let Some(number) = self.unwritten_note() {
-            return Some(Output::Note { number });
-        }
-        if let Some(order) = self.health.orders.unissued.take() {
-            return Some(Output::Obey(order));
-        }
-        if let Some((id, reply)) = self.reply.take() {
-            return Some(Output::Reply { id, reply });
-        }
-        if let Some(event) = self.events.pop() {
-            return Some(Output::Event(event));
-        }
-        self.parting.ends().then_some(Output::Exit)
+        (self.schedule.take_pet() && self.quorum.may_pet(&self.cx()))
+            .then_some(Output::Watchdog(Watchdog::Pet))
     }
 
     /// When [`Input::Tick`] is due, and why.
     pub fn deadline(&self) -> Deadline {
-        if self.own.cloned {
-            // Nothing is sent any more.
-            return self.due;
+        let at = self.schedule.next_frame_at(self.now, self.fx.is_urgent());
+        // A clone sends nothing.
+        if self.local.is_cloned() || self.due.at < at {
+            self.due
+        } else {
+            Deadline { at, timer: Timer::Heartbeat }
         }
-        let beat = self.outbox.due_at(self.now);
-        let beat = Deadline { at: self.trial_at().min(beat), timer: Timer::Heartbeat };
-        if self.due.at < beat.at { self.due } else { beat }
     }
 
-    /// What falls due next, heartbeats left aside.
-    pub(super) fn next_due(&self) -> Deadline {
-        let mut soonest = Deadline { at: Instant::NEVER, timer: Timer::Heartbeat };
-        let mut consider = |at: Instant, timer: Timer| {
-            if at > self.now && at < soonest.at {
+    /// The earliest deadline of any part, without heartbeats.
+    fn next_due(&mut self) -> Deadline {
+        let (now, mut soonest) =
+            (self.now, Deadline { at: Instant::NEVER, timer: Timer::Heartbeat });
+        let mut consider = |at: Option<Instant>, timer: Timer| {
+            if let Some(at) = at.filter(|at| now < *at && *at < soonest.at) {
                 soonest = Deadline { at, timer };
             }
         };
-        if !self.ready {
-            consider(self.ready_at(), Timer::InitialDead);
-        }
-        consider(self.silence_counts_from, Timer::Silence);
-        if let Some(at) = self.saving.deadline() {
-            consider(at, Timer::Lease);
-        }
-        if let Some(end) = self.leases_due() {
-            consider(end, Timer::Lease);
-        }
-        if let Some(window) = self.asks_before_ready() {
-            consider(window, Timer::Silence);
-        }
+        let cx = &self.cx();
+        consider(
+            (!self.local.is_ready()).then(|| self.local.ready_at(cx.config)),
+            Timer::InitialDead,
+        );
+        consider(Some(self.local.silence_counts_from()), Timer::Silence);
+        consider(self.fx.save_retry_at(), Timer::Lease);
+        consider(self.quorum.old_leases_end(cx), Timer::Lease);
+        consider(self.guard.first_probe_at(cx), Timer::Silence);
         for node in self.config.voters() {
-            if let Some((at, timer)) = self.fence_deadline(node) {
-                consider(at, timer);
-            }
-            let peer = &self.peers[node.index()];
-            for at in peer.deadlines(self.warn(node), self.dead(node)).into_iter().flatten() {
+            let fence_at = self.fences.fence_at(node, || self.quorum.fence_delay(cx, node));
+            consider(fence_at.or(self.fences.spared_until(node, now)), Timer::Fence);
+            for at in cx.peers.silence_deadlines(node) {
                 consider(at, Timer::Silence);
             }
         }
-        for group in self.config.group_ids() {
-            for (at, timer) in self.group_deadlines(group).into_iter().flatten() {
-                consider(at, timer);
+        for id in self.config.group_ids() {
+            for (at, timer) in self.ownership().deadlines(id).into_iter().flatten() {
+                consider(Some(at), timer);
             }
         }
         soonest
-    }
-
-    fn turn(&mut self) {
-        self.watch_peers();
-        self.watch_names();
-        self.watch_ready();
-        self.watch_voices();
-        for node in self.config.others() {
-            self.watch_fence(node);
-        }
-        self.watch_guard();
-        self.watch_leases();
-        self.watch_observations();
-        for group in self.config.group_ids() {
-            self.decide(group);
-        }
-        self.watch_health();
-        self.watch_end();
-        self.due = self.next_due();
-        self.check_invariants();
     }
 }

@@ -1,5 +1,5 @@
 //! Random retry delays, so that two nodes do not keep retrying at the same moment.
-use super::time::Duration;
+use crate::time::Duration;
 
 /// A generator of random durations (xorshift64*). It is not cryptographically secure.
 #[derive(Clone, Copy, Debug, Hash)]

@@ -1,16 +1,15 @@
-//! A bounded ring of events: a full one delays no decision, it only counts what it lost.
-use super::io::Event;
-use super::limits::{GROUPS_MAX, LINKS_MAX, VOTERS_MAX};
+//! A bounded queue of events. When it is full, it counts the lost events and delays no decision.
+use crate::io::Event;
+use crate::limits::{GROUPS_MAX, LINKS_MAX, VOTERS_MAX};
 use heapless::Deque;
 
-/// A node's death, its links' among it, and for each group a claim, a start, an outage and
-/// one more.
+/// Room for the death of every node and link, and for four events of each group.
 const EVENTS_MAX: usize = VOTERS_MAX * (LINKS_MAX + 4) + 4 * GROUPS_MAX;
 
-// Everything is taken from everybody at once, and nothing of that is lost.
+// No event is lost even if all nodes and groups fail at once.
 const _: () = assert!(EVENTS_MAX >= 2 * GROUPS_MAX + VOTERS_MAX * (LINKS_MAX + 1));
 
-/// Events that were not told yet.
+/// The events that were not polled yet.
 #[derive(Clone, Debug, Default)]
 #[cfg_attr(feature = "_record", derive(serde::Serialize, serde::Deserialize))]
 pub(super) struct Events {

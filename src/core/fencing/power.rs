@@ -1,49 +1,48 @@
-//! The node's half of fencing through a witness: it asks in its frames, and hears what comes of it.
-//! The rules are the witness's ([`witness::power`](super::witness::power)).
-use super::cluster::Cluster;
-use super::io::Output;
-use super::wire::Header;
-use super::witness::health::HealthAndRest;
-use super::witness::power::{SwitchAnswer, SwitchOutcome, SwitchRequest};
+//! The node's side of fencing through a witness: the request in its frames, and the answer. The
+//! rules are in [`crate::witness::power`].
+use crate::context::Context;
+use crate::effects::Effects;
+use crate::effects::watched::Urgent;
+use crate::fencing::FenceTable;
+use crate::id::NodeId;
+use crate::io::Output;
+use crate::witness::power::{SwitchAnswer, SwitchOutcome, SwitchRequest};
 
-/// What is asked of a witness.
 #[derive(Clone, Copy, Debug, Default, Hash)]
 #[cfg_attr(feature = "_record", derive(serde::Serialize, serde::Deserialize))]
 pub(super) struct PowerRequest {
-    /// In every frame as long as it stands.
-    pub(super) request: Option<SwitchRequest>,
+    request: Urgent<Option<SwitchRequest>>,
     outcome: Option<SwitchOutcome>,
-    untold: bool,
+    /// The outcome was not output yet.
+    is_new: bool,
 }
 
-impl Cluster {
-    /// From now on this is asked, or nothing.
-    pub(super) fn ask_witness(&mut self, request: Option<SwitchRequest>) {
-        if self.power_request.request != request {
-            self.power_request = PowerRequest { request, ..PowerRequest::default() };
-            self.outbox.urgent = true;
+impl FenceTable {
+    /// The request that every frame repeats.
+    pub(crate) fn power_request(&self) -> Option<SwitchRequest> {
+        *self.power_request.request
+    }
+
+    pub(crate) fn set_power_request(&mut self, request: Option<SwitchRequest>, fx: &mut Effects) {
+        let power = &mut self.power_request;
+        if power.request.set(request, fx) {
+            (power.outcome, power.is_new) = (None, false);
         }
     }
 
-    /// What a frame says of its sender's board, and answers, if it is the newest.
-    pub(super) fn take_board(&mut self, header: &Header, board: Option<HealthAndRest<'_>>) {
-        let witness = header.node;
-        let health = board.map(|(health, _)| health);
-        let newest = self.peers[witness.index()].tell_board(header, health);
-        let behind = board.filter(|_| newest).map(|(_, behind)| behind).unwrap_or_default();
-        let Some(answer) = SwitchAnswer::to(self.config.me, behind) else { return };
-        let asking = &mut self.power_request;
-        let ours =
-            |request: SwitchRequest| (request.witness, request.number) == (witness, answer.number);
-        if asking.request.is_some_and(ours) && asking.outcome != Some(answer.outcome) {
-            asking.outcome = Some(answer.outcome);
-            asking.untold = true;
+    /// Reads this node's answer from the `answers` in a witness's newest frame.
+    pub(crate) fn read_power_answer(&mut self, cx: &Context<'_>, witness: NodeId, answers: &[u8]) {
+        let Some(answer) = SwitchAnswer::to(cx.config.me, answers) else { return };
+        let power = &mut self.power_request;
+        let is_answered = |it: SwitchRequest| (it.witness, it.number) == (witness, answer.number);
+        if power.request.is_some_and(is_answered) && power.outcome != Some(answer.outcome) {
+            (power.outcome, power.is_new) = (Some(answer.outcome), true);
         }
     }
 
-    /// What has come of the request, if that is news.
-    pub(super) fn power_news(&mut self) -> Option<Output> {
-        let news = core::mem::take(&mut self.power_request.untold);
+    /// The outcome of the request, once for each change.
+    pub(crate) fn poll_power(&mut self) -> Option<Output> {
+        let news = core::mem::take(&mut self.power_request.is_new);
         let PowerRequest { request, outcome, .. } = self.power_request;
         let number = request.filter(|_| news)?.number;
         Some(Output::Power { number, outcome: outcome? })

@@ -1,4 +1,5 @@
-//! This node's state of one group.
+//! This node's state of each group: its phase, claim and job. This part performs the transitions
+//! and derives what must be saved and sent; `ownership` decides when they happen.
 //!
 //! ```text
 //!             claim             lease              report
@@ -11,144 +12,462 @@
 //!                                           v
 //!  Unknown --probe--> Stopped|Running    Blocked (or released, as configured)
 //! ```
-use super::id::{GroupId, Incarnation, JobId, NodeId, Term};
-use super::io::{Doubt, Phase, StopReason};
-use super::limits::VOTERS_MAX;
-use super::mutation::{Mutation, on};
-use super::time::{Duration, Instant};
+pub(crate) mod admin_stop;
+pub(crate) mod context;
+
+use crate::config::{Config, StopFailure};
+use crate::context::Context;
+use crate::effects::Effects;
+use crate::effects::watched::Saved;
+use crate::groups::admin_stop::StopCounter;
+use crate::id::{GroupId, GroupSet, JobId, NodeId, Term};
+use crate::io::{Event, Output, Phase, StopReason};
+use crate::limits::GROUPS_MAX;
+use crate::time::{Duration, Instant};
+use crate::wire::GroupPart;
+use core::hash::{Hash, Hasher};
+
+/// The time after which a failed stop is retried.
+const BLOCKED_RETRY: Duration = Duration::from_millis(30_000);
 
 /// A claim of ours.
 #[derive(Clone, Copy, Debug, Hash)]
 #[cfg_attr(feature = "_record", derive(serde::Serialize, serde::Deserialize))]
-pub(super) struct Claim {
+pub(crate) struct Claim {
     /// Sequence number of the first frame that carried it; `None`: not sent yet.
-    pub(super) number: Option<u64>,
+    pub(crate) number: Option<u64>,
     /// When it was made.
-    pub(super) since: Instant,
-    /// Since when its votes could have come.
-    pub(super) waits_since: Instant,
-    /// The ownership it stands for.
-    pub(super) term: Term,
+    pub(crate) since: Instant,
+    /// Since when voters could have granted it.
+    pub(crate) waits_since: Instant,
+    pub(crate) term: Term,
 }
 
-/// Our vote.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+/// A slow operation that the caller performs.
+#[derive(Clone, Copy, Debug, Hash)]
 #[cfg_attr(feature = "_record", derive(serde::Serialize, serde::Deserialize))]
-pub(super) struct Grant {
-    pub(super) node: NodeId,
-    pub(super) incarnation: Incarnation,
-    /// The claim frame that set the expiry.
-    pub(super) sequence: u64,
-    /// Number of that claim.
-    pub(super) number: u64,
-    /// The lease that the claim asked for.
-    pub(super) lease: Duration,
-    /// Until when it binds us.
-    pub(super) until: Instant,
-    /// It is written down: it may be told.
-    pub(super) saved: bool,
-}
-
-/// A job that was asked for.
-#[derive(Clone, Copy, Debug)]
-#[cfg_attr(feature = "_record", derive(serde::Serialize, serde::Deserialize))]
-pub(super) struct Job {
-    pub(super) id: JobId,
-    pub(super) kind: JobKind,
+pub(crate) struct Job {
+    id: JobId,
+    pub(crate) kind: JobKind,
     /// Whether the output was polled.
-    pub(super) issued: bool,
+    issued: bool,
 }
 
-/// The kinds of jobs.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 #[cfg_attr(feature = "_record", derive(serde::Serialize, serde::Deserialize))]
-pub(super) enum JobKind {
+pub(crate) enum JobKind {
     Probe,
     Start,
-    /// A start of what runs already.
+    /// A start of resources that are already running.
     Adopt,
     Stop(StopReason),
 }
 
-/// One group.
-#[derive(Clone, Debug, Default)]
-#[cfg_attr(feature = "_record", derive(serde::Serialize, serde::Deserialize))]
-pub(super) struct Group {
-    pub(super) phase: Phase,
-    pub(super) job: Option<Job>,
-    pub(super) claim: Option<Claim>,
-    pub(super) grant: Option<Grant>,
-    /// No memory of this boot told to whom this node granted it: since when.
-    pub(super) forgotten: Option<Instant>,
-    /// Adopted, and until then by right of our predecessor's lease.
-    pub(super) inherited: Option<Instant>,
-    /// Until when each voter's grant for the present claim counts.
-    pub(super) votes: [Option<Instant>; VOTERS_MAX],
-    /// The highest ownership known.
-    pub(super) term: Term,
-    /// It could serve its clients here.
-    pub(super) able: bool,
-    pub(super) placement: super::placement::GroupPlacement,
-    /// It could not be stopped here, and was released all the same: it may still run.
-    pub(super) left: bool,
-    /// That happened while this node was shutting down.
-    pub(super) abandoned: bool,
-    /// Whether people want it stopped.
-    pub(super) word: super::admin_stop::Word,
+/// Whether the group was released although its stop failed, so that it may still run here.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
+enum UncleanRelease {
+    #[default]
+    No,
+    Yes,
+    AtShutdown,
+}
+
+#[cfg(feature = "_record")]
+crate::snapshot::stored_as! {
+    UncleanRelease: (bool, bool) {
+        No = (false, false),
+        Yes = (true, false),
+        AtShutdown = (true, true),
+    }
+}
+
+/// The progress of a machine reset for a group that was not stopped in time.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
+enum ResetStep {
+    #[default]
+    NotDue,
+    Due,
+    Issued,
+    /// The reason has ended before the next poll. The reset is still output.
+    WasDue,
+}
+
+#[cfg(feature = "_record")]
+crate::snapshot::stored_as! {
+    ResetStep: (bool, bool) {
+        NotDue = (false, false),
+        Due = (true, true),
+        Issued = (true, false),
+        WasDue = (false, true),
+    }
+}
+
+/// One group. Other parts get only shared references.
+#[derive(Clone, Copy, Debug, Default, Hash)]
+pub(crate) struct Group {
+    pub(crate) phase: Phase,
+    pub(crate) job: Option<Job>,
+    pub(crate) claim: Option<Claim>,
+    /// The highest term known.
+    pub(crate) term: Term,
+    unclean: UncleanRelease,
+    pub(crate) stops: Saved<StopCounter>,
     /// Its addresses are to be announced again.
-    pub(super) announce: bool,
-    /// Who else owns it, while two do.
-    pub(super) rival: Option<NodeId>,
-    /// The owner seen last.
-    pub(super) last_owner: Option<NodeId>,
-    /// Since when nobody claims it.
-    pub(super) free_since: Option<Instant>,
-    /// No new claim before then.
-    pub(super) back_off_until: Option<Instant>,
-    /// A blocked stop is tried again then.
-    pub(super) retry_at: Option<Instant>,
-    /// What an earlier incarnation of ours owned and may be adopted, until the probe has ended: by
-    /// which term, and until when that one vouched for it.
-    pub(super) adoptable: Option<(Term, Instant)>,
-    /// Its start was under way when that one ended: what it left half done is stopped first.
-    pub(super) half_started: bool,
-    /// It was told that nobody is able.
-    pub(super) told_nobody: bool,
-    /// Since when the LAN is asked for its addresses.
-    pub(super) asked_since: Option<Instant>,
-    /// When somebody answered last.
-    pub(super) answered: Option<Instant>,
-    /// What holds this node back from taking it from a silent one.
-    pub(super) held_back: Option<(NodeId, Doubt)>,
-    /// It could not be stopped: this machine must be reset.
-    pub(super) reset_now: bool,
-    /// The reset was told of.
-    pub(super) reset_told: bool,
-    /// It is still to be carried out.
-    pub(super) reset_unissued: bool,
+    announce: bool,
+    /// The other owner, while there are two.
+    rival: Option<NodeId>,
+    pub(crate) last_owner: Option<NodeId>,
+    /// Since when no node claims it.
+    pub(crate) free_since: Option<Instant>,
+    /// No new claim is made before this time.
+    pub(crate) back_off_until: Option<Instant>,
+    /// When a failed stop is retried.
+    pub(crate) retry_at: Option<Instant>,
+    /// Until the first probe ends: the term and the lease end of the predecessor's ownership.
+    pub(crate) adoptable: Option<(Term, Instant)>,
+    /// The predecessor ended during a start, so the group cannot be adopted.
+    half_started: bool,
+    /// It was reported that no node can run it.
+    pub(crate) reported_no_node: bool,
+    /// Its stop has failed, and the configuration asks for a reset then.
+    pub(crate) reset_now: bool,
+    reset: ResetStep,
+}
+
+#[cfg(feature = "_record")]
+crate::snapshot::snapshot_fields! {
+    Group in GroupSlot {
+        Claim: phase, job, claim;
+        Term: term;
+        History: unclean, stops, announce, rival, last_owner, free_since, back_off_until;
+        History: retry_at, adoptable, half_started, reported_no_node;
+        Reset: reset_now, reset;
+    }
 }
 
 impl Group {
-    /// Whether it runs here, or is on its way up.
-    pub(super) fn is_up(&self) -> bool {
+    /// Whether it is starting or running here.
+    pub(crate) fn is_up(&self) -> bool {
         matches!(self.phase, Phase::Starting | Phase::Running)
     }
 
-    /// Nothing that was granted to a former claim counts any more.
-    pub(super) fn forget_votes(&mut self) {
-        if !on(Mutation::ClaimNumbered) {
-            self.votes = Default::default();
+    /// The term of this node's claim; the lowest term without one.
+    pub(crate) fn own_term(&self) -> Term {
+        self.claim.map_or(Term::default(), |claim| claim.term)
+    }
+
+    /// Whether it was released although its stop failed.
+    pub(crate) fn is_left_running(&self) -> bool {
+        self.unclean != UncleanRelease::No
+    }
+
+    /// The same during the shutdown.
+    pub(crate) fn is_abandoned(&self) -> bool {
+        self.unclean == UncleanRelease::AtShutdown
+    }
+}
+
+/// All groups.
+#[derive(Clone, Default)]
+pub(crate) struct GroupTable {
+    groups: [Group; GROUPS_MAX],
+}
+
+#[cfg(feature = "_record")]
+crate::snapshot::snapshot_fields! {
+    GroupTable in SnapshotSlot {}
+    per_group: groups;
+}
+
+impl GroupTable {
+    pub(crate) fn get(&self, id: GroupId) -> &Group {
+        &self.groups[id.index()]
+    }
+
+    /// The configured groups that satisfy `test`.
+    pub(crate) fn select(&self, config: &Config, test: impl Fn(&Group) -> bool) -> GroupSet {
+        config.group_ids().filter(|id| test(self.get(*id))).fold(GroupSet::EMPTY, GroupSet::with)
+    }
+
+    /// Applies a transition. A new phase or claim is sent at once. It is also saved, except during
+    /// a stop: the memory shows the group as owned until its release.
+    fn transition(&mut self, id: GroupId, fx: &mut Effects, change: impl FnOnce(&mut Group)) {
+        let group = &mut self.groups[id.index()];
+        let visible = |group: &Group| (group.phase, group.claim.map(|claim| claim.term));
+        let before = visible(group);
+        change(group);
+        let has_changed = visible(group) != before;
+        fx.send_if(has_changed);
+        fx.save_if(has_changed && !matches!(group.phase, Phase::Stopping | Phase::Blocked));
+    }
+
+    pub(crate) fn add_claim(&mut self, id: GroupId, term: Term, now: Instant, fx: &mut Effects) {
+        self.transition(id, fx, |group| {
+            group.claim = Some(Claim { number: None, since: now, waits_since: now, term });
+            (group.term, group.free_since) = (term, None);
+        });
+    }
+
+    pub(crate) fn withdraw_claim(&mut self, id: GroupId, fx: &mut Effects) {
+        if self.get(id).claim.is_some() {
+            fx.emit(Event::ClaimWithdrawn(id));
         }
-        self.inherited = None;
+        self.transition(id, fx, |group| group.claim = None);
     }
 
-    /// The grant, if it still binds at `now`.
-    pub(super) fn binding(&self, now: Instant) -> Option<Grant> {
-        self.grant.filter(|grant| now < grant.until)
+    /// Restarts the time that the claim waits for its votes.
+    pub(crate) fn prolong_claim(&mut self, id: GroupId, now: Instant) {
+        if let Some(claim) = &mut self.groups[id.index()].claim {
+            claim.waits_since = now;
+        }
+    }
+
+    /// Changes the term of this node's claim.
+    pub(crate) fn set_term(&mut self, id: GroupId, term: Term, fx: &mut Effects) {
+        self.transition(id, fx, |group| {
+            group.term = term;
+            group.claim = group.claim.map(|claim| Claim { term, ..claim });
+        });
+    }
+
+    /// Gives the claims that were not sent yet the number of the next frame (rule 2).
+    pub(crate) fn number_claims(&mut self, sequence: u64) {
+        for claim in self.groups.iter_mut().filter_map(|group| group.claim.as_mut()) {
+            claim.number.get_or_insert(sequence);
+        }
+    }
+
+    /// Begins a job, and enters its phase. The result of an earlier job will be ignored.
+    pub(crate) fn begin_job(
+        &mut self,
+        cx: &Context<'_>,
+        id: GroupId,
+        kind: JobKind,
+        fx: &mut Effects,
+    ) {
+        let job = Job { id: fx.next_job(), kind, issued: false };
+        self.transition(id, fx, |group| {
+            group.job = Some(job);
+            group.phase = match kind {
+                JobKind::Probe => Phase::Unknown,
+                JobKind::Start => Phase::Starting,
+                JobKind::Adopt => Phase::Running,
+                JobKind::Stop(_) => Phase::Stopping,
+            };
+            if group.is_up() {
+                group.last_owner = Some(cx.config.me);
+            }
+        });
+    }
+
+    /// Ends a job and returns its kind, unless it has been replaced.
+    pub(crate) fn end_job(&mut self, id: GroupId, job: JobId) -> Option<JobKind> {
+        self.groups[id.index()].job.take_if(|known| known.id == job).map(|job| job.kind)
+    }
+
+    /// The next job of a wanted kind that was not output yet.
+    pub(crate) fn poll_job(
+        &mut self,
+        cx: &Context<'_>,
+        wanted: impl Fn(JobKind) -> bool,
+    ) -> Option<Output> {
+        for id in cx.config.group_ids() {
+            if let Some(job) = &mut self.groups[id.index()].job
+                && !job.issued
+                && wanted(job.kind)
+            {
+                job.issued = true;
+                return Some(match job.kind {
+                    JobKind::Probe => Output::Probe { group: id, job: job.id },
+                    JobKind::Start | JobKind::Adopt => Output::Start { group: id, job: job.id },
+                    JobKind::Stop(_) => Output::Stop { group: id, job: job.id },
+                });
+            }
+        }
+        None
+    }
+
+    pub(crate) fn set_running(&mut self, id: GroupId, fx: &mut Effects) {
+        self.transition(id, fx, |group| group.phase = Phase::Running);
+        self.forget_failed_stop(id);
+        fx.emit(Event::Running(id, self.get(id).own_term()));
+    }
+
+    /// Releases the group. Returns whether this node had claimed it.
+    pub(crate) fn set_stopped(&mut self, id: GroupId, now: Instant, fx: &mut Effects) -> bool {
+        let was_claimed = self.get(id).claim.is_some();
+        self.transition(id, fx, |group| {
+            (group.phase, group.claim, group.rival) = (Phase::Stopped, None, None);
+            (group.reset_now, group.free_since) = (false, Some(now));
+        });
+        was_claimed
+    }
+
+    /// Keeps the group after a failed stop.
+    pub(crate) fn set_blocked(&mut self, cx: &Context<'_>, id: GroupId, fx: &mut Effects) {
+        self.transition(id, fx, |group| {
+            group.phase = Phase::Blocked;
+            group.retry_at = Some(cx.now + BLOCKED_RETRY);
+            group.reset_now = cx.config.stop_failure == StopFailure::Reset;
+        });
+    }
+
+    /// Notes that the group is released although its stop has failed.
+    pub(crate) fn leave_running(&mut self, id: GroupId, at_shutdown: bool) {
+        self.groups[id.index()].unclean =
+            if at_shutdown { UncleanRelease::AtShutdown } else { UncleanRelease::Yes };
+    }
+
+    pub(crate) fn forget_failed_stop(&mut self, id: GroupId) {
+        self.groups[id.index()].unclean = UncleanRelease::No;
+    }
+
+    pub(crate) fn retry_stop_now(&mut self, id: GroupId, now: Instant) {
+        let group = &mut self.groups[id.index()];
+        if group.phase == Phase::Blocked {
+            group.retry_at = Some(now);
+        }
+    }
+
+    /// Whether the retry of a failed stop is due, once.
+    pub(crate) fn take_due_retry(&mut self, id: GroupId, now: Instant) -> bool {
+        self.groups[id.index()].retry_at.take_if(|at| now >= *at).is_some()
+    }
+
+    pub(crate) fn set_back_off(&mut self, id: GroupId, until: Option<Instant>) {
+        self.groups[id.index()].back_off_until = until;
+    }
+
+    pub(crate) fn expire_back_off(&mut self, id: GroupId, now: Instant) {
+        self.groups[id.index()].back_off_until.take_if(|until| now >= *until);
+    }
+
+    /// Takes the term and the claim from a peer's newest frame.
+    pub(crate) fn note_peer(&mut self, id: GroupId, node: NodeId, theirs: &GroupPart) {
+        let group = &mut self.groups[id.index()];
+        group.term = group.term.max(theirs.term);
+        if theirs.claim.is_some() {
+            (group.last_owner, group.free_since) = (Some(node), None);
+        }
+    }
+
+    /// Takes whether any node claims the group.
+    pub(crate) fn note_claimed(&mut self, id: GroupId, is_claimed: bool, now: Instant) {
+        let group = &mut self.groups[id.index()];
+        group.free_since = (!is_claimed).then_some(group.free_since.unwrap_or(now));
+        group.reported_no_node &= !is_claimed;
+    }
+
+    /// The group could not be claimed until now, so the best node gets the first turn again.
+    pub(crate) fn restart_turns(&mut self, id: GroupId, now: Instant) {
+        let group = &mut self.groups[id.index()];
+        group.free_since = group.free_since.map(|_| now);
+    }
+
+    pub(crate) fn report_no_node(&mut self, id: GroupId, fx: &mut Effects) {
+        self.groups[id.index()].reported_no_node = true;
+        fx.emit(Event::NobodyAble(id));
+    }
+
+    /// Returns whether that is a change.
+    pub(crate) fn set_rival(&mut self, id: GroupId, rival: Option<NodeId>) -> bool {
+        core::mem::replace(&mut self.groups[id.index()].rival, rival) != rival
+    }
+
+    /// Announces the group's addresses again.
+    pub(crate) fn announce(&mut self, id: GroupId) {
+        self.groups[id.index()].announce = true;
+    }
+
+    /// The same for all running groups.
+    pub(crate) fn announce_all(&mut self) {
+        for group in &mut self.groups {
+            group.announce |= group.phase == Phase::Running;
+        }
+    }
+
+    /// The next group whose addresses are to be announced again.
+    pub(crate) fn poll_announcement(&mut self, cx: &Context<'_>) -> Option<Output> {
+        let group = cx.config.group_ids().find(|group| self.groups[group.index()].announce)?;
+        self.groups[group.index()].announce = false;
+        Some(Output::Announce { group })
+    }
+
+    /// Requests one reset each time that it becomes due.
+    pub(crate) fn watch_reset(&mut self, id: GroupId, is_due: bool, fx: &mut Effects) {
+        let step = &mut self.groups[id.index()].reset;
+        *step = match (*step, is_due) {
+            (ResetStep::NotDue | ResetStep::WasDue, true) => {
+                fx.emit(Event::Reset(id));
+                ResetStep::Due
+            }
+            (ResetStep::Due, false) => ResetStep::WasDue,
+            (ResetStep::Issued, false) => ResetStep::NotDue,
+            (unchanged, _) => unchanged,
+        };
+    }
+
+    pub(crate) fn poll_reset(&mut self, cx: &Context<'_>) -> Option<GroupId> {
+        cx.config.group_ids().find(|id| {
+            let step = &mut self.groups[id.index()].reset;
+            *step = match *step {
+                ResetStep::Due => ResetStep::Issued,
+                ResetStep::WasDue => ResetStep::NotDue,
+                ResetStep::NotDue | ResetStep::Issued => return false,
+            };
+            true
+        })
+    }
+
+    /// Restores the term. `held`: the predecessor owned the group, with a lease until then.
+    pub(crate) fn restore_ownership(&mut self, id: GroupId, term: Term, held: Option<Instant>) {
+        let group = &mut self.groups[id.index()];
+        (group.term, group.adoptable) = (term, held.map(|held| (term, held)));
+    }
+
+    pub(crate) fn set_half_started(&mut self, id: GroupId) {
+        self.groups[id.index()].half_started = true;
+    }
+
+    /// The predecessor's ownership, once. A half-started group has none, because its probe may
+    /// succeed before all of it runs.
+    pub(crate) fn take_adoptable(&mut self, id: GroupId) -> Option<(Term, Instant)> {
+        let group = &mut self.groups[id.index()];
+        let is_half_started = core::mem::take(&mut group.half_started);
+        group.adoptable.take().filter(|_| !is_half_started)
+    }
+
+    /// Checks the invariants between two inputs, in debug builds. No input can break them.
+    pub(crate) fn check_invariants(&self, id: GroupId, sent: u64) {
+        let group = &self.groups[id.index()];
+        debug_assert!(
+            !group.is_up() || group.claim.is_some(),
+            "group {id:?} is up without a claim: no frame announces its owner"
+        );
+        let working = matches!(group.phase, Phase::Unknown | Phase::Starting | Phase::Stopping);
+        debug_assert!(
+            !working || group.job.is_some(),
+            "group {id:?} is waiting for a job that was never requested"
+        );
+        if let Some(claim) = group.claim {
+            debug_assert!(
+                claim.term <= group.term,
+                "group {id:?} is claimed with an unknown term, which could be reused (rule 12)"
+            );
+            debug_assert!(
+                claim.number.is_none_or(|number| number <= sent),
+                "the claim of group {id:?} has the number of a frame that was not sent (rule 2)"
+            );
+        }
+    }
+
+    pub(crate) fn identify(&self, config: &Config, hasher: &mut impl Hasher) {
+        for group in config.group_ids().map(|id| self.groups[id.index()]) {
+            let job = group.job.map(|job| Job { id: JobId(0), ..job });
+            Group { job, unclean: UncleanRelease::No, ..group }.hash(hasher);
+        }
     }
 }
 
-/// A group of another node's frame, or the empty one.
-pub(super) fn part(body: &super::wire::Body, group: GroupId) -> &super::wire::GroupPart {
-    body.groups.get(group.index()).unwrap_or(&super::wire::GroupPart::NONE)
-}
+#[cfg(test)]
+mod tests;

@@ -74,7 +74,7 @@ impl Generation {
     }
 
     /// How many writes in the stored epochs `other` lacks.
-    pub(super) fn writes_beyond(&self, other: &Generation) -> u32 {
+    pub(crate) fn writes_beyond(&self, other: &Generation) -> u32 {
         let lacked = |(epoch, back): (&Epoch, u32)| {
             let theirs = other.at(self.depth.saturating_sub(back));
             let shared = theirs.filter(|it| it.id == epoch.id).map(|it| it.writes);
@@ -140,7 +140,7 @@ impl Generation {
 
     /// Orders copies that have diverged: more epochs, then more writes in the last one. An ancestor
     /// is always smaller.
-    pub(super) fn length(&self) -> (u32, u32) {
+    pub(crate) fn length(&self) -> (u32, u32) {
         let [newest, ..] = self.recent;
         (self.depth, newest.writes)
     }

@@ -15,7 +15,7 @@ macro_rules! handicaps {
             pub const ALL: &[Handicap] = &[$(Handicap::$name,)*];
 
             /// Its number in frames, which stays the same if its weight changes.
-            pub(super) const fn code(self) -> u8 {
+            pub(crate) const fn code(self) -> u8 {
                 match self {
                     $(Handicap::$name => $code,)*
                 }

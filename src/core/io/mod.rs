@@ -1,15 +1,26 @@
 //! The core's interface: inputs, outputs, events and status.
-use super::cluster_orders::ClusterOrder;
-use super::health::{GroupHealth, HealthChange, LocalHealth};
-use super::id::{GroupId, GroupSet, Incarnation, JobId, LinkId, LinkSet, NodeId, NodeSet, Term};
-use super::limits::{GROUPS_MAX, LINKS_MAX, VOTERS_MAX};
-use super::replica::Replica;
-use super::replica_placement::CopiesStatus;
-use super::seal::Keys;
-use super::time::{Duration, Instant};
-use super::wire::NameHash;
-use super::witness::health::Health;
-use super::witness::power;
+pub mod balance;
+pub mod cluster_orders;
+pub(crate) mod copies;
+pub(crate) mod disks;
+pub mod generation;
+pub mod handicap;
+pub(crate) mod health;
+pub mod observations;
+pub mod replica;
+pub mod tracking;
+
+use crate::id::{GroupId, GroupSet, Incarnation, JobId, LinkId, LinkSet, NodeId, NodeSet, Term};
+use crate::io::cluster_orders::ClusterOrder;
+use crate::io::copies::CopiesStatus;
+use crate::io::health::{GroupHealth, HealthChange, LocalHealth};
+use crate::io::replica::Replica;
+use crate::limits::{GROUPS_MAX, LINKS_MAX, VOTERS_MAX};
+use crate::time::{Duration, Instant};
+use crate::wire::NameHash;
+use crate::wire::seal::Keys;
+use crate::witness::health::Health;
+use crate::witness::power;
 use serde::{Deserialize, Serialize};
 
 /// An input for [`Cluster::handle`](crate::Cluster::handle).
@@ -160,7 +171,7 @@ pub enum Input<'a> {
     /// Progress in marking a replicated disk as outdated.
     Disk {
         /// The step.
-        step: super::outdating::Step,
+        step: disks::Step,
     },
     /// The health of a group's resources on this node. The first such input enables health
     /// reporting for all groups.
@@ -173,14 +184,14 @@ pub enum Input<'a> {
     /// Sets the load balancer's note, which every following frame carries.
     Balance {
         /// The note.
-        note: super::balance::BalanceNote,
+        note: balance::BalanceNote,
     },
     /// The result of a group's tracked checks has changed.
     Tracked {
         /// The group.
         group: GroupId,
         /// The result.
-        result: super::tracking::Tracking,
+        result: tracking::Tracking,
         /// For a failure, the time of the first failed run, which is the start of the outage.
         since: Instant,
     },
@@ -359,8 +370,8 @@ pub enum Output {
     /// Save [`Cluster::longest_lease`] and [`Cluster::leases_settled`] so that they survive a
     /// reboot. Answered by [`Input::Noted`].
     ///
-    /// [`Cluster::longest_lease`]: super::Cluster::longest_lease
-    /// [`Cluster::leases_settled`]: super::Cluster::leases_settled
+    /// [`Cluster::longest_lease`]: crate::Cluster::longest_lease
+    /// [`Cluster::leases_settled`]: crate::Cluster::leases_settled
     Note {
         /// The number the answer must carry.
         number: JobId,

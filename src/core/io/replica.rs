@@ -2,8 +2,8 @@
 //!
 //! The replication companion stores a [`Replica`] on disk, updates it with these methods, and
 //! passes it to the core in [`Input::Replica`](crate::io::Input::Replica).
-use super::generation::{Generation, Relation};
-use super::mutation::{FileMutation, Mutation, on};
+use crate::io::generation::{Generation, Relation};
+use crate::mutation::{FileMutation, Mutation, on};
 use core::cmp::Ordering;
 use serde::{Deserialize, Serialize};
 
@@ -150,7 +150,7 @@ impl Replica {
     }
 
     /// Compares the copies; greater is better. Returns `None` if their histories cannot be ordered.
-    pub(super) fn order(&self, other: &Replica) -> Option<Ordering> {
+    pub(crate) fn order(&self, other: &Replica) -> Option<Ordering> {
         let classes = self.integrity.class().cmp(&other.integrity.class());
         if classes != Ordering::Equal && !on(Mutation::IgnoresIntegrity) {
             return Some(classes);

@@ -1,10 +1,5 @@
 //! Tracked checks, which run on every node and decide where a group may run (rule 15), and the role
 //! that results for this node.
-use super::cluster::Cluster;
-use super::id::GroupId;
-use super::io::Phase;
-use super::mutation::{Mutation, on};
-use super::time::Instant;
 use serde::{Deserialize, Serialize};
 
 /// The result of a group's tracked checks on this node. Of several results, the greatest counts.
@@ -55,46 +50,5 @@ impl GroupRole {
     /// The role with this name, in either case.
     pub fn from_word(word: &str) -> Option<GroupRole> {
         Self::ALL.into_iter().find(|role| role.word().eq_ignore_ascii_case(word))
-    }
-}
-
-impl Cluster {
-    /// Takes a new result, and returns whether it has changed. The others hear that at once.
-    pub(super) fn track(&mut self, id: GroupId, result: Tracking, since: Instant) -> bool {
-        let changed =
-            core::mem::replace(&mut self.tracking[id.index()], (result, since)).0 != result;
-        self.outbox.urgent |= changed;
-        changed
-    }
-
-    /// This node's role for a group; `None` while that is changing or not yet known.
-    pub fn role(&self, id: GroupId) -> Option<GroupRole> {
-        let (group, tracking) = (&self.groups[id.index()], self.tracking[id.index()].0);
-        let has_failed = group.placement.failure.is_remembered() && group.claim.is_none();
-        Some(match group.phase {
-            Phase::Unknown | Phase::Starting | Phase::Stopping => return None,
-            Phase::Running => GroupRole::Master,
-            _ if self.parting.begun => GroupRole::Stop,
-            Phase::Blocked => GroupRole::Fault,
-            _ if !group.able || has_failed || tracking == Tracking::Forbidden => GroupRole::Fault,
-            _ if tracking == Tracking::Pending => return None,
-            Phase::Stopped => GroupRole::Backup,
-        })
-    }
-
-    /// Whether a tracked check of `id` fails here.
-    pub(super) fn fails_tracking(&self, id: GroupId) -> bool {
-        matches!(self.tracking[id.index()].0, Tracking::Failing | Tracking::Forbidden)
-    }
-
-    /// Whether a start of `id` must wait for the first result of a check.
-    pub(super) fn awaits_tracking(&self, id: GroupId) -> bool {
-        self.tracking[id.index()].0 == Tracking::Pending && !on(Mutation::StartsUnchecked)
-    }
-
-    /// Whether `id` must stop here, with or without a successor.
-    pub(super) fn is_forbidden(&self, id: GroupId) -> bool {
-        let is_forbidden = self.tracking[id.index()].0 == Tracking::Forbidden;
-        is_forbidden && !self.maintained && !on(Mutation::StaysWhereForbidden)
     }
 }

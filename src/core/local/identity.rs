@@ -1,105 +1,123 @@
-//! Two machines of one name: how that is reported, and the way back for the one that was shut out.
+//! This node's incarnation, and its renewal after another machine has used the same name.
 //!
-//! A new incarnation replaces a known one, and that one is never heard again: so two machines of
-//! one name are one node to everybody else, the one that was started last. Neither a fence nor a
-//! takeover may follow from that: whoever takes another machine for us is there, and a machine that
-//! nobody listens to any more is no silent one. When the other one has gone, the one that was
-//! shut out draws a new incarnation, or nobody would ever listen to it again.
-use super::cluster::Cluster;
-use super::id::{Incarnation, NodeId};
-use super::io::{Event, Output};
-use super::time::{Duration, Instant};
+//! Peers ignore an incarnation once a newer one has replaced it. So of two machines with one name,
+//! they hear only the one that was started last. When that one is gone, the other needs a new
+//! incarnation to be heard again.
+use crate::context::Context;
+use crate::effects::Effects;
+use crate::id::{Incarnation, NodeId};
+use crate::io::{Event, Output};
+use crate::local::LocalNode;
+use crate::time::{Duration, Instant};
 
-/// A node that was shut out draws a new incarnation at the earliest so long after its start, so
-/// that nothing can make it start again and again.
+/// The least time between a start and a renewal, which prevents a restart loop.
 const RENEWED_AFTER: Duration = Duration::from_millis(10_000);
-/// That two machines have one name is shown for so long after it was last seen.
-const SHOWN: Duration = Duration::from_millis(10_000);
 
-/// Who this node is to the others, and whether another machine is it, too.
-#[derive(Clone, Copy, Debug, Hash)]
-#[cfg_attr(feature = "_record", derive(serde::Serialize, serde::Deserialize))]
-pub(super) struct OwnName {
-    /// The number of this start.
-    pub(super) incarnation: Incarnation,
-    /// That of the start before, whose memory this one has.
-    pub(super) predecessor: Option<Incarnation>,
-    /// A frame of ours was heard that we have not sent: this machine was copied while it ran.
-    pub(super) cloned: bool,
-    restart_told: bool,
-    /// Another machine had our name and is gone: a new incarnation is drawn then.
-    renew_at: Option<Instant>,
-    renew_told: bool,
+/// Whether this machine was copied while it ran: a frame exists that it has not sent.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+enum CloneState {
+    Unique,
+    Detected,
+    RestartRequested,
 }
 
-impl OwnName {
-    /// Of a node without memory.
-    pub(super) fn new(incarnation: Incarnation) -> OwnName {
-        OwnName {
+#[cfg(feature = "_record")]
+crate::snapshot::stored_as! {
+    CloneState: (bool, bool) {
+        Unique = (false, false),
+        Detected = (true, false),
+        RestartRequested = (true, true),
+    }
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+enum IncarnationRenewal {
+    NotNeeded,
+    Due(Instant),
+    Requested(Instant),
+}
+
+#[cfg(feature = "_record")]
+crate::snapshot::stored_as! {
+    IncarnationRenewal: (Option<Instant>, bool) {
+        NotNeeded = (None, false),
+        Due(at) = (Some(at), false),
+        Requested(at) = (Some(at), true),
+    }
+}
+
+#[derive(Clone, Copy, Debug, Hash)]
+#[cfg_attr(feature = "_record", derive(serde::Serialize, serde::Deserialize))]
+pub(super) struct OwnIdentity {
+    incarnation: Incarnation,
+    /// The incarnation whose memory this one has read.
+    predecessor: Option<Incarnation>,
+    cloned: CloneState,
+    renewal: IncarnationRenewal,
+}
+
+impl OwnIdentity {
+    pub(super) fn new(incarnation: Incarnation) -> OwnIdentity {
+        OwnIdentity {
             incarnation,
             predecessor: None,
-            cloned: false,
-            restart_told: false,
-            renew_at: None,
-            renew_told: false,
+            cloned: CloneState::Unique,
+            renewal: IncarnationRenewal::NotNeeded,
+        }
+    }
+}
+
+impl LocalNode {
+    pub(crate) fn incarnation(&self) -> Incarnation {
+        self.identity.incarnation
+    }
+
+    pub(crate) fn predecessor(&self) -> Option<Incarnation> {
+        self.identity.predecessor
+    }
+
+    pub(crate) fn set_predecessor(&mut self, predecessor: Incarnation) {
+        self.identity.predecessor = Some(predecessor);
+    }
+
+    pub(crate) fn is_cloned(&self) -> bool {
+        self.identity.cloned != CloneState::Unique
+    }
+
+    /// A frame from `node` has shown that a copy of this process runs elsewhere.
+    pub(crate) fn note_clone(&mut self, node: NodeId, fx: &mut Effects) {
+        fx.emit(Event::Clone(node));
+        if !self.is_cloned() {
+            self.identity.cloned = CloneState::Detected;
         }
     }
 
-    /// Whether this node is to start anew under another incarnation: told once.
-    pub(super) fn news(&mut self, now: Instant) -> Option<Output> {
-        if self.cloned && !self.restart_told {
-            self.restart_told = true;
+    /// Plans or cancels a renewal. `is_shut_out`: a peer ignores this node in favour of a machine
+    /// that is gone.
+    pub(crate) fn watch_renewal(&mut self, cx: &Context<'_>, is_shut_out: bool, fx: &mut Effects) {
+        self.identity.renewal = match self.identity.renewal {
+            IncarnationRenewal::NotNeeded if is_shut_out => {
+                // Two machines of one name must not renew at the same moment.
+                let delay = fx.random_delay(cx.config.dead);
+                IncarnationRenewal::Due((self.started + RENEWED_AFTER).max(cx.now) + delay)
+            }
+            IncarnationRenewal::Due(_) if !is_shut_out => IncarnationRenewal::NotNeeded,
+            unchanged => unchanged,
+        };
+    }
+
+    /// The request to restart with a new incarnation, once.
+    pub(crate) fn poll_restart(&mut self, now: Instant) -> Option<Output> {
+        if self.identity.cloned == CloneState::Detected {
+            self.identity.cloned = CloneState::RestartRequested;
             return Some(Output::Restart);
         }
-        if self.renew_at.is_some_and(|at| now >= at) && !self.renew_told {
-            self.renew_told = true;
+        if let IncarnationRenewal::Due(at) = self.identity.renewal
+            && now >= at
+        {
+            self.identity.renewal = IncarnationRenewal::Requested(at);
             return Some(Output::Renew);
         }
         None
-    }
-}
-
-impl Cluster {
-    /// Tells of names that two machines have, and notes when ours is free again.
-    pub(super) fn watch_names(&mut self) {
-        let now = self.now;
-        for node in self.config.voters() {
-            let dead = self.dead(node);
-            let peer = &self.peers[node.index()];
-            let span = self.config.interval.times(3);
-            let namesake = peer.has_long_heard_namesake(now, dead, span);
-            let twin = self.has_twin(node);
-            let told = self.told.disputed.contains(node);
-            self.told.disputed.set(node, namesake || twin);
-            if told {
-                continue;
-            }
-            if namesake {
-                self.events.push(Event::Namesake(self.config.me));
-            }
-            if twin {
-                self.events.push(Event::Twins(node));
-            }
-        }
-        let misses = |node: NodeId| self.peers[node.index()].misses_us(now, self.dead(node));
-        if !self.config.voters().any(misses) {
-            self.own.renew_at = self.own.renew_at.filter(|_| self.own.renew_told);
-        } else if self.own.renew_at.is_none() {
-            // Not at the same moment as another one of the same name.
-            let pause = self.back_off.one_to_two(self.config.dead);
-            self.own.renew_at = Some((self.started + RENEWED_AFTER).max(now) + pause);
-        }
-    }
-
-    /// Whether two machines were heard under the name of `node` lately.
-    pub(super) fn has_twin(&self, node: NodeId) -> bool {
-        self.peers[node.index()].has_twin(self.now, SHOWN.max(self.dead(node)))
-    }
-
-    /// Whether the silence of `node` says nothing, because two machines have one name. Under
-    /// `majority` nothing follows from silence alone.
-    pub(super) fn is_disputed(&self, node: NodeId) -> bool {
-        let peer = &self.peers[node.index()];
-        self.config.rule.acts_on_silence() && peer.is_disputed(self.now, self.dead(node))
     }
 }

@@ -1,68 +1,66 @@
-//! The shutdown of a node: everything is stopped, the goodbyes follow, then the exit.
-use super::cluster::Cluster;
-use super::id::GroupId;
-use super::io::Phase;
+//! The shutdown of a node: it stops its groups, sends goodbye frames, and exits.
+use crate::effects::Effects;
+use crate::io::Output;
+use crate::local::LocalNode;
 
-/// One more than the goodbye frames: one may be lost, all of them hardly.
-const GOODBYES: u8 = 4;
+/// The goodbye is repeated because a frame may be lost.
+const GOODBYES: u8 = 3;
 
-/// How far this node's end is.
-#[derive(Clone, Copy, Debug, Hash)]
-#[cfg_attr(feature = "_record", derive(serde::Serialize, serde::Deserialize))]
-pub(super) struct Parting {
-    /// This node is shutting down.
-    pub(super) begun: bool,
-    /// Goodbye frames that are left; [`GOODBYES`]: none is due yet.
-    goodbyes: u8,
-    exit_told: bool,
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+pub(super) enum ShutdownStep {
+    Running,
+    StoppingGroups,
+    /// With the number of frames that are left.
+    Goodbyes(u8),
+    Exited,
 }
 
-impl Parting {
-    /// Of a node that stays.
-    pub(super) fn new() -> Parting {
-        Parting { begun: false, goodbyes: GOODBYES, exit_told: false }
-    }
-
-    /// Whether the last goodbye is sent and the program may end: told once.
-    pub(super) fn ends(&mut self) -> bool {
-        self.goodbyes == 0 && !core::mem::replace(&mut self.exit_told, true)
+#[cfg(feature = "_record")]
+crate::snapshot::stored_as! {
+    ShutdownStep: (bool, u8, bool) {
+        Running = (false, 4, false),
+        StoppingGroups = (true, 4, false),
+        Goodbyes(left) = (true, left, false),
+        Exited = (true, 0, true),
     }
 }
 
-impl Cluster {
-    /// The shutdown ends when everything is stopped; the goodbyes follow, then the exit.
-    pub(super) fn watch_end(&mut self) {
-        let over = |group: GroupId| {
-            matches!(self.groups[group.index()].phase, Phase::Stopped | Phase::Blocked)
-        };
-        if self.parting.begun
-            && self.parting.goodbyes == GOODBYES
-            && self.config.group_ids().all(over)
-        {
-            self.parting.goodbyes = GOODBYES - 1;
-            self.forget_goodbyes();
-            self.outbox.urgent = true;
-            self.outbox.next_beat = self.now;
+impl LocalNode {
+    pub(crate) fn shut_down(&mut self, fx: &mut Effects) {
+        let step = self.shutdown.edit(fx);
+        if *step == ShutdownStep::Running {
+            *step = ShutdownStep::StoppingGroups;
         }
     }
 
-    /// Whether frames say goodbye now: everything is stopped, nothing is blocked, and the memory
-    /// says so: no goodbye that crosses ours is left in it.
-    pub(super) fn says_goodbye(&self) -> bool {
-        let stopped = |group: GroupId| self.groups[group.index()].phase == Phase::Stopped;
-        self.is_parting() && !self.saving.dirty && self.config.group_ids().all(stopped)
+    pub(crate) fn is_shutting_down(&self) -> bool {
+        *self.shutdown != ShutdownStep::Running
     }
 
-    /// Whether this node has begun to say goodbye.
-    pub(super) fn is_parting(&self) -> bool {
-        self.parting.goodbyes < GOODBYES
+    pub(crate) fn is_stopping_groups(&self) -> bool {
+        *self.shutdown == ShutdownStep::StoppingGroups
     }
 
-    /// A frame was sent: counts the goodbyes down.
-    pub(super) fn farewell(&mut self) {
-        if self.parting.goodbyes < GOODBYES {
-            self.parting.goodbyes = self.parting.goodbyes.saturating_sub(1);
-            self.outbox.next_beat = self.now + self.config.interval.ratio(1, 4);
+    pub(crate) fn begin_goodbyes(&mut self, fx: &mut Effects) {
+        self.shutdown.set(ShutdownStep::Goodbyes(GOODBYES), fx);
+    }
+
+    pub(crate) fn is_saying_goodbye(&self) -> bool {
+        matches!(*self.shutdown, ShutdownStep::Goodbyes(_) | ShutdownStep::Exited)
+    }
+
+    pub(crate) fn count_goodbye(&mut self) {
+        if let ShutdownStep::Goodbyes(left) = self.shutdown.quietly() {
+            *left = left.saturating_sub(1);
         }
+    }
+
+    /// The request to exit, once, after the last goodbye.
+    pub(crate) fn poll_exit(&mut self) -> Option<Output> {
+        if *self.shutdown != ShutdownStep::Goodbyes(0) {
+            return None;
+        }
+        *self.shutdown.quietly() = ShutdownStep::Exited;
+        Some(Output::Exit)
     }
 }

@@ -1,176 +1,166 @@
-//! The time that a node that has just started waits for the others before it claims anything.
+//! The wait for the peers at start-up, before this node claims any group.
 //!
-//! After a boot that is `initial_dead`: they may be booting, too. An engine that was started again
-//! at once, after a crash or for a reload, does not wait so long: a node counts as dead when it is
-//! silent for as long as the predecessor would have waited.
-use super::cluster::Cluster;
-use super::id::{Incarnation, NodeId, NodeSet};
-use super::io::{Event, NodeState};
-use super::memory::legacy;
-use super::time::{Duration, Instant};
+//! After a boot it lasts `initial_dead`, because the peers may be booting too. An engine that was
+//! restarted at once, after a crash or for a reload, waits only as long as its predecessor would
+//! have.
+use crate::config::Config;
+use crate::effects::Effects;
+use crate::id::{Incarnation, NodeSet};
+use crate::io::Event;
+use crate::local::LocalNode;
+use crate::time::{Duration, Instant};
 use serde::{Deserialize, Serialize};
 
-/// Opening all links takes so long at most, and the others can be heard only after that.
+/// The longest time that opening all links takes.
 const OPENING: Duration = Duration::from_millis(200);
 
-/// What an engine leaves to its successor about the other nodes.
+/// What the memory keeps about the peers. Its format is fixed.
 #[derive(Clone, Copy, Debug, Default, Serialize, Deserialize)]
-pub(super) struct Legacy {
-    /// After how much silence it would have taken a node for dead, in µs; zero: it was still
-    /// waiting.
-    patience: u64,
-    /// Another node has been heard, and has heard this one, since the machine was started.
+pub(crate) struct StartupRecord {
+    /// The silence after which a peer counted as dead; zero during the wait after a boot.
+    dead: Duration,
     met: bool,
 }
 
-/// What is written after the [`Legacy`], whose format is fixed.
+/// The fields that follow the [`StartupRecord`]. Early releases do not write them.
 #[derive(Clone, Copy, Debug, Default, Serialize, Deserialize)]
-pub(super) struct LegacyAddition {
-    /// Since when the engines of this machine remember every vote, or know that it is forgotten.
-    pub(super) whole: Option<Instant>,
-    /// Who has said goodbye and was not heard since.
-    pub(super) left: NodeSet,
+pub(crate) struct StartupExtension {
+    votes_known_since: Option<Instant>,
+    left: NodeSet,
 }
 
-/// What an engine knows of the time before it.
+/// The wait, and what this engine knows from its predecessors.
 #[derive(Clone, Copy, Debug, Default, Hash)]
 #[cfg_attr(feature = "_record", derive(serde::Serialize, serde::Deserialize))]
-pub(super) struct Patience {
-    /// What the predecessor would have waited, if it ended just now; else zero.
+pub(super) struct StartupWait {
+    /// How long the predecessor would have waited, if it has only just ended; otherwise zero.
     span: Duration,
+    /// An earlier engine of this boot had two-way contact with a peer.
     met: bool,
-    /// Since when a link is open here.
+    /// When the first link was opened.
     listening: Option<Instant>,
-    /// Under `majority`: every vote that this machine has given since then is remembered, or known
-    /// to be forgotten. So a group that is new in the file may be voted for at once.
-    pub(super) whole: Option<Instant>,
-    /// Who had said goodbye to a predecessor. This is only shown to people: it proves nothing now.
-    pub(super) left: NodeSet,
-    /// The last engine before us that the others may know, if the one just before us heard nobody.
-    pub(super) known_predecessor: Option<Incarnation>,
-    /// Counts the frames while there is one.
+    /// Under `majority`: every vote since then is remembered, or known to be forgotten. So a newly
+    /// configured group can be voted for at once.
+    votes_known_since: Option<Instant>,
+    /// The peers that said goodbye to a predecessor. Only for display: it is no proof any more.
+    left: NodeSet,
+    /// The last engine that the peers may know, if the direct predecessor heard none of them.
+    known_predecessor: Option<Incarnation>,
+    /// Counts frames, to alternate between the two predecessors.
     turn: u8,
 }
 
-impl Patience {
-    /// Of a node that starts at `now` without a memory.
-    pub(super) fn new(now: Instant) -> Patience {
-        Patience { whole: Some(now), ..Patience::default() }
+impl StartupWait {
+    pub(super) fn new(now: Instant) -> StartupWait {
+        StartupWait { votes_known_since: Some(now), ..StartupWait::default() }
     }
 
-    /// What still matters of it; a node that is `ready` waits no longer.
-    pub(super) fn left(self, ready: bool) -> Patience {
-        let Patience { met, known_predecessor, turn, .. } = self;
-        if ready { Patience { met, known_predecessor, turn, ..Patience::default() } } else { self }
+    /// The fields that can still affect a decision.
+    pub(super) fn relevant(self, is_ready: bool) -> StartupWait {
+        let StartupWait { met, known_predecessor, turn, .. } = self;
+        if is_ready {
+            StartupWait { met, known_predecessor, turn, ..StartupWait::default() }
+        } else {
+            self
+        }
     }
 }
 
-impl Cluster {
-    /// The predecessor that left this memory ended just now. To be called before the first input.
-    pub fn goes_on(&mut self, memory: &[u8]) {
-        self.patience.span = Duration::from_micros(legacy(memory).0.patience);
+/// How long the groups of a node without peers may run between two of its engines. A peer that
+/// boots meanwhile listens for longer before it claims anything.
+pub(crate) fn restart_grace(config: &Config) -> Duration {
+    OPENING.ratio(1, 2).min(config.initial_dead.ratio(1, 2) - config.dead)
+}
+
+impl LocalNode {
+    pub(crate) fn is_ready(&self) -> bool {
+        *self.ready
     }
 
-    /// Takes over what holds however long ago the predecessor ended.
-    pub(super) fn inherit(&mut self, memory: &[u8]) {
-        self.patience.met = legacy(memory).0.met;
-    }
-
-    /// What a successor is told.
-    pub(super) fn legacy(&self) -> Legacy {
-        let patience = if self.ready { self.longest_dead() } else { self.patience.span };
-        Legacy { patience: patience.micros(), met: self.has_met() }
-    }
-
-    /// The rest of what a successor is told.
-    pub(super) fn legacy_addition(&self) -> LegacyAddition {
-        let left = |node: &NodeId| self.peers[node.index()].told == NodeState::Left;
-        let left = self.config.voters().filter(left).fold(NodeSet::EMPTY, NodeSet::with);
-        LegacyAddition { whole: self.patience.whole, left }
-    }
-
-    /// What is written after the [`LegacyAddition`]: the last engine that the others may know, as
-    /// long as this one has heard nobody.
-    pub(super) fn known_predecessor(&self) -> Option<Incarnation> {
-        self.patience.known_predecessor.or(self.own.predecessor).filter(|_| !self.has_heard())
-    }
-
-    /// The engine that our next frame names as the one before this one. If that one ended before it
-    /// had heard anybody, the others may not know it. Then frames name it and the last engine that
-    /// the others may know in turn, until somebody answers.
-    pub(super) fn predecessor_to_name(&mut self) -> Option<Incarnation> {
-        if self.has_heard() {
-            self.patience.known_predecessor = None;
-        }
-        let Some(known_predecessor) = self.patience.known_predecessor else {
-            return self.own.predecessor;
-        };
-        self.patience.turn = self.patience.turn.wrapping_add(1);
-        // Not every second frame: a slow link may carry none but those.
-        let turn = self.patience.turn.count_ones() % 2 == 1;
-        if turn { Some(known_predecessor) } else { self.own.predecessor }
-    }
-
-    /// What people are told of a node in this `state`: whoever was stopped on purpose before this
-    /// engine began is not dead.
-    pub(super) fn as_told(&self, node: NodeId, state: NodeState) -> NodeState {
-        let unheard = self.peers[node.index()].incarnation.is_none();
-        match state {
-            NodeState::Dead if unheard && self.patience.left.contains(node) => NodeState::Left,
-            state => state,
-        }
-    }
-
-    /// Whether this engine and another node have understood each other.
-    fn has_heard(&self) -> bool {
-        self.config.others().any(|node| self.peers[node.index()].incarnation.is_some())
-    }
-
-    /// The same of any engine since the machine's start.
-    pub(super) fn has_met(&self) -> bool {
-        self.patience.met || self.has_heard()
-    }
-
-    /// A link is open.
-    pub(super) fn listens(&mut self) {
-        self.patience.listening.get_or_insert(self.now);
-    }
-
-    /// How long the groups of this engine may go on after the time for which it has vouched, until
-    /// its successor is there. Only where no other node is heard: a node that boots now listens for
-    /// longer than that before it claims anything.
-    pub fn succession(&self) -> Duration {
-        let alone = self.ready && self.config.others().all(|node| self.counts_as_gone(node));
-        let free = alone && !self.config.rule.counts_majority();
-        let most = self.config.initial_dead.ratio(1, 2) - self.config.dead;
-        if free { OPENING.ratio(1, 2).min(most) } else { Duration::ZERO }
-    }
-
-    /// From when on this node claims groups even if other nodes were not heard.
-    pub(super) fn ready_at(&self) -> Instant {
-        let latest = self.started + self.config.initial_dead;
-        match self.patience.listening {
-            Some(at) if self.patience.span > Duration::ZERO => {
-                latest.min(at + self.patience.span + OPENING)
+    /// When the wait ends even if a peer was not heard.
+    pub(crate) fn ready_at(&self, config: &Config) -> Instant {
+        let latest = self.started + config.initial_dead;
+        match self.startup.listening {
+            Some(at) if self.startup.span > Duration::ZERO => {
+                latest.min(at + self.startup.span + OPENING)
             }
             _ => latest,
         }
     }
 
-    /// Notes when claims may be made.
-    pub(super) fn watch_ready(&mut self) {
-        let seen = |node: NodeId| {
-            self.peers[node.index()].alive(self.now, self.dead(node)) || self.is_proven(node)
-        };
-        if !self.ready && (self.now >= self.ready_at() || self.config.others().all(seen)) {
-            self.end_startup_wait();
+    pub(crate) fn end_startup_wait(&mut self, fx: &mut Effects) {
+        if self.ready.set(true, fx) {
+            fx.emit(Event::Ready);
         }
     }
 
-    pub(super) fn end_startup_wait(&mut self) {
-        if !core::mem::replace(&mut self.ready, true) {
-            self.saving.dirty = true;
-            self.events.push(Event::Ready);
+    pub(crate) fn link_opened(&mut self, now: Instant) {
+        self.startup.listening.get_or_insert(now);
+    }
+
+    /// Shortens the wait, because the predecessor that left `record` has only just ended.
+    pub(crate) fn shorten_wait(&mut self, record: StartupRecord) {
+        self.startup.span = record.dead;
+    }
+
+    pub(crate) fn restore_contact(&mut self, record: StartupRecord) {
+        self.startup.met = record.met;
+    }
+
+    /// `keeps_votes`: every group with a vote in the memory is still configured.
+    pub(crate) fn restore_startup(
+        &mut self,
+        record: StartupExtension,
+        known_predecessor: Option<Incarnation>,
+        keeps_votes: bool,
+    ) {
+        let startup = &mut self.startup;
+        (startup.left, startup.known_predecessor) = (record.left, known_predecessor);
+        if keeps_votes {
+            startup.votes_known_since = record.votes_known_since.or(startup.votes_known_since);
         }
+    }
+
+    /// The records for the next engine, and the last engine that the peers may know if this one has
+    /// heard none of them.
+    pub(crate) fn startup_records(
+        &self,
+        dead: Duration,
+        left: NodeSet,
+        has_heard: bool,
+    ) -> (StartupRecord, StartupExtension, Option<Incarnation>) {
+        let StartupWait { span, met, votes_known_since, known_predecessor, .. } = self.startup;
+        (
+            StartupRecord { dead: if *self.ready { dead } else { span }, met: met || has_heard },
+            StartupExtension { votes_known_since, left },
+            known_predecessor.or(self.predecessor()).filter(|_| !has_heard),
+        )
+    }
+
+    pub(crate) fn votes_known_since(&self) -> Option<Instant> {
+        self.startup.votes_known_since
+    }
+
+    pub(crate) fn predecessor_had_contact(&self) -> bool {
+        self.startup.met
+    }
+
+    pub(crate) fn left_before_start(&self) -> NodeSet {
+        self.startup.left
+    }
+
+    /// The predecessor to name in the next frame. The peers may not know one that ended before it
+    /// heard them. Then frames alternate between it and the last known one, until a peer answers.
+    pub(crate) fn predecessor_to_name(&mut self, has_heard: bool) -> Option<Incarnation> {
+        if has_heard {
+            self.startup.known_predecessor = None;
+        }
+        let Some(known_predecessor) = self.startup.known_predecessor else {
+            return self.predecessor();
+        };
+        self.startup.turn = self.startup.turn.wrapping_add(1);
+        // An irregular pattern, because a slow link may carry only every second frame.
+        let turn = self.startup.turn.count_ones() % 2 == 1;
+        if turn { Some(known_predecessor) } else { self.predecessor() }
     }
 }

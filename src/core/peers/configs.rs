@@ -1,41 +1,42 @@
-//! The known configuration of other nodes, and the consequences where it differs from ours.
+//! The peers' configurations, and the consequences where they differ from ours.
 //!
-//! * **A group that is the same in both files** runs and moves, whatever else differs.
-//! * **A group that differs** is still one group by its name: one node owns it, by that node's own
-//!   file. While both can, that is the first node in the list; it does not return on its own.
-//! * **Two groups of different names that share a resource** never run on two nodes at once: who
-//!   sees the other one there waits, and of two that begin together the first node in the list goes
-//!   on. Each has heard of the other's claim before it starts anything.
-//! * **References** are compared only between nodes that have the same.
-//! * **Nobody counts as dead** before the longer one of two `dead` times is over.
-use super::cluster::Cluster;
-use super::config::Rule;
-use super::id::{GroupId, GroupSet, Incarnation, NodeId, NodeSet};
-use super::io::Phase;
-use super::limits::{GROUPS_MAX, VOTERS_MAX};
-use super::mutation::{Mutation, on};
-use super::outline::{File, GROUPS_TOLD, GroupOutline, Parts, Piece, Tail};
-use super::time::Duration;
-use super::wire::{Body, GroupPart, Header, NameHash};
+//! * A group that is the same in both runs and moves as usual.
+//! * A group that differs is still identified by its name, and runs as its owner has configured it.
+//!   The first node in the list is preferred, without automatic failback.
+//! * Two groups with different names that share a resource never run on two nodes at once. Each
+//!   node sees the other's claim before it starts anything, and the first node in the list wins.
+//! * Reference hosts are compared only between nodes that have the same ones.
+//! * The longer of two `dead` times applies.
+use crate::config::Rule;
+use crate::effects::Effects;
+use crate::id::{GroupId, GroupSet, Incarnation, NodeId, NodeSet};
+use crate::io::Phase;
+use crate::limits::{GROUPS_MAX, VOTERS_MAX};
+use crate::mutation::{Mutation, on};
+use crate::peers::presence::PeerPresence;
+use crate::peers::{PeerContext, PeerTable};
+use crate::time::Duration;
+use crate::wire::outline::{File, GROUPS_TOLD, GroupOutline, Parts, Piece, Tail};
+use crate::wire::{Body, GroupPart, Header, NameHash};
 use heapless::Vec;
 
-/// Bytes of the text that a frame carries; slow heartbeats carry more.
-const TEXT_TOLD: usize = 96;
-const TEXT_TOLD_SLOWLY: usize = 384;
+/// Bytes of the configuration's text per frame; slow heartbeats carry more.
+const TEXT_PER_FRAME: usize = 96;
+const TEXT_PER_SLOW_FRAME: usize = 384;
 /// From this interval on heartbeats are slow.
 const SLOW: Duration = Duration::from_millis(500);
 
 /// What a frame shows of one group of its sender.
 #[derive(Clone, Copy, Debug)]
-pub(super) struct Shown {
+pub(super) struct ListedGroup {
     name: NameHash,
     phase: Phase,
     claimed: bool,
 }
 
 /// What `body` shows of the sender's groups, by its own list.
-pub(super) fn listing(body: &Body) -> Vec<Shown, GROUPS_MAX> {
-    let show = |part: &GroupPart| Shown {
+pub(super) fn listing(body: &Body) -> Vec<ListedGroup, GROUPS_MAX> {
+    let show = |part: &GroupPart| ListedGroup {
         name: part.name,
         phase: part.phase,
         claimed: part.claim.is_some(),
@@ -43,44 +44,43 @@ pub(super) fn listing(body: &Body) -> Vec<Shown, GROUPS_MAX> {
     body.groups.iter().map(show).collect()
 }
 
-/// The latest piece of another node's text.
+/// The latest piece of a peer's configuration text.
 #[derive(Clone, Debug, Default)]
-pub(super) struct Letter {
+pub(super) struct ConfigTextPiece {
     from: Option<NodeId>,
     len: u16,
     at: u16,
-    bytes: Vec<u8, TEXT_TOLD_SLOWLY>,
+    bytes: Vec<u8, TEXT_PER_SLOW_FRAME>,
 }
 
-/// What is known of the other nodes' files.
+/// What is known about the peers' configurations.
 #[derive(Clone, Debug, Default)]
 #[cfg_attr(feature = "_record", derive(serde::Serialize, serde::Deserialize))]
 pub(super) struct PeerConfigs {
     /// Nodes whose latest frame showed another configuration than ours.
     pub(super) another: NodeSet,
-    /// Of each node that has another one than ours.
-    pub(super) theirs: [Theirs; VOTERS_MAX],
-    /// The latest piece of a text that one of them has sent.
+    /// The details for those nodes.
+    pub(super) theirs: [PeerConfig; VOTERS_MAX],
     #[cfg_attr(feature = "_record", serde(skip))]
-    pub(super) letter: Letter,
-    /// Our groups that each other node could not stop and has released all the same.
+    pub(super) piece: ConfigTextPiece,
+    /// The groups that each peer has released although their stop failed.
     pub(super) left: [GroupSet; VOTERS_MAX],
-    /// Nodes whose frames tell what differs: the released version's do not.
-    pub(super) telling: NodeSet,
+    /// Nodes whose release describes its configuration in frames.
+    pub(super) describing: NodeSet,
 }
 
-/// What is known of another node's file, while it is not ours.
+/// A peer's configuration, while it differs from ours.
 #[derive(Clone, Debug, Default, Hash)]
 #[cfg_attr(feature = "_record", derive(serde::Serialize, serde::Deserialize))]
-pub(super) struct Theirs {
-    /// The start of the node that told it.
+pub(super) struct PeerConfig {
+    /// The incarnation that sent it.
     incarnation: Option<Incarnation>,
-    /// Between two of its heartbeats; zero: it was not told.
+    /// Its heartbeat interval; zero: not known yet.
     interval: Duration,
     dead: Duration,
     rule: u8,
     references: u32,
-    /// What its groups are, as far as it was told.
+    /// The outlines received so far.
     groups: Vec<(NameHash, GroupOutline), GROUPS_MAX>,
     /// How many groups it has.
     count: usize,
@@ -94,17 +94,17 @@ pub(super) struct Theirs {
     holds: GroupSet,
     /// The same, but so far it is only claimed.
     claims: GroupSet,
-    /// Groups that our file lacks and of which it has something.
+    /// Groups that we lack, and that are not stopped there.
     besides: Vec<NameHash, GROUPS_MAX>,
 }
 
-impl Theirs {
+impl PeerConfig {
     fn outline(&self, name: NameHash) -> Option<&GroupOutline> {
         self.groups.iter().find(|known| known.0 == name).map(|known| &known.1)
     }
 
-    /// Takes over what a frame tells of the file.
-    fn read(&mut self, file: &File<'_>, shown: &[Shown]) {
+    /// Stores the description from a frame.
+    fn read(&mut self, file: &File<'_>, shown: &[ListedGroup]) {
         self.interval = Duration::from_micros(file.interval);
         self.dead = Duration::from_micros(file.dead);
         self.rule = file.rule;
@@ -119,13 +119,13 @@ impl Theirs {
         }
     }
 
-    /// Holds its groups against one of ours.
-    fn compare(&mut self, id: GroupId, name: NameHash, ours: &GroupOutline, shown: &[Shown]) {
+    /// Compares its groups with one of ours.
+    fn compare(&mut self, id: GroupId, name: NameHash, ours: &GroupOutline, shown: &[ListedGroup]) {
         let same = self.outline(name).is_some_and(|theirs| theirs.contents == ours.contents);
         self.lists.set(id, shown.iter().any(|group| group.name == name));
         self.same.set(id, same);
         let (mut runs, mut holds, mut claims) = (false, false, false);
-        // What is the same in both files is in no other group of either.
+        // A group that is the same on both nodes shares no resource with another group.
         let others = shown.iter().filter(|group| group.name != name && !same);
         for other in others.filter(|group| group.claimed || group.phase != Phase::Stopped) {
             let known = self.outline(other.name);
@@ -146,76 +146,80 @@ impl Theirs {
     }
 }
 
-impl Cluster {
-    /// Takes over what the newest frame of a node shows of its file.
-    pub(super) fn learn(
+impl PeerTable {
+    /// Stores what a peer's newest frame shows of its configuration.
+    pub(super) fn read_config(
         &mut self,
+        cx: &PeerContext<'_>,
         header: &Header,
-        shown: &[Shown],
+        shown: &[ListedGroup],
         tail: Option<&Tail<'_>>,
         left: GroupSet,
+        fx: &mut Effects,
     ) {
         let node = header.node;
-        self.note_another(node);
+        self.note_another(cx, node);
         let peer = &self.peers[node.index()];
-        if peer.incarnation != Some(header.incarnation) || peer.sequence != header.sequence {
+        if !peer.is_newest(header) {
             return;
         }
-        self.peer_configs.telling.set(node, tail.is_some());
-        self.peer_configs.left[node.index()] = left;
-        let differs = self.shows_another(node);
-        let theirs = &mut self.peer_configs.theirs[node.index()];
+        self.configs.describing.set(node, tail.is_some());
+        self.configs.left[node.index()] = left;
+        let differs = self.presence(cx).shows_another(node);
+        let theirs = &mut self.configs.theirs[node.index()];
         if !differs {
-            *theirs = Theirs::default();
+            *theirs = PeerConfig::default();
             return;
         }
         if theirs.incarnation != Some(header.incarnation) {
-            // Another start may have read another file; and it may not know ours yet.
-            *theirs = Theirs { incarnation: Some(header.incarnation), ..Theirs::default() };
-            self.outbox.urgent = true;
+            // A new incarnation may have another configuration, and may not know ours yet.
+            *theirs = PeerConfig { incarnation: Some(header.incarnation), ..PeerConfig::default() };
+            fx.send_now();
         }
         if let Some(file) = tail.and_then(|tail| tail.file.as_ref()) {
             theirs.read(file, shown);
             let Piece { len, at, bytes } = file.text;
             if let Ok(bytes) = Vec::from_slice(bytes) {
-                self.peer_configs.letter = Letter { from: Some(node), len, at, bytes };
+                self.configs.piece = ConfigTextPiece { from: Some(node), len, at, bytes };
             }
         }
         theirs.count = shown.len();
-        let ours = self.config.names();
+        let ours = cx.config.names();
         let besides = shown.iter().filter(|group| group.phase != Phase::Stopped);
         let besides = besides.filter(|group| ours.clone().all(|name| name != group.name));
         theirs.besides = besides.map(|group| group.name).collect();
         let nothing = GroupOutline::default();
-        for (place, (id, name)) in self.config.group_ids().zip(self.config.names()).enumerate() {
-            let ours = self.config.outline().groups.get(place).unwrap_or(&nothing);
+        for (place, (id, name)) in cx.config.group_ids().zip(cx.config.names()).enumerate() {
+            let ours = cx.config.outline().groups.get(place).unwrap_or(&nothing);
             theirs.compare(id, name, ours, shown);
         }
     }
 
-    /// The piece of another node's [outline](super::outline::Outline::text) that the latest frame
-    /// has brought, until the next one comes.
-    pub fn piece(&self) -> Option<(NodeId, Piece<'_>)> {
-        let Letter { from, len, at, bytes } = &self.peer_configs.letter;
+    /// Caches whether the node's configuration differs, which is asked often. A witness has none.
+    fn note_another(&mut self, cx: &PeerContext<'_>, node: NodeId) {
+        let peer = &self.peers[node.index()];
+        let body = &peer.body;
+        let other = body.digest != cx.config.digest || body.voters != cx.config.voters_digest;
+        let another = other && peer.incarnation.is_some() && !body.flags.witness();
+        self.configs.another.set(node, another);
+    }
+
+    /// The piece of configuration text in the latest frame.
+    pub(crate) fn piece(&self) -> Option<(NodeId, Piece<'_>)> {
+        let ConfigTextPiece { from, len, at, bytes } = &self.configs.piece;
         let piece = Piece { len: *len, at: *at, bytes };
         from.filter(|_| !bytes.is_empty()).map(|from| (from, piece))
     }
 
-    /// Whether the frames of `node` tell by which times it sends, so that nobody takes a slow
-    /// heartbeat for its death.
-    pub fn tells_its_times(&self, node: NodeId) -> bool {
-        self.peer_configs.telling.contains(node)
+    /// Whether the node's release sends its heartbeat times.
+    pub(crate) fn tells_its_times(&self, node: NodeId) -> bool {
+        self.configs.describing.contains(node)
     }
+}
 
-    /// Who may have something of `group` under another name, so that it is not started here.
-    pub(super) fn waits_for(&self, group: GroupId) -> Option<NodeId> {
-        let idle = self.groups[group.index()].phase == Phase::Stopped;
-        self.config.others().find(|node| idle && self.is_in_the_way(group, *node))
-    }
-
-    /// Whether a frame is from another cluster that has our name and our key, as a copied file has:
-    /// its sender is none of our nodes, and this node is none of its. (One of the two holds where
-    /// only a name is typed otherwise.)
+impl PeerPresence<'_> {
+    /// Whether a frame is from another cluster with our name and key, as after copying a
+    /// configuration: neither side lists the other's node. A mistyped name affects only one side.
     pub(super) fn is_of_a_copy(&self, body: &Body, rest: &[u8]) -> bool {
         if body.voters == self.config.voters_digest || body.flags.witness() {
             return false;
@@ -229,39 +233,29 @@ impl Cluster {
     }
 
     /// Whether the latest frame of `node` showed another configuration than ours.
-    pub(super) fn shows_another(&self, node: NodeId) -> bool {
-        self.peer_configs.another.contains(node)
+    fn shows_another(&self, node: NodeId) -> bool {
+        self.table.configs.another.contains(node)
     }
 
-    /// Notes that, after each frame of `node`: it is asked often, for every group and peer. A
-    /// witness has no configuration: its frames answer each node in that one's own terms.
-    pub(super) fn note_another(&mut self, node: NodeId) {
-        let peer = &self.peers[node.index()];
-        let body = &peer.body;
-        let other = body.digest != self.config.digest || body.voters != self.config.voters_digest;
-        let another = other && peer.incarnation.is_some() && !body.flags.witness();
-        self.peer_configs.another.set(node, another);
+    /// Whether the node's configuration is known to use `majority`.
+    pub(crate) fn counts_majority_there(&self, node: NodeId) -> bool {
+        self.table.configs.theirs[node.index()].rule == Rule::Majority.number()
     }
 
-    /// Whether a majority decides by the file of `node`, as far as that is known.
-    pub(super) fn counts_majority_there(&self, node: NodeId) -> bool {
-        self.peer_configs.theirs[node.index()].rule == Rule::Majority.number()
+    /// Whether the node is sending, and has another configuration.
+    fn differs(&self, node: NodeId) -> bool {
+        self.shows_another(node) && self.is_sending(node)
     }
 
-    /// Whether the file of a living node differs from ours.
-    pub(super) fn differs(&self, node: NodeId) -> bool {
-        self.shows_another(node) && self.peers[node.index()].speaks(self.now, self.dead(node))
-    }
-
-    /// The same, but only if it has consequences: a card of another name, say, has none.
+    /// The same, but only if the difference matters. Another interface name, for example, does not.
     pub(super) fn disagrees(&self, node: NodeId) -> bool {
-        let (peer, theirs) = (&self.peers[node.index()], &self.peer_configs.theirs[node.index()]);
+        let (peer, theirs) = (self.get(node), &self.table.configs.theirs[node.index()]);
         if !self.differs(node) {
             return false;
         }
         let groups = GroupSet::first(self.config.groups.len());
         let complete = theirs.dead > Duration::ZERO && theirs.groups.len() == theirs.count;
-        // The released version tells nothing; everybody else has told everything by then.
+        // Early releases send no details. Later ones have sent all of them by then.
         let settled =
             peer.renewed_at.is_none_or(|at| self.now.since(at) > self.dead(node).times(3));
         let same = theirs.count == self.config.groups.len()
@@ -273,25 +267,25 @@ impl Cluster {
         if complete { !same } else { settled }
     }
 
-    /// Silence after which `node` is dead to us. It was told to send by its own file: the longer
-    /// one of two times counts. Until it has told that one, a starting node's patience does.
-    pub(super) fn dead(&self, node: NodeId) -> Duration {
+    /// The silence after which the node is dead: the longer of its setting and ours, or
+    /// `initial_dead` while its setting is unknown.
+    pub(crate) fn dead(&self, node: NodeId) -> Duration {
         let ours = self.config.dead;
         if !self.shows_another(node) || on(Mutation::OwnTimesOnly) {
             return ours;
         }
-        let theirs = self.peer_configs.theirs[node.index()].dead;
+        let theirs = self.table.configs.theirs[node.index()].dead;
         ours.max(if self.waits_for_times(node) { self.config.initial_dead } else { theirs })
     }
 
-    /// Whether `node` goes by another file, and has not told yet how long it may be silent.
-    pub fn waits_for_times(&self, node: NodeId) -> bool {
-        self.shows_another(node) && self.peer_configs.theirs[node.index()].dead == Duration::ZERO
+    /// Whether the node has another configuration, whose `dead` is not known yet.
+    pub(crate) fn waits_for_times(&self, node: NodeId) -> bool {
+        self.shows_another(node) && self.table.configs.theirs[node.index()].dead == Duration::ZERO
     }
 
     /// Silence after which `node` is late.
     pub(super) fn warn(&self, node: NodeId) -> Duration {
-        let theirs = self.peer_configs.theirs[node.index()].interval.times(2);
+        let theirs = self.table.configs.theirs[node.index()].interval.times(2);
         if self.shows_another(node) {
             self.config.warn.max(theirs).min(self.dead(node))
         } else {
@@ -299,72 +293,89 @@ impl Cluster {
         }
     }
 
-    /// The longest time that any other node may be silent and still live.
-    pub(super) fn longest_dead(&self) -> Duration {
+    /// The longest `dead` of any node.
+    pub(crate) fn longest_dead(&self) -> Duration {
         self.config.others().map(|node| self.dead(node)).fold(self.config.dead, Duration::max)
     }
 
-    /// Whether a living node is known to have other references: who reaches more of them is no
-    /// better connected.
-    pub(super) fn has_other_references(&self) -> bool {
+    /// Whether a peer has other reference hosts, so that the counts cannot be compared.
+    pub(crate) fn has_other_references(&self) -> bool {
         let ours = self.config.outline().references;
         self.config.others().any(|node| {
-            let theirs = &self.peer_configs.theirs[node.index()];
+            let theirs = &self.table.configs.theirs[node.index()];
             theirs.dead > Duration::ZERO && theirs.references != ours && self.differs(node)
         })
     }
 
-    /// Groups that our file lacks and of which a living node has something.
-    pub(super) fn besides(&self, node: NodeId) -> [NameHash; GROUPS_MAX] {
-        let known = &self.peer_configs.theirs[node.index()].besides;
+    /// The groups that we lack, and that are not stopped on the node.
+    pub(super) fn unknown_groups(&self, node: NodeId) -> [NameHash; GROUPS_MAX] {
+        let known = &self.table.configs.theirs[node.index()].besides;
         let known = known.iter().copied().filter(|_| self.differs(node));
         let mut besides = [NameHash::default(); GROUPS_MAX];
         besides.iter_mut().zip(known).for_each(|(place, name)| *place = name);
         besides
     }
 
-    /// Whether `node` has this group, too, as far as it is known.
-    pub(super) fn lists(&self, group: GroupId, node: NodeId) -> bool {
-        !self.shows_another(node) || self.peer_configs.theirs[node.index()].lists.contains(group)
+    /// Whether the node has this group too, as far as is known.
+    pub(crate) fn lists(&self, group: GroupId, node: NodeId) -> bool {
+        !self.shows_another(node) || self.table.configs.theirs[node.index()].lists.contains(group)
     }
 
-    /// Whether the file of `node` has this group, and the same voters and rule as ours.
-    pub(super) fn agrees_on(&self, group: GroupId, node: NodeId) -> bool {
-        let theirs = &self.peer_configs.theirs[node.index()];
+    /// Whether the node has this group, and the same voters and rule.
+    pub(crate) fn agrees_on(&self, group: GroupId, node: NodeId) -> bool {
+        let theirs = &self.table.configs.theirs[node.index()];
         !self.differs(node)
             || theirs.lists.contains(group)
                 && theirs.rule == self.config.rule.number()
-                && self.peers[node.index()].body.voters == self.config.voters_digest
+                && self.get(node).body.voters == self.config.voters_digest
     }
 
-    /// Whether a living node has this group, and who may own it or what it consists of is not the
-    /// same there. Then the first node in the list is preferred, and nothing returns on its own.
-    pub(super) fn varies(&self, group: GroupId) -> bool {
+    /// Whether a peer has this group with other resources or another `prefer`.
+    pub(crate) fn varies(&self, group: GroupId) -> bool {
         self.config.others().any(|node| {
-            let theirs = &self.peer_configs.theirs[node.index()];
+            let theirs = &self.table.configs.theirs[node.index()];
             self.differs(node) && theirs.lists.contains(group) && !theirs.same.contains(group)
         })
     }
 
-    /// Whether something of `group` may be on a living `node` under another name, so that it must
-    /// not be started here. Of two claims the first node's goes on.
-    pub(super) fn is_in_the_way(&self, group: GroupId, node: NodeId) -> bool {
-        let theirs = &self.peer_configs.theirs[node.index()];
+    /// Whether the node may have a resource of `group` under another group name, which forbids a
+    /// start here. Of two claims, the first node's wins.
+    pub(crate) fn may_hold_resource(&self, group: GroupId, node: NodeId) -> bool {
+        let theirs = &self.table.configs.theirs[node.index()];
         let first = node.index() < self.config.me.index();
         let held = theirs.holds.contains(group) || first && theirs.claims.contains(group);
         held && self.differs(node) && !on(Mutation::IgnoresOtherNames)
     }
 
-    /// Who certainly runs a resource of `group` under another name, and keeps it: the first node.
-    pub(super) fn shared_resource_owner(&self, group: GroupId) -> Option<NodeId> {
+    /// A node earlier in the list that certainly runs a resource of `group` under another group
+    /// name.
+    pub(crate) fn shared_resource_owner(&self, group: GroupId) -> Option<NodeId> {
         self.config.others().find(|node| {
-            let theirs = &self.peer_configs.theirs[node.index()];
+            let theirs = &self.table.configs.theirs[node.index()];
             let first = node.index() < self.config.me.index();
             first && theirs.runs.contains(group) && self.differs(*node)
         })
     }
 
-    /// Our groups among those that a frame's sender could not stop and has released all the same.
+    /// Whether the node is sending, and has another list of voters.
+    pub(crate) fn has_other_voters(&self, node: NodeId) -> bool {
+        let other = self.get(node).body.voters != self.config.voters_digest;
+        other && self.differs(node)
+    }
+
+    /// The same, if this node uses `majority`. Orders cannot be coordinated with such a node.
+    pub(crate) fn has_other_majority(&self, node: NodeId) -> bool {
+        self.config.rule.counts_majority() && self.has_other_voters(node)
+    }
+
+    /// The same, if either node uses `majority`. Neither knows whether the other could take a
+    /// group, so groups move only on an order.
+    pub(crate) fn is_apart(&self, node: NodeId) -> bool {
+        let counted = self.config.rule.counts_majority() || self.counts_majority_there(node);
+        counted && self.has_other_voters(node)
+    }
+
+    /// The groups that a frame's sender has released although their stop failed.
     pub(super) fn left_by(&self, tail: &Tail<'_>, body: &Body) -> GroupSet {
         let mut left = GroupSet::EMPTY;
         for (place, part) in body.groups.iter().enumerate().filter(|_| tail.left != 0) {
@@ -376,25 +387,23 @@ impl Cluster {
         left
     }
 
-    /// The nodes that could not stop `group` and have released it all the same.
-    pub(super) fn left_on(&self, group: GroupId) -> NodeSet {
+    /// The peers that have released `group` although its stop failed.
+    pub(crate) fn left_on(&self, group: GroupId) -> NodeSet {
         let left = |node: &NodeId| {
-            let there = self.peers[node.index()].speaks(self.now, self.dead(*node));
-            there && self.peer_configs.left[node.index()].contains(group)
+            let there = self.is_sending(*node);
+            there && self.table.configs.left[node.index()].contains(group)
         };
-        let here = self.groups[group.index()].left.then_some(self.config.me);
-        self.config.others().filter(left).chain(here).fold(NodeSet::EMPTY, NodeSet::with)
+        self.config.others().filter(left).fold(NodeSet::EMPTY, NodeSet::with)
     }
 
-    /// What follows the body of the next frame. `sequence` is the time of its sending: it tells
-    /// which groups' turn it is.
-    pub(super) fn tell(&self, sequence: u64) -> Option<Tail<'static>> {
+    /// The description of our configuration for the frame `sequence`, which selects the piece to
+    /// send. `left`: the groups that were released although their stop failed.
+    pub(crate) fn frame_tail(&self, sequence: u64, left: GroupSet) -> Option<Tail<'static>> {
         let outline = self.config.outline();
         let name = *outline.nodes.get(self.config.me.index())?;
-        let left = self.config.group_ids().filter(|id| self.groups[id.index()].left);
-        let left = left.fold(0, |set, id| set | 1 << id.index());
+        let left = left.0;
         let knows = |node: NodeId| {
-            let known = self.peers[node.index()].speaks(self.now, self.dead(node));
+            let known = self.is_sending(node);
             known && !self.shows_another(node)
         };
         if self.config.others().all(knows) {
@@ -415,13 +424,13 @@ impl Cluster {
         Some(Tail { name, left, file: Some(file) })
     }
 
-    /// The piece of the text whose turn it is, if somebody is there to read it.
+    /// The next piece of our configuration's text, if a peer needs it.
     fn next_piece(&self, turn: u64) -> Option<Piece<'static>> {
         if !self.config.others().any(|node| self.differs(node)) {
             return None;
         }
         let text = self.config.outline().text.as_bytes();
-        let long = if self.config.interval >= SLOW { TEXT_TOLD_SLOWLY } else { TEXT_TOLD };
+        let long = if self.config.interval >= SLOW { TEXT_PER_SLOW_FRAME } else { TEXT_PER_FRAME };
         let at = place(turn, text.len(), long);
         let bytes = text.get(at..)?;
         Some(Piece {
@@ -432,7 +441,7 @@ impl Cluster {
     }
 }
 
-/// Where the part begins whose turn it is, of so many things told `at_once`.
+/// The offset of this turn's chunk, if `all` items are sent in chunks of `at_once`.
 fn place(turn: u64, all: usize, at_once: usize) -> usize {
     let parts = all.div_ceil(at_once).max(1);
     let part = usize::try_from(turn % parts as u64).unwrap_or_default(); // lossless: a small table

@@ -1,38 +1,42 @@
 //! Unexpected frames: from another machine of our name, a node with another key, or another cluster
 //! that has our key. They decide nothing; they are reported.
-use super::cluster::Cluster;
-use super::id::{LinkId, NodeId};
-use super::io::{Event, Phase, Stranger};
-use super::limits::{FRAME_MAX, VOTERS_MAX};
-use super::time::{Duration, Instant};
-use super::wire::{Body, Header};
+use crate::effects::Effects;
+use crate::id::{LinkId, NodeId};
+use crate::io::{Event, Stranger};
+use crate::limits::{FRAME_MAX, VOTERS_MAX};
+use crate::peers::presence::PeerPresence;
+use crate::peers::receive::DiscardedFrame;
+use crate::peers::{PeerContext, PeerTable};
+use crate::time::{Duration, Instant};
+use crate::wire::{Body, Header};
 
-/// What has not come for so long is news when it comes again.
-const NEWS: Duration = Duration::from_millis(60_000);
-/// Another cluster's frames are looked into so often, however many come.
-const LISTEN: Duration = Duration::from_millis(1000);
+/// After this pause, a repeated event is counted from one again.
+const RECOUNT_AFTER: Duration = Duration::from_millis(60_000);
+/// The least time between two attempts to decrypt another cluster's frames.
+const INSPECT_EVERY: Duration = Duration::from_millis(1000);
 
-/// After such a silence frames that prove nothing are news: whoever sends them was out of reach.
+/// An unexpected frame after this pause suggests that a partition has ended.
 const SILENCE: Duration = Duration::from_millis(10_000);
 
-/// Other clusters' frames that our key opens.
+/// The record of unexpected frames.
 #[derive(Clone, Copy, Debug, Default)]
 #[cfg_attr(feature = "_record", derive(serde::Serialize, serde::Deserialize))]
-pub(super) struct Strangers {
+pub(super) struct ForeignFrames {
+    /// The last frame of another cluster that our key decrypted.
     pub(super) last: Option<Stranger>,
-    clusters: Often,
+    clusters: RepeatCounter,
     next: Instant,
     /// Another machine's frames in our name.
-    namesakes: Often,
+    namesakes: RepeatCounter,
     /// The last frame in each node's name that our key did not open.
     unsealed: [Option<(LinkId, Instant)>; VOTERS_MAX],
-    /// Such frames of those that are not there.
-    unopened: [Often; VOTERS_MAX],
-    /// When the last frame came that proves nothing.
+    /// How many of those came while the node was not alive.
+    unopened: [RepeatCounter; VOTERS_MAX],
+    /// When the last frame with another key or cluster name arrived.
     heard: Option<Instant>,
 }
 
-impl Strangers {
+impl ForeignFrames {
     /// When another machine's frames in our name came last.
     pub(super) fn namesake(&self) -> Option<Instant> {
         (self.namesakes.count > 0).then_some(self.namesakes.at)
@@ -44,143 +48,164 @@ impl Strangers {
     }
 }
 
-/// Something that may come thousands of times: told at the first, the second, the fourth …, so that
-/// nobody can fill the log. Each thing is counted for itself, or one would hide another.
+/// A counter that reports the 1st, 2nd, 4th, 8th … occurrence, so that a flood cannot fill the log.
 #[derive(Clone, Copy, Debug, Default)]
 #[cfg_attr(feature = "_record", derive(serde::Serialize, serde::Deserialize))]
-struct Often {
+struct RepeatCounter {
     count: u32,
     at: Instant,
 }
 
-impl Often {
-    /// It came again. How often, if that is to be told.
+impl RepeatCounter {
+    /// Counts an occurrence. Returns the count if it is to be reported.
     fn again(&mut self, now: Instant) -> Option<u32> {
-        let old = now.since(self.at) >= NEWS;
+        let old = now.since(self.at) >= RECOUNT_AFTER;
         self.count = if old { 1 } else { self.count.saturating_add(1) };
         self.at = now;
         self.count.is_power_of_two().then_some(self.count)
     }
 }
 
-impl Cluster {
-    /// An authentic frame in our name that we did not send: another machine of that name, or an old
-    /// recording.
-    pub(super) fn own_frame(&mut self, header: &Header) {
-        self.counters.own += 1;
-        if header.incarnation == self.own.incarnation {
-            // Newer than what we sent, or it would not have been opened: we are there twice.
-            self.events.push(Event::Clone(header.node));
-            self.own.cloned = true;
-            return;
+impl PeerTable {
+    pub(crate) fn last_stranger(&self) -> Option<Stranger> {
+        self.foreign.last
+    }
+
+    pub(crate) fn last_namesake(&self) -> Option<Instant> {
+        self.foreign.namesake()
+    }
+
+    /// Takes an authentic frame in our name that we did not send: from another machine, or a
+    /// replay.
+    pub(super) fn own_frame(
+        &mut self,
+        cx: &PeerContext<'_>,
+        header: &Header,
+        fx: &mut Effects,
+    ) -> DiscardedFrame {
+        fx.counters_mut().own += 1;
+        if header.incarnation == cx.local.incarnation() {
+            // It is newer than our last frame, or it would not have been decrypted.
+            return DiscardedFrame::FromClone;
         }
         // What our predecessor sent may still be under way.
-        if Some(header.incarnation) != self.own.predecessor
-            && self.strangers.namesakes.again(self.now).is_some()
+        if Some(header.incarnation) != cx.local.predecessor()
+            && self.foreign.namesakes.again(cx.now).is_some()
         {
-            self.events.push(Event::Namesake(header.node));
+            fx.emit(Event::Namesake(header.node));
+        }
+        DiscardedFrame::Ignored
+    }
+
+    /// Notes a frame with another key or cluster name.
+    pub(super) fn note_unexpected(&mut self, now: Instant) -> DiscardedFrame {
+        match self.foreign.heard.replace(now) {
+            Some(before) if now.since(before) < SILENCE => DiscardedFrame::Ignored,
+            _ => DiscardedFrame::FirstAfterSilence,
         }
     }
 
-    /// A frame that proves nothing. If there was none for a while, a switch may forward only now,
-    /// and its sender may have taken in the dark what runs here: announced again, that is seen on
-    /// both sides at once.
-    pub(super) fn hears_somebody(&mut self) {
-        let before = self.strangers.heard.replace(self.now);
-        if before.is_none_or(|at| self.now.since(at) >= SILENCE) {
-            self.announce_all();
-        }
-    }
-
-    /// Tells the neighbours again where the addresses are that run here.
-    pub(super) fn announce_all(&mut self) {
-        for group in &mut self.groups {
-            group.announce |= group.phase == Phase::Running;
-        }
-    }
-
-    /// A peer that is not there, but whose frames come: told at the 4th, the 8th, the 16th …
-    pub(super) fn tell_unsealed(&mut self, node: NodeId, link: LinkId) {
-        self.strangers.unsealed[node.index()] = Some((link, self.now));
-        if self.peers[node.index()].alive(self.now, self.dead(node)) || node == self.config.me {
+    /// Reports undecryptable frames of a peer that is not alive, from the fourth on.
+    pub(super) fn report_wrong_key(
+        &mut self,
+        cx: &PeerContext<'_>,
+        node: NodeId,
+        link: LinkId,
+        fx: &mut Effects,
+    ) {
+        self.foreign.unsealed[node.index()] = Some((link, cx.now));
+        if self.presence(cx).is_alive(node) || node == cx.config.me {
             return;
         }
-        let told = self.strangers.unopened[node.index()].again(self.now);
-        if told.is_some_and(|count| count >= 4) {
-            self.events.push(Event::Unsealed(node, link));
+        let count = self.foreign.unopened[node.index()].again(cx.now);
+        if count.is_some_and(|count| count >= 4) {
+            fx.emit(Event::Unsealed(node, link));
         }
     }
 
-    /// Where frames in the name of `node` came within `span` that our key did not open.
-    pub fn unsealed(&self, node: NodeId, span: Duration) -> Option<LinkId> {
-        let (link, at) = self.strangers.unsealed[node.index()]?;
-        (self.now.since(at) < span).then_some(link)
-    }
-
-    /// Whether the frame that was just taken from `link` came in a peer's name, sealed with another
-    /// key or under another cluster's name: it proves nothing, but shows where it comes from.
-    pub fn is_worthless(&self, link: LinkId) -> bool {
-        let seen = Some((link, self.now));
-        let renamed = |last: Stranger| last.at == self.now && last.same_voters;
-        let renamed = self.strangers.last.is_some_and(renamed);
-        renamed || self.config.others().any(|node| self.strangers.unsealed[node.index()] == seen)
-    }
-
-    /// Whether the frame that was just taken was told as one of another cluster that has our name
-    /// and our key.
-    pub fn is_copy(&self) -> bool {
-        let ours = |last: Stranger| last.at == self.now && last.tag == self.config.tag;
-        self.strangers.last.is_some_and(ours)
-    }
-
-    /// Whether `node` is there after all, with our key and our voters, and calls its cluster by
-    /// another name: that was told, and is why it is not heard.
-    pub fn is_renamed(&self, node: NodeId) -> bool {
-        self.strangers.last.is_some_and(|stranger| {
-            let lately = self.now.since(stranger.at) < LISTEN.times(3);
-            lately && stranger.node == node && stranger.same_voters
-        })
-    }
-
-    /// A frame of another cluster that has our name and our key: always told, for one of the two
-    /// has to have another name.
-    pub(super) fn copy_heard(&mut self, link: LinkId, header: &Header) {
-        if self.now >= self.strangers.next {
-            self.strangers.next = self.now + LISTEN;
-            self.tell_stranger(link, header, false);
-        }
-    }
-
-    fn tell_stranger(&mut self, link: LinkId, header: &Header, same_voters: bool) {
-        let stranger = Stranger { node: header.node, tag: header.tag, same_voters, at: self.now };
-        self.strangers.last = Some(stranger);
-        if self.strangers.clusters.again(self.now).is_some() {
-            self.events.push(Event::OtherCluster(link, stranger));
-        }
-    }
-
-    /// A frame of another cluster. While one of ours is missing, it is worth knowing whether that
-    /// is it, with our key and another name: looked into now and then. What it says counts for
-    /// nothing, and may be a recording.
-    pub(super) fn stranger(
+    /// Reports a frame of another cluster with our name and key. One of the two must be renamed.
+    pub(super) fn copy_heard(
         &mut self,
+        cx: &PeerContext<'_>,
+        link: LinkId,
+        header: &Header,
+        fx: &mut Effects,
+    ) {
+        if cx.now >= self.foreign.next {
+            self.foreign.next = cx.now + INSPECT_EVERY;
+            self.report_stranger(cx, link, header, false, fx);
+        }
+    }
+
+    fn report_stranger(
+        &mut self,
+        cx: &PeerContext<'_>,
+        link: LinkId,
+        header: &Header,
+        same_voters: bool,
+        fx: &mut Effects,
+    ) {
+        let stranger = Stranger { node: header.node, tag: header.tag, same_voters, at: cx.now };
+        self.foreign.last = Some(stranger);
+        if self.foreign.clusters.again(cx.now).is_some() {
+            fx.emit(Event::OtherCluster(link, stranger));
+        }
+    }
+
+    /// While a peer is missing, checks now and then whether another cluster's frame is from that
+    /// peer, with a wrong cluster name. This is only reported, because it may be a replay.
+    pub(super) fn inspect_stranger(
+        &mut self,
+        cx: &PeerContext<'_>,
         link: LinkId,
         header: &Header,
         bytes: &[u8],
         show: impl FnOnce(&[u8]),
+        fx: &mut Effects,
     ) {
-        let now = self.now;
-        if now < self.strangers.next {
+        let now = cx.now;
+        if now < self.foreign.next {
             return;
         }
-        self.strangers.next = now + LISTEN;
-        if self.config.voters().all(|node| self.peers[node.index()].speaks(now, self.dead(node))) {
+        self.foreign.next = now + INSPECT_EVERY;
+        if cx.config.voters().all(|node| self.presence(cx).is_sending(node)) {
             return;
         }
         let mut clear = [0; FRAME_MAX];
-        let Ok(text) = self.config.keys.open(header, bytes, &mut clear) else { return };
+        let Ok(text) = cx.config.keys.open(header, bytes, &mut clear) else { return };
         show(text);
         let voters = Body::decode(text).map(|body| body.voters);
-        self.tell_stranger(link, header, voters == Ok(self.config.voters_digest));
+        self.report_stranger(cx, link, header, voters == Ok(cx.config.voters_digest), fx);
+    }
+}
+
+impl PeerPresence<'_> {
+    /// The link on which an undecryptable frame in the node's name arrived within `span`.
+    pub(crate) fn unsealed(&self, node: NodeId, span: Duration) -> Option<LinkId> {
+        let (link, at) = self.table.foreign.unsealed[node.index()]?;
+        (self.now.since(at) < span).then_some(link)
+    }
+
+    /// Whether the last frame on `link` had a peer's number, but another key or cluster name.
+    pub(crate) fn is_worthless(&self, link: LinkId) -> bool {
+        let seen = Some((link, self.now));
+        let renamed = |last: Stranger| last.at == self.now && last.same_voters;
+        let renamed = self.table.foreign.last.is_some_and(renamed);
+        renamed
+            || self.config.others().any(|node| self.table.foreign.unsealed[node.index()] == seen)
+    }
+
+    /// Whether the last frame was from another cluster with our name and key.
+    pub(crate) fn is_copy(&self) -> bool {
+        let ours = |last: Stranger| last.at == self.now && last.tag == self.config.tag;
+        self.table.foreign.last.is_some_and(ours)
+    }
+
+    /// Whether the node sends with our key and voters, but another cluster name.
+    pub(crate) fn is_renamed(&self, node: NodeId) -> bool {
+        self.table.foreign.last.is_some_and(|stranger| {
+            let lately = self.now.since(stranger.at) < INSPECT_EVERY.times(3);
+            lately && stranger.node == node && stranger.same_voters
+        })
     }
 }

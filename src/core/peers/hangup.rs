@@ -1,21 +1,20 @@
-//! Handling of a peer's hang-up on a link: the modem lines of a serial cable dropped, or the
-//! carrier of an Ethernet cable that runs from machine to machine.
+//! Link changes, and a peer's hang-up: the modem lines of a serial cable drop, or the carrier of a
+//! direct Ethernet cable.
 //!
-//! Only a loss of power, an ended program or a pulled cable explain that. This node finds out which
-//! by asking: each of its frames asks for an answer at once, until the peers that were heard on the
-//! link have answered on any link. On a serial line frames go out all the same, and one that comes
-//! there shows that only a wire is broken. Without a carrier nothing goes out: then the peer is
-//! asked on the other links.
+//! The cause is a power loss, an ended program or a pulled cable. To find out which, every frame
+//! requests an immediate answer until the affected peers have answered on any link. A serial link
+//! is still used for this, because only one wire may be broken.
 //!
-//! A dropped line alone makes no node dead. But if the peer does not answer, it counts as dead
-//! after a silence of `warn` instead of `dead`, as long as the line stays down. Where no link is
-//! left on which it could answer, its silence says nothing more than usual, and `dead` counts.
-use super::cluster::Cluster;
-use super::id::{LinkId, LinkSet};
-use super::io::Event;
-use super::limits::LINKS_MAX;
-use super::peer::{Path, Peer};
-use super::time::{Duration, Instant};
+//! A peer that does not answer counts as dead after `warn` instead of `dead`, as long as the line
+//! stays down. If no link is left on which it could answer, `dead` applies as usual.
+use crate::effects::Effects;
+use crate::id::{LinkId, LinkSet};
+use crate::io::Event;
+use crate::limits::LINKS_MAX;
+use crate::peers::peer::{Path, Peer};
+use crate::peers::presence::PeerPresence;
+use crate::peers::{PeerContext, PeerTable};
+use crate::time::{Duration, Instant};
 
 /// Links whose other end has hung up, and when.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
@@ -40,22 +39,28 @@ impl HungUp {
 pub(super) struct Unanswered {
     link: LinkId,
     at: Instant,
-    /// It has so long to answer.
+    /// The deadline for its answer.
     until: Instant,
-    /// After that it counts as dead once it was silent for so long.
+    /// The silence after which it then counts as dead.
     warn: Duration,
     /// The links on which it can answer: never empty.
     on: LinkSet,
 }
 
-impl Cluster {
-    /// A link was opened or lost. Whether anything has changed.
-    pub(super) fn link(&mut self, link: LinkId, up: bool) -> bool {
-        if !self.config.links().contains(link) {
+impl PeerTable {
+    /// Takes that a link was opened or lost. Returns whether that is a change.
+    pub(crate) fn set_link(
+        &mut self,
+        cx: &PeerContext<'_>,
+        link: LinkId,
+        up: bool,
+        fx: &mut Effects,
+    ) -> bool {
+        if !cx.config.links().contains(link) {
             return false;
         }
         if up {
-            self.picked_up(link);
+            self.end_hangup(link);
         } else {
             self.hung_up.end(link);
         }
@@ -63,111 +68,115 @@ impl Cluster {
             return false;
         }
         if up {
-            self.links_up.set(link, up);
-            self.listens();
-            self.events.push(Event::LinkUp(link));
-            self.outbox.urgent = true;
+            self.links_up.edit(fx).set(link, up);
+            fx.emit(Event::LinkUp(link));
         } else {
-            self.close(link, Event::LinkDown(link));
+            self.close_link(link, Event::LinkDown(link), fx);
         }
         true
     }
 
-    /// A link was lost, which `event` tells.
-    fn close(&mut self, link: LinkId, event: Event) {
-        self.links_up.set(link, false);
-        self.events.push(event);
+    fn close_link(&mut self, link: LinkId, event: Event, fx: &mut Effects) {
+        self.links_up.edit(fx).set(link, false);
+        fx.emit(event);
         for peer in &mut self.peers {
             peer.forget_link(link);
         }
-        // The others learn at once on the links that are left.
-        self.outbox.urgent = true;
     }
 
-    /// The carrier of `link` has dropped, a cable from machine to machine. Whether anything has
-    /// changed.
-    pub(super) fn lose_carrier(&mut self, link: LinkId) -> bool {
+    /// Takes the loss of the carrier on a direct cable. Returns whether that is a change.
+    pub(crate) fn lose_carrier(
+        &mut self,
+        cx: &PeerContext<'_>,
+        link: LinkId,
+        fx: &mut Effects,
+    ) -> bool {
         if !self.links_up.contains(link) {
-            return self.link(link, false);
+            return self.set_link(cx, link, false, fx);
         }
-        let (now, dead) = (self.now, self.longest_dead());
-        let mut ends = self.config.voters().filter(|node| {
-            *node != self.config.me && self.peers[node.index()].heard_on(now, dead).contains(link)
+        let (now, dead) = (cx.now, self.presence(cx).longest_dead());
+        let mut ends = cx.config.voters().filter(|node| {
+            *node != cx.config.me && self.peers[node.index()].heard_on(now, dead).contains(link)
         });
-        // With two machines at the other end there is a switch, and the carrier was that one's.
+        // Two peers on the link mean a switch, whose carrier says nothing about them.
         let end = ends.next().filter(|_| ends.next().is_none());
         // A line that is too slow for every heartbeat is too slow for an answer in time.
-        let every = |link: LinkId| self.config.every.get(link.index()).copied().unwrap_or(1);
+        let every = |link: LinkId| cx.config.every.get(link.index()).copied().unwrap_or(1);
         let slow =
             LinkId::all().filter(|link| every(*link) > 1).fold(LinkSet::EMPTY, LinkSet::with);
         let asked = end.is_some_and(|node| {
-            let until = self.answers_until();
+            let until = self.answers_until(cx);
             let peer = &mut self.peers[node.index()];
             let mut on = peer.heard_on(now, dead);
             on.set(link, false);
             slow.iter().for_each(|link| on.set(link, false));
             if !on.is_empty() && peer.unanswered.is_none() {
-                let warn = self.config.warn;
+                let warn = cx.config.warn;
                 peer.unanswered = Some(Unanswered { link, at: now, until, warn, on });
             }
             !on.is_empty()
         });
-        self.close(link, if asked { Event::CarrierLost(link) } else { Event::LinkDown(link) });
+        self.close_link(
+            link,
+            if asked { Event::CarrierLost(link) } else { Event::LinkDown(link) },
+            fx,
+        );
         true
     }
 
-    /// Until when a peer that is asked now has time to answer.
-    fn answers_until(&self) -> Instant {
-        self.now + self.longest_dead().ratio(1, 4).max(self.config.interval.times(2))
+    /// The deadline for the answer to a request that is sent now.
+    fn answers_until(&self, cx: &PeerContext<'_>) -> Instant {
+        cx.now + self.presence(cx).longest_dead().ratio(1, 4).max(cx.config.interval.times(2))
     }
 
-    /// The modem lines of `link` have dropped. Whether anything has changed.
-    pub(super) fn hang_up(&mut self, link: LinkId) -> bool {
+    /// Takes the drop of a link's modem lines. Returns whether that is a change.
+    pub(crate) fn hang_up(&mut self, cx: &PeerContext<'_>, link: LinkId, fx: &mut Effects) -> bool {
         if !self.links_up.contains(link) {
             return false;
         }
-        let (now, dead, until) = (self.now, self.longest_dead(), self.answers_until());
-        self.links_up.set(link, false);
+        let (now, dead, until) = (cx.now, self.presence(cx).longest_dead(), self.answers_until(cx));
+        self.links_up.edit(fx).set(link, false);
         self.hung_up.0[link.index()] = Some(now);
         for peer in &mut self.peers {
             let on = peer.heard_on(now, dead);
             peer.forget_link(link);
             if on.contains(link) && peer.unanswered.is_none() {
-                let warn = self.config.warn;
+                let warn = cx.config.warn;
                 peer.unanswered = Some(Unanswered { link, at: now, until, warn, on });
             }
         }
-        self.events.push(Event::HungUp(link));
-        self.outbox.urgent = true;
+        fx.emit(Event::HungUp(link));
         true
     }
 
-    /// The lines of `link` are up again: silence must last for `dead` again before it counts.
-    pub(super) fn picked_up(&mut self, link: LinkId) {
+    /// The lines of `link` are up again, so the normal `dead` applies.
+    fn end_hangup(&mut self, link: LinkId) {
         self.hung_up.end(link);
         for peer in &mut self.peers {
             peer.unanswered = peer.unanswered.filter(|asked| asked.link != link);
         }
     }
 
-    /// A fresh frame, or its second copy, came on `link` that echoes our frame `sequence`.
-    pub(super) fn heard_on_hung_up(&mut self, link: LinkId, sequence: u64) {
+    /// Reopens a hung-up link if a frame on it echoes a `sequence` from after the hang-up.
+    pub(super) fn heard_on_hung_up(&mut self, link: LinkId, sequence: u64, fx: &mut Effects) {
         let Some(at) = self.hung_up.0[link.index()] else { return };
         if sequence >= at.micros() {
-            self.picked_up(link);
-            self.links_up.set(link, true);
-            self.events.push(Event::LinkUp(link));
+            self.end_hangup(link);
+            self.links_up.quietly().set(link, true);
+            fx.emit(Event::LinkUp(link));
         }
     }
+}
 
-    /// Whether somebody is asked to answer at once.
-    pub(super) fn asks_at_once(&self) -> bool {
-        self.config.voters().any(|node| self.peers[node.index()].unanswered.is_some())
+impl PeerPresence<'_> {
+    /// Whether frames request an immediate answer.
+    pub(crate) fn awaits_answer(&self) -> bool {
+        self.config.voters().any(|node| self.get(node).unanswered.is_some())
     }
 }
 
 impl Peer {
-    /// It echoes our frame `sequence`.
+    /// Takes its echo of our frame `sequence`.
     pub(super) fn answers(&mut self, sequence: u64) {
         self.unanswered = self.unanswered.filter(|asked| sequence < asked.at.micros());
     }
@@ -184,7 +193,7 @@ impl Peer {
     /// When it counts as dead although its silence has not lasted for `dead`.
     pub(super) fn given_up_at(&self) -> Option<Instant> {
         let asked = self.unanswered?;
-        let heard = self.fresh_at.max(self.timely_at).max(self.voices.heir_heard_at())?;
+        let heard = self.fresh_at.max(self.timely_at).max(self.unproven.heir_heard_at())?;
         Some(asked.until.max(heard + asked.warn))
     }
 
@@ -192,8 +201,8 @@ impl Peer {
         self.given_up_at().is_some_and(|at| now >= at)
     }
 
-    /// We stood still for `pause`: it had no time to answer.
-    pub(super) fn has_more_time(&mut self, pause: Duration) {
+    /// Extends the deadline for its answer by a stall of this process.
+    pub(super) fn extend_answer_time(&mut self, pause: Duration) {
         if let Some(asked) = &mut self.unanswered {
             asked.until = asked.until + pause;
         }

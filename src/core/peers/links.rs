@@ -1,34 +1,45 @@
 //! The state of each link to each peer, in both directions, and when a change is reported.
-use super::cluster::Cluster;
-use super::id::{LinkId, NodeId};
-use super::io::{Event, LinkState};
-use super::time::Instant;
+use crate::effects::Effects;
+use crate::id::{LinkId, LinkSet, NodeId};
+use crate::io::{Event, LinkState};
+use crate::peers::presence::PeerPresence;
+use crate::peers::{PeerContext, PeerTable};
+use crate::time::Instant;
 
-/// What was last told of a path, and what it is since when.
+/// The last reported state of a link to a peer, and its present state with the time of the change.
 #[derive(Clone, Copy, Debug, Default)]
 #[cfg_attr(feature = "_record", derive(serde::Serialize, serde::Deserialize))]
-pub(super) struct PathTold {
+pub(super) struct ReportedLink {
     state: Option<LinkState>,
     present: Option<(LinkState, Instant)>,
 }
 
-impl Cluster {
-    pub(super) fn watch_links(&mut self, node: NodeId) {
-        let (now, dead) = (self.now, self.dead(node));
+impl PeerTable {
+    pub(crate) fn links_up(&self) -> LinkSet {
+        *self.links_up
+    }
+
+    /// The links to send on, including those whose other end has hung up but may still receive.
+    pub(crate) fn links_out(&self) -> LinkSet {
+        self.hung_up.links().iter().fold(*self.links_up, LinkSet::with)
+    }
+
+    pub(super) fn watch_links(&mut self, cx: &PeerContext<'_>, node: NodeId, fx: &mut Effects) {
+        let (now, dead) = (cx.now, self.presence(cx).dead(node));
         let alive = self.peers[node.index()].alive(now, dead);
-        for link in self.config.links().iter() {
-            let state = self.peer_link(node, link);
-            let told = &mut self.told.links[node.index()][link.index()];
+        for link in cx.config.links().iter() {
+            let state = self.presence(cx).link_state(node, link);
+            let path = &mut self.reported.links[node.index()][link.index()];
             if !alive {
-                // Its silence is told of the node; it says nothing about cables.
-                told.present = None;
+                // The silence of a node says nothing about its links.
+                path.present = None;
                 continue;
             }
-            let before = told.present;
+            let before = path.present;
             let since = before.filter(|(before, _)| *before == state).map_or(now, |(_, at)| at);
-            told.present = Some((state, since));
-            // Of two nodes that have just met one link is often ahead of the other, and one
-            // direction always by a frame: only what lasts is told.
+            path.present = Some((state, since));
+            // On first contact the links and directions come up one by one, so only lasting states
+            // are reported.
             let settled = match state {
                 LinkState::Up => true,
                 LinkState::OneWay => now.since(since) >= dead,
@@ -36,29 +47,31 @@ impl Cluster {
                     now.since(since) >= dead || before.is_some_and(|(before, _)| before != state)
                 }
             };
-            if settled && told.state != Some(state) {
-                let known = told.state.replace(state).unwrap_or_default();
+            if settled && path.state != Some(state) {
+                let known = path.state.replace(state).unwrap_or_default();
                 if known != state {
-                    self.events.push(Event::PeerLink(node, link, state));
+                    fx.emit(Event::PeerLink(node, link, state));
                 }
             }
         }
     }
+}
 
+impl PeerPresence<'_> {
     /// Whether the state of `link` to `node` is too young to mean anything.
-    pub(super) fn is_fresh(&self, node: NodeId, link: LinkId) -> bool {
-        let told = &self.told.links[node.index()][link.index()];
-        let settled = told.present.is_some_and(|(state, _)| told.state == Some(state));
-        self.peers[node.index()].alive(self.now, self.dead(node)) && !settled
+    pub(super) fn is_link_unsettled(&self, node: NodeId, link: LinkId) -> bool {
+        let path = &self.table.reported.links[node.index()][link.index()];
+        let settled = path.present.is_some_and(|(state, _)| path.state == Some(state));
+        self.is_alive(node) && !settled
     }
 
     /// The two-way state of `link` to `node`.
-    pub(super) fn peer_link(&self, node: NodeId, link: LinkId) -> LinkState {
-        if !self.links_up.contains(link) {
+    pub(super) fn link_state(&self, node: NodeId, link: LinkId) -> LinkState {
+        if !self.table.links_up.contains(link) {
             return LinkState::Down;
         }
         let every = self.config.every.get(link.index()).copied().unwrap_or(1);
         let slack = self.dead(node).max(self.config.interval.times(3 * u64::from(every)));
-        self.peers[node.index()].link(link, self.now, slack)
+        self.get(node).link(link, self.now, slack)
     }
 }

@@ -1,51 +1,30 @@
-//! One other voter: its incarnations, what it said last, and whether it is alive.
+//! One other voter: its incarnations, its last frame, and the checks against replayed frames.
 //!
-//! **Fresh or nothing.** A frame counts as *fresh* if it echoes a sequence number of ours that is
-//! at most `dead` old: both directions work now. It counts as *timely* if that number plus the age
-//! that the peer gives for it is at most `dead` ago: the frame was sent just now, by somebody who
-//! no longer hears us. Anything else may be a recording, or years old, and changes nothing.
+//! A frame is *fresh* if it echoes a sequence number of ours that is at most `dead` old: both
+//! directions work. It is *timely* if that number plus the age that the peer gives for it is at
+//! most `dead` ago: it was sent just now, but the peer no longer hears us. Any other frame may be a
+//! replay, and changes nothing.
 //!
-//! **Newest only.** A frame that is not newer than every one taken from its incarnation is evidence
-//! for its link, nothing else.
-use super::hangup::Unanswered;
-use super::id::{Incarnation, LinkId, LinkSet};
-use super::io::{LinkState, NodeState};
-use super::limits::LINKS_MAX;
-use super::mutation::{Mutation, on};
-use super::one_way_peers::Voices;
-use super::time::{Duration, Instant};
-use super::wire::{Body, Header, Heard};
-use super::witness::health::Health;
+//! A frame that is not the newest of its incarnation only shows that its link works.
+use crate::id::{GroupId, Incarnation, LinkId, LinkSet, NodeId};
+use crate::io::{LinkState, NodeState};
+use crate::limits::LINKS_MAX;
+use crate::mutation::{Mutation, on};
+use crate::peers::hangup::Unanswered;
+use crate::peers::identify_body;
+use crate::peers::one_way::UnprovenSenders;
+use crate::time::{Duration, Instant};
+use crate::wire::freshness::Freshness;
+use crate::wire::{Body, GroupPart, Header, Heard};
+use crate::witness::health::Health;
+use core::hash::{Hash, Hasher};
 use heapless::Deque;
 
-/// Incarnations that were replaced and are never heard again.
+/// How many replaced incarnations are remembered, so that their frames are ignored.
 const REPLACED_MAX: usize = 8;
 
-/// What came of a frame.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Taken {
-    /// New, and both directions are proven. True: by a new incarnation.
-    Fresh(bool),
-    /// New and sent just now, but the peer no longer hears us.
-    Deaf,
-    /// A second copy, or overtaken by a newer one.
-    Doubled,
-    /// No echo of ours, or an old one.
-    Stale,
-    /// By an incarnation that is not proven yet.
-    Unproven,
-    /// By an incarnation that has been replaced.
-    Replaced,
-    /// By one that has been replaced, and sent just now all the same: two machines of this name.
-    Twin,
-    /// New, but it hears another incarnation in our place.
-    HearsNamesake,
-    /// It echoes a frame that we have not sent: a copy of this node runs somewhere.
-    FromTheFuture,
-}
-
-/// An incarnation that has not proven that it hears us. Two at a time, so that somebody who replays
-/// a recording cannot keep the real one from being answered.
+/// An incarnation that has not proven that it hears us. Two are kept, so that a replay cannot keep
+/// the real one from being answered.
 #[derive(Clone, Copy, Debug, Hash)]
 #[cfg_attr(feature = "_record", derive(serde::Serialize, serde::Deserialize))]
 pub(super) struct Candidate {
@@ -55,7 +34,7 @@ pub(super) struct Candidate {
     link: LinkId,
 }
 
-/// How a link to the peer does.
+/// The measurements of one link to the peer.
 #[derive(Clone, Copy, Debug, Default)]
 #[cfg_attr(feature = "_record", derive(serde::Serialize, serde::Deserialize))]
 pub(super) struct Path {
@@ -80,7 +59,7 @@ pub(super) struct Namesake {
     since: Instant,
     at: Instant,
     sequence: u64,
-    /// It has not heard that one for `dead`, either.
+    /// The peer has not heard the other incarnation for `dead` either.
     gone: bool,
 }
 
@@ -92,79 +71,79 @@ struct Echo {
     links: LinkSet,
 }
 
-/// One other voter.
+/// One other voter. Other parts get only shared references.
 #[derive(Clone, Debug, Default)]
 #[cfg_attr(feature = "_record", derive(serde::Serialize, serde::Deserialize))]
-pub(super) struct Peer {
+pub(crate) struct Peer {
     /// The incarnation that proved itself last.
-    pub(super) incarnation: Option<Incarnation>,
-    /// What it said last.
-    pub(super) body: Body,
+    pub(crate) incarnation: Option<Incarnation>,
+    /// The body of its last accepted frame.
+    pub(crate) body: Body,
     /// Its newest sequence number.
-    pub(super) sequence: u64,
+    pub(crate) sequence: u64,
     /// When its heartbeat wire changed last.
-    pub(super) beat: Option<Instant>,
+    pub(crate) beat: Option<Instant>,
     /// It said goodbye.
-    pub(super) left: bool,
-    /// The state that was last told.
-    pub(super) told: NodeState,
-    /// When the newest frame that was taken from it came.
-    pub(super) heard_at: Instant,
+    pub(crate) left: bool,
+    /// The last reported state.
+    pub(crate) reported: NodeState,
+    /// When its last accepted frame arrived.
+    pub(crate) heard_at: Instant,
     /// When its last fresh frame came: it was there, and heard us.
     pub(super) fresh_at: Option<Instant>,
     /// When its last timely frame came: it was there, and perhaps did not hear us.
     pub(super) timely_at: Option<Instant>,
     /// The newest sequence number of ours that it has echoed.
-    pub(super) echoed: u64,
+    pub(crate) echoed: u64,
     pub(super) paths: [Path; LINKS_MAX],
     pub(super) hears_us_on: LinkSet,
     pub(super) candidates: [Option<Candidate>; 2],
     pub(super) turn: usize,
-    /// Incarnations that speak and have not proven that they hear us.
-    pub(super) voices: Voices,
-    /// People were told that it does not hear us.
-    pub(super) told_deaf: bool,
+    /// Incarnations that send, but have not proven that they hear us.
+    pub(super) unproven: UnprovenSenders,
+    /// It was reported as not hearing us.
+    pub(super) reported_deaf: bool,
     pub(super) replaced: Deque<Replaced, REPLACED_MAX>,
     /// When its present incarnation proved itself.
-    pub(super) renewed_at: Option<Instant>,
-    /// When a replaced incarnation was last heard to be there all the same.
+    pub(crate) renewed_at: Option<Instant>,
+    /// When a replaced incarnation last sent a timely frame.
     pub(super) twin_at: Option<Instant>,
     /// It was last heard to hear another incarnation in our place.
     pub(super) namesake: Option<Namesake>,
-    /// The number of the key that it seals with: two frames in a row count, for one may be a trial.
-    pub(super) key: Option<u8>,
-    /// That of the frame before.
+    /// The number of its active key. It takes two frames in a row, because one may be a key trial.
+    pub(crate) key: Option<u8>,
+    /// The key of its last frame.
     pub(super) latest_key: u8,
     /// It has hung up, and has not answered since.
     pub(super) unanswered: Option<Unanswered>,
-    /// What a witness said of its board.
+    /// The status of a witness's board.
     pub(super) board: Option<Health>,
 }
 
-/// What a peer needs to know of us to judge its frames.
+/// The facts about this node that a frame is checked against.
 #[derive(Clone, Copy, Debug)]
-pub(super) struct Judge {
-    pub(super) me: super::id::NodeId,
+pub(super) struct FreshnessCheck {
+    pub(super) me: NodeId,
     pub(super) now: Instant,
     pub(super) dead: Duration,
     pub(super) incarnation: Incarnation,
     /// The newest sequence number that we sent.
     pub(super) sent: u64,
-    /// Unproven frames count as signs of life, as `assume-dead` wants it.
+    /// Unproven frames count as signs of life (`assume-dead`).
     pub(super) listens: bool,
 }
 
 impl Peer {
-    /// Judges an authentic frame and takes from it what may be taken. `me` is our entry in `heard`.
+    /// Classifies an authentic frame, and stores it if it counts. `me` is its echo of this node.
     pub(super) fn take(
         &mut self,
-        judge: &Judge,
+        check: &FreshnessCheck,
         header: &Header,
         body: &Body,
         me: Option<Heard>,
         link: LinkId,
-    ) -> Taken {
-        let ours = me.filter(|heard| heard.incarnation == judge.incarnation);
+    ) -> Freshness {
+        let ours = me.filter(|heard| heard.incarnation == check.incarnation);
         let echo = ours.map(|heard| Echo {
             sequence: heard.sequence,
             age: Duration::from_micros(heard.age),
@@ -172,105 +151,116 @@ impl Peer {
         });
         // The age was measured by the peer's clock, which may differ from ours by 2 %.
         let timely = echo.is_some_and(|echo| {
-            let slack = judge.dead + echo.age.ratio(2, 98);
-            judge.now.since(Instant::from_micros(echo.sequence) + echo.age) <= slack
+            let slack = check.dead + echo.age.ratio(2, 98);
+            check.now.since(Instant::from_micros(echo.sequence) + echo.age) <= slack
         });
         let old = self.replaced.iter_mut().find(|old| old.incarnation == header.incarnation);
         if let Some(old) = old {
             // Frames that were under way when it ended have arrived by then.
-            let over = judge.now > old.since + judge.dead;
+            let over = check.now > old.since + check.dead;
             if !timely || !over || header.sequence <= old.sequence {
-                return Taken::Replaced;
+                return Freshness::Replaced;
             }
             old.sequence = header.sequence;
-            self.twin_at = Some(judge.now);
-            return Taken::Twin;
+            self.twin_at = Some(check.now);
+            return Freshness::Twin;
         }
-        if echo.is_some_and(|echo| echo.sequence > judge.sent) {
-            return Taken::FromTheFuture;
+        if echo.is_some_and(|echo| echo.sequence > check.sent) {
+            return Freshness::FromTheFuture;
         }
         if body.flags.testing() {
-            // Our frames answer it; it says nothing for the node, whatever it echoes.
-            return self.consider(judge, header, link);
+            // A link test is answered, but never counts as the node.
+            return self.consider(check, header, link);
         }
         let known = self.incarnation == Some(header.incarnation);
         let fresh = echo.is_some_and(|_| on(Mutation::StaleEcho))
             || echo.is_some_and(|echo| {
-                judge.now.since(Instant::from_micros(echo.sequence)) <= judge.dead
+                check.now.since(Instant::from_micros(echo.sequence)) <= check.dead
             });
         if !known {
             return match echo {
                 Some(echo) if fresh && echo.sequence > self.echoed => {
-                    self.replace(header.incarnation, judge.now);
-                    self.accept(judge, header, body, echo, link);
-                    Taken::Fresh(true)
+                    self.replace(header.incarnation, check.now);
+                    self.accept(check, header, body, echo, link);
+                    Freshness::Fresh(true)
                 }
                 _ => {
-                    if judge.listens {
-                        self.listen(judge, header, body.predecessor);
+                    if check.listens {
+                        self.listen(check, header, body.predecessor);
                     }
-                    self.consider(judge, header, link)
+                    self.consider(check, header, link)
                 }
             };
         }
         let Some(echo) = echo.filter(|_| fresh || timely) else {
-            let other = body.heard.iter().find(|heard| heard.node == judge.me);
-            return other.map_or(Taken::Stale, |other| self.note_namesake(judge, header, other));
+            let other = body.heard.iter().find(|heard| heard.node == check.me);
+            return other
+                .map_or(Freshness::Stale, |other| self.note_namesake(check, header, other));
         };
         if header.sequence <= self.sequence && !on(Mutation::NewestOnly) {
-            self.path(judge, echo, link, fresh);
-            return Taken::Doubled;
+            self.path(check, echo, link, fresh);
+            return Freshness::Doubled;
         }
         if fresh {
-            self.accept(judge, header, body, echo, link);
-            return Taken::Fresh(false);
+            self.accept(check, header, body, echo, link);
+            return Freshness::Fresh(false);
         }
-        self.path(judge, echo, link, false);
+        self.path(check, echo, link, false);
         self.sealed_by(header.key);
         self.sequence = header.sequence;
-        self.heard_at = judge.now;
-        self.timely_at = Some(judge.now);
+        self.heard_at = check.now;
+        self.timely_at = Some(check.now);
         self.left |= body.flags.goodbye();
         self.body.clone_from(body);
-        Taken::Deaf
+        Freshness::Deaf
     }
 
-    /// Notes a frame of an unproven incarnation. That one counts as the heir of the known one in
-    /// two cases. The known one is still there, and is named as its predecessor or does not hear
-    /// us. Or it was last heard more than four `dead` ago: what its silence leads to has happened
-    /// by then.
-    fn listen(&mut self, judge: &Judge, header: &Header, predecessor: Option<Incarnation>) {
-        let (now, dead) = (judge.now, judge.dead);
+    /// Notes a frame of an unproven incarnation. It is the *heir* of the known one if that is still
+    /// sending, and is deaf or named as the predecessor. It is also the heir after a silence of
+    /// four times `dead`, when any takeover has already happened.
+    fn listen(
+        &mut self,
+        check: &FreshnessCheck,
+        header: &Header,
+        predecessor: Option<Incarnation>,
+    ) {
+        let (now, dead) = (check.now, check.dead);
         let named = predecessor.is_some() && predecessor == self.incarnation;
         // It may not hear us, but still name the incarnation that we had before our machine's
         // start.
-        let speaks = self.speaks(now, dead) || self.hears_namesake(now, dead);
-        let there = speaks && (named || !self.alive(now, dead));
+        let is_sending = self.is_sending(now, dead) || self.hears_namesake(now, dead);
+        let there = is_sending && (named || !self.alive(now, dead));
         let settled = self.incarnation.is_some() && now.since(self.heard_at) > dead.times(4);
-        self.voices.hear(header, there || settled, now, dead);
+        self.unproven.hear(header, there || settled, now, dead);
     }
 
-    /// A frame echoes nothing of ours: is it because another machine has taken our place?
-    fn note_namesake(&mut self, judge: &Judge, header: &Header, other: &Heard) -> Taken {
+    /// Checks whether a frame has no echo of ours because the peer hears another machine of our
+    /// name.
+    fn note_namesake(
+        &mut self,
+        check: &FreshnessCheck,
+        header: &Header,
+        other: &Heard,
+    ) -> Freshness {
         let newest = self.namesake.map_or(0, |known| known.sequence).max(self.sequence);
-        if other.incarnation == judge.incarnation || header.sequence <= newest {
-            return Taken::Stale;
+        if other.incarnation == check.incarnation || header.sequence <= newest {
+            return Freshness::Stale;
         }
         self.namesake = Some(Namesake {
-            since: self.namesake.map_or(judge.now, |known| known.since),
-            at: judge.now,
+            since: self.namesake.map_or(check.now, |known| known.since),
+            at: check.now,
             sequence: header.sequence,
-            gone: Duration::from_micros(other.age) >= judge.dead,
+            gone: Duration::from_micros(other.age) >= check.dead,
         });
-        Taken::HearsNamesake
+        Freshness::HearsNamesake
     }
 
-    /// Whether it is there, but hears another machine in our place.
+    /// Whether it is sending, but hears another machine in our place.
     pub(super) fn hears_namesake(&self, now: Instant, dead: Duration) -> bool {
         self.namesake.is_some_and(|known| now.since(known.at) < dead)
     }
 
-    /// The same in several frames in a row: one may name what is not proven, such as a link test.
+    /// The same for at least `span`. A single frame may only echo a link test.
     pub(super) fn has_long_heard_namesake(
         &self,
         now: Instant,
@@ -281,7 +271,7 @@ impl Peer {
         self.hears_namesake(now, dead) && self.namesake.as_ref().is_some_and(long)
     }
 
-    /// Whether it is there, and the machine is gone that it heard in our place.
+    /// Whether it is sending, and the machine that it heard in our place is gone.
     pub(super) fn misses_us(&self, now: Instant, dead: Duration) -> bool {
         self.namesake.is_some_and(|known| known.gone && now.since(known.at) < dead)
     }
@@ -291,22 +281,28 @@ impl Peer {
         self.twin_at.is_some_and(|at| now.since(at) < span)
     }
 
-    /// Whether its silence says nothing: it takes another machine for us, or one of its name that
-    /// we do not listen to any more is there.
+    /// Whether its name or ours is used by two machines.
     pub(super) fn is_disputed(&self, now: Instant, dead: Duration) -> bool {
         self.hears_namesake(now, dead) || self.has_twin(now, dead)
     }
 
-    fn accept(&mut self, judge: &Judge, header: &Header, body: &Body, echo: Echo, link: LinkId) {
-        self.path(judge, echo, link, true);
+    fn accept(
+        &mut self,
+        check: &FreshnessCheck,
+        header: &Header,
+        body: &Body,
+        echo: Echo,
+        link: LinkId,
+    ) {
+        self.path(check, echo, link, true);
         self.namesake = None;
         self.sealed_by(header.key);
         self.sequence = header.sequence;
         self.echoed = self.echoed.max(echo.sequence);
         self.answers(echo.sequence);
-        self.heard_at = judge.now;
-        self.fresh_at = Some(judge.now);
-        self.timely_at = Some(judge.now);
+        self.heard_at = check.now;
+        self.fresh_at = Some(check.now);
+        self.timely_at = Some(check.now);
         self.hears_us_on = echo.links;
         self.left = body.flags.goodbye();
         self.body.clone_from(body);
@@ -319,23 +315,22 @@ impl Peer {
         self.latest_key = key;
     }
 
-    /// Keeps what the frame that was taken last says of its sender's board; false: it was not this
-    /// one.
-    pub(super) fn tell_board(&mut self, header: &Header, board: Option<Health>) -> bool {
-        let newest =
-            self.incarnation == Some(header.incarnation) && self.sequence == header.sequence;
-        if newest {
-            self.board = board;
-        }
-        newest
+    /// Whether `header` is that of its last accepted frame.
+    pub(crate) fn is_newest(&self, header: &Header) -> bool {
+        self.incarnation == Some(header.incarnation) && self.sequence == header.sequence
     }
 
-    fn path(&mut self, judge: &Judge, echo: Echo, link: LinkId, fresh: bool) {
+    /// What its last accepted frame says about a group.
+    pub(crate) fn group(&self, id: GroupId) -> &GroupPart {
+        self.body.groups.get(id.index()).unwrap_or(&GroupPart::NONE)
+    }
+
+    fn path(&mut self, check: &FreshnessCheck, echo: Echo, link: LinkId, fresh: bool) {
         let path = &mut self.paths[link.index()];
-        path.heard = Some(judge.now);
+        path.heard = Some(check.now);
         if fresh {
             let sent = Instant::from_micros(echo.sequence);
-            path.rtt = Some(judge.now.since(sent) - echo.age);
+            path.rtt = Some(check.now.since(sent) - echo.age);
         }
     }
 
@@ -349,17 +344,17 @@ impl Peer {
             // Cannot fail: there is room now.
             let _ = self.replaced.push_back(old);
         }
-        // What was heard on the links stays: a daemon's restart is no cable's fault.
+        // The links' measurements stay: a restart is no link failure.
         self.candidates = [None; 2];
-        self.voices = Voices::default();
+        self.unproven = UnprovenSenders::default();
     }
 
     /// Remembers an unproven incarnation, so that our frames answer it and it can prove itself.
-    fn consider(&mut self, judge: &Judge, header: &Header, link: LinkId) -> Taken {
+    fn consider(&mut self, check: &FreshnessCheck, header: &Header, link: LinkId) -> Freshness {
         let candidate = Candidate {
             incarnation: header.incarnation,
             sequence: header.sequence,
-            at: judge.now,
+            at: check.now,
             link,
         };
         let same = |slot: &&mut Option<Candidate>| {
@@ -369,19 +364,19 @@ impl Peer {
             if slot.is_some_and(|known| header.sequence > known.sequence) {
                 *slot = Some(candidate);
             }
-            return Taken::Unproven;
+            return Freshness::Unproven;
         }
         // It replaces the one that has been silent for longer.
         let age = |slot: &Option<Candidate>| slot.map_or(Instant::default(), |known| known.at);
         let [first, second] = &mut self.candidates;
         *(if age(first) <= age(second) { first } else { second }) = Some(candidate);
-        Taken::Unproven
+        Freshness::Unproven
     }
 
-    /// What we heard of it, for our next frame: the proven incarnation first, then an unproven one.
+    /// Its echoes for our next frame: the proven incarnation first, then an unproven one.
     pub(super) fn heard(
         &mut self,
-        node: super::id::NodeId,
+        node: NodeId,
         now: Instant,
         dead: Duration,
     ) -> [Option<Heard>; 2] {
@@ -415,14 +410,14 @@ impl Peer {
         LinkId::all().filter(lately).fold(LinkSet::EMPTY, LinkSet::with)
     }
 
-    /// Whether its frames are fresh: it is there, and it hears us.
+    /// Whether its frames are fresh: both directions work.
     pub(super) fn alive(&self, now: Instant, dead: Duration) -> bool {
         let fresh = self.fresh_at.is_some_and(|fresh| now.since(fresh) < dead);
         fresh && !self.left && !self.is_given_up(now)
     }
 
-    /// Whether it is there, hearing us or not.
-    pub(super) fn speaks(&self, now: Instant, dead: Duration) -> bool {
+    /// Whether its frames are timely. It may not hear us.
+    pub(super) fn is_sending(&self, now: Instant, dead: Duration) -> bool {
         let timely = self.timely_at.is_some_and(|timely| now.since(timely) < dead);
         timely && !self.left && !self.is_given_up(now)
     }
@@ -433,7 +428,7 @@ impl Peer {
     }
 
     /// Whether it said that it hears `node`, less than `dead` ago.
-    pub(super) fn hears(&self, node: super::id::NodeId, now: Instant, dead: Duration) -> bool {
+    pub(super) fn hears(&self, node: NodeId, now: Instant, dead: Duration) -> bool {
         let since = now.since(self.heard_at);
         let lately = |heard: &Heard| Duration::from_micros(heard.age) + since < dead;
         self.body.heard.iter().any(|heard| heard.node == node && lately(heard))
@@ -444,8 +439,8 @@ impl Peer {
         self.fresh_at.map(|fresh| now.since(fresh))
     }
 
-    /// Its state now. `waiting`: that it was never heard says nothing yet, because `initial dead`
-    /// is not over or we have just stood still.
+    /// Its state. `waiting`: a peer that was never heard is not dead yet, because this node is
+    /// starting or was stalled.
     pub(super) fn state(
         &self,
         now: Instant,
@@ -454,7 +449,7 @@ impl Peer {
         waiting: bool,
     ) -> NodeState {
         if self.left {
-            let heir = self.voices.has_heir(now, dead);
+            let heir = self.unproven.has_heir(now, dead);
             return if heir { NodeState::Seen } else { NodeState::Left };
         }
         if self.is_given_up(now) {
@@ -463,9 +458,9 @@ impl Peer {
         match self.silence(now) {
             Some(silence) if silence < warn => NodeState::Alive,
             Some(silence) if silence < dead => NodeState::Late,
-            _ if self.speaks(now, dead) || self.voices.has_heir(now, dead) => NodeState::Seen,
+            _ if self.is_sending(now, dead) || self.unproven.has_heir(now, dead) => NodeState::Seen,
             Some(_) => NodeState::Dead,
-            None if self.voices.speak(now, dead) => NodeState::Seen,
+            None if self.unproven.is_sending(now, dead) => NodeState::Seen,
             None if !waiting => NodeState::Dead,
             None if self.candidates.iter().any(Option::is_some) => NodeState::Seen,
             None => NodeState::Unknown,
@@ -477,17 +472,17 @@ impl Peer {
     pub(super) fn deadlines(&self, warn: Duration, dead: Duration) -> [Option<Instant>; 6] {
         let fresh = self.fresh_at;
         let untimely = self.timely_at.map(|at| at + dead);
-        let (voices, heir) = (self.voices.until(dead), self.voices.heir_until(dead));
+        let (unproven, heir) = (self.unproven.until(dead), self.unproven.heir_until(dead));
         let fresh = [warn, dead].map(|span| fresh.map(|at| at + span));
-        [fresh[0], fresh[1], untimely, self.given_up_at(), voices, heir]
+        [fresh[0], fresh[1], untimely, self.given_up_at(), unproven, heir]
     }
 
-    /// We stood still for `pause`: that is no silence of the peer's.
-    pub(super) fn excuse(&mut self, pause: Duration, now: Instant) {
+    /// Subtracts a stall of this process from the peer's silence.
+    pub(super) fn discount_stall(&mut self, pause: Duration, now: Instant) {
         let later = |at: Instant| (at + pause).min(now);
         self.fresh_at = self.fresh_at.map(later);
         self.timely_at = self.timely_at.map(later);
-        self.voices.excuse(pause, now);
+        self.unproven.discount_stall(pause, now);
     }
 
     /// The two-way state of a link; `slack`: how long a link may be silent.
@@ -507,5 +502,46 @@ impl Peer {
     /// Round trip last measured on a link.
     pub(super) fn rtt(&self, link: LinkId) -> Option<Duration> {
         self.paths[link.index()].rtt
+    }
+}
+
+impl Peer {
+    pub(super) fn identify(&self, links: LinkSet, hasher: &mut impl Hasher) {
+        let Peer {
+            incarnation,
+            body,
+            sequence,
+            beat,
+            left,
+            reported,
+            heard_at,
+            fresh_at,
+            timely_at,
+            echoed,
+            paths,
+            hears_us_on,
+            candidates,
+            turn,
+            unproven,
+            reported_deaf: _,
+            key: _,
+            latest_key: _,
+            replaced,
+            renewed_at,
+            twin_at,
+            namesake,
+            unanswered,
+            board: _,
+        } = self;
+        (incarnation, sequence, beat, left, reported, heard_at, fresh_at, timely_at, echoed)
+            .hash(hasher);
+        (hears_us_on, candidates, turn, unproven, unanswered).hash(hasher);
+        (renewed_at, twin_at, namesake).hash(hasher);
+        identify_body(body, hasher);
+        replaced.iter().for_each(|old| old.hash(hasher));
+        for link in links.iter() {
+            // The round trip is only displayed.
+            paths[link.index()].heard.hash(hasher);
+        }
     }
 }

@@ -1,206 +1,171 @@
-//! Frame reception: from the bytes of a link to the tables.
-use super::appendix::{self, Mark};
-use super::cluster::Cluster;
-use super::id::{GroupSet, LinkId, NodeId};
-use super::io::Event;
-use super::limits::FRAME_MAX;
-use super::outline::Tail;
-use super::peer::{Judge, Taken};
-use super::peer_configs::{Letter, listing};
-use super::quality::Reception;
-use super::replicas::Places;
-use super::time::{Duration, Instant};
-use super::wire::{Body, DecodeError, Header};
-use super::witness::health::Health;
+//! Frame reception: decryption, the check for freshness, and the counters.
+use crate::effects::Effects;
+use crate::id::{GroupSet, Incarnation, LinkId, NodeId};
+use crate::io::Event;
+use crate::peers::configs::{ConfigTextPiece, listing};
+use crate::peers::peer::FreshnessCheck;
+use crate::peers::quality::Reception;
+use crate::peers::{PeerContext, PeerTable};
+use crate::wire::freshness::Freshness;
+use crate::wire::outline::Tail;
+use crate::wire::{Body, FrameBuf, Header};
+use crate::witness::health::Health;
 
-/// Between two answers out of turn, where heartbeats are slow.
-const ANSWERS_APART: Duration = Duration::from_millis(50);
+/// What follows from a frame that is not a peer's.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum DiscardedFrame {
+    Ignored,
+    /// A partition may have ended, during which the sender took our addresses.
+    FirstAfterSilence,
+    /// A copy of this process has sent it.
+    FromClone,
+}
 
-/// The bytes after a frame's body, and the placement section among them.
-type FrameRest<'a> = (&'a [u8], Option<(&'a Places, &'a [u8])>);
+/// What an authentic frame of a peer has shown.
+#[derive(Clone, Copy)]
+pub(crate) struct PeerFrame {
+    pub(crate) header: Header,
+    pub(crate) freshness: Freshness,
+    /// The sequence number of ours that it echoes.
+    pub(crate) echo: Option<u64>,
+    /// The sender's proven incarnation before this frame.
+    pub(crate) before: Option<Incarnation>,
+    /// The sender should not have to wait for our next heartbeat.
+    pub(crate) needs_answer: bool,
+    link: LinkId,
+    has_new_key: bool,
+}
 
-impl Cluster {
-    /// Whether the frame changed anything but counters. What stands in it is shown, if one of our
-    /// keys opens it.
-    pub(super) fn frame(&mut self, link: LinkId, bytes: &[u8], show: impl FnOnce(&[u8])) -> bool {
-        self.peer_configs.letter = Letter::default();
+impl PeerTable {
+    /// Authenticates and decrypts a frame into `clear`, and passes the plaintext to `show`. `sent`
+    /// is the sequence number of our last frame.
+    pub(crate) fn decrypt<'b>(
+        &mut self,
+        cx: &PeerContext<'_>,
+        (link, bytes): (LinkId, &[u8]),
+        sent: u64,
+        clear: &'b mut FrameBuf,
+        show: impl FnOnce(&[u8]),
+        fx: &mut Effects,
+    ) -> Result<(Header, &'b [u8]), DiscardedFrame> {
+        self.configs.piece = ConfigTextPiece::default();
         let header = match Header::decode(bytes) {
-            Ok(header) if header.tag != self.config.tag => {
-                self.counters.foreign += 1;
-                self.hears_somebody();
-                self.stranger(link, &header, bytes, show);
-                return false;
+            Ok(header) if header.tag != cx.config.tag => {
+                fx.counters_mut().foreign += 1;
+                self.inspect_stranger(cx, link, &header, bytes, show, fx);
+                return Err(self.note_unexpected(cx.now));
             }
-            Ok(header) if self.config.members().contains(header.node) => header,
-            Ok(_)
-            | Err(
-                DecodeError::Length | DecodeError::Version | DecodeError::Node | DecodeError::Body,
-            ) => {
-                self.counters.malformed += 1;
-                return false;
+            Ok(header) if cx.config.members().contains(header.node) => header,
+            Ok(_) | Err(_) => {
+                fx.counters_mut().malformed += 1;
+                return Err(DiscardedFrame::Ignored);
             }
         };
-        let own = header.node == self.config.me && header.incarnation == self.own.incarnation;
-        if own && header.sequence <= self.outbox.sent {
-            // Broadcasts come back to their sender: not worth opening.
-            self.counters.own += 1;
-            return false;
+        let is_own = header.node == cx.config.me && header.incarnation == cx.local.incarnation();
+        if is_own && header.sequence <= sent {
+            // Broadcasts come back to their sender.
+            fx.counters_mut().own += 1;
+            return Err(DiscardedFrame::Ignored);
         }
-        let mut clear = [0; FRAME_MAX];
-        let Ok(text) = self.config.keys.open(&header, bytes, &mut clear) else {
-            self.counters.unsealed += 1;
-            self.hears_somebody();
-            self.tell_unsealed(header.node, link);
-            return false;
+        let Ok(text) = cx.config.keys.open(&header, bytes, clear) else {
+            fx.counters_mut().unsealed += 1;
+            self.report_wrong_key(cx, header.node, link, fx);
+            return Err(self.note_unexpected(cx.now));
         };
         show(text);
-        let mut body = Body::default();
-        let read = body.read(text);
-        if let Ok(rest) = read
-            && self.is_of_a_copy(&body, rest)
-        {
-            self.counters.foreign += 1;
-            self.copy_heard(link, &header);
-            return false;
-        }
-        if header.node == self.config.me {
-            self.own_frame(&header);
-            return false;
-        }
-        let Ok(rest) = read else {
-            self.counters.unreadable += 1;
-            return false;
-        };
-        let witness = body.flags.witness();
-        let restarted = self.peers[header.node.index()].incarnation != Some(header.incarnation);
-        let health = appendix::read(Mark::Health, rest).filter(|_| self.health.used);
-        let observations = appendix::read(Mark::Observations, rest);
-        let placement = appendix::read(Mark::Placement, rest);
-        let needed =
-            health.or(observations).or(placement).is_some() || !self.replicas.used.is_empty();
-        let places = (needed && !witness).then(|| self.places(&body));
-        let booted = restarted && body.predecessor.is_none();
-        let placement = places.as_ref().zip(placement);
-        let changed = self.take(link, &header, &mut body, (rest, placement));
-        if let Some(places) = &places {
-            self.learn_replicas(&header, (places, rest), restarted);
-        }
-        let peer = &self.peers[header.node.index()];
-        let newest =
-            (peer.incarnation, peer.sequence) == (Some(header.incarnation), header.sequence);
-        if changed && newest && self.health.used && !witness {
-            self.learn_health(header.node, places.as_ref().zip(health), booted);
-        }
-        if changed && newest && !witness {
-            self.learn_balance(header.node, rest);
-            self.learn_observations(header.node, places.as_ref().zip(observations));
-        }
-        self.learn_disks(&header, rest, restarted);
-        self.take_board(&header, Health::behind(rest).filter(|_| witness));
-        changed
+        Ok((header, text))
     }
 
-    fn judge(&self, header: &Header) -> Judge {
-        Judge {
-            me: self.config.me,
-            now: self.now,
-            dead: self.dead(header.node),
-            incarnation: self.own.incarnation,
-            sent: self.outbox.sent,
-            listens: self.config.rule.presumes_death(),
-        }
-    }
-
-    /// `rest` is what follows the body.
-    fn take(
+    /// Parses a plaintext into `body`, and returns the bytes after it.
+    pub(crate) fn parse<'b>(
         &mut self,
+        cx: &PeerContext<'_>,
         link: LinkId,
         header: &Header,
+        text: &'b [u8],
         body: &mut Body,
-        rest: FrameRest<'_>,
-    ) -> bool {
-        let tail = Tail::behind(rest.0).filter(|_| !body.flags.witness());
-        // Whoever shows our configuration has our groups.
-        let same = body.digest == self.config.digest && body.voters == self.config.voters_digest;
-        let listed = if same { Default::default() } else { listing(body) };
-        let left = tail.as_ref().map_or(GroupSet::EMPTY, |tail| self.left_by(tail, body));
-        // Where its list of groups is another, their numbers are too.
-        body.align(self.config.names());
-        let judge = self.judge(header);
-        // The sender names its proven incarnation of us first; either may be our present one.
-        let ours = |heard: &&super::wire::Heard| {
-            heard.node == self.config.me && heard.incarnation == self.own.incarnation
-        };
-        let echo = body.heard.iter().find(ours).copied();
-        let asks = body.flags.asks();
-        // The proven incarnation comes first.
-        let first = body.heard.iter().find(|heard| heard.node == self.config.me);
-        let knows_us = first.is_some_and(|heard| heard.incarnation == self.own.incarnation);
+        fx: &mut Effects,
+    ) -> Result<&'b [u8], DiscardedFrame> {
+        match body.read(text) {
+            Ok(rest) if self.presence(cx).is_of_a_copy(body, rest) => {
+                fx.counters_mut().foreign += 1;
+                self.copy_heard(cx, link, header, fx);
+                Err(DiscardedFrame::Ignored)
+            }
+            _ if header.node == cx.config.me => Err(self.own_frame(cx, header, fx)),
+            Ok(rest) => Ok(rest),
+            Err(_) => {
+                fx.counters_mut().unreadable += 1;
+                Err(DiscardedFrame::Ignored)
+            }
+        }
+    }
+
+    /// Classifies a peer's frame, and stores it if it counts. Aligns `body` with our list of
+    /// groups.
+    pub(crate) fn accept(
+        &mut self,
+        cx: &PeerContext<'_>,
+        link: LinkId,
+        header: Header,
+        (body, rest): (&mut Body, &[u8]),
+        sent: u64,
+        fx: &mut Effects,
+    ) -> PeerFrame {
+        let (me, incarnation) = (cx.config.me, cx.local.incarnation());
+        let tail = Tail::behind(rest).filter(|_| !body.flags.witness());
+        let is_same = body.digest == cx.config.digest && body.voters == cx.config.voters_digest;
+        let listed = if is_same { Default::default() } else { listing(body) };
+        let left =
+            tail.as_ref().map_or(GroupSet::EMPTY, |tail| self.presence(cx).left_by(tail, body));
+        body.align(cx.config.names());
+
+        // The sender may echo two incarnations of this node, the proven one first.
+        let echoes = || body.heard.iter().filter(|heard| heard.node == me);
+        let echo = echoes().find(|heard| heard.incarnation == incarnation).copied();
+        let knows_us = echoes().next().is_some_and(|heard| heard.incarnation == incarnation);
+        let (dead, listens) =
+            (self.presence(cx).dead(header.node), cx.config.rule.presumes_death());
+        let check = FreshnessCheck { me, now: cx.now, dead, incarnation, sent, listens };
+
         let peer = &mut self.peers[header.node.index()];
-        let (before, key) = (peer.incarnation, peer.key);
-        let shown = (body.count, peer.silence(self.now));
-        let taken = peer.take(&judge, header, body, echo, link);
-        let rekeyed = key.is_some_and(|_| self.peers[header.node.index()].key != key);
-        self.learn(header, &listed, tail.as_ref(), left);
-        self.reception = Reception::of(&judge, header, link, echo, shown, taken);
-        self.heard_of(header, taken, echo.map(|echo| echo.sequence));
-        if matches!(taken, Taken::Fresh(_) | Taken::Deaf) {
-            self.learn_placement(header.node, rest.1); // The vote goes by the ranking.
-        }
-        match taken {
-            Taken::Fresh(new) => {
-                self.counters.fresh += 1;
-                self.trial_echo(header.node, echo.map(|echo| echo.sequence));
-                if rekeyed {
-                    self.events.push(Event::PeerKey(header.node, header.key));
-                }
-                self.heard_on_hung_up(link, echo.map_or(0, |echo| echo.sequence));
-                // Whoever does not know yet that it hears this start of ours counts our silence.
-                if asks || !knows_us {
-                    self.answer();
-                }
-                self.watch_force(header.node);
-                self.watch_agreement(header);
-                if new {
-                    self.replaced(header.node, before);
-                }
-                self.count_votes(header);
-                self.vote(header);
-                self.heed(header.node);
-                self.keep_step(header);
-            }
-            Taken::Deaf => {
-                self.counters.fresh += 1;
-                // After a partition the first frame that passes makes both hear each other.
-                self.answer();
-                self.vote(header);
-                self.heed(header.node);
-            }
-            Taken::Doubled => {
-                self.counters.doubled += 1;
-                self.heard_on_hung_up(link, echo.map_or(0, |echo| echo.sequence));
-            }
-            Taken::Stale | Taken::HearsNamesake => self.counters.stale += 1,
-            Taken::Replaced | Taken::Twin => self.counters.replaced += 1,
-            Taken::Unproven => {
-                self.counters.stale += 1;
-                self.answer(); // So that it can prove itself.
-            }
-            Taken::FromTheFuture => self.note_clone(header.node),
-        }
-        !matches!(taken, Taken::Stale | Taken::Replaced | Taken::Doubled)
+        let (before, key, silence) = (peer.incarnation, peer.key, peer.silence(cx.now));
+        let freshness = peer.take(&check, &header, body, echo, link);
+        let has_new_key = key.is_some() && peer.key != key;
+        self.read_config(cx, &header, &listed, tail.as_ref(), left, fx);
+        self.reception =
+            Reception::of(&check, &header, link, echo, (body.count, silence), freshness);
+        let needs_answer = match freshness {
+            Freshness::Fresh(_) => body.flags.asks() || !knows_us,
+            // The sender needs a frame to echo.
+            Freshness::Deaf | Freshness::Unproven => true,
+            _ => false,
+        };
+        let echo = echo.map(|echo| echo.sequence);
+        PeerFrame { header, freshness, echo, before, needs_answer, link, has_new_key }
     }
 
-    /// `node` has echoed a frame that this one has not sent yet.
-    fn note_clone(&mut self, node: NodeId) {
-        self.events.push(Event::Clone(node));
-        self.own.cloned = true;
+    /// Counts a frame, and reports a new key or a link that works again.
+    pub(crate) fn count_frame(&mut self, frame: &PeerFrame, fx: &mut Effects) {
+        let counters = fx.counters_mut();
+        match frame.freshness {
+            Freshness::Fresh(_) | Freshness::Deaf => counters.fresh += 1,
+            Freshness::Doubled => counters.doubled += 1,
+            Freshness::Stale | Freshness::HearsNamesake | Freshness::Unproven => {
+                counters.stale += 1
+            }
+            Freshness::Replaced | Freshness::Twin => counters.replaced += 1,
+            Freshness::FromTheFuture => {}
+        }
+        if frame.has_new_key && matches!(frame.freshness, Freshness::Fresh(_)) {
+            fx.emit(Event::PeerKey(frame.header.node, frame.header.key));
+        }
+        if matches!(frame.freshness, Freshness::Fresh(_) | Freshness::Doubled) {
+            self.heard_on_hung_up(frame.link, frame.echo.unwrap_or(0), fx);
+        }
     }
 
-    /// Sends a frame out of turn; but nobody makes us shout.
-    fn answer(&mut self) {
-        let last = Instant::from_micros(self.outbox.sent);
-        let pause = self.config.interval.ratio(1, 4).min(ANSWERS_APART);
-        self.outbox.urgent |= self.now.since(last) >= pause;
+    pub(crate) fn set_board(&mut self, node: NodeId, board: Option<Health>) {
+        self.peers[node.index()].board = board;
     }
 }

@@ -1,26 +1,26 @@
 //! The memory of a group's failures (rule 15): those on this node, and those of a node that keeps
 //! losing it.
-use super::handicap::{Handicap, Handicaps};
-use super::id::NodeId;
-use super::time::{Duration, Instant};
+use crate::id::NodeId;
+use crate::io::handicap::{Handicap, Handicaps};
+use crate::time::{Duration, Instant};
 use serde::{Deserialize, Serialize};
 
 /// How long a failure counts for which no `failure_timeout` is known.
-pub(super) const REMEMBERED: Duration = Duration::from_millis(300_000);
+pub(crate) const REMEMBERED: Duration = Duration::from_millis(300_000);
 /// The first pause after a failed start. It doubles with each failure.
 const FIRST_PAUSE: Duration = Duration::from_millis(5_000);
 /// The longest pause, and for how many attempts: about an hour. Then it is [`REMEMBERED`], or the
 /// attempts would fill the history.
 const QUICK_TRIES: (Duration, u32) = (Duration::from_millis(40_000), 90);
-/// A node waits for its next turn so many times as long as the outage has lasted; at least the
-/// failure's timeout, and at most so many of them.
+/// A node waits for its next turn for the outage's length times the first number: at least the
+/// failure's timeout, and at most that times the second.
 const TURN_FACTORS: (u64, u64) = (9, 12);
 /// The least time that is doubled for a flapping node, and how often it is doubled at most.
 const DAMPING: (Duration, u8) = (Duration::from_millis(2_000), 6);
 
 /// How a group has failed on this node.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
-pub(super) enum FailureKind {
+pub(crate) enum FailureKind {
     /// It would fail again, so this is remembered for as long as another node owns the group.
     #[default]
     Lasting,
@@ -32,7 +32,7 @@ pub(super) enum FailureKind {
 
 /// A group's last failure on this node.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
-pub(super) struct FailureRecord {
+pub(crate) struct FailureRecord {
     /// When it may be forgotten; `None`: there is none.
     until: Option<Instant>,
     kind: FailureKind,
@@ -48,8 +48,8 @@ impl FailureRecord {
         self.until.is_some()
     }
 
-    /// Notes a failure, in an outage that has lasted so long.
-    pub(super) fn note(
+    /// Notes a failure with its timeout, and the length of the outage so far.
+    pub(crate) fn note(
         &mut self,
         now: Instant,
         kind: FailureKind,
@@ -99,7 +99,7 @@ impl FailureRecord {
     }
 
     /// When its handicaps change next.
-    pub(super) fn deadline(&self, now: Instant) -> Option<Instant> {
+    pub(crate) fn deadline(&self, now: Instant) -> Option<Instant> {
         [self.until?, self.retry_at, self.turn_at].into_iter().filter(|at| *at > now).min()
     }
 }
@@ -107,7 +107,7 @@ impl FailureRecord {
 /// The damping of returns to a node that loses the group again and again. The node that takes the
 /// group over keeps it, because the other one may have rebooted.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
-pub(super) struct Damping {
+pub(crate) struct Damping {
     /// To which node this one last gave the group without an order, and when.
     given: Option<(NodeId, Instant)>,
     /// How often in a row that did not last.
@@ -140,12 +140,12 @@ impl Damping {
     }
 
     /// The flapping node has the group again, by an order or as the last resort.
-    pub(super) fn end(&mut self) {
+    pub(crate) fn end(&mut self) {
         self.node = None;
     }
 
     /// Takes the present state of the flapping node.
-    pub(super) fn observe(&mut self, now: Instant, is_healthy: bool, failback: Duration) {
+    pub(crate) fn observe(&mut self, now: Instant, is_healthy: bool, failback: Duration) {
         if !is_healthy {
             self.node = self.flapping().map(|node| (node, now));
         } else if self.deadline(failback).is_some_and(|end| now >= end) {
@@ -154,7 +154,7 @@ impl Damping {
     }
 
     /// When the damping ends, if the node stays healthy.
-    pub(super) fn deadline(&self, failback: Duration) -> Option<Instant> {
+    pub(crate) fn deadline(&self, failback: Duration) -> Option<Instant> {
         let factor = 1 << self.count.min(DAMPING.1);
         self.node.map(|(_, since)| since + failback.max(DAMPING.0).times(factor))
     }

@@ -2,20 +2,19 @@
 //! flags from which earlier releases arrive at the same ranking.
 //!
 //! There is no section while only `prefer` decides.
-use super::appendix::{self, Mark};
-use super::cluster::Cluster;
-use super::group::part;
-use super::handicap::{Handicap, Handicaps};
-use super::id::{GroupId, GroupSet, NodeId};
-use super::limits::GROUPS_MAX;
-use super::placement::GroupPlacement;
-use super::replicas::{Places, own_groups};
-use super::wire::{Body, GroupFlags};
-use super::wish::GroupWish;
+use crate::effects::Effects;
+use crate::id::{GroupId, GroupSet, NodeId};
+use crate::io::handicap::{Handicap, Handicaps};
+use crate::limits::GROUPS_MAX;
+use crate::placement::wish::GroupWish;
+use crate::placement::{GroupPlacement, PlacementContext, PlacementTable};
+use crate::wire::appendix::Mark;
+use crate::wire::places::{Places, own_groups};
+use crate::wire::{Body, GroupFlags, appendix};
 use serde::{Deserialize, Serialize};
 
 /// The score of a node on which a resource fails again and again. A node that cannot serve has 0.
-pub(super) const SCORE_FAILING: u8 = 1;
+const SCORE_FAILING: u8 = 1;
 /// The score of a node with another fault.
 const SCORE_UNSUITED: u8 = 2;
 /// The score of a node with a warning.
@@ -25,7 +24,7 @@ const SCORE_ABLE: u8 = 100;
 
 /// What a peer's newest frame reports about one group.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
-#[cfg_attr(feature = "_record", derive(Serialize, Deserialize))]
+#[cfg_attr(feature = "_record", derive(serde::Serialize, serde::Deserialize))]
 pub(super) struct PeerPlacement {
     /// `None`: the frame has no section, so its score and flags count.
     handicaps: Option<Handicaps>,
@@ -47,25 +46,30 @@ enum PlacementItem {
     Wish(u8, GroupWish),
 }
 
-impl Cluster {
-    /// Writes this node's section into `out`; its length.
-    pub(super) fn write_placement(&self, body: &Body, out: &mut [u8]) -> usize {
+impl PlacementTable {
+    /// Writes the section into `out`, and returns its length.
+    pub(crate) fn write_section(
+        &self,
+        cx: &PlacementContext<'_>,
+        body: &Body,
+        out: &mut [u8],
+    ) -> usize {
         let declines = body.groups.iter().any(|group| group.flags.declined());
         let mut own = [Handicaps::NONE; GROUPS_MAX];
-        self.config.group_ids().for_each(|id| own[id.index()] = self.own_handicaps(id));
+        cx.config.group_ids().for_each(|id| own[id.index()] = self.own_handicaps(cx, id));
         let all = own.iter().copied().fold(Handicaps::NONE, Handicaps::or);
         let handicaps = all.iter().map(|handicap| {
-            let groups = self.config.group_ids().filter(|id| own[id.index()].has(handicap));
+            let groups = cx.config.group_ids().filter(|id| own[id.index()].has(handicap));
             PlacementItem::Handicap(handicap.code(), groups.fold(GroupSet::EMPTY, GroupSet::with).0)
         });
-        let others = self.config.group_ids().flat_map(|id| {
-            let (placement, place) = (self.placement(id), u8::from(id));
-            let target = placement.order.map(|order| order.to).filter(|to| *to != self.config.me);
-            let is_news = self.now < placement.wish_sent_until;
+        let others = cx.config.group_ids().flat_map(|id| {
+            let (placement, place) = (self.entry(id), u8::from(id));
+            let target = placement.order.map(|order| order.to).filter(|to| *to != cx.config.me);
+            let is_news = cx.now < placement.wish_sent_until;
             [
                 placement.damping.flapping().map(|node| PlacementItem::Flapping(place, node)),
                 target.map(|node| PlacementItem::SendsTo(place, node)),
-                is_news.then_some(PlacementItem::Wish(place, placement.wish)),
+                is_news.then_some(PlacementItem::Wish(place, placement.wish.get())),
             ]
         });
         appendix::write(Mark::Placement, out, |out| {
@@ -77,10 +81,16 @@ impl Cluster {
         })
     }
 
-    /// Takes the section of a peer's newest frame.
-    pub(super) fn learn_placement(&mut self, node: NodeId, section: Option<(&Places, &[u8])>) {
-        for id in self.config.group_ids() {
-            self.groups[id.index()].placement.peers[node.index()] =
+    /// Reads the section of a peer's newest frame.
+    pub(crate) fn read_section(
+        &mut self,
+        cx: &PlacementContext<'_>,
+        node: NodeId,
+        section: Option<(&Places, &[u8])>,
+        fx: &mut Effects,
+    ) {
+        for id in cx.config.group_ids() {
+            self.entries[id.index()].peers[node.index()] =
                 PeerPlacement { handicaps: section.map(|_| Handicaps::NONE), ..Default::default() };
         }
         let Some((places, mut items)) = section else { return };
@@ -95,7 +105,7 @@ impl Cluster {
                 | PlacementItem::Wish(place, _) => 1_u32.checked_shl(place.into()).unwrap_or(0),
             };
             for id in own_groups(places, set).iter() {
-                let known = &mut self.groups[id.index()].placement.peers[node.index()];
+                let known = &mut self.entries[id.index()].peers[node.index()];
                 match item {
                     PlacementItem::Handicap(code, _) => {
                         let add = |set: Handicaps, it: &Handicap| set.with(*it, it.code() == code);
@@ -106,34 +116,40 @@ impl Cluster {
                     PlacementItem::Flapping(_, node) => known.flapping = Some(node),
                     PlacementItem::SendsTo(_, node) => known.sends_to = Some(node),
                     PlacementItem::Wish(_, wish) => {
-                        self.set_wish(id, wish.max(self.placement(id).wish))
+                        self.set_wish(cx, id, wish.max(self.wish(id)), fx)
                     }
                 }
             }
         }
     }
 
-    pub(super) fn flags_at(&self, id: GroupId, node: NodeId) -> GroupFlags {
-        part(&self.peers[node.index()].body, id).flags
-    }
-
     /// Whether a peer of an earlier release has given the group away by hand.
-    pub(super) fn has_declined(&self, id: GroupId, node: NodeId) -> bool {
-        self.flags_at(id, node).declined()
-            && self.placement(id).peers[node.index()].handicaps.is_none()
+    pub(super) fn has_declined(
+        &self,
+        cx: &PlacementContext<'_>,
+        id: GroupId,
+        node: NodeId,
+    ) -> bool {
+        cx.peers.get(node).group(id).flags.declined()
+            && self.entry(id).peers[node.index()].handicaps.is_none()
     }
 
     /// The handicaps that a peer reports. Those of an earlier release follow from its score.
-    pub(super) fn reported_handicaps(&self, id: GroupId, node: NodeId) -> Handicaps {
-        if let Some(reported) = self.placement(id).peers[node.index()].handicaps {
+    pub(super) fn reported_handicaps(
+        &self,
+        cx: &PlacementContext<'_>,
+        id: GroupId,
+        node: NodeId,
+    ) -> Handicaps {
+        if let Some(reported) = self.entry(id).peers[node.index()].handicaps {
             return reported;
         }
-        let theirs = part(&self.peers[node.index()].body, id);
-        let is_stuck = self.health.groups[id.index()].stuck.contains(node);
+        let theirs = cx.peers.get(node).group(id);
+        let is_stuck = cx.health.is_stuck_at(id, node);
         // It does not distinguish these, so one that this node has is no difference.
         let alike =
             Handicaps::of(&[Handicap::TrackedCheck, Handicap::NotReady, Handicap::Condition]);
-        let shared = self.own_handicaps(id).and(alike);
+        let shared = self.own_handicaps(cx, id).and(alike);
         let unsuited = shared.with(Handicap::Condition, shared == Handicaps::NONE);
         (if theirs.score == SCORE_UNSUITED { unsuited } else { Handicaps::NONE })
             .with(Handicap::Unavailable, theirs.score == 0)
@@ -142,24 +158,33 @@ impl Cluster {
             .with(Handicap::Restarting, theirs.score == SCORE_FAILING)
     }
 
-    pub(super) fn score_at(&self, id: GroupId, node: NodeId) -> u8 {
-        match node == self.config.me {
-            true => self.score(id),
-            false => part(&self.peers[node.index()].body, id).score,
+    pub(super) fn score_at(&self, cx: &PlacementContext<'_>, id: GroupId, node: NodeId) -> u8 {
+        match node == cx.config.me {
+            true => self.score(cx, id),
+            false => cx.peers.get(node).group(id).score,
         }
     }
 
+    pub(super) fn cannot_serve(
+        &self,
+        cx: &PlacementContext<'_>,
+        id: GroupId,
+        node: NodeId,
+    ) -> bool {
+        self.score_at(cx, id, node) <= SCORE_FAILING
+    }
+
     /// This node's score for a group; 0: it cannot serve it, or another node serves it better.
-    pub(super) fn score(&self, id: GroupId) -> u8 {
-        let (own, me) = (self.own_handicaps(id), self.config.me);
+    pub(crate) fn score(&self, cx: &PlacementContext<'_>, id: GroupId) -> u8 {
+        let (own, me) = (self.own_handicaps(cx, id), cx.config.me);
         let is_second = || {
-            let ranking = self.ranking(id);
+            let ranking = self.ranking(cx, id);
             let for_fault =
                 |node| ranking.difference(me, node).is_some_and(|it| Handicaps::FAULTS.has(it));
             ranking.above(me).any(for_fault)
         };
         let has_failed = own.has(Handicap::Failed) || own.has(Handicap::TrackedCheck);
-        let connected = if self.config.settle.is_some() { self.guard.references } else { 0 };
+        let connected = if cx.config.settle.is_some() { cx.guard.references() } else { 0 };
         let present = own.without(Handicaps::of(&[Handicap::HadTurn, Handicap::Failed]));
         match present.heaviest() {
             _ if own.has_any(Handicaps::VETOES) || has_failed && is_second() => 0,
@@ -172,14 +197,18 @@ impl Cluster {
 
     /// The flags of this node's frames that concern placement. A node that ranks below another one
     /// for a handicap declines the group: that outweighs everything else in an earlier release.
-    pub(super) fn placement_flags(&self, id: GroupId) -> GroupFlags {
-        let (group, me, ranking) = (&self.groups[id.index()], self.config.me, self.ranking(id));
-        let GroupPlacement { order, wish, failure, .. } = group.placement;
+    pub(crate) fn flags(&self, cx: &PlacementContext<'_>, id: GroupId) -> GroupFlags {
+        let (group, me, ranking) = (cx.groups.get(id), cx.config.me, self.ranking(cx, id));
+        let GroupPlacement { order, wish, failure, .. } = self.entry(id);
         let declines = ranking.above(me).any(|node| ranking.difference(me, node).is_some());
         GroupFlags::default()
             .with_wanted(order.is_some_and(|order| order.to == me))
             .with_pinned(wish.target == Some(me) && group.claim.is_some())
             .with_declined(declines)
-            .with_failed(failure.is_remembered() && group.able && !self.parting.begun)
+            .with_failed(
+                failure.is_remembered()
+                    && cx.health.has_network(id)
+                    && !cx.local.is_shutting_down(),
+            )
     }
 }

@@ -3,79 +3,65 @@
 //!
 //! The heaviest [`Handicap`] in which two nodes differ decides between them. If there is none, the
 //! order of the group's `prefer` does.
-use super::handicap::{Handicap, Handicaps};
-use super::id::NodeId;
-use super::limits::VOTERS_MAX;
+use crate::id::NodeId;
+use crate::io::handicap::{Handicap, Handicaps};
+use crate::io::health::WhyNot;
+use crate::limits::VOTERS_MAX;
 use heapless::Vec;
-
-/// Why a group is not on a node.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum WhyNot {
-    /// The node has this deciding handicap.
-    Handicap(Handicap),
-    /// The owner comes first in `prefer`.
-    NotPreferred,
-    /// The node ranks higher, but the owner is in maintenance.
-    Paused,
-    /// It ranks above the owner only by a wish or by `prefer`, and failback is manual.
-    ManualFailback,
-    /// The group is about to move there.
-    Soon,
-}
 
 /// A move that the ranking asks for.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 #[cfg_attr(feature = "_record", derive(serde::Serialize, serde::Deserialize))]
-pub(super) struct RankedMove {
-    pub(super) to: NodeId,
+pub(crate) struct RankedMove {
+    pub(crate) to: NodeId,
     /// The owner's deciding handicap, or `None` if `prefer` decides.
-    pub(super) cause: Option<Handicap>,
+    pub(crate) cause: Option<Handicap>,
 }
 
 impl RankedMove {
     /// Whether the only reason is a wish or `prefer`.
-    pub(super) fn is_failback(self) -> bool {
+    pub(crate) fn is_failback(self) -> bool {
         matches!(self.cause, None | Some(Handicap::Replacement | Handicap::NotWished))
     }
 }
 
 /// The nodes that are listed for a group, in the order of `prefer`.
 #[derive(Clone, Debug, Default)]
-pub(super) struct Ranking {
-    pub(super) nodes: Vec<(NodeId, Handicaps), VOTERS_MAX>,
+pub(crate) struct Ranking {
+    pub(crate) nodes: Vec<(NodeId, Handicaps), VOTERS_MAX>,
     /// Failback is automatic.
-    pub(super) failback: bool,
+    pub(crate) failback: bool,
 }
 
 impl Ranking {
-    pub(super) fn handicaps(&self, node: NodeId) -> Handicaps {
+    pub(crate) fn handicaps(&self, node: NodeId) -> Handicaps {
         let listed = self.nodes.iter().find(|listed| listed.0 == node);
         listed.map_or(Handicaps::of(&[Handicap::NotListed]), |listed| listed.1)
     }
 
     /// A sort key; lower is better.
-    pub(super) fn rank(&self, node: NodeId) -> (Handicaps, Option<usize>) {
+    pub(crate) fn rank(&self, node: NodeId) -> (Handicaps, Option<usize>) {
         let place = self.nodes.iter().position(|listed| listed.0 == node);
         (self.handicaps(node).without(Handicaps::DELAYS), place)
     }
 
-    pub(super) fn may_start(&self, node: NodeId) -> bool {
+    pub(crate) fn may_start(&self, node: NodeId) -> bool {
         !self.handicaps(node).has_any(Handicaps::VETOES)
     }
 
     /// The nodes that may start the group, and rank above this one.
-    pub(super) fn above(&self, node: NodeId) -> impl Iterator<Item = NodeId> {
+    pub(crate) fn above(&self, node: NodeId) -> impl Iterator<Item = NodeId> {
         let (all, own) = (self.nodes.iter().map(|listed| listed.0), self.rank(node));
         all.filter(move |other| self.may_start(*other) && self.rank(*other) < own)
     }
 
     /// The handicap that ranks `lower` below `higher`, or `None` if `prefer` decides.
-    pub(super) fn difference(&self, lower: NodeId, higher: NodeId) -> Option<Handicap> {
+    pub(crate) fn difference(&self, lower: NodeId, higher: NodeId) -> Option<Handicap> {
         self.rank(lower).0.without(self.rank(higher).0).heaviest()
     }
 
     /// Why the group does not move from `owner` to `node` now.
-    pub(super) fn why_not(&self, owner: NodeId, node: NodeId) -> WhyNot {
+    pub(crate) fn why_not(&self, owner: NodeId, node: NodeId) -> WhyNot {
         let (own, theirs) = (self.handicaps(owner), self.handicaps(node));
         if let Some(veto) = theirs.and(Handicaps::VETOES).heaviest() {
             return WhyNot::Handicap(veto);
@@ -104,7 +90,7 @@ impl Ranking {
     }
 
     /// The move that `owner` should make now, if any.
-    pub(super) fn next_move(&self, owner: NodeId) -> Option<RankedMove> {
+    pub(crate) fn next_move(&self, owner: NodeId) -> Option<RankedMove> {
         let ready = self.above(owner).filter(|node| self.why_not(owner, *node) == WhyNot::Soon);
         let to = ready.min_by_key(|node| self.rank(*node))?;
         Some(RankedMove { to, cause: self.difference(owner, to) })
@@ -112,7 +98,7 @@ impl Ranking {
 
     /// The reason to refuse an ordered move to `target`, if any. A fault that the owner shares does
     /// not count.
-    pub(super) fn objection(&self, owner: Option<NodeId>, target: NodeId) -> Option<Handicap> {
+    pub(crate) fn objection(&self, owner: Option<NodeId>, target: NodeId) -> Option<Handicap> {
         let faults = |node| self.handicaps(node).and(Handicaps::FAULTS.or(Handicaps::VETOES));
         let own = owner.map(faults).unwrap_or_default();
         let worse =

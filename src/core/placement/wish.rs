@@ -1,7 +1,7 @@
 //! An administrator's order to move a group, and the wish that remains when it has arrived.
-use super::handicap::Handicaps;
-use super::id::NodeId;
-use super::time::Instant;
+use crate::id::NodeId;
+use crate::io::handicap::Handicaps;
+use crate::time::Instant;
 use serde::{Deserialize, Serialize};
 
 /// An order that was given on this node and is not complete. It does not outlive the engine.
@@ -20,10 +20,10 @@ pub(super) struct MoveOrder {
 #[derive(
     Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize,
 )]
-pub(super) struct GroupWish {
+pub(crate) struct GroupWish {
     /// Counts its changes.
     serial: u32,
-    pub(super) target: Option<NodeId>,
+    pub(crate) target: Option<NodeId>,
     /// The handicaps that do not count while the target owns the group.
     pub(super) tolerated: Handicaps,
 }
@@ -31,7 +31,7 @@ pub(super) struct GroupWish {
 impl GroupWish {
     /// The wish that follows this one.
     #[must_use]
-    pub(super) fn changed(self, target: Option<NodeId>, tolerated: Handicaps) -> GroupWish {
+    pub(crate) fn changed(self, target: Option<NodeId>, tolerated: Handicaps) -> GroupWish {
         let is_same = (self.target, self.tolerated) == (target, tolerated);
         GroupWish { serial: self.serial.saturating_add(u32::from(!is_same)), target, tolerated }
     }
@@ -44,7 +44,7 @@ impl GroupWish {
     }
 
     #[must_use]
-    pub(super) fn ended(self) -> GroupWish {
+    pub(crate) fn ended(self) -> GroupWish {
         self.changed(None, Handicaps::NONE)
     }
 }

@@ -1,104 +1,104 @@
-//! The longest lease that may still run: a voter that has forgotten its grants waits for its end.
+//! The record of the longest lease that may still run, for which a voter without a memory waits.
 //!
-//! A voter without its memory does not know to whom it granted, nor for how long: it may have been
-//! configured with shorter leases since. So each node notes on its disk, for each group, the
-//! longest lease that it was ever configured with or that was ever claimed, and **grants nothing
-//! longer than its note says**. The configured time
-//! ([`Settings::blackout`](super::Settings::blackout)) needs no note. A witness has no disk: every
-//! frame tells it the longest lease that its sender knows of.
+//! Such a voter may have been configured with shorter leases since its last vote. So each node
+//! records on disk, for each group, the longest lease that was ever configured or claimed, and
+//! **grants nothing longer than its record** or [`blackout`](crate::Settings::blackout). A witness
+//! has no disk, so every frame carries the longest lease that its sender knows.
 //!
-//! The note becomes shorter only after all nodes were heard showing one configuration that differs
-//! from the one that the note was made under, and the longest lease has run once since.
-use super::cluster::Cluster;
-use super::id::{GroupId, JobId, NodeId, NodeSet};
-use super::limits::GROUPS_MAX;
-use super::mutation::{Mutation, on};
-use super::time::{Duration, Instant};
-use super::wire::Header;
+//! The record shrinks only after all nodes have shown the same new configuration for the length of
+//! the longest lease.
+use crate::config::Config;
+use crate::effects::Effects;
+use crate::groups::context::GroupContext;
+use crate::id::{GroupId, JobId, NodeId, NodeSet};
+use crate::limits::GROUPS_MAX;
+use crate::mutation::{Mutation, on};
+use crate::quorum::VoteTable;
+use crate::time::{Duration, Instant};
+use crate::wire::Header;
 
-/// What this node knows of the leases that may still run, for each group.
+/// The longest leases that may still run, by group.
 #[derive(Clone, Copy, Debug, Hash)]
 #[cfg_attr(feature = "_record", derive(serde::Serialize, serde::Deserialize))]
-pub(super) struct Leases {
-    /// What the note said when this node started.
+pub(super) struct LongestLeases {
+    /// The record at start-up.
     recalled: [Duration; GROUPS_MAX],
     /// The longest one known.
     longest: [Duration; GROUPS_MAX],
     /// The longest one heard of or configured since this node's start, or since all agreed.
     lately: [Duration; GROUPS_MAX],
-    /// What stands on the disk.
+    /// The record on disk.
     noted: [Duration; GROUPS_MAX],
-    /// The note was made under the present configuration: it does not become shorter.
+    /// The record is from the present configuration, and will not shrink.
     settled: bool,
     /// The nodes whose latest frame showed our configuration.
     agreeing: NodeSet,
-    /// Since when all of them are.
+    /// Since when all nodes do.
     agreed_since: Option<Instant>,
-    /// The note that was asked for: its number, and what it says.
+    /// The write under way: its job and its contents.
     asked: Option<(JobId, [Duration; GROUPS_MAX])>,
-    /// The disk has another note than it should have.
+    /// The record must be written.
     due: bool,
-    /// The note of an earlier start was taken over, if there is one.
+    /// The first input has come, so any earlier record has been restored.
     pub(super) awake: bool,
 }
 
-impl Leases {
-    /// Nothing noted.
-    pub(super) const EMPTY: Leases = Leases {
-        recalled: [Duration::ZERO; GROUPS_MAX],
-        longest: [Duration::ZERO; GROUPS_MAX],
-        lately: [Duration::ZERO; GROUPS_MAX],
-        noted: [Duration::ZERO; GROUPS_MAX],
-        settled: true,
-        agreeing: NodeSet::EMPTY,
-        agreed_since: None,
-        asked: None,
-        due: false,
-        awake: false,
-    };
+impl LongestLeases {
+    pub(super) fn new(config: &Config) -> LongestLeases {
+        let mut own = [Duration::ZERO; GROUPS_MAX];
+        config.group_ids().for_each(|id| own[id.index()] = config.lease(id));
+        LongestLeases {
+            recalled: [Duration::ZERO; GROUPS_MAX],
+            longest: own,
+            lately: own,
+            noted: own,
+            settled: true,
+            agreeing: NodeSet::EMPTY,
+            agreed_since: None,
+            asked: None,
+            due: false,
+            awake: false,
+        }
+    }
 }
 
-impl Cluster {
-    /// Takes over what stands on the disk, our own leases among it; at the start, before anything
-    /// else. `settled`: it was noted under the present configuration.
-    pub fn recall_leases(&mut self, noted: &[Duration; GROUPS_MAX], settled: bool) {
+impl VoteTable {
+    /// Restores the record. `settled`: it is from the present configuration.
+    pub(crate) fn recall_leases(
+        &mut self,
+        cx: &GroupContext<'_>,
+        noted: &[Duration; GROUPS_MAX],
+        settled: bool,
+    ) {
         if on(Mutation::ForgetsLeases) {
             return;
         }
         self.leases.settled = settled;
-        for id in self.config.group_ids() {
+        for id in cx.config.group_ids() {
             let noted = noted.get(id.index()).copied().unwrap_or_default();
-            let longest = noted.max(self.config.lease(id));
+            let longest = noted.max(cx.config.lease(id));
             self.leases.recalled[id.index()] = noted;
             self.leases.longest[id.index()] = longest;
             self.leases.noted[id.index()] = longest;
         }
-        self.due = self.next_due();
     }
 
-    /// The longest lease of `group` that may be about: what is to be noted.
-    pub fn longest_lease(&self, group: GroupId) -> Duration {
+    /// Inputs have begun, so no record will be restored any more.
+    pub(crate) fn end_recall(&mut self) {
+        self.leases.awake = true;
+    }
+
+    pub(crate) fn longest_lease(&self, group: GroupId) -> Duration {
         self.leases.longest[group.index()]
     }
 
-    /// Whether the note is of the present configuration.
-    pub fn leases_settled(&self) -> bool {
+    pub(crate) fn leases_settled(&self) -> bool {
         self.leases.settled
     }
 
-    /// Our own leases, known without a note.
-    pub(super) fn know_own_leases(&mut self) {
-        for id in self.config.group_ids() {
-            let own = self.config.lease(id);
-            self.leases.longest[id.index()] = own;
-            self.leases.lately[id.index()] = own;
-            self.leases.noted[id.index()] = own;
-        }
-    }
-
-    /// What frames tell a witness, in whole milliseconds.
-    pub(super) fn longest_told(&self) -> u32 {
-        if !self.config.rule.counts_majority() || on(Mutation::ForgetsLeases) {
+    /// The longest lease of any group, as frames carry it for witnesses.
+    pub(crate) fn longest_lease_millis(&self, cx: &GroupContext<'_>) -> u32 {
+        if !cx.config.rule.counts_majority() || on(Mutation::ForgetsLeases) {
             return 0;
         }
         let longest = self.leases.longest.iter().copied().max().unwrap_or_default();
@@ -110,83 +110,72 @@ impl Cluster {
         self.leases.recalled[group.index()]
     }
 
-    /// Notes that every forgotten grant has ended. From then on this node votes for `group`, even
-    /// if a longer lease is configured or claimed later.
-    pub(super) fn watch_blindness(&mut self, group: GroupId) {
-        let blind = self.is_blind(group);
-        let state = &mut self.groups[group.index()];
-        if self.leases.awake && !blind && state.forgotten.take().is_some() {
-            // It could not be claimed before.
-            state.free_since = state.free_since.map(|since| since.max(self.now));
-            self.saving.dirty = true;
-        }
-    }
-
-    /// A claim of such a lease was heard. Whether it may be granted: a longer one is noted first.
-    pub(super) fn notes_lease(&mut self, group: GroupId, lease: Duration) -> bool {
-        if !self.config.rule.counts_majority() || on(Mutation::ForgetsLeases) {
+    /// Notes a claim's lease, and returns whether it may be granted. A longer one must be written
+    /// to disk first.
+    pub(super) fn record_lease(
+        &mut self,
+        cx: &GroupContext<'_>,
+        group: GroupId,
+        lease: Duration,
+    ) -> bool {
+        if !cx.config.rule.counts_majority() || on(Mutation::ForgetsLeases) {
             return true;
         }
         let place = group.index();
         self.leases.longest[place] = self.leases.longest[place].max(lease);
         self.leases.lately[place] = self.leases.lately[place].max(lease);
-        if lease <= self.leases.noted[place].max(self.config.blackout) {
+        if lease <= self.leases.noted[place].max(cx.config.blackout) {
             return true;
         }
         self.leases.due = true;
         false
     }
 
-    /// A frame of a node came: does it show our configuration?
-    pub(super) fn watch_agreement(&mut self, header: &Header) {
-        let agrees = self.peers[header.node.index()].body.digest == self.config.digest;
+    /// Notes whether a frame shows our configuration.
+    pub(crate) fn watch_agreement(&mut self, cx: &GroupContext<'_>, header: &Header) {
+        let agrees = cx.peers.get(header.node).body.digest == cx.config.digest;
         self.leases.agreeing.set(header.node, agrees);
     }
 
-    /// Whether an old note may become shorter now.
-    pub(super) fn watch_leases(&mut self) {
-        if self.leases.settled || !self.config.rule.counts_majority() {
+    /// Shrinks the record when that is safe.
+    pub(crate) fn watch_leases(&mut self, cx: &GroupContext<'_>) {
+        if self.leases.settled || !cx.config.rule.counts_majority() {
             return;
         }
         let agrees = |node: NodeId| self.leases.agreeing.contains(node);
-        if !self.config.others().all(agrees) {
+        if !cx.config.others().all(agrees) {
             self.leases.agreed_since = None;
             return;
         }
         if self.leases.agreed_since.is_none() {
-            self.leases.agreed_since = Some(self.now);
-            for id in self.config.group_ids() {
-                self.leases.lately[id.index()] = self.config.lease(id);
+            self.leases.agreed_since = Some(cx.now);
+            for id in cx.config.group_ids() {
+                self.leases.lately[id.index()] = cx.config.lease(id);
             }
         }
-        let blind = self.config.group_ids().any(|id| self.is_blind(id));
-        if !blind && self.leases_end().is_some_and(|end| self.now >= end) {
+        let blind = cx.config.group_ids().any(|id| self.is_blind(cx, id));
+        if !blind && self.old_leases_end(cx).is_some_and(|end| cx.now >= end) {
             self.leases.settled = true;
             self.leases.longest = self.leases.lately;
             self.leases.due = true;
         }
     }
 
-    /// When no lease of an earlier configuration is about any more, if no other comes up.
-    fn leases_end(&self) -> Option<Instant> {
+    /// When every lease of an earlier configuration has expired.
+    pub(crate) fn old_leases_end(&self, cx: &GroupContext<'_>) -> Option<Instant> {
         let since = self.leases.agreed_since.filter(|_| !self.leases.settled)?;
         let longest = self.leases.longest.iter().copied().max().unwrap_or_default();
-        // Two clocks, each 1 % wrong; and the last claim may have been under way.
-        Some(since + longest + longest.ratio(2, 98) + self.config.dead)
+        // Allow for 1 % drift of two clocks, and for a claim in transit.
+        Some(since + longest + longest.ratio(2, 98) + cx.config.dead)
     }
 
-    /// When the note becomes shorter.
-    pub(super) fn leases_due(&self) -> Option<Instant> {
-        self.leases_end()
-    }
-
-    /// The note that is to be written now: its number.
-    pub(super) fn unwritten_note(&mut self) -> Option<JobId> {
+    /// The job for a write of the record, if one is due.
+    pub(crate) fn poll_record(&mut self, fx: &mut Effects) -> Option<JobId> {
         if self.leases.asked.is_some() || !core::mem::take(&mut self.leases.due) {
             return None;
         }
-        let number = self.jobs.next();
-        // A shorter note counts from now on: the disk may have it before we are told so.
+        let number = fx.next_job();
+        // A shorter record counts at once, because it may be on disk before the job is reported.
         for (noted, longest) in self.leases.noted.iter_mut().zip(self.leases.longest) {
             *noted = (*noted).min(longest);
         }
@@ -194,10 +183,9 @@ impl Cluster {
         Some(number)
     }
 
-    /// A note has been written.
-    pub(super) fn noted(&mut self, number: JobId) {
+    pub(crate) fn record_written(&mut self, number: JobId, fx: &mut Effects) {
         let Some((_, noted)) = self.leases.asked.filter(|asked| asked.0 == number) else {
-            self.counters.outdated_reports += 1;
+            fx.counters_mut().outdated_reports += 1;
             return;
         };
         self.leases.asked = None;

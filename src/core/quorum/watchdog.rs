@@ -1,68 +1,55 @@
-//! The watchdog and the reset: how this machine ends what it cannot stop before its lease is over.
-use super::cluster::Cluster;
-use super::id::GroupId;
-use super::io::{Event, Phase, Watchdog};
-use super::mutation::{Mutation, on};
-use super::time::{Duration, Instant};
+//! The watchdog and the reset, which end a group that cannot be stopped before its lease expires.
+use crate::config::Rule;
+use crate::groups::context::GroupContext;
+use crate::id::GroupId;
+use crate::io::Phase;
+use crate::mutation::{Mutation, on};
+use crate::quorum::VoteTable;
+use crate::time::{Duration, Instant};
 
-impl Cluster {
-    /// Whether this machine must be reset because `group` cannot be stopped in time: when.
-    pub(super) fn reset_due(&self, group: GroupId) -> Option<Instant> {
-        let state = &self.groups[group.index()];
+impl VoteTable {
+    /// When this machine must be reset if the group is not stopped by then.
+    pub(crate) fn reset_due(&self, cx: &GroupContext<'_>, group: GroupId) -> Option<Instant> {
+        let state = cx.groups.get(group);
         if state.phase == Phase::Stopped || state.phase == Phase::Unknown {
             return None;
         }
         if state.reset_now {
-            return Some(self.now);
+            return Some(cx.now);
         }
-        if !self.config.resets(group) {
+        if !cx.config.resets(group) {
             return None;
         }
-        self.config.reset_at(group, self.lease_until(group)?)
+        cx.config.reset_at(group, self.lease_until(cx, group)?)
     }
 
-    /// When everything of `group` must have ended if its lease is not renewed: what is left then is
-    /// this machine's reset to end, or its watchdog. `None`: no lease ends it.
-    pub fn stopped_until(&self, group: GroupId) -> Option<Instant> {
-        self.must_end(group, self.vouched_until(group)?)
-    }
-
-    /// The same for a lease that an earlier engine had, and that ends at `end`.
-    pub fn must_end(&self, group: GroupId, end: Instant) -> Option<Instant> {
-        if !self.config.rule.counts_majority() {
-            return None;
-        }
-        let stop = self.config.groups.get(group.index())?.stop_budget;
-        Some(end - (self.config.stop_budget(group) - stop))
-    }
-
-    /// Resets this machine once for each stop that does not make it.
-    pub(super) fn watch_reset(&mut self, group: GroupId) {
-        let due = self.reset_due(group).is_some_and(|at| self.now >= at);
-        let state = &mut self.groups[group.index()];
-        let told = core::mem::replace(&mut state.reset_told, due);
-        if due && !told {
-            state.reset_unissued = true;
-            self.events.push(Event::Reset(group));
-        }
-    }
-
-    /// Whether the watchdog may be petted: no lease of what is not stopped ends within its timeout.
-    pub(super) fn may_pet(&self) -> bool {
-        let Some(timeout) = self.config.watchdog else { return false };
+    /// Whether the watchdog may be petted: every group is stopped, or its lease outlasts the
+    /// timeout.
+    pub(crate) fn may_pet(&self, cx: &GroupContext<'_>) -> bool {
+        let Some(timeout) = cx.config.watchdog else { return false };
         let timeout = if on(Mutation::PetsToTheEnd) { Duration::ZERO } else { timeout };
-        let stopped = |id: GroupId| self.groups[id.index()].phase == Phase::Stopped;
-        self.config.group_ids().all(|id| stopped(id) || self.outlasts_watchdog(id, timeout))
+        let stopped = |id: GroupId| cx.groups.get(id).phase == Phase::Stopped;
+        cx.config.group_ids().all(|id| stopped(id) || self.outlasts_watchdog(cx, id, timeout))
     }
 
-    /// What the watchdog is to be told now.
-    pub(super) fn watchdog(&mut self) -> Option<Watchdog> {
-        for id in self.config.group_ids() {
-            if core::mem::take(&mut self.groups[id.index()].reset_unissued) {
-                return Some(Watchdog::Reset(id));
+    fn outlasts_watchdog(&self, cx: &GroupContext<'_>, id: GroupId, timeout: Duration) -> bool {
+        let group = cx.groups.get(id);
+        match cx.config.rule {
+            Rule::AssumeDead | Rule::Fencing => !group.reset_now,
+            Rule::Majority => {
+                let adopted = || group.adoptable.map(|(_, held)| held);
+                let unknown = group.phase == Phase::Unknown;
+                let end = if unknown { adopted() } else { self.lease_until(cx, id) };
+                end.is_some_and(|end| cx.now + timeout <= end)
             }
         }
-        let pet = core::mem::take(&mut self.outbox.pet);
-        (pet && self.may_pet()).then_some(Watchdog::Pet)
+    }
+
+    /// Whether a start must wait for renewed votes, because the watchdog would fire only after the
+    /// lease.
+    pub(crate) fn is_lease_too_short(&self, cx: &GroupContext<'_>, id: GroupId) -> bool {
+        let ends_within =
+            |timeout| self.lease_until(cx, id).is_none_or(|end| end < cx.now + timeout);
+        cx.config.rule.counts_majority() && cx.config.watchdog.is_some_and(ends_within)
     }
 }

@@ -1,87 +1,54 @@
-//! The rules by which placement follows the data: a group runs on the best copy of its files that
-//! is known (rule 16).
-use super::cluster::Cluster;
-use super::generation::Relation;
-use super::group::part;
-use super::handicap::{Handicap, Handicaps};
-use super::id::{GroupId, NodeId, NodeSet, Term};
-use super::io::Phase;
-use super::limits::VOTERS_MAX;
-use super::mutation::{Mutation, on};
-use super::placement_frames::SCORE_FAILING;
-use super::replica::{Integrity, Replica};
+//! The comparison of copies: a group runs on the best known copy of its files (rule 16).
+use crate::effects::Effects;
+use crate::groups::context::GroupContext;
+use crate::id::{GroupId, NodeId, NodeSet};
+use crate::io::Phase;
+use crate::io::copies::{Bar, CopiesStatus, CopyStatus};
+use crate::io::replica::Replica;
+use crate::mutation::{Mutation, on};
+use crate::replicas::Replicas;
 use core::cmp::Ordering;
 
-/// What is known of all copies of one group's files.
-#[derive(Clone, Copy, Debug, Default)]
-pub struct CopiesStatus {
-    /// Each node's copy, as it was heard of last; `None`: nothing is known of it.
-    pub nodes: [Option<CopyStatus>; VOTERS_MAX],
+/// What this part needs to know about a group's placement.
+#[derive(Clone, Copy, Default)]
+pub(crate) struct PlacementFacts {
+    /// The nodes that cannot serve the group, or on which it keeps failing.
+    pub(crate) failing: NodeSet,
+    /// An order to move it is pending on any node.
+    pub(crate) is_ordered: bool,
+    /// An order on this node asks for it.
+    pub(crate) is_wanted: bool,
 }
 
-/// What is known of one of them.
-#[derive(Clone, Copy, Debug, Default)]
-pub struct CopyStatus {
-    /// Whether the files are there.
-    pub integrity: Integrity,
-    /// How it is related to this node's copy.
-    pub relation: Relation,
-    /// Why the group does not start on it.
-    pub bar: Option<Bar>,
-    /// It was compared with the others since its daemon started.
-    pub sure: bool,
-    /// Another node has, or has had, a whole copy.
-    pub replicated: bool,
-    /// Counts how often a person has chosen it, or a copy that it descends from.
-    pub decisions: u16,
-    /// Its node has given the group away without some of its files, or is about to.
-    pub yields: bool,
-    /// Its node has conflict copies that nobody has reviewed.
-    pub conflicts: bool,
-    /// Its node copies files before a switchover.
-    pub copying: bool,
-    /// Counts the switchovers that its node has called off.
-    pub refusals: u8,
-}
-
-/// Why a group does not start on a copy.
+/// The outcome for an owner whose rival has a higher term.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[cfg_attr(feature = "defmt", derive(defmt::Format))]
-pub enum Bar {
-    /// This node has a better one.
-    Better(NodeId),
-    /// It is not whole, and a node that is not heard may have one that is.
-    NotWhole,
-    /// It was not compared with the others since its daemon started, and is to wait for that.
-    Unsure,
-}
-
-/// What an owner does that has a lower term than its rival.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Duel {
+pub(crate) enum Duel {
     /// It stops.
     Loses,
     /// It has the better files, and waits a moment for the rival to hear it.
     Waits,
-    /// It has the better files, and has taken a higher term.
+    /// It has the better files, and takes a higher term.
     Wins,
 }
 
-impl Cluster {
-    /// One step of what follows from the copies of a group's files.
-    pub(super) fn watch_copies(&mut self, id: GroupId) {
-        if !self.replicas.used.contains(id) {
-            return;
-        }
-        let me = self.config.me;
+impl Replicas {
+    /// Updates this node's report, and the nodes on which the group must not start.
+    pub(crate) fn watch_copies(
+        &mut self,
+        cx: &GroupContext<'_>,
+        id: GroupId,
+        facts: PlacementFacts,
+        fx: &mut Effects,
+    ) {
+        let me = cx.config.me;
         let Some(own) = self.replica(id, me).copied() else { return };
-        let others = self.members_besides(id, me);
+        let others = self.members_besides(cx, id, me);
         let known =
-            |node: &NodeId| self.is_there(*node) && !self.copies(id).awaited.contains(*node);
+            |node: &NodeId| cx.peers.is_present(*node) && !self.copies(id).awaited.contains(*node);
         let is_sure = |node| known(&node) && self.replica(id, node).is_some_and(|it| it.sure);
         let met = others.iter().all(|node| known(&node)) || others.iter().any(is_sure);
-        let behind = |node: &NodeId| known(node) && self.outranks(id, *node, me);
-        // To follow the owner makes up for lag, and not for another history.
+        let behind = |node: &NodeId| known(node) && self.outranks(cx, id, *node, me);
+        // Following the owner makes up for lag, but not for a diverged history.
         let lags = |node| {
             let is_ahead = |theirs: &Replica| theirs.generation.contains(&own.generation);
             own.follows && self.replica(id, node).is_some_and(is_ahead)
@@ -89,18 +56,23 @@ impl Cluster {
         let sure = own.sure || met && others.iter().all(|node| !behind(&node) || lags(node));
         let whole = |node| self.replica(id, node).is_some_and(|it| it.integrity.is_whole());
         let replicated = own.replicated || others.iter().any(whole);
-        let owner = others.iter().find(|node| self.is_running_at(id, *node));
+        let owner = others.iter().find(|node| cx.is_running_at(id, *node));
         let lost = owner.map(|owner| behind(&owner) && !own.follows);
-        let up = self.groups[id.index()].is_up();
-        self.announce_copy(id, |own| {
-            (own.replica.sure, own.replica.replicated) = (sure, replicated);
-            own.conceded = !up && lost.unwrap_or(own.conceded);
-        });
-        self.watch_switchover(id);
-        let members = others.with(me).iter().filter(|node| self.is_there(*node));
+        let up = cx.groups.get(id).is_up();
+        self.announce_copy(
+            cx,
+            id,
+            |own| {
+                (own.replica.sure, own.replica.replicated) = (sure, replicated);
+                own.conceded = !up && lost.unwrap_or(own.conceded);
+            },
+            fx,
+        );
+        self.watch_switchover(cx, id, facts, fx);
+        let members = others.with(me).iter().filter(|node| cx.peers.is_present(*node));
         let (mut barred, mut beaten, mut all) = (NodeSet::EMPTY, NodeSet::EMPTY, NodeSet::EMPTY);
         for node in members {
-            let bar = self.bar(id, node);
+            let bar = self.bar(cx, id, node, facts.failing);
             barred.set(node, bar.is_some());
             beaten.set(node, matches!(bar, Some(Bar::Better(_))));
             all.set(node, true);
@@ -110,37 +82,49 @@ impl Cluster {
     }
 
     /// Whether the files keep the group from starting on `node`.
-    pub(super) fn is_barred(&self, id: GroupId, node: NodeId) -> bool {
+    pub(crate) fn is_barred(&self, id: GroupId, node: NodeId) -> bool {
         self.copies(id).barred.contains(node)
     }
 
-    /// Whether a node with better files has only just started, and is about to be able.
-    pub(super) fn awaits_better_files(&self, id: GroupId) -> bool {
+    /// Whether a node with better files is still starting.
+    pub(crate) fn awaits_better_files(
+        &self,
+        cx: &GroupContext<'_>,
+        id: GroupId,
+        failing: NodeSet,
+    ) -> bool {
         let is_starting = |node: NodeId| {
-            !self.peers[node.index()].body.flags.ready()
-                || self.phase_at(id, node) == Phase::Unknown
+            !cx.peers.get(node).body.flags.ready() || cx.phase_at(id, node) == Phase::Unknown
         };
-        matches!(self.bar(id, self.config.me), Some(Bar::Better(node)) if is_starting(node))
+        let bar = self.bar(cx, id, cx.config.me, failing);
+        matches!(bar, Some(Bar::Better(node)) if is_starting(node))
     }
 
     /// Why the files keep the group from starting on `node`. A node that has the group bars nobody:
     /// its copy is newer after each write.
-    fn bar(&self, id: GroupId, node: NodeId) -> Option<Bar> {
+    fn bar(
+        &self,
+        cx: &GroupContext<'_>,
+        id: GroupId,
+        node: NodeId,
+        failing: NodeSet,
+    ) -> Option<Bar> {
         let own = self.replica(id, node)?;
-        let others = self.members_besides(id, node);
+        let others = self.members_besides(cx, id, node);
         let bars = |other: &NodeId| {
             // The old owner cannot serve: that is a takeover, for which a copy may lag a little.
             let lags = || own.follows || self.has_same_files(id, node, *other);
-            let better = self.outranks(id, *other, node) && !on(Mutation::StartsOnOlderFiles);
-            let counts = better && !(self.cannot_serve(id, *other) && lags());
+            let better = self.outranks(cx, id, *other, node) && !on(Mutation::StartsOnOlderFiles);
+            let counts = better && !(failing.contains(*other) && lags());
             let awaited = self.copies(id).awaited.contains(*other);
-            self.is_there(*other) && !self.has_group(id, *other) && (counts || awaited)
+            cx.peers.is_present(*other) && !cx.has_group(id, *other) && (counts || awaited)
         };
-        let there = || others.iter().filter(|other| self.is_there(*other));
+        let there = || others.iter().filter(|other| cx.peers.is_present(*other));
         let heard = || there().filter_map(|other| self.replica(id, other)).chain([own]);
         let whole = heard().any(|copy| copy.integrity.is_whole());
-        let away = heard().any(|it| it.replicated) && others.iter().any(|it| !self.is_there(it));
-        // Nobody receives a part of the files, which would then pass for all of them.
+        let away =
+            heard().any(|it| it.replicated) && others.iter().any(|it| !cx.peers.is_present(it));
+        // An incomplete copy must not spread, because it would then pass for complete.
         if let Some(other) = others.iter().find(bars).filter(|_| whole || !away) {
             return Some(Bar::Better(other));
         }
@@ -153,49 +137,51 @@ impl Cluster {
         (own.waits && !own.sure && !on(Mutation::NeverWaits)).then_some(Bar::Unsure)
     }
 
-    /// The node to which this one, which runs the group, has to give it: it has better files, and
-    /// would start the group at once.
-    pub(super) fn better_files(&self, id: GroupId) -> Option<NodeId> {
-        let me = self.config.me;
-        if !self.replicas.used.contains(id) || on(Mutation::StaysOnOlderFiles) {
+    /// A node that must get the group from this one: it has better files, and can start it at once.
+    pub(crate) fn better_files(
+        &self,
+        cx: &GroupContext<'_>,
+        id: GroupId,
+        can_start: impl Fn(NodeId) -> bool,
+    ) -> Option<NodeId> {
+        let me = cx.config.me;
+        if !self.used.contains(id) || on(Mutation::StaysOnOlderFiles) {
             return None;
         }
-        let cannot_claim = Handicaps::VETOES.with(Handicap::Starting, true);
-        self.members_besides(id, me).iter().find(|node| {
-            let idle = part(&self.peers[node.index()].body, id).phase == Phase::Stopped;
-            idle && self.outranks(id, *node, me)
-                && !self.cannot_serve(id, *node)
-                && !self.ranking(id).handicaps(*node).has_any(cannot_claim)
+        self.members_besides(cx, id, me).iter().find(|node| {
+            let idle = cx.peers.get(*node).group(id).phase == Phase::Stopped;
+            idle && self.outranks(cx, id, *node, me) && can_start(*node)
         })
     }
 
-    /// Two owners have met, and `rival` has the higher `term`. The term alone says who stops (rule
-    /// 12), so the owner of the better files takes a higher one.
-    pub(super) fn duel(&mut self, id: GroupId, rival: NodeId, term: Term) -> Duel {
-        let (me, now) = (self.config.me, self.now);
-        if !self.outranks(id, me, rival) || on(Mutation::TermBeatsFiles) {
+    /// Compares the files with those of a `rival` that has a higher term. Only the term decides
+    /// which owner stops (rule 12), so the winner must raise its own.
+    pub(crate) fn duel(&mut self, cx: &GroupContext<'_>, id: GroupId, rival: NodeId) -> Duel {
+        let (me, now) = (cx.config.me, cx.now);
+        if !self.outranks(cx, id, me, rival) || on(Mutation::TermBeatsFiles) {
             return Duel::Loses;
         }
-        if !self.peers[rival.index()].alive(now, self.dead(rival)) {
+        if !cx.peers.is_alive(rival) {
             // A rival that stays deaf would never stop.
             let since = *self.copies_mut(id).rival_since.get_or_insert(now);
             // Its next heartbeat may take a whole interval, and a little more to arrive.
-            let waits = now.since(since) < self.config.interval.times(2);
+            let waits = now.since(since) < cx.config.interval.times(2);
             return if waits { Duel::Waits } else { Duel::Loses };
         }
-        let group = &mut self.groups[id.index()];
-        group.term = Term { count: term.max(group.term).count.saturating_add(1), node: me };
-        if let Some(claim) = &mut group.claim {
-            claim.term = group.term;
-        }
-        self.saving.dirty = true;
-        self.outbox.urgent = true;
         Duel::Wins
     }
 
-    /// Whether the copy of `one` is better than that of `other`. Nothing is known of a node whose
-    /// release does not say.
-    pub(super) fn outranks(&self, id: GroupId, one: NodeId, other: NodeId) -> bool {
+    pub(crate) fn end_duel(&mut self, id: GroupId) {
+        self.copies_mut(id).rival_since = None;
+    }
+
+    /// This node's copy has lost, whatever its services still write while they stop.
+    pub(crate) fn concede(&mut self, cx: &GroupContext<'_>, id: GroupId, fx: &mut Effects) {
+        self.announce_copy(cx, id, |own| own.conceded = true, fx);
+    }
+
+    /// Whether the copy of `one` is better than that of `other`. False if either is unknown.
+    fn outranks(&self, cx: &GroupContext<'_>, id: GroupId, one: NodeId, other: NodeId) -> bool {
         let (Some(ours), Some(theirs)) = (self.announced(id, one), self.announced(id, other))
         else {
             return false;
@@ -204,7 +190,7 @@ impl Cluster {
             return false;
         }
         let weighs = ours.weighs && theirs.weighs;
-        let (serves, served) = (self.is_running_at(id, one), self.is_running_at(id, other));
+        let (serves, served) = (cx.is_running_at(id, one), cx.is_running_at(id, other));
         let (ours, theirs) = ((&ours.replica, ours.conceded), (&theirs.replica, theirs.conceded));
         match ours.0.order(theirs.0) {
             // Either may have changes of its last moments that no generation shows.
@@ -215,7 +201,7 @@ impl Cluster {
             Some(order) => order == Ordering::Greater,
             None if weighs && ours.0.outweighs(theirs.0) => true,
             None if weighs && theirs.0.outweighs(ours.0) => false,
-            // About as much is at stake: the side that serves clients goes on.
+            // Both have written about as much, so the one that serves clients wins.
             None if serves || served => !served,
             None => {
                 (!ours.1, ours.0.generation.length()) > (!theirs.1, theirs.0.generation.length())
@@ -223,17 +209,21 @@ impl Cluster {
         }
     }
 
-    /// For people.
-    pub(super) fn copies_status(&self, id: GroupId) -> CopiesStatus {
-        let Some(own) = self.replica(id, self.config.me) else { return CopiesStatus::default() };
+    pub(crate) fn copies_status(
+        &self,
+        cx: &GroupContext<'_>,
+        id: GroupId,
+        failing: NodeSet,
+    ) -> CopiesStatus {
+        let Some(own) = self.replica(id, cx.config.me) else { return CopiesStatus::default() };
         let mut status = CopiesStatus::default();
-        for node in self.config.prefer(id) {
+        for node in cx.config.prefer(id) {
             let Some(announced) = self.announced(id, *node) else { continue };
             let replica = &announced.replica;
             status.nodes[node.index()] = Some(CopyStatus {
                 integrity: replica.integrity,
                 relation: replica.generation.relation(&own.generation),
-                bar: self.bar(id, *node).filter(|_| self.is_barred(id, *node)),
+                bar: self.bar(cx, id, *node, failing).filter(|_| self.is_barred(id, *node)),
                 sure: replica.sure,
                 replicated: replica.replicated,
                 decisions: replica.decisions,
@@ -258,35 +248,8 @@ impl Cluster {
     }
 
     /// The other nodes that may own the group.
-    fn members_besides(&self, id: GroupId, node: NodeId) -> NodeSet {
-        let others = self.config.prefer(id).iter().copied().filter(|other| *other != node);
+    fn members_besides(&self, cx: &GroupContext<'_>, id: GroupId, node: NodeId) -> NodeSet {
+        let others = cx.config.prefer(id).iter().copied().filter(|other| *other != node);
         others.fold(NodeSet::EMPTY, NodeSet::with)
-    }
-
-    /// Whether `node` is this one, or is heard.
-    fn is_there(&self, node: NodeId) -> bool {
-        let heard = || self.peers[node.index()].speaks(self.now, self.dead(node));
-        node == self.config.me || heard() && !self.was_off(node)
-    }
-
-    pub(super) fn phase_at(&self, id: GroupId, node: NodeId) -> Phase {
-        match node == self.config.me {
-            true => self.groups[id.index()].phase,
-            false => part(&self.peers[node.index()].body, id).phase,
-        }
-    }
-
-    /// Whether the group runs or starts on `node`.
-    pub(super) fn is_running_at(&self, id: GroupId, node: NodeId) -> bool {
-        matches!(self.phase_at(id, node), Phase::Starting | Phase::Running) && self.is_there(node)
-    }
-
-    /// The same, or it is not stopped there yet.
-    fn has_group(&self, id: GroupId, node: NodeId) -> bool {
-        !matches!(self.phase_at(id, node), Phase::Unknown | Phase::Stopped)
-    }
-
-    fn cannot_serve(&self, id: GroupId, node: NodeId) -> bool {
-        self.score_at(id, node) <= SCORE_FAILING
     }
 }

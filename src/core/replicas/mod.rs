@@ -1,36 +1,42 @@
-//! The table of all nodes' copies of each group's files, and the section of a frame that fills it.
+//! All nodes' copies of each group's files. This part decides on which copies a group may start
+//! (`comparison.rs`), and whether its files allow a switchover (`switchover.rs`).
 //!
-//! The section begins with the places (in the sender's body) of the groups that have a copy. An
-//! entry follows for each of them; where the frame has no room for all, they take turns.
-use super::appendix::{self, Mark};
-use super::cluster::Cluster;
-use super::generation::Generation;
-use super::id::{GroupId, GroupSet, NodeId, NodeSet};
-use super::limits::{GROUPS_MAX, VOTERS_MAX};
-use super::replica::{Integrity, Replica};
-use super::switchover::Switchover;
-use super::time::Instant;
-use super::wire::{Body, Header};
+//! Its frame section begins with the positions of the groups that have a copy. An entry follows for
+//! each. If not all fit, they take turns.
+pub(crate) mod comparison;
+pub(crate) mod switchover;
+
+use crate::effects::Effects;
+use crate::groups::context::GroupContext;
+use crate::id::{GroupId, GroupSet, NodeId, NodeSet};
+use crate::io::generation::Generation;
+use crate::io::replica::{Integrity, Replica};
+use crate::limits::{GROUPS_MAX, VOTERS_MAX};
+use crate::replicas::switchover::Switchover;
+use crate::time::Instant;
+use crate::wire::appendix;
+use crate::wire::appendix::Mark;
+use crate::wire::places::{Places, own_groups};
+use core::hash::{Hash, Hasher};
 use serde::{Deserialize, Serialize};
 
-/// What a node says of its copy of one group's files.
+/// A node's report about its copy of one group's files.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
-#[cfg_attr(feature = "_record", derive(Serialize, Deserialize))]
-pub(super) struct Announced {
-    pub(super) replica: Replica,
-    /// It gives the group away although the others lack some of its files: its copy stands in
-    /// nobody's way.
-    pub(super) yields: bool,
+#[cfg_attr(feature = "_record", derive(serde::Serialize, serde::Deserialize))]
+struct ReplicaReport {
+    replica: Replica,
+    /// It gives the group away although the others lack files, so its copy bars no node.
+    yields: bool,
     /// It has lost against a better copy: where two have diverged, it loses again.
-    pub(super) conceded: bool,
-    /// It asks for the group, whatever files it lacks.
-    pub(super) forces: bool,
+    conceded: bool,
+    /// It asks for the group even if it lacks files.
+    forces: bool,
     /// It copies files before a switchover.
-    pub(super) copying: bool,
+    copying: bool,
     /// Its release compares what diverged copies have written.
-    pub(super) weighs: bool,
+    weighs: bool,
     /// Counts the switchovers that it has called off.
-    pub(super) refusals: u8,
+    refusals: u8,
 }
 
 /// The same in a frame.
@@ -46,33 +52,33 @@ struct ReplicaEntry {
 
 /// All copies of one group's files.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
-#[cfg_attr(feature = "_record", derive(Serialize, Deserialize))]
-pub(super) struct Copies {
-    /// What each node has said last, this one included. `None`: it does not copy the group's files,
-    /// or its release says nothing of them.
-    pub(super) of: [Option<Announced>; VOTERS_MAX],
-    /// Nodes that have a copy whose entry has not had its turn yet.
-    pub(super) awaited: NodeSet,
+#[cfg_attr(feature = "_record", derive(serde::Serialize, serde::Deserialize))]
+struct Copies {
+    /// The last report of each node, including this one. `None`: it has no copy, or its release
+    /// reports none.
+    of: [Option<ReplicaReport>; VOTERS_MAX],
+    /// Nodes that have a copy whose entry has not arrived yet.
+    awaited: NodeSet,
     /// Nodes on which the group must not start, since the last turn.
-    pub(super) barred: NodeSet,
+    barred: NodeSet,
     /// Since when another node has owned the group, too.
-    pub(super) rival_since: Option<Instant>,
-    pub(super) switchover: Switchover,
+    rival_since: Option<Instant>,
+    switchover: Switchover,
 }
 
-/// The table.
+/// The copies of all groups.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
-#[cfg_attr(feature = "_record", derive(Serialize, Deserialize))]
-pub(super) struct Replicas {
-    /// The groups of which this node has a copy. Nothing is kept of the others.
-    pub(super) used: GroupSet,
-    pub(super) groups: [Copies; GROUPS_MAX],
+#[cfg_attr(feature = "_record", derive(serde::Serialize, serde::Deserialize))]
+pub(crate) struct Replicas {
+    /// The groups of which this node has a copy. Other groups are not tracked.
+    used: GroupSet,
+    groups: [Copies; GROUPS_MAX],
 }
 
-impl Announced {
+impl ReplicaReport {
     /// The flags, in the order of their bits.
     fn flags(&mut self) -> [&mut bool; 12] {
-        let Announced { replica, yields, conceded, forces, copying, weighs, .. } = self;
+        let ReplicaReport { replica, yields, conceded, forces, copying, weighs, .. } = self;
         let Replica {
             provisional, last_owner, replicated, follows, sure, waits, conflicts, ..
         } = replica;
@@ -105,10 +111,10 @@ impl Announced {
         }
     }
 
-    fn of(entry: &ReplicaEntry) -> Announced {
+    fn of(entry: &ReplicaEntry) -> ReplicaReport {
         let ReplicaEntry { integrity, generation, decisions, refusals, .. } = *entry;
         let replica = Replica { integrity, generation, decisions, ..Replica::default() };
-        let mut announced = Announced { replica, refusals, ..Announced::default() };
+        let mut announced = ReplicaReport { replica, refusals, ..ReplicaReport::default() };
         for (bit, flag) in announced.flags().into_iter().enumerate() {
             *flag = entry.flags >> bit & 1 != 0;
         }
@@ -116,88 +122,78 @@ impl Announced {
     }
 }
 
-/// Our group for each place in the body of another node's frame.
-pub(super) type Places = [Option<GroupId>; GROUPS_MAX];
-
-/// Translates a set of places in a peer's body into this node's groups.
-pub(super) fn own_groups(places: &Places, theirs: u32) -> GroupSet {
-    if theirs == 0 {
-        return GroupSet::EMPTY;
-    }
-    let listed = places.iter().enumerate().filter(|(place, _)| theirs >> place & 1 != 0);
-    listed.filter_map(|(_, id)| *id).fold(GroupSet::EMPTY, GroupSet::with)
-}
-
-impl Cluster {
-    pub(super) fn copies(&self, id: GroupId) -> &Copies {
-        &self.replicas.groups[id.index()]
+impl Replicas {
+    /// The groups of which this node has a copy.
+    pub(crate) fn replicated(&self) -> GroupSet {
+        self.used
     }
 
-    pub(super) fn copies_mut(&mut self, id: GroupId) -> &mut Copies {
-        &mut self.replicas.groups[id.index()]
+    fn copies(&self, id: GroupId) -> &Copies {
+        &self.groups[id.index()]
     }
 
-    /// What `node` has said last of its copy.
-    pub(super) fn announced(&self, id: GroupId, node: NodeId) -> Option<&Announced> {
+    fn copies_mut(&mut self, id: GroupId) -> &mut Copies {
+        &mut self.groups[id.index()]
+    }
+
+    fn announced(&self, id: GroupId, node: NodeId) -> Option<&ReplicaReport> {
         self.copies(id).of[node.index()].as_ref()
     }
 
-    /// Changes what this node says of its copy, if it has one. The others hear news at once.
-    pub(super) fn announce_copy(&mut self, id: GroupId, change: impl FnOnce(&mut Announced)) {
-        if let Some(own) = &mut self.replicas.groups[id.index()].of[self.config.me.index()] {
+    /// Changes this node's report, if it has a copy. A change is sent at once.
+    fn announce_copy(
+        &mut self,
+        cx: &GroupContext<'_>,
+        id: GroupId,
+        change: impl FnOnce(&mut ReplicaReport),
+        fx: &mut Effects,
+    ) {
+        if let Some(own) = &mut self.groups[id.index()].of[cx.config.me.index()] {
             let before = *own;
             change(own);
-            self.outbox.urgent |= before != *own;
+            fx.send_if(before != *own);
         }
     }
 
-    /// Takes over what is known of this node's copy. What the core has found out itself stays.
-    pub(super) fn take_replica(&mut self, id: GroupId, replica: Replica) {
-        if id.index() >= self.config.groups.len() {
+    /// Takes the state of this node's copy. The flags that the core has set remain.
+    pub(crate) fn set_replica(
+        &mut self,
+        cx: &GroupContext<'_>,
+        id: GroupId,
+        replica: Replica,
+        fx: &mut Effects,
+    ) {
+        if id.index() >= cx.config.groups.len() {
             return;
         }
-        self.replicas.used.set(id, true);
-        let owned = self.config.others().any(|node| self.is_running_at(id, node));
-        let steady = owned || self.groups[id.index()].is_up();
-        let own = &mut self.replicas.groups[id.index()].of[self.config.me.index()];
+        self.used.set(id, true);
+        let owned = cx.config.others().any(|node| cx.is_running_at(id, node));
+        let steady = owned || cx.groups.get(id).is_up();
+        let own = &mut self.groups[id.index()].of[cx.config.me.index()];
         let own = own.get_or_insert_default();
         own.weighs = true;
         let before = own.replica;
         let (sure, replicated) =
             (before.sure | replica.sure, before.replicated | replica.replicated);
         own.replica = Replica { sure, replicated, ..replica };
-        // While the group runs, a busy site's every write is no reason for a frame of its own.
+        // While the group runs, a new generation alone can wait for the next heartbeat.
         let written = Replica { generation: replica.generation, ..before };
-        self.outbox.urgent |= own.replica != if steady { written } else { before };
+        fx.send_if(own.replica != if steady { written } else { before });
     }
 
-    /// Where the groups of `body` are in our list. To be called before it is aligned.
-    pub(super) fn places(&self, body: &Body) -> Places {
-        let ours = |place: usize| {
-            let name = body.groups.get(place)?.name;
-            self.config.names().position(|own| own == name).and_then(GroupId::new)
-        };
-        core::array::from_fn(ours)
-    }
-
-    /// Takes over what the newest frame of a node says of its copies. `renewed`: it is the first
-    /// one of another incarnation.
-    pub(super) fn learn_replicas(
+    /// Reads the section of a peer's newest frame. `renewed`: it is from a new incarnation. Returns
+    /// the groups whose switchover the peer has refused.
+    pub(crate) fn read_section(
         &mut self,
-        header: &Header,
+        node: NodeId,
         (places, rest): (&Places, &[u8]),
         renewed: bool,
-    ) {
-        let node = header.node;
-        let peer = &self.peers[node.index()];
-        if peer.incarnation != Some(header.incarnation) || peer.sequence != header.sequence {
-            return;
-        }
+    ) -> GroupSet {
+        let mut refused = GroupSet::EMPTY;
         let section = appendix::read(Mark::Replicas, rest).unwrap_or_default();
         let (listed, mut entries) = postcard::take_from_bytes::<u32>(section).unwrap_or_default();
-        let theirs = places.iter().enumerate().filter(|(place, _)| listed >> place & 1 != 0);
-        let listed = theirs.filter_map(|(_, id)| *id).fold(GroupSet::EMPTY, GroupSet::with);
-        for id in self.replicas.used.iter() {
+        let listed = own_groups(places, listed);
+        for id in self.used.iter() {
             let copies = self.copies_mut(id);
             if renewed || !listed.contains(id) {
                 copies.of[node.index()] = None;
@@ -208,29 +204,34 @@ impl Cluster {
         while let Ok((entry, more)) = postcard::take_from_bytes::<ReplicaEntry>(entries) {
             entries = more;
             let id = places.get(usize::from(entry.place)).copied().flatten();
-            let Some(id) = id.filter(|id| self.replicas.used.contains(*id)) else { continue };
+            let Some(id) = id.filter(|id| self.used.contains(*id)) else { continue };
             let copies = self.copies_mut(id);
-            let before = copies.of[node.index()].replace(Announced::of(&entry));
+            let before = copies.of[node.index()].replace(ReplicaReport::of(&entry));
             copies.awaited.set(node, false);
             if before.is_some_and(|before| before.refusals != entry.refusals) {
-                // Our request was answered with no.
-                self.groups[id.index()].placement.order = None;
+                refused.set(id, true);
             }
         }
+        refused
     }
 
-    /// Writes this node's section into `out`; its length.
-    pub(super) fn write_replicas(&self, out: &mut [u8]) -> usize {
-        let used = self.replicas.used;
+    /// Writes the section into `out`, and returns its length.
+    pub(crate) fn write_section(
+        &self,
+        cx: &GroupContext<'_>,
+        out: &mut [u8],
+        frames_sent: u64,
+    ) -> usize {
+        let used = self.used;
         let count = used.iter().count() as u64; // lossless: a small table
-        let Some(first) = self.counters.sent.checked_rem(count) else { return 0 };
+        let Some(first) = frames_sent.checked_rem(count) else { return 0 };
         let first = usize::try_from(first).unwrap_or_default();
         appendix::write(Mark::Replicas, out, |out| {
             let Ok(mut len) = postcard::to_slice(&used.0, out).map(|written| written.len()) else {
                 return 0;
             };
             for id in used.iter().skip(first).chain(used.iter().take(first)) {
-                let entry = self.announced(id, self.config.me).map(|own| own.entry(id));
+                let entry = self.announced(id, cx.config.me).map(|own| own.entry(id));
                 let written = entry.zip(out.get_mut(len..)).and_then(|(entry, place)| {
                     postcard::to_slice(&entry, place).ok().map(|written| written.len())
                 });
@@ -240,4 +241,11 @@ impl Cluster {
             len
         })
     }
+
+    pub(crate) fn identify(&self, hasher: &mut impl Hasher) {
+        self.used.iter().for_each(|id| self.copies(id).hash(hasher));
+    }
 }
+
+#[cfg(test)]
+mod tests;

@@ -2,8 +2,8 @@
 //!
 //! Each consists of a one-byte mark, a two-byte length (little endian) and the content. Readers
 //! skip unknown marks, and releases without sections ignore them all.
-use super::outline::Tail;
-use super::witness::power::SwitchRequest;
+use crate::wire::outline::Tail;
+use crate::witness::power::SwitchRequest;
 
 /// The length of a section's header.
 const HEAD: usize = 3;
@@ -11,7 +11,7 @@ const HEAD: usize = 3;
 /// The type of a section. The values differ from the first byte of any relay request or tail.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[repr(u8)]
-pub(super) enum Mark {
+pub(crate) enum Mark {
     /// The state of the sender's copies of the groups' files.
     Replicas = 0xd2,
     /// Requests to mark replicated disks as outdated, and their answers.
@@ -37,7 +37,7 @@ impl Mark {
 
 /// Writes a section and returns its length. `fill` writes the content and returns the content's
 /// length. A section that is empty or does not fit is omitted.
-pub(super) fn write(mark: Mark, out: &mut [u8], fill: impl FnOnce(&mut [u8]) -> usize) -> usize {
+pub(crate) fn write(mark: Mark, out: &mut [u8], fill: impl FnOnce(&mut [u8]) -> usize) -> usize {
     let Some((head, content)) = out.split_first_chunk_mut::<HEAD>() else { return 0 };
     let len = fill(content);
     let Some([low, high]) = u16::try_from(len).ok().filter(|len| *len > 0).map(u16::to_le_bytes)
@@ -49,13 +49,13 @@ pub(super) fn write(mark: Mark, out: &mut [u8], fill: impl FnOnce(&mut [u8]) -> 
 }
 
 /// Finds a section's content in `rest`, the bytes after a node's body.
-pub(super) fn read(mark: Mark, rest: &[u8]) -> Option<&[u8]> {
+pub(crate) fn read(mark: Mark, rest: &[u8]) -> Option<&[u8]> {
     let rest = postcard::take_from_bytes::<SwitchRequest>(rest).map_or(rest, |(_, after)| after);
     find(mark, Tail::split(rest).map_or(rest, |(_, after)| after))
 }
 
 /// Finds a section's content in a sequence of sections.
-pub(super) fn find(mark: Mark, mut sections: &[u8]) -> Option<&[u8]> {
+pub(crate) fn find(mark: Mark, mut sections: &[u8]) -> Option<&[u8]> {
     loop {
         let (found, content, next) = split(sections)?;
         if found == mark.byte() {
@@ -67,7 +67,7 @@ pub(super) fn find(mark: Mark, mut sections: &[u8]) -> Option<&[u8]> {
 
 /// Whether `bytes` are whole sections and nothing else.
 #[cfg(feature = "_record")]
-pub(super) fn is_sections(mut bytes: &[u8]) -> bool {
+pub(crate) fn is_sections(mut bytes: &[u8]) -> bool {
     while let Some((_, _, next)) = split(bytes) {
         bytes = next;
     }

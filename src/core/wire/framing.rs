@@ -6,7 +6,7 @@
 //! separates a frame from any noise before it.
 //!
 //! The input is untrusted, and never causes a panic.
-use super::limits::FRAME_MAX;
+use crate::limits::FRAME_MAX;
 use cobs::{CobsEncoder, DecodeResult, DecoderState};
 use crc::{CRC_32_ISCSI, Crc, Table};
 

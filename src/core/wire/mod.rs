@@ -11,10 +11,18 @@
 //!
 //! The sequence number is also the send time. So a sender can compute the age of an echo without
 //! keeping a table of sent frames.
-use super::id::{GroupId, Incarnation, LinkSet, NodeId, Term};
-use super::io::Phase;
-use super::limits::{FRAME_MAX, GROUPS_MAX, VOTERS_MAX};
-use super::witness::health::{Health, HealthAndRest};
+pub(crate) mod appendix;
+pub mod framing;
+pub(crate) mod freshness;
+pub mod outline;
+pub(crate) mod places;
+pub mod seal;
+pub(crate) mod vote_key;
+
+use crate::id::{GroupId, Incarnation, LinkSet, NodeId, Term};
+use crate::io::Phase;
+use crate::limits::{FRAME_MAX, GROUPS_MAX, VOTERS_MAX};
+use crate::witness::health::{Health, HealthAndRest};
 use heapless::Vec;
 use serde::{Deserialize, Serialize};
 
@@ -210,7 +218,7 @@ pub struct GroupPart {
 
 impl GroupPart {
     /// The placeholder for a group that the sender does not list.
-    pub(super) const NONE: GroupPart = GroupPart {
+    pub(crate) const NONE: GroupPart = GroupPart {
         name: NameHash(0),
         phase: Phase::Unknown,
         flags: GroupFlags(0),
@@ -287,7 +295,7 @@ pub enum GrantPart {
 
 impl GrantPart {
     /// The shortest form of a grant in a body that has `heard`.
-    pub(super) fn of(
+    pub(crate) fn of(
         node: NodeId,
         incarnation: Incarnation,
         sequence: u64,
@@ -342,7 +350,7 @@ impl Body {
     ///
     /// # Errors
     /// As for [`decode`](Self::decode). The contents of `self` are then unspecified.
-    pub(super) fn read<'a>(&mut self, bytes: &'a [u8]) -> Result<&'a [u8], DecodeError> {
+    pub(crate) fn read<'a>(&mut self, bytes: &'a [u8]) -> Result<&'a [u8], DecodeError> {
         let mut from = Source::from_bytes(bytes);
         let read = self.read_fields(&mut from).and_then(|()| from.finalize());
         read.map_err(|_| DecodeError::Body)

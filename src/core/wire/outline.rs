@@ -3,16 +3,16 @@
 //! Every frame carries a digest of the cluster-wide configuration. While the digests differ, an
 //! *outline* of the sender's configuration follows the body. It has the timeouts, the node names,
 //! and each group's possible owners and resources. Releases without outlines ignore it.
-use super::limits::{GROUPS_MAX, VOTERS_MAX};
-use super::wire::NameHash;
-use super::witness::power::SwitchRequest;
+use crate::limits::{GROUPS_MAX, VOTERS_MAX};
+use crate::wire::NameHash;
+use crate::witness::power::SwitchRequest;
 use heapless::Vec;
 use serde::{Deserialize, Serialize};
 
 /// The first byte of a tail. It differs from that of a relay request, which is a voter number.
 const MARK: u8 = 0xd1;
 /// The maximum number of group outlines per frame. A longer list takes several frames.
-pub(super) const GROUPS_TOLD: usize = 6;
+pub(crate) const GROUPS_TOLD: usize = 6;
 /// The maximum number of a group's resources that are listed individually.
 const FEW: usize = 8;
 
@@ -145,14 +145,14 @@ impl Tail<'_> {
     }
 
     /// Decodes the tail at the start of `bytes`, and also returns the remaining bytes.
-    pub(super) fn split(bytes: &[u8]) -> Option<(Tail<'_>, &[u8])> {
+    pub(crate) fn split(bytes: &[u8]) -> Option<(Tail<'_>, &[u8])> {
         let (mark, tail) = bytes.split_first()?;
         (*mark == MARK).then(|| postcard::take_from_bytes(tail).ok()).flatten()
     }
 
     /// Encodes the tail and returns its length. If it does not fit, the text is dropped, then the
     /// groups, and finally the whole tail, so that the heartbeat can always be sent.
-    pub(super) fn encode(&self, out: &mut [u8]) -> usize {
+    pub(crate) fn encode(&self, out: &mut [u8]) -> usize {
         let Some((mark, buffer)) = out.split_first_mut() else { return 0 };
         *mark = MARK;
         let try_encode = |tail: &Tail<'_>, buffer: &mut [u8]| {

@@ -18,9 +18,9 @@
 //!   two bodies. A forgery needs both frames, and a receiver that has accepted neither.
 //!
 //! The key rotation tests check in random scenarios that nonces are unique.
-use super::outline::Tail;
-use super::wire::{BODY_MAX, Body, FRAME_MIN, FrameBuf, HEADER_LEN, Header, NameHash, SEAL_LEN};
-use super::witness::power::SwitchRequest;
+use crate::wire::outline::Tail;
+use crate::wire::{BODY_MAX, Body, FRAME_MIN, FrameBuf, HEADER_LEN, Header, NameHash, SEAL_LEN};
+use crate::witness::power::SwitchRequest;
 use chacha20poly1305::aead::AeadInOut;
 use chacha20poly1305::{KeyInit, Tag, XChaCha20Poly1305, XNonce};
 use heapless::Vec;
@@ -85,7 +85,7 @@ impl Keys {
         Some(key)
     }
 
-    pub(super) fn cipher(&self, number: u8) -> Option<&XChaCha20Poly1305> {
+    pub(crate) fn cipher(&self, number: u8) -> Option<&XChaCha20Poly1305> {
         self.accepted.iter().find(|key| key.0 == number).map(|key| &key.1)
     }
 
@@ -149,7 +149,7 @@ impl Keys {
 
     /// The numbers of the accepted keys.
     #[cfg(feature = "_record")]
-    pub(super) fn numbers(&self) -> impl Iterator<Item = u8> + '_ {
+    pub(crate) fn numbers(&self) -> impl Iterator<Item = u8> + '_ {
         self.accepted.iter().map(|key| key.0)
     }
 
@@ -167,13 +167,13 @@ impl Keys {
     }
 }
 
-pub(super) fn cipher(key: &[u8; 32]) -> XChaCha20Poly1305 {
+pub(crate) fn cipher(key: &[u8; 32]) -> XChaCha20Poly1305 {
     XChaCha20Poly1305::new(&(*key).into())
 }
 
 /// Encrypts the `len` bytes at [`HEADER_LEN`] in `out`, and adds the header and the seal. Returns
 /// the frame's length.
-pub(super) fn close(
+pub(crate) fn close(
     cipher: &XChaCha20Poly1305,
     header: &Header,
     len: usize,
@@ -189,7 +189,7 @@ pub(super) fn close(
 }
 
 /// Authenticates `frame`, decrypts it into `out`, and returns the plaintext.
-pub(super) fn open<'a>(
+pub(crate) fn open<'a>(
     cipher: &XChaCha20Poly1305,
     header: &Header,
     frame: &[u8],
@@ -201,7 +201,7 @@ pub(super) fn open<'a>(
 }
 
 /// Like [`open`], but decrypts in place.
-pub(super) fn open_in_place<'a>(
+pub(crate) fn open_in_place<'a>(
     cipher: &XChaCha20Poly1305,
     header: &Header,
     frame: &'a mut [u8],
@@ -225,9 +225,9 @@ fn nonce(header: &Header) -> XNonce {
 
 #[cfg(test)]
 mod tests {
-    use super::super::id::{Incarnation, NodeId};
-    use super::super::limits::FRAME_MAX;
     use super::*;
+    use crate::id::{Incarnation, NodeId};
+    use crate::limits::FRAME_MAX;
 
     fn header(sequence: u64) -> Header {
         let node = NodeId::new(1).unwrap();

@@ -5,25 +5,30 @@
 //! machine and the flight recorder therefore see ordinary frames, and the witness needs no special
 //! code.
 //!
-//! [`Keys::vote_key`]: super::seal::Keys::vote_key
-use super::cluster::Cluster;
-use super::config::Config;
-use super::id::{LinkSet, NodeId, Term};
-use super::io::Phase;
-use super::limits::FRAME_MAX;
-use super::seal;
-use super::wire::{
-    Body, FrameBuf, GrantPart, GroupFlags, GroupPart, HEADER_LEN, Header, Heard, NodeFlags,
+//! [`Keys::vote_key`]: crate::seal::Keys::vote_key
+use crate::config::Config;
+use crate::id::{Incarnation, LinkSet, NodeId, Term};
+use crate::io::Phase;
+use crate::limits::FRAME_MAX;
+use crate::wire::{
+    Body, FrameBuf, GrantPart, GroupFlags, GroupPart, HEADER_LEN, Header, Heard, NodeFlags, seal,
 };
 use chacha20poly1305::XChaCha20Poly1305;
 
 /// Higher terms from a witness are ignored, so that it cannot exhaust them (rule 12).
 const TERM_MAX: u32 = u32::MAX / 2;
 
-impl Cluster {
-    /// Re-encrypts one of this node's frames with the vote key of `witness`, without the extensions
-    /// after its body.
-    pub fn seal_for_witness<'a>(
+/// The translator for one node's frames.
+pub(crate) struct VoteKeyFilter<'a> {
+    pub(crate) config: &'a Config,
+    pub(crate) incarnation: Incarnation,
+    /// The sequence number of the node's last frame.
+    pub(crate) sent: u64,
+}
+
+impl VoteKeyFilter<'_> {
+    /// Re-encrypts an outgoing frame's body with the vote key.
+    pub(crate) fn seal_for_witness<'a>(
         &self,
         witness: NodeId,
         frame: &[u8],
@@ -36,12 +41,8 @@ impl Cluster {
         out.get(..len)
     }
 
-    /// Turns the first `len` bytes of `frame`, received on the link to `witness`, into the bytes of
-    /// an [`Input::Frame`](super::io::Input::Frame). Returns their length, or `None` to discard
-    /// them. Anything that the vote key does not decrypt stays as it is.
-    ///
-    /// The result must not leave this process: the witness chose its nonce.
-    pub fn admit_from_witness(
+    /// Re-encrypts an incoming frame's votes with the cluster's key, in place.
+    pub(crate) fn admit_from_witness(
         &self,
         witness: NodeId,
         frame: &mut FrameBuf,
@@ -72,8 +73,8 @@ impl Cluster {
     /// A new body with only the votes, terms and echoes of `body`. `None` if it refers to a frame
     /// that we have not sent: that would restart this node, or extend its lease.
     fn votes_of(&self, body: &Body) -> Option<Body> {
-        let own = self.own.incarnation;
-        let unsent = |incarnation, sequence| incarnation == own && sequence > self.outbox.sent;
+        let own = self.incarnation;
+        let unsent = |incarnation, sequence| incarnation == own && sequence > self.sent;
         let flags = NodeFlags::default().with_witness(true).with_ready(true);
         let mut votes = Body { count: body.count, flags, voters: body.voters, ..Body::default() };
         for heard in &body.heard {

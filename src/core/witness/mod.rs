@@ -51,11 +51,11 @@ mod view;
 pub use hand_over::HandedVotes;
 pub use view::WitnessedNode;
 
-use super::id::{Incarnation, LinkId, LinkSet, NodeId};
-use super::limits::FRAME_MAX;
-use super::seal;
-use super::time::Instant;
-use super::wire::{FrameBuf, Header, NameHash};
+use crate::id::{Incarnation, LinkId, LinkSet, NodeId};
+use crate::limits::FRAME_MAX;
+use crate::seal;
+use crate::time::Instant;
+use crate::wire::{FrameBuf, Header, NameHash};
 use body::Reader;
 use chacha20poly1305::XChaCha20Poly1305;
 use health::Health;

@@ -1,15 +1,13 @@
-//! Statistics of the paths to a peer: loss, round trip, jitter, and how long it is silent between
-//! two heartbeats.
+//! Statistics of the links to a peer: loss, round trip, jitter, and the gaps between heartbeats.
 //!
-//! Bounded, without heap and without floats, like the rest of the core; but kept by whoever drives
-//! it: [`Cluster::received`](super::Cluster::received) tells what each frame has shown, and
-//! [`PeerQuality::heard`] counts it. Nothing is decided by any of this.
-use super::cluster::Cluster;
-use super::id::{Incarnation, LinkId, NodeId};
-use super::limits::LINKS_MAX;
-use super::peer::{Judge, Taken};
-use super::time::{Duration, Instant};
-use super::wire::{Header, Heard};
+//! They affect no decision, and the caller keeps them: it passes each result of
+//! [`Cluster::received`](crate::Cluster::received) to [`PeerQuality::heard`].
+use crate::id::{Incarnation, LinkId, NodeId};
+use crate::limits::LINKS_MAX;
+use crate::peers::peer::FreshnessCheck;
+use crate::time::{Duration, Instant};
+use crate::wire::freshness::Freshness;
+use crate::wire::{Header, Heard};
 
 /// Buckets of a [`Histogram`].
 pub const BUCKETS: usize = 240;
@@ -19,56 +17,48 @@ const SUBS: u64 = 1 << SUB_BITS;
 /// From here on everything is in the last bucket: 71 minutes.
 const CLAMP: u64 = (1 << 32) - 1;
 
-/// A silence of so long is an outage: no time that one could wait would bridge it.
+/// A silence of this length is an outage, which no setting of `dead` would bridge.
 pub const OUTAGE: Duration = Duration::from_millis(30_000);
 /// Half of the window over which loss and the longest round trip are shown.
 const HALF_WINDOW: Duration = Duration::from_millis(30_000);
 
-/// What one authentic frame of a peer has shown.
+/// The measurements of one authentic frame.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Reception {
-    /// Whose it is.
+    /// The sender.
     pub node: NodeId,
     /// Its incarnation.
     pub incarnation: Incarnation,
-    /// Where it came.
+    /// The link on which it arrived.
     pub link: LinkId,
     /// Its sender's clock when it was sent, in microseconds.
     pub sequence: u64,
     /// Its number among its sender's frames, modulo 2^16.
     pub count: u16,
-    /// The silence that it ended, over all links, as the failure detector saw it; `None`: a second
-    /// copy, overtaken, by somebody who does not hear us, or the first of its incarnation.
+    /// The silence on all links before it. `None` for a duplicate, a reordered frame, a deaf
+    /// sender, or the first frame of an incarnation.
     pub gap: Option<Duration>,
     /// How old the echo in it is; `None`: older than `dead`.
     pub echo: Option<Duration>,
-    /// The echo's way there and back, without the peer's thinking time.
+    /// The round trip, without the time that the echo spent in the peer.
     pub rtt: Option<Duration>,
 }
 
-impl Cluster {
-    /// What the frame of the last [`Input::Frame`](super::io::Input::Frame) has shown, once; `None`
-    /// if it was worth nothing.
-    pub fn received(&mut self) -> Option<Reception> {
-        self.reception.take()
-    }
-}
-
 impl Reception {
-    /// `echo`: what the frame says of us. `before`: its count, and the silence until it came.
+    /// `echo`: the frame's echo of this node. `before`: its count, and the silence before it.
     pub(super) fn of(
-        judge: &Judge,
+        check: &FreshnessCheck,
         header: &Header,
         link: LinkId,
         echo: Option<Heard>,
         before: (u16, Option<Duration>),
-        taken: Taken,
+        freshness: Freshness,
     ) -> Option<Reception> {
-        if !matches!(taken, Taken::Fresh(_) | Taken::Deaf | Taken::Doubled) {
+        if !matches!(freshness, Freshness::Fresh(_) | Freshness::Deaf | Freshness::Doubled) {
             return None;
         }
-        let age = |heard: &Heard| judge.now.since(Instant::from_micros(heard.sequence));
-        let echo = echo.filter(|heard| age(heard) <= judge.dead);
+        let age = |heard: &Heard| check.now.since(Instant::from_micros(heard.sequence));
+        let echo = echo.filter(|heard| age(heard) <= check.dead);
         let (count, silence) = before;
         Some(Reception {
             node: header.node,
@@ -76,7 +66,7 @@ impl Reception {
             link,
             sequence: header.sequence,
             count,
-            gap: silence.filter(|_| taken == Taken::Fresh(false)),
+            gap: silence.filter(|_| freshness == Freshness::Fresh(false)),
             echo: echo.as_ref().map(age),
             rtt: echo.map(|heard| age(&heard) - Duration::from_micros(heard.age)),
         })
@@ -99,8 +89,8 @@ impl Default for Histogram {
 }
 
 impl Histogram {
-    /// Counts a span; its bucket. When a bucket is full all counts are halved, and the sum with
-    /// them: shares and rates stay what they were.
+    /// Counts a span, and returns its bucket. When a bucket is full, all counts and the sum are
+    /// halved, which keeps the proportions.
     pub fn record(&mut self, span: Duration) -> usize {
         let bucket = Self::bucket(span);
         if self.count(bucket) == u32::MAX {
@@ -115,14 +105,14 @@ impl Histogram {
         bucket
     }
 
-    /// Takes over what an earlier one has counted in `bucket`.
+    /// Restores the count of `bucket`.
     pub fn restore(&mut self, bucket: usize, count: u32) {
         if let Some(place) = self.counts.get_mut(bucket) {
             *place = count;
         }
     }
 
-    /// Takes over an earlier one's sum in microseconds, and its longest span.
+    /// Restores the sum in microseconds, and the longest span.
     pub fn restore_sums(&mut self, sum: u64, longest: Duration) {
         (self.sum, self.longest) = (sum, longest);
     }
@@ -177,7 +167,7 @@ impl Histogram {
 pub struct Loss {
     /// Sent, by the sender's count.
     pub sent: u64,
-    /// Not come, or not yet.
+    /// Not received so far.
     pub lost: u64,
 }
 
@@ -232,7 +222,7 @@ pub struct PathQuality {
     gaps: Histogram,
 }
 
-/// What is known of a path, for people.
+/// The statistics of one link, for display.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct LinkQuality {
     /// Time since its last frame.
@@ -260,7 +250,7 @@ impl PathQuality {
         &mut self.gaps
     }
 
-    /// Goes on from `count`: what was lost before nobody knows.
+    /// Restarts the loss count at frame `count`.
     fn restart(&mut self, count: u64) {
         (self.newest, self.came, self.transit) = (count, 1, None);
     }
@@ -315,7 +305,7 @@ impl PathQuality {
             self.newest = count;
             return;
         }
-        // Overtaken, or doubled on its way.
+        // Reordered or duplicated.
         let age = self.newest - count;
         if age < 64 && self.came >> age & 1 == 0 {
             self.came |= 1 << age;
@@ -324,10 +314,10 @@ impl PathQuality {
         }
     }
 
-    fn look(&self, now: Instant, count: u64, every: u64) -> LinkQuality {
+    fn summary(&self, now: Instant, count: u64, every: u64) -> LinkQuality {
         let [present, last] = self.halves;
         let old = now.since(self.began) >= HALF_WINDOW.times(2);
-        // Sent since, as other links tell; the last one may still be on its way.
+        // Other links show how many were sent since. The last one may still be in transit.
         let behind = count.saturating_sub(self.newest);
         let behind = behind.checked_div(every).unwrap_or(behind).saturating_sub(1);
         let behind = if self.heard.is_some() { behind } else { 0 };
@@ -374,7 +364,7 @@ impl PeerQuality {
     pub fn heard(&mut self, now: Instant, frame: &Reception, every: u8) -> Counted {
         let every = u64::from(every.max(1));
         let same = self.incarnation.replace(frame.incarnation) == Some(frame.incarnation);
-        // After a long silence nobody knows how often the count has come round.
+        // After a long silence the counter may have wrapped any number of times.
         if !same || now.since(self.heard) >= OUTAGE {
             self.count = u64::from(frame.count) + (1 << 32);
             for path in &mut self.paths {
@@ -382,7 +372,7 @@ impl PeerQuality {
             }
         }
         self.heard = now;
-        // The nearest number that ends so.
+        // The nearest count with these low 16 bits.
         let low = (self.count & 0xffff) as u16; // cast: masked
         let step = i64::from(frame.count.wrapping_sub(low).cast_signed());
         let count = self.count.saturating_add_signed(step);
@@ -399,9 +389,9 @@ impl PeerQuality {
         counted
     }
 
-    /// What is known of a link, for people. `every`: it carries every n-th heartbeat.
+    /// The statistics of a link. `every`: it carries every n-th heartbeat.
     pub fn link(&self, link: LinkId, now: Instant, every: u8) -> LinkQuality {
-        self.paths[link.index()].look(now, self.count, u64::from(every.max(1)))
+        self.paths[link.index()].summary(now, self.count, u64::from(every.max(1)))
     }
 
     /// The silences over all links, as the failure detector saw them.
@@ -429,7 +419,7 @@ impl PeerQuality {
         self.outages
     }
 
-    /// Takes over an earlier count of outages.
+    /// Restores the count of outages.
     pub fn restore_outages(&mut self, outages: u32) {
         self.outages = outages;
     }

@@ -78,7 +78,7 @@ fn loss_is_counted_by_the_senders_numbers_over_the_wrap() {
 }
 
 #[test]
-fn what_was_overtaken_is_not_lost_and_what_is_doubled_is_not_found() {
+fn reordered_frames_are_not_lost_and_duplicates_count_once() {
     let mut peer = PeerQuality::default();
     for count in [1, 2, 4, 3, 3, 4, 6] {
         peer.heard(at(count * MS), &frame(count, count), 1);
@@ -137,7 +137,7 @@ fn an_outage_is_counted_apart() {
 }
 
 #[test]
-fn jitter_is_none_on_a_steady_way_and_grows_to_what_it_is() {
+fn jitter_is_zero_on_a_steady_link_and_converges_otherwise() {
     let mut peer = PeerQuality::default();
     talk(&mut peer, 1..200, |_| true);
     let quality = peer.link(link(0), at(0), 1);
@@ -171,7 +171,7 @@ fn the_round_trip_is_smoothed_and_its_peak_is_forgotten_after_a_minute() {
 
 proptest! {
     #[test]
-    fn whatever_comes_is_no_panic_and_no_more_is_lost_than_was_sent(
+    fn no_input_panics_or_loses_more_than_was_sent(
         frames in proptest::collection::vec(
             (any::<u64>(), any::<u16>(), any::<u64>(), 0..3u64, 0..LINKS_MAX, any::<u8>()), 0..200),
     ) {

@@ -44,7 +44,7 @@ impl Scene {
             let (mut header, mut body) =
                 (Header { sequence: self.now + 9, ..header }, body.clone());
             for heard in &mut body.heard {
-                heard.sequence = self.nodes[heard.node.index()].as_ref().unwrap().outbox.sent;
+                heard.sequence = self.nodes[heard.node.index()].as_ref().unwrap().last_sequence();
             }
             forge(&mut header, &mut body);
             let len = keys.seal(&header, &body, &mut frame).unwrap();
@@ -54,7 +54,7 @@ impl Scene {
                 io::Event::NodeDead(who, _) | io::Event::Twins(who) => *who != pico(),
                 other => matches!(other, io::Event::Clone(_) | io::Event::Namesake(_)),
             };
-            let has_terms = |node: &Cluster| node.groups[0].term.count < u32::MAX;
+            let has_terms = |node: &Cluster| node.highest_term(Default::default()).count < u32::MAX;
             (self.runs, self.starts.len()) == ([true, false], 1)
                 && !self.events.iter().any(alarm)
                 && self.nodes.iter().flatten().all(has_terms)

@@ -1,9 +1,5 @@
-//! The section of a frame about load balancing. The core only carries it; no decision reads it.
-use super::appendix::{self, Mark};
-use super::cluster::Cluster;
-use super::id::{GroupId, NodeId};
-use super::io::NodeState;
-use super::limits::VOTERS_MAX;
+//! The note that a load balancer shares with its peers.
+use crate::id::GroupId;
 use serde::{Deserialize, Serialize};
 
 /// What a node's load balancer shares with its peers. Unused entries are 0.
@@ -40,31 +36,5 @@ impl BalanceNote {
         let mut bytes = word.to_le_bytes();
         bytes[group.index() % 8] = count.saturating_add(1);
         *word = u64::from_le_bytes(bytes);
-    }
-}
-
-/// The latest note of each node, including this one.
-pub(super) type BalanceNotes = [Option<BalanceNote>; VOTERS_MAX];
-
-impl Cluster {
-    /// A peer's state, and the last note that it sent.
-    pub fn balance_of(&self, node: NodeId) -> (NodeState, Option<BalanceNote>) {
-        let note = self.balance[node.index()].filter(|_| node != self.config.me);
-        (self.peers[node.index()].told, note)
-    }
-
-    /// Writes this node's section into `out`, and returns its length.
-    pub(super) fn write_balance(&self, out: &mut [u8]) -> usize {
-        let Some(note) = &self.balance[self.config.me.index()] else { return 0 };
-        let fill = |out: &mut [u8]| postcard::to_slice(note, out).map_or(0, |bytes| bytes.len());
-        appendix::write(Mark::Balance, out, fill)
-    }
-
-    /// Reads the section from the bytes after the body of a peer's newest frame.
-    pub(super) fn learn_balance(&mut self, node: NodeId, rest: &[u8]) {
-        if self.balance[self.config.me.index()].is_some() {
-            let section = appendix::read(Mark::Balance, rest);
-            self.balance[node.index()] = section.and_then(|it| postcard::from_bytes(it).ok());
-        }
     }
 }

@@ -1,11 +1,13 @@
 //! Tests of key rotation.
-use super::*;
 use crate::config::{Config, Identity, Settings};
-use crate::id::Incarnation;
-use crate::io::{Command, Event, Input, NodeState, Output, Refusal, Stranger};
+use crate::id::{Incarnation, LinkId, LinkSet, NodeId};
+use crate::io::{Command, Event, Input, NodeState, Output, Refusal, Reply, Stranger};
 use crate::limits::{FRAME_MAX, GROUPS_MAX};
-use crate::test_settings;
+use crate::sending::key_trial::LASTS;
+use crate::time::{Duration, Instant};
+use crate::wire::seal::Keys;
 use crate::wire::{Body, Header};
+use crate::{Cluster, test_settings};
 use proptest::prelude::*;
 use std::collections::BTreeSet;
 use std::prelude::v1::*;
@@ -109,7 +111,7 @@ fn order(cluster: &mut Cluster, now: u64, command: Command) -> Reply {
 }
 
 #[test]
-fn a_trial_tells_who_has_the_key_itself_and_costs_nobody_a_heartbeat() {
+fn a_trial_finds_the_peers_with_the_same_key_without_losing_a_heartbeat() {
     // Of the same number, but another key.
     let other = Keys::new(1, &[(1, [2; 32]), (2, [99; 32])]).unwrap();
     for (second, opened) in [(keys(1, &[1, 2]), true), (keys(1, &[1]), false), (other, false)] {
@@ -138,7 +140,7 @@ fn a_test_of_a_link_is_answered_and_never_taken_for_the_node() {
         let echo = crate::wire::Heard {
             node: node(0),
             incarnation: us,
-            sequence: pair[0].outbox.sent,
+            sequence: pair[0].last_sequence(),
             age: 0,
             links: LinkSet(1),
         };
@@ -157,10 +159,10 @@ fn a_test_of_a_link_is_answered_and_never_taken_for_the_node() {
     let text = keys(1, &[1]).open(&header, &frames[0], &mut clear).unwrap().to_vec();
     let heard = Body::decode(&text).unwrap().heard;
     assert!(heard.iter().any(|it| it.incarnation == Incarnation(4711) && it.sequence == 5));
-    assert_eq!(pair[0].peers[1].incarnation, Some(Incarnation(78)), "{events:?}");
+    assert_eq!(pair[0].cx().peers.get(node(1)).incarnation, Some(Incarnation(78)), "{events:?}");
     // The same without the flag is a daemon that started anew.
     pair[0].handle(at, Input::Frame { link: LINK, bytes: &newcomer });
-    assert_eq!(pair[0].peers[1].incarnation, Some(Incarnation(4711)));
+    assert_eq!(pair[0].cx().peers.get(node(1)).incarnation, Some(Incarnation(4711)));
 }
 
 #[test]
@@ -199,7 +201,7 @@ fn a_rotation_is_heard_and_loses_nothing() {
 }
 
 #[test]
-fn our_key_under_another_name_is_told_and_a_stranger_is_not() {
+fn another_cluster_name_is_reported_only_with_our_key() {
     for (key, voters_known) in [(1, true), (1, false), (5, false)] {
         let ours = born(0, 7, keys(1, &[1]), 1, 1_000_000);
         let numbers = if key == 1 { [1] } else { [key] };
@@ -229,7 +231,7 @@ fn our_key_under_another_name_is_told_and_a_stranger_is_not() {
 }
 
 #[test]
-fn a_busy_neighbour_is_nothing_while_the_peer_is_there() {
+fn another_cluster_is_ignored_while_the_peer_is_alive() {
     let (mut pair, now) = met(keys(1, &[1]), keys(1, &[1]));
     let mut neighbour = born(1, 9, keys(1, &[1]), 4711, now);
     neighbour.handle(Instant::from_micros(now + 1), Input::Tick);

@@ -1,0 +1,186 @@
+//! The beginning, cause and end of outages, and the events about them.
+use crate::effects::Effects;
+use crate::groups::context::GroupContext;
+use crate::health::{Beginning, Downtime, HealthEntry, HealthMonitor, Reported};
+use crate::id::{GroupId, NodeId};
+use crate::io::health::{HealthChange, HealthReason, HealthState};
+use crate::io::{Event, Phase};
+use crate::time::Duration;
+
+impl HealthMonitor {
+    pub(super) fn note_serving(
+        &mut self,
+        cx: &GroupContext<'_>,
+        id: GroupId,
+        owner: NodeId,
+        fx: &mut Effects,
+    ) {
+        let now = cx.now;
+        let claim = cx.peers.get(owner).group(id).claim;
+        let claimed =
+            claim.map(|claim| Beginning::before(now, Duration::from_micros(claim.behind)));
+        let entry = &mut self.table.groups[id.index()];
+        let heard = entry.heard.take().filter(|downtime| downtime.ended.is_some());
+        let mut outage = entry.outage();
+        if entry.state != HealthState::Serving || entry.served_by != Some(owner) {
+            // The local checks passed throughout such an outage, so they cannot date its end.
+            let cut = matches!(
+                entry.reason.map(HealthReason::for_frames),
+                Some(HealthReason::Unreachable | HealthReason::CutOff | HealthReason::Tracking)
+            );
+            entry.changed = match outage {
+                Some(_) if cut => Beginning::at(now),
+                _ if owner == cx.config.me => Beginning::at(entry.local.since.min(now)),
+                Some(_) => Beginning::at(now),
+                None => claimed.unwrap_or(Beginning::at(now)),
+            };
+        }
+        if let Some(outage) = &mut outage {
+            *outage = heard.unwrap_or(*outage);
+            let ended = now - entry.changed.max(outage.since).until(now);
+            entry.changed = Beginning::at(*outage.ended.get_or_insert(ended));
+            entry.downtime = Some(*outage);
+        }
+        (entry.state, entry.reason, entry.served_by) = (HealthState::Serving, None, Some(owner));
+        let lasted = outage.and_then(|it| Some(it.since.until(it.ended?)));
+        let change = HealthChange::Serving(owner, entry.changed.until(now), lasted);
+        self.report_health(id, Reported::Serving(owner), change, fx);
+    }
+
+    /// The group is not serving, or this node cannot know.
+    pub(super) fn note_fault(
+        &mut self,
+        cx: &GroupContext<'_>,
+        id: GroupId,
+        fault: Option<HealthReason>,
+        owner: Option<NodeId>,
+        fx: &mut Effects,
+    ) {
+        let state = fault.map_or(HealthState::Down, HealthReason::state);
+        let entry = &self.table.groups[id.index()];
+        let outage = match fault {
+            // This node no longer serves it, whether or not another one does.
+            Some(HealthReason::CutOff) if entry.served_by == Some(cx.config.me) => {
+                let own =
+                    self.own_fault(cx, id).map(|cause| self.new_outage(cx, id, Some(cause), None));
+                entry.outage().or(own)
+            }
+            // The others remember a failure that this daemon has lost with its restart.
+            Some(HealthReason::Unchecked) => {
+                let fails = |it: &Downtime| it.cause.state() == HealthState::Failing;
+                entry.outage().or(entry.heard.filter(|it| it.ended.is_none() && fails(it)))
+            }
+            _ if state == HealthState::Unknown => entry.outage(),
+            _ => Some(self.outage_with(cx, id, fault, owner)),
+        };
+        let entry = &mut self.table.groups[id.index()];
+        let is_first = entry.changed == Beginning::default();
+        if core::mem::replace(&mut entry.state, state) != state || is_first {
+            entry.changed = Beginning::at(cx.now);
+        }
+        (entry.downtime, entry.heard) = (outage, None);
+        entry.reason = fault.or(outage.map(|outage| outage.cause));
+        if fault == Some(HealthReason::CutOff) {
+            self.report_health(id, Reported::Unknown, HealthChange::Unknown, fx);
+        } else if let Some(outage) = outage.filter(|_| state != HealthState::Unknown) {
+            let Downtime { cause, since, .. } = outage;
+            let (planned, by_hand) = (cause.is_planned(), cause == HealthReason::ByHand);
+            // A node that is already starting the group is not the one that has lost it.
+            let owner = owner.filter(|_| fault == Some(cause) || !cause.is_of_last_owner());
+            let change = HealthChange::Outage(cause, since.until(cx.now), owner);
+            self.report_health(id, Reported::Outage { planned, by_hand }, change, fx);
+        }
+    }
+
+    /// The continuing or new outage, merged with the peers' reports.
+    fn outage_with(
+        &self,
+        cx: &GroupContext<'_>,
+        id: GroupId,
+        fault: Option<HealthReason>,
+        owner: Option<NodeId>,
+    ) -> Downtime {
+        let entry = &self.table.groups[id.index()];
+        // A node that runs it knows best, unless its daemon has just started.
+        let knows = cx.groups.get(id).phase == Phase::Running && entry.served_by.is_some();
+        let heard = entry.heard.filter(|heard| heard.ended.is_none() && !knows);
+        let mut outage =
+            entry.outage().or(heard).unwrap_or_else(|| self.new_outage(cx, id, fault, owner));
+        let by_hand = cx.groups.is_stopped_by_hand(id);
+        if by_hand != (outage.cause == HealthReason::ByHand) {
+            // How long it was stopped on purpose says nothing of its next start.
+            let cause = if by_hand { HealthReason::ByHand } else { HealthReason::Starting };
+            return Downtime { since: Beginning::at(cx.now), cause, ended: None };
+        }
+        if let Some(heard) = heard.filter(|heard| (heard.cause == HealthReason::ByHand) == by_hand)
+        {
+            outage.since = outage.since.min(heard.since);
+            let weight = |cause: HealthReason| (!cause.is_planned(), cause != HealthReason::Boot);
+            let decides = entry.heard_from == self.knows_cause(cx, id);
+            if (weight(heard.cause), decides) > (weight(outage.cause), false) {
+                outage.cause = heard.cause;
+            }
+        }
+        outage.cause = fault.filter(|it| !it.is_planned() && !by_hand).unwrap_or(outage.cause);
+        outage
+    }
+
+    /// The node whose view counts if the causes differ: the last owner, or else the first present
+    /// node.
+    fn knows_cause(&self, cx: &GroupContext<'_>, id: GroupId) -> NodeId {
+        let there = self.table.heard.with(cx.config.me);
+        let last = Some(cx.groups.get(id).term.node).filter(|node| there.contains(*node));
+        last.or(there.iter().next()).unwrap_or(cx.config.me)
+    }
+
+    /// An outage that this node is the first to notice.
+    fn new_outage(
+        &self,
+        cx: &GroupContext<'_>,
+        id: GroupId,
+        fault: Option<HealthReason>,
+        owner: Option<NodeId>,
+    ) -> Downtime {
+        let HealthEntry { served_by, local, .. } = self.table.groups[id.index()];
+        let dead = |node: &NodeId| {
+            let heard = self.table.heard.contains(*node) || cx.peers.get(*node).left;
+            *node != cx.config.me && !heard
+        };
+        let served_since = cx.now - self.table.groups[id.index()].changed.until(cx.now);
+        let (since, cause) = match served_by {
+            Some(node) if dead(&node) => {
+                (cx.now - cx.peers.silence(node), HealthReason::OwnerDead(node))
+            }
+            None if fault.is_none_or(|fault| fault == HealthReason::Starting) => {
+                (cx.now, HealthReason::Boot)
+            }
+            _ if owner == Some(cx.config.me) && fault == Some(HealthReason::Tracking) => {
+                (self.tracking[id.index()].1.max(served_since).min(cx.now), HealthReason::Tracking)
+            }
+            _ if owner == Some(cx.config.me) && fault == Some(HealthReason::Unreachable) => {
+                let since = self.isolated_since(cx).unwrap_or(cx.now);
+                (since.max(served_since), HealthReason::Unreachable)
+            }
+            _ if fault == Some(HealthReason::Outside) => {
+                (self.outside_failure_since(cx, id, served_since), HealthReason::Outside)
+            }
+            _ if owner == Some(cx.config.me) && fault == local.fault => {
+                (local.since.min(cx.now), fault.unwrap_or(HealthReason::Switchover))
+            }
+            _ => (cx.now, fault.unwrap_or(HealthReason::Switchover)),
+        };
+        Downtime { since: Beginning::at(since), cause, ended: None }
+    }
+
+    fn report_health(
+        &mut self,
+        id: GroupId,
+        reported: Reported,
+        change: HealthChange,
+        fx: &mut Effects,
+    ) {
+        if core::mem::replace(&mut self.table.groups[id.index()].reported, reported) != reported {
+            fx.emit(Event::Health(id, change));
+        }
+    }
+}

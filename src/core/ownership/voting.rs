@@ -1,0 +1,81 @@
+//! The choice between competing claims, including this node's own.
+use crate::groups::context::group_context;
+use crate::id::{GroupId, NodeId};
+use crate::io::Phase;
+use crate::mutation::{Mutation, on};
+use crate::ownership::OwnershipRules;
+use crate::wire::{ClaimPart, Header};
+
+impl OwnershipRules<'_> {
+    /// Gives, renews or frees our votes according to a peer's newest frame.
+    pub(crate) fn vote(&mut self, header: &Header) {
+        for id in self.config.group_ids() {
+            let theirs = *self.cx().peers.get(header.node).group(id);
+            self.groups.note_peer(id, header.node, &theirs);
+            match theirs.claim {
+                Some(claim) => self.answer_claim(id, header.node, claim, theirs.phase),
+                None if theirs.phase == Phase::Stopped => {
+                    self.quorum.free_vote(&group_context!(self), id, header, self.fx)
+                }
+                None => {}
+            }
+        }
+    }
+
+    fn answer_claim(&mut self, id: GroupId, node: NodeId, claim: ClaimPart, phase: Phase) {
+        if let Some(grant) = self.quorum.prepare_grant(&group_context!(self), id, node, claim)
+            && self.make_way_for(id, node, phase)
+        {
+            self.quorum.give_vote(&group_context!(self), id, grant, phase, self.fx);
+        }
+    }
+
+    /// Under `majority`: gives our vote, once it is free, to a claim that had to wait for it, ours
+    /// or another node's.
+    pub(super) fn give_freed_vote(&mut self, id: GroupId) {
+        let group = self.groups.get(id);
+        let bound = self.quorum.is_vote_bound(&self.cx(), id);
+        if bound && !(on(Mutation::OwnVoteTwice) && group.claim.is_some()) {
+            return;
+        }
+        if group.claim.is_some() {
+            return self.quorum.vote_for_self(&group_context!(self), id, self.fx);
+        }
+        let claims = |node: NodeId| {
+            let peer = self.cx().peers.get(node);
+            let part = peer.group(id);
+            let claim = part.claim.filter(|_| self.cx().peers.is_sending(node))?;
+            // First a node that owns the group already, then the best placed one.
+            let rank = self.placement.ranking(&self.cx(), id).rank(node);
+            Some(((part.phase == Phase::Stopped, rank), node, claim, part.phase))
+        };
+        let best = self.config.others().filter_map(claims).min_by_key(|known| known.0);
+        if let Some((_, node, claim, phase)) = best {
+            self.answer_claim(id, node, claim, phase);
+        }
+    }
+
+    /// Whether this node leaves the group to `node`. It withdraws its own claim if it has started
+    /// nothing, and `node` runs the group or ranks higher.
+    fn make_way_for(&mut self, id: GroupId, node: NodeId, phase: Phase) -> bool {
+        let group = self.groups.get(id);
+        if !self.config.rule.votes_expire() && group.phase != Phase::Stopped {
+            // Without leases, nothing would stop the resources that may still run here.
+            return false;
+        }
+        if group.claim.is_some() {
+            if group.phase != Phase::Stopped || !self.yields_to(id, node, phase) {
+                return false;
+            }
+            self.withdraw(id);
+        }
+        true
+    }
+
+    fn yields_to(&self, id: GroupId, node: NodeId, phase: Phase) -> bool {
+        if phase != Phase::Stopped {
+            return true;
+        }
+        self.placement.ranking(&self.cx(), id).above(self.config.me).any(|better| better == node)
+    }
+}
