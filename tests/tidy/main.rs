@@ -44,11 +44,21 @@ fn check(source: &Source) -> Complaints {
         check_functions(source, &mut complaints);
         check_leftovers(source, &mut complaints);
         check_unsafe(source, &mut complaints);
+        check_imports(source, &mut complaints);
     }
     if source.layer() == Some("core") {
         check_core(source, &mut complaints);
     }
     complaints
+}
+
+fn check_imports(source: &Source, complaints: &mut Complaints) {
+    for (index, line) in Source::lines(&source.code).iter().enumerate() {
+        if line.contains("super::super") {
+            let (path, number) = (&source.path, index + 1);
+            complaints.push(format!("{path}:{number}: super::super: start the path with `crate`"));
+        }
+    }
 }
 
 fn check_lines(source: &Source, complaints: &mut Complaints) {

@@ -158,3 +158,9 @@ fn readmes_have_the_same_sections() {
     assert_eq!(check_readmes(Some(english), None).len(), 1);
     assert_eq!(check_readmes(None, Some(english)).len(), 1);
 }
+
+#[test]
+fn distant_modules_are_imported_through_crate() {
+    assert_found("src/a.rs", "\nuse super::super::b;", &[(2, "`crate`")]);
+    assert_found("src/a.rs", "use super::b; use crate::c; // super::super", &[]);
+}
