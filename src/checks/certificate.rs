@@ -1,16 +1,16 @@
 //! The expiry of certificates: of one in a file, and of the one that an `https` server shows.
 use super::answer::{CheckLimit, CheckVerdict};
-use super::http::HttpTarget;
-use super::program::CheckProcess;
-use super::{connect, curl};
+use super::curl;
+use super::url::HttpTarget;
 use jiff::civil::DateTime;
 use latido_platform::thread::lock;
 use latido_platform::user::User;
 use std::collections::BTreeMap;
+use std::ops::RangeInclusive;
 use std::sync::Mutex;
 use std::time::{Duration, Instant};
 
-/// A server's certificate is read again after this time, and whenever the verdict changes.
+/// `curl` reads a server's certificate again after this time, and whenever the verdict changes.
 const READ_EVERY: Duration = Duration::from_secs(600);
 /// A server that no check has asked for so long is forgotten.
 const FORGET: Duration = Duration::from_secs(2 * 86_400);
@@ -24,6 +24,17 @@ const VERSION: u8 = 0xa0;
 /// What was last read for each address.
 static READ: Mutex<BTreeMap<String, CertificateReading>> = Mutex::new(BTreeMap::new());
 
+/// What a request has revealed about the server's certificate.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum ServerCertificate {
+    NotSeen,
+    /// Its expiry, in seconds since 1970.
+    #[cfg(feature = "tls")]
+    Expires(i64),
+    /// `curl` made the request, so reading it takes another connection.
+    BehindCurl,
+}
+
 #[derive(Clone, Copy)]
 struct CertificateReading {
     at: Instant,
@@ -33,7 +44,12 @@ struct CertificateReading {
 
 /// The `notAfter` of an X.509 certificate (RFC 5280, section 4.1), in seconds since 1970. `None`:
 /// this is no certificate.
-pub fn certificate_expiry(mut der: &[u8]) -> Option<i64> {
+pub fn certificate_expiry(der: &[u8]) -> Option<i64> {
+    Some(*validity(der)?.end())
+}
+
+/// From `notBefore` to `notAfter`, in seconds since 1970.
+pub(super) fn validity(mut der: &[u8]) -> Option<RangeInclusive<i64>> {
     let mut signed = take(&mut take(&mut der, SEQUENCE)?, SEQUENCE)?;
     // Version 1 does not name itself. The serial number, the algorithm and the issuer follow.
     take(&mut signed, VERSION);
@@ -41,8 +57,7 @@ pub fn certificate_expiry(mut der: &[u8]) -> Option<i64> {
         take(&mut signed, tag)?;
     }
     let mut validity = take(&mut signed, SEQUENCE)?;
-    take_time(&mut validity)?;
-    take_time(&mut validity)
+    Some(take_time(&mut validity)?..=take_time(&mut validity)?)
 }
 
 /// Takes the next value off if it has this tag, and returns its content.
@@ -74,7 +89,13 @@ fn take_time(bytes: &mut &[u8]) -> Option<i64> {
     seconds(year, number(month)?, number(day)?, time)
 }
 
-fn seconds(year: i16, month: i8, day: i8, [hour, minute, second]: [i8; 3]) -> Option<i64> {
+/// A time in UTC as seconds since 1970.
+pub(super) fn seconds(
+    year: i16,
+    month: i8,
+    day: i8,
+    [hour, minute, second]: [i8; 3],
+) -> Option<i64> {
     let time = DateTime::new(year, month, day, hour, minute, second, 0).ok()?;
     Some(time.duration_since(DateTime::constant(1970, 1, 1, 0, 0, 0, 0)).as_secs())
 }
@@ -84,6 +105,7 @@ fn seconds(year: i16, month: i8, day: i8, [hour, minute, second]: [i8; 3]) -> Op
 pub(super) fn of_server(
     url: &str,
     name: Option<&str>,
+    seen: ServerCertificate,
     verdict: CheckVerdict,
     user: Option<&User>,
     limit: CheckLimit,
@@ -94,38 +116,20 @@ pub(super) fn of_server(
     let known = lock(&READ).get(&key).copied();
     let before = known.and_then(|known| known.expires);
     let is_fresh = known.is_some_and(|it| it.verdict == verdict && it.at.elapsed() < READ_EVERY);
-    if is_fresh || verdict == CheckVerdict::NotAsked || limit.left().is_err() {
-        return before;
-    }
-    let expires = read(target.site, name, user, limit).or(before);
+    let is_due = !is_fresh && verdict != CheckVerdict::NotAsked && limit.left().is_ok();
+    let expires = match seen {
+        #[cfg(feature = "tls")]
+        ServerCertificate::Expires(at) => Some(at),
+        _ if !is_due => return before,
+        ServerCertificate::NotSeen => before,
+        ServerCertificate::BehindCurl => {
+            curl::read_expiry(target.site, name, user, limit).or(before)
+        }
+    };
     let mut all = lock(&READ);
     all.retain(|_, reading| reading.at.elapsed() < FORGET);
     all.insert(key, CertificateReading { at: Instant::now(), verdict, expires });
     expires
-}
-
-/// `curl` shows a certificate only if it accepts it, so this is a connection of its own that
-/// accepts any. Neither the login nor the path of the check goes over it.
-fn read(site: &str, name: Option<&str>, user: Option<&User>, limit: CheckLimit) -> Option<i64> {
-    let mut command = curl::command(&format!("https://{site}/"), name, limit).ok()?;
-    command.args(["--insecure", "--verbose", "--head", "--output", "/dev/null"]);
-    let mut output = connect::reader(CheckProcess::start(command, user, limit).ok()?);
-    let mut lines = std::iter::from_fn(|| connect::line(&mut output).ok().flatten());
-    lines.find_map(|line| expire_date(&String::from_utf8_lossy(&line)))
-}
-
-/// `*  expire date: Mar  7 11:00:00 2027 GMT`, or with GnuTLS `… Sun, 07 Mar 2027 11:00:00 GMT`.
-fn expire_date(line: &str) -> Option<i64> {
-    const MONTHS: &str = "Jan Feb Mar Apr May Jun Jul Aug Sep Oct Nov Dec";
-    let date = line.strip_prefix('*')?.trim_start().strip_prefix("expire date:")?;
-    let ([month, day, time, year, "GMT"] | [_, day, month, year, time, "GMT"]) =
-        date.split_whitespace().collect::<Vec<_>>()[..]
-    else {
-        return None;
-    };
-    let (month, _) = (1..).zip(MONTHS.split(' ')).find(|(_, name)| *name == month)?;
-    let time: Vec<i8> = time.split(':').map_while(|part| part.parse().ok()).collect();
-    seconds(year.parse().ok()?, month, day.parse().ok()?, time.try_into().ok()?)
 }
 
 #[cfg(test)]
@@ -170,20 +174,10 @@ mod tests {
         }
     }
 
-    #[test]
-    fn the_date_is_found_in_what_curl_prints() {
-        for (line, expected) in [
-            ("*  expire date: Mar  7 11:00:00 2027 GMT\n", Some(MARCH_2027)),
-            ("* \t expire date: Sun, 07 Mar 2027 11:00:00 GMT\n", Some(MARCH_2027)),
-            ("*  start date: Mar  7 11:00:00 2027 GMT\n", None),
-            ("< expire date: Mar  7 11:00:00 2027 GMT\n", None),
-        ] {
-            assert_eq!(expire_date(line), expected, "{line}");
-        }
-    }
-
     mod as_root {
         use super::*;
+        use crate::connect;
+        use crate::program::CheckProcess;
         use latido_config::{Check, Question};
         use std::io::BufRead;
         use std::process::Command;

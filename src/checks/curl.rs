@@ -1,19 +1,83 @@
-//! The command line of `curl`, which speaks TLS for the checks.
-use super::answer::{CheckError, CheckLimit};
+//! Requests through `curl`: all `https` checks of the small build, and otherwise only those that
+//! the built-in client cannot make.
+use super::answer::{CheckError, CheckLimit, not_asked};
+use super::certificate::{ServerCertificate, seconds};
 use super::connect;
-use super::http::HttpTarget;
+use super::http::HttpCheck;
+use super::program::CheckProcess;
+use super::redirect::HttpHop;
+use super::url::HttpTarget;
+use latido_messages::msg;
+use latido_platform::user::User;
+use latido_platform::user_program;
+use std::io::{self, Read};
 use std::net::{IpAddr, SocketAddr};
 use std::process::Command;
 
-/// Asks for `url` within the limit. `name` replaces its host in the `Host` header and for TLS.
+pub(super) fn is_installed() -> bool {
+    user_program::find("curl".as_ref(), &[]).is_some()
+}
+
+/// Sends one request, and returns the raw response or the error message of `curl`.
+pub(super) fn send(
+    page: HttpCheck<'_>,
+    hop: &HttpHop,
+    user: Option<&User>,
+    limit: CheckLimit,
+    certificate: &mut ServerCertificate,
+) -> Result<Box<dyn Read>, CheckError> {
+    if *certificate == ServerCertificate::NotSeen {
+        *certificate = ServerCertificate::BehindCurl;
+    }
+    let mut command = command(&hop.url, hop.name.as_deref(), limit)?;
+    command.args(["--show-error", "--include", "--raw"]);
+    if page.options.head {
+        command.arg("--head");
+    }
+    if !page.verify {
+        command.arg("--insecure");
+    }
+    match CheckProcess::start(command, user, limit) {
+        Ok(running) => Ok(Box::new(running)),
+        Err(error) if error.kind() == io::ErrorKind::NotFound => not_asked(msg!(answer_no_curl)),
+        Err(error) => not_asked(msg!(answer_cannot_run, program = "`curl`", error)),
+    }
+}
+
+/// `curl` shows a certificate only if it accepts it, so this is a connection of its own that
+/// accepts any. Neither the login nor the path of the check goes over it.
+pub(super) fn read_expiry(
+    site: &str,
+    name: Option<&str>,
+    user: Option<&User>,
+    limit: CheckLimit,
+) -> Option<i64> {
+    let mut command = command(&format!("https://{site}/"), name, limit).ok()?;
+    command.args(["--insecure", "--verbose", "--head", "--output", "/dev/null"]);
+    let mut output = connect::reader(CheckProcess::start(command, user, limit).ok()?);
+    let mut lines = std::iter::from_fn(|| connect::line(&mut output).ok().flatten());
+    lines.find_map(|line| expire_date(&String::from_utf8_lossy(&line)))
+}
+
+/// `*  expire date: Mar  7 11:00:00 2027 GMT`, or with GnuTLS `… Sun, 07 Mar 2027 11:00:00 GMT`.
+fn expire_date(line: &str) -> Option<i64> {
+    const MONTHS: &str = "Jan Feb Mar Apr May Jun Jul Aug Sep Oct Nov Dec";
+    let date = line.strip_prefix('*')?.trim_start().strip_prefix("expire date:")?;
+    let ([month, day, time, year, "GMT"] | [_, day, month, year, time, "GMT"]) =
+        date.split_whitespace().collect::<Vec<_>>()[..]
+    else {
+        return None;
+    };
+    let (month, _) = (1..).zip(MONTHS.split(' ')).find(|(_, name)| *name == month)?;
+    let time: Vec<i8> = time.split(':').map_while(|part| part.parse().ok()).collect();
+    seconds(year.parse().ok()?, month, day.parse().ok()?, time.try_into().ok()?)
+}
+
+/// The command line for `url`. `name` replaces its host in the `Host` header and for TLS.
 ///
 /// The name is looked up here: with a silent name server `curl` would run out of time just as with
 /// a silent web server, and the service would be restarted for it.
-pub(super) fn command(
-    url: &str,
-    name: Option<&str>,
-    limit: CheckLimit,
-) -> Result<Command, CheckError> {
+fn command(url: &str, name: Option<&str>, limit: CheckLimit) -> Result<Command, CheckError> {
     let mut command = Command::new("curl");
     // The first one: what somebody has in ~/.curlrc is not meant for this.
     command.args(["--disable", "--silent", "--http1.1"]);
@@ -46,6 +110,19 @@ fn needs_lookup(HttpTarget { host, site, .. }: &HttpTarget<'_>) -> bool {
 mod tests {
     use super::*;
     use std::time::Duration;
+
+    #[test]
+    fn the_date_is_found_in_what_curl_prints() {
+        const MARCH_2027: i64 = 1_804_417_200;
+        for (line, expected) in [
+            ("*  expire date: Mar  7 11:00:00 2027 GMT\n", Some(MARCH_2027)),
+            ("* \t expire date: Sun, 07 Mar 2027 11:00:00 GMT\n", Some(MARCH_2027)),
+            ("*  start date: Mar  7 11:00:00 2027 GMT\n", None),
+            ("< expire date: Mar  7 11:00:00 2027 GMT\n", None),
+        ] {
+            assert_eq!(expire_date(line), expected, "{line}");
+        }
+    }
 
     #[test]
     fn curl_is_given_the_addresses_of_a_name() {

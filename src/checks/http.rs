@@ -1,10 +1,12 @@
-//! HTTP checks. Plain HTTP is fetched directly; other URLs use the system's `curl`, because the
-//! build without the web companion supports these checks but has no TLS library.
+//! HTTP checks: one blocking HTTP/1.1 client over TCP, TLS or a pipe from `curl`.
+//!
+//! It does not use hyper, because the small build has neither that nor an asynchronous runtime.
 use super::answer::{CheckError, CheckLimit, CheckResult, bad, clean, not_asked, regex};
+use super::certificate::ServerCertificate;
 use super::connect::{self, TimedStream};
 use super::curl;
-use super::program::CheckProcess;
 use super::redirect::HttpHop;
+use super::url::HttpTarget;
 use latido_config::CheckOptions;
 use latido_messages::msg;
 use latido_platform::user::User;
@@ -43,8 +45,14 @@ struct ResponseHead {
     location: String,
 }
 
-/// Requests a page. `curl` runs as `user`.
-pub(super) fn ask(page: HttpCheck<'_>, user: Option<&User>, limit: CheckLimit) -> CheckResult {
+/// Requests a page. `curl` runs as `user`. `certificate` is set for the first server, not for
+/// the targets of redirects.
+pub(super) fn ask(
+    page: HttpCheck<'_>,
+    user: Option<&User>,
+    limit: CheckLimit,
+    certificate: &mut ServerCertificate,
+) -> CheckResult {
     let first = HttpHop { url: page.url.to_owned(), name: page.options.host.clone() };
     if let Some(name) = first.name.as_ref().filter(|name| !CheckOptions::is_host(name)) {
         return not_asked(msg!(answer_bad_option, key = "host", why = clean(name.as_bytes())));
@@ -52,7 +60,9 @@ pub(super) fn ask(page: HttpCheck<'_>, user: Option<&User>, limit: CheckLimit) -
     let (mut next, mut count) = (None, 0);
     loop {
         let hop = next.as_ref().unwrap_or(&first);
-        let mut answer = connect::reader(send(page, hop, user, limit)?);
+        let certificate =
+            if count == 0 { &mut *certificate } else { &mut ServerCertificate::NotSeen };
+        let mut answer = connect::reader(send(page, hop, user, limit, certificate)?);
         let head = head(&mut answer, limit)?;
         if !page.options.follow_redirects || !matches!(head.status, 301..=303 | 307 | 308) {
             return judge(page, head, &mut answer, limit);
@@ -79,66 +89,38 @@ fn send(
     hop: &HttpHop,
     user: Option<&User>,
     limit: CheckLimit,
+    certificate: &mut ServerCertificate,
 ) -> Result<Box<dyn Read>, CheckError> {
-    let Some(target) = HttpTarget::parse(&hop.url) else { return by_curl(page, hop, user, limit) };
-    let mut connection = TimedStream::open(target.host, target.port, limit)?;
+    let is_supported = |target: &HttpTarget<'_>| {
+        let knows_scheme = target.scheme == "http" || crate::HAS_TLS && target.scheme == "https";
+        target.is_plain() || knows_scheme && CheckOptions::is_host(target.site)
+    };
+    let Some(target) = HttpTarget::of_any(&hop.url).filter(is_supported) else {
+        return curl::send(page, hop, user, limit, certificate);
+    };
     let method = if page.options.head { "HEAD" } else { "GET" };
     let request = target.request(method, hop.name.as_deref());
+    // Not every resolver knows that these names mean loopback (RFC 6761, section 6.3).
+    let is_loopback = !target.is_plain() && target.host.ends_with(".localhost");
+    let host = if is_loopback { "localhost" } else { target.host };
+    let mut connection = TimedStream::open(host, target.port, limit)?;
+    #[cfg(feature = "tls")]
+    if target.scheme == "https" {
+        use crate::tls::{self, TlsFailure};
+        let site = hop.name.as_deref().unwrap_or(target.site);
+        return match tls::send(connection, site, page.verify, &request, certificate) {
+            Ok(response) => Ok(Box::new(response)),
+            Err(TlsFailure::Connection(error)) => Err(limit.judge(&error)),
+            // rustls lacks old ciphers and certificate formats. A server that works for its
+            // clients must not be restarted for that.
+            Err(TlsFailure::Handshake(_)) if curl::is_installed() => {
+                curl::send(page, hop, user, limit, certificate)
+            }
+            Err(TlsFailure::Handshake(error)) => Err(error),
+        };
+    }
     connection.write_all(request.as_bytes()).map_err(|it| limit.judge(&it))?;
     Ok(Box::new(connection))
-}
-
-/// A parsed URL.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) struct HttpTarget<'a> {
-    pub(super) scheme: &'a str,
-    /// `user:password@`, or empty.
-    pub(super) login: &'a str,
-    pub(super) host: &'a str,
-    pub(super) port: u16,
-    /// Host and port as written in the URL.
-    pub(super) site: &'a str,
-    pub(super) path: &'a str,
-}
-
-impl HttpTarget<'_> {
-    /// `None` unless the URL is plain HTTP without credentials, which would need much more code.
-    fn parse(url: &str) -> Option<HttpTarget<'_>> {
-        HttpTarget::of_any(url)
-            .filter(|it| url.is_ascii() && it.scheme == "http" && it.login.is_empty())
-    }
-
-    /// Parses any `http` or `https` URL.
-    pub(super) fn of_any(url: &str) -> Option<HttpTarget<'_>> {
-        let (scheme, rest) = url.split_once("://")?;
-        let rest = rest.split('#').next()?;
-        let (site, path) = rest.split_at(rest.find(['/', '?']).unwrap_or(rest.len()));
-        let (login, site) = site.split_at(site.rfind('@').map_or(0, |at| at + 1));
-        let (host, port) = match site.strip_prefix('[').and_then(|rest| rest.split_once(']')) {
-            Some((host, port)) => (host, port.strip_prefix(':')),
-            None => site.split_once(':').map_or((site, None), |(host, port)| (host, Some(port))),
-        };
-        let usual = if scheme == "https" { 443 } else { 80 };
-        let port = port.map_or(Some(usual), |port| port.parse().ok())?;
-        (!host.is_empty()).then_some(HttpTarget { scheme, login, host, port, site, path })
-    }
-
-    /// Its host with this port, as in a URL.
-    pub(super) fn with_port(&self, port: u16) -> String {
-        let host = self.host;
-        if host.contains(':') { format!("[{host}]:{port}") } else { format!("{host}:{port}") }
-    }
-
-    fn request(&self, method: &str, name: Option<&str>) -> String {
-        let root = if self.path.starts_with('/') { "" } else { "/" };
-        format!(
-            "{method} {root}{} HTTP/1.1\r\nHost: {}\r\nUser-Agent: latido/{}\r\nAccept: */*\r\n\
-             Connection: close\r\n\r\n",
-            self.path,
-            name.unwrap_or(self.site),
-            env!("CARGO_PKG_VERSION")
-        )
-    }
 }
 
 /// The length of a response body.
@@ -288,28 +270,6 @@ fn chunk(page: &mut impl BufRead) -> io::Result<u64> {
     u64::from_str_radix(size, 16).map_err(|_| io::ErrorKind::UnexpectedEof.into())
 }
 
-/// Fetches with `curl`, which passes the raw response through.
-fn by_curl(
-    page: HttpCheck<'_>,
-    hop: &HttpHop,
-    user: Option<&User>,
-    limit: CheckLimit,
-) -> Result<Box<dyn Read>, CheckError> {
-    let mut command = curl::command(&hop.url, hop.name.as_deref(), limit)?;
-    command.args(["--show-error", "--include", "--raw"]);
-    if page.options.head {
-        command.arg("--head");
-    }
-    if !page.verify {
-        command.arg("--insecure");
-    }
-    match CheckProcess::start(command, user, limit) {
-        Ok(running) => Ok(Box::new(running)),
-        Err(error) if error.kind() == io::ErrorKind::NotFound => not_asked(msg!(answer_no_curl)),
-        Err(error) => not_asked(msg!(answer_cannot_run, program = "`curl`", error)),
-    }
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -322,31 +282,13 @@ mod tests {
         let options = &CheckOptions::default();
         let page =
             HttpCheck { url: &url, status, contains, verify: true, may_redirect: true, options };
-        let answer = ask(page, None, CheckLimit::within(Duration::from_millis(300)));
-        (crate::mock::english(answer), mock.heard())
-    }
-
-    #[test]
-    fn an_address_is_taken_apart() {
-        let whole = HttpTarget::parse("http://[2001:db8::1]:8080/a?b#c");
-        let site = "[2001:db8::1]:8080";
-        let known = HttpTarget {
-            scheme: "http",
-            login: "",
-            host: "2001:db8::1",
-            port: 8080,
-            site,
-            path: "/a?b",
-        };
-        assert_eq!(whole, Some(known));
-        let short = HttpTarget::parse("http://web");
-        assert_eq!(
-            short,
-            Some(HttpTarget { host: "web", port: 80, site: "web", path: "", ..known })
+        let answer = ask(
+            page,
+            None,
+            CheckLimit::within(Duration::from_millis(300)),
+            &mut ServerCertificate::NotSeen,
         );
-        for other in ["https://web/", "http://me:secret@web/", "http://wéb/", "http://web:x/"] {
-            assert_eq!(HttpTarget::parse(other), None, "{other}");
-        }
+        (crate::mock::english(answer), mock.heard())
     }
 
     #[test]

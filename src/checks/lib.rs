@@ -22,7 +22,10 @@ mod program;
 mod redirect;
 mod rise_fall;
 mod tcp;
+#[cfg(feature = "tls")]
+mod tls;
 mod transport;
+mod url;
 mod warnings;
 
 pub use answer::{CheckError, CheckLimit, CheckOutcome, CheckResult, CheckVerdict, plain};
@@ -32,18 +35,35 @@ pub use dns::{Records, records};
 pub use echo::round_trip;
 pub use rise_fall::RiseFall;
 pub use transport::{Dialogue, converse, exchange};
+pub use url::basic_authorization;
 pub use warnings::{is_warning, note_warning, report_warnings};
 
+use certificate::ServerCertificate;
 use latido_config::{Check, CheckOptions, Protocol, Question};
 use latido_platform::user::User;
 use std::net::{IpAddr, Ipv4Addr};
 
 /// Where name servers listen.
 const DNS_PORT: u16 = 53;
+const HAS_TLS: bool = cfg!(feature = "tls");
+
+/// Whether `https` checks can run here: TLS is built in, or `curl` is installed.
+pub fn supports_https() -> bool {
+    HAS_TLS || curl::is_installed()
+}
 
 /// Asks once, and waits for the answer no longer than the check says. `user`: whom programs run as
 /// for which nobody is named; `None`: as this process does.
 pub fn ask(check: &Check, user: Option<&User>) -> CheckResult {
+    dispatch(check, user, &mut ServerCertificate::NotSeen)
+}
+
+/// Calls the module for this kind of check.
+fn dispatch(
+    check: &Check,
+    user: Option<&User>,
+    certificate: &mut ServerCertificate,
+) -> CheckResult {
     let limit = CheckLimit::within(check.timeout);
     let options = &check.options;
     match &check.question {
@@ -53,19 +73,10 @@ pub fn ask(check: &Check, user: Option<&User>) -> CheckResult {
         Question::Service { protocol: Protocol::Ntp, host, port } => ntp::ask(host, *port, limit),
         Question::Service { protocol, host, port } => greeting::ask(*protocol, host, *port, limit),
         Question::Http { url, status, contains, verify } => {
-            let contains = contains.as_deref();
-            http::ask(
-                http::HttpCheck {
-                    url,
-                    status: *status,
-                    contains,
-                    verify: *verify,
-                    may_redirect: true,
-                    options,
-                },
-                user,
-                limit,
-            )
+            let (status, contains, verify) = (*status, contains.as_deref(), *verify);
+            let page =
+                http::HttpCheck { url, status, contains, verify, may_redirect: true, options };
+            http::ask(page, user, limit, certificate)
         }
         Question::Icmp { host } => echo::ask(host, limit),
         Question::Process(name) => local::process(name, options.matches.as_deref()),
@@ -87,11 +98,12 @@ pub fn ask(check: &Check, user: Option<&User>) -> CheckResult {
 /// As [`ask`], with the response time and the expiry of the server's certificate.
 pub fn examine(check: &Check, user: Option<&User>) -> CheckOutcome {
     let limit = CheckLimit::within(check.timeout);
-    let mut outcome = CheckOutcome::timed(|| ask(check, user));
+    let mut seen = ServerCertificate::NotSeen;
+    let mut outcome = CheckOutcome::timed(|| dispatch(check, user, &mut seen));
     if let Question::Http { url, .. } = &check.question {
         let name = check.options.host.as_deref();
         outcome.certificate_expires =
-            certificate::of_server(url, name, outcome.verdict, user, limit);
+            certificate::of_server(url, name, seen, outcome.verdict, user, limit);
     }
     outcome
 }
@@ -120,5 +132,5 @@ pub fn ask_page(url: &str, contains: Option<&str>, limit: CheckLimit) -> CheckRe
     let options = &CheckOptions::default();
     let page =
         http::HttpCheck { url, status: None, contains, verify: true, may_redirect: false, options };
-    http::ask(page, None, limit)
+    http::ask(page, None, limit, &mut ServerCertificate::NotSeen)
 }

@@ -1,5 +1,5 @@
 //! The target of an HTTP redirect (RFC 9110, section 10.2.2).
-use super::http::HttpTarget;
+use super::url::HttpTarget;
 use latido_config::CheckOptions;
 
 /// One request of a check.

@@ -54,8 +54,7 @@ pub(super) fn missing(config: &NodeConfig) -> Vec<HostFinding> {
 
 /// Warns about checks of real servers that cannot run here.
 pub(super) fn of_real_servers(config: &NodeConfig) -> Vec<HostFinding> {
-    let path = std::env::var_os("PATH").unwrap_or_default();
-    let has_curl = std::env::split_paths(&path).any(|dir| dir.join("curl").is_file());
+    let supports_https = latido_checks::supports_https();
     let mut found: Vec<HostFinding> = Vec::new();
     for check in config.balance.checks() {
         let (word, why) = match &check.question {
@@ -63,7 +62,7 @@ pub(super) fn of_real_servers(config: &NodeConfig) -> Vec<HostFinding> {
                 command.first().map_or("", String::as_str),
                 server_check_obstacle(command, user.as_deref()),
             ),
-            Question::Http { url, .. } if !has_curl && url.starts_with("https:") => {
+            Question::Http { url, .. } if !supports_https && url.starts_with("https:") => {
                 ("https", Some(msg!(answer_no_curl)))
             }
             _ => continue,

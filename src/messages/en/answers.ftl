@@ -41,6 +41,11 @@ answer-redirect-invalid = { $said }: cannot follow the redirect to `{ $location 
 answer-endless-header = response header too long
 answer-not-http = not a web server: { $said }
 answer-no-curl = this check requires `curl`: run `apt install curl`
+answer-tls-failed = TLS handshake failed: { $why }; if that port does use TLS, but with old ciphers or
+    certificates, install `curl`
+answer-tls-untrusted = the certificate is not trusted; install its CA on this node, or set `verify = false`
+answer-tls-wrong-name = the certificate is not valid for { $host }; set `host` to a name in its subjectAltName
+answer-tls-no-authorities = no CA certificates found: run `apt install ca-certificates`
 answer-ntp-refuses = request refused: { $code }
 answer-ntp-no-time = server not synchronised
 answer-ntp-time = synchronised (stratum { $stratum })

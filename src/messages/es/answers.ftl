@@ -41,6 +41,11 @@ answer-redirect-invalid = { $said }: no se puede seguir la redirección a `{ $lo
 answer-endless-header = cabecera de respuesta demasiado larga
 answer-not-http = no es un servidor web: { $said }
 answer-no-curl = esta comprobación necesita `curl`, que falta: instálelo (`apt install curl`)
+answer-tls-failed = falló la negociación TLS: { $why }; si ese puerto usa TLS, pero con cifrados o
+    certificados antiguos, instale `curl`
+answer-tls-untrusted = el certificado no es de confianza; instale su CA en este nodo, o escriba `verify = false`
+answer-tls-wrong-name = el certificado no es válido para { $host }; ponga en `host` un nombre de su subjectAltName
+answer-tls-no-authorities = no se encuentran certificados de CA: ejecute `apt install ca-certificates`
 answer-ntp-refuses = petición rechazada: { $code }
 answer-ntp-no-time = servidor no sincronizado
 answer-ntp-time = sincronizado (estrato { $stratum })

@@ -131,8 +131,8 @@ servers = [{servers}
     assert!(text.starts_with("BAD       web/balance 10.77.0.1:2000  tcp 10.77.0.1:2000"), "{text}");
     let without_curl = ["env", "PATH=/nowhere", PROGRAM, "check", &option, &path];
     let (_, text) = pi.run(without_curl, SOON).expect("it ends");
-    for missing in ["/nowhere", "`curl`"] {
+    for (missing, is_needed) in [("/nowhere", true), ("`curl`", false)] {
         let warns = |line: &str| line.contains("cannot be checked") && line.contains(missing);
-        assert!(text.lines().any(warns), "{text}");
+        assert_eq!(text.lines().any(warns), is_needed, "{text}");
     }
 }

@@ -7,8 +7,8 @@ use std::collections::BTreeSet;
 use std::fs;
 use std::os::unix::fs::MetadataExt;
 
-/// Every companion, and every kind of program that one runs. No host has 10.77.0.77, so `curl`
-/// keeps running for a few seconds.
+/// Every companion, and every kind of program that one runs. A URL with an empty port is left to
+/// `curl`. No host has 10.77.0.77, so it keeps running for a few seconds.
 const EVERYTHING: &str = r#"
 [[group]]
 name = "web"
@@ -30,7 +30,7 @@ monitor = "{dir}/init.d/probe monitor ;;"
 [[watch]]
 name = "curl"
 interval = "1s"
-check = { http = "https://10.77.0.77/" }
+check = { http = "https://10.77.0.77:/" }
 [[uplink]]
 name = "lan"
 interface = "eth0"
