@@ -7,10 +7,12 @@
 //! needs are started. A separate thread supervises them, and nothing blocks on it.
 use super::uplinks::{UplinkRouting, ways_of};
 use crate::control::{CompanionReports, Defects};
+use crate::supervised::{RestartPolicy, SupervisedChild, own_command};
 use latido_api::companion::CHECK_USER;
 use latido_api::{Client, EXPIRING, Order, UNNAMED, UNSERVED, UNTOLD, watched};
 use latido_config::{NodeConfig, Question, format_duration};
 use latido_messages::{Message, msg};
+use latido_platform::backoff::Backoff;
 use latido_platform::output::ScriptOutput;
 use latido_platform::process::{Child, ChildExit, Launch, spawn_connected, wait_readable};
 use latido_platform::role::CompanionRole;
@@ -18,18 +20,16 @@ use latido_platform::thread;
 use latido_platform::user::User;
 use log::{Level, info, warn};
 use std::collections::BTreeSet;
-use std::os::unix::process::CommandExt;
 use std::path::{Path, PathBuf};
-use std::process::Command;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 const STACK: usize = 256 << 10;
 /// A companion sends a keepalive every second; after this much silence it counts as hung.
-const SILENT: Duration = Duration::from_secs(10);
-/// Delay before restarting a companion that died; it doubles each time.
-const FIRST_PAUSE: Duration = Duration::from_secs(1);
-const LONGEST_PAUSE: Duration = Duration::from_secs(60);
+const KEEPALIVE_TIMEOUT: Duration = Duration::from_secs(10);
+const PAUSES: Backoff = Backoff::millis(1_000, 60_000);
+const RESTART: RestartPolicy =
+    RestartPolicy { pause: |step| PAUSES.nth(step), first_step: 0, stable_after: SETTLED };
 /// Memory limit of the web companion in bytes, whatever untrusted clients send.
 const DESK_BYTES: u64 = 96 << 20;
 /// Resource limit numbers, whose type differs between C libraries.
@@ -43,9 +43,9 @@ const SETTLED: Duration = Duration::from_secs(60);
 /// monitor exits this way on a reset, and every companion does when its connection closes.
 const CLEAN_EXITS: u32 = 3;
 /// Retry interval for connecting to the control socket, which opens after this thread starts.
-const KNOCK: Duration = Duration::from_millis(50);
+const RECONNECT: Duration = Duration::from_millis(50);
 /// How long the socket may be unreachable before that is reported.
-const PATIENCE: Duration = Duration::from_secs(5);
+const CONNECT_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// How one kind of companion is started, and which requests it may send. It switches user by itself
 /// ([`latido_api::companion::Privileges`]).
@@ -160,8 +160,8 @@ pub(super) fn start(
     config: &NodeConfig,
     (runtime, desk): (&Path, PathBuf),
     node: &str,
-    (defects, told): (Defects, CompanionReports),
-    ways: Arc<UplinkRouting>,
+    (defects, reports): (Defects, CompanionReports),
+    routing: Arc<UplinkRouting>,
 ) -> std::io::Result<()> {
     let checks = users(config, node).into_iter().map(|user| Companion::new(&CHECKS, user, None));
     let monitor = watched::place(&desk);
@@ -172,7 +172,7 @@ pub(super) fn start(
         (config.monitor.is_wanted(), &MONITOR, Some(monitor)),
     ];
     let others = others.into_iter().filter(|(wanted, ..)| *wanted);
-    let others = others.map(|(_, spec, place)| Companion::new(spec, None, place));
+    let others = others.map(|(_, spec, state_dir)| Companion::new(spec, None, state_dir));
     let mut companions: Vec<Companion> = checks.chain(others).collect();
     if companions.is_empty() {
         return Ok(());
@@ -180,33 +180,33 @@ pub(super) fn start(
     let runtime: PathBuf = runtime.to_owned();
     thread::start("companions", STACK, move || {
         loop {
-            companions.iter_mut().for_each(|companion| companion.look_after(&runtime, &ways));
+            companions.iter_mut().for_each(|companion| companion.supervise(&runtime, &routing));
             let has_ended =
-                |spec| companions.iter().any(|one| one.is(spec) && one.process.is_none());
+                |spec| companions.iter().any(|one| one.is(spec) && !one.child.is_running());
             if has_ended(&SYNC) {
-                told.forget_sync_peers();
+                reports.forget_sync_peers();
             }
             if has_ended(&UPLINK) {
-                told.forget_uplinks();
+                reports.forget_uplinks();
             }
             if has_ended(&MONITOR) {
-                told.forget_watches();
+                reports.forget_watches();
             }
             for spec in SPECS {
                 let those = companions.iter().filter(|companion| companion.is(spec));
-                let wrong: Vec<&Message> = those.filter_map(|one| one.wrong.as_ref()).collect();
-                match wrong.is_empty() {
+                let defect: Vec<&Message> = those.filter_map(|one| one.defect.as_ref()).collect();
+                match defect.is_empty() {
                     true => defects.remove(spec.name),
-                    false => _ = defects.add(spec.name, Message::join(wrong, "; ")),
+                    false => _ = defects.add(spec.name, Message::join(defect, "; ")),
                 }
             }
             // After a restart, the web companion reports any defects that persist.
-            if !companions.iter().any(|one| one.is(&DESK) && one.process.is_some()) {
+            if !companions.iter().any(|one| one.is(&DESK) && one.child.is_running()) {
                 [UNTOLD, UNSERVED, UNNAMED, EXPIRING]
                     .iter()
                     .for_each(|defect| defects.remove(defect));
             }
-            let due = companions.iter().map(Companion::due).min().unwrap_or(LONGEST_PAUSE);
+            let due = companions.iter().map(Companion::due).min().unwrap_or(PAUSES.longest);
             let fds: Vec<_> = companions.iter().flat_map(Companion::fds).collect();
             wait_readable(&fds, Some(due));
         }
@@ -235,81 +235,73 @@ struct Companion {
     /// For checks: the user that its programs run as.
     user: Option<String>,
     /// The directory that it may write to.
-    place: Option<PathBuf>,
-    process: Option<CompanionProcess>,
-    /// Time of the next start.
-    next: Instant,
-    pause: Duration,
+    state_dir: Option<PathBuf>,
+    child: SupervisedChild,
+    /// Time of its last keepalive, or of its start.
+    last_keepalive: Instant,
     /// Exits with code 0 since it last ran for [`SETTLED`].
     clean_exits: u32,
     /// When the control socket became unreachable.
-    knocking: Option<Instant>,
+    unreachable_since: Option<Instant>,
     /// Why it is not running, and the consequences.
-    wrong: Option<Message>,
-}
-
-struct CompanionProcess {
-    child: Child,
-    output: ScriptOutput,
-    started: Instant,
-    /// Time of its last keepalive.
-    heard: Instant,
+    defect: Option<Message>,
 }
 
 impl Companion {
-    fn new(spec: &'static CompanionSpec, user: Option<String>, place: Option<PathBuf>) -> Self {
-        let (next, pause, clean_exits) = (Instant::now(), FIRST_PAUSE, 0);
-        let (process, knocking, wrong) = (None, None, None);
-        Companion { spec, user, place, process, next, pause, clean_exits, knocking, wrong }
+    fn new(spec: &'static CompanionSpec, user: Option<String>, state_dir: Option<PathBuf>) -> Self {
+        Companion {
+            spec,
+            user,
+            state_dir,
+            child: SupervisedChild::new(RESTART),
+            last_keepalive: Instant::now(),
+            clean_exits: 0,
+            unreachable_since: None,
+            defect: None,
+        }
     }
 
     fn is(&self, spec: &CompanionSpec) -> bool {
         self.spec.name == spec.name
     }
 
-    fn look_after(&mut self, runtime: &Path, ways: &UplinkRouting) {
-        let Some(process) = &mut self.process else {
-            if Instant::now() >= self.next {
-                self.start(runtime, ways);
-            }
-            return;
-        };
-        let silent = !process.listen();
-        if !silent {
-            self.wrong = None;
+    fn supervise(&mut self, runtime: &Path, routing: &UplinkRouting) {
+        if self.child.is_due() {
+            return self.start(runtime, routing);
         }
-        let end = process.child.ended();
-        if end.is_some() && self.spec.name == UPLINK.name && ways.ended() {
-            (self.process, self.next) = (None, Instant::now() + LONGEST_PAUSE);
-            return;
+        if self.child.read_output() {
+            (self.last_keepalive, self.defect) = (Instant::now(), None);
         }
         let command = self.spec.command;
-        let why = match end {
-            Some(ChildExit::Exited(0)) => None,
-            Some(ChildExit::Exited(code)) => {
-                let last = process.output.last();
-                let how = msg!(companion_exit_code, command, code);
-                Some(if last.is_empty() { how } else { msg!(labelled, label = how, text = last) })
+        if let Some((exit, run)) = self.child.reap() {
+            if self.is(&UPLINK) && routing.ended() {
+                return self.child.start_in(PAUSES.longest);
             }
-            Some(ChildExit::Signalled(signal)) => Some(msg!(companion_signal, command, signal)),
-            None if silent && process.heard.elapsed() >= SILENT => {
-                process.child.kill(Duration::ZERO);
-                Some(msg!(companion_silent, command, time = format_duration(SILENT)))
-            }
-            None => return,
-        };
-        let lived = process.started.elapsed();
-        self.ended(why, lived);
+            let failure = match exit {
+                ChildExit::Exited(0) => None,
+                ChildExit::Exited(code) => {
+                    Some(run.explain(msg!(companion_exit_code, command, code)))
+                }
+                ChildExit::Signalled(signal) => Some(msg!(companion_signal, command, signal)),
+            };
+            self.ended(failure, run.uptime);
+        } else if self.last_keepalive.elapsed() >= KEEPALIVE_TIMEOUT
+            && let Some(run) = self.child.kill()
+        {
+            let failure =
+                msg!(companion_silent, command, time = format_duration(KEEPALIVE_TIMEOUT));
+            self.ended(Some(failure), run.uptime);
+        }
     }
 
     /// Schedules the next start. `failure` is `None` after exit code 0.
-    fn ended(&mut self, failure: Option<Message>, lived: Duration) {
-        self.process = None;
-        if lived >= SETTLED {
-            (self.pause, self.clean_exits) = (FIRST_PAUSE, 0);
+    fn ended(&mut self, failure: Option<Message>, uptime: Duration) {
+        if self.child.reset_if_stable(uptime) {
+            self.clean_exits = 0;
         }
         if failure.is_none() && self.clean_exits < CLEAN_EXITS {
-            (self.clean_exits, self.next) = (self.clean_exits + 1, Instant::now() + KNOCK);
+            self.clean_exits += 1;
+            self.child.start_in(RECONNECT);
             return;
         }
         let command = self.spec.command;
@@ -322,34 +314,34 @@ impl Companion {
             Some(user) => msg!(companion_no_user_checks, user),
             None => (self.spec.missing)(),
         };
-        let pause = format_duration(self.pause);
-        let wrong = msg!(companion_failed, missing, why, pause);
-        warn!("{wrong}");
-        (self.wrong, self.next) = (Some(wrong), Instant::now() + self.pause);
-        self.pause = (self.pause * 2).min(LONGEST_PAUSE);
+        let pause = format_duration(self.child.back_off());
+        let defect = msg!(companion_failed, missing, why, pause);
+        warn!("{defect}");
+        self.defect = Some(defect);
     }
 
-    fn start(&mut self, runtime: &Path, ways: &UplinkRouting) {
+    fn start(&mut self, runtime: &Path, routing: &UplinkRouting) {
         let connected = Client::connect(runtime).and_then(|it| it.restricted_to(self.spec.name));
         let connection = match connected {
             Ok(connection) => connection,
             Err(error) => {
-                let since = *self.knocking.get_or_insert_with(Instant::now);
-                self.next = Instant::now() + KNOCK;
-                if since.elapsed() >= PATIENCE {
+                let since = *self.unreachable_since.get_or_insert_with(Instant::now);
+                self.child.start_in(RECONNECT);
+                if since.elapsed() >= CONNECT_TIMEOUT {
                     self.fail(&error.to_string().into());
                 }
                 return;
             }
         };
-        self.knocking = None;
+        self.unreachable_since = None;
         match self.spawn(connection, runtime) {
-            Ok(process) => {
-                info!("process {}: `latido {}`", process.child.pid(), self.spec.command);
+            Ok((child, output)) => {
+                info!("process {}: `latido {}`", child.pid(), self.spec.command);
                 if self.is(&UPLINK) {
-                    ways.begun(&process.child);
+                    routing.begun(&child);
                 }
-                self.process = Some(process);
+                self.child.started(child, output);
+                self.last_keepalive = Instant::now();
             }
             Err(why) => self.fail(&why),
         }
@@ -359,20 +351,18 @@ impl Companion {
         &self,
         connection: rustix::fd::OwnedFd,
         runtime: &Path,
-    ) -> Result<CompanionProcess, Message> {
+    ) -> Result<(Child, ScriptOutput), Message> {
         let CompanionSpec { command: name, level, limits, outlives, .. } = *self.spec;
         // The companion would report the same error, but only in English.
         self.user.as_ref().map(|name| User::lookup(name, None)).transpose()?;
-        if let Some(place) = &self.place {
+        if let Some(state_dir) = &self.state_dir {
             let role = if self.is(&DESK) { CompanionRole::Web } else { CompanionRole::Monitor };
             // Without the directory, a restart loses the record of sent notifications.
-            if let Err(error) = super::companion_dirs::prepare(place, role) {
-                warn!("{}: {error}: make it writable, or use --state-dir", place.display());
+            if let Err(error) = super::companion_dirs::prepare(state_dir, role) {
+                warn!("{}: {error}: make it writable, or use --state-dir", state_dir.display());
             }
         }
-        // Not the path: a package upgrade may have replaced the file.
-        let mut command = Command::new("/proc/self/exe");
-        command.arg0("latido").args(name.split(' '));
+        let mut command = own_command(name);
         // For the checks, monitors and alerts that it starts.
         command.env(super::RUNTIME_DIR, runtime);
         command.env_remove(CHECK_USER).envs(self.user.iter().map(|user| (CHECK_USER, user)));
@@ -381,31 +371,17 @@ impl Companion {
             msg!(companion_cannot_start, command = name, user = self.user, error)
         })?;
         let output = ScriptOutput::new(pipe, self.spec.name, format!("latido {name}"), level);
-        let now = Instant::now();
-        Ok(CompanionProcess { child, output, started: now, heard: now })
+        Ok((child, output))
     }
 
     /// Time until the next start or keepalive deadline.
     fn due(&self) -> Duration {
-        let at = self.process.as_ref().map_or(self.next, |process| process.heard + SILENT);
+        let at = self.child.start_at().unwrap_or(self.last_keepalive + KEEPALIVE_TIMEOUT);
         at.saturating_duration_since(Instant::now())
     }
 
-    fn fds(&self) -> impl Iterator<Item = Option<rustix::fd::BorrowedFd<'_>>> {
-        self.process.iter().flat_map(|process| [process.child.fd(), process.output.fd()])
-    }
-}
-
-impl CompanionProcess {
-    /// Logs its output; returns whether it showed that it is alive.
-    fn listen(&mut self) -> bool {
-        let waiting = self.output.fd().and_then(|pipe| rustix::io::ioctl_fionread(pipe).ok());
-        self.output.read();
-        let heard = waiting.is_some_and(|bytes| bytes > 0);
-        if heard {
-            self.heard = Instant::now();
-        }
-        heard
+    fn fds(&self) -> [Option<rustix::fd::BorrowedFd<'_>>; 2] {
+        [self.child.exit_fd(), self.child.output_fd()]
     }
 }
 
@@ -416,15 +392,18 @@ mod tests {
     #[test]
     fn a_companion_that_keeps_exiting_with_0_backs_off_and_is_a_defect() {
         let mut sync = Companion::new(&SYNC, None, None);
-        let mut exit = |lived| {
-            sync.ended(None, lived);
-            (sync.due() > KNOCK, sync.wrong.take())
+        let mut exit = |uptime| {
+            sync.ended(None, uptime);
+            (sync.due() > RECONNECT, sync.defect.take())
         };
         (0..CLEAN_EXITS).for_each(|_| assert_eq!(exit(Duration::ZERO), (false, None)));
-        for pause in [FIRST_PAUSE, 2 * FIRST_PAUSE].map(format_duration) {
-            let (waits, wrong) = exit(Duration::ZERO);
-            let wrong = wrong.expect("a defect");
-            assert!(waits && wrong.contains("keeps exiting") && wrong.ends_with(&pause), "{wrong}");
+        for pause in [PAUSES.first, 2 * PAUSES.first].map(format_duration) {
+            let (waits, defect) = exit(Duration::ZERO);
+            let defect = defect.expect("a defect");
+            assert!(
+                waits && defect.contains("keeps exiting") && defect.ends_with(&pause),
+                "{defect}"
+            );
         }
         assert_eq!(exit(SETTLED), (false, None));
     }

@@ -43,6 +43,7 @@ mod roles;
 mod standby;
 mod startup;
 mod state_writer;
+mod supervised;
 pub mod supervisor;
 mod systemd_status;
 mod tracking;

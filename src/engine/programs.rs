@@ -5,6 +5,7 @@
 //! engine dies or restarts, the kernel signals them to exit; the next engine waits for that and
 //! restarts them.
 use crate::control::{Conditions, Defects};
+use crate::supervised::{RestartPolicy, SupervisedChild};
 use latido_config::{NodeConfig, Program};
 use latido_core::id::GroupId;
 use latido_core::tracking::GroupRole;
@@ -40,10 +41,16 @@ const QUICK: Duration = Duration::from_secs(30);
 const QUICK_MAX: u32 = 10;
 /// Back-off from the second early exit on; the first restart is immediate.
 const PAUSES: Backoff = Backoff::millis(100, 10_000);
+/// A step is the number of consecutive early exits.
+const RESTART: RestartPolicy = RestartPolicy {
+    pause: |step| step.checked_sub(2).map_or(Duration::ZERO, |step| PAUSES.nth(step)),
+    first_step: 1,
+    stable_after: QUICK,
+};
 /// A program that ignores SIGTERM is killed after this time.
 const GRACE: Duration = Duration::from_secs(5);
 /// Interval between checks whether an abandoned program's file has changed.
-const LOOK: Duration = Duration::from_secs(2);
+const FILE_POLL: Duration = Duration::from_secs(2);
 /// Polling interval for exits on kernels without pidfd (before 5.3).
 const TICK: Duration = Duration::from_millis(100);
 const STACK: usize = 256 << 10;
@@ -94,7 +101,7 @@ impl Programs {
     pub(super) fn new(
         config: &NodeConfig,
         me: usize,
-        (runtime, teller): (&Path, &Logger),
+        (runtime, logger): (&Path, &Logger),
         defects: &Defects,
     ) -> io::Result<(Programs, Conditions)> {
         let who = who(config, me);
@@ -115,18 +122,18 @@ impl Programs {
             }
         };
         if let Some(latido_config::Hooks { program, timeout, events }) = config.hooks.clone() {
-            teller.call(HookSettings { program, timeout, events, ..runner("hooks") });
+            logger.call(HookSettings { program, timeout, events, ..runner("hooks") });
         }
         let notify = NotifyCall::all(config, me);
         if !notify.is_empty() {
-            teller.call(HookSettings { notify, ..runner("notify") });
+            logger.call(HookSettings { notify, ..runner("notify") });
         }
         let (runtime, defects) = (runtime.to_owned(), defects.clone());
         let conditions = Conditions::default();
         let end = Arc::new((Wake::new()?, AtomicBool::new(false)));
-        let told = conditions.clone();
+        let shared = conditions.clone();
         let programs = Programs { runtime, environment, defects, conditions, end, thread: None };
-        Ok((programs, told))
+        Ok((programs, shared))
     }
 
     /// Starts them, if there are any.
@@ -147,7 +154,7 @@ impl Programs {
         let jobs = config.programs.iter().enumerate();
         let jobs =
             jobs.map(|(index, program)| ProgramJob::new(program.clone(), family(&tag, index)));
-        let keeper = ProgramRunner {
+        let runner = ProgramRunner {
             jobs: jobs.collect(),
             gone: (config.programs.len()..before).map(|index| family(&tag, index)).collect(),
             environment: self.environment.clone(),
@@ -157,12 +164,12 @@ impl Programs {
             died: None,
             end: self.end.clone(),
         };
-        self.thread = Some(thread::start("programs", STACK, move || keeper.run())?);
+        self.thread = Some(thread::start("programs", STACK, move || runner.run())?);
         Ok(())
     }
 
     /// On an `orderly` shutdown, stops them and waits. Otherwise the next engine does so, sooner.
-    pub(super) fn end(self, orderly: bool, teller: &Logger) {
+    pub(super) fn end(self, orderly: bool, logger: &Logger) {
         if !orderly {
             return;
         }
@@ -172,7 +179,7 @@ impl Programs {
             // A panic has already been printed.
             let _ = thread.join();
         }
-        teller.part();
+        logger.part();
     }
 }
 
@@ -184,17 +191,14 @@ fn family(tag: &str, index: usize) -> Family {
 struct ProgramJob {
     program: Program,
     family: Family,
-    main: Option<(Child, ScriptOutput)>,
+    child: SupervisedChild,
     state: ProgramState,
-    deaths: CrashCount,
 }
 
 #[derive(Debug)]
 enum ProgramState {
-    /// To be started at this time.
-    Due(Instant),
-    /// Running since this time.
-    Runs(Instant),
+    /// Running, or waiting for its next start.
+    Supervised,
     /// It asked not to be restarted.
     Done,
     /// It exited too often: the reason, and the state of its file at the time.
@@ -212,29 +216,26 @@ enum RestartDecision {
     TooFast,
 }
 
-/// The number of consecutive early exits.
-#[derive(Debug, Default)]
-struct CrashCount(u32);
-
-impl CrashCount {
-    /// `end`: `None`: it could not even be started.
-    fn next(&mut self, end: Option<ChildExit>, lived: Duration) -> RestartDecision {
-        if end == Some(ChildExit::Exited(NOT_AGAIN)) {
-            return RestartDecision::Never;
-        }
-        self.0 = if lived < QUICK { self.0 + 1 } else { 0 };
-        match self.0 {
-            0 | 1 => RestartDecision::Again(Duration::ZERO),
-            2..=QUICK_MAX => RestartDecision::Again(PAUSES.nth(self.0 - 2)),
-            _ => RestartDecision::TooFast,
-        }
+/// Schedules a restart if there is to be one. `exit` is `None` if the program could not be started.
+fn schedule_restart(
+    child: &mut SupervisedChild,
+    exit: Option<ChildExit>,
+    uptime: Duration,
+) -> RestartDecision {
+    if exit == Some(ChildExit::Exited(NOT_AGAIN)) {
+        return RestartDecision::Never;
+    }
+    child.reset_if_stable(uptime);
+    match child.step() {
+        0..=QUICK_MAX => RestartDecision::Again(child.back_off()),
+        _ => RestartDecision::TooFast,
     }
 }
 
 impl ProgramJob {
     fn new(program: Program, family: Family) -> ProgramJob {
-        let state = ProgramState::Due(Instant::now());
-        ProgramJob { program, family, main: None, state, deaths: CrashCount::default() }
+        let child = SupervisedChild::new(RESTART);
+        ProgramJob { program, family, child, state: ProgramState::Supervised }
     }
 
     fn path(&self) -> &str {
@@ -266,62 +267,57 @@ impl ProgramJob {
     }
 
     /// Starts the program if it is due. Returns the reason if that fails.
-    fn begin(&mut self, environment: &[(String, String)]) -> Option<Message> {
+    fn start_if_due(&mut self, environment: &[(String, String)]) -> Option<Message> {
         match &self.state {
-            ProgramState::Due(at) if *at <= Instant::now() => {}
+            ProgramState::Supervised if self.child.is_due() => {}
             ProgramState::GivenUp(_, file) if self.file() != *file => {
                 info!("program {}: its file has changed; restarting", self.path());
-                self.deaths = CrashCount::default();
+                (self.child, self.state) =
+                    (SupervisedChild::new(RESTART), ProgramState::Supervised);
             }
             _ => return None,
         }
         match self.spawn(environment) {
-            Ok(main) => {
-                self.main = Some(main);
-                self.state = ProgramState::Runs(Instant::now());
+            Ok((child, output)) => {
+                self.child.started(child, output);
                 None
             }
-            Err(why) => self.judge(None, Duration::ZERO, &why),
+            Err(why) => self.handle_exit(None, Duration::ZERO, &why),
         }
     }
 
     /// Reads the program's output and checks whether it has exited. Returns the reason if so.
-    fn look(&mut self) -> Option<Message> {
-        let (child, output) = self.main.as_mut()?;
-        output.read();
-        let end = child.ended()?;
-        output.read();
-        output.finish();
-        let how = match end {
+    fn reap(&mut self) -> Option<Message> {
+        self.child.read_output();
+        let (end, run) = self.child.reap()?;
+        let mut how = run.explain(match end {
             ChildExit::Exited(code) => msg!(program_exit_code, code),
             ChildExit::Signalled(signal) => msg!(program_exit_signal, signal),
-        };
-        let last = output.last();
-        let mut how = if last.is_empty() { how } else { msg!(labelled, label = how, text = last) };
-        self.main = None;
+        });
         if !self.family.is_empty() {
             // Otherwise a restart would create a second instance.
             self.family.kill();
             how = msg!(program_daemonized, how);
         }
-        let lived = match self.state {
-            ProgramState::Runs(since) => since.elapsed(),
-            _ => Duration::ZERO,
-        };
-        self.judge(Some(end), lived, &how)
+        self.handle_exit(Some(end), run.uptime, &how)
     }
 
-    fn judge(&mut self, end: Option<ChildExit>, lived: Duration, how: &Message) -> Option<Message> {
+    fn handle_exit(
+        &mut self,
+        end: Option<ChildExit>,
+        uptime: Duration,
+        how: &Message,
+    ) -> Option<Message> {
         let path = self.path().to_owned();
-        self.state = match self.deaths.next(end, lived) {
+        self.state = match schedule_restart(&mut self.child, end, uptime) {
             RestartDecision::Never => {
                 info!("program {path}: exited with code {NOT_AGAIN}; not restarting");
                 self.state = ProgramState::Done;
                 return None;
             }
-            RestartDecision::Again(pause) => {
+            RestartDecision::Again(_) => {
                 warn!("program {path}: {how}; restarting");
-                ProgramState::Due(Instant::now() + pause)
+                ProgramState::Supervised
             }
             RestartDecision::TooFast => {
                 error!("program {path}: respawning too fast: {how}; not restarting");
@@ -334,19 +330,22 @@ impl ProgramJob {
     /// When it must be checked next, at the latest.
     fn due(&self) -> Option<Instant> {
         match &self.state {
-            ProgramState::Due(at) => Some(*at),
-            ProgramState::Runs(since) => Some(*since + QUICK).filter(|at| *at > Instant::now()),
-            ProgramState::GivenUp(..) => Some(Instant::now() + LOOK),
+            ProgramState::Supervised => {
+                self.child.start_at().or(self.child.stable_at().filter(|at| *at > Instant::now()))
+            }
+            ProgramState::GivenUp(..) => Some(Instant::now() + FILE_POLL),
             ProgramState::Done => None,
         }
     }
 
     /// Nothing is wrong with it now.
-    fn is_sound(&self) -> bool {
+    fn is_stable(&self) -> bool {
         match &self.state {
-            ProgramState::Runs(since) => since.elapsed() >= QUICK,
+            ProgramState::Supervised => {
+                self.child.stable_at().is_some_and(|at| at <= Instant::now())
+            }
             ProgramState::Done => true,
-            ProgramState::Due(_) | ProgramState::GivenUp(..) => false,
+            ProgramState::GivenUp(..) => false,
         }
     }
 }
@@ -375,7 +374,7 @@ impl ProgramRunner {
         while !self.end.1.load(Ordering::Acquire) {
             for index in 0..self.jobs.len() {
                 let job = &mut self.jobs[index];
-                let died = job.look().or_else(|| job.begin(&self.environment));
+                let died = job.reap().or_else(|| job.start_if_due(&self.environment));
                 if let Some(why) = died.filter(|_| self.jobs[index].program.failfast) {
                     let _ = self.conditions.set(FAILFAST, true, &why, None);
                     self.died = Some(why);
@@ -386,7 +385,7 @@ impl ProgramRunner {
         }
         self.clear();
         self.jobs.iter_mut().for_each(|job| {
-            job.look();
+            job.reap();
             job.family.leave();
         });
         let _ = std::fs::remove_file(&self.note);
@@ -409,8 +408,8 @@ impl ProgramRunner {
 
     /// Updates the defects and the `failfast` condition.
     fn report(&mut self) {
-        let mut careful = self.jobs.iter().filter(|job| job.program.failfast);
-        if careful.all(ProgramJob::is_sound) {
+        let mut failfast = self.jobs.iter().filter(|job| job.program.failfast);
+        if failfast.all(ProgramJob::is_stable) {
             self.died = None;
             self.conditions.forget(FAILFAST);
         }
@@ -434,11 +433,11 @@ impl ProgramRunner {
         let now = Instant::now();
         let mut limit = self.jobs.iter().filter_map(ProgramJob::due).min();
         let mut fds = vec![Some(self.end.0.as_fd())];
-        for (child, output) in self.jobs.iter().filter_map(|job| job.main.as_ref()) {
-            if child.fd().is_none() {
+        for child in self.jobs.iter().map(|job| &job.child).filter(|child| child.is_running()) {
+            if child.exit_fd().is_none() {
                 limit = Some(limit.map_or(now + TICK, |at| at.min(now + TICK)));
             }
-            fds.extend([child.fd(), output.fd()]);
+            fds.extend([child.exit_fd(), child.output_fd()]);
         }
         wait_readable(&fds, limit.map(|at| at.saturating_duration_since(now)));
     }
@@ -449,22 +448,20 @@ mod tests {
     use super::*;
 
     #[test]
-    fn who_dies_too_often_is_given_up_and_who_asks_for_it_at_once() {
-        let (mut deaths, crash) = (CrashCount::default(), Some(ChildExit::Signalled(11)));
+    fn restarts_end_after_ten_early_exits_or_exit_code_100() {
+        let (mut child, crash) = (SupervisedChild::new(RESTART), Some(ChildExit::Signalled(11)));
+        let mut next = |exit, uptime| schedule_restart(&mut child, exit, uptime);
         let second = Duration::from_secs(1);
         let mut pauses = Vec::new();
-        while let RestartDecision::Again(pause) = deaths.next(crash, second) {
+        while let RestartDecision::Again(pause) = next(crash, second) {
             pauses.push(pause);
         }
         assert_eq!(pauses.len(), 10, "the eleventh is too much");
         assert!(pauses[0].is_zero() && pauses.windows(2).all(|pair| pair[0] <= pair[1]));
         // A longer run resets the count.
-        assert_eq!(deaths.next(crash, QUICK), RestartDecision::Again(Duration::ZERO));
-        assert_eq!(deaths.next(None, Duration::ZERO), RestartDecision::Again(Duration::ZERO));
-        assert_eq!(
-            deaths.next(Some(ChildExit::Exited(0)), second),
-            RestartDecision::Again(PAUSES.first)
-        );
-        assert_eq!(deaths.next(Some(ChildExit::Exited(100)), second), RestartDecision::Never);
+        assert_eq!(next(crash, QUICK), RestartDecision::Again(Duration::ZERO));
+        assert_eq!(next(None, Duration::ZERO), RestartDecision::Again(Duration::ZERO));
+        assert_eq!(next(Some(ChildExit::Exited(0)), second), RestartDecision::Again(PAUSES.first));
+        assert_eq!(next(Some(ChildExit::Exited(100)), second), RestartDecision::Never);
     }
 }

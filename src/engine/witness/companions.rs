@@ -2,6 +2,7 @@
 //! neither root's privileges nor any cluster's keys.
 use super::control::WitnessControl;
 use super::socket::answer;
+use crate::supervised::{RestartPolicy, SupervisedChild, own_command};
 use latido_api::witness::{PING, STATUS, STOPPING, SeatOrders, SeatReport, SeatUpdate};
 use latido_platform::backoff::Backoff;
 use latido_platform::output::ScriptOutput;
@@ -10,14 +11,16 @@ use latido_platform::thread::{self, lock};
 use log::{info, warn};
 use std::io;
 use std::os::unix::net::UnixStream;
-use std::os::unix::process::CommandExt;
-use std::process::Command;
 use std::sync::Arc;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 /// A companion that sends no request for so long is killed.
 const SILENT: Duration = Duration::from_secs(15);
-const RESTART: Backoff = Backoff::millis(1_000, 30_000);
+const RESTART: RestartPolicy = RestartPolicy {
+    pause: |step| Backoff::millis(1_000, 30_000).nth(step),
+    first_step: 1,
+    stable_after: SILENT,
+};
 
 /// Starts a thread for each companion that the configuration needs.
 pub(super) fn start(control: &Arc<WitnessControl>) -> io::Result<()> {
@@ -32,22 +35,24 @@ pub(super) fn start(control: &Arc<WitnessControl>) -> io::Result<()> {
 }
 
 /// Starts a thread that calls `run` again whenever it returns.
-fn repeat(name: &str, run: fn(&WitnessControl), control: Arc<WitnessControl>) -> io::Result<()> {
+fn repeat(
+    name: &str,
+    run: fn(&WitnessControl, &mut SupervisedChild),
+    control: Arc<WitnessControl>,
+) -> io::Result<()> {
     thread::start(name, super::STACK, move || {
-        let mut failures = 0;
+        let mut child = SupervisedChild::new(RESTART);
         loop {
-            let started = Instant::now();
-            run(&control);
-            failures = if started.elapsed() > SILENT { 0 } else { failures + 1 };
-            std::thread::sleep(RESTART.nth(failures));
+            run(&control, &mut child);
+            std::thread::sleep(child.back_off());
         }
     })?;
     Ok(())
 }
 
-fn etcd(control: &WitnessControl) {
+fn etcd(control: &WitnessControl, child: &mut SupervisedChild) {
     let mut last = SeatUpdate::default();
-    let error = supervise("etcd", &mut |request| {
+    let error = supervise(child, "etcd", &mut |request| {
         if request == STOPPING {
             return Ok(serde_json::to_string(&lock(&control.stopping).as_ref().map(|it| &it.0))?);
         }
@@ -91,9 +96,9 @@ fn log_seat(old: &SeatUpdate, new: &SeatUpdate) {
     }
 }
 
-fn metrics(control: &WitnessControl) {
+fn metrics(control: &WitnessControl, child: &mut SupervisedChild) {
     let mut pings = 0_u8;
-    let error = supervise("metrics", &mut |request| match request {
+    let error = supervise(child, "metrics", &mut |request| match request {
         STATUS => Ok(serde_json::to_string(&control.status())?),
         PING => {
             // It binds its addresses after the first one.
@@ -107,23 +112,23 @@ fn metrics(control: &WitnessControl) {
 }
 
 /// Runs `latido witness NAME` and answers its requests. Logs and returns why it has ended.
-fn supervise(name: &'static str, reply: &mut dyn FnMut(&str) -> io::Result<String>) -> String {
+fn supervise(
+    child: &mut SupervisedChild,
+    name: &'static str,
+    reply: &mut dyn FnMut(&str) -> io::Result<String>,
+) -> String {
     let mut run = || -> io::Result<String> {
         let (ours, theirs) = UnixStream::pair()?;
-        // Not the path: a package upgrade may have replaced the file.
-        let mut command = Command::new("/proc/self/exe");
-        command.arg0("latido").args(["witness", name]);
-        let (mut child, pipe) = spawn_connected(command, theirs.into(), &Launch::default())?;
-        let mut output = ScriptOutput::new(pipe, name, name.to_owned(), log::Level::Debug);
+        let command = own_command(&format!("witness {name}"));
+        let (process, pipe) = spawn_connected(command, theirs.into(), &Launch::default())?;
+        child.started(process, ScriptOutput::new(pipe, name, name.to_owned(), log::Level::Debug));
         while answer(&ours, SILENT, reply).is_ok() {}
         // It prints its error after closing the connection.
-        wait_readable(&[output.fd()], Some(Duration::from_secs(1)));
-        child.kill(Duration::ZERO);
-        output.read();
-        output.finish();
-        Ok(match output.last() {
-            "" => format!("`latido witness {name}` has exited or stopped responding"),
-            last => last.to_owned(),
+        wait_readable(&[child.output_fd()], Some(Duration::from_secs(1)));
+        let run = child.kill().inspect(|run| _ = child.reset_if_stable(run.uptime));
+        Ok(match run {
+            Some(run) if !run.last_line.is_empty() => run.last_line,
+            _ => format!("`latido witness {name}` has exited or stopped responding"),
         })
     };
     let why = run().unwrap_or_else(|error| format!("cannot run `latido witness {name}`: {error}"));
