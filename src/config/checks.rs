@@ -253,6 +253,18 @@ impl Question {
         }
     }
 
+    /// The protocol, or what a local check examines. It is the default label of a tracked check.
+    pub(crate) fn short_name(&self) -> &str {
+        match self {
+            Question::Service { protocol, .. } => protocol.word(),
+            Question::Http { .. } => "http",
+            Question::Icmp { .. } => "icmp",
+            Question::Dns { .. } => "dns",
+            Question::Exec { command, .. } => command.first().map_or("", String::as_str),
+            Question::Process(name) | Question::Interface(name) | Question::File(name) => name,
+        }
+    }
+
     fn fields(&self) -> TomlEntries {
         match self {
             Question::Service { protocol, host, port } => {

@@ -53,14 +53,7 @@ impl Track {
     pub const PREFIX: &str = "track:";
 
     fn name(&self) -> String {
-        let subject = match &self.check.question {
-            Question::Service { protocol, .. } => protocol.word(),
-            Question::Http { .. } => "http",
-            Question::Icmp { .. } => "icmp",
-            Question::Dns { .. } => "dns",
-            Question::Exec { command, .. } => command.first().map_or("", String::as_str),
-            Question::Process(name) | Question::Interface(name) | Question::File(name) => name,
-        };
+        let subject = self.check.question.short_name();
         let name = self.label.as_deref().or(subject.rsplit('/').next()).unwrap_or_default();
         name.chars().filter(|c| is_label_character(*c)).take(LABEL_MAX).collect()
     }

@@ -5,7 +5,7 @@ use crate::diagnostic::{Diagnostics, Located};
 use crate::raw::RawResource;
 use crate::suggest::did_you_mean;
 use crate::tracking::{LABEL_MAX, is_label_character};
-use crate::{NotifyProgram, Question, ResourceSpec, Track, UrlParts};
+use crate::{NotifyProgram, Question, ResourceSpec, Track};
 use latido_core::tracking::GroupRole;
 use std::time::Duration;
 use toml::de::DeValue;
@@ -52,14 +52,7 @@ fn nodes(table: &TomlTable, all: &[Located<String>], report: &mut Diagnostics) -
 }
 
 fn is_aimed_at(question: &Question, resources: &[RawResource]) -> bool {
-    let host = match question {
-        Question::Service { host, .. } | Question::Dns { host, .. } | Question::Icmp { host } => {
-            host
-        }
-        Question::Http { url, .. } => UrlParts::of(url).host_and_port().unwrap_or_default().0,
-        _ => return false,
-    };
-    let target = host.trim_matches(['[', ']']).parse().ok();
+    let target = question.host().and_then(|host| host.trim_matches(['[', ']']).parse().ok());
     resources
         .iter()
         .any(|it| matches!(&it.kind, ResourceSpec::Address(it) if Some(it.address) == target))

@@ -13,7 +13,7 @@ pub(super) fn ask(protocol: Protocol, server: (&str, u16), limit: CheckLimit) ->
         Protocol::Pop3 => pop3(dialogue),
         Protocol::Imap => imap(dialogue),
         Protocol::Ftp => ftp(dialogue),
-        Protocol::Tcp | Protocol::Ssh | Protocol::Ntp => Ok(()),
+        _ => Ok(()),
     }?;
     Ok(Message::default())
 }
