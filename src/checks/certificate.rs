@@ -1,7 +1,7 @@
-//! The expiry of certificates: of one in a file, and of the one that an `https` server shows.
-use super::answer::{CheckLimit, CheckVerdict};
-use super::curl;
-use super::url::HttpTarget;
+//! The expiry dates of X.509 certificates, and the last known one of each `https` server.
+use crate::curl;
+use crate::outcome::{CheckLimit, CheckVerdict};
+use crate::url::HttpTarget;
 use jiff::civil::DateTime;
 use latido_platform::thread::lock;
 use latido_platform::user::User;
@@ -12,7 +12,7 @@ use std::time::{Duration, Instant};
 
 /// `curl` reads a server's certificate again after this time, and whenever the verdict changes.
 const READ_EVERY: Duration = Duration::from_secs(600);
-/// A server that no check has asked for so long is forgotten.
+/// The entry of a server that is no longer checked is removed after this time.
 const FORGET: Duration = Duration::from_secs(2 * 86_400);
 /// Tags of the Distinguished Encoding Rules (X.690).
 const INTEGER: u8 = 2;
@@ -21,7 +21,7 @@ const GENERALIZED_TIME: u8 = 0x18;
 const SEQUENCE: u8 = 0x30;
 const VERSION: u8 = 0xa0;
 
-/// What was last read for each address.
+/// The last reading for each URL and `host` option.
 static READ: Mutex<BTreeMap<String, CertificateReading>> = Mutex::new(BTreeMap::new());
 
 /// What a request has revealed about the server's certificate.
@@ -51,7 +51,7 @@ pub fn certificate_expiry(der: &[u8]) -> Option<i64> {
 /// From `notBefore` to `notAfter`, in seconds since 1970.
 pub(super) fn validity(mut der: &[u8]) -> Option<RangeInclusive<i64>> {
     let mut signed = take(&mut take(&mut der, SEQUENCE)?, SEQUENCE)?;
-    // Version 1 does not name itself. The serial number, the algorithm and the issuer follow.
+    // Version 1 omits this field. The serial number, the algorithm and the issuer follow.
     take(&mut signed, VERSION);
     for tag in [INTEGER, SEQUENCE, SEQUENCE] {
         take(&mut signed, tag)?;
@@ -60,7 +60,7 @@ pub(super) fn validity(mut der: &[u8]) -> Option<RangeInclusive<i64>> {
     Some(take_time(&mut validity)?..=take_time(&mut validity)?)
 }
 
-/// Takes the next value off if it has this tag, and returns its content.
+/// Consumes the next value if it has this tag, and returns its content.
 fn take<'a>(bytes: &mut &'a [u8], tag: u8) -> Option<&'a [u8]> {
     let (&first, rest) = bytes.strip_prefix(&[tag])?.split_first()?;
     let (length, rest) = match first {
@@ -100,8 +100,8 @@ pub(super) fn seconds(
     Some(time.duration_since(DateTime::constant(1970, 1, 1, 0, 0, 0, 0)).as_secs())
 }
 
-/// When the certificate of the server at `url` expires; `verdict`: what its check has just found.
-/// While the server is silent, this is what it showed last.
+/// When the certificate of the server at `url` expires. `seen` and `verdict` come from the check
+/// that has just run. For an unreachable server, this is the last known date.
 pub(super) fn of_server(
     url: &str,
     name: Option<&str>,
@@ -110,13 +110,13 @@ pub(super) fn of_server(
     user: Option<&User>,
     limit: CheckLimit,
 ) -> Option<i64> {
-    let target = HttpTarget::of_any(url).filter(|_| url.starts_with("https://"))?;
+    let target = HttpTarget::parse(url).filter(|_| url.starts_with("https://"))?;
     // A server may have a certificate for each name.
     let key = format!("{url} {}", name.unwrap_or_default());
     let known = lock(&READ).get(&key).copied();
     let before = known.and_then(|known| known.expires);
     let is_fresh = known.is_some_and(|it| it.verdict == verdict && it.at.elapsed() < READ_EVERY);
-    let is_due = !is_fresh && verdict != CheckVerdict::NotAsked && limit.left().is_ok();
+    let is_due = !is_fresh && verdict != CheckVerdict::NotAsked && limit.remaining().is_ok();
     let expires = match seen {
         #[cfg(feature = "tls")]
         ServerCertificate::Expires(at) => Some(at),
@@ -152,7 +152,7 @@ mod tests {
     }
 
     #[test]
-    fn the_end_of_validity_is_read_and_no_damage_is_a_panic() {
+    fn the_expiry_is_parsed_and_corrupt_input_does_not_panic() {
         let third = value(VERSION, &value(INTEGER, &[2]));
         for (version, tag, end, expected) in [
             (&third[..], UTC_TIME, "270307110000Z", Some(MARCH_2027)),

@@ -1,7 +1,7 @@
 //! Network access for checks: name lookups, connections and datagrams, all within the check's
 //! timeout.
-use super::answer::{CheckError, CheckLimit, not_asked};
-use super::dns;
+use crate::dns;
+use crate::outcome::{CheckError, CheckLimit, not_run};
 use latido_messages::msg;
 use latido_platform::host_names;
 use latido_platform::signal::uninterrupted;
@@ -20,27 +20,27 @@ const STACK: usize = 256 << 10;
 /// minute, however short the patience of who asked is.
 const LOOK_UPS_MAX: usize = 32;
 static LOOK_UPS: AtomicUsize = AtomicUsize::new(0);
-/// A datagram may be lost: it is sent again after this time.
-const AGAIN: Duration = Duration::from_secs(1);
-/// Longest line of an answer that is read, in bytes.
+/// Interval between retransmissions of a datagram.
+const RESEND: Duration = Duration::from_secs(1);
+/// Maximum length of a response line, in bytes.
 const LINE_MAX: u64 = 4096;
 
-/// A way out of this machine.
+/// The uplink through which a check is sent.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Egress {
     /// The index of its interface.
     pub index: u32,
-    /// The mark of its packets, by which the kernel finds its router: ip-rule(8).
+    /// The firewall mark that selects its routing table: ip-rule(8).
     pub mark: u32,
-    /// The name server that is asked for hosts; `None`: that of this machine.
+    /// The name server for host names; `None`: the system's resolver.
     pub names: Option<Ipv4Addr>,
 }
 
 impl Egress {
-    /// Has a socket use this way. It takes CAP_NET_ADMIN.
+    /// Binds a socket to this uplink. Requires CAP_NET_ADMIN.
     ///
     /// # Errors
-    /// The kernel's.
+    /// The interface is missing, or the capability is.
     pub fn lead(&self, socket: &impl AsFd) -> io::Result<()> {
         let name = rustix::net::netdevice::index_to_name_inlined(socket, self.index)?;
         let socket = SockRef::from(socket);
@@ -49,8 +49,8 @@ impl Egress {
     }
 }
 
-/// The addresses of a host.
-pub(super) fn find(
+/// Resolves a host name or an address. The result is never empty.
+pub(super) fn resolve(
     host: &str,
     port: u16,
     limit: CheckLimit,
@@ -58,13 +58,13 @@ pub(super) fn find(
     if let Ok(address) = host.parse::<IpAddr>() {
         return Ok(vec![SocketAddr::new(address, port)]);
     }
-    if let Some(server) = limit.way().and_then(|way| way.names) {
-        let found = dns::find((&server.to_string(), super::DNS_PORT), host, limit)?;
+    if let Some(server) = limit.egress().and_then(|egress| egress.names) {
+        let found = dns::resolve((&server.to_string(), super::DNS_PORT), host, limit)?;
         return Ok(found.into_iter().map(|address| SocketAddr::new(address, port)).collect());
     }
     if LOOK_UPS.fetch_add(1, Ordering::AcqRel) >= LOOK_UPS_MAX {
         LOOK_UPS.fetch_sub(1, Ordering::AcqRel);
-        return not_asked(msg!(answer_lookups_hang, host));
+        return not_run(msg!(answer_lookups_hang, host));
     }
     let (sender, found) = channel();
     let name = host.to_owned();
@@ -76,45 +76,45 @@ pub(super) fn find(
     };
     if let Err(error) = thread::start("look-up", STACK, look_up) {
         LOOK_UPS.fetch_sub(1, Ordering::AcqRel);
-        return not_asked(msg!(answer_no_thread, error));
+        return not_run(msg!(answer_no_thread, error));
     }
-    match found.recv_timeout(limit.left()?) {
+    match found.recv_timeout(limit.remaining()?) {
         Ok(Ok(addresses)) if !addresses.is_empty() => Ok(addresses),
-        Ok(Ok(_)) => not_asked(msg!(answer_no_address, host)),
-        Ok(Err(error)) => not_asked(msg!(answer_lookup_failed, host, error)),
-        Err(_) => not_asked(msg!(answer_lookup_timeout, host)),
+        Ok(Ok(_)) => not_run(msg!(answer_no_address, host)),
+        Ok(Err(error)) => not_run(msg!(answer_lookup_failed, host, error)),
+        Err(_) => not_run(msg!(answer_lookup_timeout, host)),
     }
 }
 
-/// A connection whose every step ends with the question's time.
+/// A TCP connection whose reads and writes fail at the check's deadline.
 pub(super) struct TimedStream {
     stream: TcpStream,
     limit: CheckLimit,
 }
 
 impl TimedStream {
-    /// To the first of a host's addresses that takes one.
+    /// Connects to the first of the host's addresses that accepts.
     pub(super) fn open(
         host: &str,
         port: u16,
         limit: CheckLimit,
     ) -> Result<TimedStream, CheckError> {
-        let addresses = find(host, port, limit)?;
+        let addresses = resolve(host, port, limit)?;
         let mut last = None;
         for (tried, address) in addresses.iter().enumerate() {
-            // So that a silent one leaves some of the time to the others.
+            // Divide the time, so that an unreachable address leaves some for the others.
             let rest = u32::try_from(addresses.len() - tried).unwrap_or(u32::MAX);
-            match connect(address, limit.left()? / rest, limit) {
+            match connect(address, limit.remaining()? / rest, limit) {
                 Ok(stream) => return Ok(TimedStream { stream, limit }),
-                Err(error) => last = Some(limit.judge(&error)),
+                Err(error) => last = Some(limit.failure(&error)),
             }
         }
         Err(last.unwrap_or_else(|| CheckError::NotAsked(msg!(answer_no_address, host))))
     }
 
-    /// Only so much longer.
-    pub(super) fn hurry(&mut self, rest: Duration) {
-        if self.limit.left().is_ok_and(|left| left > rest) {
+    /// Shortens the remaining time to at most `rest`.
+    pub(super) fn shorten_timeout(&mut self, rest: Duration) {
+        if self.limit.remaining().is_ok_and(|left| left > rest) {
             self.limit = CheckLimit::within(rest);
         }
     }
@@ -124,8 +124,8 @@ impl TimedStream {
         let _ = self.stream.shutdown(std::net::Shutdown::Write);
     }
 
-    /// Our own end of it.
-    pub(super) fn local(&self) -> IpAddr {
+    /// The local address.
+    pub(super) fn local_address(&self) -> IpAddr {
         self.stream.local_addr().map_or(Ipv4Addr::LOCALHOST.into(), |address| address.ip())
     }
 }
@@ -133,7 +133,7 @@ impl TimedStream {
 impl Read for TimedStream {
     fn read(&mut self, buffer: &mut [u8]) -> io::Result<usize> {
         uninterrupted(|| {
-            self.stream.set_read_timeout(Some(self.limit.left_io()?))?;
+            self.stream.set_read_timeout(Some(self.limit.remaining_io()?))?;
             self.stream.read(buffer)
         })
     }
@@ -141,7 +141,7 @@ impl Read for TimedStream {
 
 impl Write for TimedStream {
     fn write(&mut self, buffer: &[u8]) -> io::Result<usize> {
-        self.stream.set_write_timeout(Some(self.limit.left_io()?))?;
+        self.stream.set_write_timeout(Some(self.limit.remaining_io()?))?;
         self.stream.write(buffer)
     }
 
@@ -151,51 +151,51 @@ impl Write for TimedStream {
 }
 
 fn connect(address: &SocketAddr, within: Duration, limit: CheckLimit) -> io::Result<TcpStream> {
-    let Some(way) = limit.way() else { return TcpStream::connect_timeout(address, within) };
+    let Some(egress) = limit.egress() else { return TcpStream::connect_timeout(address, within) };
     let socket = Socket::new(Domain::for_address(*address), Type::STREAM, None)?;
-    way.lead(&socket)?;
+    egress.lead(&socket)?;
     socket.connect_timeout(&(*address).into(), within)?;
     Ok(socket.into())
 }
 
-/// Reads a line, or as much of it as matters; `None` at the end.
+/// Reads a line of at most [`LINE_MAX`] bytes; `None` at the end of the input.
 pub(super) fn line(reader: &mut impl BufRead) -> io::Result<Option<Vec<u8>>> {
     let mut line = Vec::new();
     reader.take(LINE_MAX).read_until(b'\n', &mut line)?;
     Ok((!line.is_empty()).then_some(line))
 }
 
-/// Reads from it in small steps: what answers has little to say.
+/// A reader with a small buffer, because responses are short and checks are many.
 pub(super) fn reader<R: Read>(from: R) -> BufReader<R> {
     BufReader::with_capacity(2048, from)
 }
 
-/// Sends a request until `accept` takes one of the answers.
+/// Repeats a UDP request until `accept` returns a value for a response.
 pub(super) fn exchange<T>(
     (host, port): (&str, u16),
     request: &[u8],
     limit: CheckLimit,
     mut accept: impl FnMut(&[u8]) -> Option<T>,
 ) -> Result<T, CheckError> {
-    let addresses = find(host, port, limit)?;
-    let Some(address) = addresses.first() else { return not_asked(msg!(answer_no_address, host)) };
+    let addresses = resolve(host, port, limit)?;
+    let Some(address) = addresses.first() else { return not_run(msg!(answer_no_address, host)) };
     let any: IpAddr = match address {
         SocketAddr::V4(_) => Ipv4Addr::UNSPECIFIED.into(),
         SocketAddr::V6(_) => Ipv6Addr::UNSPECIFIED.into(),
     };
-    let judge = |error: io::Error| limit.judge(&error);
-    // Connected: the kernel takes nothing from anybody else, and tells that nobody listens there.
-    let socket = UdpSocket::bind((any, 0)).map_err(judge)?;
-    if let Some(way) = limit.way() {
-        way.lead(&socket).map_err(|error| CheckError::NotAsked(error.to_string().into()))?;
+    let failure = |error: io::Error| limit.failure(&error);
+    // A connected socket ignores other senders, and reports a closed port.
+    let socket = UdpSocket::bind((any, 0)).map_err(failure)?;
+    if let Some(egress) = limit.egress() {
+        egress.lead(&socket).map_err(|error| CheckError::NotAsked(error.to_string().into()))?;
     }
-    socket.connect(address).map_err(judge)?;
+    socket.connect(address).map_err(failure)?;
     let mut buffer = [0; 4096];
     loop {
-        socket.send(request).map_err(judge)?;
-        let round = CheckLimit::within(limit.left()?.min(AGAIN));
-        while let Ok(left) = round.left() {
-            socket.set_read_timeout(Some(left)).map_err(judge)?;
+        socket.send(request).map_err(failure)?;
+        let round = CheckLimit::within(limit.remaining()?.min(RESEND));
+        while let Ok(left) = round.remaining() {
+            socket.set_read_timeout(Some(left)).map_err(failure)?;
             match socket.recv(&mut buffer) {
                 Ok(length) => {
                     if let Some(accepted) = accept(&buffer[..length]) {
@@ -204,7 +204,7 @@ pub(super) fn exchange<T>(
                 }
                 Err(error) if error.kind() == io::ErrorKind::WouldBlock => break,
                 Err(error) if error.kind() == io::ErrorKind::Interrupted => {}
-                Err(error) => return Err(judge(error)),
+                Err(error) => return Err(failure(error)),
             }
         }
     }

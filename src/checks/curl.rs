@@ -1,12 +1,12 @@
 //! Requests through `curl`: all `https` checks of the small build, and otherwise only those that
 //! the built-in client cannot make.
-use super::answer::{CheckError, CheckLimit, not_asked};
-use super::certificate::{ServerCertificate, seconds};
-use super::connect;
-use super::http::HttpCheck;
-use super::program::CheckProcess;
-use super::redirect::HttpHop;
-use super::url::HttpTarget;
+use crate::certificate::{ServerCertificate, seconds};
+use crate::connect;
+use crate::http::HttpCheck;
+use crate::outcome::{CheckError, CheckLimit, not_run};
+use crate::program::CheckProcess;
+use crate::redirect::HttpHop;
+use crate::url::HttpTarget;
 use latido_messages::msg;
 use latido_platform::user::User;
 use latido_platform::user_program;
@@ -39,13 +39,13 @@ pub(super) fn send(
     }
     match CheckProcess::start(command, user, limit) {
         Ok(running) => Ok(Box::new(running)),
-        Err(error) if error.kind() == io::ErrorKind::NotFound => not_asked(msg!(answer_no_curl)),
-        Err(error) => not_asked(msg!(answer_cannot_run, program = "`curl`", error)),
+        Err(error) if error.kind() == io::ErrorKind::NotFound => not_run(msg!(answer_no_curl)),
+        Err(error) => not_run(msg!(answer_cannot_run, program = "`curl`", error)),
     }
 }
 
-/// `curl` shows a certificate only if it accepts it, so this is a connection of its own that
-/// accepts any. Neither the login nor the path of the check goes over it.
+/// Reads the expiry date of a server's certificate. `curl` prints it only for a certificate that it
+/// accepts, so this connection is unverified, and carries neither the check's login nor its path.
 pub(super) fn read_expiry(
     site: &str,
     name: Option<&str>,
@@ -75,32 +75,32 @@ fn expire_date(line: &str) -> Option<i64> {
 
 /// The command line for `url`. `name` replaces its host in the `Host` header and for TLS.
 ///
-/// The name is looked up here: with a silent name server `curl` would run out of time just as with
-/// a silent web server, and the service would be restarted for it.
+/// The host is resolved here, because `curl` reports a DNS timeout like one of the web server,
+/// which would restart the service.
 fn command(url: &str, name: Option<&str>, limit: CheckLimit) -> Result<Command, CheckError> {
     let mut command = Command::new("curl");
-    // The first one: what somebody has in ~/.curlrc is not meant for this.
+    // `--disable` ignores ~/.curlrc, and must come first.
     command.args(["--disable", "--silent", "--http1.1"]);
     command.args(["--user-agent", concat!("latido/", env!("CARGO_PKG_VERSION"))]);
     command.args(["--globoff", "--noproxy", "*", "--proto", "=http,https"]);
-    if let Some(HttpTarget { host, port, .. }) = HttpTarget::of_any(url).filter(needs_lookup) {
+    if let Some(HttpTarget { host, port, .. }) = HttpTarget::parse(url).filter(needs_lookup) {
         let written = |address: &SocketAddr| match address.ip() {
             IpAddr::V4(address) => address.to_string(),
             IpAddr::V6(address) => format!("[{address}]"),
         };
-        let found: Vec<String> = connect::find(host, port, limit)?.iter().map(written).collect();
+        let found: Vec<String> = connect::resolve(host, port, limit)?.iter().map(written).collect();
         command.args(["--resolve", &format!("{host}:{port}:{}", found.join(","))]);
     }
     let mut url = url.to_owned();
-    if let (Some(name), Some(target)) = (name, HttpTarget::of_any(&url)) {
+    if let (Some(name), Some(target)) = (name, HttpTarget::parse(&url)) {
         command.args(["--connect-to", &format!("::{}", target.with_port(target.port))]);
         url = format!("{}://{}{name}{}", target.scheme, target.login, target.path);
     }
-    command.args(["--max-time", &limit.left()?.as_secs_f64().to_string(), "--url", &url]);
+    command.args(["--max-time", &limit.remaining()?.as_secs_f64().to_string(), "--url", &url]);
     Ok(command)
 }
 
-/// Only `curl` knows how to spell an international name, and it answers for `*.localhost` itself.
+/// `curl` must encode an international name, and resolves `*.localhost` itself.
 fn needs_lookup(HttpTarget { host, site, .. }: &HttpTarget<'_>) -> bool {
     let is_address = site.starts_with('[') || host.parse::<IpAddr>().is_ok();
     !is_address && host.is_ascii() && !host.ends_with(".localhost")

@@ -1,6 +1,6 @@
 //! DNS checks (RFC 1035).
-use super::answer::{CheckError, CheckLimit, CheckResult, bad, not_asked, regex};
-use super::connect;
+use crate::connect;
+use crate::outcome::{CheckError, CheckLimit, CheckResult, bad, not_run, regex};
 use latido_messages::msg;
 use rustix::rand::{GetRandomFlags, getrandom};
 use smoltcp::wire::{
@@ -15,7 +15,7 @@ struct DnsReply {
     code: DnsRcode,
     addresses: Vec<IpAddr>,
     /// The response was truncated to fit the datagram.
-    cut: bool,
+    truncated: bool,
     authoritative: bool,
     /// The other records, as type number and data.
     others: Vec<(u16, Vec<u8>)>,
@@ -48,15 +48,15 @@ pub fn records(
     (kind, recursive): (u16, bool),
     limit: CheckLimit,
 ) -> Result<Records, CheckError> {
-    let DnsReply { code, addresses, cut, authoritative, others } =
+    let DnsReply { code, addresses, truncated, authoritative, others } =
         query((server, super::DNS_PORT), name, (kind.into(), recursive), limit)?;
     let refusal = (code != DnsRcode::NoError).then(|| refusal(code, name));
-    let is_empty = addresses.is_empty() && others.is_empty() && !cut;
-    Ok(Records { refusal, authoritative, is_empty, is_cut: cut, addresses, others })
+    let is_empty = addresses.is_empty() && others.is_empty() && !truncated;
+    Ok(Records { refusal, authoritative, is_empty, is_cut: truncated, addresses, others })
 }
 
 /// Resolves a name; the addresses must include `wanted`, and one that matches `pattern`.
-pub(super) fn ask(
+pub(super) fn check(
     (host, port): (&str, u16),
     name: &str,
     wanted: Option<&str>,
@@ -66,33 +66,35 @@ pub(super) fn ask(
     let address = match wanted.map(str::parse::<IpAddr>) {
         None => None,
         Some(Ok(address)) => Some(address),
-        Some(Err(_)) => return not_asked(msg!(answer_dns_bad_answer_key)),
+        Some(Err(_)) => return not_run(msg!(answer_dns_bad_answer_key)),
     };
     let v6 = address.is_some_and(|address| address.is_ipv6());
     let kind = if v6 { DnsQueryType::Aaaa } else { DnsQueryType::A };
     let reply = exchange((host, port), name, kind, limit)?;
     let named: Vec<String> = reply.addresses.iter().map(ToString::to_string).collect();
-    let said = match named.is_empty() {
+    let summary = match named.is_empty() {
         true => msg!(answer_dns_empty, name),
         false => msg!(answer_dns_addresses, name, addresses = named.join(", ")),
     };
     match (reply.code, address) {
-        (DnsRcode::NoError, Some(address)) if !reply.addresses.contains(&address) && !reply.cut => {
-            bad(msg!(answer_not_wanted, said, wanted = address))
+        (DnsRcode::NoError, Some(address))
+            if !reply.addresses.contains(&address) && !reply.truncated =>
+        {
+            bad(msg!(answer_not_wanted, said = summary, wanted = address))
         }
         (DnsRcode::NoError, _) => {
             // A truncated response may lack the record.
-            let Some(pattern) = pattern.filter(|_| !reply.cut) else { return Ok(said) };
+            let Some(pattern) = pattern.filter(|_| !reply.truncated) else { return Ok(summary) };
             let regex = regex(pattern)?;
             let is_found = named.iter().any(|address| regex.is_in(address.as_bytes()));
-            if is_found { Ok(said) } else { bad(msg!(answer_no_match, said, pattern)) }
+            if is_found { Ok(summary) } else { bad(msg!(answer_no_match, said = summary, pattern)) }
         }
         (code, _) => Err(refusal(code, name)),
     }
 }
 
 /// Checks that the server answers a query for a name; NXDOMAIN counts as an answer.
-pub(super) fn knows(server: (&str, u16), name: &str, limit: CheckLimit) -> CheckResult {
+pub(super) fn responds(server: (&str, u16), name: &str, limit: CheckLimit) -> CheckResult {
     match exchange(server, name, DnsQueryType::A, limit)?.code {
         DnsRcode::NoError | DnsRcode::NXDomain => Ok(msg!(answer_came)),
         code => Err(refusal(code, name)),
@@ -100,7 +102,7 @@ pub(super) fn knows(server: (&str, u16), name: &str, limit: CheckLimit) -> Check
 }
 
 /// Resolves a name to IPv4 addresses using this server.
-pub(super) fn find(
+pub(super) fn resolve(
     server: (&str, u16),
     name: &str,
     limit: CheckLimit,
@@ -128,10 +130,10 @@ fn query(
     (kind, recursive): (DnsQueryType, bool),
     limit: CheckLimit,
 ) -> Result<DnsReply, CheckError> {
-    let Some(labels) = labels(name) else { return not_asked(msg!(answer_dns_bad_name, name)) };
+    let Some(labels) = labels(name) else { return not_run(msg!(answer_dns_bad_name, name)) };
     let mut id = [0; 2];
     if let Err(error) = getrandom(&mut id, GetRandomFlags::empty()) {
-        return not_asked(msg!(answer_no_random, error = error.to_string()));
+        return not_run(msg!(answer_no_random, error = error.to_string()));
     }
     let id = u16::from_ne_bytes(id);
     let mut request = request(id, &labels, kind);
@@ -196,9 +198,9 @@ fn parse(reply: &[u8], id: u16) -> Option<DnsReply> {
         }
         rest = next;
     }
-    let cut = flags.contains(DnsFlags::TRUNCATED);
+    let truncated = flags.contains(DnsFlags::TRUNCATED);
     let authoritative = flags.contains(DnsFlags::AUTHORITATIVE);
-    Some(DnsReply { code: packet.rcode(), addresses, cut, authoritative, others })
+    Some(DnsReply { code: packet.rcode(), addresses, truncated, authoritative, others })
 }
 
 #[cfg(test)]
@@ -218,7 +220,7 @@ mod tests {
     }
 
     /// Runs the check against a mock name server whose responses come from `answer`.
-    fn asked(
+    fn run_check(
         wanted: Option<&str>,
         answer: impl Fn(&[u8]) -> Vec<Vec<u8>> + Send + 'static,
     ) -> CheckResult {
@@ -243,7 +245,7 @@ mod tests {
             server
         });
         let limit = CheckLimit::within(Duration::from_millis(300));
-        let answer = ask(("127.0.0.1", port), "www.example.org", wanted, pattern, limit);
+        let answer = check(("127.0.0.1", port), "www.example.org", wanted, pattern, limit);
         serving.join().expect("no panic");
         crate::mock::english(answer)
     }
@@ -251,15 +253,15 @@ mod tests {
     #[test]
     fn an_answer_is_understood() {
         let fine = |question: &[u8]| vec![answered(question, 0)];
-        assert_eq!(asked(None, fine).as_deref(), Ok("www.example.org resolves to 192.0.2.7"));
-        assert!(asked(Some("192.0.2.7"), fine).is_ok());
-        let other = asked(Some("192.0.2.8"), fine);
+        assert_eq!(run_check(None, fine).as_deref(), Ok("www.example.org resolves to 192.0.2.7"));
+        assert!(run_check(Some("192.0.2.7"), fine).is_ok());
+        let other = run_check(Some("192.0.2.8"), fine);
         assert_eq!(other, bad("www.example.org resolves to 192.0.2.7, expected 192.0.2.8"));
         assert!(matched(None, Some(r"^192\.0\.2\.\d$"), fine).is_ok());
         let other = matched(None, Some("example"), fine);
         assert_eq!(other, bad("www.example.org resolves to 192.0.2.7: does not match `example`"));
         for (code, word) in [(2, "SERVFAIL"), (3, "NXDOMAIN"), (5, "REFUSED")] {
-            let answer = asked(None, move |question| vec![answered(question, code)]);
+            let answer = run_check(None, move |question| vec![answered(question, code)]);
             assert!(
                 matches!(&answer, Err(CheckError::Bad(why)) if why.contains(word)),
                 "{answer:?}"
@@ -268,8 +270,8 @@ mod tests {
     }
 
     #[test]
-    fn silence_garbage_and_strangers_are_no_answer() {
-        assert_eq!(asked(None, |_| Vec::new()), bad("no response within 300ms"));
+    fn invalid_and_unrelated_responses_are_ignored() {
+        assert_eq!(run_check(None, |_| Vec::new()), bad("no response within 300ms"));
         let garbage = |question: &[u8]| {
             let fine = answered(question, 0);
             let mut all: Vec<Vec<u8>> = (0..fine.len()).map(|end| fine[..end].to_vec()).collect();
@@ -278,10 +280,10 @@ mod tests {
             all.push(question.to_vec());
             all
         };
-        assert_eq!(asked(None, garbage), bad("no response within 300ms"));
+        assert_eq!(run_check(None, garbage), bad("no response within 300ms"));
         // The check keeps waiting for a valid response.
         let late = move |question: &[u8]| [garbage(question), vec![answered(question, 0)]].concat();
-        assert!(asked(None, late).is_ok());
+        assert!(run_check(None, late).is_ok());
     }
 
     #[test]

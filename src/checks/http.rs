@@ -1,12 +1,12 @@
 //! HTTP checks: one blocking HTTP/1.1 client over TCP, TLS or a pipe from `curl`.
 //!
 //! It does not use hyper, because the small build has neither that nor an asynchronous runtime.
-use super::answer::{CheckError, CheckLimit, CheckResult, bad, clean, not_asked, regex};
-use super::certificate::ServerCertificate;
-use super::connect::{self, TimedStream};
-use super::curl;
-use super::redirect::HttpHop;
-use super::url::HttpTarget;
+use crate::certificate::ServerCertificate;
+use crate::connect::{self, TimedStream};
+use crate::curl;
+use crate::outcome::{CheckError, CheckLimit, CheckResult, bad, excerpt, not_run, regex};
+use crate::redirect::HttpHop;
+use crate::url::HttpTarget;
 use latido_config::CheckOptions;
 use latido_messages::msg;
 use latido_platform::user::User;
@@ -22,7 +22,7 @@ const MATCHED_MAX: usize = 1 << 20;
 const REDIRECTS_MAX: usize = 7;
 /// Exit codes of curl(1) that indicate a local problem, not a server failure: it cannot start,
 /// cannot resolve the name or finds no CA certificates.
-const OWN_TROUBLES: [&str; 5] = ["(2)", "(3)", "(5)", "(6)", "(77)"];
+const CURL_LOCAL_ERRORS: [&str; 5] = ["(2)", "(3)", "(5)", "(6)", "(77)"];
 
 /// The request and the expected response.
 #[derive(Clone, Copy, Debug)]
@@ -40,14 +40,14 @@ pub(super) struct HttpCheck<'a> {
 struct ResponseHead {
     status: u16,
     /// The status code and its text.
-    said: String,
+    summary: String,
     length: BodyLength,
     location: String,
 }
 
 /// Requests a page. `curl` runs as `user`. `certificate` is set for the first server, not for
 /// the targets of redirects.
-pub(super) fn ask(
+pub(super) fn check(
     page: HttpCheck<'_>,
     user: Option<&User>,
     limit: CheckLimit,
@@ -55,7 +55,7 @@ pub(super) fn ask(
 ) -> CheckResult {
     let first = HttpHop { url: page.url.to_owned(), name: page.options.host.clone() };
     if let Some(name) = first.name.as_ref().filter(|name| !CheckOptions::is_host(name)) {
-        return not_asked(msg!(answer_bad_option, key = "host", why = clean(name.as_bytes())));
+        return not_run(msg!(answer_bad_option, key = "host", why = excerpt(name.as_bytes())));
     }
     let (mut next, mut count) = (None, 0);
     loop {
@@ -65,20 +65,24 @@ pub(super) fn ask(
         let mut answer = connect::reader(send(page, hop, user, limit, certificate)?);
         let head = head(&mut answer, limit)?;
         if !page.options.follow_redirects || !matches!(head.status, 301..=303 | 307 | 308) {
-            return judge(page, head, &mut answer, limit);
+            return evaluate(page, head, &mut answer, limit);
         }
-        let ResponseHead { said, location, .. } = head;
+        let ResponseHead { summary, location, .. } = head;
         if count == REDIRECTS_MAX {
-            return bad(msg!(answer_redirect_loop, said, count));
+            return bad(msg!(answer_redirect_loop, said = summary, count));
         }
         (next, count) = (hop.redirected(&location, &first), count + 1);
         // The server chose this name, so a failed lookup is its failure.
-        let target = next.as_ref().and_then(|hop| HttpTarget::of_any(&hop.url));
-        let own = HttpTarget::of_any(page.url).map(|it| it.host);
+        let target = next.as_ref().and_then(|hop| HttpTarget::parse(&hop.url));
+        let own = HttpTarget::parse(page.url).map(|it| it.host);
         if target.is_none_or(|to| {
-            Some(to.host) != own && connect::find(to.host, to.port, limit).is_err()
+            Some(to.host) != own && connect::resolve(to.host, to.port, limit).is_err()
         }) {
-            return bad(msg!(answer_redirect_invalid, said, location = clean(location.as_bytes())));
+            return bad(msg!(
+                answer_redirect_invalid,
+                said = summary,
+                location = excerpt(location.as_bytes())
+            ));
         }
     }
 }
@@ -95,7 +99,7 @@ fn send(
         let knows_scheme = target.scheme == "http" || crate::HAS_TLS && target.scheme == "https";
         target.is_plain() || knows_scheme && CheckOptions::is_host(target.site)
     };
-    let Some(target) = HttpTarget::of_any(&hop.url).filter(is_supported) else {
+    let Some(target) = HttpTarget::parse(&hop.url).filter(is_supported) else {
         return curl::send(page, hop, user, limit, certificate);
     };
     let method = if page.options.head { "HEAD" } else { "GET" };
@@ -110,7 +114,7 @@ fn send(
         let site = hop.name.as_deref().unwrap_or(target.site);
         return match tls::send(connection, site, page.verify, &request, certificate) {
             Ok(response) => Ok(Box::new(response)),
-            Err(TlsFailure::Connection(error)) => Err(limit.judge(&error)),
+            Err(TlsFailure::Connection(error)) => Err(limit.failure(&error)),
             // rustls lacks old ciphers and certificate formats. A server that works for its
             // clients must not be restarted for that.
             Err(TlsFailure::Handshake(_)) if curl::is_installed() => {
@@ -119,7 +123,7 @@ fn send(
             Err(TlsFailure::Handshake(error)) => Err(error),
         };
     }
-    connection.write_all(request.as_bytes()).map_err(|it| limit.judge(&it))?;
+    connection.write_all(request.as_bytes()).map_err(|it| limit.failure(&it))?;
     Ok(Box::new(connection))
 }
 
@@ -134,26 +138,30 @@ enum BodyLength {
 }
 
 /// Checks that the response is the expected one.
-fn judge(
+fn evaluate(
     page: HttpCheck<'_>,
     head: ResponseHead,
     answer: &mut impl BufRead,
     limit: CheckLimit,
 ) -> CheckResult {
-    let ResponseHead { status, said, length, .. } = head;
+    let ResponseHead { status, summary, length, .. } = head;
     match (page.status, status) {
-        (Some(wanted), _) if status != wanted => return bad(msg!(answer_not_wanted, said, wanted)),
-        (None, 400..) => return bad(said),
-        (None, ..200 | 300..) if page.options.follow_redirects => {
-            return bad(msg!(answer_not_wanted, said, wanted = "2xx"));
+        (Some(wanted), _) if status != wanted => {
+            return bad(msg!(answer_not_wanted, said = summary, wanted));
         }
-        (None, 300..) if !page.may_redirect => return bad(msg!(answer_page_redirects, said)),
+        (None, 400..) => return bad(summary),
+        (None, ..200 | 300..) if page.options.follow_redirects => {
+            return bad(msg!(answer_not_wanted, said = summary, wanted = "2xx"));
+        }
+        (None, 300..) if !page.may_redirect => {
+            return bad(msg!(answer_page_redirects, said = summary));
+        }
         _ => {}
     }
     let part = page.contains.unwrap_or_default();
     let pattern = page.options.matches.as_deref().unwrap_or_default();
     if part.is_empty() && pattern.is_empty() {
-        return Ok(said.into());
+        return Ok(summary.into());
     }
     let length = if page.options.head { BodyLength::Bytes(0) } else { length };
     let wanted = if pattern.is_empty() { 0 } else { MATCHED_MAX };
@@ -167,15 +175,15 @@ fn judge(
         }
         is_found && start.len() == wanted
     };
-    read_body(answer, length, &mut take).map_err(|error| limit.judge(&error))?;
+    read_body(answer, length, &mut take).map_err(|error| limit.failure(&error))?;
     if !is_found {
-        bad(msg!(answer_page_lacks, said, part))
+        bad(msg!(answer_page_lacks, said = summary, part))
     } else if pattern.is_empty() {
-        Ok(msg!(answer_page_contains, said, part))
+        Ok(msg!(answer_page_contains, said = summary, part))
     } else if regex(pattern)?.is_in(&start) {
-        Ok(msg!(answer_matches, said, pattern))
+        Ok(msg!(answer_matches, said = summary, pattern))
     } else {
-        bad(msg!(answer_page_no_match, said, pattern))
+        bad(msg!(answer_page_no_match, said = summary, pattern))
     }
 }
 
@@ -184,15 +192,17 @@ fn head(answer: &mut impl BufRead, limit: CheckLimit) -> Result<ResponseHead, Ch
     let mut line = || match connect::line(answer) {
         Ok(Some(line)) => Ok(line),
         Ok(None) => bad(msg!(answer_hung_up)),
-        Err(error) => Err(limit.judge(&error)),
+        Err(error) => Err(limit.failure(&error)),
     };
     // An interim response (such as 103) has its own header.
     loop {
         let first = line()?;
         let text = String::from_utf8_lossy(&first);
-        let said = text.strip_prefix("HTTP/").and_then(|rest| rest.split_once(' '));
-        let status = said.and_then(|(_, said)| said.get(..3)?.parse::<u16>().ok());
-        let (Some((_, said)), Some(status)) = (said, status) else { return Err(no_answer(&text)) };
+        let summary = text.strip_prefix("HTTP/").and_then(|rest| rest.split_once(' '));
+        let status = summary.and_then(|(_, summary)| summary.get(..3)?.parse::<u16>().ok());
+        let (Some((_, summary)), Some(status)) = (summary, status) else {
+            return Err(not_http(&text));
+        };
         let (mut length, mut location) = (BodyLength::Open, String::new());
         for number in 0.. {
             let field = line()?;
@@ -213,21 +223,26 @@ fn head(answer: &mut impl BufRead, limit: CheckLimit) -> Result<ResponseHead, Ch
             }
         }
         if !(100..200).contains(&status) || status == 101 {
-            return Ok(ResponseHead { status, said: clean(said.as_bytes()), length, location });
+            return Ok(ResponseHead {
+                status,
+                summary: excerpt(summary.as_bytes()),
+                length,
+                location,
+            });
         }
     }
 }
 
 /// The error for output that is not an HTTP response; it may be an error message from `curl`.
-fn no_answer(text: &str) -> CheckError {
+fn not_http(text: &str) -> CheckError {
     let Some(why) = text.strip_prefix("curl: ") else {
-        return CheckError::Bad(msg!(answer_not_http, said = clean(text.as_bytes())));
+        return CheckError::Bad(msg!(answer_not_http, said = excerpt(text.as_bytes())));
     };
-    let said = clean(why.as_bytes());
-    if OWN_TROUBLES.iter().any(|code| why.starts_with(code)) {
-        return CheckError::NotAsked(format!("curl: {said}").into());
+    let summary = excerpt(why.as_bytes());
+    if CURL_LOCAL_ERRORS.iter().any(|code| why.starts_with(code)) {
+        return CheckError::NotAsked(format!("curl: {summary}").into());
     }
-    CheckError::Bad(said.into())
+    CheckError::Bad(summary.into())
 }
 
 /// Passes the body to `take` piece by piece, until that returns true.
@@ -273,80 +288,84 @@ fn chunk(page: &mut impl BufRead) -> io::Result<u64> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::mock::{Act, Mock};
+    use crate::mock::{Mock, MockStep};
     use std::time::Duration;
 
-    fn asked(acts: &[Act], status: Option<u16>, contains: Option<&str>) -> (CheckResult, String) {
-        let mock = Mock::start(acts);
+    fn run_check(
+        steps: &[MockStep],
+        status: Option<u16>,
+        contains: Option<&str>,
+    ) -> (CheckResult, String) {
+        let mock = Mock::start(steps);
         let url = format!("http://127.0.0.1:{}?a=b#c", mock.port());
         let options = &CheckOptions::default();
         let page =
             HttpCheck { url: &url, status, contains, verify: true, may_redirect: true, options };
-        let answer = ask(
+        let answer = check(
             page,
             None,
             CheckLimit::within(Duration::from_millis(300)),
             &mut ServerCertificate::NotSeen,
         );
-        (crate::mock::english(answer), mock.heard())
+        (crate::mock::english(answer), mock.received())
     }
 
     #[test]
-    fn the_status_and_the_page_are_looked_at() {
-        use Act::{Hear, Say};
+    fn status_and_body_are_checked() {
+        use MockStep::{Receive, Send};
         const CHUNKED: &str = "HTTP/1.1 103 Early Hints\r\nLink: x\r\n\r\n\
             HTTP/1.1 200 OK\r\ntransfer-encoding: chunked\r\n\r\n\
             5;a=b\r\nwelco\r\n6\r\nme all\r\n0\r\n\r\n";
-        let (answer, heard) = asked(&[Hear, Say(CHUNKED)], None, Some("lcome a"));
+        let (answer, received) = run_check(&[Receive, Send(CHUNKED)], None, Some("lcome a"));
         assert_eq!(answer.as_deref(), Ok("200 OK, contains `lcome a`"));
-        assert!(heard.starts_with("GET /?a=b HTTP/1.1\r\nHost: 127.0.0.1:"), "{heard}");
+        assert!(received.starts_with("GET /?a=b HTTP/1.1\r\nHost: 127.0.0.1:"), "{received}");
         // Chunk sizes are not part of the body.
-        let (answer, _) = asked(&[Hear, Say(CHUNKED)], None, Some("welco\r\n6"));
+        let (answer, _) = run_check(&[Receive, Send(CHUNKED)], None, Some("welco\r\n6"));
         assert!(matches!(answer, Err(CheckError::Bad(why)) if why.contains("does not contain")));
 
         let failed = "HTTP/1.0 500 Internal Server Error\r\n\r\n";
-        let (answer, _) = asked(&[Hear, Say(failed)], None, None);
+        let (answer, _) = run_check(&[Receive, Send(failed)], None, None);
         assert_eq!(answer, bad("500 Internal Server Error"));
-        assert!(asked(&[Hear, Say(failed)], Some(500), None).0.is_ok());
+        assert!(run_check(&[Receive, Send(failed)], Some(500), None).0.is_ok());
         let moved = "HTTP/1.1 301 Moved\r\nLocation: https://web/\r\nContent-Length: 0\r\n\r\n";
-        assert!(asked(&[Hear, Say(moved)], None, None).0.is_ok());
-        assert_eq!(asked(&[Hear, Say(moved)], Some(200), None).0, bad("301 Moved, expected 200"));
+        assert!(run_check(&[Receive, Send(moved)], None, None).0.is_ok());
+        assert_eq!(
+            run_check(&[Receive, Send(moved)], Some(200), None).0,
+            bad("301 Moved, expected 200")
+        );
     }
 
     #[test]
-    fn whoever_is_silent_or_babbles_does_not_work() {
-        use Act::{Forever, Hear, Say, Silence};
-        let fine = Say("HTTP/1.1 200 OK\r\n");
-        for (acts, word) in [
+    fn a_timeout_or_an_invalid_response_fails() {
+        use MockStep::{Forever, Receive, Send, Silence};
+        let fine = Send("HTTP/1.1 200 OK\r\n");
+        for (steps, word) in [
             (vec![Silence], "no response within 300ms"),
-            (vec![Hear], "connection closed"),
-            (vec![Hear, Say("SSH-2.0-OpenSSH\r\n")], "not a web server: SSH-2.0-OpenSSH"),
-            (vec![Hear, Forever(b"\xff\0garbage")], "not a web server"),
-            (vec![Hear, fine, Silence], "no response within 300ms"),
-            (vec![Hear, fine, Forever(b"a: b\r\n")], "header too long"),
-            (vec![Hear, fine, Say("Content-Length: 9\r\n\r\n"), Silence], "no response within"),
+            (vec![Receive], "connection closed"),
+            (vec![Receive, Send("SSH-2.0-OpenSSH\r\n")], "not a web server: SSH-2.0-OpenSSH"),
+            (vec![Receive, Forever(b"\xff\0garbage")], "not a web server"),
+            (vec![Receive, fine, Silence], "no response within 300ms"),
+            (vec![Receive, fine, Forever(b"a: b\r\n")], "header too long"),
+            (vec![Receive, fine, Send("Content-Length: 9\r\n\r\n"), Silence], "no response within"),
             (
-                vec![Hear, fine, Say("Transfer-Encoding: chunked\r\n\r\nxyz\r\n")],
+                vec![Receive, fine, Send("Transfer-Encoding: chunked\r\n\r\nxyz\r\n")],
                 "connection closed",
             ),
         ] {
-            let (answer, _) = asked(&acts, None, Some("welcome"));
-            let Err(CheckError::Bad(why)) = answer else { panic!("{acts:?}: {answer:?}") };
-            assert!(why.contains(word), "{acts:?}: {why}");
+            let (answer, _) = run_check(&steps, None, Some("welcome"));
+            let Err(CheckError::Bad(why)) = answer else { panic!("{steps:?}: {answer:?}") };
+            assert!(why.contains(word), "{steps:?}: {why}");
         }
-        let endless = [Hear, fine, Say("\r\n"), Forever(b"and so on, and so on, and so on ")];
-        let (answer, _) = asked(&endless, None, Some("welcome"));
+        let endless = [Receive, fine, Send("\r\n"), Forever(b"and so on, and so on, and so on ")];
+        let (answer, _) = run_check(&endless, None, Some("welcome"));
         assert!(matches!(answer, Err(CheckError::Bad(_))), "{answer:?}");
     }
 
     #[test]
-    fn what_curl_says_is_told_apart() {
-        assert!(matches!(
-            no_answer("curl: (6) Could not resolve host: x"),
-            CheckError::NotAsked(_)
-        ));
+    fn local_errors_of_curl_are_no_server_failure() {
+        assert!(matches!(not_http("curl: (6) Could not resolve host: x"), CheckError::NotAsked(_)));
         let expired = "curl: (60) SSL certificate problem: certificate has expired\n";
-        let CheckError::Bad(why) = no_answer(expired) else { panic!() };
+        let CheckError::Bad(why) = not_http(expired) else { panic!() };
         assert_eq!(why, "(60) SSL certificate problem: certificate has expired");
     }
 }

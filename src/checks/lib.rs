@@ -2,10 +2,8 @@
 //!
 //! Internal to `latido`, with no stable interface: depend on `latido` instead.
 //!
-//! Each is asked once and waited for; none takes longer than it may. Whoever asks has a thread for
-//! it. The companion `watch` asks the checks of resources, `uplink` what is beyond each way out,
-//! `monitor` everybody's services.
-mod answer;
+//! Every function runs one check, and blocks until the result or the timeout. The companions
+//! `watch`, `uplink` and `monitor` call them from threads.
 mod certificate;
 pub mod companion;
 mod connect;
@@ -18,6 +16,7 @@ mod local;
 #[cfg(test)]
 mod mock;
 mod ntp;
+mod outcome;
 mod program;
 mod redirect;
 mod rise_fall;
@@ -28,11 +27,11 @@ mod transport;
 mod url;
 mod warnings;
 
-pub use answer::{CheckError, CheckLimit, CheckOutcome, CheckResult, CheckVerdict, plain};
 pub use certificate::certificate_expiry;
 pub use connect::Egress;
 pub use dns::{Records, records};
 pub use echo::round_trip;
+pub use outcome::{CheckError, CheckLimit, CheckOutcome, CheckResult, CheckVerdict, plain};
 pub use rise_fall::RiseFall;
 pub use transport::{Dialogue, converse, exchange};
 pub use url::basic_authorization;
@@ -43,7 +42,6 @@ use latido_config::{Check, CheckOptions, Protocol, Question};
 use latido_platform::user::User;
 use std::net::{IpAddr, Ipv4Addr};
 
-/// Where name servers listen.
 const DNS_PORT: u16 = 53;
 const HAS_TLS: bool = cfg!(feature = "tls");
 
@@ -52,8 +50,7 @@ pub fn supports_https() -> bool {
     HAS_TLS || curl::is_installed()
 }
 
-/// Asks once, and waits for the answer no longer than the check says. `user`: whom programs run as
-/// for which nobody is named; `None`: as this process does.
+/// Runs a check once. Programs without their own `user` run as `user`, or else as this process.
 pub fn ask(check: &Check, user: Option<&User>) -> CheckResult {
     dispatch(check, user, &mut ServerCertificate::NotSeen)
 }
@@ -68,27 +65,29 @@ fn dispatch(
     let options = &check.options;
     match &check.question {
         Question::Service { protocol: Protocol::Tcp, host, port } => {
-            tcp::ask(host, *port, options, limit)
+            tcp::check(host, *port, options, limit)
         }
-        Question::Service { protocol: Protocol::Ntp, host, port } => ntp::ask(host, *port, limit),
-        Question::Service { protocol, host, port } => greeting::ask(*protocol, host, *port, limit),
+        Question::Service { protocol: Protocol::Ntp, host, port } => ntp::check(host, *port, limit),
+        Question::Service { protocol, host, port } => {
+            greeting::check(*protocol, host, *port, limit)
+        }
         Question::Http { url, status, contains, verify } => {
             let (status, contains, verify) = (*status, contains.as_deref(), *verify);
             let page =
                 http::HttpCheck { url, status, contains, verify, may_redirect: true, options };
-            http::ask(page, user, limit, certificate)
+            http::check(page, user, limit, certificate)
         }
-        Question::Icmp { host } => echo::ask(host, limit),
+        Question::Icmp { host } => echo::check(host, limit),
         Question::Process(name) => local::process(name, options.matches.as_deref()),
         Question::Interface(name) => local::interface(name),
         Question::File(path) => local::file(path),
         Question::Dns { host, port, name, answer } => {
-            dns::ask((host, *port), name, answer.as_deref(), options.matches.as_deref(), limit)
+            dns::check((host, *port), name, answer.as_deref(), options.matches.as_deref(), limit)
         }
         Question::Exec { command, user: name } => {
             let named = name.as_ref().map(|name| User::lookup(name, None)).transpose();
             let named = named.map_err(CheckError::NotAsked)?;
-            let result = program::ask(command, options.strict, named.as_ref().or(user), limit);
+            let result = program::check(command, options.strict, named.as_ref().or(user), limit);
             note_warning(check, result.as_ref().is_ok_and(is_warning));
             result
         }
@@ -108,29 +107,29 @@ pub fn examine(check: &Check, user: Option<&User>) -> CheckOutcome {
     outcome
 }
 
-/// Asks a name server for the address of a name. That there is no such name is an answer, too.
+/// Checks that a name server answers a query for `name`. NXDOMAIN counts as an answer.
 pub fn ask_names(server: Ipv4Addr, name: &str, limit: CheckLimit) -> CheckResult {
-    dns::knows((&server.to_string(), DNS_PORT), name, limit)
+    dns::responds((&server.to_string(), DNS_PORT), name, limit)
 }
 
-/// The IPv4 addresses of a name, as this server knows them.
+/// Resolves a name to IPv4 addresses with this name server.
 ///
 /// # Errors
-/// It knows none, or does not answer.
+/// The name has no address, or the server does not respond.
 pub fn look_up(server: Ipv4Addr, name: &str, limit: CheckLimit) -> Result<Vec<IpAddr>, CheckError> {
-    dns::find((&server.to_string(), DNS_PORT), name, limit)
+    dns::resolve((&server.to_string(), DNS_PORT), name, limit)
 }
 
 /// Sends echo requests to a machine until it answers.
 pub fn ask_echo(machine: Ipv4Addr, limit: CheckLimit) -> CheckResult {
-    echo::ask(&machine.to_string(), limit)
+    echo::check(&machine.to_string(), limit)
 }
 
-/// Asks for a plain page (`http://…`) with this text in it. Who leads to another page is not well:
-/// so do those who want a login first.
+/// Checks that an `http://` page contains this text. A redirect fails, because captive portals
+/// answer with one.
 pub fn ask_page(url: &str, contains: Option<&str>, limit: CheckLimit) -> CheckResult {
     let options = &CheckOptions::default();
     let page =
         http::HttpCheck { url, status: None, contains, verify: true, may_redirect: false, options };
-    http::ask(page, None, limit, &mut ServerCertificate::NotSeen)
+    http::check(page, None, limit, &mut ServerCertificate::NotSeen)
 }

@@ -1,5 +1,5 @@
 //! Checks of this machine: a process, an interface, a file.
-use super::answer::{CheckError, CheckResult, bad, clean, not_asked};
+use crate::outcome::{CheckError, CheckResult, bad, excerpt, not_run};
 use latido_config::PerlRegex;
 use latido_messages::{Message, msg};
 use latido_platform::netlink::NetlinkSocket;
@@ -25,7 +25,7 @@ pub(super) fn process(name: &str, matches: Option<&str>) -> CheckResult {
     if ListedProcess::in_all_namespaces().any(is_it) {
         Ok(msg!(answer_process_running))
     } else if ListedProcess::of(1).is_none() {
-        not_asked(msg!(answer_processes_hidden))
+        not_run(msg!(answer_processes_hidden))
     } else {
         bad(msg!(answer_process_missing))
     }
@@ -56,10 +56,10 @@ pub(super) fn file(path: &str) -> CheckResult {
         Ok(length) => length,
         Err(Errno::NOENT) => return Ok(msg!(answer_file_missing)),
         Err(errno) => {
-            return not_asked(msg!(answer_file_unreadable, error = std::io::Error::from(errno)));
+            return not_run(msg!(answer_file_unreadable, error = std::io::Error::from(errno)));
         }
     };
-    let text = clean(&bytes[..length]);
+    let text = excerpt(&bytes[..length]);
     let answer = msg!(answer_file_contains, text = text.trim());
     if text.trim().bytes().all(|byte| byte == b'0') { Ok(answer) } else { bad(answer) }
 }

@@ -1,4 +1,4 @@
-//! A server on loopback that does what a test tells it, with one client.
+//! A scripted TCP server on loopback, for one client.
 use crate::{CheckError, CheckResult};
 use latido_platform::signal::uninterrupted;
 use std::io::{Read, Write};
@@ -6,18 +6,16 @@ use std::net::{TcpListener, TcpStream};
 use std::thread::JoinHandle;
 use std::time::Duration;
 
-/// What the server does, one after the other; then it hangs up.
+/// A step of the script. The server disconnects after the last one.
 #[derive(Clone, Copy, Debug)]
-pub(super) enum Act {
-    /// Sends this.
-    Say(&'static str),
-    /// Waits until the client has said something.
-    Hear,
-    /// Says nothing for so long.
+pub(super) enum MockStep {
+    Send(&'static str),
+    /// Reads once from the client.
+    Receive,
     Pause(Duration),
-    /// Says nothing until the client hangs up.
+    /// Reads until the client disconnects.
     Silence,
-    /// Sends this again and again until the client hangs up.
+    /// Repeats these bytes until the client disconnects.
     Forever(&'static [u8]),
 }
 
@@ -27,15 +25,15 @@ pub(super) struct Mock {
 }
 
 impl Mock {
-    pub(super) fn start(acts: &[Act]) -> Mock {
+    pub(super) fn start(steps: &[MockStep]) -> Mock {
         let (listener, port) = listen();
-        let acts = acts.to_vec();
+        let steps = steps.to_vec();
         let server = std::thread::spawn(move || {
             let (mut client, _) = listener.accept().expect("a client");
             client.set_read_timeout(Some(Duration::from_secs(10))).expect("a limit");
-            let mut heard = Vec::new();
-            acts.into_iter().for_each(|act| perform(act, &mut client, &mut heard));
-            String::from_utf8_lossy(&heard).into_owned()
+            let mut received = Vec::new();
+            steps.into_iter().for_each(|step| perform(step, &mut client, &mut received));
+            String::from_utf8_lossy(&received).into_owned()
         });
         Mock { port, server }
     }
@@ -44,22 +42,21 @@ impl Mock {
         self.port
     }
 
-    /// All that the client has said.
-    pub(super) fn heard(self) -> String {
+    /// Waits for the script to end, and returns what the client sent.
+    pub(super) fn received(self) -> String {
         self.server.join().expect("no panic")
     }
 }
 
-/// An answer that equals any other with the same English text.
+/// Drops the message id, so that results are compared by their English text.
 pub(super) fn english(answer: CheckResult) -> CheckResult {
     match answer {
-        Ok(said) => Ok(said.as_str().into()),
+        Ok(summary) => Ok(summary.as_str().into()),
         Err(CheckError::Bad(why)) => Err(CheckError::Bad(why.as_str().into())),
         Err(CheckError::NotAsked(why)) => Err(CheckError::NotAsked(why.as_str().into())),
     }
 }
 
-/// A port where nobody listens.
 pub(super) fn closed_port() -> u16 {
     listen().1
 }
@@ -70,17 +67,17 @@ fn listen() -> (TcpListener, u16) {
     (listener, port)
 }
 
-fn perform(act: Act, client: &mut TcpStream, heard: &mut Vec<u8>) {
-    match act {
-        // The client may have heard enough.
-        Act::Say(words) => _ = client.write_all(words.as_bytes()),
-        Act::Hear => {
+fn perform(step: MockStep, client: &mut TcpStream, received: &mut Vec<u8>) {
+    match step {
+        // The client may already have disconnected.
+        MockStep::Send(words) => _ = client.write_all(words.as_bytes()),
+        MockStep::Receive => {
             let mut part = [0; 4096];
             let length = uninterrupted(|| client.read(&mut part)).unwrap_or(0);
-            heard.extend_from_slice(&part[..length]);
+            received.extend_from_slice(&part[..length]);
         }
-        Act::Pause(time) => std::thread::sleep(time),
-        Act::Silence => _ = client.read_to_end(heard),
-        Act::Forever(words) => while client.write_all(words).is_ok() {},
+        MockStep::Pause(time) => std::thread::sleep(time),
+        MockStep::Silence => _ = client.read_to_end(received),
+        MockStep::Forever(words) => while client.write_all(words).is_ok() {},
     }
 }

@@ -1,6 +1,6 @@
 //! NTP checks (RFC 5905).
-use super::answer::{CheckLimit, CheckResult, bad, clean, not_asked};
-use super::connect;
+use crate::connect;
+use crate::outcome::{CheckLimit, CheckResult, bad, excerpt, not_run};
 use latido_messages::msg;
 use rustix::rand::{GetRandomFlags, getrandom};
 
@@ -14,11 +14,11 @@ const NO_TIME: u8 = 3;
 const NO_REFUSALS: [&str; 3] = ["", "INIT", "STEP"];
 
 /// Queries the time and checks that the server is synchronised.
-pub(super) fn ask(host: &str, port: u16, limit: CheckLimit) -> CheckResult {
+pub(super) fn check(host: &str, port: u16, limit: CheckLimit) -> CheckResult {
     let mut request = [0; LENGTH];
     // The server echoes our transmit timestamp, which need not be a real time.
     if let Err(error) = getrandom(&mut request[40..], GetRandomFlags::empty()) {
-        return not_asked(msg!(answer_no_random, error = error.to_string()));
+        return not_run(msg!(answer_no_random, error = error.to_string()));
     }
     request[0] = REQUEST;
     let ours = |reply: &[u8]| {
@@ -26,7 +26,7 @@ pub(super) fn ask(host: &str, port: u16, limit: CheckLimit) -> CheckResult {
         (whole[0] & 7 == FROM_SERVER && whole[24..32] == request[40..]).then_some(*whole)
     };
     let reply = connect::exchange((host, port), &request, limit, ours)?;
-    let code = clean(&reply[12..16]);
+    let code = excerpt(&reply[12..16]);
     match (reply[0] >> 6, reply[1]) {
         (_, 0) if !NO_REFUSALS.contains(&code.as_str()) => bad(msg!(answer_ntp_refuses, code)),
         (NO_TIME, _) | (_, 0 | 16..) => bad(msg!(answer_ntp_no_time)),
@@ -41,7 +41,7 @@ mod tests {
     use std::time::Duration;
 
     /// Runs the check against a mock server that changes these bytes of a valid response.
-    fn asked(changes: &'static [(usize, u8)]) -> CheckResult {
+    fn run_check(changes: &'static [(usize, u8)]) -> CheckResult {
         let server = UdpSocket::bind("127.0.0.1:0").expect("a port of loopback");
         let port = server.local_addr().expect("its address").port();
         server.set_read_timeout(Some(Duration::from_secs(10))).expect("a limit");
@@ -56,22 +56,22 @@ mod tests {
             server.send_to(&bytes, from).expect("sent");
             server
         });
-        let answer = ask("127.0.0.1", port, CheckLimit::within(Duration::from_millis(300)));
+        let answer = check("127.0.0.1", port, CheckLimit::within(Duration::from_millis(300)));
         serving.join().expect("no panic");
         crate::mock::english(answer)
     }
 
     #[test]
-    fn a_server_must_know_the_time() {
-        assert_eq!(asked(&[]).as_deref(), Ok("synchronised (stratum 2)"));
-        assert_eq!(asked(&[(0, 0xe4)]), bad("server not synchronised"));
-        assert_eq!(asked(&[(1, 16)]), bad("server not synchronised"));
-        assert_eq!(asked(&[(0, 0xe4), (1, 0)]), bad("server not synchronised"));
-        let begins = asked(&[(1, 0), (12, b'I'), (13, b'N'), (14, b'I'), (15, b'T')]);
+    fn the_server_must_be_synchronised() {
+        assert_eq!(run_check(&[]).as_deref(), Ok("synchronised (stratum 2)"));
+        assert_eq!(run_check(&[(0, 0xe4)]), bad("server not synchronised"));
+        assert_eq!(run_check(&[(1, 16)]), bad("server not synchronised"));
+        assert_eq!(run_check(&[(0, 0xe4), (1, 0)]), bad("server not synchronised"));
+        let begins = run_check(&[(1, 0), (12, b'I'), (13, b'N'), (14, b'I'), (15, b'T')]);
         assert_eq!(begins, bad("server not synchronised"));
-        let kiss = asked(&[(1, 0), (12, b'R'), (13, b'A'), (14, b'T'), (15, b'E')]);
+        let kiss = run_check(&[(1, 0), (12, b'R'), (13, b'A'), (14, b'T'), (15, b'E')]);
         assert_eq!(kiss, bad("request refused: RATE"));
         // A response to another client, or a request.
-        assert_eq!(asked(&[(0, REQUEST)]), bad("no response within 300ms"));
+        assert_eq!(run_check(&[(0, REQUEST)]), bad("no response within 300ms"));
     }
 }

@@ -1,6 +1,6 @@
 //! Checks that run external programs: Nagios-style plug-ins and `curl`.
-use super::answer::{CheckError, CheckLimit, CheckResult, bad, clean, not_asked};
-use super::connect;
+use crate::connect;
+use crate::outcome::{CheckError, CheckLimit, CheckResult, bad, excerpt, not_run};
 use latido_messages::Message;
 use latido_messages::msg;
 use latido_platform::permissions::reject_untrusted_command;
@@ -39,7 +39,7 @@ impl CheckProcess {
     /// Waits for the program to exit; kills it on timeout.
     fn end(&mut self) -> Result<ChildExit, CheckError> {
         let end = self.child.run_until(self.limit.deadline(), Duration::ZERO, &mut ());
-        end.map_or_else(|| self.limit.over(), Ok)
+        end.map_or_else(|| self.limit.timed_out(), Ok)
     }
 }
 
@@ -68,44 +68,45 @@ impl Drop for CheckProcess {
 }
 
 /// Runs a plug-in, as `user` if given. Exit code 0 passes, and 1 (warning) unless `strict`.
-pub(super) fn ask(
+pub(super) fn check(
     command: &[String],
     strict: bool,
     user: Option<&User>,
     limit: CheckLimit,
 ) -> CheckResult {
     let Some((program, arguments)) = command.split_first() else {
-        return not_asked(msg!(answer_no_program));
+        return not_run(msg!(answer_no_program));
     };
     let is_root = user.map_or_else(|| rustix::process::geteuid().as_raw(), |user| user.uid) == 0;
     if is_root && let Err(why) = reject_untrusted_command(command) {
-        return not_asked(Message::join([program.into(), why], " "));
+        return not_run(Message::join([program.into(), why], " "));
     }
-    let mut asked = user_program::command(program);
-    asked.args(arguments);
-    let running = match CheckProcess::start(asked, user, limit) {
+    let mut plugin = user_program::command(program);
+    plugin.args(arguments);
+    let running = match CheckProcess::start(plugin, user, limit) {
         Ok(running) => running,
         Err(error) => {
-            return not_asked(match user {
+            return not_run(match user {
                 Some(user) => msg!(answer_cannot_run_as, program, user = user.name, error),
                 None => msg!(answer_cannot_run, program, error),
             });
         }
     };
     let mut output = connect::reader(running);
-    let first = connect::line(&mut output).map_err(|error| limit.judge(&error))?;
-    let said = clean(&first.unwrap_or_default());
+    let first = connect::line(&mut output).map_err(|error| limit.failure(&error))?;
+    let summary = excerpt(&first.unwrap_or_default());
     // Read and discard the rest so that the program can exit.
     loop {
         match output.fill_buf().map(<[u8]>::len) {
             Ok(0) => break,
             Ok(length) => output.consume(length),
-            Err(error) => return Err(limit.judge(&error)),
+            Err(error) => return Err(limit.failure(&error)),
         }
     }
-    let with = |exit| if said.is_empty() { exit } else { msg!(answer_with_exit, said, exit) };
+    let with =
+        |exit| if summary.is_empty() { exit } else { msg!(answer_with_exit, said = summary, exit) };
     match output.get_mut().end()? {
-        ChildExit::Exited(0) => Ok(said.into()),
+        ChildExit::Exited(0) => Ok(summary.into()),
         ChildExit::Exited(1) if !strict => {
             Ok(msg!(answer_warning, answer = with(msg!(answer_exit_warning))))
         }
@@ -120,38 +121,38 @@ mod tests {
     use latido_testing::wait_for;
     use std::time::Instant;
 
-    fn asked(script: &str, limit: Duration) -> CheckResult {
+    fn run_check(script: &str, limit: Duration) -> CheckResult {
         let command = ["/bin/sh", "-c", script].map(str::to_owned);
-        crate::mock::english(ask(&command, false, None, CheckLimit::within(limit)))
+        crate::mock::english(check(&command, false, None, CheckLimit::within(limit)))
     }
 
     #[test]
     fn the_exit_code_counts_and_the_first_line_is_the_text() {
         let soon = Duration::from_secs(20);
-        assert_eq!(asked("echo OK - fine; echo more", soon).as_deref(), Ok("OK - fine"));
+        assert_eq!(run_check("echo OK - fine; echo more", soon).as_deref(), Ok("OK - fine"));
         assert_eq!(
-            asked("echo WARNING - hot; exit 1", soon).as_deref(),
+            run_check("echo WARNING - hot; exit 1", soon).as_deref(),
             Ok("WARNING - hot (exit code 1: warning, treated as success)")
         );
-        assert_eq!(asked("echo CRITICAL; exit 2", soon), bad("CRITICAL (exit code 2)"));
-        assert_eq!(asked("exit 3", soon), bad("exit code 3"));
-        assert_eq!(asked("kill -9 $$", soon), bad("killed by signal 9"));
-        assert!(asked("yes | head -c 10000000", soon).is_ok());
-        let asked_at = Instant::now();
-        assert_eq!(asked("echo fine; sleep 5 &", soon).as_deref(), Ok("fine"));
-        assert!(asked_at.elapsed() < Duration::from_secs(5), "whoever keeps the output open");
-        let missing = ask(&["/nowhere".to_owned()], false, None, CheckLimit::within(soon));
+        assert_eq!(run_check("echo CRITICAL; exit 2", soon), bad("CRITICAL (exit code 2)"));
+        assert_eq!(run_check("exit 3", soon), bad("exit code 3"));
+        assert_eq!(run_check("kill -9 $$", soon), bad("killed by signal 9"));
+        assert!(run_check("yes | head -c 10000000", soon).is_ok());
+        let started = Instant::now();
+        assert_eq!(run_check("echo fine; sleep 5 &", soon).as_deref(), Ok("fine"));
+        assert!(started.elapsed() < Duration::from_secs(5), "whoever keeps the output open");
+        let missing = check(&["/nowhere".to_owned()], false, None, CheckLimit::within(soon));
         assert!(matches!(missing, Err(CheckError::NotAsked(_))), "{missing:?}");
     }
 
     #[test]
-    fn what_hangs_is_killed_with_all_that_it_has_started() {
+    fn a_hung_program_is_killed_with_its_children() {
         let mark = format!("6{}", std::process::id());
-        let asked_at = Instant::now();
+        let started = Instant::now();
         let script = format!("sleep {mark} & sleep {mark}");
-        let answer = asked(&script, Duration::from_millis(300));
+        let answer = run_check(&script, Duration::from_millis(300));
         assert_eq!(answer, bad("no response within 300ms"));
-        assert!(asked_at.elapsed() < Duration::from_secs(20));
+        assert!(started.elapsed() < Duration::from_secs(20));
         let runs = || {
             let all = std::fs::read_dir("/proc").expect("procfs").flatten();
             let lines = all.filter_map(|one| std::fs::read(one.path().join("cmdline")).ok());

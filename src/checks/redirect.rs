@@ -1,5 +1,5 @@
 //! The target of an HTTP redirect (RFC 9110, section 10.2.2).
-use super::url::HttpTarget;
+use crate::url::HttpTarget;
 use latido_config::CheckOptions;
 
 /// One request of a check.
@@ -18,7 +18,7 @@ impl HttpHop {
             return None;
         }
         let location = location.replace(' ', "%20");
-        let HttpTarget { scheme, login, site, path, .. } = HttpTarget::of_any(&self.url)?;
+        let HttpTarget { scheme, login, site, path, .. } = HttpTarget::parse(&self.url)?;
         if location.starts_with("//") {
             return first.absolute(&format!("{scheme}:{location}"));
         }
@@ -39,13 +39,13 @@ impl HttpHop {
 
     /// The request for `url` in a check that began with this one.
     fn absolute(&self, url: &str) -> Option<HttpHop> {
-        let (to, checked) = (HttpTarget::of_any(url)?, HttpTarget::of_any(&self.url)?);
+        let (to, checked) = (HttpTarget::parse(url)?, HttpTarget::parse(&self.url)?);
         if !["http", "https"].contains(&to.scheme) || !CheckOptions::is_host(to.site) {
             return None;
         }
         let public =
             format!("{}://{}", checked.scheme, self.name.as_deref().unwrap_or(checked.site));
-        let public = HttpTarget::of_any(&public)?;
+        let public = HttpTarget::parse(&public)?;
         // The name resolves to the load balancer, which could pick another server.
         let is_named = to.host.eq_ignore_ascii_case(public.host);
         if !is_named && to.host != checked.host {

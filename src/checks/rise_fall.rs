@@ -1,46 +1,46 @@
 //! Rise and fall counting of health check results.
 
-/// Whether something counts as failed: after `fall` bad answers in a row, until `rise`
-/// good ones in a row.
+/// The state of a check: failed after `fall` consecutive failures, until `rise` consecutive
+/// successes.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct RiseFall {
     /// The check counts as failed.
     pub failed: bool,
-    /// Answers in a row that speak against it.
-    against: u32,
-    /// It has answered well since its start.
-    proven: bool,
+    /// Consecutive results that contradict `failed`.
+    contradictions: u32,
+    /// The check has passed at least once.
+    has_passed: bool,
 }
 
 impl RiseFall {
-    /// Counts one more answer. Bad ones make no failure as long as the resource is `young` and has
-    /// not answered well yet.
-    pub fn count(&mut self, well: bool, (rise, fall): (u32, u32), young: bool) {
-        self.proven |= well;
-        if well != self.failed {
-            self.against = 0;
+    /// Counts a result. While the resource has `just_started`, failures before the first success do
+    /// not change the state.
+    pub fn count(&mut self, passed: bool, (rise, fall): (u32, u32), just_started: bool) {
+        self.has_passed |= passed;
+        if passed != self.failed {
+            self.contradictions = 0;
             return;
         }
-        self.against = self.against.saturating_add(1);
-        let is_starting = young && !self.proven;
-        if !is_starting && self.against >= if well { rise } else { fall } {
-            (self.failed, self.against) = (!well, 0);
+        self.contradictions = self.contradictions.saturating_add(1);
+        let is_starting = just_started && !self.has_passed;
+        if !is_starting && self.contradictions >= if passed { rise } else { fall } {
+            (self.failed, self.contradictions) = (!passed, 0);
         }
     }
 
-    /// Whether it waits for a good answer: after its start, or after a failure.
-    pub(super) fn awaits_good_answer(&self) -> bool {
-        self.failed || !self.proven
+    /// Whether the check has failed, or has never passed.
+    pub(super) fn awaits_success(&self) -> bool {
+        self.failed || !self.has_passed
     }
 
-    /// Counts as failed at once, and needs `rise` good answers from now on.
+    /// Marks the check as failed, until `rise` successes follow.
     pub fn fail(&mut self) {
-        (self.failed, self.against) = (true, 0);
+        (self.failed, self.contradictions) = (true, 0);
     }
 
-    /// Whether the last answer contradicted the state, without changing it.
+    /// Whether the last result contradicted the state without changing it.
     pub fn is_contradicted(&self) -> bool {
-        self.against > 0
+        self.contradictions > 0
     }
 }
 
@@ -49,10 +49,10 @@ mod tests {
     use super::*;
 
     #[test]
-    fn single_answers_against_it_change_nothing() {
+    fn only_consecutive_results_change_the_state() {
         let steps = (2, 3);
         let mut verdict = RiseFall::default();
-        // One letter for each answer, and what it counts as afterwards.
+        // One character for each result, and for the state after it.
         let answers = "--+---+-++-";
         let failed = "00000111100";
         for (place, (answer, expected)) in answers.chars().zip(failed.chars()).enumerate() {

@@ -1,13 +1,13 @@
-//! Transport for caller-defined requests: it sends them and returns the answer.
-use super::answer::{CheckError, CheckLimit};
-use super::connect::{self, TimedStream};
+//! TCP and UDP exchanges whose protocol the caller implements.
+use crate::connect::{self, TimedStream};
+use crate::outcome::{CheckError, CheckLimit};
 use std::io::{self, BufRead, BufReader, Read, Write};
 use std::net::SocketAddr;
 
-/// So much of an answer is read by [`converse`], in bytes.
-const HEARD_MAX: usize = 1 << 20;
+/// Maximum number of bytes that [`converse`] reads.
+const RECEIVED_MAX: usize = 1 << 20;
 
-/// A TCP connection whose every step ends with the limit.
+/// A TCP connection whose reads and writes fail at the check's deadline.
 pub struct Dialogue {
     reader: BufReader<TimedStream>,
     limit: CheckLimit,
@@ -17,31 +17,31 @@ impl Dialogue {
     /// Connects to the first IPv4 address of a host, as mon's monitors do; without one, by IPv6.
     ///
     /// # Errors
-    /// No connection, or the time is over.
+    /// The connection fails or times out.
     pub fn open((host, port): (&str, u16), limit: CheckLimit) -> Result<Dialogue, CheckError> {
-        let first = connect::find(host, port, limit)?.into_iter().find(SocketAddr::is_ipv4);
+        let first = connect::resolve(host, port, limit)?.into_iter().find(SocketAddr::is_ipv4);
         let address = first.map_or_else(|| host.to_owned(), |it| it.ip().to_string());
         Ok(Dialogue { reader: connect::reader(TimedStream::open(&address, port, limit)?), limit })
     }
 
-    /// Sends this. If the server has hung up, the next answer shows it.
+    /// Sends these bytes. If the server has disconnected, the next read shows it.
     pub fn say(&mut self, words: &[u8]) {
         let _ = self.reader.get_mut().write_all(words);
     }
 
-    /// The next line with its end, or its first 4 KiB; empty when the server has hung up.
+    /// The next line with its line ending, or its first 4 KiB; empty after a disconnect.
     ///
     /// # Errors
-    /// The time is over.
+    /// A timeout.
     pub fn line(&mut self) -> Result<Vec<u8>, CheckError> {
         let line = connect::line(&mut self.reader).map(Option::unwrap_or_default);
         line.or_else(|error| self.ended(&error))
     }
 
-    /// Whatever comes next; empty when the server has hung up.
+    /// The next available bytes; empty after a disconnect.
     ///
     /// # Errors
-    /// The time is over.
+    /// A timeout.
     pub fn bytes(&mut self) -> Result<Vec<u8>, CheckError> {
         let bytes = self.reader.fill_buf().map(<[u8]>::to_vec);
         self.reader.consume(bytes.as_ref().map_or(0, Vec::len));
@@ -51,16 +51,16 @@ impl Dialogue {
     fn ended(&self, error: &io::Error) -> Result<Vec<u8>, CheckError> {
         match error.kind() {
             io::ErrorKind::ConnectionReset | io::ErrorKind::BrokenPipe => Ok(Vec::new()),
-            _ => Err(self.limit.judge(error)),
+            _ => Err(self.limit.failure(error)),
         }
     }
 }
 
-/// Says something over TCP, and returns what is answered. `more` gets all that was heard so far: it
-/// returns what is said next, which may be nothing, or `None` if it has heard enough.
+/// Sends `first` over TCP, and returns all that was received. After each read, `more` gets the data
+/// so far, and returns the bytes to send next, or `None` to stop.
 ///
 /// # Errors
-/// No connection, or the time is over.
+/// The connection fails or times out.
 pub fn converse(
     (host, port): (&str, u16),
     first: &[u8],
@@ -68,22 +68,22 @@ pub fn converse(
     more: &mut dyn FnMut(&[u8]) -> Option<Vec<u8>>,
 ) -> Result<Vec<u8>, CheckError> {
     let mut connection = TimedStream::open(host, port, limit)?;
-    let (mut heard, mut next, mut part) = (Vec::new(), Some(first.to_vec()), [0; 4096]);
-    while let Some(words) = next.filter(|_| heard.len() < HEARD_MAX) {
-        connection.write_all(&words).map_err(|error| limit.judge(&error))?;
-        match connection.read(&mut part).map_err(|error| limit.judge(&error))? {
+    let (mut received, mut next, mut part) = (Vec::new(), Some(first.to_vec()), [0; 4096]);
+    while let Some(words) = next.filter(|_| received.len() < RECEIVED_MAX) {
+        connection.write_all(&words).map_err(|error| limit.failure(&error))?;
+        match connection.read(&mut part).map_err(|error| limit.failure(&error))? {
             0 => break,
-            length => heard.extend_from_slice(&part[..length]),
+            length => received.extend_from_slice(&part[..length]),
         }
-        next = more(&heard);
+        next = more(&received);
     }
-    Ok(heard)
+    Ok(received)
 }
 
-/// Sends a datagram until one comes back that `is_answer`, and returns that.
+/// Repeats a UDP request until `is_answer` accepts a response, and returns that.
 ///
 /// # Errors
-/// Nobody listens there, or the time is over.
+/// The port is closed, or the request times out.
 pub fn exchange(
     server: (&str, u16),
     request: &[u8],

@@ -28,7 +28,7 @@ impl HttpTarget<'_> {
     }
 
     /// Parses any `http` or `https` URL.
-    pub(super) fn of_any(url: &str) -> Option<HttpTarget<'_>> {
+    pub(super) fn parse(url: &str) -> Option<HttpTarget<'_>> {
         let (scheme, rest) = url.split_once("://")?;
         let rest = rest.split('#').next()?;
         let (site, path) = rest.split_at(rest.find(['/', '?']).unwrap_or(rest.len()));
@@ -102,7 +102,7 @@ mod tests {
 
     #[test]
     fn a_url_is_parsed() {
-        let plain = |url| HttpTarget::of_any(url).filter(HttpTarget::is_plain);
+        let plain = |url| HttpTarget::parse(url).filter(HttpTarget::is_plain);
         let whole = plain("http://[2001:db8::1]:8080/a?b#c");
         let site = "[2001:db8::1]:8080";
         let known = HttpTarget {
@@ -134,7 +134,7 @@ mod tests {
             ("https://me@web//", "//", "web\r\nAuthorization: Basic bWU6"),
             ("http://web:80/a/..", "/a/..", "web:80"),
         ] {
-            let request = HttpTarget::of_any(url).expect(url).request("GET", None);
+            let request = HttpTarget::parse(url).expect(url).request("GET", None);
             let expected = format!("GET {path} HTTP/1.1\r\nHost: {headers}\r\nUser-Agent");
             assert!(request.starts_with(&expected), "{request}");
         }

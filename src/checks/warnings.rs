@@ -26,7 +26,7 @@ pub fn is_warning(answer: &Message) -> bool {
     answer.is(ids::answer_warning)
 }
 
-/// Records whether a run of `check` has ended that way. [`ask`](crate::ask) does so by itself.
+/// Records whether a run of `check` passed with exit code 1. [`ask`](crate::ask) calls this itself.
 pub fn note_warning(check: &Check, warns: bool) {
     let (command, now, mut all) = (check.question.text(), Instant::now(), lock(&WARNINGS));
     let lasts = all.iter().any(|it| it.command == command);

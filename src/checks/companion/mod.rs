@@ -1,12 +1,11 @@
 //! The companion `watch`: runs the checks of the resources that run here, of real servers, those
 //! that groups track, and those that a standby repeats against the owner.
 //!
-//! A process of its own, because it reads what strangers say and waits for them. It runs ([`run`])
-//! as an unprivileged user of its own. Its standard input is a connection to the control socket
-//! that may do little more than this: ask which checks there are, and tell what they have come to.
-//! When that connection ends it ends.
+//! It is a separate, unprivileged process, because it parses untrusted responses and blocks. Its
+//! standard input is a restricted connection to the control socket, over which it lists the checks
+//! and reports results. It exits when that connection closes.
 //!
-//! Each question takes a thread for as long as it lasts, so that a slow one holds up no other.
+//! Each running check has a thread, so that a slow one delays no other.
 mod outside;
 mod real_servers;
 mod scheduler;
@@ -24,8 +23,8 @@ use latido_platform::role::CompanionRole;
 use scheduler::CheckLoop;
 use std::sync::{Arc, Mutex};
 
-/// The process itself. `user`: asks the programs that run as this user; `None`: everything else.
-/// Returns the exit code.
+/// Runs the companion and returns its exit code. With `user`, it runs only that user's `exec`
+/// checks; without, all checks that name no user.
 pub fn run(user: Option<String>) -> u8 {
     let of_servers = |listed: &ChecksReport| {
         let mut all = real_servers::list(&virtual_services_of(&listed.balance)?);

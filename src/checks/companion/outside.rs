@@ -16,7 +16,7 @@ use std::time::{Duration, Instant};
 
 const STACK: usize = 256 << 10;
 /// Between two readings of the status, and between two runs of a check that has just failed.
-const LOOK: Duration = Duration::from_secs(2);
+const POLL: Duration = Duration::from_secs(2);
 /// How long a host in the LAN may take to answer a packet. That allows for one retransmission.
 const LAN_REPLY: Duration = Duration::from_millis(1_500);
 
@@ -51,9 +51,9 @@ struct CheckProgress {
     next: Option<Instant>,
     /// Its port has been probed.
     is_probed: bool,
-    /// The engine was last told that it fails, or that its port is closed.
+    /// The last report was a failure or a closed port.
     is_reported: bool,
-    /// The engine has been told that it passes.
+    /// A success has been reported.
     has_passed: bool,
 }
 
@@ -71,14 +71,14 @@ pub(super) fn start(task: OutsideTask, status: Arc<SharedStatus>) -> std::io::Re
     let run = move || {
         loop {
             round.turn();
-            std::thread::sleep(LOOK);
+            std::thread::sleep(POLL);
         }
     };
     thread::start("outside", STACK, run).map(drop)
 }
 
 impl OutsideLoop {
-    /// The term by which another node has the group, if by its own checks it is serving.
+    /// The owner's term, if another node owns the group and its own checks pass.
     fn owner_term(&self, report: &Report) -> Option<OwnerTerm> {
         let group = report.groups.iter().find(|group| group.name == self.task.group)?;
         let is_elsewhere = group.owner.as_ref().is_some_and(|owner| *owner != report.node);
@@ -87,7 +87,7 @@ impl OutsideLoop {
     }
 
     fn turn(&mut self) {
-        let term = self.status.get(LOOK / 2).and_then(|report| self.owner_term(&report));
+        let term = self.status.get(POLL / 2).and_then(|report| self.owner_term(&report));
         if std::mem::replace(&mut self.term, term) != self.term {
             (0..self.progress.len()).for_each(|index| self.reset(index));
         }
@@ -106,7 +106,7 @@ impl OutsideLoop {
         if let Some(target) = target
             && !std::mem::replace(&mut self.progress[index].is_probed, true)
             && let Err(CheckError::Bad(answer)) = probe(&check, target)
-            && self.counts(target)
+            && self.is_owners_failure(target)
         {
             self.progress[index].is_reported = true;
             self.report(index, "closed", &answer);
@@ -114,7 +114,9 @@ impl OutsideLoop {
         let result = target.map(|target| (target, crate::ask(&check, None)));
         let answer = match result {
             Some((_, Ok(_))) => None,
-            Some((target, Err(CheckError::Bad(answer)))) if self.counts(target) => Some(answer),
+            Some((target, Err(CheckError::Bad(answer)))) if self.is_owners_failure(target) => {
+                Some(answer)
+            }
             _ => {
                 self.reset(index);
                 self.progress[index].next = Some(begun + check.every);
@@ -125,7 +127,7 @@ impl OutsideLoop {
         progress.count.count(answer.is_none(), (check.rise, check.fall), false);
         // The first success ends an outage.
         let is_urgent = progress.count.failed
-            && self.status.get(LOOK).is_some_and(|report| {
+            && self.status.get(POLL).is_some_and(|report| {
                 report.groups.iter().any(|it| it.name == self.task.group && it.health.is_outage())
             });
         progress.next = (!is_urgent).then(|| begun + check.every);
@@ -146,7 +148,7 @@ impl OutsideLoop {
         }
     }
 
-    /// Discards what a check has found, because it says nothing about the present owner.
+    /// Discards a check's results, which do not apply to the current owner.
     fn reset(&mut self, index: usize) {
         let progress = std::mem::take(&mut self.progress[index]);
         if progress.is_reported || progress.has_passed {
@@ -165,7 +167,7 @@ impl OutsideLoop {
     /// which has the address as a real server.
     fn target(&self, check: &Check) -> Option<IpAddr> {
         let found =
-            crate::connect::find(check.question.host()?, 0, CheckLimit::within(check.timeout));
+            crate::connect::resolve(check.question.host()?, 0, CheckLimit::within(check.timeout));
         let address =
             found.ok()?.first().map(|it| it.ip()).filter(|it| self.task.addresses.contains(it))?;
         let route = NetlinkSocket::open().ok()?.route_to(address, None).ok()??;
@@ -173,7 +175,7 @@ impl OutsideLoop {
     }
 
     /// Whether a failure is the owner's: it still has the group, and this node reaches the LAN.
-    fn counts(&self, target: IpAddr) -> bool {
+    fn is_owners_failure(&self, target: IpAddr) -> bool {
         let Some(report) = self.status.get(Duration::ZERO) else { return false };
         self.owner_term(&report) == self.term && self.reaches_lan(target, &report)
     }
@@ -195,9 +197,9 @@ impl OutsideLoop {
         let mut interface = |host| Some(netlink.route_to(host, None).ok()??.index);
         let lan = interface(target);
         hosts.retain(|host| interface(*host) == lan);
-        hosts
-            .iter()
-            .any(|host| crate::echo::ask(&host.to_string(), CheckLimit::within(LAN_REPLY)).is_ok())
+        hosts.iter().any(|host| {
+            crate::echo::check(&host.to_string(), CheckLimit::within(LAN_REPLY)).is_ok()
+        })
     }
 }
 

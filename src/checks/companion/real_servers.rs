@@ -26,7 +26,7 @@ const STALL: Duration = Duration::from_millis(20);
 /// Spare threads end if no new one was needed for this long.
 const SPARE: Duration = Duration::from_secs(30);
 /// A result that differs only in its text is reported at most this often.
-const REMIND: Duration = Duration::from_secs(10);
+const REPORT_EVERY: Duration = Duration::from_secs(10);
 
 /// The checks of all servers. A place is the index of the service, the server and the check.
 pub(super) fn list(services: &[VirtualService]) -> Vec<(CheckId, Check)> {
@@ -126,7 +126,7 @@ impl ServerChecks {
                 queue.threads +=
                     usize::from(thread::start("check", STACK, move || all.serve()).is_ok());
             }
-            let next = queue.due.peek().map_or(REMIND, |Reverse((due, _))| *due - now);
+            let next = queue.due.peek().map_or(REPORT_EVERY, |Reverse((due, _))| *due - now);
             let pause = if queue.ready.is_empty() { next } else { next.min(STALL) };
             queue =
                 self.earlier.wait_timeout(queue, pause).unwrap_or_else(PoisonError::into_inner).0;
@@ -167,7 +167,7 @@ impl ServerChecks {
         }
         let failed = history.counted.failed;
         let is_known = history.reported.as_ref().is_some_and(|(result, text, at)| {
-            *result == (verdict, failed) && (*text == message || at.elapsed() < REMIND)
+            *result == (verdict, failed) && (*text == message || at.elapsed() < REPORT_EVERY)
         });
         if !is_known {
             let mut request = ControlRequest::of(Order::ServerChecked);

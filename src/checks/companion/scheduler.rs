@@ -10,9 +10,9 @@ use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
 
 /// Interval between refreshes of the check list.
-const LOOK: Duration = Duration::from_secs(1);
+const REFRESH: Duration = Duration::from_secs(1);
 /// Response times are reported after this time, if nothing else has changed.
-const REMIND: Duration = Duration::from_secs(10);
+const REPORT_EVERY: Duration = Duration::from_secs(10);
 /// While waiting for success, a check is repeated after a tenth of the time it has been failing,
 /// but no sooner than this and no later than usual: its first success ends an outage.
 const QUICKEST: Duration = Duration::from_millis(250);
@@ -29,14 +29,14 @@ struct ActiveCheck {
     /// When it runs next.
     next: Instant,
     /// It is running.
-    waits: bool,
+    is_running: bool,
     verdict: RiseFall,
     /// Start of the first of the consecutive failed runs.
     bad_since: Option<Instant>,
     /// Response times not yet reported to the engine.
     times_us: Vec<Option<u32>>,
     /// The last report to the engine, and its time.
-    told: Option<(CheckFinding, Instant)>,
+    reported: Option<(CheckFinding, Instant)>,
 }
 
 /// A result, with its check and run.
@@ -48,7 +48,7 @@ pub(super) struct CheckLoop {
     /// The user whose checks run here; `None`: all checks without a named user.
     user: Option<String>,
     checks: Vec<ActiveCheck>,
-    under_way: usize,
+    running: usize,
     sender: Sender<FinishedCheck>,
     answers: Receiver<FinishedCheck>,
 }
@@ -56,30 +56,30 @@ pub(super) struct CheckLoop {
 impl CheckLoop {
     pub(super) fn new(client: Arc<Mutex<Client>>, user: Option<String>) -> CheckLoop {
         let (sender, answers) = channel();
-        CheckLoop { client, user, checks: Vec::new(), under_way: 0, sender, answers }
+        CheckLoop { client, user, checks: Vec::new(), running: 0, sender, answers }
     }
 
     /// Refreshes the list, then runs checks and reports results until the next refresh.
     pub(super) fn turn(&mut self) -> Result<(), ClientError> {
-        self.look()?;
-        let end = Instant::now() + LOOK;
+        self.refresh()?;
+        let end = Instant::now() + REFRESH;
         loop {
             let now = Instant::now();
             if now >= end {
                 return Ok(());
             }
-            let full = !self.begin(now);
-            let due = self.checks.iter().filter(|one| !one.waits && !full).map(|one| one.next);
+            let full = !self.start_due(now);
+            let due = self.checks.iter().filter(|one| !one.is_running && !full).map(|one| one.next);
             let until = due.min().map_or(end, |due| due.min(end));
-            if let Ok(heard) = self.answers.recv_timeout(until.saturating_duration_since(now)) {
-                self.under_way -= 1;
-                self.take(heard)?;
+            if let Ok(received) = self.answers.recv_timeout(until.saturating_duration_since(now)) {
+                self.running -= 1;
+                self.take(received)?;
             }
         }
     }
 
     /// Refreshes the list. Counters are reset for resources restarted since the last refresh.
-    fn look(&mut self) -> Result<(), ClientError> {
+    fn refresh(&mut self) -> Result<(), ClientError> {
         let listed = lock(&self.client).checks()?.checks;
         latido_api::companion::keep_alive();
         let mut before = std::mem::take(&mut self.checks);
@@ -96,32 +96,32 @@ impl CheckLoop {
             self.checks.push(known.unwrap_or_else(|| ActiveCheck {
                 next: now + offset(&placed),
                 placed,
-                waits: false,
+                is_running: false,
                 verdict: RiseFall::default(),
                 bad_since: None,
                 times_us: Vec::new(),
-                told: None,
+                reported: None,
             }));
         }
         Ok(())
     }
 
     /// Starts the checks that are due. Returns false at the concurrency limit.
-    fn begin(&mut self, now: Instant) -> bool {
-        for one in self.checks.iter_mut().filter(|one| !one.waits && one.next <= now) {
-            if self.under_way >= THREADS_MAX {
+    fn start_due(&mut self, now: Instant) -> bool {
+        for one in self.checks.iter_mut().filter(|one| !one.is_running && one.next <= now) {
+            if self.running >= THREADS_MAX {
                 return false;
             }
             one.next = now + one.placed.check.every;
             let (place, run) = (one.placed.place, one.placed.run);
             let (check, sender) = (one.placed.check.clone(), self.sender.clone());
-            let question = move || _ = sender.send((place, run, crate::examine(&check, None)));
-            match thread::start("check", STACK, question) {
+            let job = move || _ = sender.send((place, run, crate::examine(&check, None)));
+            match thread::start("check", STACK, job) {
                 Ok(_) => {
-                    one.waits = true;
-                    self.under_way += 1;
+                    one.is_running = true;
+                    self.running += 1;
                 }
-                Err(error) => say(&one.placed, &format!("cannot start a thread: {error}")),
+                Err(error) => log(&one.placed, &format!("cannot start a thread: {error}")),
             }
         }
         true
@@ -147,46 +147,48 @@ impl ActiveCheck {
         let CheckOutcome { verdict, mut message, took, certificate_expires } = outcome;
         let (now, well, check) =
             (Instant::now(), verdict == CheckVerdict::Good, &self.placed.check);
-        self.waits = false;
+        self.is_running = false;
         if verdict == CheckVerdict::NotAsked {
             message = msg!(resource_check_not_asked, why = message);
-            if self.told.as_ref().is_none_or(|(told, _)| told.text != *message) {
-                say(&self.placed, &message);
+            if self.reported.as_ref().is_none_or(|(reported, _)| reported.text != *message) {
+                log(&self.placed, &message);
             }
         } else {
-            self.verdict.count(well, (check.rise, check.fall), is_young(&self.placed));
+            self.verdict.count(well, (check.rise, check.fall), has_just_started(&self.placed));
             self.times_us.push(well.then(|| u32::try_from(took.as_micros()).unwrap_or(u32::MAX)));
-            let asked = now.checked_sub(took).unwrap_or(now);
-            self.bad_since = self.bad_since.or(Some(asked)).filter(|_| !well);
-            if self.verdict.awaits_good_answer() {
+            let started = now.checked_sub(took).unwrap_or(now);
+            self.bad_since = self.bad_since.or(Some(started)).filter(|_| !well);
+            if self.verdict.awaits_success() {
                 let bad_for = self.bad_since.map_or(Duration::ZERO, |since| now - since);
-                self.next = self.next.min(asked + QUICKEST.max(bad_for / 10));
+                self.next = self.next.min(started + QUICKEST.max(bad_for / 10));
             }
         }
         let mut request = ControlRequest::of(Order::Checked);
         let PlacedCheck { place, run, .. } = self.placed;
         let failed = self.verdict.failed && verdict != CheckVerdict::NotAsked;
         let text = request.messages.add(&message);
-        let said = CheckFinding { place, run, text, well, failed, ..CheckFinding::default() };
-        let known = |(told, at): &(CheckFinding, Instant)| *told == said && now - *at < REMIND;
+        let finding = CheckFinding { place, run, text, well, failed, ..CheckFinding::default() };
+        let known = |(reported, at): &(CheckFinding, Instant)| {
+            *reported == finding && now - *at < REPORT_EVERY
+        };
         // Report every failure: earlier ones may have been ignored during maintenance.
-        if !failed && self.told.as_ref().is_some_and(known) {
+        if !failed && self.reported.as_ref().is_some_and(known) {
             return None;
         }
-        self.told = Some((said.clone(), now));
+        self.reported = Some((finding.clone(), now));
         let bad_for = self.bad_since.filter(|_| verdict == CheckVerdict::Bad).map(|it| now - it);
         request.finding = Some(CheckFinding {
             bad_for_ms: bad_for.map(|span| u64::try_from(span.as_millis()).unwrap_or(u64::MAX)),
             times_us: std::mem::take(&mut self.times_us),
             certificate_expires,
-            ..said
+            ..finding
         });
         Some(request)
     }
 }
 
 /// Logs a line about a check.
-fn say(check: &PlacedCheck, text: &str) {
+fn log(check: &PlacedCheck, text: &str) {
     let PlacedCheck { group, resource, check, .. } = check;
     println!("{group}/{resource}: {}: {text}", check.question.text());
 }
@@ -200,7 +202,7 @@ fn offset(check: &PlacedCheck) -> Duration {
 
 /// Whether the resource has just started. A database does not respond while it replays its journal,
 /// and would never finish if that caused a restart.
-fn is_young(check: &PlacedCheck) -> bool {
+fn has_just_started(check: &PlacedCheck) -> bool {
     let since = clock::now().micros().saturating_sub(check.run);
     Duration::from_micros(since) < check.patience
 }

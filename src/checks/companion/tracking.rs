@@ -9,7 +9,7 @@ use std::time::{Duration, Instant};
 
 const STACK: usize = 128 << 10;
 /// A result that differs only in its text is reported at most this often.
-const REMIND: Duration = Duration::from_secs(10);
+const REPORT_EVERY: Duration = Duration::from_secs(10);
 
 /// The result of a tracked check. One that cannot run does not pass, even if inverted.
 pub fn tracked_result(result: CheckResult, invert: bool) -> CheckResult {
@@ -38,7 +38,7 @@ fn run(task: &TrackingTask, client: &Mutex<Client>) {
         bad_since = bad_since.or(Some(begun)).filter(|_| result.is_err());
         let (Ok(text) | Err(CheckError::Bad(text) | CheckError::NotAsked(text))) = result;
         let is_known = reported.as_ref().is_some_and(|(failed, known, at)| {
-            *failed == state.failed && (*known == text || begun - *at < REMIND)
+            *failed == state.failed && (*known == text || begun - *at < REPORT_EVERY)
         });
         if !is_known && !state.is_contradicted() {
             let mut request = ControlRequest::of(Order::Tracked);

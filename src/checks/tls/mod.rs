@@ -3,9 +3,9 @@
 mod tests;
 mod verifier;
 
-use crate::answer::{CheckError, clean};
 use crate::certificate::ServerCertificate;
 use crate::connect::TimedStream;
+use crate::outcome::{CheckError, excerpt};
 use latido_config::UrlParts;
 use latido_messages::msg;
 use rustls::client::Resumption;
@@ -62,12 +62,16 @@ pub(super) fn send(
     }
 }
 
+#[allow(deprecated, reason = "the alternative supports fewer targets")]
+fn provider() -> Arc<rustls::crypto::CryptoProvider> {
+    Arc::new(rustls::crypto::ring::default_provider())
+}
+
 fn client(
     name: ServerName<'static>,
     verifier: Arc<CheckVerifier>,
 ) -> Result<ClientConnection, rustls::Error> {
-    let provider = Arc::new(rustls::crypto::ring::default_provider());
-    let mut config = ClientConfig::builder_with_provider(provider)
+    let mut config = ClientConfig::builder_with_provider(provider())
         .with_safe_default_protocol_versions()?
         .dangerous()
         .with_custom_certificate_verifier(verifier)
@@ -82,7 +86,7 @@ fn rejection(error: &rustls::Error, host: &str) -> TlsFailure {
     use CertificateError::*;
     use rustls::Error::InvalidCertificate;
     let why = match error {
-        InvalidCertificate(UnknownIssuer) if verifier::trusts_nobody() => {
+        InvalidCertificate(UnknownIssuer) if verifier::is_trust_store_empty() => {
             return TlsFailure::Handshake(CheckError::NotAsked(msg!(answer_tls_no_authorities)));
         }
         InvalidCertificate(UnknownIssuer) => msg!(answer_tls_untrusted),
@@ -91,7 +95,7 @@ fn rejection(error: &rustls::Error, host: &str) -> TlsFailure {
         InvalidCertificate(NotValidForName | NotValidForNameContext { .. }) => {
             msg!(answer_tls_wrong_name, host)
         }
-        other => msg!(answer_tls_failed, why = clean(other.to_string().as_bytes())),
+        other => msg!(answer_tls_failed, why = excerpt(other.to_string().as_bytes())),
     };
     TlsFailure::Handshake(CheckError::Bad(why))
 }

@@ -1,6 +1,6 @@
 //! Tests of `https` checks against TLS servers on loopback.
 use crate::CheckVerdict::{self, Bad, Good, NotAsked};
-use crate::mock::{Act, Mock};
+use crate::mock::{Mock, MockStep};
 use crate::{CheckOutcome, certificate_expiry};
 use latido_config::{Check, Question};
 use latido_testing::{TempDir, wait_until};
@@ -59,7 +59,7 @@ fn serve(
     key: &KeyPair,
     responses: &[&str],
 ) -> (u16, JoinHandle<String>) {
-    let provider = Arc::new(rustls::crypto::ring::default_provider());
+    let provider = super::provider();
     let key =
         provider.key_provider.load_private_key(PrivateKeyDer::Pkcs8(key.serialize_der().into()));
     let identity = CertifiedKey::new(vec![certificate.der().clone()], key.expect("a key"));
@@ -169,10 +169,10 @@ fn host_credentials_redirects_and_patterns_work_over_tls() {
 #[test]
 fn a_server_without_tls_or_without_a_response_fails() {
     let Some(_) = isolated(NO_CURL) else { return };
-    for acts in [&[Act::Hear, Act::Say(PAGE)][..], &[Act::Hear]] {
-        expect(&check("127.0.0.1", Mock::start(acts).port(), false), Bad, "TLS handshake failed");
+    for steps in [&[MockStep::Receive, MockStep::Send(PAGE)][..], &[MockStep::Receive]] {
+        expect(&check("127.0.0.1", Mock::start(steps).port(), false), Bad, "TLS handshake failed");
     }
-    let silent = check("127.0.0.1", Mock::start(&[Act::Silence]).port(), false);
+    let silent = check("127.0.0.1", Mock::start(&[MockStep::Silence]).port(), false);
     expect(&Check { timeout: Duration::from_millis(300), ..silent }, Bad, "no response within");
     let key = new_key();
     let certificate = params("web.test", VALID, false).self_signed(&key).expect("signed");

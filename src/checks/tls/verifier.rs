@@ -39,7 +39,7 @@ impl TrustStore {
 }
 
 /// Whether the trust store is missing, unreadable or empty.
-pub(super) fn trusts_nobody() -> bool {
+pub(super) fn is_trust_store_empty() -> bool {
     TrustStore::cached(CACHE_TIME).roots.is_empty()
 }
 
@@ -55,7 +55,7 @@ pub(super) struct CheckVerifier {
 
 impl CheckVerifier {
     pub(super) fn new(verify: bool) -> CheckVerifier {
-        let algorithms = crypto::ring::default_provider().signature_verification_algorithms;
+        let algorithms = super::provider().signature_verification_algorithms;
         CheckVerifier { verify, algorithms, expiry: OnceLock::new() }
     }
 

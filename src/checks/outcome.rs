@@ -1,28 +1,28 @@
-//! The result of a check, as text that is safe to show.
-use super::connect::Egress;
+//! The result of a check, and its timeout.
+use crate::connect::Egress;
 use latido_config::{PerlRegex, format_duration};
 use latido_messages::{Message, msg};
 use std::io;
 use std::time::{Duration, Instant};
 
-/// Longest text of an answer, in characters.
+/// Maximum length of a quoted response, in characters.
 const TEXT_MAX: usize = 160;
 
-/// What was answered, if it was well.
+/// A summary of the response, or why the check did not pass.
 pub type CheckResult = Result<Message, CheckError>;
 
-/// Why an answer is no good one.
+/// Why a check did not pass.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum CheckError {
-    /// It does not work, for this reason.
+    /// The service has failed.
     Bad(Message),
-    /// It could not be asked from here, for this reason. That says nothing about it: whoever would
-    /// start a web server again because this machine has no `curl` would only do harm.
+    /// The check could not run because of a local problem, such as a missing program. This must not
+    /// cause a restart of the service.
     NotAsked(Message),
 }
 
 impl CheckError {
-    /// In English.
+    /// The reason in English.
     pub fn text(&self) -> &str {
         self.message()
     }
@@ -35,25 +35,25 @@ impl CheckError {
     }
 }
 
-/// What one run of a check says of the service.
+/// The state of the service according to one run of a check.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum CheckVerdict {
-    /// It works.
+    /// The check passed.
     Good,
-    /// It does not.
+    /// The check failed.
     Bad,
-    /// Nothing: see [`CheckError::NotAsked`].
+    /// The check could not run: see [`CheckError::NotAsked`].
     NotAsked,
 }
 
-/// All that one run of a check has found.
+/// The result and the measurements of one run of a check.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct CheckOutcome {
     /// Whether the service works.
     pub verdict: CheckVerdict,
-    /// The answer, or why there is no good one.
+    /// A summary of the response, or the error.
     pub message: Message,
-    /// How long the answer took, the name lookup included.
+    /// The response time, including the name lookup.
     pub took: Duration,
     /// When the certificate of an `https` server expires, or has expired, in seconds since 1970.
     pub certificate_expires: Option<i64>,
@@ -64,7 +64,7 @@ impl CheckOutcome {
     pub fn timed(ask: impl FnOnce() -> CheckResult) -> CheckOutcome {
         let began = Instant::now();
         let (verdict, message) = match ask() {
-            Ok(said) => (CheckVerdict::Good, said),
+            Ok(summary) => (CheckVerdict::Good, summary),
             Err(CheckError::Bad(why)) => (CheckVerdict::Bad, why),
             Err(CheckError::NotAsked(why)) => (CheckVerdict::NotAsked, why),
         };
@@ -72,25 +72,22 @@ impl CheckOutcome {
     }
 }
 
-/// It does not work.
 pub(super) fn bad<T>(why: impl Into<Message>) -> Result<T, CheckError> {
     Err(CheckError::Bad(why.into()))
 }
 
-/// It could not be asked.
-pub(super) fn not_asked<T>(why: impl Into<Message>) -> Result<T, CheckError> {
+pub(super) fn not_run<T>(why: impl Into<Message>) -> Result<T, CheckError> {
     Err(CheckError::NotAsked(why.into()))
 }
 
 /// Compiles the `matches` of a check.
 pub(super) fn regex(pattern: &str) -> Result<PerlRegex, CheckError> {
     PerlRegex::new(pattern, "")
-        .or_else(|why| not_asked(msg!(answer_bad_option, key = "matches", why)))
+        .or_else(|why| not_run(msg!(answer_bad_option, key = "matches", why)))
 }
 
-/// Text from outside, fit for a log, a terminal and a page: one line without anything that steers a
-/// terminal or turns the direction of writing, and cut.
-pub(super) fn clean(text: &[u8]) -> String {
+/// Shortens untrusted text to one line that is safe for logs, terminals and web pages.
+pub(super) fn excerpt(text: &[u8]) -> String {
     let plain = plain(&String::from_utf8_lossy(text));
     let mut letters = plain.trim_start().chars();
     let mut kept: String = letters.by_ref().take(TEXT_MAX).collect();
@@ -100,75 +97,75 @@ pub(super) fn clean(text: &[u8]) -> String {
     kept
 }
 
-/// The same, whole and with its indentation.
+/// Replaces control characters, and characters that are invisible or change the writing direction,
+/// with spaces. Trims the end.
 pub fn plain(text: &str) -> String {
     let turns = ['\u{200b}'..='\u{200f}', '\u{2028}'..='\u{202e}', '\u{2066}'..='\u{2069}'];
     let steers = |c: char| c.is_control() || turns.iter().any(|range| range.contains(&c));
     text.replace(steers, " ").trim_end().to_owned()
 }
 
-/// Until when the answer must be here, and by which way out it is asked.
+/// The deadline of a check, and the uplink that it must use.
 #[derive(Clone, Copy, Debug)]
 pub struct CheckLimit {
-    end: Instant,
-    whole: Duration,
-    way: Option<Egress>,
+    deadline: Instant,
+    timeout: Duration,
+    egress: Option<Egress>,
 }
 
 impl CheckLimit {
-    /// So long from now on, by whichever way the kernel takes.
-    pub fn within(whole: Duration) -> CheckLimit {
-        CheckLimit { end: Instant::now() + whole, whole, way: None }
+    /// A timeout that starts now, with normal routing.
+    pub fn within(timeout: Duration) -> CheckLimit {
+        CheckLimit { deadline: Instant::now() + timeout, timeout, egress: None }
     }
 
-    /// The question and its answer go by this way out, whichever this machine uses.
+    /// Sends the check through this uplink, whatever the default route is.
     #[must_use]
-    pub fn by(self, way: Egress) -> CheckLimit {
-        CheckLimit { way: Some(way), ..self }
+    pub fn by(self, egress: Egress) -> CheckLimit {
+        CheckLimit { egress: Some(egress), ..self }
     }
 
-    /// Only so much longer, if more is left.
+    /// Shortens the remaining time to at most `rest`.
     #[must_use]
     pub fn hurry(self, rest: Duration) -> CheckLimit {
-        match self.left() {
-            Ok(left) if left > rest => CheckLimit { way: self.way, ..CheckLimit::within(rest) },
+        match self.remaining() {
+            Ok(remaining) if remaining > rest => {
+                CheckLimit { egress: self.egress, ..CheckLimit::within(rest) }
+            }
             _ => self,
         }
     }
 
-    /// The way out by which it is asked.
-    pub(super) fn way(&self) -> Option<Egress> {
-        self.way
+    pub(super) fn egress(&self) -> Option<Egress> {
+        self.egress
     }
 
-    /// When the time is over.
     pub(super) fn deadline(&self) -> Instant {
-        self.end
+        self.deadline
     }
 
-    /// What is left of the time.
-    pub(super) fn left(&self) -> Result<Duration, CheckError> {
-        match self.end.saturating_duration_since(Instant::now()) {
-            Duration::ZERO => self.over(),
-            left => Ok(left),
+    /// The remaining time, or the timeout error.
+    pub(super) fn remaining(&self) -> Result<Duration, CheckError> {
+        match self.deadline.saturating_duration_since(Instant::now()) {
+            Duration::ZERO => self.timed_out(),
+            remaining => Ok(remaining),
         }
     }
 
-    /// The same, for those who talk in errors of input and output.
-    pub(super) fn left_io(&self) -> io::Result<Duration> {
-        self.left().map_err(|_| io::ErrorKind::TimedOut.into())
+    /// The same with an I/O error.
+    pub(super) fn remaining_io(&self) -> io::Result<Duration> {
+        self.remaining().map_err(|_| io::ErrorKind::TimedOut.into())
     }
 
-    /// The time is over.
-    pub(super) fn over<T>(&self) -> Result<T, CheckError> {
-        Err(self.judge(&io::ErrorKind::TimedOut.into()))
+    pub(super) fn timed_out<T>(&self) -> Result<T, CheckError> {
+        Err(self.failure(&io::ErrorKind::TimedOut.into()))
     }
 
-    /// What an error of a connection says about who should answer.
-    pub(super) fn judge(&self, error: &io::Error) -> CheckError {
+    /// Converts a connection error into a failure of the service.
+    pub(super) fn failure(&self, error: &io::Error) -> CheckError {
         CheckError::Bad(match error.kind() {
             io::ErrorKind::TimedOut | io::ErrorKind::WouldBlock => {
-                msg!(answer_timeout, time = format_duration(self.whole))
+                msg!(answer_timeout, time = format_duration(self.timeout))
             }
             io::ErrorKind::ConnectionRefused => msg!(answer_refused),
             io::ErrorKind::ConnectionReset | io::ErrorKind::BrokenPipe => {
@@ -185,11 +182,11 @@ mod tests {
     use super::*;
 
     #[test]
-    fn text_from_outside_stays_text() {
-        assert_eq!(clean(b"  220 mail\x1b[2J\x07 ready\r\n"), "220 mail [2J  ready");
-        assert_eq!(clean("a\u{202e}b\u{2066}c".as_bytes()), "a b c");
-        assert_eq!(clean(b"\xff\xfe"), "\u{fffd}\u{fffd}");
-        let long = clean("ä".repeat(10_000).as_bytes());
+    fn untrusted_text_is_sanitised_and_shortened() {
+        assert_eq!(excerpt(b"  220 mail\x1b[2J\x07 ready\r\n"), "220 mail [2J  ready");
+        assert_eq!(excerpt("a\u{202e}b\u{2066}c".as_bytes()), "a b c");
+        assert_eq!(excerpt(b"\xff\xfe"), "\u{fffd}\u{fffd}");
+        let long = excerpt("ä".repeat(10_000).as_bytes());
         assert!(long.chars().count() == TEXT_MAX + 1 && long.ends_with('…'));
     }
 }
