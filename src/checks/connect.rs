@@ -3,23 +3,14 @@
 use crate::dns;
 use crate::outcome::{CheckError, CheckLimit, not_run};
 use latido_messages::msg;
-use latido_platform::host_names;
+use latido_platform::host_names::{self, LookupError};
 use latido_platform::signal::uninterrupted;
-use latido_platform::thread;
 use socket2::{Domain, SockRef, Socket, Type};
 use std::io::{self, BufRead, BufReader, Read, Write};
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr, TcpStream, UdpSocket};
 use std::os::fd::AsFd;
-use std::sync::atomic::{AtomicUsize, Ordering};
-use std::sync::mpsc::channel;
 use std::time::Duration;
 
-/// Bytes of the thread's stack that looks a name up; `getaddrinfo` needs a good part of them.
-const STACK: usize = 256 << 10;
-/// More names than these are not looked up at once: a silent name server keeps each for half a
-/// minute, however short the patience of who asked is.
-const LOOK_UPS_MAX: usize = 32;
-static LOOK_UPS: AtomicUsize = AtomicUsize::new(0);
 /// Interval between retransmissions of a datagram.
 const RESEND: Duration = Duration::from_secs(1);
 /// Maximum length of a response line, in bytes.
@@ -62,27 +53,13 @@ pub(super) fn resolve(
         let found = dns::resolve((&server.to_string(), super::DNS_PORT), host, limit)?;
         return Ok(found.into_iter().map(|address| SocketAddr::new(address, port)).collect());
     }
-    if LOOK_UPS.fetch_add(1, Ordering::AcqRel) >= LOOK_UPS_MAX {
-        LOOK_UPS.fetch_sub(1, Ordering::AcqRel);
-        return not_run(msg!(answer_lookups_hang, host));
-    }
-    let (sender, found) = channel();
-    let name = host.to_owned();
-    let look_up = move || {
-        let found = host_names::resolve(&name, port);
-        LOOK_UPS.fetch_sub(1, Ordering::AcqRel);
-        // Nobody waits for it any more if it took too long.
-        let _ = sender.send(found);
-    };
-    if let Err(error) = thread::start("look-up", STACK, look_up) {
-        LOOK_UPS.fetch_sub(1, Ordering::AcqRel);
-        return not_run(msg!(answer_no_thread, error));
-    }
-    match found.recv_timeout(limit.remaining()?) {
-        Ok(Ok(addresses)) if !addresses.is_empty() => Ok(addresses),
-        Ok(Ok(_)) => not_run(msg!(answer_no_address, host)),
-        Ok(Err(error)) => not_run(msg!(answer_lookup_failed, host, error)),
-        Err(_) => not_run(msg!(answer_lookup_timeout, host)),
+    match host_names::resolve_within(host, port, limit.remaining()?) {
+        Ok(addresses) if !addresses.is_empty() => Ok(addresses),
+        Ok(_) => not_run(msg!(answer_no_address, host)),
+        Err(LookupError::Failed(error)) => not_run(msg!(answer_lookup_failed, host, error)),
+        Err(LookupError::TimedOut) => not_run(msg!(answer_lookup_timeout, host)),
+        Err(LookupError::Busy) => not_run(msg!(answer_lookups_hang, host)),
+        Err(LookupError::NoThread(error)) => not_run(msg!(answer_no_thread, error)),
     }
 }
 

@@ -2,10 +2,12 @@
 //!
 //! The static program's C library (musl) knows only /etc/hosts and DNS. `getent` is asked for the
 //! other sources in nsswitch.conf(5): mDNS, systemd-resolved, WINS, LDAP.
-use super::{process, user_program};
+use super::{process, thread, user_program};
 use std::io;
 use std::net::{IpAddr, SocketAddr, ToSocketAddrs};
 use std::process::Command;
+use std::sync::atomic::{AtomicUsize, Ordering};
+use std::sync::mpsc;
 use std::time::Duration;
 
 /// Avahi gives up after five seconds.
@@ -35,6 +37,53 @@ pub fn resolve_and_trace(host: &str, port: u16) -> io::Result<(Vec<SocketAddr>, 
         return by_getent().map_or_else(by_library, Ok);
     }
     by_library().or_else(|error| by_getent().ok_or(error))
+}
+
+/// Why [`resolve_within`] has no result.
+#[derive(Debug)]
+pub enum LookupError {
+    /// The error of [`resolve`].
+    Failed(io::Error),
+    /// The time limit has passed.
+    TimedOut,
+    /// Too many earlier lookups are still waiting for a name server.
+    Busy,
+    /// Its thread cannot be started.
+    NoThread(io::Error),
+}
+
+/// As [`resolve`], with a time limit. getaddrinfo(3) has none, so it runs in a thread, which may
+/// outlive this call.
+///
+/// # Errors
+/// See [`LookupError`].
+pub fn resolve_within(
+    host: &str,
+    port: u16,
+    limit: Duration,
+) -> Result<Vec<SocketAddr>, LookupError> {
+    // `getaddrinfo` needs much of this stack.
+    const STACK: usize = 256 << 10;
+    // An unresponsive name server holds each thread for half a minute.
+    const THREADS_MAX: usize = 32;
+    static THREADS: AtomicUsize = AtomicUsize::new(0);
+    let release = || THREADS.fetch_sub(1, Ordering::AcqRel);
+    if THREADS.fetch_add(1, Ordering::AcqRel) >= THREADS_MAX {
+        release();
+        return Err(LookupError::Busy);
+    }
+    let (host, (sender, result)) = (host.to_owned(), mpsc::channel());
+    let look_up = move || {
+        let found = resolve(&host, port);
+        release();
+        // This fails only after the timeout.
+        let _ = sender.send(found);
+    };
+    if let Err(error) = thread::start("look-up", STACK, look_up) {
+        release();
+        return Err(LookupError::NoThread(error));
+    }
+    result.recv_timeout(limit).map_err(|_| LookupError::TimedOut)?.map_err(LookupError::Failed)
 }
 
 fn is_multicast_name(host: &str) -> bool {

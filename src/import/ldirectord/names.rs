@@ -2,15 +2,13 @@
 use super::last_addresses::LastAddresses;
 use latido_config::diagnostic::{At, Diagnostics};
 use latido_config::{files, values};
-use latido_platform::thread;
-use std::net::{IpAddr, ToSocketAddrs};
+use latido_platform::host_names;
+use std::net::{IpAddr, SocketAddr};
 use std::path::Path;
-use std::sync::mpsc;
 use std::time::{Duration, Instant};
 
 /// For all names together. During a reload, the daemon answers no other command.
 const LOOKUP_TIME: Duration = Duration::from_secs(3);
-const LOOKUP_STACK: usize = 256 << 10;
 /// Ports and their names. The first name is the value of `service`.
 const SERVICES: &[(u16, &[&str])] = &[
     (21, &["ftp"]),
@@ -50,17 +48,9 @@ const OTHER_PORTS: &[(u16, &[&str])] = &[
 /// Returns the addresses of a host name within the given time, or none.
 pub type HostLookup = fn(&str, Duration) -> Vec<IpAddr>;
 
-/// The [`HostLookup`] that uses /etc/hosts and DNS.
+/// The [`HostLookup`] that uses the system's resolver.
 pub fn system_lookup(name: &str, limit: Duration) -> Vec<IpAddr> {
-    // In a thread, because getaddrinfo(3) has no timeout.
-    let (name, (sender, found)) = (name.to_owned(), mpsc::channel());
-    let look_up = move || {
-        let addresses = (&*name, 0).to_socket_addrs().into_iter().flatten();
-        // This fails only after the receiver has given up.
-        let _ = sender.send(addresses.map(|address| address.ip()).collect());
-    };
-    let started = thread::start("lookup", LOOKUP_STACK, look_up);
-    started.ok().and_then(|_| found.recv_timeout(limit).ok()).unwrap_or_default()
+    host_names::resolve_within(name, 0, limit).iter().flatten().map(SocketAddr::ip).collect()
 }
 
 /// The value of `service` that a virtual port implies.
