@@ -3,6 +3,7 @@ use super::protocol::{ControlReply, ControlRequest, Order, REPLY_MAX, TOO_MANY};
 use super::report::Report;
 use super::web::DeskReport;
 use super::{ChecksReport, EventsReport, MeasuredReport, SyncSettings, UplinkSettings};
+use latido_messages::{Message, msg};
 use std::fmt;
 use std::io::{self, BufRead, BufReader, Read, Write};
 use std::os::fd::OwnedFd;
@@ -52,28 +53,26 @@ pub enum ClientError {
     Refused(ControlReply),
 }
 
+impl ClientError {
+    /// Its text, for translation.
+    pub fn message(&self) -> Message {
+        match self {
+            ClientError::NotRunning(path) => msg!(client_not_running, path),
+            ClientError::NotPermitted(path) => msg!(client_not_permitted, path),
+            ClientError::Lost(path, error) => msg!(client_lost, path, error),
+            ClientError::Refused(reply) => {
+                let part = |text: &Option<String>| text.as_ref().map(|it| reply.messages.get(it));
+                let why = part(&reply.why).unwrap_or_else(|| msg!(client_refused));
+                let fix = part(&reply.cure).unwrap_or_else(|| msg!(client_see_log));
+                Message::join([why, fix], "; ")
+            }
+        }
+    }
+}
+
 impl fmt::Display for ClientError {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            ClientError::NotRunning(path) => write!(
-                f,
-                "no daemon is running at {}; see `systemctl status latido`, start it by hand \
-                 (`latido run`), or specify its --runtime-dir",
-                path.display()
-            ),
-            ClientError::NotPermitted(path) => {
-                write!(f, "{}: permission denied; run as root (sudo)", path.display())
-            }
-            ClientError::Lost(path, error) => {
-                write!(f, "{}: the daemon is not responding: {error}; see its log", path.display())
-            }
-            ClientError::Refused(answer) => write!(
-                f,
-                "{}; {}",
-                answer.why.as_deref().unwrap_or("refused"),
-                answer.cure.as_deref().unwrap_or("see the daemon's log")
-            ),
-        }
+        f.write_str(&self.message())
     }
 }
 
@@ -208,7 +207,7 @@ impl Client {
     ///
     /// # Errors
     /// The connection is lost.
-    pub fn warn(&mut self, problem: &latido_messages::Message) -> Result<(), ClientError> {
+    pub fn warn(&mut self, problem: &Message) -> Result<(), ClientError> {
         let mut request = ControlRequest::of(Order::Warn);
         request.why = Some(request.messages.add(problem));
         self.send(&request).map(drop)

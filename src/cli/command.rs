@@ -4,6 +4,7 @@ use super::DaemonArgs;
 use crate::cli::durations;
 use latido_api::orders::{DEFAULT_WAIT, OrderState, PendingOrder};
 use latido_api::{Client, ClientError, ControlReply, ControlRequest, Order};
+use latido_messages::Message;
 use std::process::ExitCode;
 use std::time::{Duration, Instant};
 
@@ -228,7 +229,7 @@ fn follow(
             Ok((OrderState::Failed(why, undo), mut client)) => {
                 // A daemon that does not answer has forgotten the order.
                 undo.iter().for_each(|request| _ = client.send(request));
-                return Err(CommandError::Failed(why));
+                return Err(CommandError::Failed(Message::join(why, "\n").into()));
             }
             Err(error) if answered.elapsed() >= ENGINE_BACK => return Err(error.into()),
             Err(_) => {}

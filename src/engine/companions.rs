@@ -328,7 +328,7 @@ impl Companion {
                 let since = *self.unreachable_since.get_or_insert_with(Instant::now);
                 self.child.start_in(RECONNECT);
                 if since.elapsed() >= CONNECT_TIMEOUT {
-                    self.fail(&error.to_string().into());
+                    self.fail(&error.message());
                 }
                 return;
             }

@@ -176,7 +176,7 @@ fn outside(config: &NodeConfig) -> Vec<Message> {
     let (mut socket, links) = match links {
         Ok(found) => found,
         Err(error) => {
-            return vec![msg!(gate_interfaces_unknown, error = error.to_string())];
+            return vec![msg!(gate_interfaces_unknown, error)];
         }
     };
     let resources = config.groups.iter().flat_map(|group| &group.resources);

@@ -219,7 +219,9 @@ impl From<&String> for Message {
 /// The message that the error was made with, or else its text.
 impl From<&std::io::Error> for Message {
     fn from(error: &std::io::Error) -> Message {
-        let inner = error.get_ref().and_then(|inner| inner.downcast_ref::<Message>());
+        let inner = error.get_ref().and_then(|inner| {
+            inner.downcast_ref::<Message>().or_else(|| inner.source()?.downcast_ref())
+        });
         inner.cloned().unwrap_or_else(|| error.to_string().into())
     }
 }

@@ -218,7 +218,7 @@ pub fn set_back(socket: &mut NetlinkSocket, link: &Interface) -> Result<(), Mess
 }
 
 fn text(error: super::netlink::NetlinkError) -> Message {
-    error.to_string().into()
+    error.message()
 }
 
 #[cfg(test)]

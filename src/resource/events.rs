@@ -14,7 +14,7 @@ pub(super) fn log_error(label: &str, message: &Message) {
     log_event(Level::Error, label, message);
 }
 
-/// The kernel's refusal, as outside text.
+/// The message of a failed netlink request.
 pub(super) fn kernel_error(error: NetlinkError) -> Message {
-    error.to_string().into()
+    error.message()
 }

@@ -36,7 +36,7 @@ pub(super) fn start(it: &Route) -> NativeResult {
             Err(msg!(route_exists, text, metric, other))
         }
         Err(error) => {
-            Err(msg!(route_refused, text, error = error.to_string(), fix = fix(error.errno(), it)))
+            Err(msg!(route_refused, text, error = error.message(), fix = fix(error.errno(), it)))
         }
     }
 }

@@ -50,7 +50,7 @@ impl UplinkRouter {
 }
 
 fn cannot_switch(result: NetlinkResult<()>) -> Option<Message> {
-    result.err().map(|why| msg!(uplink_cannot_switch, why = why.to_string()))
+    result.err().map(|why| msg!(uplink_cannot_switch, why = why.message()))
 }
 
 /// Makes `wanted` our only route of one address family in a table.
@@ -129,7 +129,7 @@ impl UplinkLoop {
             let ipv4 = self.apply_ipv4(&snapshot, &entrances);
             let ipv6 = self.apply_ipv6(&snapshot, &entrances);
             let marked = self.router.marks.keep(&mut self.socket, &entrances);
-            let why = marked.err().map(|why| msg!(uplink_no_reply_marks, why = why.to_string()));
+            let why = marked.err().map(|why| msg!(uplink_no_reply_marks, why));
             self.router.set_error(RoutingStep::Marks, why);
             ipv4.and(ipv6)
         });

@@ -1,9 +1,10 @@
 //! The state of one group since an order.
-use crate::group_problem;
+use crate::group_problem_message;
 use crate::health::HealthState;
 use crate::placement::{describe, rank_of};
 use crate::report::{GroupReport, NodeReport, Report};
 use latido_core::io::Phase;
+use latido_messages::{Message, msg};
 
 /// Where an order sends a group.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -19,15 +20,15 @@ pub(super) enum Destination {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) enum GroupOutcome {
     /// No progress. The text is the reason to show if the order times out.
-    Waiting(String),
+    Waiting(Message),
     /// Its files are being copied, while it still runs.
-    Copying(String),
+    Copying(Message),
     /// It is stopping or starting, which cannot be cancelled.
-    UnderWay(String),
+    UnderWay(Message),
     /// It serves by its own checks, and no other node has confirmed that yet.
-    Unconfirmed(String),
+    Unconfirmed(Message),
     Done(String),
-    Failed(String),
+    Failed(Message),
 }
 
 /// A group, as it was before an order.
@@ -49,8 +50,12 @@ pub fn is_copying(group: &GroupReport) -> bool {
 
 /// `web is starting (owner: pi)`
 pub fn describe_state(group: &GroupReport) -> String {
+    state_message(group).into()
+}
+
+fn state_message(group: &GroupReport) -> Message {
     let owner = group.owner.as_deref().unwrap_or("none");
-    format!("{} is {} (owner: {owner})", group.name, group.state)
+    msg!(order_group_state, name = group.name, state = group.state.as_str(), owner)
 }
 
 impl OrderedGroup {
@@ -72,13 +77,13 @@ impl OrderedGroup {
     pub(super) fn outcome(&self, now: &Report) -> GroupOutcome {
         let name = &self.before.name;
         let Some(group) = now.groups.iter().find(|group| group.name == *name) else {
-            return GroupOutcome::Failed(format!("{name} is no longer configured"));
+            return GroupOutcome::Failed(msg!(order_unconfigured, name));
         };
         if group.state == Phase::Blocked || group.local == Phase::Blocked {
-            return GroupOutcome::Failed(format!(
-                "{name} is blocked on {}: a resource failed to stop. On that node, stop it \
-                 manually, then run `latido failback --group {name}`",
-                group.owner.as_deref().unwrap_or(&now.node)
+            return GroupOutcome::Failed(msg!(
+                order_blocked,
+                name,
+                node = group.owner.as_deref().unwrap_or(&now.node)
             ));
         }
         if self.to == Destination::Stopped {
@@ -90,55 +95,48 @@ impl OrderedGroup {
         let is_busy =
             [&group.state, &group.local].iter().any(|it| it.known().is_some_and(is_under_way));
         match group.owner.as_deref() {
-            _ if is_busy => GroupOutcome::UnderWay(describe_state(group)),
-            _ if is_copying(group) => {
-                GroupOutcome::Copying(format!("the files of {name} are being copied"))
-            }
+            _ if is_busy => GroupOutcome::UnderWay(state_message(group)),
+            _ if is_copying(group) => GroupOutcome::Copying(msg!(order_copying, name)),
             Some(node) if group.state == Phase::Running && self.is_destination(node, now) => {
-                self.served(group, node)
+                self.served(group, node, now)
             }
             Some(node) if group.state == Phase::Running => {
-                GroupOutcome::Waiting(format!("{name} stays on {node}{}", self.why_not(group, now)))
+                GroupOutcome::Waiting(msg!(order_stays, name, node, why = self.why_not(group, now)))
             }
-            None if now.cut_off && now.quorum.counts_majority() => GroupOutcome::Waiting(format!(
-                "{name} cannot start: {}",
-                describe("no-quorum", &now.node)
+            None if now.cut_off && now.quorum.counts_majority() => GroupOutcome::Waiting(msg!(
+                order_cannot_start,
+                name,
+                why = describe("no-quorum", &now.node)
             )),
             _ => GroupOutcome::Waiting(
-                group_problem(group, now).unwrap_or_else(|| describe_state(group)),
+                group_problem_message(group, now).unwrap_or_else(|| state_message(group)),
             ),
         }
     }
 
     /// Why the group will not be served at its destination.
-    fn failure(&self, group: &GroupReport, now: &Report) -> Option<String> {
+    fn failure(&self, group: &GroupReport, now: &Report) -> Option<Message> {
         let (name, me) = (&group.name, now.node.as_str());
         let running = group.owner.as_deref().filter(|_| group.state == Phase::Running);
         let has_moved = group.term.count != self.before.term.count;
-        let fix = format!("then run `latido failback --group {name}`");
+        let fix = msg!(order_then_failback, name);
         if let Some(owner) = self.copy_refused_by(group) {
-            return Some(format!(
-                "{name} stays on {owner}: its latest files could not be copied to the other node. \
-                 Run `latido sync status` on both nodes for the cause, and `latido sync pending` \
-                 to list them. Add --force to move it anyway; they are then saved on {owner} as \
-                 conflict copies"
-            ));
+            return Some(msg!(order_not_copied, name, owner));
         }
         Some(match running {
-            _ if group.stopped_by_hand => format!("{name} was stopped manually in the meantime"),
+            _ if group.stopped_by_hand => msg!(order_stopped_meanwhile, name),
             Some(node) if node != me && has_moved && group.may_still_run_on.contains(&now.node) => {
-                format!(
-                    "{name} runs on {node} now, but a resource failed to stop here and may be \
-                     running twice. Stop it manually (see the daemon's log), {fix}"
-                )
+                msg!(order_runs_twice, name, node, fix)
             }
             _ if group.failed_here && self.to == Destination::Node(me.to_owned()) => {
                 let last = group
                     .resources
                     .iter()
                     .find_map(|it| Some((&it.name, it.last_failure.as_ref()?)));
-                let why = last.map(|(name, why)| format!(" ({name}: {why})")).unwrap_or_default();
-                format!("{name} failed to start here{why}. Fix that, see the daemon's log, {fix}")
+                let why = last
+                    .map(|(name, why)| msg!(order_last_failure, name, why = now.messages.get(why)))
+                    .unwrap_or_default();
+                msg!(order_start_failed, name, why, fix)
             }
             // Unless this node claimed the group again, the failure predates the order, and the
             // peer has yet to try.
@@ -148,20 +146,14 @@ impl OrderedGroup {
                 && group.term.node == me
                 && self.to == Destination::Elsewhere =>
             {
-                format!(
-                    "{name} is not running on any node: the peer released it, then it failed to \
-                     start here. Fix the resource named in both logs, {fix}"
-                )
+                msg!(order_runs_nowhere, name, fix)
             }
             Some(node)
                 if has_moved
                     && !self.is_destination(node, now)
                     && self.before.owner.as_deref() == Some(node) =>
             {
-                format!(
-                    "{name} came back to {node}{}; see that node's log",
-                    self.why_not(group, now)
-                )
+                msg!(order_came_back, name, node, why = self.why_not(group, now))
             }
             _ => return None,
         })
@@ -174,20 +166,20 @@ impl OrderedGroup {
     }
 
     /// `: pi is in standby`: why the group is on none of its destinations.
-    fn why_not(&self, group: &GroupReport, now: &Report) -> String {
+    fn why_not(&self, group: &GroupReport, now: &Report) -> Message {
         let ranks = group.health.ranking.iter().filter(|it| self.is_destination(&it.node, now));
         let reasons = ranks.filter_map(|rank| {
             let reason = rank.fault().or(rank.why_not.as_deref())?;
-            Some(String::from(describe(reason, &rank.node)))
+            Some(describe(reason, &rank.node))
         });
-        let reasons = reasons.collect::<Vec<_>>().join("; ");
-        if reasons.is_empty() { reasons } else { format!(": {reasons}") }
+        let reasons = Message::join(reasons, "; ");
+        if reasons.is_empty() { reasons } else { msg!(labelled, label = "", text = reasons) }
     }
 
     /// The group runs on `node`, which is where it was sent.
-    fn served(&self, group: &GroupReport, node: &str) -> GroupOutcome {
+    fn served(&self, group: &GroupReport, node: &str, now: &Report) -> GroupOutcome {
         let (name, health) = (&group.name, &group.health);
-        let unserved = format!("{name} runs on {node}, but is not served: {}", health.why);
+        let unserved = msg!(order_unserved, name, node, why = now.messages.get(&health.why));
         if health.state == HealthState::Failing {
             return GroupOutcome::Waiting(unserved);
         } else if !health.is_unsaid() && health.state != HealthState::Serving {
@@ -201,10 +193,12 @@ impl OrderedGroup {
             && health.confirmed_by.is_empty()
             && !health.checked_by.is_empty()
         {
-            return GroupOutcome::Unconfirmed(format!(
-                "{name} runs on {node} and passes its checks there, but {} gets no answer from \
-                 it: check the firewall on {node} with `latido doctor`",
-                health.checked_by.join(" and ")
+            let peers = health.checked_by.iter().flat_map(|it| [msg!(list_and), it.into()]).skip(1);
+            return GroupOutcome::Unconfirmed(msg!(
+                order_unconfirmed,
+                name,
+                node,
+                peers = Message::join(peers, "")
             ));
         }
         let preferred = group.prefer.first().and_then(|first| rank_of(group, first));
@@ -223,11 +217,11 @@ fn stopped(group: &GroupReport, now: &Report) -> GroupOutcome {
     let name = &group.name;
     if !group.may_still_run_on.is_empty() {
         return GroupOutcome::Failed(
-            group_problem(group, now).unwrap_or_else(|| describe_state(group)),
+            group_problem_message(group, now).unwrap_or_else(|| state_message(group)),
         );
     }
     if !group.stopped_by_hand || group.owner.is_some() || group.local != Phase::Stopped {
-        return GroupOutcome::UnderWay(describe_state(group));
+        return GroupOutcome::UnderWay(state_message(group));
     }
     let is_away = |node: &&NodeReport| {
         !node.me && !node.is_accounted_for() && group.prefer.contains(&node.name)

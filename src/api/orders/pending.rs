@@ -4,6 +4,7 @@ use crate::placement::rank_of;
 use crate::report::{GroupReport, Report};
 use crate::{ControlRequest, Order};
 use latido_core::io::NodeState;
+use latido_messages::{Message, msg};
 use std::time::Duration;
 
 /// The default time limit of an order. It is extended while files are being copied.
@@ -24,8 +25,8 @@ pub enum OrderState {
     Done(String),
     /// Its time is up, but it is under way and cannot be cancelled. Reported once.
     Overdue(String),
-    /// It has failed. Sending the requests cancels it, so that it cannot take effect later.
-    Failed(String, Vec<ControlRequest>),
+    /// It has failed, as these sentences explain. Sending the requests cancels it.
+    Failed(Vec<Message>, Vec<ControlRequest>),
 }
 
 /// An order in progress. Times count from its acceptance.
@@ -98,31 +99,33 @@ impl PendingOrder {
         }
         let outcomes: Vec<GroupOutcome> = self.groups.iter().map(|it| it.outcome(now)).collect();
         self.note_progress(&outcomes, now, elapsed);
-        let texts = |wanted: fn(&GroupOutcome) -> Option<&String>| {
-            let found: Vec<&str> = outcomes.iter().filter_map(wanted).map(String::as_str).collect();
-            (!found.is_empty()).then(|| found.join(", "))
+        let texts = |wanted: fn(&GroupOutcome) -> Option<&Message>| {
+            let found = Vec::from_iter(outcomes.iter().filter_map(wanted));
+            (!found.is_empty()).then(|| Message::join(found, ", "))
         };
         let failed = texts(|it| if let Failed(text) = it { Some(text) } else { None });
         let moving = texts(|it| if let UnderWay(text) = it { Some(text) } else { None });
         let copying = texts(|it| if let Copying(text) = it { Some(text) } else { None });
         let waiting = texts(|it| if let Waiting(text) = it { Some(text) } else { None });
         let unconfirmed = texts(|it| if let Unconfirmed(text) = it { Some(text) } else { None });
-        let done = texts(|it| if let Done(text) = it { Some(text) } else { None });
+        let done = outcomes
+            .iter()
+            .filter_map(|it| if let Done(text) = it { Some(text.as_str()) } else { None });
         if copying.is_some() && self.limit.is_none() {
             self.deadline = elapsed + DEFAULT_WAIT;
         }
         let (is_late, idle) = (elapsed >= self.deadline, elapsed.saturating_sub(self.changed));
         let timed_out =
-            format!("timed out after {} s", self.limit.unwrap_or(DEFAULT_WAIT).as_secs());
+            msg!(order_timed_out, seconds = self.limit.unwrap_or(DEFAULT_WAIT).as_secs());
         if let Some(why) = failed {
             return self.fail(why, now);
         }
         if let Some(state) = moving {
-            let why = format!(
-                "{timed_out}: {state}; that is under way and continues, see `latido status`"
-            );
+            let why = msg!(order_continues, timed_out, state);
             return match is_late {
-                true if !std::mem::replace(&mut self.is_overdue, true) => OrderState::Overdue(why),
+                true if !std::mem::replace(&mut self.is_overdue, true) => {
+                    OrderState::Overdue(why.into())
+                }
                 true if elapsed >= self.deadline + OVERTIME => self.fail(why, now),
                 _ => OrderState::Pending,
             };
@@ -133,7 +136,7 @@ impl PendingOrder {
         match (copying.or(waiting), unconfirmed) {
             (Some(why), _) if idle >= STUCK && !may_change => self.fail(why, now),
             (Some(why), _) if is_late && !self.is_overdue => {
-                self.fail(format!("{timed_out}: {why}"), now)
+                self.fail(msg!(labelled, label = timed_out, text = why), now)
             }
             (Some(why), _) if elapsed >= self.deadline + OVERTIME => self.fail(why, now),
             (Some(_), _) => OrderState::Pending,
@@ -144,7 +147,7 @@ impl PendingOrder {
                     Some(_) => OrderState::Pending,
                     None => OrderState::Done(format!(
                         "{} in {:.2} s",
-                        done.unwrap_or_default(),
+                        Vec::from_iter(done).join(", "),
                         served.as_secs_f64()
                     )),
                 }
@@ -167,19 +170,19 @@ impl PendingOrder {
     }
 
     /// Cancels what has not happened.
-    fn fail(&self, mut why: String, now: &Report) -> OrderState {
+    fn fail(&self, why: Message, now: &Report) -> OrderState {
         let left = self.groups.iter().filter(|group| !group.has_arrived(now));
         let names = left.map(|group| group.before.name.clone());
         let groups: Vec<_> =
             names.filter(|name| now.groups.iter().any(|it| it.name == *name)).collect();
-        let mut undo = Vec::new();
+        let (mut why, mut undo) = (vec![why], Vec::new());
         if Self::is_move(self.order) && !groups.is_empty() {
             undo.push(ControlRequest { groups, ..ControlRequest::of(Order::CallOff) });
             undo.extend(self.began_standby.then(|| ControlRequest::of(Order::Fit)));
-            why += match self.began_standby {
-                true => "\nThe order was cancelled: this node is not in standby",
-                false => "\nThe order was cancelled",
-            };
+            why.push(match self.began_standby {
+                true => msg!(order_standby_cancelled),
+                false => msg!(order_cancelled),
+            });
         }
         OrderState::Failed(why, undo)
     }

@@ -6,6 +6,7 @@ use crate::report::{GroupReport, NodeReport, Report, TermReport};
 use crate::{ControlRequest, Names, Order};
 use latido_core::id::GroupId;
 use latido_core::io::Refusal;
+use latido_messages::{Language, Message};
 use std::time::Duration;
 
 /// The group `ftp`, which prefers `debian`. Each owner has a term of its own.
@@ -52,7 +53,8 @@ fn at(seconds: u64) -> Duration {
 /// The text of a failure, and the orders that undo it.
 fn failure(state: OrderState) -> (String, Vec<Order>) {
     let OrderState::Failed(why, undo) = state else { panic!("{state:?}") };
-    (why, undo.iter().map(|request| request.command).collect())
+    assert!(why.iter().all(|it| *it != &*it.render(Language::Spanish)), "{why:?}");
+    (Message::join(why, "\n").into(), undo.iter().map(|request| request.command).collect())
 }
 
 #[test]

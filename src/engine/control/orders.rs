@@ -6,6 +6,7 @@ use latido_api::protocol::{self, ControlReply, ControlRequest, Order};
 use latido_api::report::Report;
 use latido_core::io::{Command, Reply};
 use latido_core::time::{Duration, Instant};
+use latido_messages::{Message, msg};
 use latido_platform::clock;
 
 /// The intervals between two reports: while a client waits for a result, and otherwise.
@@ -20,7 +21,7 @@ pub(super) enum OrderAction {
     /// Answer the client that waits under this id.
     Answer(u32, ControlReply),
     /// An order has failed: log that, since its client may have gone.
-    Log(String),
+    Log(Message),
 }
 
 enum OrderStage {
@@ -186,12 +187,9 @@ fn conclude(
         OrderState::Failed(why, undo) => {
             let commands = undo.iter().filter_map(|it| protocol::command(it, &facts.names).ok()?);
             to.extend(commands.map(|command| OrderAction::Send(super::NOBODY, command)));
-            to.push(OrderAction::Log(format!(
-                "{} failed: {}",
-                order.word(),
-                why.replace('\n', ". ")
-            )));
-            to.push(OrderAction::Answer(id, failed(why)));
+            let event = msg!(order_failed, order = order.word(), why = Message::join(&why, ". "));
+            to.push(OrderAction::Log(event));
+            to.push(OrderAction::Answer(id, failed(Message::join(why, "\n").into())));
         }
     }
 }

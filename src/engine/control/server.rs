@@ -430,7 +430,7 @@ impl ServerLoop {
             }
             OrderAction::Log(text) => {
                 if let Some(journal) = self.teller.journal() {
-                    journal.note(Record::new("command", "warning", text.clone()));
+                    journal.note(Record::saying("command", "warning", &text));
                 }
                 self.teller.say(Level::Warning, text);
             }

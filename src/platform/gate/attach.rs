@@ -108,7 +108,7 @@ impl Attacher {
     pub(super) fn attach(&mut self) -> Vec<Message> {
         let links = match self.socket.links() {
             Ok(links) => links,
-            Err(error) => return vec![error.to_string().into()],
+            Err(error) => return vec![error.message()],
         };
         let mut errors = Vec::new();
         for link in &links {

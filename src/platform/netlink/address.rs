@@ -1,6 +1,7 @@
 //! IP addresses of interfaces: `RTM_*ADDR`.
 use super::codec::{NetlinkRequest, attributes, text, u32_at};
 use super::{NLM_F_ACK, NLM_F_CREATE, NLM_F_EXCL, NLM_F_REPLACE, NetlinkResult, NetlinkSocket};
+use latido_messages::{Message, msg};
 use rustix::io::Errno;
 use std::fmt;
 use std::net::IpAddr;
@@ -127,9 +128,15 @@ impl IfAddress {
     }
 }
 
+impl IfAddress {
+    fn message(&self) -> Message {
+        msg!(netlink_address, address = self.address, prefix = self.prefix, index = self.index)
+    }
+}
+
 impl fmt::Display for IfAddress {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{}/{} on interface {}", self.address, self.prefix, self.index)
+        f.write_str(&self.message())
     }
 }
 
@@ -167,7 +174,7 @@ impl NetlinkSocket {
             info[4..8].copy_from_slice(&address.lifetime.valid.to_ne_bytes());
             request.attribute(IFA_CACHEINFO, &info);
         }
-        self.command(request, || format!("set the address {address}"))
+        self.command(request, || msg!(netlink_set_address, address = address.message()))
     }
 
     /// Removes an address. Returns false if the address or its interface did not exist.
@@ -184,7 +191,9 @@ impl NetlinkSocket {
             {
                 Ok(false)
             }
-            Err(failure) => Err(failure.of(format!("remove the address {address}"))),
+            Err(failure) => {
+                Err(failure.of(msg!(netlink_remove_address, address = address.message())))
+            }
         }
     }
 
@@ -193,7 +202,7 @@ impl NetlinkSocket {
     /// # Errors
     /// Any error from the kernel.
     pub fn addresses(&mut self) -> NetlinkResult<Vec<IfAddress>> {
-        self.dump(RTM_GETADDR, &[0; IFADDRMSG], "list the IP addresses", parse)
+        self.dump(RTM_GETADDR, &[0; IFADDRMSG], || msg!(netlink_list_addresses), parse)
     }
 }
 

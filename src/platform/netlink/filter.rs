@@ -4,6 +4,7 @@
 //! the process that put it there ends.
 use super::codec::{NetlinkRequest, attributes, text, u32_at};
 use super::{NLM_F_ACK, NLM_F_CREATE, NLM_F_EXCL, NetlinkResult, NetlinkSocket};
+use latido_messages::{Message, msg};
 use rustix::fd::{AsFd, AsRawFd};
 use rustix::io::Errno;
 
@@ -56,8 +57,12 @@ impl Hook {
         if self.egress { 0xffff_fff3 } else { 0xffff_fff2 }
     }
 
-    fn name(self) -> String {
-        format!("{} of interface {}", if self.egress { "egress" } else { "ingress" }, self.index)
+    fn name(self) -> Message {
+        msg!(
+            netlink_hook,
+            direction = if self.egress { "egress" } else { "ingress" },
+            index = self.index
+        )
     }
 }
 
@@ -74,7 +79,7 @@ impl NetlinkSocket {
         match self.exchange(&mut request, |_, _| ()) {
             Ok(_) => Ok(true),
             Err(failure) if failure.errno == Errno::EXIST => Ok(false),
-            Err(failure) => Err(failure.of(format!("add clsact to interface {index}"))),
+            Err(failure) => Err(failure.of(msg!(netlink_add_clsact, index))),
         }
     }
 
@@ -86,7 +91,7 @@ impl NetlinkSocket {
         let mut request = NetlinkRequest::new(RTM_DELQDISC, NLM_F_ACK);
         request.put(&header(index, CLSACT_HANDLE, TC_H_CLSACT, 0));
         request.text(TCA_KIND, "clsact");
-        self.command(request, || format!("remove clsact from interface {index}"))
+        self.command(request, || msg!(netlink_remove_clsact, index))
     }
 
     /// The filters on a hook, in the order in which they run; none if there is no `clsact`.
@@ -94,7 +99,7 @@ impl NetlinkSocket {
     /// # Errors
     /// Any error from the kernel.
     pub fn filters(&mut self, hook: Hook) -> NetlinkResult<Vec<TcFilter>> {
-        let what = "list the filters of an interface";
+        let what = || msg!(netlink_list_filters);
         let header = header(hook.index, 0, hook.parent(), 0);
         let mut found = match self.dump(RTM_GETTFILTER, &header, what, parse) {
             Err(error) if matches!(error.errno(), Errno::INVAL | Errno::NODEV) => Vec::new(),
@@ -124,7 +129,7 @@ impl NetlinkSocket {
         request.text(TCA_BPF_NAME, name);
         request.number(TCA_BPF_FLAGS, TCA_BPF_FLAG_ACT_DIRECT);
         request.end(options);
-        self.command(request, || format!("attach a program to the {}", hook.name()))
+        self.command(request, || msg!(netlink_attach, hook = hook.name()))
     }
 
     /// Removes a `bpf` filter. A missing filter is not an error.
@@ -137,7 +142,7 @@ impl NetlinkSocket {
         request.text(TCA_KIND, "bpf");
         match self.exchange(&mut request, |_, _| ()) {
             Err(failure) if !matches!(failure.errno, Errno::NOENT | Errno::NODEV) => {
-                Err(failure.of(format!("detach a program from the {}", hook.name())))
+                Err(failure.of(msg!(netlink_detach, hook = hook.name())))
             }
             Ok(_) | Err(_) => Ok(()),
         }

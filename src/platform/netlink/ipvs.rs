@@ -4,6 +4,7 @@ use super::{KernelError, NLM_F_ACK, NLM_F_DUMP, NetlinkResult, NetlinkSocket};
 use crate::ipvs::{
     Forwarding, IpvsServer, IpvsService, Persistence, SchedulerFlags, ServiceKey, TrafficCounts,
 };
+use latido_messages::{Message, msg};
 use rustix::io::Errno;
 use std::net::{IpAddr, SocketAddr};
 
@@ -82,8 +83,8 @@ pub enum TableEdit {
 }
 
 impl TableEdit {
-    fn verb(self) -> &'static str {
-        ["add", "change", "delete"][self as usize]
+    fn verb(self) -> Message {
+        msg!(netlink_verb, verb = ["add", "change", "delete"][self as usize])
     }
 }
 
@@ -108,16 +109,16 @@ impl IpvsSocket {
     /// # Errors
     /// `NOENT`: the kernel has no IPVS.
     pub fn open() -> NetlinkResult<IpvsSocket> {
-        let what = "connect to IPVS";
+        let what = || msg!(netlink_connect_ipvs);
         let mut socket =
             NetlinkSocket::of(Some(rustix::net::netlink::GENERIC)).map_err(|error| {
-                KernelError::from(Errno::from_io_error(&error).unwrap_or(Errno::IO)).of(what)
+                KernelError::from(Errno::from_io_error(&error).unwrap_or(Errno::IO)).of(what())
             })?;
         let mut request = request(CONTROLLER, GET_FAMILY, NLM_F_ACK);
         request.text(FAMILY_NAME, "IPVS");
         let mut family = 0;
         let read = |_, reply: &[u8]| family = IpvsFields::of_message(reply).short(FAMILY_ID);
-        socket.exchange(&mut request, read).map_err(|error| error.of(what))?;
+        socket.exchange(&mut request, read).map_err(|error| error.of(what()))?;
         Ok(IpvsSocket { socket, family })
     }
 
@@ -151,7 +152,9 @@ impl IpvsSocket {
     pub fn edit_service(&mut self, edit: TableEdit, rule: &IpvsService) -> NetlinkResult<()> {
         let mut request = request(self.family, NEW_SERVICE + edit as u8, NLM_F_ACK);
         put_service(&mut request, rule.key, Some(rule));
-        self.socket.command(request, || format!("{} IPVS service {}", edit.verb(), rule.key))
+        self.socket.command(request, || {
+            msg!(netlink_edit_service, verb = edit.verb(), key = rule.key.to_string())
+        })
     }
 
     /// Adds, changes or deletes a real server.
@@ -174,7 +177,14 @@ impl IpvsSocket {
         request.number(server::UPPER, rule.max_connections);
         request.number(server::LOWER, rule.resume_connections);
         request.end(nest);
-        self.socket.command(request, || format!("{} server {} of {key}", edit.verb(), rule.address))
+        self.socket.command(request, || {
+            msg!(
+                netlink_edit_server,
+                verb = edit.verb(),
+                address = rule.address,
+                key = key.to_string()
+            )
+        })
     }
 
     /// The interface and the ID of a sync daemon, if it runs.
@@ -205,7 +215,7 @@ impl IpvsSocket {
             request.number(daemon::ID, id.into());
         }
         request.end(nest);
-        self.socket.command(request, || format!("{verb} an IPVS sync daemon"))
+        self.socket.command(request, || msg!(netlink_sync_daemon, verb = msg!(netlink_verb, verb)))
     }
 
     fn dump(
@@ -216,7 +226,7 @@ impl IpvsSocket {
     ) -> NetlinkResult<()> {
         let read = |_, reply: &[u8]| each(IpvsFields::of_message(reply).nested(entry));
         let done = self.socket.exchange(&mut request, read);
-        done.map(drop).map_err(|error| error.of("read the IPVS table"))
+        done.map(drop).map_err(|error| error.of(msg!(netlink_read_ipvs)))
     }
 }
 

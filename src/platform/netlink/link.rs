@@ -1,6 +1,7 @@
 //! Network interfaces: `RTM_*LINK`.
 use super::codec::{NetlinkRequest, attributes, text, u32_at};
 use super::{NLM_F_ACK, NLM_F_CREATE, NLM_F_EXCL, NetlinkResult, NetlinkSocket};
+use latido_messages::{Message, msg};
 use rustix::fd::{AsRawFd, BorrowedFd};
 use rustix::io::Errno;
 
@@ -156,7 +157,7 @@ impl NetlinkSocket {
     /// # Errors
     /// Any error from the kernel.
     pub fn links(&mut self) -> NetlinkResult<Vec<Interface>> {
-        self.dump(RTM_GETLINK, &header(0, 0, 0), "list the network interfaces", parse)
+        self.dump(RTM_GETLINK, &header(0, 0, 0), || msg!(netlink_list_interfaces), parse)
     }
 
     /// The interface of this name; `None` if there is none.
@@ -167,7 +168,7 @@ impl NetlinkSocket {
         let mut request = NetlinkRequest::new(RTM_GETLINK, NLM_F_ACK);
         request.put(&header(0, 0, 0));
         request.text(IFLA_IFNAME, name);
-        self.one_link(request, || format!("look up the interface {name}"))
+        self.one_link(request, || msg!(netlink_find_interface, name))
     }
 
     /// The interface of this index; `None` if there is none.
@@ -177,13 +178,13 @@ impl NetlinkSocket {
     pub fn link_by_index(&mut self, index: u32) -> NetlinkResult<Option<Interface>> {
         let mut request = NetlinkRequest::new(RTM_GETLINK, NLM_F_ACK);
         request.put(&header(index, 0, 0));
-        self.one_link(request, || format!("look up the interface with index {index}"))
+        self.one_link(request, || msg!(netlink_find_index, index))
     }
 
     fn one_link(
         &mut self,
         mut request: NetlinkRequest,
-        what: impl FnOnce() -> String,
+        what: impl FnOnce() -> Message,
     ) -> NetlinkResult<Option<Interface>> {
         let mut found = None;
         match self.exchange(&mut request, |kind, payload| found = parse(kind, payload)) {
@@ -202,7 +203,11 @@ impl NetlinkSocket {
         let mut request = NetlinkRequest::new(RTM_NEWLINK, NLM_F_ACK);
         request.put(&header(index, if up { IFF_UP } else { 0 }, IFF_UP));
         self.command(request, || {
-            format!("switch interface {index} {}", if up { "on" } else { "off" })
+            msg!(
+                netlink_switch,
+                index,
+                verb = msg!(netlink_verb, verb = if up { "on" } else { "off" })
+            )
         })
     }
 
@@ -213,7 +218,7 @@ impl NetlinkSocket {
     pub fn rename(&mut self, index: u32, name: &str) -> NetlinkResult<()> {
         let mut request = change(index);
         request.text(IFLA_IFNAME, name);
-        self.command(request, || format!("rename interface {index} to {name}"))
+        self.command(request, || msg!(netlink_rename, index, name))
     }
 
     /// Sets an interface's MAC address.
@@ -223,7 +228,7 @@ impl NetlinkSocket {
     pub fn set_mac(&mut self, index: u32, mac: [u8; 6]) -> NetlinkResult<()> {
         let mut request = change(index);
         request.attribute(IFLA_ADDRESS, &mac);
-        self.command(request, || format!("set the MAC address of interface {index}"))
+        self.command(request, || msg!(netlink_set_mac, index))
     }
 
     /// Sets an interface's alias; an empty string removes it.
@@ -233,7 +238,7 @@ impl NetlinkSocket {
     pub fn set_alias(&mut self, index: u32, alias: &str) -> NetlinkResult<()> {
         let mut request = change(index);
         request.attribute(IFLA_IFALIAS, alias.as_bytes());
-        self.command(request, || format!("set the alias of interface {index}"))
+        self.command(request, || msg!(netlink_set_alias, index))
     }
 
     /// Reads an IPv4 setting of an interface; `None` without IPv4.
@@ -251,7 +256,7 @@ impl NetlinkSocket {
         };
         match self.exchange(&mut request, read) {
             Ok(_) => Ok(found),
-            Err(failure) => Err(failure.of(format!("look up the settings of interface {index}"))),
+            Err(failure) => Err(failure.of(msg!(netlink_read_settings, index))),
         }
     }
 
@@ -273,7 +278,7 @@ impl NetlinkSocket {
         };
         match self.exchange(&mut request, read) {
             Ok(_) => Ok(routes),
-            Err(failure) => Err(failure.of(format!("look up the settings of interface {index}"))),
+            Err(failure) => Err(failure.of(msg!(netlink_read_settings, index))),
         }
     }
 
@@ -292,7 +297,9 @@ impl NetlinkSocket {
         request.end(values);
         request.end(family);
         request.end(families);
-        self.command(request, || format!("configure IPv4 on interface {index}: {settings:?}"))
+        self.command(request, || {
+            msg!(netlink_configure_ipv4, index, settings = format!("{settings:?}"))
+        })
     }
 
     /// Moves an interface to another network namespace, where it arrives down and may get
@@ -303,7 +310,7 @@ impl NetlinkSocket {
     pub fn move_to(&mut self, index: u32, namespace: NamespaceRef<'_>) -> NetlinkResult<()> {
         let mut request = change(index);
         put_namespace(&mut request, namespace);
-        self.command(request, || format!("move interface {index} to {namespace:?}"))
+        self.command(request, || msg!(netlink_move, index, namespace = format!("{namespace:?}")))
     }
 
     /// Makes a virtual interface (down) and returns its index.
@@ -311,7 +318,7 @@ impl NetlinkSocket {
     /// # Errors
     /// For example `EXIST` for a name that is taken, `NOTSUP` for a kind it does not know.
     pub fn add_link(&mut self, name: &str, kind: LinkKind<'_>) -> NetlinkResult<u32> {
-        let what = || format!("create interface {name} ({kind:?})");
+        let what = || msg!(netlink_create, name, kind = format!("{kind:?}"));
         let mut request = NetlinkRequest::new(RTM_NEWLINK, NLM_F_ACK | NLM_F_CREATE | NLM_F_EXCL);
         request.put(&header(0, 0, 0));
         request.text(IFLA_IFNAME, name);
@@ -356,7 +363,7 @@ impl NetlinkSocket {
     pub fn set_master(&mut self, index: u32, master: Option<u32>) -> NetlinkResult<()> {
         let mut request = change(index);
         request.number(IFLA_MASTER, master.unwrap_or(0));
-        self.command(request, || format!("set the master of interface {index} to {master:?}"))
+        self.command(request, || msg!(netlink_set_master, index, master = format!("{master:?}")))
     }
 
     /// Isolates a bridge's port: it exchanges nothing with other isolated ports.
@@ -371,7 +378,7 @@ impl NetlinkSocket {
         request.attribute(IFLA_BRPORT_ISOLATED, &[u8::from(isolated)]);
         request.end(data);
         request.end(info);
-        self.command(request, || format!("isolate the bridge port {index}"))
+        self.command(request, || msg!(netlink_isolate, index))
     }
 
     /// Deletes a virtual interface; a veth's other end goes with it.
@@ -381,7 +388,7 @@ impl NetlinkSocket {
     pub fn delete_link(&mut self, index: u32) -> NetlinkResult<()> {
         let mut request = NetlinkRequest::new(RTM_DELLINK, NLM_F_ACK);
         request.put(&header(index, 0, 0));
-        self.command(request, || format!("delete interface {index}"))
+        self.command(request, || msg!(netlink_delete, index))
     }
 }
 

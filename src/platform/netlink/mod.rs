@@ -26,6 +26,7 @@ pub use rule::RoutingRule;
 pub use table::{DropRoute, TableRoute};
 
 use codec::{NetlinkRequest, attributes, message, text, u32_at};
+use latido_messages::{Message, msg};
 use rustix::fd::{AsFd, AsRawFd, BorrowedFd, OwnedFd};
 use rustix::io::Errno;
 use rustix::net::netlink::SocketAddrNetlink;
@@ -56,9 +57,8 @@ const DUMP_ATTEMPTS: usize = 5;
 /// A request that the kernel refused, or that never reached it.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct NetlinkError {
-    what: String,
+    message: Message,
     errno: Errno,
-    kernel: String,
 }
 
 /// The result of a request.
@@ -69,22 +69,25 @@ impl NetlinkError {
     pub fn errno(&self) -> Errno {
         self.errno
     }
+
+    /// Its text, for translation.
+    pub fn message(&self) -> Message {
+        self.message.clone()
+    }
 }
 
 impl fmt::Display for NetlinkError {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "cannot {}: {}", self.what, io::Error::from(self.errno))?;
-        if !self.kernel.is_empty() {
-            write!(f, ": {}", self.kernel)?;
-        }
-        if self.errno == Errno::PERM {
-            write!(f, "; run as root or with CAP_NET_ADMIN")?;
-        }
-        Ok(())
+        f.write_str(&self.message)
     }
 }
 
-impl std::error::Error for NetlinkError {}
+impl std::error::Error for NetlinkError {
+    /// Lets [`Message::from`] find the message inside an [`io::Error`].
+    fn source(&self) -> Option<&(dyn std::error::Error + 'static)> {
+        Some(&self.message)
+    }
+}
 
 impl From<NetlinkError> for io::Error {
     fn from(error: NetlinkError) -> Self {
@@ -105,8 +108,15 @@ impl From<Errno> for KernelError {
 }
 
 impl KernelError {
-    fn of(self, what: impl Into<String>) -> NetlinkError {
-        NetlinkError { what: what.into(), errno: self.errno, kernel: self.kernel }
+    fn of(self, what: Message) -> NetlinkError {
+        let mut message = msg!(netlink_failed, what, error = io::Error::from(self.errno));
+        if !self.kernel.is_empty() {
+            message = msg!(labelled, label = message, text = self.kernel);
+        }
+        if self.errno == Errno::PERM {
+            message = msg!(netlink_not_permitted, why = message);
+        }
+        NetlinkError { message, errno: self.errno }
     }
 }
 
@@ -187,7 +197,7 @@ impl NetlinkSocket {
     fn command(
         &mut self,
         mut request: NetlinkRequest,
-        what: impl FnOnce() -> String,
+        what: impl FnOnce() -> Message,
     ) -> NetlinkResult<()> {
         self.exchange(&mut request, |_, _| ()).map(|_| ()).map_err(|failure| failure.of(what()))
     }
@@ -197,7 +207,7 @@ impl NetlinkSocket {
         &mut self,
         kind: u16,
         header: &[u8],
-        what: &str,
+        what: fn() -> Message,
         read: impl Fn(u16, &[u8]) -> Option<T>,
     ) -> NetlinkResult<Vec<T>> {
         for _ in 0..DUMP_ATTEMPTS {
@@ -206,12 +216,12 @@ impl NetlinkSocket {
             request.put(header);
             let consistent = self
                 .exchange(&mut request, |kind, payload| found.extend(read(kind, payload)))
-                .map_err(|failure| failure.of(what))?;
+                .map_err(|failure| failure.of(what()))?;
             if consistent {
                 return Ok(found);
             }
         }
-        Err(KernelError::from(Errno::AGAIN).of(what))
+        Err(KernelError::from(Errno::AGAIN).of(what()))
     }
 }
 

@@ -3,6 +3,7 @@ use super::address::ip;
 use super::codec::{attributes, u32_at};
 use super::route::family;
 use super::{NetlinkResult, NetlinkSocket};
+use latido_messages::msg;
 use std::net::IpAddr;
 
 const RTM_GETNEIGH: u16 = 30;
@@ -25,6 +26,6 @@ impl NetlinkSocket {
             let is_it = u32_at(payload, 4)? == index && ip(get(NDA_DST)?)? == address;
             get(NDA_LLADDR).filter(|_| is_it)?.try_into().ok()
         };
-        Ok(self.dump(RTM_GETNEIGH, &header, "list the neighbours", read)?.pop())
+        Ok(self.dump(RTM_GETNEIGH, &header, || msg!(netlink_list_neighbours), read)?.pop())
     }
 }

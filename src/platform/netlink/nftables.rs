@@ -4,6 +4,7 @@
 //! are big-endian; the values in registers have the machine's byte order.
 use super::codec::{NetlinkRequest, attributes, text};
 use super::{KernelError, NLM_F_ACK, NLM_F_CREATE, NetlinkResult, NetlinkSocket};
+use latido_messages::msg;
 use rustix::io::Errno;
 use std::io;
 use std::net::IpAddr;
@@ -92,7 +93,7 @@ impl Nftables {
         header.extend((table.len() as u16 + 5).to_ne_bytes());
         header.extend(1u16.to_ne_bytes());
         header.extend(table.bytes().chain([0]));
-        Ok(self.0.dump(GET_RULE, &header, "list the nftables rules", in_table)?.len())
+        Ok(self.0.dump(GET_RULE, &header, || msg!(netlink_list_nftables), in_table)?.len())
     }
 
     /// Replaces all rules of a table, or removes the table if `rules` is empty.
@@ -127,7 +128,7 @@ impl Nftables {
             true => self.0.transact(&batch, &mut |_, _| ()).map(drop),
             false => Err(KernelError::from(Errno::MSGSIZE)),
         };
-        done.map_err(|failure| failure.of(format!("set the nftables table inet {table}")))
+        done.map_err(|failure| failure.of(msg!(netlink_set_nftables, table)))
     }
 }
 

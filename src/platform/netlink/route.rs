@@ -2,6 +2,7 @@
 use super::address::ip;
 use super::codec::{NetlinkRequest, attributes, u32_at};
 use super::{NLM_F_ACK, NLM_F_CREATE, NLM_F_EXCL, NetlinkResult, NetlinkSocket};
+use latido_messages::msg;
 use rustix::io::Errno;
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr};
 
@@ -102,7 +103,7 @@ impl NetlinkSocket {
             {
                 Ok(None)
             }
-            Err(failure) => Err(failure.of(format!("look up the route to {address}"))),
+            Err(failure) => Err(failure.of(msg!(netlink_find_route, address))),
         }
     }
 
@@ -131,7 +132,7 @@ impl NetlinkSocket {
             put_ip(&mut request, RTA_GATEWAY, gateway);
         }
         request.number(RTA_OIF, index);
-        self.command(request, || format!("add the route to {address}/{prefix}"))
+        self.command(request, || msg!(netlink_add_route_to, address, prefix))
     }
 
     /// Adds the default route of the gateway's address family.

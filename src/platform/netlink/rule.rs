@@ -3,6 +3,7 @@ use super::address::ip;
 use super::codec::{NetlinkRequest, attributes, text, u32_at};
 use super::table::RTPROT_LATIDO;
 use super::{NLM_F_ACK, NLM_F_CREATE, NetlinkResult, NetlinkSocket};
+use latido_messages::msg;
 use rustix::io::Errno;
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr};
 
@@ -162,11 +163,15 @@ impl NetlinkSocket {
     ) -> NetlinkResult<(Vec<RoutingRule>, Vec<RoutingRule>)> {
         let mut header = [0; HEADER];
         header[0] = if ipv4 { libc::AF_INET } else { libc::AF_INET6 } as u8;
-        let all =
-            match self.dump(RTM_GETRULE, &header, "list the routing rules", RoutingRule::parse) {
-                Err(error) if !ipv4 && error.errno() == Errno::AFNOSUPPORT => Vec::new(),
-                all => all?,
-            };
+        let all = match self.dump(
+            RTM_GETRULE,
+            &header,
+            || msg!(netlink_list_rules),
+            RoutingRule::parse,
+        ) {
+            Err(error) if !ipv4 && error.errno() == Errno::AFNOSUPPORT => Vec::new(),
+            all => all?,
+        };
         let of = |wanted: bool| {
             let those = all.iter().filter(|(rule, ours)| rule.ipv6 != ipv4 && *ours == wanted);
             those.map(|(rule, _)| *rule).collect()
@@ -180,7 +185,7 @@ impl NetlinkSocket {
     /// Any error from the kernel.
     pub fn add_rule(&mut self, rule: &RoutingRule) -> NetlinkResult<()> {
         let request = rule.request(RTM_NEWRULE, NLM_F_CREATE);
-        self.command(request, || format!("add a routing rule for table {}", rule.table))
+        self.command(request, || msg!(netlink_add_rule, table = rule.table))
     }
 
     /// Removes the first matching rule. Returns false if there is none.
@@ -188,7 +193,7 @@ impl NetlinkSocket {
     /// # Errors
     /// Any error from the kernel.
     pub fn delete_rule(&mut self, rule: &RoutingRule) -> NetlinkResult<bool> {
-        let what = || format!("remove a routing rule for table {}", rule.table);
+        let what = || msg!(netlink_remove_rule, table = rule.table);
         match self.command(rule.request(RTM_DELRULE, 0), what) {
             Ok(()) => Ok(true),
             Err(error) if error.errno() == Errno::NOENT => Ok(false),

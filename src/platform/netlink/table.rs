@@ -7,6 +7,7 @@ use super::route::{
     RTNEXTHOP, family,
 };
 use super::{NLM_F_ACK, NLM_F_CREATE, NLM_F_EXCL, NLM_F_REPLACE, NetlinkResult, NetlinkSocket};
+use latido_messages::{Message, msg};
 use rustix::io::Errno;
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr};
 
@@ -310,10 +311,10 @@ impl TableRoute {
         request
     }
 
-    fn title(&self) -> String {
+    fn title(&self) -> Message {
         match self.to() {
-            (_, 0) => "the default route".to_owned(),
-            (network, prefix) => format!("the route to {network}/{prefix}"),
+            (_, 0) => msg!(netlink_default_route),
+            (network, prefix) => msg!(netlink_route, network, prefix),
         }
     }
 }
@@ -354,7 +355,8 @@ impl NetlinkSocket {
     pub fn routes(&mut self, ipv4: bool) -> NetlinkResult<Vec<TableRoute>> {
         let mut header = [0; RTMSG];
         header[0] = if ipv4 { libc::AF_INET } else { libc::AF_INET6 } as u8;
-        let routes = self.dump(RTM_GETROUTE, &header, "list the routes", TableRoute::parse)?;
+        let routes =
+            self.dump(RTM_GETROUTE, &header, || msg!(netlink_list_routes), TableRoute::parse)?;
         // A kernel without IPv6 replies with the routes of all families.
         Ok(routes.into_iter().filter(|route| route.header[0] == header[0]).collect())
     }
@@ -365,7 +367,7 @@ impl NetlinkSocket {
     /// Any error from the kernel: `EXIST` if a route has the same destination and metric.
     pub fn add_table_route(&mut self, route: &TableRoute) -> NetlinkResult<()> {
         let request = route.request(RTM_NEWROUTE, NLM_F_CREATE | NLM_F_EXCL);
-        self.command(request, || format!("add {}", route.title()))
+        self.command(request, || msg!(netlink_add_route, route = route.title()))
     }
 
     /// Adds an IPv4 route ahead of those with the same destination and metric. IPv6 has no such
@@ -376,7 +378,7 @@ impl NetlinkSocket {
     pub fn prepend_route(&mut self, route: &TableRoute) -> NetlinkResult<()> {
         let flags = if route.to().0.is_ipv4() { 0 } else { NLM_F_EXCL };
         let request = route.request(RTM_NEWROUTE, NLM_F_CREATE | flags);
-        self.command(request, || format!("add {}", route.title()))
+        self.command(request, || msg!(netlink_add_route, route = route.title()))
     }
 
     /// Adds a route, replacing any with the same destination and metric.
@@ -385,7 +387,7 @@ impl NetlinkSocket {
     /// Any error from the kernel.
     pub fn replace_route(&mut self, route: &TableRoute) -> NetlinkResult<()> {
         let request = route.request(RTM_NEWROUTE, NLM_F_CREATE | NLM_F_REPLACE);
-        match self.command(request, || format!("change {}", route.title())) {
+        match self.command(request, || msg!(netlink_change_route, route = route.title())) {
             // An identical route already exists.
             Err(error) if error.errno() == Errno::EXIST => Ok(()),
             result => result,
@@ -397,7 +399,9 @@ impl NetlinkSocket {
     /// # Errors
     /// Any error from the kernel.
     pub fn delete_route(&mut self, route: &TableRoute) -> NetlinkResult<bool> {
-        match self.command(route.request(RTM_DELROUTE, 0), || format!("remove {}", route.title())) {
+        match self.command(route.request(RTM_DELROUTE, 0), || {
+            msg!(netlink_remove_route, route = route.title())
+        }) {
             Ok(()) => Ok(true),
             Err(error) if matches!(error.errno(), Errno::SRCH | Errno::NODEV) => Ok(false),
             Err(error) => Err(error),

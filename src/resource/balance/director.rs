@@ -352,7 +352,7 @@ impl Director {
             let links = takes_over || group.linking.is_some();
             let updated = found.clone().and_then(|found| self.update_group(index, &found, links));
             let group = &mut self.groups[index];
-            group.error = updated.err().map(|error| error.to_string().into());
+            group.error = updated.err().map(|error| error.message());
             let soon = Instant::now() + PEER_READY;
             if takes_over {
                 let work = resend(&self.shared, id, ResendFor::Takeover);

@@ -20,7 +20,7 @@ pub fn obstacle(config: &BalanceConfig, group: &str) -> Option<Message> {
         Ok(opened) => opened,
         Err(error) if error.errno() == Errno::NOENT => return Some(msg!(balance_no_ipvs)),
         Err(error) if error.errno() == Errno::PERM => return Some(msg!(balance_not_permitted)),
-        Err(error) => return Some(error.to_string().into()),
+        Err(error) => return Some(error.message()),
     };
     for rule in services.map(|service| &service.rule) {
         let (scheduler, is_ipv6) = (&rule.scheduler, rule.key.is_ipv6());
