@@ -5,12 +5,11 @@ use latido_import::{
     HostFiles, KeepalivedNode, LocalFiles, keepalived_addresses, load_without_keys,
 };
 use latido_messages::{Message, msg};
-use latido_platform::process::printed_by;
 use latido_platform::process_list::ListedProcess;
+use latido_platform::systemd;
 use serde::{Deserialize, Serialize};
 use std::net::IpAddr;
 use std::path::{Path, PathBuf};
-use std::process::Command;
 use std::time::Duration;
 
 const KEEPALIVED_CONF: &str = "/etc/keepalived/keepalived.conf";
@@ -69,10 +68,8 @@ impl OldProgram {
     /// Whether its service starts at boot.
     pub fn is_enabled(self) -> bool {
         let (name, is_installed) = (self.name(), self.is_installed());
-        if is_installed && Path::new("/run/systemd/system").exists() {
-            let mut command = Command::new("systemctl");
-            command.args(["is-enabled", name]);
-            let state = printed_by(command, SYSTEMCTL_LIMIT).unwrap_or_default();
+        if is_installed && systemd::is_running() {
+            let state = systemd::run(&["is-enabled", name], SYSTEMCTL_LIMIT).unwrap_or_default();
             return state.lines().any(|line| line == "enabled");
         }
         let starts =

@@ -49,6 +49,7 @@ pub mod seal;
 pub mod signal;
 pub mod slew;
 pub mod sysctl;
+pub mod systemd;
 pub mod tap;
 pub mod terminal;
 pub mod thread;

@@ -11,10 +11,9 @@ use super::worker::{ScriptAbort, Worker};
 use latido_config::{Resource, Rule};
 use latido_messages::{Message, msg};
 use latido_platform::clock;
-use latido_platform::process::printed_by;
 use latido_platform::process_tree::Family;
+use latido_platform::systemd;
 use log::info;
-use std::process::Command;
 use std::time::{Duration, Instant};
 
 /// Time allowed for killed processes to exit.
@@ -77,9 +76,9 @@ impl Worker {
             return;
         }
         // Otherwise the service manager restarts the killed services.
-        let mut command = Command::new("systemctl");
-        command.args(["stop", "--no-block", "--"]).args(units.iter().flatten());
-        if printed_by(command, GONE).is_none() {
+        let mut arguments = vec!["stop", "--no-block", "--"];
+        arguments.extend(units.iter().flatten().map(String::as_str));
+        if systemd::run(&arguments, GONE).is_none() {
             log_warning(name, &msg!(kill_systemd_refuses));
         }
         for index in (0..self.watched.len()).filter(|index| units[*index].is_some()) {

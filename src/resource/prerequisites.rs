@@ -3,13 +3,11 @@
 //! A disabled service has asked for nothing since the boot, so its first start would have to wait
 //! for the network, for mounts and for a container engine. A standby requests them in advance.
 use super::readiness::{Obstacle, group_provides};
-use super::script::{LOOK_UP, SYSTEMD_RUNS, unit_of};
-use super::systemd::{UnitProperties, show};
+use super::script::unit_of;
 use latido_config::GroupConfig;
 use latido_messages::{Message, msg};
-use latido_platform::process::printed_by;
+use latido_platform::systemd::{self, QUERY_TIMEOUT, UnitProperties, show};
 use std::path::Path;
-use std::process::Command;
 use std::time::Duration;
 
 /// A start that takes longer may be waiting for a target.
@@ -143,7 +141,7 @@ pub fn prepare_units(group: &GroupConfig, all: &[GroupConfig], request: bool) ->
 /// If the start of `unit` is queued, or else of any service, declares the [`WAITING_TARGETS`] that
 /// are pending as reached. Returns a warning for each.
 pub fn end_waits(unit: Option<&str>) -> Vec<Message> {
-    if !Path::new(SYSTEMD_RUNS).exists() {
+    if !systemd::is_running() {
         return Vec::new();
     }
     let jobs = systemctl(&["list-jobs", "--no-legend", "--plain", "--full"]);
@@ -173,9 +171,7 @@ fn full_name(unit: String) -> String {
 
 /// A failure is not reported here: the next inspection finds the unit unchanged.
 fn systemctl(arguments: &[&str]) -> String {
-    let mut command = Command::new("systemctl");
-    command.args(arguments);
-    printed_by(command, LOOK_UP).unwrap_or_default()
+    systemd::run(arguments, QUERY_TIMEOUT).unwrap_or_default()
 }
 
 #[cfg(test)]

@@ -9,19 +9,15 @@ use latido_platform::permissions::{
     reject_untrusted, reject_untrusted_command_in, reject_world_writable,
 };
 use latido_platform::process::ChildExit;
+use latido_platform::systemd;
 use latido_platform::user_program;
 use rustix::fd::OwnedFd;
 use std::io::Read;
 use std::os::unix::fs::PermissionsExt;
 use std::path::{Path, PathBuf};
 use std::process::Command;
-use std::time::Duration;
 
 const INIT_D: &str = "/etc/init.d";
-/// systemd is the running init system if this exists (sd_booted(3)).
-pub(super) const SYSTEMD_RUNS: &str = "/run/systemd/system";
-/// The timeout of a systemd query.
-pub(super) const LOOK_UP: Duration = Duration::from_secs(2);
 
 /// The program that runs a resource's actions.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -63,7 +59,7 @@ pub(super) fn unit_of(kind: &ResourceSpec) -> Option<String> {
         ResourceSpec::Service { .. } | ResourceSpec::Script { .. } => {
             let program = ScriptKind::locate(kind).ok()?;
             let by_name = || match &program {
-                ScriptKind::Script { path, .. } if Path::new(SYSTEMD_RUNS).exists() => {
+                ScriptKind::Script { path, .. } if systemd::is_running() => {
                     path.strip_prefix(INIT_D).ok()?.to_str()
                 }
                 _ => None,
@@ -77,7 +73,7 @@ pub(super) fn unit_of(kind: &ResourceSpec) -> Option<String> {
 impl ScriptKind {
     /// Finds the program of a service or script.
     pub(super) fn locate(kind: &ResourceSpec) -> Result<ScriptKind, Message> {
-        Self::locate_with(kind, Path::new(SYSTEMD_RUNS), Path::new(INIT_D))
+        Self::locate_with(kind, Path::new(systemd::BOOTED_DIR), Path::new(INIT_D))
     }
 
     fn locate_with(
@@ -130,7 +126,7 @@ impl ScriptKind {
     fn script(path: PathBuf, args: &[String]) -> Self {
         let heartbeat = path.parent().is_some_and(|dir| dir.ends_with("resource.d"));
         let may_hand_over = args.is_empty()
-            && Path::new(SYSTEMD_RUNS).exists()
+            && systemd::is_running()
             && path.canonicalize().is_ok_and(|real| real.starts_with(INIT_D));
         let unit = may_hand_over.then(|| unit_of_script(&path)).flatten();
         ScriptKind::Script { path, args: args.to_vec(), heartbeat, unit }
@@ -164,11 +160,7 @@ impl ScriptKind {
                 command.args(args).arg(action);
                 command
             }
-            ScriptKind::Unit(name) => {
-                let mut command = Command::new("systemctl");
-                command.args([action, "--", name]);
-                command
-            }
+            ScriptKind::Unit(name) => systemd::command(&[action, "--", name]),
             ScriptKind::Agent(agent) => agent.command(action),
             ScriptKind::Native(native) => native.command(action),
         }

@@ -5,6 +5,7 @@ use latido_config::{Durability, replace_file};
 use latido_platform::netlink::{Flags, IfAddress, NetlinkSocket, Scope};
 use latido_platform::permissions::admit;
 use latido_platform::sysctl;
+use latido_platform::systemd;
 use std::io;
 use std::net::{IpAddr, Ipv4Addr};
 use std::path::Path;
@@ -35,7 +36,7 @@ pub(super) fn run(args: &RealServerArgs) -> Result<String, CommandError> {
     if !rustix::process::geteuid().is_root() {
         return Err(CommandError::Failed("this needs root: use sudo".to_owned()));
     }
-    let has_systemd = Path::new("/run/systemd/system").exists();
+    let has_systemd = systemd::is_running();
     let done = NetlinkSocket::open().and_then(|mut socket| {
         refuse_own(&mut socket, args)?;
         for address in &args.addresses {
@@ -137,10 +138,10 @@ fn update_unit(ip: IpAddr, args: &RealServerArgs) -> io::Result<()> {
             latido_config::toml_string(&program)
         );
         replace_file(&path, unit.as_bytes(), 0o644, Durability::PowerCut).map_err(failed)?;
-        execute(&["systemctl", "enable", "--quiet", &name])?;
+        execute(&systemd::command_line(&["enable", "--quiet", &name]))?;
         show(&format!("enabled {name}, which runs {program} at boot\n"));
     } else if path.exists() {
-        execute(&["systemctl", "disable", "--quiet", "--now", &name])?;
+        execute(&systemd::command_line(&["disable", "--quiet", "--now", &name]))?;
         std::fs::remove_file(&path).map_err(failed)?;
     }
     Ok(())

@@ -12,6 +12,7 @@ use latido_inspect::check::now::{ask_servers, ask_tracked};
 use latido_inspect::old_daemons::{OldDaemon, OldProgram};
 use latido_platform::netlink::Interface;
 use latido_platform::process_list::ListedProcess;
+use latido_platform::systemd;
 use latido_platform::virtual_mac;
 use serde::{Deserialize, Serialize};
 use std::path::Path;
@@ -73,7 +74,7 @@ fn inspect() -> Result<OldNode, String> {
          `latido pair`",
     )?;
     let name = daemon.program.name();
-    if !running.is_empty() || output_of(&["systemctl", "is-active", name]).is_err() {
+    if !running.is_empty() || output_of(&systemd::command_line(&["is-active", name])).is_err() {
         return Err(format!(
             "only a single {name} that systemd runs as {name}.service can be replaced: see \
              \"By hand\" in docs/adopt.md"

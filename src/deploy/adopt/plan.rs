@@ -11,6 +11,7 @@ use latido_core::id::GroupId;
 use latido_engine::Adoption;
 use latido_import::{HostFiles, convert_keepalived};
 use latido_inspect::old_daemons::OldProgram;
+use latido_platform::systemd;
 use std::path::Path;
 
 /// One node's part.
@@ -176,7 +177,7 @@ impl AdoptPlan {
             if !node.installed {
                 node.install_program()?;
             }
-            node.on_rollback(&["systemctl", "daemon-reload"])?;
+            node.on_rollback(&systemd::command_line(&["daemon-reload"]))?;
             planned.files.iter().try_for_each(|(path, file)| node.write(path, file))?;
             let write = |path: &str, text: &str| node.write(path, &FileContents::new(text, 0o644));
             super::undo::write_record(node, self.program, planned.old.enabled, peer)?;
@@ -184,8 +185,8 @@ impl AdoptPlan {
             write(&replacement::drop_in(self.program), DROP_IN)?;
             // Without these accounts Latido uses spare user ids.
             let _ = node.test(&["systemd-sysusers", "latido.conf"]);
-            node.on_rollback(&["systemctl", "disable", "latido"])?;
-            node.run(&["systemctl", "enable", "latido"])?;
+            node.on_rollback(&systemd::command_line(&["disable", "latido"]))?;
+            node.run(&systemd::command_line(&["enable", "latido"]))?;
         }
         Ok(())
     }
@@ -208,7 +209,7 @@ impl AdoptedNode {
             }
             (file, _) => (node.name.clone(), file.cloned().unwrap_or_default()),
         };
-        if !node.test(&["systemctl", "cat", "latido"])?.success {
+        if !node.test(&systemd::command_line(&["cat", "latido"]))?.success {
             for (path, text) in [
                 ("/etc/sysusers.d/latido.conf", SYSUSERS),
                 ("/etc/systemd/system/latido.service", UNIT),

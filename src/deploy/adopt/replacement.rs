@@ -8,6 +8,7 @@ use latido_import::load;
 use latido_inspect::old_daemons::{OldDaemon, OldProgram};
 use latido_node::run_dir::{DEFAULT_DIR, STATE_DIR};
 use latido_platform::process_list::ListedProcess;
+use latido_platform::systemd;
 use rustix::process::{Pid, Signal, kill_process};
 use std::fs;
 use std::path::Path;
@@ -36,7 +37,7 @@ fn install_guard(program: OldProgram) {
     // Without it, Latido's status still reports such a start.
     let _ =
         fs::create_dir_all(latido_config::directory(&file)).and_then(|()| fs::write(&file, GUARD));
-    let _ = output_of(&["systemctl", "daemon-reload"]);
+    let _ = output_of(&systemd::command_line(&["daemon-reload"]));
 }
 
 pub(super) fn awaiting_peer() -> String {
@@ -44,7 +45,7 @@ pub(super) fn awaiting_peer() -> String {
 }
 
 fn systemctl(verb: &str, unit: &str) -> Result<(), String> {
-    output_of(&["systemctl", verb, unit]).map(drop).map_err(|why| {
+    output_of(&systemd::command_line(&[verb, unit])).map(drop).map_err(|why| {
         let log = output_of(&["journalctl", "-qu", unit, "-n8", "--since=-10s", "-ocat"])
             .unwrap_or_default();
         format!("`systemctl {verb} {unit}` failed: {why}\n{log}")

@@ -6,6 +6,7 @@ use crate::remote::{AgentSession, FileContents, KnownHosts, SshTarget, progress,
 use latido_api::report::Report;
 use latido_core::io::Phase;
 use latido_inspect::old_daemons::OldProgram;
+use latido_platform::systemd;
 use std::time::{Duration, Instant};
 
 /// Time limits for the old daemons to get their addresses. Heartbeat's start can take its
@@ -98,7 +99,7 @@ fn preflight(nodes: &BothNodes, program: OldProgram, force: bool) -> Result<(), 
         if let Some((_, peer)) = record(node)?.filter(|(_, peer)| *peer != other.name) {
             return Err(node.error(&format!("it was adopted with {peer}: name that node as PEER")));
         }
-        if !node.test(&["systemctl", "cat", name])?.success {
+        if !node.test(&systemd::command_line(&["cat", name]))?.success {
             return Err(node.error(&format!("{name} is not installed: install it first")));
         }
         if !force && let Err(why) = node.adopt::<()>(AdoptRequest::TryRevert(program)) {
@@ -120,7 +121,7 @@ fn resume(nodes: &BothNodes, program: OldProgram, owner: usize) -> Result<(), St
     let (owner, standby) = (&nodes[owner], &nodes[1 - owner]);
     // Without a connection, whatever serves now must go on.
     super::both_run_latido(nodes)?;
-    standby.run(&["systemctl", "disable", "--now", program.name()])?;
+    standby.run(&systemd::command_line(&["disable", "--now", program.name()]))?;
     owner.run(&["rm", "-f", &awaiting_peer()])?;
     owner.adopt::<()>(AdoptRequest::Resume(program))?;
     // A head start keeps the groups there, unless `initial_dead` would make the clients wait long.
@@ -158,7 +159,7 @@ fn attempt(nodes: &BothNodes, program: OldProgram) -> Result<(), String> {
         // After a reboot it joins the owner if that still runs Latido, and otherwise waits.
         standby.write(&awaiting_peer(), &FileContents::new("", 0o644))?;
         standby.commit()?;
-        standby.run(&["systemctl", "stop", "latido"])?;
+        standby.run(&systemd::command_line(&["stop", "latido"]))?;
         progress(format_args!("{}: Latido has stopped", standby.name));
     }
     if is_due(owner)? {

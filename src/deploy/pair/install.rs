@@ -3,6 +3,7 @@ use super::plan::{MachinePlan, PairPlan};
 use crate::remote::{AgentSession, FileContents, LinkEnd, progress};
 use latido_config::LATIDO_TOML;
 use latido_node::run_dir::{DEFAULT_DIR, STATE_DIR};
+use latido_platform::systemd;
 
 pub(super) const LINKS_DROP_IN: &str = "/etc/systemd/system/latido.service.d/links.conf";
 
@@ -26,7 +27,8 @@ pub(super) fn write_files(plan: &MachinePlan<'_>, adds_witness: bool) -> Result<
     if !machine.installed {
         machine.install_program()?;
     }
-    let mut reloads: Vec<&[&str]> = vec![&["systemctl", "daemon-reload"]];
+    let daemon_reload = systemd::command_line(&["daemon-reload"]);
+    let mut reloads: Vec<&[&str]> = vec![&daemon_reload];
     reloads.extend(&plan.manager_reloads);
     if plan.running && files().any(|(path, _)| path == LATIDO_TOML) {
         reloads.push(&["latido", "reload"]);
@@ -58,8 +60,8 @@ pub(super) fn start_all(plan: &PairPlan<'_>) -> Result<(), String> {
                 machine.on_rollback(&["rm", "-rf", dir])?;
             }
         }
-        machine.on_rollback(&["systemctl", "stop", unit])?;
-        let started = machine.test(&["systemctl", "start", unit])?;
+        machine.on_rollback(&systemd::command_line(&["stop", unit]))?;
+        let started = machine.test(&systemd::command_line(&["start", unit]))?;
         if !started.success {
             let log = machine.test(&["journalctl", "-qu", unit, "-n15", "-ocat"])?.text;
             return Err(machine.error(&format!("{}\n{log}", started.text)));
@@ -84,8 +86,8 @@ fn reaches_peer(machine: &AgentSession, links: &[LinkEnd]) -> Result<(), String>
 
 pub(super) fn enable(plan: &MachinePlan<'_>) -> Result<(), String> {
     if !plan.enabled {
-        plan.machine.on_rollback(&["systemctl", "disable", plan.unit()])?;
-        plan.machine.run(&["systemctl", "enable", plan.unit()])?;
+        plan.machine.on_rollback(&systemd::command_line(&["disable", plan.unit()]))?;
+        plan.machine.run(&systemd::command_line(&["enable", plan.unit()]))?;
         // The first thing that people try with a new pair is to pull the plug.
         plan.machine.run(&["sync", "-f", "/etc/systemd/system"])?;
     }

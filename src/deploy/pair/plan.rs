@@ -12,6 +12,7 @@ use crate::remote::{
 use latido_config::{HA_DIR, KEYS_FILE, LATIDO_TOML, toml_string};
 use latido_inspect::old_daemons::OldProgram;
 use latido_node::run_dir::STATE_DIR;
+use latido_platform::systemd;
 
 const WITNESS_TOML: &str = "/etc/latido/witness.toml";
 const WITNESS_UNIT: &str = include_str!("../packaging/latido-witness.service");
@@ -34,12 +35,13 @@ pub(super) struct MachinePlan<'a> {
 
 impl<'a> MachinePlan<'a> {
     fn read(machine: &'a AgentSession, is_witness: bool) -> Result<Self, String> {
-        if !machine.test(&["test", "-d", "/run/systemd/system"])?.success {
+        if !machine.test(&["test", "-d", systemd::BOOTED_DIR])?.success {
             return Err(machine.error("systemd is not running: set it up by hand (docs/setup.md)"));
         }
         let (unit, text) =
             if is_witness { ("latido-witness", WITNESS_UNIT) } else { ("latido", UNIT) };
-        let systemctl = |verb| machine.test(&["systemctl", verb, unit]).map(|it| it.success);
+        let systemctl =
+            |verb| machine.test(&systemd::command_line(&[verb, unit])).map(|it| it.success);
         let config = machine.read(if is_witness { WITNESS_TOML } else { LATIDO_TOML })?;
         let status = machine.status()?;
         if config.is_none() && machine.read(&format!("{HA_DIR}/ha.cf"))?.is_some() {
@@ -442,7 +444,7 @@ impl<'a> PairPlan<'a> {
 /// The error for a floating address that a machine already has.
 fn address_in_use(machine: &AgentSession) -> Result<String, String> {
     for name in [OldProgram::Keepalived, OldProgram::Heartbeat].map(OldProgram::name) {
-        if machine.test(&["systemctl", "is-active", "--quiet", name])?.success {
+        if machine.test(&systemd::command_line(&["is-active", "--quiet", name]))?.success {
             return Ok(machine.error(&format!(
                 "--address is in use on this machine, where {name} is running. To replace {name} \
                  and keep its addresses, run `latido adopt` instead"

@@ -4,11 +4,10 @@
 use super::local_machine::{HostFinding, written};
 use latido_config::monitor::{AlertBy, MonitorBy};
 use latido_config::{DeviceKind, Medium, NodeConfig, NotifyMethod, Question, ResourceSpec};
-use latido_platform::process::printed_by;
+use latido_platform::systemd;
 use std::fs;
 use std::os::unix::fs::MetadataExt;
 use std::path::{Path, PathBuf};
-use std::process::Command;
 use std::time::Duration;
 
 const LIMIT: Duration = Duration::from_secs(5);
@@ -51,9 +50,7 @@ struct UnitSettings(String);
 
 /// A warning for each feature that the unit breaks, with the lines that let it work.
 pub(super) fn look(config: &NodeConfig) -> Vec<HostFinding> {
-    let mut command = Command::new("systemctl");
-    command.args(["show", "latido.service"]);
-    let shown = Path::new("/run/systemd/system").exists().then(|| printed_by(command, LIMIT));
+    let shown = systemd::is_running().then(|| systemd::run(&["show", "latido.service"], LIMIT));
     let unit = UnitSettings(shown.flatten().unwrap_or_default());
     if !unit.values("LoadState").eq(["loaded"]) {
         return Vec::new();

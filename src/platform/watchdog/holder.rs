@@ -1,9 +1,8 @@
 //! Lookup of the process that has a watchdog device open.
-use crate::process::printed_by;
+use crate::systemd;
 use std::fmt;
 use std::os::unix::fs::{FileTypeExt, MetadataExt};
 use std::path::Path;
-use std::process::Command;
 use std::time::Duration;
 
 /// A process that has a watchdog device open.
@@ -53,13 +52,11 @@ pub fn holder(device: &Path) -> Option<WatchdogHolder> {
 /// engine has no time to run `systemctl`.
 pub fn kept_by_init(runtime: &Path) -> Duration {
     const UNKNOWN: Duration = Duration::from_secs(60);
-    const TIMEOUT: Duration = Duration::from_secs(2);
     let file = runtime.join("init-watchdog");
     let cached = std::fs::read_to_string(&file).ok();
     let answer = cached.or_else(|| {
-        let mut command = Command::new("systemctl");
-        command.args(["show", "--property=RuntimeWatchdogUSec", "--value"]);
-        let answer = printed_by(command, TIMEOUT)?;
+        let arguments = ["show", "--property=RuntimeWatchdogUSec", "--value"];
+        let answer = systemd::run(&arguments, systemd::QUERY_TIMEOUT)?;
         // If this fails, the next engine asks again.
         let _ = std::fs::write(&file, &answer);
         Some(answer)

@@ -98,7 +98,7 @@ fn a_unit_is_judged_by_what_systemd_shows() {
     let judge = |shown: &str| {
         unit::judge_unit(
             "web",
-            &crate::systemd::UnitProperties::of(shown),
+            &latido_platform::systemd::UnitProperties::of(shown),
             &EarlierResources::default(),
         )
     };

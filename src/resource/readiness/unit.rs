@@ -2,9 +2,9 @@
 use super::programs::{file, interpreter};
 use super::storage::installed;
 use super::{EarlierResources, Readiness};
-use crate::systemd::{UnitProperties, show};
 use latido_messages::msg;
 use latido_platform::permissions::is_interpreter;
+use latido_platform::systemd::{UnitProperties, show};
 use latido_platform::user::User;
 use std::path::Path;
 

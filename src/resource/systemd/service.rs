@@ -1,10 +1,10 @@
 //! The state of a service, from the properties of its unit and of the units that it consists of.
-use super::{LOOK_UP, UnitProperties, show, show_command};
 use crate::liveness::DAEMON_AGE;
 use crate::script::{controls_daemon, knows_status};
 use latido_messages::{Message, msg};
 use latido_platform::process::printed_by;
 use latido_platform::process_tree::Family;
+use latido_platform::systemd::{QUERY_TIMEOUT, UnitProperties, show, show_command};
 use std::path::Path;
 use std::process::Command;
 use std::time::{Duration, Instant};
@@ -45,7 +45,9 @@ impl SystemdService {
 
     /// `None`: systemd does not answer.
     pub(crate) fn query(unit: &str) -> Option<SystemdService> {
-        SystemdService::from_output(printed_by(SystemdService::command(unit), LOOK_UP)?.as_bytes())
+        SystemdService::from_output(
+            printed_by(SystemdService::command(unit), QUERY_TIMEOUT)?.as_bytes(),
+        )
     }
 
     /// Queries the related units too, if there are any. `None`: systemd does not answer.
@@ -200,7 +202,7 @@ fn last_words(unit: &UnitProperties) -> Option<String> {
     let read = |selection: &[&str]| {
         let mut command = Command::new("journalctl");
         command.args(["--quiet", "--output=cat", "--lines=4"]).args(selection);
-        let printed = printed_by(command, LOOK_UP)?.replace(char::is_control, " ");
+        let printed = printed_by(command, QUERY_TIMEOUT)?.replace(char::is_control, " ");
         Some(printed.trim().chars().take(QUOTE_MAX).collect::<String>()).filter(|it| !it.is_empty())
     };
     // Lines that journald reads only after the run has ended have no invocation ID.

@@ -3,8 +3,9 @@
 //! systemd would stop them all at once, beside Latido. So each service gets a transient unit that
 //! is ordered after it, and whose stop lasts until Latido has stopped. An `After=` on Latido's own
 //! unit would need a `daemon-reload`, and could make a cycle.
-use super::{LOOK_UP, SystemdService, show};
+use super::SystemdService;
 use latido_platform::process::printed_by;
+use latido_platform::systemd::{QUERY_TIMEOUT, show};
 use std::process::Command;
 
 /// Makes systemd's stop of a service wait for Latido's. Returns false if systemd refuses.
@@ -32,7 +33,7 @@ pub(crate) fn hold_at_shutdown(unit: &str) -> bool {
     let mut command = Command::new("systemd-run");
     command.args(["--quiet", "--no-block", "--collect", "--remain-after-exit", "--unit", &holder]);
     command.args(properties.map(|it| format!("--property={it}"))).arg("true");
-    printed_by(command, LOOK_UP).is_some()
+    printed_by(command, QUERY_TIMEOUT).is_some()
 }
 
 /// The command that stops a unit. It runs the `usual` one only if that will do: that does not wait

@@ -163,7 +163,7 @@ impl IncidentLine {
 
 /// Reduces text to one line of bounded length without control characters.
 pub(crate) fn clean(text: &str) -> String {
-    text.chars().map(|c| if c.is_control() { ' ' } else { c }).take(TEXT_MAX).collect()
+    printable(text).chars().take(TEXT_MAX).collect()
 }
 
 impl Incident {
