@@ -81,7 +81,7 @@ pub use identity::{HA_DIR, LATIDO_TOML, position_of};
 pub use keys::{UNAUTHENTICATED_ID, UNAUTHENTICATED_KEY, derive, key_file};
 pub use keys::{desk_key, monitor_key, new_key_file, random_key, sync_key};
 pub use latido::add_witness::add_witness;
-pub use latido::per_node::{key_file_of, per_node_value, rename_ports, toml_key};
+pub use latido::per_node::{key_file_of, per_node_value, rename_ports};
 pub use latido::witness::is_witness_file;
 pub use latido::{
     ETHERTYPE, PORT, link_of, load_text, own_place, parse_route, plan_of, virtual_services_of,
@@ -126,7 +126,7 @@ pub use witness::{
     CLUSTERS_MAX, ClusterLabels, EtcdConfig, RefusedCluster, ServedCluster, WitnessConfig,
     vote_key_file,
 };
-pub use write::toml_string;
+pub use write::{RawToml, ToToml, TomlEntries, multiline_array, toml_string};
 
 /// The core's quorum rule and its policy for a group that cannot be stopped.
 pub use latido_core::{Rule, StopFailure};

@@ -20,13 +20,28 @@ pub fn toml_string(text: &str) -> String {
     quoted
 }
 
+/// A key, quoted only if necessary.
+pub(crate) fn toml_key(name: &str) -> String {
+    let bare = name.chars().all(|c| c.is_ascii_alphanumeric() || c == '-' || c == '_');
+    if bare { name.to_owned() } else { toml_string(name) }
+}
+
+/// An array of values that are TOML already, each on its own line if there are several.
+pub fn multiline_array(values: &[String]) -> RawToml {
+    RawToml(match values {
+        [] | [_] => format!("[{}]", values.concat()),
+        _ => format!("[\n  {},\n]", values.join(",\n  ")),
+    })
+}
+
 /// A value as `latido.toml` has it.
-pub(super) trait ToToml {
+pub trait ToToml {
+    /// Its TOML text.
     fn toml(&self) -> String;
 }
 
 /// Text that is TOML already.
-pub(super) struct RawToml(pub(super) String);
+pub struct RawToml(pub String);
 
 /// A value, or `false` for none.
 #[derive(PartialEq)]
@@ -50,7 +65,7 @@ to_toml! {
     IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr, Mac: |address| toml_string(&address.to_string());
     Duration: |span| toml_string(&format_duration(*span));
     RawToml: |raw| raw.0.clone();
-    TomlEntries: |table| format!("{{ {} }}", table.0.join(", "));
+    TomlEntries: |table| format!("{{ {} }}", Vec::from_iter(table.assignments()).join(", "));
 }
 
 impl<T: ToToml + ?Sized> ToToml for &T {
@@ -72,9 +87,9 @@ impl<T: ToToml> ToToml for OrFalse<T> {
 }
 
 /// The keys and values of a table, in order. As a value, it is an inline table.
-#[derive(Default)]
+#[derive(Clone, Default, PartialEq)]
 #[must_use]
-pub(super) struct TomlEntries(Vec<String>);
+pub struct TomlEntries(Vec<(String, String)>);
 
 /// A table that begins with this entry.
 pub(super) fn entry(key: &str, value: impl ToToml) -> TomlEntries {
@@ -97,7 +112,7 @@ impl TomlEntries {
     }
 
     pub(super) fn put_if(mut self, wanted: bool, key: &str, value: impl ToToml) -> Self {
-        self.0.extend(wanted.then(|| format!("{key} = {}", value.toml())));
+        self.0.extend(wanted.then(|| (key.to_owned(), value.toml())));
         self
     }
 
@@ -120,13 +135,35 @@ impl TomlEntries {
         self
     }
 
+    /// Replaces the value of a key, or adds it at the end.
+    pub fn set(&mut self, key: &str, value: impl ToToml) {
+        match self.0.iter_mut().find(|entry| entry.0 == key) {
+            Some(entry) => entry.1 = value.toml(),
+            None => self.0.push((key.to_owned(), value.toml())),
+        }
+    }
+
+    /// The keys, each with its value as TOML text.
+    pub fn pairs(&self) -> &[(String, String)] {
+        &self.0
+    }
+
+    /// A table with a value for each node.
+    pub fn per_node<'a>(values: impl IntoIterator<Item = (&'a str, impl ToToml)>) -> Self {
+        Self::of(values.into_iter().map(|(node, value)| (toml_key(node), value)))
+    }
+
+    fn assignments(&self) -> impl Iterator<Item = String> {
+        self.0.iter().map(|(key, value)| format!("{key} = {value}"))
+    }
+
     /// A line for each entry.
     pub(super) fn lines(&self) -> String {
-        self.0.iter().flat_map(|entry| [entry, "\n"]).collect()
+        self.assignments().map(|line| line + "\n").collect()
     }
 
     /// An empty line, a header such as `[[link]]`, and the entries.
-    pub(super) fn under(&self, header: &str) -> String {
+    pub fn under(&self, header: &str) -> String {
         format!("\n{header}\n{}", self.lines())
     }
 

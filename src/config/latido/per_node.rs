@@ -6,6 +6,7 @@ use crate::diagnostic::{At, Diagnostics};
 use crate::identity::{host_name, position_of};
 use crate::suggest::did_you_mean;
 use crate::toml_string;
+use crate::write::{ToToml, TomlEntries, toml_key};
 use toml::Spanned;
 use toml::de::{DeTable, DeValue};
 
@@ -133,21 +134,11 @@ pub(super) fn select(
     found
 }
 
-/// A name as a TOML key, quoted if necessary.
-pub fn toml_key(name: &str) -> String {
-    let bare = name.chars().all(|c| c.is_ascii_alphanumeric() || c == '-' || c == '_');
-    if bare { name.to_owned() } else { toml_string(name) }
-}
-
 /// A TOML value with a string for each node: a plain string if they are all the same.
 pub fn per_node_value(values: &[(&str, &str)]) -> String {
     match values {
         [(_, first), rest @ ..] if rest.iter().all(|(_, it)| it == first) => toml_string(first),
-        _ => {
-            let entry =
-                |(node, it): &(&str, &str)| format!("{} = {}", toml_key(node), toml_string(it));
-            format!("{{ {} }}", values.iter().map(entry).collect::<Vec<_>>().join(", "))
-        }
+        _ => TomlEntries::per_node(values.iter().copied()).toml(),
     }
 }
 

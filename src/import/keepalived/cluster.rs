@@ -3,8 +3,8 @@ use super::groups::ConvertedGroup;
 use super::host::KeepalivedHost;
 use super::instance::VirtualRouter;
 use super::notes::add_once;
-use super::tables::{AllowedDifferences, NodeTable, host_and_port, merge, string_array};
-use latido_config::toml_string;
+use super::tables::{AllowedDifferences, NodeTable, host_and_port, merge};
+use latido_config::ToToml;
 use latido_core::limits::LINKS_MAX;
 use std::collections::BTreeSet;
 use std::path::Path;
@@ -35,8 +35,8 @@ pub(super) fn tables(
                        keepalived a lone survivor serves";
         notes.loss(at, problem, "see docs/rules.md");
     }
-    let (id, nodes) = (routers[0][0].id, string_array(&nodes));
-    let keys = toml_string(&keys.to_string_lossy());
+    let (id, nodes) = (routers[0][0].id, nodes.toml());
+    let keys = keys.toml();
     let (timing, links) = (timing(routers, groups), links(hosts, routers));
     format!(
         "\n[cluster]\nname = \"vrrp-{id}\"\nnodes = {nodes}\n{timing}\
@@ -98,7 +98,7 @@ fn links(hosts: &[KeepalivedHost], routers: &[VirtualRouter]) -> String {
             table.text("udp", if is_unicast { "unicast" } else { "multicast" });
             table.text("interface", instance.interface);
             if is_unicast {
-                table.raw("peers", &string_array(&peers));
+                table.set("peers", &peers);
             } else {
                 // VRRP's own groups, which switches forward even without an IGMP querier.
                 table.text("group", if first.is_ipv6() { "ff02::12" } else { "224.0.0.18" });
@@ -143,7 +143,7 @@ pub(super) fn mail(hosts: &[KeepalivedHost]) -> String {
         for line in host.items(globals, "notification_email") {
             line.words.iter().for_each(|word| add_once(&mut recipients, &address(word)));
         }
-        table.raw("mail", &string_array(&recipients));
+        table.set("mail", &recipients);
         let before = table.inline();
         let port = server.words.get(2).map_or("25", String::as_str);
         let was_set = !table.get("server").is_empty();

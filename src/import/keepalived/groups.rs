@@ -1,8 +1,9 @@
 //! The `[[group]]` tables: one for each sync group, and one for each instance outside of those.
 use super::host::KeepalivedHost;
 use super::instance::{VirtualRouter, VrrpInstance};
-use super::tables::{AllowedDifferences, NodeTable, long_array, merge, string_array};
+use super::tables::{AllowedDifferences, NodeTable, merge};
 use super::{cluster, election, scripts};
+use latido_config::multiline_array;
 use std::net::IpAddr;
 
 #[derive(Default)]
@@ -96,7 +97,7 @@ fn group(
     }
     let mut table = NodeTable::default();
     table.text("name", &name);
-    table.raw("prefer", &string_array(&outcome.prefer));
+    table.set("prefer", &outcome.prefer);
     table.text("failback", if outcome.fails_back { "" } else { "manual" });
     for (key, entries, expected, allowed) in [
         ("resources", &resources, first.len(), AllowedDifferences::Keys(&["interface", "label"])),
@@ -105,7 +106,7 @@ fn group(
     ] {
         let merged = merge(hosts, entries, expected, allowed);
         if !merged.is_empty() || key == "resources" {
-            table.raw(key, &long_array(&Vec::from_iter(merged.iter().map(NodeTable::inline))));
+            table.set(key, multiline_array(&Vec::from_iter(merged.iter().map(NodeTable::inline))));
         }
     }
     Some(ConvertedGroup { name, text: table.under("[[group]]"), ..group })

@@ -1,7 +1,7 @@
 //! The commands and users of scripts, and the conversion of `notify…`.
 use super::host::KeepalivedHost;
 use super::syntax::{ConfStatement, split_words};
-use super::tables::{NodeTable, string_array};
+use super::tables::NodeTable;
 use std::path::Path;
 
 /// The PATH that systemd gives keepalived.
@@ -133,7 +133,7 @@ pub(super) fn notify<'a>(
         }
         let mut table = NodeTable::new(host, &format!("{keyword} of {source}"), line.at);
         table.text("on", keyword.strip_prefix("notify_").unwrap_or_default());
-        table.raw("exec", &string_array(&command));
+        table.set("exec", &command);
         if user != "root" || !matches!(user_group, "" | "root") {
             table.text("user", user);
             table.text("group", user_group);

@@ -2,7 +2,7 @@
 use super::host::KeepalivedHost;
 use super::scripts;
 use super::syntax::ConfStatement;
-use super::tables::{NodeTable, host_and_port, string_array};
+use super::tables::{NodeTable, host_and_port};
 use latido_config::PerlRegex;
 use std::net::SocketAddr;
 
@@ -92,7 +92,7 @@ pub(super) fn convert(
                     for word in command.iter_mut().filter(|word| **word == own) {
                         *word = "{host}".to_owned();
                     }
-                    table.raw("exec", &string_array(&command));
+                    table.set("exec", &command);
                     scripts::set_user(host, checker, &mut table);
                     table.flag("strict", true);
                 }

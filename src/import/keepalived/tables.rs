@@ -2,8 +2,7 @@
 use super::host::KeepalivedHost;
 use super::notes::add_once;
 use latido_config::diagnostic::At;
-use latido_config::toml_key;
-use latido_config::{format_duration, toml_string};
+use latido_config::{RawToml, ToToml, TomlEntries};
 use std::time::Duration;
 
 #[derive(Clone, Default)]
@@ -12,22 +11,7 @@ pub(super) struct NodeTable<'a> {
     /// Tables of different nodes with the same subject are merged. Messages show it.
     pub(super) subject: String,
     pub(super) at: At,
-    /// Keys, and values in TOML, in the order in which they are written.
-    entries: Vec<(&'static str, String)>,
-}
-
-/// A TOML array of strings.
-pub(super) fn string_array(items: &[String]) -> String {
-    format!("[{}]", Vec::from_iter(items.iter().map(|item| toml_string(item))).join(", "))
-}
-
-/// A TOML array of values, each on its own line if there are several.
-pub(super) fn long_array(values: &[String]) -> String {
-    match values {
-        [] => "[]".to_owned(),
-        [only] => format!("[{only}]"),
-        _ => format!("[\n  {},\n]", values.join(",\n  ")),
-    }
+    entries: TomlEntries,
 }
 
 /// `host:port`, with an IPv6 address in brackets.
@@ -37,70 +21,71 @@ pub(super) fn host_and_port(host: &str, port: &str) -> String {
 
 impl<'a> NodeTable<'a> {
     pub(super) fn new(host: &'a KeepalivedHost, subject: &str, at: At) -> Self {
-        NodeTable { node: &host.name, subject: subject.to_owned(), at, entries: Vec::new() }
+        NodeTable {
+            node: &host.name,
+            subject: subject.to_owned(),
+            at,
+            entries: TomlEntries::default(),
+        }
+    }
+
+    pub(super) fn set(&mut self, key: &str, value: impl ToToml) {
+        self.entries.set(key, value);
     }
 
     /// Sets a key to a value that is TOML already.
     pub(super) fn raw(&mut self, key: &'static str, value: &str) {
-        match self.entries.iter_mut().find(|entry| entry.0 == key) {
-            Some(entry) => entry.1 = value.to_owned(),
-            None => self.entries.push((key, value.to_owned())),
-        }
+        self.set(key, RawToml(value.to_owned()));
     }
 
     /// Sets a key to a string, unless that is empty.
     pub(super) fn text(&mut self, key: &'static str, value: &str) {
         if !value.is_empty() {
-            self.raw(key, &toml_string(value));
+            self.set(key, value);
         }
     }
 
     pub(super) fn flag(&mut self, key: &'static str, on: bool) {
         if on {
-            self.raw(key, "true");
+            self.set(key, true);
         }
     }
 
     /// Sets a number, unless it is Latido's default.
     pub(super) fn number(&mut self, key: &'static str, value: u32, default: u32) {
         if value != default {
-            self.raw(key, &value.to_string());
+            self.set(key, value);
         }
     }
 
     /// Sets a duration, unless it is Latido's default.
     pub(super) fn millis(&mut self, key: &'static str, value: u32, default: u32) {
         if value != default {
-            self.text(key, &format_duration(Duration::from_millis(value.into())));
+            self.set(key, Duration::from_millis(value.into()));
         }
     }
 
     /// A key's value in TOML; empty if it is not set.
     pub(super) fn get(&self, key: &str) -> &str {
-        self.entries.iter().find(|entry| entry.0 == key).map_or("", |entry| &entry.1)
-    }
-
-    fn joined(&self, separator: &str) -> String {
-        let lines = self.entries.iter().map(|(key, value)| format!("{key} = {value}"));
-        Vec::from_iter(lines).join(separator)
+        self.entries.pairs().iter().find(|entry| entry.0 == key).map_or("", |entry| &entry.1)
     }
 
     pub(super) fn inline(&self) -> String {
-        format!("{{ {} }}", self.joined(", "))
+        self.entries.toml()
     }
 
     /// The only value, or else the inline table.
     pub(super) fn shortest(&self) -> String {
-        if let [(_, value)] = &self.entries[..] { value.clone() } else { self.inline() }
+        if let [(_, value)] = self.entries.pairs() { value.clone() } else { self.inline() }
     }
 
     pub(super) fn under(&self, header: &str) -> String {
-        format!("\n{header}\n{}\n", self.joined("\n"))
+        self.entries.under(header)
     }
 
     fn has_keys_of(&self, other: &Self) -> bool {
-        self.entries.len() == other.entries.len()
-            && self.entries.iter().all(|entry| !other.get(entry.0).is_empty())
+        self.entries.pairs().len() == other.entries.pairs().len()
+            && self.entries.pairs().iter().all(|entry| !other.get(&entry.0).is_empty())
     }
 }
 
@@ -146,7 +131,7 @@ pub(super) fn merge<'a>(
         let mut merged = first.clone();
         let mut differs = same.iter().any(|table| !table.has_keys_of(first));
         same.retain(|table| table.has_keys_of(first));
-        for (key, value) in &mut merged.entries {
+        for (key, value) in first.entries.pairs() {
             if same.iter().all(|table| table.get(key) == value) {
                 continue;
             } else if !allowed.includes(key) || hosts.len() == 1 || same.len() > nodes.len() {
@@ -155,9 +140,9 @@ pub(super) fn merge<'a>(
             }
             let values = hosts.iter().map(|host| {
                 let own = same.iter().find(|table| table.node == host.name).unwrap_or(&first);
-                format!("{} = {}", toml_key(&host.name), own.get(key))
+                (host.name.as_str(), RawToml(own.get(key).to_owned()))
             });
-            *value = format!("{{ {} }}", Vec::from_iter(values).join(", "));
+            merged.set(key, TomlEntries::per_node(values));
         }
         let notes = hosts[0].notes;
         if differs {
@@ -168,7 +153,7 @@ pub(super) fn merge<'a>(
             notes.loss(first.at, problem, "make them agree, or edit the result");
         }
         if nodes.len() < expected && allowed == AllowedDifferences::Any {
-            merged.raw("nodes", &string_array(&nodes));
+            merged.set("nodes", &nodes);
         } else if nodes.len() < expected {
             let problem = format!(
                 "{} is configured only on {}; Latido uses it on all nodes",

@@ -3,7 +3,7 @@ use super::host::KeepalivedHost;
 use super::instance::{ADDRESS_OWNER, VrrpInstance};
 use super::scripts;
 use super::syntax::ConfStatement;
-use super::tables::{NodeTable, string_array};
+use super::tables::NodeTable;
 
 #[derive(Clone, Copy, PartialEq)]
 enum TrackerKind {
@@ -224,7 +224,7 @@ fn check(
 ) -> Option<()> {
     let (mut fall, mut rise) = (1, 1);
     if kind == TrackerKind::Script {
-        table.raw("exec", &string_array(&scripts::command(host, block.last("script")?)?.0));
+        table.set("exec", &scripts::command(host, block.last("script")?)?.0);
         scripts::set_user(host, block, table);
         let seconds = |keyword: &str| host.number(block, keyword, (1, 86_400)).map(|it| it * 1000);
         let every = seconds("interval").unwrap_or(1000);

@@ -3,9 +3,10 @@ use super::groups::ConvertedGroup;
 use super::host::KeepalivedHost;
 use super::server_checks;
 use super::syntax::ConfStatement;
-use super::tables::{AllowedDifferences, NodeTable, long_array, merge};
+use super::tables::{AllowedDifferences, NodeTable, merge};
 use latido_config::balance::SERVICES_MAX;
 use latido_config::files::FILE_MAX;
+use latido_config::multiline_array;
 use latido_platform::ipvs::ServiceKey;
 use std::net::{IpAddr, Ipv6Addr, SocketAddr};
 
@@ -224,5 +225,5 @@ fn servers(host: &KeepalivedHost, block: &ConfStatement, key: ServiceKey, table:
         Some(common) => table.raw("check", common),
         None => servers.iter_mut().zip(&checks).for_each(|(it, check)| it.raw("check", check)),
     }
-    table.raw("servers", &long_array(&Vec::from_iter(servers.iter().map(NodeTable::shortest))));
+    table.set("servers", multiline_array(&Vec::from_iter(servers.iter().map(NodeTable::shortest))));
 }
