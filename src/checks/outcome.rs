@@ -1,7 +1,7 @@
 //! The result of a check, and its timeout.
 use crate::connect::Egress;
 use latido_config::{PerlRegex, format_duration};
-use latido_messages::{Message, msg};
+use latido_messages::{Message, msg, printable};
 use std::io;
 use std::time::{Duration, Instant};
 
@@ -100,9 +100,9 @@ pub(super) fn excerpt(text: &[u8]) -> String {
 /// Replaces control characters, and characters that are invisible or change the writing direction,
 /// with spaces. Trims the end.
 pub fn plain(text: &str) -> String {
-    let turns = ['\u{200b}'..='\u{200f}', '\u{2028}'..='\u{202e}', '\u{2066}'..='\u{2069}'];
-    let steers = |c: char| c.is_control() || turns.iter().any(|range| range.contains(&c));
-    text.replace(steers, " ").trim_end().to_owned()
+    let invisible = ['\u{200b}'..='\u{200f}', '\u{2028}'..='\u{202e}', '\u{2066}'..='\u{2069}'];
+    let is_invisible = |c: char| invisible.iter().any(|range| range.contains(&c));
+    printable(text).replace(is_invisible, " ").trim_end().to_owned()
 }
 
 /// The deadline of a check, and the uplink that it must use.

@@ -2,6 +2,7 @@
 use latido_config::{Diagnostic, FileSync, Severity, colours, print_all};
 use latido_import::{Copied, Copier, read_copier};
 use latido_inspect::check::plural;
+use latido_messages::printable;
 use std::fmt::Write as _;
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
@@ -90,13 +91,16 @@ pub(super) fn migrate(files: &[CopierFile], group: Option<&str>) -> ExitCode {
             eprintln!("latido: {} {why}", path.display());
             return ExitCode::FAILURE;
         }
-        // A control character could end a comment.
-        let plain = |text: &str| text.replace(char::is_control, " ");
-        let _ = writeln!(text, "# Generated from {}", plain(&path.to_string_lossy()));
+        let _ = writeln!(text, "# Generated from {}", printable(&path.to_string_lossy()));
         for found in copied.diagnostics.iter().filter(|one| one.severity == Severity::Warning) {
             let place =
                 if found.line > 0 { format!("line {}: ", found.line) } else { String::new() };
-            let _ = writeln!(text, "#   {place}{}; {}", plain(&found.message), plain(&found.cure));
+            let _ = writeln!(
+                text,
+                "#   {place}{}; {}",
+                printable(&found.message),
+                printable(&found.cure)
+            );
         }
         text.push_str(&copied.tables(group));
     }

@@ -2,6 +2,7 @@
 use latido_config::{BalanceConfig, NodeConfig, colours, print_all};
 use latido_import::{read_ldirectord_cf, system_lookup};
 use latido_inspect::check::{plural, verdict};
+use latido_messages::printable;
 use std::path::Path;
 use std::process::ExitCode;
 
@@ -37,7 +38,7 @@ pub(super) fn check(path: &Path, json: bool) -> ExitCode {
 /// `latido migrate --ldirectord`: the tables go to stdout, everything else to stderr.
 pub(super) fn migrate(path: &Path, group: Option<&str>) -> ExitCode {
     let Some(mut config) = load(path) else { return ExitCode::FAILURE };
-    let origin = path.to_string_lossy().replace(char::is_control, " ");
+    let origin = printable(&path.to_string_lossy());
     let mut text = format!("# Services from {origin}. Add them to latido.toml on every node.\n");
     // Taken out, so that `[ipvs]` leaves connection sync at its default.
     for mut service in std::mem::take(&mut config.services) {

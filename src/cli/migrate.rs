@@ -8,6 +8,7 @@ use latido_config::{
     migrate_with_keys, print_all,
 };
 use latido_import::load;
+use latido_messages::printable;
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 
@@ -113,23 +114,21 @@ pub(crate) fn converted_text(
 ) -> Option<String> {
     let mut config = loaded.config.clone()?;
     let note = place_scripts(&mut config, dir, place);
-    // A control character could end a comment.
-    let plain = |text: &str| text.replace(char::is_control, " ");
-    let origin = plain(&dir.to_string_lossy());
+    let origin = printable(&dir.to_string_lossy());
     let mut text = format!("# latido.toml, generated from {origin}\n");
     let warnings = loaded.diagnostics.iter().filter(|item| item.severity == Severity::Warning);
     for (index, warning) in warnings.enumerate() {
         if index == 0 {
             text.push_str("#\n# Warnings about the original:\n");
         }
-        let name = plain(&warning.file.file_name().unwrap_or_default().to_string_lossy());
-        let message = plain(&warning.message);
+        let name = printable(&warning.file.file_name().unwrap_or_default().to_string_lossy());
+        let message = printable(&warning.message);
         match warning.line {
             0 => text.push_str(&format!("#   {name}: {message}\n")),
             line => text.push_str(&format!("#   {name} line {line}: {message}\n")),
         }
     }
-    text.extend(note.map(|note| format!("#\n# {}\n", plain(&note))));
+    text.extend(note.map(|note| format!("#\n# {}\n", printable(&note))));
     let keys = keys.unwrap_or(Path::new(KEYS_FILE));
     // A relative path would start at the directory of latido.toml, wherever that will be.
     let keys = std::path::absolute(keys).unwrap_or_else(|_| keys.to_path_buf());

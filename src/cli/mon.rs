@@ -5,8 +5,8 @@ use latido_config::monitor::{Auth, MonPlan, complete_plan, read_mon_cf};
 use latido_config::{Diagnostic, colours, plan_of, print_all};
 use latido_inspect::check::mon::lines;
 use latido_inspect::check::verdict;
-use latido_messages::Language;
 use latido_messages::msg;
+use latido_messages::{Language, printable};
 use std::path::Path;
 use std::process::ExitCode;
 
@@ -71,7 +71,7 @@ pub(super) fn migrate(path: &Path) -> ExitCode {
         );
         return ExitCode::FAILURE;
     }
-    let origin = path.to_string_lossy().replace(char::is_control, " ");
+    let origin = printable(&path.to_string_lossy());
     let text = format!("# Watches from {origin}. Add them to latido.toml on every node.\n{tables}");
     if super::show(&text) { ExitCode::SUCCESS } else { ExitCode::FAILURE }
 }

@@ -17,6 +17,7 @@
 mod argument;
 mod language;
 mod message;
+mod printable;
 mod render;
 mod syntax;
 mod table;
@@ -27,6 +28,7 @@ mod tests;
 pub use argument::{Argument, ToArgument};
 pub use language::Language;
 pub use message::{Message, MessageSource};
+pub use printable::{printable, printable_with};
 pub use render::TextPiece;
 pub use table::MessageTable;
 pub use template::Template;

@@ -150,7 +150,8 @@ fn clean_argument(value: &mut Argument, longest: usize, left: &mut usize) {
 }
 
 fn clean_text(text: &mut String, longest: usize, left: &mut usize) {
-    let mut letters = text.chars().map(|c| if c.is_control() { ' ' } else { c });
+    let printable = crate::printable(text);
+    let mut letters = printable.chars();
     let mut clean: String = letters.by_ref().take(longest).collect();
     if letters.next().is_some() {
         clean.pop();

@@ -1,5 +1,6 @@
 //! Script output, logged line by line: bounded in length and in rate.
 use super::runner::ChildOutput;
+use latido_messages::printable;
 use log::{Level, log};
 use rustix::fd::{AsFd, BorrowedFd, OwnedFd};
 use rustix::io::Errno;
@@ -142,10 +143,7 @@ impl ScriptOutput {
             // This empties `line`, so nothing is logged below.
             (self.record, self.cut) = (Some(self.line.drain(..).skip(1).collect()), false);
         }
-        let mut text: String = String::from_utf8_lossy(&self.line)
-            .chars()
-            .map(|c| if c.is_control() { ' ' } else { c })
-            .collect();
+        let mut text = printable(&String::from_utf8_lossy(&self.line));
         if self.cut {
             text.push('…');
         }

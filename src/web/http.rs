@@ -8,7 +8,7 @@ use hyper::client::conn::http1;
 use hyper::{Request, StatusCode};
 use hyper_util::rt::TokioIo;
 use latido_config::{InlinedFile, UrlParts};
-use latido_messages::{Message, msg};
+use latido_messages::{Message, msg, printable};
 use std::sync::Arc;
 use std::time::{Duration, SystemTime};
 use tokio::io::{AsyncRead, AsyncWrite};
@@ -218,7 +218,7 @@ fn request(call: &HttpCall, url: &UrlParts<'_>) -> Result<Request<Full<Bytes>>, 
     }
     for (name, value) in &call.head {
         // Whatever it says, it stays one line.
-        let value: String = value.chars().map(|c| if c.is_control() { ' ' } else { c }).collect();
+        let value = printable(value);
         request = request.header(name.as_str(), value.into_bytes());
     }
     let body = Bytes::from(call.body.clone().unwrap_or_default());

@@ -6,6 +6,7 @@ use crate::cli::show;
 use latido_api::CopyReport;
 use latido_core::generation::Relation;
 use latido_core::replica::Integrity;
+use latido_messages::printable;
 use latido_platform::terminal;
 use latido_sync::GroupFiles;
 
@@ -19,7 +20,7 @@ fn plan(files: &GroupFiles<'_>) -> bool {
     let (name, me) = (&files.group.name, &files.report.node);
     let local = files.survey_here();
     for warning in &local.warnings {
-        show(&format!("warning: {}\n", warning.replace(char::is_control, " ")));
+        show(&format!("warning: {}\n", printable(warning)));
     }
     if !local.accounts.is_empty() {
         let accounts = Vec::from_iter(local.accounts).join(", ");

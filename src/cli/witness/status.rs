@@ -4,7 +4,7 @@ use crate::cli::{DaemonArgs, show};
 use latido_api::span_message;
 use latido_api::witness::{STATUS, SiteReport, SiteState, WitnessReport, request};
 use latido_core::time::Duration;
-use latido_messages::{Language, Message, msg};
+use latido_messages::{Language, Message, msg, printable_with};
 use std::io;
 use std::os::unix::net::UnixStream;
 
@@ -63,7 +63,7 @@ pub(super) fn run(args: &WitnessStatusArgs, witness: &UnixStream) -> io::Result<
 
 /// File names may contain characters that control a terminal.
 pub(super) fn printable(text: &str) -> String {
-    text.replace(char::is_control, "?")
+    printable_with(text, "?")
 }
 
 /// The state and the problems of the witness itself.

@@ -3,6 +3,7 @@ use super::facts::Facts;
 use latido_api::events::{EXPIRING, EventsReport, UNNAMED, UNSERVED, UNTOLD};
 use latido_api::history::{BATCH, Journal, Record};
 use latido_api::protocol::{ControlReply, ControlRequest, Order};
+use latido_messages::printable;
 use latido_platform::user;
 use rustix::fd::AsFd;
 
@@ -33,9 +34,7 @@ pub(super) fn note(
         let others = format!("use one of {}", NOTED.join(", "));
         return ControlReply::no(format!("cannot record event `{}`", event.event), others);
     }
-    let clean = |text: &String| {
-        text.chars().map(|c| if c.is_control() { ' ' } else { c }).take(TEXT_MAX).collect()
-    };
+    let clean = |text: &String| printable(text).chars().take(TEXT_MAX).collect();
     let Record { group, peer, cause, by, .. } = event;
     let message = event.says().one_line(TEXT_MAX);
     match (event.event.as_str(), cause.as_deref()) {

@@ -1,7 +1,7 @@
 //! The search for another program on a link's serial port. Exclusive access does not keep root from
 //! opening it and taking the peer's frames.
 use latido_config::{Link, Medium};
-use latido_messages::{Message, msg};
+use latido_messages::{Message, msg, printable_with};
 use latido_platform::thread::lock;
 use std::fs;
 use std::os::unix::fs::MetadataExt;
@@ -50,7 +50,7 @@ impl PortUsers {
         let mut pids = entries.filter_map(|it| it.file_name().to_str()?.parse::<u32>().ok());
         let pid = pids.find(|pid| *pid != std::process::id() && uses(*pid, &real))?;
         let name = fs::read_to_string(format!("/proc/{pid}/comm")).ok()?;
-        let name = name.replace(char::is_control, "");
+        let name = printable_with(&name, "");
         Some(msg!(link_port_shared, name, pid, device = self.device))
     }
 }

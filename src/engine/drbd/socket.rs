@@ -3,6 +3,7 @@
 //! The handler sends one line, `RESOURCE SECONDS HOST`, where 0 seconds leave the limit to the
 //! daemon. It gets one line: DRBD's exit code, a space, and the reason.
 use latido_api::Level;
+use latido_messages::printable_with;
 use latido_node::logging::Logger;
 use latido_resource::drbd::HANDLER_SOCKET;
 use rustix::fd::{AsFd, BorrowedFd};
@@ -82,7 +83,7 @@ impl HandlerConn {
         stream.set_write_timeout(Some(PROMPT)).ok()?;
         let mut line = String::new();
         BufReader::new((&stream).take(LINE_MAX)).read_line(&mut line).ok()?;
-        let mut words = line.split_whitespace().map(|word| word.replace(char::is_control, "?"));
+        let mut words = line.split_whitespace().map(|word| printable_with(word, "?"));
         let (resource, seconds) = (words.next()?, words.next()?.parse::<u16>().ok()?);
         let limit = (seconds > 0).then(|| Duration::from_secs(seconds.into()));
         Some(HandlerConn { stream, resource, limit, peer: words.next().unwrap_or_default() })

@@ -1,5 +1,6 @@
 //! The errors, warnings and losses of a conversion.
 use latido_config::diagnostic::{At, Diagnostic, Diagnostics};
+use latido_messages::printable;
 use std::cell::RefCell;
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
@@ -42,13 +43,13 @@ pub(super) fn add_once(list: &mut Vec<String>, item: &str) {
 }
 
 /// Text that can neither end a comment nor control a terminal.
-fn printable(text: &str) -> String {
-    text.chars().take(400).map(|c| if c.is_control() { ' ' } else { c }).collect()
+fn excerpt(text: &str) -> String {
+    printable(text).chars().take(400).collect()
 }
 
 impl ConversionNotes {
     pub(super) fn file(&self, name: &str, text: &str) -> usize {
-        self.0.borrow_mut().report.file(Path::new(&printable(name)), text)
+        self.0.borrow_mut().report.file(Path::new(&excerpt(name)), text)
     }
 
     pub(super) fn error(&self, at: At, problem: impl AsRef<str>, fix: impl AsRef<str>) {
@@ -74,7 +75,7 @@ impl ConversionNotes {
             problem = "more messages are not shown";
             fix = "correct the others, and convert again";
         }
-        let (problem, fix) = (printable(problem), printable(fix));
+        let (problem, fix) = (excerpt(problem), excerpt(fix));
         if !tally.reported.insert((notes.report.line(at), problem.clone())) {
             return;
         }
@@ -89,7 +90,7 @@ impl ConversionNotes {
 
     /// Records a keyword that has no purpose in Latido.
     pub(super) fn unneeded(&self, keyword: &str) {
-        add_once(&mut self.0.borrow_mut().unneeded, &printable(keyword));
+        add_once(&mut self.0.borrow_mut().unneeded, &excerpt(keyword));
     }
 
     pub(super) fn has_errors(&self) -> bool {

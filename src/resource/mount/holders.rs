@@ -1,5 +1,5 @@
 //! The processes that keep a file system busy with a working directory, open file or executable.
-use latido_messages::{Message, msg};
+use latido_messages::{Message, msg, printable_with};
 use latido_platform::mount_table::{MountTable, Mounted};
 use rustix::fs::{AtFlags, CWD, StatxFlags, statx};
 use rustix::process::{Pid, Signal, kill_process};
@@ -124,7 +124,7 @@ impl Processes {
 
     fn holder(&self, pid: i32, how: &'static str) -> MountHolder {
         let name = std::fs::read_to_string(format!("/proc/{pid}/comm")).unwrap_or_default();
-        let name = name.trim_end().replace(char::is_control, "?");
+        let name = printable_with(name.trim_end(), "?");
         let ours = self.program.is_some() && program(pid) == self.program;
         MountHolder { pid, name, how, spared: pid == 1 || ours || self.ancestors.contains(&pid) }
     }

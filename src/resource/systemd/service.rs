@@ -1,7 +1,7 @@
 //! The state of a service, from the properties of its unit and of the units that it consists of.
 use crate::liveness::DAEMON_AGE;
 use crate::script::{controls_daemon, knows_status};
-use latido_messages::{Message, msg};
+use latido_messages::{Message, msg, printable};
 use latido_platform::process::printed_by;
 use latido_platform::process_tree::Family;
 use latido_platform::systemd::{QUERY_TIMEOUT, UnitProperties, show, show_command};
@@ -202,7 +202,7 @@ fn last_words(unit: &UnitProperties) -> Option<String> {
     let read = |selection: &[&str]| {
         let mut command = Command::new("journalctl");
         command.args(["--quiet", "--output=cat", "--lines=4"]).args(selection);
-        let printed = printed_by(command, QUERY_TIMEOUT)?.replace(char::is_control, " ");
+        let printed = printable(&printed_by(command, QUERY_TIMEOUT)?);
         Some(printed.trim().chars().take(QUOTE_MAX).collect::<String>()).filter(|it| !it.is_empty())
     };
     // Lines that journald reads only after the run has ended have no invocation ID.

@@ -1,7 +1,7 @@
 //! Incidents: problems that need attention, from beginning to end.
 use super::outage::OutageFacts;
 use latido_api::history::Record;
-use latido_messages::{Message, MessageSource};
+use latido_messages::{Message, MessageSource, printable};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 
