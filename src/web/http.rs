@@ -164,14 +164,6 @@ pub(super) fn basic(login: &str) -> String {
     format!("Basic {}", base64::encode_string(&login))
 }
 
-/// The same for a login as a URL has it.
-fn basic_of_url(login: &str) -> String {
-    // Only in a form do `+`, `&` and `=` mean anything.
-    let form = login.replace('+', "%2B").replace('&', "%26").replace('=', "%3D");
-    let decoded = form_urlencoded::parse(form.as_bytes()).next().unwrap_or_default().0;
-    basic(&format!("{decoded}{}", if decoded.contains(':') { "" } else { ":" }))
-}
-
 /// A connection to the first address of a host that answers.
 ///
 /// # Errors
@@ -204,7 +196,7 @@ fn request(call: &HttpCall, url: &UrlParts<'_>) -> Result<Request<Full<Bytes>>, 
     let target = target.map_err(|_| HttpError::Refused(msg!(http_bad_url)))?;
     let usual = if call.body.is_some() { "POST" } else { "GET" };
     let mut request = Request::builder().method(call.method.unwrap_or(usual)).uri(target);
-    let login = url.login.map(basic_of_url);
+    let login = url.login.map(latido_checks::basic_authorization);
     for (name, value) in [
         ("host", Some(url.server)),
         ("connection", Some("close")),
