@@ -184,8 +184,8 @@ mod tests {
 
         /// A server on loopback whose certificate has `$1` days left; it prints its port.
         const SERVER: &str = r#"cd "$0" &&
-            openssl req -new -newkey ed25519 -nodes -keyout key -subj /CN=localhost |
-            openssl x509 -req -signkey key -days "$1" -outform DER -out der &&
+            openssl req -new -newkey ed25519 -nodes -keyout key -subj /CN=localhost -out csr &&
+            openssl x509 -req -in csr -signkey key -days "$1" -outform DER -out der &&
             exec openssl s_server -www -accept 127.0.0.1:0 -key key -cert der -certform DER"#;
 
         #[test]

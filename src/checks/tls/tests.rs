@@ -189,8 +189,9 @@ mod as_root {
     /// Checks OpenSSL's server. Its certificate is trusted, but has no subjectAltName.
     fn expect_of_openssl(store: &Path, options: &str, verify: bool, verdict: CheckVerdict) {
         const SERVER: &str = r#"PATH=/usr/bin:/bin
-            test -e "$0" || openssl req -new -newkey rsa:2048 -nodes -keyout "$0.key" \
-                -subj /CN=localhost | openssl x509 -req -signkey "$0.key" -out "$0"
+            test -e "$0.key" || openssl genrsa -out "$0.key" 2048
+            openssl req -new -key "$0.key" -subj /CN=localhost |
+                openssl x509 -req -signkey "$0.key" -out "$0"
             exec openssl s_server -www -accept 127.0.0.1:0 -key "$0.key" -cert "$0" $1"#;
         let mut command = Command::new("/bin/sh");
         command.args(["-c", SERVER]).arg(store).arg(options);
