@@ -7,7 +7,7 @@
 //! needs are started. A separate thread supervises them, and nothing blocks on it.
 use super::uplinks::{UplinkRouting, ways_of};
 use crate::control::{CompanionReports, Defects};
-use crate::supervised::{RestartPolicy, SupervisedChild, own_command};
+use crate::supervised::{RespawnPolicy, SupervisedChild, own_command};
 use latido_api::companion::CHECK_USER;
 use latido_api::{Client, EXPIRING, Order, UNNAMED, UNSERVED, UNTOLD, watched};
 use latido_config::{NodeConfig, Question, format_duration};
@@ -28,8 +28,8 @@ const STACK: usize = 256 << 10;
 /// A companion sends a keepalive every second; after this much silence it counts as hung.
 const KEEPALIVE_TIMEOUT: Duration = Duration::from_secs(10);
 const PAUSES: Backoff = Backoff::millis(1_000, 60_000);
-const RESTART: RestartPolicy =
-    RestartPolicy { pause: |step| PAUSES.nth(step), first_step: 0, stable_after: SETTLED };
+const RESTART: RespawnPolicy =
+    RespawnPolicy { pause: |step| PAUSES.nth(step), first_step: 0, stable_after: SETTLED };
 /// Memory limit of the web companion in bytes, whatever untrusted clients send.
 const DESK_BYTES: u64 = 96 << 20;
 /// Resource limit numbers, whose type differs between C libraries.

@@ -5,7 +5,7 @@
 //! engine dies or restarts, the kernel signals them to exit; the next engine waits for that and
 //! restarts them.
 use crate::control::{Conditions, Defects};
-use crate::supervised::{RestartPolicy, SupervisedChild};
+use crate::supervised::{RespawnPolicy, SupervisedChild};
 use latido_config::{NodeConfig, Program};
 use latido_core::id::GroupId;
 use latido_core::tracking::GroupRole;
@@ -42,7 +42,7 @@ const QUICK_MAX: u32 = 10;
 /// Back-off from the second early exit on; the first restart is immediate.
 const PAUSES: Backoff = Backoff::millis(100, 10_000);
 /// A step is the number of consecutive early exits.
-const RESTART: RestartPolicy = RestartPolicy {
+const RESTART: RespawnPolicy = RespawnPolicy {
     pause: |step| step.checked_sub(2).map_or(Duration::ZERO, |step| PAUSES.nth(step)),
     first_step: 1,
     stable_after: QUICK,

@@ -11,7 +11,7 @@ use std::time::{Duration, Instant};
 
 /// How long to wait before a restart. Each restart takes the back-off one step further.
 #[derive(Clone, Copy)]
-pub(crate) struct RestartPolicy {
+pub(crate) struct RespawnPolicy {
     /// The pause at each step.
     pub(crate) pause: fn(u32) -> Duration,
     /// The step if the very first run fails early.
@@ -22,7 +22,7 @@ pub(crate) struct RestartPolicy {
 
 /// The process, if it is running, and its back-off.
 pub(crate) struct SupervisedChild {
-    policy: RestartPolicy,
+    policy: RespawnPolicy,
     step: u32,
     start_at: Instant,
     run: Option<ActiveRun>,
@@ -61,7 +61,7 @@ pub(crate) fn own_command(subcommand: &str) -> Command {
 
 impl SupervisedChild {
     /// A child whose first start is due.
-    pub(crate) fn new(policy: RestartPolicy) -> SupervisedChild {
+    pub(crate) fn new(policy: RespawnPolicy) -> SupervisedChild {
         SupervisedChild { policy, step: policy.first_step, start_at: Instant::now(), run: None }
     }
 
@@ -158,7 +158,7 @@ mod tests {
     fn a_child_is_reaped_or_killed_and_its_last_line_is_kept() {
         const MINUTE: Duration = Duration::from_secs(60);
         let policy =
-            RestartPolicy { pause: |step| MINUTE * step, first_step: 1, stable_after: MINUTE };
+            RespawnPolicy { pause: |step| MINUTE * step, first_step: 1, stable_after: MINUTE };
         let start = |script| {
             let (mut command, mut supervised) =
                 (Command::new("/bin/sh"), SupervisedChild::new(policy));

@@ -2,7 +2,7 @@
 //! neither root's privileges nor any cluster's keys.
 use super::control::WitnessControl;
 use super::socket::answer;
-use crate::supervised::{RestartPolicy, SupervisedChild, own_command};
+use crate::supervised::{RespawnPolicy, SupervisedChild, own_command};
 use latido_api::witness::{PING, STATUS, STOPPING, SeatOrders, SeatReport, SeatUpdate};
 use latido_platform::backoff::Backoff;
 use latido_platform::output::ScriptOutput;
@@ -16,7 +16,7 @@ use std::time::Duration;
 
 /// A companion that sends no request for so long is killed.
 const SILENT: Duration = Duration::from_secs(15);
-const RESTART: RestartPolicy = RestartPolicy {
+const RESTART: RespawnPolicy = RespawnPolicy {
     pause: |step| Backoff::millis(1_000, 30_000).nth(step),
     first_step: 1,
     stable_after: SILENT,
