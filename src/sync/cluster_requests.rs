@@ -41,6 +41,8 @@ pub struct Conflicts {
     pub node: String,
     /// Its conflict copies, reviewed ones too.
     pub saved: Vec<ConflictCopy>,
+    /// They come from a damaged or unrelated copy: the other side's changes cannot be undone.
+    pub is_partial: bool,
     /// Files that it had deleted, and that are back.
     pub undeleted: Vec<PathBuf>,
     /// The number of files that it does not overwrite or delete yet.
@@ -152,7 +154,17 @@ impl GroupFiles<'_> {
     pub fn conflicts(&self, node: &str) -> Result<Conflicts, String> {
         let mut found = Conflicts { node: node.to_owned(), ..Conflicts::default() };
         self.ask(node, QueryKind::Conflicts, &mut |answer| match answer {
-            QueryReply::Saved(SavedFile { path, batch, at, bytes, why, reviewed, undo: false }) => {
+            QueryReply::Saved(SavedFile {
+                path,
+                batch,
+                at,
+                bytes,
+                why,
+                reviewed,
+                undo: false,
+                partial,
+            }) => {
+                found.is_partial |= partial;
                 let (group, place) = (self.group.name.clone(), place_in(&batch.0, &path.0));
                 let (path, batch, node) = (path.0, batch.0, Some(node.to_owned()));
                 found.saved.push(ConflictCopy {

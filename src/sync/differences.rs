@@ -78,6 +78,21 @@ impl Differences {
         file.write_all(&lines).and_then(|()| file.sync_data())
     }
 
+    /// Records that the list is incomplete. Of a copy that was not whole, it is unknown which
+    /// files it had deleted and which it had lost.
+    pub(super) fn mark_partial(&self) -> io::Result<()> {
+        fs::DirBuilder::new().recursive(true).mode(0o700).create(&self.store.dir)?;
+        fs::write(self.partial_mark(), "")
+    }
+
+    pub(super) fn is_partial(&self) -> bool {
+        self.partial_mark().exists()
+    }
+
+    fn partial_mark(&self) -> PathBuf {
+        self.file.with_extension("partial")
+    }
+
     /// The latest entry for each file.
     pub(super) fn read(&self) -> Vec<FileDifference> {
         let bytes = fs::read(&self.file).unwrap_or_default();
@@ -102,6 +117,7 @@ impl Differences {
     pub(super) fn clear(&self) {
         if self.file.exists() || self.store.dir.exists() {
             let _ = fs::remove_file(&self.file);
+            let _ = fs::remove_file(self.partial_mark());
             let _ = fs::remove_dir_all(&self.store.dir);
         }
     }

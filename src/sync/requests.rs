@@ -83,6 +83,9 @@ pub(super) struct SavedFile {
     pub(super) reviewed: bool,
     /// It is undo data for a change by the owner, not a conflict copy.
     pub(super) undo: bool,
+    /// The copy that it comes from was not whole, so that side cannot be restored as a whole.
+    #[serde(default)]
+    pub(super) partial: bool,
 }
 
 /// The action taken on a file on the owner.

@@ -119,6 +119,9 @@ fn effect(files: &GroupFiles<'_>, node: &Conflicts) -> String {
     match files.must_choose(node) {
         true if is_owner => "accepts the files that are served now".to_owned(),
         true => format!("serves the files that {name} has now ({state})"),
+        false if node.is_partial => {
+            format!("adds the versions of {name}, whose copy was not whole, to the served files")
+        }
         false if node.held > 0 || node.unreviewed() > 0 => {
             format!("restores the versions of {name}, and undoes the other side's changes")
         }
@@ -217,6 +220,13 @@ impl Resolution<'_> {
             if other.held > 0 && !self.dry {
                 files.confirm(&other.node)?;
             }
+        }
+        if kept.is_partial && !self.steps.is_empty() {
+            show(&format!(
+                "The copy on {node} was damaged or unrelated, so the other side's changes cannot \
+                 be undone. Check the application's data afterwards\n"
+            ));
+            return self.conclude(&format!("{name} has a mixture of both sides' files"));
         }
         if [RestoreStep::Both, RestoreStep::Unsaved].iter().any(|it| self.steps.contains_key(it)) {
             return self.conclude(&format!("{name} does not have all the files of {node}"));

@@ -124,6 +124,7 @@ impl SyncGroup {
     fn list(&self, say: &mut dyn FnMut(QueryReply)) {
         let differences = Differences::of(&self.place, &self.sync);
         let conflicts = ConflictStore::of(&self.place, &self.sync);
+        let partial = differences.is_partial();
         for (store, undo) in [(&conflicts, false), (&differences.store, true)] {
             for (batch, note) in batches(&store.dir) {
                 walk(&batch, &mut |place, meta| {
@@ -139,6 +140,7 @@ impl SyncGroup {
                         why,
                         reviewed,
                         undo,
+                        partial,
                     }));
                 });
             }

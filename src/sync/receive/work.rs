@@ -231,6 +231,10 @@ impl CompareHooks for ReceiverShared {
         if is_newer && own.integrity == Integrity::Damaged {
             (copy.notify)(&msg!(sync_newer_files_gone, group = self.sync.group, node = self.node));
         }
+        if matches!(own.integrity, Integrity::Damaged | Integrity::Foreign) {
+            // If this fails, so does saving the conflict copies, and that is reported.
+            let _ = copy.differences.mark_partial();
+        }
         copy.recorder.update(|record| {
             let own = record.replica();
             let source = owner.unwrap_or(own);

@@ -128,7 +128,16 @@ mod tests {
 
     fn saved(file: &str, undo: bool) -> SavedFile {
         let (path, batch) = (name(file), WirePath("/kept/1".into()));
-        SavedFile { path, batch, at: 100.0, bytes: 1, why: String::new(), reviewed: false, undo }
+        SavedFile {
+            path,
+            batch,
+            at: 100.0,
+            bytes: 1,
+            why: String::new(),
+            reviewed: false,
+            undo,
+            partial: false,
+        }
     }
 
     fn describe(plan: &RestorePlan<'_>) -> String {

@@ -1,5 +1,6 @@
 //! Tests that what cannot be copied faithfully is reported.
 use super::scene::Files;
+use crate::world::uml;
 
 /// Gives a node an /etc of its own.
 pub(super) const OWN_ETC: &str = "mkdir etc; cp -a /etc/. etc; mount --bind etc /etc";
@@ -46,4 +47,32 @@ fn the_files_of_a_vanished_disk_are_not_written_underneath_it() {
     files.has_problem("laptop", advice);
     files.sh("laptop", advice);
     files.has("laptop", "photos/one", Some("1"));
+}
+
+#[test]
+fn a_fat_disk_is_named_and_gets_no_files() {
+    uml::inside(&["loop", "vfat", "nls_cp437", "nls_iso8859-1", "nls_ascii", "nls_utf8"], || {
+        let files = Files::stopped("manual", "");
+        files.configure("\"50ms\"\nwarn = \"300ms\"\ndead = \"1s\"", "\"500ms\"\ndead = \"5s\"");
+        files.sh("laptop", "truncate -s 32M usb; mkfs.vfat usb; mount -o loop usb ftp");
+        files.write("pi", "Photo.jpg", "one");
+        files.write("pi", "photo.jpg", "another");
+        files.scene.start_all();
+        files.scene.settled("ftp", "pi");
+        files.set_up();
+        files.has_problem("pi", "/srv/ftp ignores case or permissions");
+        assert_eq!(files.sh("laptop", "find ftp -iname photo.jpg"), "");
+    });
+}
+
+#[test]
+fn keeping_a_side_that_was_not_whole_is_called_a_mixture() {
+    let files = Files::stopped("manual", "");
+    files.write("pi", "one", "1");
+    files.write("laptop", "two", "2");
+    files.start();
+    let printed = files.resolve("pi", &["--keep", "laptop"]);
+    assert!(printed.contains("a mixture of both sides"), "{printed}");
+    files.has("pi", "one", Some("1"));
+    files.has("pi", "two", Some("2"));
 }
