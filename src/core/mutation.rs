@@ -179,16 +179,25 @@ pub enum FileMutation {
     DeletesUnsaved,
     /// Rule 16: of two diverged copies, the served one wins, however little it has written.
     IgnoresWeight,
+    /// A node receives files while the group's services still run there.
+    ReceivesUnderService,
+    /// A backup that is restored on the owner counts as a loss of its files.
+    DistrustsRestore,
+    /// An owner does not detect that its directory has become empty.
+    TrustsEmptyDirectory,
 }
 
 impl FileMutation {
     /// All of them.
-    pub const ALL: [FileMutation; 5] = [
+    pub const ALL: [FileMutation; 8] = [
         Self::CutsOnce,
         Self::CommitsUnverified,
         Self::NeverFreezes,
         Self::DeletesUnsaved,
         Self::IgnoresWeight,
+        Self::ReceivesUnderService,
+        Self::DistrustsRestore,
+        Self::TrustsEmptyDirectory,
     ];
 }
 

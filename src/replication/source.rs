@@ -1,4 +1,5 @@
 //! The decision whether the owner's files were replaced on purpose. File times do not show that.
+use latido_core::mutation::{FileMutation, on};
 
 /// What the owner finds after one of a group's `paths` was replaced.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -19,9 +20,10 @@ impl Replacement {
     pub fn has_vanished(self, lacks_files: bool, is_stopped: bool) -> bool {
         lacks_files
             && match self {
-                Replacement::Missing | Replacement::Empty => true,
+                Replacement::Missing => true,
+                Replacement::Empty => !on(FileMutation::TrustsEmptyDirectory),
                 Replacement::OtherDisk => !is_stopped,
-                Replacement::SameDisk => false,
+                Replacement::SameDisk => on(FileMutation::DistrustsRestore),
             }
     }
 }

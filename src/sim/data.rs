@@ -11,6 +11,7 @@ use latido_core::io::Phase;
 use latido_core::replica::{Integrity, Replica};
 use latido_replication::file::{Arriving, Existing, Provenance, decide};
 use latido_replication::role::{self, CopyRole, RoleFacts};
+use latido_replication::source::Replacement;
 
 /// A set of writes, one bit each.
 pub(super) type Writes = u128;
@@ -20,6 +21,8 @@ pub(super) type Writes = u128;
 pub enum DataFault {
     /// A client writes, at every node that answers.
     Write,
+    /// The owner's directory is replaced with one that has only the first so many writes.
+    Replace(u32),
     /// A node that is off loses its files and keeps its record.
     Empty(usize),
     /// A node that is off is installed anew: no record, and some files of its own.
@@ -42,6 +45,8 @@ pub(super) struct SimDisk {
     pub(super) incomplete: bool,
     /// Writes that the companion has not noticed yet.
     pub(super) unnoticed: Writes,
+    /// The companion has begun to receive while the group's services ran.
+    pub(super) received_under_service: bool,
     /// The companion watches the files, and sends them.
     sends: bool,
     /// This ownership has an epoch.
@@ -94,6 +99,9 @@ impl World {
     pub(super) fn apply_to_data(&mut self, fault: DataFault) {
         match fault {
             DataFault::Write => self.serving(0).into_iter().for_each(|node| self.write(node)),
+            DataFault::Replace(kept) => {
+                self.serving(0).into_iter().for_each(|node| self.replace_files(node, kept))
+            }
             DataFault::Block(true) => _ = self.data.blocked_since.get_or_insert(self.now),
             DataFault::Block(false) => self.data.blocked_since = None,
             DataFault::Empty(node) | DataFault::Reinstall(node) if self.machines[node].on => {}
@@ -124,6 +132,21 @@ impl World {
             let disk = &mut self.data.disks[node];
             disk.files |= write;
             disk.unnoticed |= write;
+        }
+    }
+
+    fn replace_files(&mut self, node: usize, kept: u32) {
+        let disk = &mut self.data.disks[node];
+        let removed = disk.files >> kept << kept;
+        let found = if kept == 0 { Replacement::Empty } else { Replacement::SameDisk };
+        if found.has_vanished(removed != 0, false) {
+            disk.record.integrity = Integrity::Damaged;
+            self.lose_disk(node);
+            self.tell_replica(node);
+        } else {
+            disk.files ^= removed;
+            disk.unnoticed |= removed;
+            self.data.ledger.delete(removed);
         }
     }
 
@@ -230,6 +253,8 @@ impl World {
             CopyRole::StopReceiving => disk.source = None,
             CopyRole::Unchanged => {}
             CopyRole::Receive(source) => {
+                disk.received_under_service |=
+                    self.machines[node].services[0].runs == RunState::All;
                 (disk.sends, disk.has_epoch) = (false, false);
                 if !self.copy_all(source.index(), node) {
                     self.connect(source.index(), node, own.yields);

@@ -37,6 +37,12 @@ impl WriteLedger {
         self.met[node] &= !first;
     }
 
+    /// An administrator has deleted these writes.
+    pub(super) fn delete(&mut self, writes: Writes) {
+        self.excused |= writes;
+        self.destroyed |= writes;
+    }
+
     /// Whether a node's core has not been told this yet.
     pub(super) fn is_news(&mut self, node: usize, replica: Replica) -> bool {
         self.told[node].replace(replica) != Some(replica)
@@ -99,6 +105,9 @@ impl World {
     /// After every event: no acknowledged write has vanished.
     pub(super) fn check_files(&mut self) -> Result<(), Violation> {
         for node in 0..self.data.disks.len() {
+            if self.data.disks[node].received_under_service {
+                return Err(self.violation(format!("n{node} receives under a running service")));
+            }
             let machine = &self.machines[node];
             let leaving = machine.engine.as_ref().is_some_and(|engine| engine.cluster.is_leaving());
             if !machine.services[0].able || leaving {

@@ -10,27 +10,53 @@ fn a_standby_only_has_states_that_the_owner_had() {
     }
 }
 
-/// Each node serves alone in turn, one for twelve writes and the other for one. Then they meet.
-pub(crate) fn diverge(seed: u64) -> Result<Summary, Violation> {
+/// Plays steps on a pair, each some faults followed by some writes. In the end one node must serve
+/// `expected` writes.
+fn play(seed: u64, steps: &[(&[Fault], u32)], expected: u32) -> Result<Summary, Violation> {
     let mut world = World::new(Setup { seed, ..Setup::default() });
     world.copy_files(false);
-    let mut play = |faults: &[Fault], writes: u32| {
+    for (faults, writes) in steps {
         faults.iter().for_each(|fault| world.apply(*fault));
         world.run_until(world.now + 5 * SECOND)?;
-        (0..writes).try_for_each(|_| {
+        for _ in 0..*writes {
             world.apply(Fault::Data(DataFault::Write));
-            world.run_until(world.now + SECOND)
-        })
-    };
+            world.run_until(world.now + SECOND)?;
+        }
+    }
+    let served: Vec<u32> = world.serving(0).iter().map(|node| world.writes_on(*node).0).collect();
+    let what = format!("{served:?} writes are served instead of {expected}");
+    (served == [expected])
+        .then(Summary::default)
+        .ok_or_else(|| Violation { what, trace: world.story() })
+}
+
+/// Each node serves alone in turn, one for twelve writes and the other for one. Then they meet.
+pub(crate) fn diverge(seed: u64) -> Result<Summary, Violation> {
     let [first, second] = if seed & 1 == 0 { [0, 1] } else { [1, 0] };
     let writes = if seed & 2 == 0 { [12, 1] } else { [1, 12] };
-    play(&[Fault::PowerOn(first), Fault::PowerOn(second)], 1)?;
-    play(&[Fault::PowerOff(second)], writes[0])?;
-    play(&[Fault::PowerOff(first), Fault::PowerOn(second)], writes[1])?;
-    play(&[Fault::PowerOn(first)], 0)?;
-    let served: Vec<u32> = world.serving(0).iter().map(|node| world.writes_on(*node).0).collect();
-    let what = format!("{served:?} writes are served instead of 13");
-    (served == [13]).then(Summary::default).ok_or_else(|| Violation { what, trace: world.story() })
+    let steps: [(&[Fault], u32); 4] = [
+        (&[Fault::PowerOn(first), Fault::PowerOn(second)], 1),
+        (&[Fault::PowerOff(second)], writes[0]),
+        (&[Fault::PowerOff(first), Fault::PowerOn(second)], writes[1]),
+        (&[Fault::PowerOn(first)], 0),
+    ];
+    play(seed, &steps, 13)
+}
+
+/// After three writes, a backup or an empty directory replaces the owner's. Then it loses power.
+pub(crate) fn replace(seed: u64) -> Result<Summary, Violation> {
+    let (kept, expected) = if seed & 1 == 0 { (1, 1) } else { (0, 3) };
+    let steps: [(&[Fault], u32); 3] = [
+        (&[Fault::PowerOn(0), Fault::PowerOn(1)], 3),
+        (&[Fault::Data(DataFault::Replace(kept))], 0),
+        (&[Fault::PowerOff(0)], 0),
+    ];
+    play(seed, &steps, expected)
+}
+
+#[test]
+fn a_restored_backup_is_replicated_and_an_empty_directory_is_not() {
+    (0..8).for_each(|seed| _ = replace(seed).unwrap_or_else(|why| panic!("seed {seed}: {why}")));
 }
 
 #[test]

@@ -45,7 +45,12 @@ fn play(mutation: AnyMutation) -> Play {
     let mutation = match mutation {
         AnyMutation::Safety(mutation) => mutation,
         AnyMutation::Placement(_) => return order_swarm::run,
-        AnyMutation::File(FileMutation::DeletesUnsaved) => return data_swarm::run,
+        AnyMutation::File(FileMutation::DeletesUnsaved | FileMutation::ReceivesUnderService) => {
+            return data_swarm::run;
+        }
+        AnyMutation::File(FileMutation::DistrustsRestore | FileMutation::TrustsEmptyDirectory) => {
+            return crate::replication::replace;
+        }
         AnyMutation::File(FileMutation::IgnoresWeight) => return crate::replication::diverge,
         AnyMutation::File(_) => return latido_sim::cut_swarm::run,
     };
