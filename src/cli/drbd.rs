@@ -1,5 +1,6 @@
 //! `latido drbd`: DRBD status on this node, and split-brain recovery.
 pub(super) mod fence_peer;
+mod serve;
 
 use super::DaemonArgs;
 use latido_api::{Client, groups_with};
@@ -17,6 +18,7 @@ on both. Without --yes-really, it only shows what it would do.
 Examples:
   latido drbd status
   latido drbd resolve r0 --keep alpha
+  latido drbd serve r0
 
 Exit codes: 0 success, 1 refused or failed. `fence-peer` uses DRBD's codes: 3 the peer is
 inconsistent, 4 it is outdated, 5 it is unreachable, 6 it is primary or has newer data, 7 it was
@@ -48,6 +50,14 @@ enum DrbdCommand {
         #[arg(long)]
         yes_really: bool,
     },
+    /// Continue with this node's copy, which may be stale, because the other node is lost.
+    Serve {
+        /// The DRBD resource.
+        name: String,
+        /// Confirm that the other node is off, and that its latest writes may be missing.
+        #[arg(long)]
+        yes_really: bool,
+    },
     /// DRBD's fence-peer handler: mark the peer's data as outdated, over the heartbeat links.
     FencePeer(fence_peer::FencePeerArgs),
 }
@@ -56,6 +66,7 @@ pub(super) fn run(args: &DrbdArgs) -> ExitCode {
     let place = DaemonArgs { runtime_dir: args.runtime_dir.clone() };
     let done = match &args.what {
         DrbdCommand::Status => status(),
+        DrbdCommand::Serve { name, yes_really } => serve::run(&args.runtime_dir, name, *yes_really),
         DrbdCommand::FencePeer(call) => {
             let (code, why) = fence_peer::run(call, &args.runtime_dir);
             super::complain(why);

@@ -201,6 +201,33 @@ impl FileMutation {
     ];
 }
 
+/// A deliberate mistake in rule 19, by which a stale copy of a disk is served.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[repr(u8)]
+pub enum DiskMutation {
+    /// An owner writes alone before the voters know.
+    WritesUnrecorded = 192,
+    /// A standby takes over without its peer's promise.
+    TakesOverStale,
+    /// A node starts alone after a blackout without its peer's promise.
+    StartsStale,
+    /// A witness keeps a promise that was withdrawn.
+    IgnoresWithdrawal,
+    /// A witness that has restarted assumes the promise of a node that it has not heard.
+    VouchesForUnheard,
+}
+
+impl DiskMutation {
+    /// All of them.
+    pub const ALL: [DiskMutation; 5] = [
+        Self::WritesUnrecorded,
+        Self::TakesOverStale,
+        Self::StartsStale,
+        Self::IgnoresWithdrawal,
+        Self::VouchesForUnheard,
+    ];
+}
+
 /// Any deliberate mistake.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum AnyMutation {
@@ -210,6 +237,14 @@ pub enum AnyMutation {
     Placement(PlacementMutation),
     /// One in the replication of files.
     File(FileMutation),
+    /// One about replicated disks.
+    Disk(DiskMutation),
+}
+
+impl From<DiskMutation> for AnyMutation {
+    fn from(mutation: DiskMutation) -> AnyMutation {
+        AnyMutation::Disk(mutation)
+    }
 }
 
 impl From<FileMutation> for AnyMutation {
@@ -240,6 +275,7 @@ mod chosen {
     fn number(mutation: impl Into<AnyMutation>) -> u8 {
         match mutation.into() {
             AnyMutation::Safety(mutation) => mutation as u8, // cast: its number
+            AnyMutation::Disk(mutation) => mutation as u8,   // cast: its number
             AnyMutation::File(mutation) => mutation as u8,   // cast: its number
             AnyMutation::Placement(mutation) => mutation as u8, // cast: its number
         }

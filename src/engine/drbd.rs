@@ -8,22 +8,25 @@
 mod answer;
 mod call;
 mod fencing;
+mod frozen;
+mod requests;
 mod socket;
+mod staleness;
 
 use super::interfaces::SensorEvent;
 use crate::control::{Conditions, Defects};
-use fencing::DiskRequests;
 use latido_api::report::Report;
 use latido_api::{Client, Level, groups_with};
-use latido_config::{NodeConfig, ResourceSpec, drbd_condition};
+use latido_config::{NodeConfig, ResourceSpec, Rule, drbd_condition};
 use latido_core::io::Phase;
 use latido_messages::{Message, msg};
 use latido_node::logging::Logger;
+use latido_resource::drbd::{self, DrbdResource, DrbdSettings, DrbdState};
 use latido_platform::backoff::Backoff;
 use latido_platform::mailbox::Sender;
 use latido_platform::process::{Child, printed_by, spawn, wait_readable};
 use latido_platform::thread;
-use latido_resource::drbd::{self, DrbdResource, DrbdState};
+use requests::DiskRequests;
 use rustix::fd::{AsFd, OwnedFd};
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
@@ -77,11 +80,12 @@ pub(super) fn start(
         return Ok(None);
     }
     let (asked, requests) = sync_channel(1);
-    let board = fencing::start((config, me), runtime, (sender, teller), asked)?;
+    let board = fencing::start((config, me), runtime, (sender, teller, defects), asked)?;
     let (told, wait) = sync_channel(1);
     let mut watch = DrbdWatcher {
         board: board.clone(),
         names,
+        rule: config.rule,
         runtime: runtime.to_owned(),
         conditions: conditions.clone(),
         teller: teller.clone(),
@@ -112,6 +116,7 @@ struct DrbdFacts {
 struct DrbdWatcher {
     board: Arc<DiskRequests>,
     names: BTreeMap<String, DrbdFacts>,
+    rule: Rule,
     runtime: PathBuf,
     conditions: Conditions,
     teller: Logger,
@@ -186,7 +191,7 @@ impl DrbdWatcher {
     /// Reports changes until the program exits.
     fn follow(&mut self) -> Result<(), String> {
         let mut events = DrbdEvents::open().map_err(|error| format!("drbdsetup: {error}"))?;
-        let mut fresh = false;
+        let (mut fresh, mut next_check) = (false, Instant::now());
         loop {
             let apart = self.names.values().any(|known| known.apart.is_some());
             let limit = if fresh {
@@ -197,7 +202,12 @@ impl DrbdWatcher {
                 PAUSES.longest
             };
             match events.read(limit) {
-                Some(true) => fresh = true,
+                Some(true) => {
+                    // A promise must be withdrawn without delay when the peer's disk fails.
+                    if !std::mem::replace(&mut fresh, true) {
+                        self.board.wake.set();
+                    }
+                }
                 Some(false) => {
                     events.child.kill(Duration::ZERO);
                     let told = events.picture.is_complete();
@@ -212,7 +222,20 @@ impl DrbdWatcher {
             if apart && !fresh {
                 self.outdate(&events.picture);
             }
+            if !fresh && self.rule != Rule::AssumeDead && Instant::now() >= next_check {
+                next_check = Instant::now() + PAUSES.longest;
+                self.check_settings();
+            }
         }
+    }
+
+    /// Reports settings with which a takeover can lose writes. DRBD has no event for their change.
+    fn check_settings(&self) {
+        let flaw = |name: &String| {
+            let why = DrbdSettings::read(name).filter(|it| !it.has_quorum())?.flaw(self.rule)?;
+            Some(msg!(drbd_unsafe, name, why))
+        };
+        set_problems(&self.defects, "drbd-settings", self.names.keys().filter_map(flaw).collect());
     }
 
     /// Reports each resource whose state has changed.
@@ -245,10 +268,7 @@ impl DrbdWatcher {
             }
             known.flaw = Some(flaw);
         }
-        match split.is_empty() {
-            true => self.defects.remove("drbd"),
-            false => _ = self.defects.add("drbd", Message::join(split, ". ")),
-        }
+        set_problems(&self.defects, "drbd", split);
         let _ = self.told.try_send(());
         self.board.wake.set();
     }
@@ -260,8 +280,8 @@ impl DrbdWatcher {
                 continue;
             };
             let Some(data) = picture.of(name).filter(is_cut_off) else { continue };
-            let report = Client::connect(&self.runtime).and_then(|mut client| client.status());
-            let Some(owner) = report.ok().and_then(|report| writer(&report, name, since)) else {
+            let Some(owner) = status(&self.runtime).and_then(|report| writer(&report, name, since))
+            else {
                 continue;
             };
             // `drbdadm outdate` fails with DRBD 9: it passes a name where a number is expected.
@@ -280,6 +300,17 @@ impl DrbdWatcher {
             self.teller.say(Level::Warning, text);
             known.apart = None;
         }
+    }
+}
+
+fn status(runtime: &Path) -> Option<Report> {
+    Client::connect(runtime).and_then(|mut client| client.status()).ok()
+}
+
+fn set_problems(defects: &Defects, key: &'static str, problems: Vec<Message>) {
+    match problems.is_empty() {
+        true => defects.remove(key),
+        false => _ = defects.add(key, Message::join(problems, ". ")),
     }
 }
 

@@ -1,8 +1,13 @@
 //! DRBD resources (8.4 and 9): writable where their group runs, and only on data that is known to
 //! be the newest.
+mod release;
+mod settings;
 mod state;
 
+use latido_config::Rule;
 use latido_messages::{Message, msg};
+pub use release::{rejoin, release};
+pub use settings::DrbdSettings;
 use state::Ready;
 pub use state::{DrbdPeer, DrbdResource, DrbdState};
 
@@ -17,6 +22,9 @@ use std::time::{Duration, Instant};
 pub const HANDLER_SOCKET: &str = "drbd.sock";
 /// The handler's exit code after which DRBD changes nothing: the peer is not fenced.
 pub const UNFENCED: u8 = 1;
+/// The handler's exit code for an outdated peer. Only with it does DRBD promote a disk that has not
+/// been connected since it came up.
+pub const OUTDATED: u8 = 4;
 /// There while the kernel has DRBD.
 const MODULE: &str = "/sys/module/drbd";
 /// The devices' major number.
@@ -39,7 +47,10 @@ pub(super) fn start(name: &str, limit: ActionDeadline) -> NativeResult {
         // Somebody else may have been quicker.
         look(name)?.ok_or_else(|| msg!(drbd_not_up, name, why))?;
     }
-    let young = was_down || clock::now().micros() < YOUNG;
+    let settings = std::cell::LazyCell::new(|| DrbdSettings::read(name));
+    let young = (was_down || clock::now().micros() < YOUNG)
+        && !settings.as_ref().is_some_and(DrbdSettings::has_policy);
+    let asks_voters = || settings.as_ref().is_some_and(|it| it.flaw(Rule::Majority).is_none());
     let begun = Instant::now();
     loop {
         let data = look(name)?.ok_or_else(|| msg!(drbd_taken_down, name))?;
@@ -55,6 +66,9 @@ pub(super) fn start(name: &str, limit: ActionDeadline) -> NativeResult {
             }
             Ready::Yes => match run("drbdadm", &["primary", name]) {
                 Ok(_) => return Ok(()),
+                Err(_) if !data.is_connected() && asks_voters() => {
+                    (refusal(name, &msg!(drbd_flaw_alone)), waited)
+                }
                 Err(why) => (msg!(drbd_not_promoted, name, why), false),
             },
             Ready::Taken(peer) => {
@@ -67,6 +81,15 @@ pub(super) fn start(name: &str, limit: ActionDeadline) -> NativeResult {
                 } else {
                     (why, false)
                 }
+            }
+            // After a blackout, the handler agrees if this copy is known to be current.
+            Ready::Soon(_)
+                if waited
+                    && data.is_consistent()
+                    && asks_voters()
+                    && run("drbdadm", &["primary", name]).is_ok() =>
+            {
+                return Ok(());
             }
             Ready::Soon(why) => (refusal(name, &why), waited),
             Ready::No(why) => (refusal(name, &why), true),

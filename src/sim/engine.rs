@@ -156,6 +156,7 @@ impl World {
             PendingInput::Replica { group, replica } => {
                 self.give(node, now, Input::Replica { group, replica })
             }
+            PendingInput::Disk(step) => self.give(node, now, Input::Disk { step }),
             PendingInput::Copied { job, all } => {
                 self.give(node, now, Input::Copied { group: Setup::group(0), job, all })
             }

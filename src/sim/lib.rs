@@ -9,6 +9,7 @@
 //! * [`swarm`]: each seed draws its own settings and its own mix of faults;
 //! * [`data_swarm`]: the same for a group with files;
 //! * [`cut_swarm`]: a standby that follows an application's files;
+//! * [`disk_swarm`]: a group on a replicated disk;
 //! * [`order_swarm`]: the same for orders and failing services;
 //! * [`seats`]: candidates for a witness's seat, and their etcd.
 
@@ -19,6 +20,7 @@ pub mod cut_swarm;
 mod data;
 mod data_checker;
 pub mod data_swarm;
+pub mod disk_swarm;
 mod engine;
 pub mod fault;
 mod files;

@@ -41,6 +41,7 @@ pub(super) enum PendingInput {
     Beat { node: NodeId },
     Contested { group: GroupId },
     Replica { group: GroupId, replica: Replica },
+    Disk(latido_core::outdating::Step),
     Copied { job: JobId, all: bool },
 }
 

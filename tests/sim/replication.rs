@@ -1,7 +1,7 @@
-//! Tests of the order in which a standby gets files, and of which side of a divergence wins.
+//! Tests of replicated files and disks: their order, and which copy is served.
 use crate::scene::SECOND;
 use latido_sim::swarm::Summary;
-use latido_sim::{DataFault, Fault, Setup, Violation, World, cut_swarm};
+use latido_sim::{DataFault, Fault, Setup, Violation, World, cut_swarm, disk_swarm};
 
 #[test]
 fn a_standby_only_has_states_that_the_owner_had() {
@@ -62,4 +62,13 @@ fn a_restored_backup_is_replicated_and_an_empty_directory_is_not() {
 #[test]
 fn the_side_with_less_to_lose_gives_way() {
     (0..8).for_each(|seed| _ = diverge(seed).unwrap_or_else(|why| panic!("seed {seed}: {why}")));
+}
+
+#[test]
+fn a_stale_copy_of_a_disk_is_never_served() {
+    let seeds =
+        std::env::var("LATIDO_SIM_SEEDS").map_or(30, |text| text.parse().expect("a number"));
+    for seed in 0..seeds {
+        disk_swarm::run(seed).unwrap_or_else(|why| panic!("seed {seed}: {why}"));
+    }
 }

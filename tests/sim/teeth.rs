@@ -6,7 +6,9 @@
 //! `LATIDO_SIM_SEED=…` begins elsewhere, to see how much was luck; `LATIDO_SIM_SEEDS=…` plays so
 //! many seeds for each mistake without stopping, and counts; `LATIDO_SIM_MUTATION=…` plays one.
 use latido_core::Rule;
-use latido_core::mutation::{AnyMutation, FileMutation, Mutation, PlacementMutation, choose};
+use latido_core::mutation::{
+    AnyMutation, DiskMutation, FileMutation, Mutation, PlacementMutation, choose,
+};
 use latido_sim::machine::ScriptBehaviour;
 use latido_sim::{Fault, Setup, Violation, World, data_swarm, harsh, order_swarm, swarm};
 use std::process::Command;
@@ -29,12 +31,14 @@ fn all() -> impl Iterator<Item = AnyMutation> {
         .chain(Mutation::OF_SEATS)
         .map(AnyMutation::from)
         .chain(FileMutation::ALL.map(AnyMutation::from))
+        .chain(DiskMutation::ALL.map(AnyMutation::from))
         .chain(PlacementMutation::ALL.map(AnyMutation::from))
 }
 
 fn name(mutation: AnyMutation) -> String {
     match mutation {
         AnyMutation::Safety(mutation) => format!("{mutation:?}"),
+        AnyMutation::Disk(mutation) => format!("{mutation:?}"),
         AnyMutation::File(mutation) => format!("{mutation:?}"),
         AnyMutation::Placement(mutation) => format!("{mutation:?}"),
     }
@@ -44,6 +48,7 @@ fn name(mutation: AnyMutation) -> String {
 fn play(mutation: AnyMutation) -> Play {
     let mutation = match mutation {
         AnyMutation::Safety(mutation) => mutation,
+        AnyMutation::Disk(_) => return latido_sim::disk_swarm::run,
         AnyMutation::Placement(_) => return order_swarm::run,
         AnyMutation::File(FileMutation::DeletesUnsaved | FileMutation::ReceivesUnderService) => {
             return data_swarm::run;

@@ -1,7 +1,7 @@
 //! `latido drbd fence-peer`: DRBD's handler. It forwards DRBD's request to the daemon, and exits
 //! with the code that the daemon returns.
 use crate::cli::durations;
-use latido_resource::drbd::{HANDLER_SOCKET, UNFENCED};
+use latido_resource::drbd::{HANDLER_SOCKET, OUTDATED, UNFENCED};
 use std::io::{self, BufRead, BufReader, Read, Write};
 use std::os::unix::net::UnixStream;
 use std::path::Path;
@@ -38,6 +38,9 @@ pub(in crate::cli) fn run(args: &FencePeerArgs, runtime: &Path) -> (u8, String) 
                    Add it to the resource's `handlers`, or pass --resource NAME";
         return (UNFENCED, why.to_owned());
     };
+    if super::serve::is_running(runtime, &resource) {
+        return (OUTDATED, format!("an administrator has chosen the local copy of {resource}"));
+    }
     // DRBD 9 identifies its peer by node ID.
     let numbered = || variable(&format!("DRBD_NODE_ID_{}", variable("DRBD_PEER_NODE_ID")?));
     let peer = args.peer.clone().or_else(numbered).or_else(|| variable("DRBD_PEER"));

@@ -2,7 +2,8 @@
 //! input.
 use crate::cluster::Cluster;
 use crate::context::base_context;
-use crate::disks::Disks;
+use crate::disks::{Disk, Disks};
+use crate::disks::promises::CopyVotes;
 use crate::groups::Group;
 use crate::groups::context::group_context;
 use crate::id::{GroupId, GroupSet, Incarnation, LinkId, NodeId, Term};
@@ -122,6 +123,11 @@ impl Cluster {
     /// This node's role for a group; `None` while that is changing or not yet known.
     pub fn role(&self, id: GroupId) -> Option<GroupRole> {
         self.placement.role(&self.cx(), id)
+    }
+
+    /// What the voters know of this node's copy of a disk, compared with that of `peer`.
+    pub fn copy_votes(&self, disk: &Disk, peer: NodeId) -> CopyVotes {
+        self.disks.copy_votes(&self.config, disk, peer)
     }
 
     /// The replicated disks, with the requests and answers that are under way.

@@ -178,7 +178,7 @@ impl Cluster {
             Input::Answered { group } => self.guard.note_answer(group, self.now),
             Input::Disk { step } => {
                 needs_turn =
-                    self.disks.apply_step(step, self.schedule.last_sequence(), &mut self.fx)
+                    self.disks.apply_step(self.config.me, step, self.schedule.last_sequence(), &mut self.fx)
             }
             Input::NotRemembered => self.fx.fail_save(self.now + self.config.interval),
             Input::Noted { number } => self.quorum.record_written(number, &mut self.fx),

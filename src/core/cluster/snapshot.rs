@@ -58,10 +58,9 @@ impl Cluster {
     /// Writes the state into `out`. Returns the length, or `None` if it does not fit.
     pub fn save(&self, out: &mut [u8]) -> Option<usize> {
         let mut len = postcard::to_slice(self, out).ok()?.len();
-        let has_disks = !self.disks.list().is_empty();
         let has_notes = NodeId::all().any(|node| self.balance.note_of(node).is_some());
         let has_files = !self.replicas.replicated().is_empty();
-        len += save_section(Mark::Disks, has_disks, &self.disks, out.get_mut(len..)?)?;
+        len += self.disks.save(out.get_mut(len..)?)?;
         len += self.health.save(Mark::Health, out.get_mut(len..)?)?;
         len += save_section(Mark::Balance, has_notes, &self.balance, out.get_mut(len..)?)?;
         len += self.health.save(Mark::Tracking, out.get_mut(len..)?)?;
@@ -79,7 +78,7 @@ impl Cluster {
         outline.text = text;
         cluster.config = Config::new((*cluster.config).clone()).ok()?.with_outline(outline);
         load_section(Mark::Replicas, rest, &mut cluster.replicas)?;
-        load_section(Mark::Disks, rest, &mut cluster.disks)?;
+        cluster.disks.load(rest)?;
         load_section(Mark::Balance, rest, &mut cluster.balance)?;
         cluster.health.load(rest)?;
         appendix::is_sections(rest).then_some(cluster)

@@ -1,10 +1,16 @@
 //! Requests to mark a replicated disk as outdated: DRBD's `fence-peer` over the heartbeat links.
-//! This part decides whether a disk misses writes, which forbids a claim of its groups.
+//! This part decides whether a disk misses writes, which forbids a claim of its groups, and
+//! whether it may be written alone.
 //!
 //! A node that writes without its peer, or is about to, repeats the request in every frame. So none
 //! is lost, and an unreachable peer gets it with its first frame. The caller reads the requests
 //! from [`Cluster::disks`](crate::Cluster::disks), marks the disk, and reports with
 //! [`Step::Answer`].
+pub(crate) mod promises;
+
+use crate::config::Config;
+use crate::wire::promises::PromiseSection;
+use promises::{CopyVotes, PromiseFrame, Promises};
 use crate::effects::Effects;
 use crate::groups::context::GroupContext;
 use crate::id::{GroupId, GroupSet, NodeId};
@@ -107,9 +113,9 @@ impl Exchange {
 
 /// The requests and answers of all disks.
 #[derive(Clone, Default)]
-#[cfg_attr(feature = "_record", derive(serde::Serialize, serde::Deserialize))]
 pub(crate) struct DiskTable {
     disks: Disks,
+promises: Promises,
 }
 
 impl DiskTable {
@@ -124,7 +130,7 @@ impl DiskTable {
 
     /// Takes an input, and returns whether its disk is known. `sent` is the sequence number of our
     /// last frame.
-    pub(crate) fn apply_step(&mut self, step: Step, sent: u64, fx: &mut Effects) -> bool {
+    pub(crate) fn apply_step(&mut self, me: NodeId, step: Step, sent: u64, fx: &mut Effects) -> bool {
         let (Step::Disk(name, _) | Step::Ask(name, ..) | Step::Answer(name, ..)) = step;
         let disk = self.disks.iter_mut().find(|disk| disk.name == name);
         match (step, disk) {
@@ -139,6 +145,10 @@ impl DiskTable {
                     (exchange.reply, exchange.before) = (DiskReply::None, sent);
                 }
                 fx.send_if(core::mem::replace(&mut exchange.ours, request) != request);
+            }
+            (Step::Answer(_, node, _, in_sync), Some(disk)) if node == me => {
+                self.promises.enable(sent);
+                fx.send_if(core::mem::replace(&mut disk.peers[me.index()].answer, in_sync) != in_sync);
             }
             (Step::Answer(_, node, number, answer), Some(disk)) => {
                 let exchange = &mut disk.peers[node.index()];
@@ -191,6 +201,53 @@ impl DiskTable {
             }
             len
         })
+    }
+
+    /// A peer uses promises, so every frame after number `sent` must repeat them.
+    pub(crate) fn enable_promises(&mut self, sent: u64) {
+        self.promises.enable(sent);
+    }
+
+    /// Takes the promises in a voter's newest frame.
+    pub(crate) fn read_promises(&mut self, cx: &GroupContext<'_>, sender: NodeId, section: Option<PromiseSection<'_>>, has_restarted: bool) {
+        let peer = cx.peers.get(sender);
+        let (echoed, has_same_voters) = (peer.echoed, peer.body.voters == cx.config.voters_digest);
+        self.promises.receive(cx.config, PromiseFrame { sender, section, echoed, has_restarted, has_same_voters });
+    }
+
+    /// Writes the section with the promises, and returns its length. This node promises for each
+    /// group whose disks are all in sync, unless it has asked to write one of them alone.
+    pub(crate) fn write_promises(&self, config: &Config, out: &mut [u8]) -> usize {
+        let (mut all, mut withdrawn) = (0, 0);
+        for disk in &self.disks {
+            let in_sync = disk.peers[config.me.index()].answer == Answer::Connected;
+            all |= disk.groups.0;
+            if !in_sync || disk.peers.iter().any(|exchange| exchange.ours.is_some()) {
+                withdrawn |= disk.groups.0;
+            }
+        }
+        self.promises.write(config, GroupSet(all & !withdrawn), out)
+    }
+
+    pub(crate) fn copy_votes(&self, config: &Config, disk: &Disk, peer: NodeId) -> CopyVotes {
+        let Some(group) = disk.groups.iter().next() else { return CopyVotes::default() };
+        let exchange = &disk.peers[peer.index()];
+        self.promises.votes(config, group, peer, exchange.ours.map(|_| exchange.before))
+    }
+
+    /// Writes this part's sections of a snapshot, and returns their length.
+    #[cfg(feature = "_record")]
+    pub(crate) fn save(&self, out: &mut [u8]) -> Option<usize> {
+        use crate::snapshot::save_section;
+        let len = save_section(Mark::Disks, !self.disks.is_empty(), &self.disks, out)?;
+        let is_used = self.promises != Promises::default();
+        Some(len + save_section(Mark::Promises, is_used, &self.promises, out.get_mut(len..)?)?)
+    }
+
+    #[cfg(feature = "_record")]
+    pub(crate) fn load(&mut self, sections: &[u8]) -> Option<()> {
+        crate::snapshot::load_section(Mark::Disks, sections, &mut self.disks)?;
+        crate::snapshot::load_section(Mark::Promises, sections, &mut self.promises)
     }
 
     /// Whether this node must not claim `group`, because a disk of it misses a peer's writes.

@@ -50,3 +50,10 @@ pub enum Step {
     /// The result of the node's request with this number.
     Answer(NameHash, NodeId, u32, Answer),
 }
+
+impl Step {
+    /// The step by which this node, `me`, states whether its peer has all its writes (rule 19).
+    pub const fn in_sync(disk: NameHash, me: NodeId, in_sync: bool) -> Step {
+        Step::Answer(disk, me, 0, if in_sync { Answer::Connected } else { Answer::Ahead })
+    }
+}

@@ -27,6 +27,8 @@ pub(crate) enum Mark {
     Observations = 0xdc,
     /// Handicaps, orders and wishes.
     Placement = 0xdd,
+    /// Which copies of replicated disks have no writes of their own.
+    Promises = 0xde,
 }
 
 impl Mark {

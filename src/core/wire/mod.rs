@@ -16,6 +16,7 @@ pub mod framing;
 pub(crate) mod freshness;
 pub mod outline;
 pub(crate) mod places;
+pub(crate) mod promises;
 pub mod seal;
 pub(crate) mod vote_key;
 

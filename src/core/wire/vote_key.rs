@@ -13,6 +13,7 @@ use crate::limits::FRAME_MAX;
 use crate::wire::{
     Body, FrameBuf, GrantPart, GroupFlags, GroupPart, HEADER_LEN, Header, Heard, NodeFlags, seal,
 };
+use crate::wire::promises::PromiseSection;
 use chacha20poly1305::XChaCha20Poly1305;
 
 /// Higher terms from a witness are ignored, so that it cannot exhaust them (rule 12).
@@ -27,7 +28,7 @@ pub(crate) struct VoteKeyFilter<'a> {
 }
 
 impl VoteKeyFilter<'_> {
-    /// Re-encrypts an outgoing frame's body with the vote key.
+    /// Re-encrypts an outgoing frame's body and promises with the vote key.
     pub(crate) fn seal_for_witness<'a>(
         &self,
         witness: NodeId,
@@ -35,8 +36,13 @@ impl VoteKeyFilter<'_> {
         out: &'a mut FrameBuf,
     ) -> Option<&'a [u8]> {
         let header = Header::decode(frame).ok()?;
-        let text = self.config.keys.open(&header, frame, out).ok()?;
-        let len = text.len() - Body::default().read(text).ok()?.len();
+        let mut clear = [0; FRAME_MAX];
+        let text = self.config.keys.open(&header, frame, &mut clear).ok()?;
+        let rest = Body::default().read(text).ok()?;
+        let (body, after) =
+            out.get_mut(HEADER_LEN..)?.split_at_mut_checked(text.len() - rest.len())?;
+        body.copy_from_slice(text.get(..body.len())?);
+        let len = body.len() + copy_promises(PromiseSection::of_node(rest), after);
         let len = seal::close(&self.vote_cipher(witness, header.key)?, &header, len, out)?;
         out.get(..len)
     }
@@ -54,13 +60,14 @@ impl VoteKeyFilter<'_> {
         let text = cipher.and_then(|cipher| seal::open(&cipher, &header, bytes, &mut clear).ok());
         let Some(text) = text else { return Some(len) };
         let mut body = Body::default();
-        body.read(text).ok()?;
+        let promises = PromiseSection::of_witness(body.read(text).ok()?);
         let expected = (witness, self.config.tag, self.config.voters_digest);
         if (header.node, header.tag, body.voters) != expected {
             return None;
         }
         body.align(self.config.names());
         let len = self.votes_of(&body)?.encode(frame.get_mut(HEADER_LEN..)?)?;
+        let len = len + copy_promises(promises, frame.get_mut(HEADER_LEN + len..)?);
         seal::close(self.config.keys.cipher(header.key)?, &header, len, frame)
     }
 
@@ -104,4 +111,8 @@ impl VoteKeyFilter<'_> {
         }
         Some(votes)
     }
+}
+
+fn copy_promises(section: Option<PromiseSection<'_>>, out: &mut [u8]) -> usize {
+    section.map_or(0, |section| PromiseSection::write(section.entries(), out))
 }

@@ -141,7 +141,8 @@ impl Table {
                 .put(health)
                 .and_then(|()| self.write_switch_answers(to, relays, &mut writer));
         }
-        Some(writer.len())
+        let len = writer.len();
+        Some(len + self.write_promises(to.voters, out.get_mut(len..)?))
     }
 
     /// Writes the outcomes of the relay requests from the nodes at `to`.

@@ -41,8 +41,9 @@ impl Table {
             unproven_answered_at,
             sent: _,
             has_inherited,
+            uses_promises,
         } = self;
-        (tag, longest, unproven_answered_at, has_inherited).hash(hasher);
+        (tag, longest, unproven_answered_at, has_inherited, uses_promises).hash(hasher);
         (voters.len(), candidates.len(), groups.len()).hash(hasher);
         for voter in voters {
             let Voter {
@@ -56,7 +57,9 @@ impl Table {
                 reported_alive,
                 due,
                 replaced,
+                promises,
             } = voter;
+            promises.hash(hasher);
             (node, address, incarnation, sequence, heard_at, echoed).hash(hasher);
             (left, reported_alive, due, replaced).hash(hasher);
         }

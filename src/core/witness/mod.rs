@@ -44,6 +44,7 @@ mod hand_over;
 pub mod health;
 mod identity;
 pub mod power;
+mod promises;
 pub mod seat;
 mod table;
 mod view;
@@ -56,6 +57,7 @@ use crate::limits::FRAME_MAX;
 use crate::seal;
 use crate::time::Instant;
 use crate::wire::{FrameBuf, Header, NameHash};
+use crate::wire::promises::PromiseSection;
 use body::Reader;
 use chacha20poly1305::XChaCha20Poly1305;
 use health::Health;
@@ -476,6 +478,11 @@ impl<const CLUSTERS: usize> Witness<CLUSTERS> {
         };
         let held = table.is_bound_to(self.now, &header);
         let verdict = table.receive(&context, &header, &body, me, &mut self.events);
+        let promises = PromiseSection::of_node(body.trailer);
+        table.uses_promises |= promises.is_some();
+        if verdict == FrameVerdict::Fresh && table.uses_promises {
+            table.record_promises(header.node, body.voters, promises);
+        }
         // With several clusters, one could cut the power of another's nodes.
         if verdict == FrameVerdict::Fresh && CLUSTERS == 1 {
             // The sender must already have held the vote, so a delayed frame cannot cut power.

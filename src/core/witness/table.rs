@@ -2,7 +2,7 @@
 use super::body::Reader;
 use super::{Ciphers, Note, WitnessEvent, WitnessEvents};
 use crate::config::Config;
-use crate::id::{Incarnation, NodeId, Term};
+use crate::id::{GroupSet, Incarnation, NodeId, Term};
 use crate::io::Phase;
 use crate::limits::{GROUPS_MAX, VOTERS_MAX};
 use crate::mutation::{Mutation, on};
@@ -35,6 +35,8 @@ pub(super) struct Table {
     pub(super) sent: u16,
     /// Whether the predecessor handed over its votes.
     pub(super) has_inherited: bool,
+    /// A node has sent the section with promises, so the answers have it too.
+    pub(super) uses_promises: bool,
 }
 
 /// The parameters that the recipients of one answer must share. Voter numbers depend on the voter
@@ -73,6 +75,8 @@ pub(super) struct Voter {
     pub(super) left: bool,
     pub(super) reported_alive: bool,
     pub(super) due: Due,
+    /// The groups for which its last frame had a promise, by their place in the table.
+    pub(super) promises: GroupSet,
     pub(super) replaced: [Option<Incarnation>; REPLACED_MAX],
 }
 
@@ -182,6 +186,7 @@ impl Table {
         unproven_answered_at: None,
         sent: 0,
         has_inherited: false,
+        uses_promises: false,
     };
 
     /// Classifies an authentic frame, and applies it if it is fresh.
@@ -281,6 +286,7 @@ impl Table {
             left: false,
             reported_alive: false,
             due: Due::Now,
+            promises: GroupSet::EMPTY,
             replaced: [None; REPLACED_MAX],
         };
         voter.accept(context, header, body, address, echo.sequence);
@@ -453,6 +459,7 @@ impl Table {
         };
         let index = self.groups.iter().position(unused)?;
         *self.groups.get_mut(index)? = new;
+self.forget_promises(index);
         Some(index)
     }
 

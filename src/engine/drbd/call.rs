@@ -3,22 +3,24 @@
 //! DRBD 8.4 and 9 read the codes alike (`conn_try_outdate_peer` in drbd_nl.c). After 3, 4, 5 and 7
 //! DRBD records that the peer's data is old, promotes this node and resumes frozen I/O. After 6 it
 //! marks its own disk as outdated. After any other code it changes nothing.
+use super::staleness::solo_write;
 use latido_api::groups_with;
 use latido_api::report::Report;
 use latido_config::Rule;
 use latido_core::io::{NodeState, Phase, Proof};
-use latido_core::outdating::{Answer, DiskReply};
-use latido_resource::drbd::{DrbdResource, UNFENCED};
+use latido_core::outdating::{Answer, DiskReply, Assurance, CopyVotes};
+use latido_resource::drbd::{DrbdResource, OUTDATED, UNFENCED};
 use std::time::{Duration, Instant};
 
 const INCONSISTENT: u8 = 3;
-const OUTDATED: u8 = 4;
 pub(super) const UNREACHABLE: u8 = 5;
 const PRIMARY: u8 = 6;
 const FENCED: u8 = 7;
 
 /// A peer that has just started echoes our frames shortly before it acts on them.
 const IGNORED: Duration = Duration::from_secs(3);
+/// The voters get this long to agree before a call is refused.
+const VOTING: Duration = Duration::from_secs(1);
 
 /// The result of a call.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -49,27 +51,46 @@ pub(super) struct HandlerCall {
     end: Instant,
     /// When the peer began ignoring the request.
     ignored: Option<Instant>,
-    /// The group's remaining lease at the last poll, while the peer was dead.
-    lease: Option<u64>,
+    begun: Instant,
 }
 
 impl HandlerCall {
-    pub(super) fn new(node: &str, rule: Rule, end: Instant) -> HandlerCall {
-        HandlerCall { node: node.to_owned(), rule, end, ignored: None, lease: None }
+    pub(super) fn new(node: &str, rule: Rule, begun: Instant, limit: Duration) -> HandlerCall {
+        HandlerCall { node: node.to_owned(), rule, end: begun + limit, ignored: None, begun }
     }
 
     /// `None`: it has to wait.
     pub(super) fn judge(
         &mut self,
         data: &DrbdResource,
-        reply: DiskReply,
+        (reply, votes): (DiskReply, CopyVotes),
         report: Option<&Report>,
         now: Instant,
     ) -> Option<HandlerResult> {
         if reply != DiskReply::Ignored {
             self.ignored = None;
         }
-        let verdict = self.answered(reply, now).or_else(|| self.silent(data, report?));
+        // The peer's disk may have failed after it was written alone.
+        let is_known =
+            self.rule == Rule::AssumeDead || votes.direct.permits(solo_write(data, true));
+        if reply == DiskReply::Given(Answer::Inconsistent) && !is_known {
+            return Some(self.maybe_stale());
+        }
+        // A standby that cannot mark its data must not stop the owner.
+        let is_recorded = self.rule == Rule::Majority
+            && now >= self.begun + IGNORED
+            && matches!(
+                reply,
+                DiskReply::Ignored | DiskReply::Given(Answer::Pending | Answer::Failed)
+            )
+            && data.primary
+            && report.is_some_and(|it| votes.granted.permits(solo_write(data, owns(it, data))));
+        if is_recorded {
+            let why =
+                format!("the voters have recorded that the data of {} is outdated", self.node);
+            return Some(HandlerResult::new(UNREACHABLE, why));
+        }
+        let verdict = self.answered(reply, now).or_else(|| self.silent(data, votes, report?, now));
         verdict.or_else(|| {
             let node = &self.node;
             let why = match reply {
@@ -114,44 +135,50 @@ impl HandlerCall {
     }
 
     /// The result for an unreachable peer, once the quorum rule lets this node continue without it.
-    fn silent(&mut self, data: &DrbdResource, report: &Report) -> Option<HandlerResult> {
+    fn silent(
+        &self,
+        data: &DrbdResource,
+        votes: CopyVotes,
+        report: &Report,
+        now: Instant,
+    ) -> Option<HandlerResult> {
         let node = &self.node;
         let peer = report.nodes.iter().find(|peer| peer.name == *node)?;
-        let gone = match peer.state.known()? {
-            NodeState::Left => return Some(self.unreachable()),
-            NodeState::Dead => true,
-            NodeState::Unknown => report.ready,
+        let is_proven = self.rule != Rule::Fencing || peer.fence.proof.is_some();
+        let is_gone = match peer.state.known()? {
+            NodeState::Left => true,
+            NodeState::Dead => is_proven,
+            NodeState::Unknown => report.ready && is_proven,
             NodeState::Seen | NodeState::Alive | NodeState::Late => false,
         };
-        let before = self.lease.take();
-        if !gone {
-            return None;
+        if !is_gone || self.rule == Rule::AssumeDead {
+            return is_gone.then(|| self.unreachable());
         }
-        match self.rule {
-            Rule::AssumeDead => Some(self.unreachable()),
-            Rule::Fencing => match peer.fence.proof.as_ref()?.known() {
+        let owns = owns(report, data);
+        let may_ask = owns || data.primary || self.rule == Rule::Fencing;
+        if may_ask && votes.granted.permits(solo_write(data, owns)) {
+            let is_fenced = peer.fence.proof.as_ref().is_some_and(|proof| *proof == Proof::Fence);
+            return Some(if !data.is_up_to_date() {
+                HandlerResult::new(OUTDATED, format!("{node} is known to have no newer data"))
+            } else if self.rule == Rule::Fencing && is_fenced && data.suspended.is_some() {
                 // DRBD logs an error for 7 unless it is waiting for fencing.
-                Some(Proof::Fence) if data.suspended.is_some() => {
-                    Some(HandlerResult::new(FENCED, format!("{node} was fenced")))
-                }
-                _ => Some(self.unreachable()),
-            },
-            Rule::Majority => {
-                let group = groups_with(report, &data.name).next()?;
-                if group.local != Phase::Starting && group.local != Phase::Running {
-                    let why =
-                        format!("{node} is unreachable, and this node does not own the group");
-                    return Some(HandlerResult {
-                        yields: true,
-                        ..HandlerResult::new(UNFENCED, why)
-                    });
-                }
-                // An isolated owner also has a lease, but cannot renew it.
-                self.lease = group.lease_left_ms;
-                let renewed = before.is_some() && self.lease > before;
-                (renewed || !data.primary).then(|| self.unreachable())
-            }
+                HandlerResult::new(FENCED, format!("{node} was fenced"))
+            } else {
+                self.unreachable()
+            });
         }
+        if now < self.begun + VOTING {
+            None
+        } else if owns {
+            (votes.granted != Assurance::Unanswered).then(|| self.maybe_stale())
+        } else {
+            let why = format!("{node} is unreachable, and this node does not own the group");
+            Some(HandlerResult { yields: true, ..HandlerResult::new(UNFENCED, why) })
+        }
+    }
+
+    fn maybe_stale(&self) -> HandlerResult {
+        HandlerResult::new(UNFENCED, format!("{} may have written without this node", self.node))
     }
 
     fn unreachable(&self) -> HandlerResult {
@@ -163,18 +190,24 @@ impl HandlerCall {
     }
 }
 
+fn owns(report: &Report, data: &DrbdResource) -> bool {
+    groups_with(report, &data.name)
+        .any(|it| it.local == Phase::Starting || it.local == Phase::Running)
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
+    use latido_resource::drbd::DrbdState;
     use serde_json::json;
 
-    /// The code after one more poll of a peer in this state, while the group is `local` here.
+    /// The code after two seconds with a peer in this state, while the group is `local` here.
     fn code(
-        call: &mut HandlerCall,
+        rule: Rule,
         data: &DrbdResource,
         peer: &str,
         local: &str,
-        lease: u64,
+        granted: Assurance,
     ) -> Option<u8> {
         use latido_api::report::{GroupReport, NodeReport};
         let (state, proof) = peer.split_once(' ').map_or((peer, None), |(is, by)| (is, Some(by)));
@@ -183,27 +216,30 @@ mod tests {
         node.fence.proof = serde_json::from_value(json!(proof)).expect("a proof");
         let mut group = GroupReport { name: "web".into(), ..GroupReport::default() };
         group.local = serde_json::from_value(json!(local)).expect("a phase");
-        group.lease_left_ms = Some(lease);
         let needs = json!({"conditions": [{"name": "drbd:r0", "needed_by": ["web"]}]});
         let report: Report = serde_json::from_value(needs).expect("a report");
         let report = Report { nodes: vec![node], groups: vec![group], ..report };
-        call.judge(data, DiskReply::None, Some(&report), Instant::now()).map(|verdict| verdict.code)
+        let (now, votes) = (Instant::now(), CopyVotes { granted, ..CopyVotes::default() });
+        let mut call = HandlerCall::new("pi", rule, now, Duration::from_secs(30));
+        call.judge(data, (DiskReply::None, votes), Some(&report), now + 2 * VOTING)
+            .map(|verdict| verdict.code)
     }
 
-    fn call(rule: Rule) -> HandlerCall {
-        HandlerCall::new("pi", rule, Instant::now() + Duration::from_secs(3600))
+    fn resource(role: &str, disk: &str) -> DrbdResource {
+        let mut state = DrbdState::default();
+        state.read(&format!("exists resource name:r0 role:{role}"));
+        state.read(&format!("exists device name:r0 volume:0 minor:0 disk:{disk}"));
+        state.of("r0").expect("it is up")
     }
 
     fn primary() -> DrbdResource {
-        let mut data = DrbdResource::default();
-        (data.name, data.primary) = ("r0".into(), true);
-        data
+        resource("Primary", "UpToDate")
     }
 
     #[test]
     fn a_silent_peer_counts_as_gone_by_the_rule_of_the_cluster() {
         let mut data = primary();
-        let once = |rule, peer| code(&mut call(rule), &data, peer, "running", 0);
+        let once = |rule, peer| code(rule, &data, peer, "running", Assurance::Current);
         assert_eq!(once(Rule::AssumeDead, "late"), None);
         assert_eq!(once(Rule::AssumeDead, "seen"), None);
         assert_eq!(once(Rule::AssumeDead, "dead"), Some(5));
@@ -211,26 +247,36 @@ mod tests {
         assert_eq!(once(Rule::Fencing, "dead"), None);
         assert_eq!(once(Rule::Fencing, "dead fence"), Some(5));
         data.suspended = Some("fencing".into());
-        assert_eq!(code(&mut call(Rule::Fencing), &data, "dead fence", "running", 0), Some(7));
-        assert_eq!(code(&mut call(Rule::Fencing), &data, "dead word", "running", 0), Some(5));
+        let frozen = |peer| code(Rule::Fencing, &data, peer, "running", Assurance::Current);
+        assert_eq!((frozen("dead fence"), frozen("dead word")), (Some(7), Some(5)));
     }
 
     #[test]
-    fn an_owner_without_a_majority_does_not_call_its_peer_outdated() {
-        let (data, mut cut_off, mut backed) =
-            (primary(), call(Rule::Majority), call(Rule::Majority));
-        assert_eq!(code(&mut cut_off, &data, "dead", "running", 900), None);
-        assert_eq!(code(&mut cut_off, &data, "dead", "running", 700), None);
-        assert_eq!(code(&mut cut_off, &data, "dead", "stopping", 500), Some(UNFENCED));
-        assert_eq!(code(&mut backed, &data, "dead", "running", 900), None);
-        assert_eq!(code(&mut backed, &data, "dead", "running", 950), Some(5));
+    fn the_voters_decide_who_writes_without_a_silent_peer() {
+        use Assurance::*;
+        for (role, disk, local, granted, expected) in [
+            ("Primary", "UpToDate", "running", Unanswered, None),
+            ("Primary", "UpToDate", "running", MaybeStale, Some(5)),
+            ("Primary", "UpToDate", "stopping", Unanswered, Some(UNFENCED)),
+            ("Primary", "UpToDate", "stopping", MaybeStale, Some(UNFENCED)),
+            ("Primary", "UpToDate", "stopping", Current, Some(5)),
+            ("Secondary", "UpToDate", "stopped", Current, Some(UNFENCED)),
+            ("Secondary", "UpToDate", "starting", MaybeStale, Some(UNFENCED)),
+            ("Secondary", "UpToDate", "starting", Unchecked, Some(5)),
+            ("Secondary", "Consistent", "starting", Unchecked, Some(UNFENCED)),
+            ("Secondary", "Consistent", "starting", Current, Some(4)),
+        ] {
+            let found = code(Rule::Majority, &resource(role, disk), "dead", local, granted);
+            assert_eq!(found, expected, "{role} {disk} {local} {granted:?}");
+        }
     }
 
     #[test]
     fn only_an_answer_says_what_the_peer_has_done() {
         let (data, now) = (primary(), Instant::now());
         let after = |reply, seconds| {
-            let mut call = HandlerCall::new("pi", Rule::AssumeDead, now + Duration::from_secs(30));
+            let mut call = HandlerCall::new("pi", Rule::AssumeDead, now, Duration::from_secs(30));
+            let reply = (reply, CopyVotes::default());
             let first = call.judge(&data, reply, None, now);
             let later = now + Duration::from_secs(seconds);
             first.or_else(|| call.judge(&data, reply, None, later)).map(|verdict| verdict.code)

@@ -5,24 +5,29 @@
 //! reboot without a state file. The thread also carries out the peers' requests.
 use super::answer::{self, OutdateContext};
 use super::call::{HandlerCall, HandlerResult, UNREACHABLE};
+use super::frozen::FreezeState;
+use super::requests::{DiskRequests, PairState};
 use super::socket::{HandlerConn, HandlerSocket};
+use super::staleness;
+use crate::control::Defects;
 use crate::interfaces::SensorEvent;
-use latido_api::{Client, Level};
+use latido_api::Level;
 use latido_config::{NodeConfig, ResourceSpec, Rule, name_hash};
-use latido_core::Cluster;
+use latido_core::Config;
 use latido_core::id::{GroupId, GroupSet, NodeId};
-use latido_core::outdating::{Answer, DISKS_MAX, Disks, Exchange, Request, Step};
+use latido_core::outdating::{Answer, DISKS_MAX, Request, Step, SoloWrite};
 use latido_core::wire::NameHash;
+use latido_messages::msg;
 use latido_node::logging::Logger;
 use latido_platform::mailbox::Sender;
-use latido_platform::process::{Wake, wait_readable};
-use latido_platform::thread::{self, lock};
+use latido_platform::process::wait_readable;
+use latido_platform::thread;
 use latido_resource::drbd::{self, DrbdPeer, DrbdResource, DrbdState, UNFENCED};
 use rustix::fd::AsFd;
 use std::io;
 use std::path::{Path, PathBuf};
+use std::sync::Arc;
 use std::sync::mpsc::SyncSender;
-use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
 
 /// Polling intervals while a handler waits, and otherwise.
@@ -30,26 +35,6 @@ const SOON: Duration = Duration::from_millis(200);
 const LATER: Duration = Duration::from_secs(5);
 /// DRBD notices a lost connection within `ping-int` and `ping-timeout`: 10.5 s by default.
 const NOTICES: Duration = Duration::from_secs(30);
-
-/// What the engine's loop shares with the thread.
-pub(crate) struct DiskRequests {
-    disks: Mutex<Disks>,
-    /// Set when the requests or DRBD's state have changed.
-    pub(super) wake: Wake,
-}
-
-impl DiskRequests {
-    /// Publishes the core's requests to the thread. Never blocks: the next loop iteration retries.
-    pub(crate) fn show(&self, cluster: &Cluster) {
-        if let Ok(mut shown) = self.disks.try_lock()
-            && *shown != *cluster.disks()
-        {
-            shown.clone_from(cluster.disks());
-            drop(shown);
-            self.wake.set();
-        }
-    }
-}
 
 /// One DRBD resource and one peer that may use it.
 struct DrbdPair {
@@ -60,11 +45,16 @@ struct DrbdPair {
     /// The peer's latest request: its number, when it was first seen, and the answer.
     served: Option<(u32, Instant, Answer)>,
     calls: Vec<(HandlerCall, HandlerConn)>,
+    /// The peer is known to have all of this node's writes.
+    in_sync: bool,
+    freeze: FreezeState,
 }
 
 struct DrbdFencing {
     pairs: Vec<DrbdPair>,
     rule: Rule,
+    me: NodeId,
+    voters: Vec<(NodeId, String)>,
     /// The default timeout of a call.
     patience: Duration,
     /// The number of the last request.
@@ -74,6 +64,7 @@ struct DrbdFencing {
     runtime: PathBuf,
     sender: Sender<SensorEvent>,
     teller: Logger,
+    defects: Defects,
 }
 
 /// Starts the thread; `told` is signalled once the core has the initial requests.
@@ -83,14 +74,20 @@ struct DrbdFencing {
 pub(super) fn start(
     (config, me): (&NodeConfig, usize),
     runtime: &Path,
-    (sender, teller): (&Sender<SensorEvent>, &Logger),
+    (sender, teller, defects): (&Sender<SensorEvent>, &Logger, &Defects),
     told: SyncSender<()>,
 ) -> io::Result<Arc<DiskRequests>> {
-    let (disks, pairs) = disks(config, me, teller);
-    let board = Arc::new(DiskRequests { disks: Mutex::default(), wake: Wake::new()? });
+    let (disks, mut pairs) = disks(config, me, teller);
+    pairs.iter_mut().for_each(|pair| pair.freeze = FreezeState::recall(runtime, &pair.resource));
+    let keys = pairs.iter().map(|pair| (hash(&pair.resource), pair.node.0));
+    let board = Arc::new(DiskRequests::new(keys.collect())?);
+    let witnesses = (0..).map_while(Config::witness).zip(config.witnesses.clone());
     let mut fencing = DrbdFencing {
         pairs,
         rule: config.rule,
+        me: NodeId::new(me).ok_or(io::ErrorKind::InvalidInput)?,
+        voters: NodeId::all().zip(config.nodes.clone()).chain(witnesses).collect(),
+        defects: defects.clone(),
         patience: NOTICES + config.timing.dead,
         // cast: any of its bits
         number: latido_node::run_dir::draw_incarnation()?.0 as u32,
@@ -103,6 +100,7 @@ pub(super) fn start(
     thread::start("drbd-fencing", super::STACK, move || {
         for (name, groups) in disks {
             fencing.tell(Step::Disk(hash(&name), groups));
+            fencing.send_promise(&name);
         }
         fencing.turn(true);
         let _ = told.try_send(());
@@ -142,6 +140,8 @@ fn disks(
                         request: None,
                         served: None,
                         calls: Vec::new(),
+                        in_sync: false,
+                        freeze: FreezeState::Normal,
                     })
                 }));
             }
@@ -161,6 +161,14 @@ fn is_named(host: &str, node: &str) -> bool {
     host.eq_ignore_ascii_case(node) || one_is_short && short(host) == short(node)
 }
 
+/// Whether the handler may ask for this copy to be written alone.
+fn may_ask(data: &DrbdResource, (_, votes): &PairState) -> bool {
+    data.is_up_to_date()
+        || data.is_consistent()
+            && data.peers.len() == 1
+            && votes.expected.permits(SoloWrite::ColdStart)
+}
+
 impl DrbdFencing {
     /// Waits for an event or a timeout. Returns whether DRBD's state must be read in any case.
     fn wait(&self) -> bool {
@@ -175,33 +183,65 @@ impl DrbdFencing {
     fn turn(&mut self, news: bool) {
         // Accept calls first: DRBD changes its state before it calls the handler.
         let visitors = self.door.visitors(&self.teller);
-        let disks = lock(&self.board.disks).clone();
-        let open =
-            |one: &Exchange| one.ours.is_some() || one.theirs.is_some() && !one.answer.is_final();
-        if !news && visitors.is_empty() && !disks.iter().flat_map(|disk| &disk.peers).any(open) {
+        let states = self.board.states();
+        let is_open = |(one, _): &PairState| {
+            one.ours.is_some() || one.theirs.is_some() && !one.answer.is_final()
+        };
+        let is_frozen = self.pairs.iter().any(|pair| pair.freeze != FreezeState::Normal);
+        if !news && !is_frozen && visitors.is_empty() && !states.iter().any(is_open) {
             return;
         }
         let picture = drbd::picture().map_err(String::from);
         for visitor in visitors {
             match picture.as_ref().map(|picture| self.place(&visitor, picture)) {
+                // A request would make the peer mark its own data, which may be newer.
+                Ok(Ok((index, data))) if !may_ask(&data, &states[index]) => {
+                    let why = "the local data is not known to be up to date".to_owned();
+                    self.end(visitor, &HandlerResult::new(UNFENCED, why));
+                }
                 Ok(Ok((index, data))) => self.begin(index, &data, visitor),
                 Ok(Err(verdict)) => self.end(visitor, &verdict),
                 Err(why) => self.end(visitor, &HandlerResult::new(UNFENCED, why.clone())),
             }
         }
-        for index in 0..self.pairs.len() {
-            let DrbdPair { resource, node: (node, _), .. } = &self.pairs[index];
-            let disk = disks.iter().find(|disk| disk.name == hash(resource));
-            let exchange = disk.map(|disk| disk.peers[node.index()]).unwrap_or_default();
+        for (index, state) in states.iter().enumerate() {
+            let resource = &self.pairs[index].resource;
             let data = picture.as_ref().map(|picture| picture.of(resource)).map_err(Clone::clone);
             if let Ok(data) = &data {
                 self.follow(index, data.as_ref());
             }
-            self.judge(index, data.clone().ok().flatten().as_ref(), &exchange);
-            if let Some(request) = exchange.theirs {
+            self.judge(index, data.clone().ok().flatten().as_ref(), state);
+            if let Ok(Some(data)) = &data {
+                self.release_if_due(index, data);
+            }
+            if let Some(request) = state.0.theirs {
                 self.serve(index, data, request);
             }
         }
+        self.report_problems(&states, &picture.unwrap_or_default());
+    }
+
+    fn release_if_due(&mut self, index: usize, data: &DrbdResource) {
+        let is_asking = |pair: &DrbdPair| pair.resource == data.name && !pair.calls.is_empty();
+        if self.rule == Rule::AssumeDead || self.pairs.iter().any(is_asking) {
+            return;
+        }
+        self.pairs[index].freeze.advance(data, &self.runtime, &self.teller);
+    }
+
+    fn report_problems(&self, states: &[PairState], picture: &DrbdState) {
+        let Some((_, votes)) = states.first().filter(|_| self.rule != Rule::AssumeDead) else {
+            return;
+        };
+        let too_old = self.voters.iter().filter(|(id, _)| votes.too_old.contains(*id));
+        let mut problems: Vec<_> =
+            too_old.map(|(_, voter)| msg!(drbd_voter_too_old, voter)).collect();
+        for (pair, (_, votes)) in self.pairs.iter().zip(states) {
+            if picture.of(&pair.resource).is_some_and(|data| staleness::is_doubted(&data, *votes)) {
+                problems.push(msg!(drbd_maybe_stale, name = pair.resource, peer = pair.node.1));
+            }
+        }
+        super::set_problems(&self.defects, "drbd-votes", problems);
     }
 
     /// DRBD's connection to the node of a pair. That of DRBD 8.4 has no name.
@@ -227,10 +267,6 @@ impl DrbdFencing {
         let data = picture
             .of(name)
             .ok_or_else(|| no(format!("{name} is down here: drbdadm up {name}")))?;
-        if !data.is_up_to_date() {
-            // With its peer outdated, DRBD would promote a disk that is only `Consistent`.
-            return Err(no("the local data is not known to be up to date".to_owned()));
-        }
         let named = all().find(|index| is_named(host, &self.pairs[*index].node.1));
         let only = all().next().filter(|_| all().count() == 1 && data.peers.len() <= 1);
         if let Some(index) = named.or(only) {
@@ -253,15 +289,25 @@ impl DrbdFencing {
         let written = data.primary || self.pairs[index].request.is_some_and(|it| it.written);
         self.number = self.number.wrapping_add(1);
         self.request(index, Some(Request { number: self.number, written }));
-        let end = Instant::now() + visitor.limit.unwrap_or(self.patience);
+        let limit = visitor.limit.unwrap_or(self.patience);
         let pair = &mut self.pairs[index];
-        pair.calls.push((HandlerCall::new(&pair.node.1, self.rule, end), visitor));
+        pair.calls
+            .push((HandlerCall::new(&pair.node.1, self.rule, Instant::now(), limit), visitor));
+        if pair.freeze != FreezeState::Released {
+            pair.freeze = FreezeState::Normal;
+        }
     }
 
     /// Creates or withdraws the request according to DRBD's own state.
     fn follow(&mut self, index: usize, data: Option<&DrbdResource>) {
         let peer = data.and_then(|data| self.peer(index, data));
-        if !data.is_some_and(DrbdResource::is_up_to_date)
+        if let Some(in_sync) =
+            data.zip(peer).and_then(|(data, peer)| staleness::is_in_sync(data, peer))
+        {
+            self.set_in_sync(index, in_sync);
+        }
+        let is_asking = !self.pairs[index].calls.is_empty();
+        if !data.is_some_and(|data| data.is_up_to_date() || is_asking && data.is_consistent())
             || peer.is_some_and(DrbdPeer::is_connected)
         {
             self.request(index, None);
@@ -272,12 +318,12 @@ impl DrbdFencing {
     }
 
     /// Completes the calls of a pair that have a result.
-    fn judge(&mut self, index: usize, data: Option<&DrbdResource>, exchange: &Exchange) {
+    fn judge(&mut self, index: usize, data: Option<&DrbdResource>, (exchange, votes): &PairState) {
         let calls = std::mem::take(&mut self.pairs[index].calls);
         if calls.is_empty() {
             return;
         }
-        let report = Client::connect(&self.runtime).and_then(|mut client| client.status()).ok();
+        let report = super::status(&self.runtime);
         for (mut call, visitor) in calls {
             let (Some(data), Some(request)) = (data, self.pairs[index].request) else {
                 let why = "its state changed during the call".to_owned();
@@ -286,11 +332,16 @@ impl DrbdFencing {
             };
             // The core may still show the reply to an earlier request.
             let present = exchange.ours.is_some_and(|ours| ours.number == request.number);
-            let reply = if present { exchange.reply } else { Default::default() };
+            let reply = if present { (exchange.reply, *votes) } else { Default::default() };
             let Some(verdict) = call.judge(data, reply, report.as_ref(), Instant::now()) else {
                 self.pairs[index].calls.push((call, visitor));
                 continue;
             };
+            if verdict.lets_write() {
+                self.set_in_sync(index, false);
+            } else if data.is_frozen() && self.rule != Rule::AssumeDead {
+                self.pairs[index].freeze = FreezeState::Refused;
+            }
             let written = verdict.lets_write() || request.written && !verdict.yields;
             self.request(index, written.then_some(Request { written, ..request }));
             self.end(visitor, &verdict);
@@ -366,6 +417,19 @@ impl DrbdFencing {
         if std::mem::replace(&mut self.pairs[index].request, request) != request {
             let DrbdPair { resource, node: (node, _), .. } = &self.pairs[index];
             self.tell(Step::Ask(hash(resource), *node, request));
+        }
+    }
+
+    fn set_in_sync(&mut self, index: usize, in_sync: bool) {
+        if std::mem::replace(&mut self.pairs[index].in_sync, in_sync) != in_sync {
+            self.send_promise(&self.pairs[index].resource);
+        }
+    }
+
+    fn send_promise(&self, resource: &str) {
+        if self.rule != Rule::AssumeDead {
+            let in_sync = self.pairs.iter().all(|pair| pair.resource != resource || pair.in_sync);
+            self.tell(Step::in_sync(hash(resource), self.me, in_sync));
         }
     }
 

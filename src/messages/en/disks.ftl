@@ -64,7 +64,7 @@ drbd-peer-primary = { $name } is still primary on its peer ({ $peer })
 drbd-two-primaries = { $why }; { $name } allows two primaries: set `allow-two-primaries no`
 drbd-refused = refusing to promote { $name } here: { $why }. Start the node that has the newest data, and DRBD
     copies it automatically. Only if that node is permanently lost, continue with the local data:
-    `drbdadm primary --force { $name }`
+    `latido drbd serve { $name }`
 drbd-not-demoted = cannot demote { $name }: { $why }; { $by ->
         [none] cannot find what is using it
        *[other] it is used by { $by }
@@ -78,7 +78,7 @@ drbd-user-device = the device { $name }
 drbd-no-quorum = it has no quorum, so writes hang or fail: `drbdadm status { $name }` shows which peers are
     missing
 drbd-suspended = DRBD has suspended its I/O (`suspended:{ $why }`), so writes hang: restore the connection to
-    its peer, or run `drbdadm resume-io { $name }`
+    its peer. Run `drbdadm resume-io { $name }` only if you have suspended it yourself
 drbd-fails-io = DRBD is failing all I/O (`force-io-failures`): stop whatever still has the device open
 drbd-no-disk-yet = it has no disk yet
 drbd-peer-awaited = its peer has not responded yet, and may have newer data
@@ -99,3 +99,15 @@ drbd-flaw-data = its local data { $disk ->
     } ({ $disk })
 drbd-flaw-no-disk = it has no disk here
 drbd-flaw-alone = it is not connected: its peer may have newer data
+drbd-no-handler = has no fence-peer handler
+drbd-other-handler = has the fence-peer handler `{ $handler }`, which does not call Latido
+drbd-no-policy = has no `fencing` policy, so DRBD never calls its fence-peer handler
+drbd-weak-policy = has `fencing resource-only`, so an isolated owner keeps writing
+drbd-weak-protocol = has `protocol { $protocol }`, so writes complete before the peer has stored them
+drbd-needs-quorum = has more than two hosts, and needs `quorum majority`
+drbd-unsafe = DRBD resource { $name } { $why }: a takeover can lose writes. `latido check` shows the settings
+    that prevent this
+drbd-voter-too-old = { $voter } runs a release that does not record which copy of a disk is stale, so a
+    takeover can serve old data: upgrade it
+drbd-maybe-stale = this node cannot take over { $name }: { $peer } may have written without it. Start
+    { $peer }, or repair the connection. Only if it is permanently lost: `latido drbd serve { $name }`

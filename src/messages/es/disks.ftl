@@ -66,7 +66,7 @@ drbd-peer-primary = { $name } sigue siendo primario en su par ({ $peer })
 drbd-two-primaries = { $why }; { $name } permite dos primarios: ponga `allow-two-primaries no`
 drbd-refused = se rechaza promover { $name } aquí: { $why }. Arranque el nodo que tiene los datos más
     recientes, y DRBD los copia automáticamente. Únicamente si ese nodo se ha perdido para siempre, siga con
-    los datos de este: `drbdadm primary --force { $name }`
+    los datos de este: `latido drbd serve { $name }`
 drbd-not-demoted = { $name } no se puede degradar: { $why }; { $by ->
         [none] no se encuentra qué lo usa
        *[other] lo usa { $by }
@@ -80,7 +80,7 @@ drbd-user-device = el dispositivo { $name }
 drbd-no-quorum = no tiene quórum, así que las escrituras se bloquean o fallan: `drbdadm status { $name }`
     muestra qué pares faltan
 drbd-suspended = DRBD ha suspendido su E/S (`suspended:{ $why }`), así que las escrituras se bloquean:
-    restablezca la conexión con su par, o `drbdadm resume-io { $name }`
+    restablezca la conexión con su par. Ejecute `drbdadm resume-io { $name }` solo si la ha suspendido usted
 drbd-fails-io = DRBD hace fallar toda su E/S (`force-io-failures`): detenga lo que aún tenga abierto el
     dispositivo
 drbd-no-disk-yet = todavía no tiene disco
@@ -102,3 +102,16 @@ drbd-flaw-data = aquí sus datos { $disk ->
     } ({ $disk })
 drbd-flaw-no-disk = aquí no tiene disco
 drbd-flaw-alone = no está conectado: su par puede tener datos más recientes
+drbd-no-handler = no tiene manejador fence-peer
+drbd-other-handler = tiene el manejador fence-peer `{ $handler }`, que no llama a Latido
+drbd-no-policy = no tiene política `fencing`, así que DRBD nunca llama a su manejador fence-peer
+drbd-weak-policy = tiene `fencing resource-only`, así que un propietario aislado sigue escribiendo
+drbd-weak-protocol = tiene `protocol { $protocol }`, así que las escrituras terminan antes de que el par las
+    guarde
+drbd-needs-quorum = tiene más de dos equipos, y necesita `quorum majority`
+drbd-unsafe = el recurso DRBD { $name } { $why }: un relevo puede perder escrituras. `latido check` muestra
+    los ajustes que lo evitan
+drbd-voter-too-old = { $voter } ejecuta una versión que no registra qué copia de un disco está obsoleta, así
+    que un relevo puede servir datos antiguos: actualícelo
+drbd-maybe-stale = este nodo no puede asumir { $name }: es posible que { $peer } haya escrito sin él. Arranque
+    { $peer } o repare la conexión. Únicamente si se ha perdido para siempre: `latido drbd serve { $name }`

@@ -182,6 +182,11 @@ impl DrbdPeer {
         self.connection == "Connected"
     }
 
+    /// Whether DRBD knows nothing about the peer's data.
+    pub fn is_unknown(&self) -> bool {
+        self.disks.iter().all(|disk| disk == "DUnknown")
+    }
+
     /// Whether DRBD has marked the peer's data as outdated.
     pub fn is_outdated(&self) -> bool {
         self.disks.iter().any(|disk| disk == "Outdated")
@@ -206,7 +211,27 @@ impl DrbdResource {
 
     /// Whether all local volumes are up to date.
     pub fn is_up_to_date(&self) -> bool {
-        !self.volumes.is_empty() && self.volumes.iter().all(|volume| volume.disk == "UpToDate")
+        self.all_disks_are(&["UpToDate"])
+    }
+
+    /// Whether the local data is complete, and not known to be outdated.
+    pub fn is_consistent(&self) -> bool {
+        self.all_disks_are(&["UpToDate", "Consistent"])
+    }
+
+    /// Whether the local data is complete, however old it is.
+    pub fn is_complete(&self) -> bool {
+        self.all_disks_are(&["UpToDate", "Consistent", "Outdated"])
+    }
+
+    fn all_disks_are(&self, states: &[&str]) -> bool {
+        !self.volumes.is_empty() && self.volumes.iter().all(|it| states.contains(&&*it.disk))
+    }
+
+    /// Whether a primary has lost its peer, and its writes wait for the `fence-peer` handler.
+    pub fn is_frozen(&self) -> bool {
+        let is_suspended = self.suspended.as_ref().is_some_and(|why| why.contains("fencing"));
+        self.primary && is_suspended && !self.is_connected()
     }
 
     /// Whether there is a local disk that may hold data of its own.

@@ -8,3 +8,4 @@ pub(crate) mod recipe;
 mod samba;
 mod shares;
 mod site;
+mod stale_copies;

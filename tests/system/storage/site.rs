@@ -111,6 +111,12 @@ impl Site {
         self.switch(&format!("ip link set lan{machine} {master}"));
     }
 
+    /// Cuts the nodes' crossover cable and one node's LAN cable, or repairs both.
+    pub(super) fn set_cables(&self, node: usize, plugged: bool) {
+        self.set_lan(node, plugged);
+        self.set_networks(!plugged);
+    }
+
     /// Runs the same commands on both nodes at once.
     pub(super) fn both(&self, line: &str) {
         for (node, job) in [0, 1].map(|node| (node, self.begin(node, line))) {

@@ -1,0 +1,85 @@
+//! The decision when a frozen primary is released, and when it rejoins its peer.
+use latido_api::{Level, groups_with};
+use latido_core::io::Phase;
+use latido_node::logging::Logger;
+use latido_resource::drbd::{self, DrbdResource};
+use std::fs;
+use std::path::{Path, PathBuf};
+use std::time::{Duration, Instant};
+
+/// DRBD starts its handler, and acts on the exit code, within this time.
+const HANDLER_DELAY: Duration = Duration::from_secs(3);
+
+/// How far a resource's release has got.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(super) enum FreezeState {
+    /// It is not frozen, or the handler is waiting.
+    #[default]
+    Normal,
+    /// It has been frozen since then without a handler, as when no daemon was running.
+    Unattended(Instant),
+    /// The handler has refused to let it write alone.
+    Refused,
+    /// Its writes fail, and its group is being stopped.
+    Released,
+}
+
+/// The file that exists while a resource is released, for the next engine.
+fn marker(runtime: &Path, name: &str) -> PathBuf {
+    runtime.join(format!("drbd-released-{}", name.replace('/', "_")))
+}
+
+impl FreezeState {
+    /// The state in which an earlier engine has left a resource.
+    pub(super) fn recall(runtime: &Path, name: &str) -> FreezeState {
+        if marker(runtime, name).exists() { FreezeState::Released } else { FreezeState::Normal }
+    }
+
+    /// Takes the next step. Call it only while no handler is waiting.
+    pub(super) fn advance(&mut self, data: &DrbdResource, runtime: &Path, logger: &Logger) {
+        let name = &data.name;
+        let log = |level, text: &str| logger.say(level, format!("DRBD resource {name}: {text}"));
+        *self = match (*self, data.is_frozen()) {
+            (FreezeState::Released, false) if data.primary && !data.has_disk() => return,
+            (FreezeState::Released, false) => {
+                match (!data.has_disk()).then(|| drbd::rejoin(name)) {
+                    Some(Ok(())) => log(Level::Notice, "its disk is attached again"),
+                    Some(Err(why)) => {
+                        log(Level::Error, &format!("{why}; run `drbdadm adjust {name}`"))
+                    }
+                    None => {}
+                }
+                let _ = fs::remove_file(marker(runtime, name));
+                FreezeState::Normal
+            }
+            (_, false) => FreezeState::Normal,
+            (FreezeState::Normal, true) => FreezeState::Unattended(Instant::now()),
+            (_, true) if !self.is_due(runtime, name) => return,
+            (_, true) => {
+                // Without the marker, only a restart at this moment needs an administrator.
+                let _ = fs::write(marker(runtime, name), "");
+                log(Level::Warning, "this node may not write alone, so its pending writes fail");
+                if let Err(why) = drbd::release(data) {
+                    log(Level::Error, &format!("cannot release its frozen writes: {why}"));
+                }
+                FreezeState::Released
+            }
+        };
+    }
+
+    /// A disk that an administrator uses by hand stays frozen until its peer returns.
+    fn is_due(self, runtime: &Path, name: &str) -> bool {
+        let Some(report) = super::status(runtime) else { return false };
+        let is_in = |phases: [Phase; 2]| {
+            groups_with(&report, name).any(|group| phases.iter().any(|it| group.local == *it))
+        };
+        let is_stopping = is_in([Phase::Stopping, Phase::Blocked]);
+        match self {
+            FreezeState::Unattended(since) => is_stopping && since.elapsed() >= HANDLER_DELAY,
+            _ => {
+                is_stopping
+                    || report.maintenance.is_none() && is_in([Phase::Starting, Phase::Running])
+            }
+        }
+    }
+}

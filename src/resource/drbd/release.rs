@@ -1,0 +1,70 @@
+//! The release of a frozen primary that may not write alone. Its processes cannot even be killed
+//! while they wait for the disk, so their writes are made to fail.
+use super::{DrbdResource, MAJOR, run};
+use latido_messages::Message;
+use latido_platform::mount_table::MountTable;
+use latido_platform::{fs_shutdown, thread};
+use std::fs::File;
+use std::os::unix::fs::MetadataExt;
+use std::sync::mpsc::channel;
+use std::time::Duration;
+
+const STACK: usize = 64 << 10;
+/// A shutdown has taken effect by then, although it still waits for the disk.
+const SHUTDOWN: Duration = Duration::from_millis(300);
+
+/// Fails the pending and later writes. The data stays as after a power cut, so DRBD resynchronises
+/// it without a split brain after [`rejoin`].
+pub fn release(data: &DrbdResource) -> Result<(), Message> {
+    let name = &data.name;
+    // Without its disk, it would otherwise write to the peer's as soon as that is reachable.
+    run("drbdadm", &["--", "--force", "disconnect", name])?;
+    shut_down_file_systems(data);
+    // Resuming with a disk would start a new generation of the data.
+    run("drbdadm", &["--", "--force", "detach", name])?;
+    run("drbdadm", &["resume-io", name]).map(drop)
+}
+
+/// Attaches and connects a released resource, once it is secondary.
+pub fn rejoin(name: &str) -> Result<(), Message> {
+    run("drbdadm", &["down", name])?;
+    run("drbdadm", &["up", name]).map(drop)
+}
+
+/// DRBD reports success for a pending write that has reached the local disk. This keeps the
+/// application's `fsync` from succeeding too.
+fn shut_down_file_systems(data: &DrbdResource) {
+    let mounts = MountTable::read().unwrap_or_default();
+    let (done, all_done) = channel::<()>();
+    let minors = data.volumes.iter().filter_map(|volume| volume.minor.parse().ok());
+    let mut disks: Vec<(u32, u32)> = minors.map(|minor| (MAJOR, minor)).collect();
+    while let Some((major, minor)) = disks.pop() {
+        disks.extend(devices_on(major, minor));
+        for mount in mounts.iter().filter(|mount| mount.disk == (major, minor)) {
+            let (directory, done) = (mount.directory.clone(), done.clone());
+            // The release must go on, also for a file system that lacks this call.
+            let _ = thread::start("drbd-release", STACK, move || {
+                // Another file system may be mounted over it.
+                let device = rustix::fs::makedev(major, minor);
+                if let Ok(root) = File::open(directory)
+                    && root.metadata().is_ok_and(|it| it.dev() == device)
+                {
+                    let _ = fs_shutdown::shut_down(&root);
+                }
+                drop(done);
+            });
+        }
+    }
+    drop(done);
+    let _ = all_done.recv_timeout(SHUTDOWN);
+}
+
+/// The devices directly on top of one, such as those of LUKS and LVM.
+fn devices_on(major: u32, minor: u32) -> impl Iterator<Item = (u32, u32)> {
+    let holders = std::fs::read_dir(format!("/sys/dev/block/{major}:{minor}/holders"));
+    holders.into_iter().flatten().flatten().filter_map(|holder| {
+        let number = std::fs::read_to_string(holder.path().join("dev")).ok()?;
+        let (major, minor) = number.trim().split_once(':')?;
+        major.parse().ok().zip(minor.parse().ok())
+    })
+}
