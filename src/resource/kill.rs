@@ -8,7 +8,7 @@ use super::events::log_warning;
 use super::script::{ScriptKind, ScriptStatus, unit_of};
 use super::watch::WatchedResource;
 use super::worker::{ScriptAbort, Worker};
-use latido_config::{Resource, Rule};
+use latido_config::{Resource, ResourceSpec, Rule};
 use latido_messages::{Message, msg};
 use latido_platform::clock;
 use latido_platform::process_tree::Family;
@@ -118,13 +118,21 @@ impl Worker {
 
     /// Whether no process of a resource is left; waits a moment for those that were killed.
     fn is_gone(&self, index: usize) -> bool {
+        self.await_killed(|| self.watched[index].families().all(|family| family.is_empty()))
+    }
+
+    /// Waits for killed processes, and returns whether they have exited. Those that wait for a
+    /// frozen DRBD device exit only once it is released, so they also get the disks' time to stop.
+    fn await_killed(&self, have_exited: impl Fn() -> bool) -> bool {
+        let has_drbd =
+            self.group.resources.iter().any(|it| matches!(it.kind, ResourceSpec::Drbd(_)));
+        let limit = if has_drbd { GONE + self.group.kill_times().1 } else { GONE };
         let begun = Instant::now();
-        let gone = || self.watched[index].families().all(|family| family.is_empty());
-        while !gone() {
-            if begun.elapsed() >= GONE {
+        while !have_exited() {
+            if begun.elapsed() >= limit {
                 return false;
             }
-            std::thread::sleep(LOOK);
+            std::thread::sleep((begun.elapsed() / 4).clamp(LOOK, GONE / 4));
         }
         true
     }
@@ -150,11 +158,7 @@ impl Worker {
             log_warning(label, &msg!(kill_processes, left));
             family.kill();
         }
-        let begun = Instant::now();
-        while !family.is_empty() && begun.elapsed() < GONE {
-            std::thread::sleep(LOOK);
-        }
-        family.is_empty()
+        self.await_killed(|| family.is_empty())
     }
 
     /// Waits for processes to exit, and signals them once more.

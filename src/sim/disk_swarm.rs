@@ -12,7 +12,7 @@ use crate::world::{Violation, World};
 use latido_core::Rule;
 use latido_core::id::{GroupSet, NodeId};
 use latido_core::io::{Command, NodeState, Phase};
-use latido_core::outdating::{Answer, DiskReply, Request, Step, SoloWrite};
+use latido_core::outdating::{Answer, DiskReply, Request, SoloWrite, Step};
 use latido_core::wire::NameHash;
 
 const DISK: NameHash = NameHash(7);

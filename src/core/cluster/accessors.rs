@@ -2,8 +2,8 @@
 //! input.
 use crate::cluster::Cluster;
 use crate::context::base_context;
-use crate::disks::{Disk, Disks};
 use crate::disks::promises::CopyVotes;
+use crate::disks::{Disk, Disks};
 use crate::groups::Group;
 use crate::groups::context::group_context;
 use crate::id::{GroupId, GroupSet, Incarnation, LinkId, NodeId, Term};

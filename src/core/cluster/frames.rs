@@ -12,8 +12,8 @@ use crate::peers::receive::{DiscardedFrame, PeerFrame};
 use crate::placement::placement_context;
 use crate::wire::appendix::Mark;
 use crate::wire::freshness::Freshness;
-use crate::wire::promises::PromiseSection;
 use crate::wire::places::{Places, places_of};
+use crate::wire::promises::PromiseSection;
 use crate::wire::{Body, ClaimPart, FrameBuf, GroupPart, Header, NodeFlags, appendix};
 use crate::witness::health::Health;
 
@@ -55,7 +55,11 @@ impl Cluster {
             || !self.replicas.replicated().is_empty();
         let places = (needs_places && !is_witness).then(|| places_of(&self.config, &body));
         let places = places.as_ref();
-        let promises = if is_witness { PromiseSection::of_witness(rest) } else { PromiseSection::of_node(rest) };
+        let promises = if is_witness {
+            PromiseSection::of_witness(rest)
+        } else {
+            PromiseSection::of_node(rest)
+        };
         if promises.is_some() && !is_witness {
             self.disks.enable_promises(sent);
         }
@@ -95,7 +99,7 @@ impl Cluster {
             self.balance.read_section(&base_context!(self), node, rest);
             self.health.read_observations(node, places.zip(observations));
         }
-self.disks.read_promises(&group_context!(self), node, promises, has_restarted);
+        self.disks.read_promises(&group_context!(self), node, promises, has_restarted);
         self.disks.read_section(&group_context!(self), &header, rest, has_restarted, &mut self.fx);
         let (board, answers) = Health::behind(rest).filter(|_| is_witness).unzip();
         self.peers.set_board(node, board);
@@ -239,7 +243,7 @@ self.disks.read_promises(&group_context!(self), node, promises, has_restarted);
         let cx = &self.cx();
         let (sent, is_stuck) = (self.fx.counters().sent, |id| self.placement.is_stuck(cx, id));
         let mut len = self.disks.write_promises(&self.config, out);
-len += self.disks.write_section(out.get_mut(len..).unwrap_or_default());
+        len += self.disks.write_section(out.get_mut(len..).unwrap_or_default());
         len += self.placement.write_section(cx, body, out.get_mut(len..).unwrap_or_default());
         len +=
             self.health.write_section(cx, out.get_mut(len..).unwrap_or_default(), sent, is_stuck);

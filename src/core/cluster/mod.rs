@@ -177,8 +177,12 @@ impl Cluster {
             Input::Confirmed { references } => self.guard.set_confirmed(cx, references),
             Input::Answered { group } => self.guard.note_answer(group, self.now),
             Input::Disk { step } => {
-                needs_turn =
-                    self.disks.apply_step(self.config.me, step, self.schedule.last_sequence(), &mut self.fx)
+                needs_turn = self.disks.apply_step(
+                    self.config.me,
+                    step,
+                    self.schedule.last_sequence(),
+                    &mut self.fx,
+                )
             }
             Input::NotRemembered => self.fx.fail_save(self.now + self.config.interval),
             Input::Noted { number } => self.quorum.record_written(number, &mut self.fx),

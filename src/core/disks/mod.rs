@@ -9,8 +9,6 @@
 pub(crate) mod promises;
 
 use crate::config::Config;
-use crate::wire::promises::PromiseSection;
-use promises::{CopyVotes, PromiseFrame, Promises};
 use crate::effects::Effects;
 use crate::groups::context::GroupContext;
 use crate::id::{GroupId, GroupSet, NodeId};
@@ -18,8 +16,10 @@ use crate::io::Phase;
 use crate::io::disks::{Answer, Request, Step};
 use crate::limits::{GROUPS_MAX, VOTERS_MAX};
 use crate::wire::appendix::Mark;
+use crate::wire::promises::PromiseSection;
 use crate::wire::{Header, NameHash, appendix};
 use heapless::Vec;
+use promises::{CopyVotes, PromiseFrame, Promises};
 use serde::{Deserialize, Serialize};
 
 /// Replicated disks of a cluster; further ones are not known to the core.
@@ -115,7 +115,7 @@ impl Exchange {
 #[derive(Clone, Default)]
 pub(crate) struct DiskTable {
     disks: Disks,
-promises: Promises,
+    promises: Promises,
 }
 
 impl DiskTable {
@@ -130,7 +130,13 @@ impl DiskTable {
 
     /// Takes an input, and returns whether its disk is known. `sent` is the sequence number of our
     /// last frame.
-    pub(crate) fn apply_step(&mut self, me: NodeId, step: Step, sent: u64, fx: &mut Effects) -> bool {
+    pub(crate) fn apply_step(
+        &mut self,
+        me: NodeId,
+        step: Step,
+        sent: u64,
+        fx: &mut Effects,
+    ) -> bool {
         let (Step::Disk(name, _) | Step::Ask(name, ..) | Step::Answer(name, ..)) = step;
         let disk = self.disks.iter_mut().find(|disk| disk.name == name);
         match (step, disk) {
@@ -148,7 +154,9 @@ impl DiskTable {
             }
             (Step::Answer(_, node, _, in_sync), Some(disk)) if node == me => {
                 self.promises.enable(sent);
-                fx.send_if(core::mem::replace(&mut disk.peers[me.index()].answer, in_sync) != in_sync);
+                fx.send_if(
+                    core::mem::replace(&mut disk.peers[me.index()].answer, in_sync) != in_sync,
+                );
             }
             (Step::Answer(_, node, number, answer), Some(disk)) => {
                 let exchange = &mut disk.peers[node.index()];
@@ -209,10 +217,19 @@ impl DiskTable {
     }
 
     /// Takes the promises in a voter's newest frame.
-    pub(crate) fn read_promises(&mut self, cx: &GroupContext<'_>, sender: NodeId, section: Option<PromiseSection<'_>>, has_restarted: bool) {
+    pub(crate) fn read_promises(
+        &mut self,
+        cx: &GroupContext<'_>,
+        sender: NodeId,
+        section: Option<PromiseSection<'_>>,
+        has_restarted: bool,
+    ) {
         let peer = cx.peers.get(sender);
         let (echoed, has_same_voters) = (peer.echoed, peer.body.voters == cx.config.voters_digest);
-        self.promises.receive(cx.config, PromiseFrame { sender, section, echoed, has_restarted, has_same_voters });
+        self.promises.receive(
+            cx.config,
+            PromiseFrame { sender, section, echoed, has_restarted, has_same_voters },
+        );
     }
 
     /// Writes the section with the promises, and returns its length. This node promises for each

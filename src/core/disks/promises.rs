@@ -4,11 +4,11 @@
 //! own. Voters remember each node's last frame. A node writes alone only after enough voters have
 //! seen it withdraw its promise, and takes over only if they still have its peer's. A voter that
 //! has restarted has no promises, so forgetting is safe.
-use crate::wire::promises::PromiseSection;
 use crate::config::Config;
 use crate::id::{GroupId, GroupSet, NodeId, NodeSet};
 use crate::limits::{GROUPS_MAX, VOTERS_MAX};
 use crate::mutation::{DiskMutation, on};
+use crate::wire::promises::PromiseSection;
 use serde::{Deserialize, Serialize};
 
 /// What voters can say about this node's copy, weakest first.
@@ -113,8 +113,10 @@ impl Promises {
         }
         // A full frame may lack the section.
         let had_section = matches!(known, VoterPromises::Has(_)) && !frame.has_restarted;
-self.echoed[frame.sender.index()] = frame.echoed;
-        *known = if !frame.has_same_voters { VoterPromises::Unheard } else if frame.section.is_some() || had_section {
+        self.echoed[frame.sender.index()] = frame.echoed;
+        *known = if !frame.has_same_voters {
+            VoterPromises::Unheard
+        } else if frame.section.is_some() || had_section {
             VoterPromises::Has(groups)
         } else if frame.echoed > unused_until {
             VoterPromises::TooOld
@@ -148,7 +150,8 @@ self.echoed[frame.sender.index()] = frame.echoed;
         let heard = self.assurance(peer, group, peer);
         let direct = heard.max(Assurance::MaybeStale);
         // A withdrawal for a failed disk does not wait for the voters, so they may have missed it.
-        let best = if heard == Assurance::MaybeStale { Assurance::Unchecked } else { Assurance::Current };
+        let best =
+            if heard == Assurance::MaybeStale { Assurance::Unchecked } else { Assurance::Current };
         let agreed_by = |voters: NodeSet| {
             if !config.rule.counts_majority() {
                 // Under `fencing`, the peer writes alone only after this daemon has ended.
@@ -161,9 +164,8 @@ self.echoed[frame.sender.index()] = frame.echoed;
             all.sort_unstable();
             all.into_iter().nth_back(config.others_needed().saturating_sub(1)).unwrap_or_default()
         };
-        let has_recorded = |voter: &NodeId| {
-            asked_after.is_some_and(|sent| self.echoed[voter.index()] > sent)
-        };
+        let has_recorded =
+            |voter: &NodeId| asked_after.is_some_and(|sent| self.echoed[voter.index()] > sent);
         let recorded = config.voters().filter(has_recorded);
         let too_old = config.voters().filter(|voter| self.is_too_old(*voter));
         CopyVotes {
@@ -218,7 +220,16 @@ mod tests {
                 let entries = nodes.map(|nodes| (config.groups[0].name, nodes));
                 PromiseSection::write(entries.into_iter(), &mut bytes);
                 let section = nodes.and(PromiseSection::of_node(&bytes));
-                promises.receive(&config, PromiseFrame { sender, section, echoed, has_restarted: false, has_same_voters: true });
+                promises.receive(
+                    &config,
+                    PromiseFrame {
+                        sender,
+                        section,
+                        echoed,
+                        has_restarted: false,
+                        has_same_voters: true,
+                    },
+                );
             }
             let votes = promises.votes(&config, group, PEER, Some(10));
             assert_eq!(votes.granted, granted, "{of_peer:?} {of_witness:?} {echoed}");

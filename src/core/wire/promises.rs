@@ -1,9 +1,9 @@
 //! The frame section in which nodes give their promises and voters repeat them.
-use crate::witness::health::Health;
-use crate::witness::power::SwitchAnswer;
-use crate::wire::appendix::{self, Mark};
 use crate::id::NodeSet;
 use crate::wire::NameHash;
+use crate::wire::appendix::{self, Mark};
+use crate::witness::health::Health;
+use crate::witness::power::SwitchAnswer;
 
 /// Starts the content. It is no valid report of a board, which earlier releases look for at this
 /// place in a witness's frame. It also keeps a section without entries from being left out.

@@ -10,10 +10,10 @@ use crate::config::Config;
 use crate::id::{Incarnation, LinkSet, NodeId, Term};
 use crate::io::Phase;
 use crate::limits::FRAME_MAX;
+use crate::wire::promises::PromiseSection;
 use crate::wire::{
     Body, FrameBuf, GrantPart, GroupFlags, GroupPart, HEADER_LEN, Header, Heard, NodeFlags, seal,
 };
-use crate::wire::promises::PromiseSection;
 use chacha20poly1305::XChaCha20Poly1305;
 
 /// Higher terms from a witness are ignored, so that it cannot exhaust them (rule 12).

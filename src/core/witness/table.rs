@@ -459,7 +459,7 @@ impl Table {
         };
         let index = self.groups.iter().position(unused)?;
         *self.groups.get_mut(index)? = new;
-self.forget_promises(index);
+        self.forget_promises(index);
         Some(index)
     }
 

@@ -3,12 +3,13 @@
 //! DRBD 8.4 and 9 read the codes alike (`conn_try_outdate_peer` in drbd_nl.c). After 3, 4, 5 and 7
 //! DRBD records that the peer's data is old, promotes this node and resumes frozen I/O. After 6 it
 //! marks its own disk as outdated. After any other code it changes nothing.
+use super::frozen::lacks_majority;
 use super::staleness::solo_write;
 use latido_api::groups_with;
 use latido_api::report::Report;
 use latido_config::Rule;
 use latido_core::io::{NodeState, Phase, Proof};
-use latido_core::outdating::{Answer, DiskReply, Assurance, CopyVotes};
+use latido_core::outdating::{Answer, Assurance, CopyVotes, DiskReply};
 use latido_resource::drbd::{DrbdResource, OUTDATED, UNFENCED};
 use std::time::{Duration, Instant};
 
@@ -167,7 +168,7 @@ impl HandlerCall {
                 self.unreachable()
             });
         }
-        if now < self.begun + VOTING {
+        if now < self.begun + VOTING && !lacks_majority(report) {
             None
         } else if owns {
             (votes.granted != Assurance::Unanswered).then(|| self.maybe_stale())

@@ -15,7 +15,7 @@ use latido_api::Level;
 use latido_config::{NodeConfig, ResourceSpec, Rule, name_hash};
 use latido_core::Config;
 use latido_core::id::{GroupId, GroupSet, NodeId};
-use latido_core::outdating::{Answer, DISKS_MAX, Request, Step, SoloWrite};
+use latido_core::outdating::{Answer, DISKS_MAX, Request, SoloWrite, Step};
 use latido_core::wire::NameHash;
 use latido_messages::msg;
 use latido_node::logging::Logger;
@@ -172,7 +172,7 @@ fn may_ask(data: &DrbdResource, (_, votes): &PairState) -> bool {
 impl DrbdFencing {
     /// Waits for an event or a timeout. Returns whether DRBD's state must be read in any case.
     fn wait(&self) -> bool {
-        let waits = self.pairs.iter().any(|pair| !pair.calls.is_empty());
+        let waits = self.pairs.iter().any(|pair| !pair.calls.is_empty() || pair.freeze.is_recent());
         let fds = [Some(self.board.wake.as_fd()), self.door.fd()];
         let begun = Instant::now();
         wait_readable(&fds, Some(if waits { SOON } else { LATER }));

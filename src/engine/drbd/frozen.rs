@@ -1,4 +1,5 @@
 //! The decision when a frozen primary is released, and when it rejoins its peer.
+use latido_api::report::Report;
 use latido_api::{Level, groups_with};
 use latido_core::io::Phase;
 use latido_node::logging::Logger;
@@ -8,7 +9,7 @@ use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
 /// DRBD starts its handler, and acts on the exit code, within this time.
-const HANDLER_DELAY: Duration = Duration::from_secs(3);
+const HANDLER_DELAY: Duration = Duration::from_secs(5);
 
 /// How far a resource's release has got.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -29,16 +30,31 @@ fn marker(runtime: &Path, name: &str) -> PathBuf {
     runtime.join(format!("drbd-released-{}", name.replace('/', "_")))
 }
 
+/// Whether this node hears too few voters for any handler to succeed.
+pub(super) fn lacks_majority(report: &Report) -> bool {
+    let voters = || report.nodes.iter().chain(&report.witnesses);
+    let heard = voters().filter(|voter| voter.me || voter.is_heard()).count();
+    report.quorum.counts_majority() && 2 * heard <= voters().count()
+}
+
 impl FreezeState {
     /// The state in which an earlier engine has left a resource.
     pub(super) fn recall(runtime: &Path, name: &str) -> FreezeState {
         if marker(runtime, name).exists() { FreezeState::Released } else { FreezeState::Normal }
     }
 
+    /// Whether it has just frozen, so that its group may begin to stop at any moment.
+    pub(super) fn is_recent(self) -> bool {
+        matches!(self, FreezeState::Unattended(since) if since.elapsed() < HANDLER_DELAY)
+    }
+
     /// Takes the next step. Call it only while no handler is waiting.
     pub(super) fn advance(&mut self, data: &DrbdResource, runtime: &Path, logger: &Logger) {
         let name = &data.name;
         let log = |level, text: &str| logger.say(level, format!("DRBD resource {name}: {text}"));
+        if *self == FreezeState::Normal && data.is_frozen() {
+            *self = FreezeState::Unattended(Instant::now());
+        }
         *self = match (*self, data.is_frozen()) {
             (FreezeState::Released, false) if data.primary && !data.has_disk() => return,
             (FreezeState::Released, false) => {
@@ -53,7 +69,6 @@ impl FreezeState {
                 FreezeState::Normal
             }
             (_, false) => FreezeState::Normal,
-            (FreezeState::Normal, true) => FreezeState::Unattended(Instant::now()),
             (_, true) if !self.is_due(runtime, name) => return,
             (_, true) => {
                 // Without the marker, only a restart at this moment needs an administrator.
@@ -75,7 +90,9 @@ impl FreezeState {
         };
         let is_stopping = is_in([Phase::Stopping, Phase::Blocked]);
         match self {
-            FreezeState::Unattended(since) => is_stopping && since.elapsed() >= HANDLER_DELAY,
+            FreezeState::Unattended(since) => {
+                is_stopping && (lacks_majority(&report) || since.elapsed() >= HANDLER_DELAY)
+            }
             _ => {
                 is_stopping
                     || report.maintenance.is_none() && is_in([Phase::Starting, Phase::Running])

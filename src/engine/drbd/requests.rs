@@ -1,7 +1,7 @@
 //! The core's requests and votes about disks, which the event loop shares with the fencing thread.
 use latido_core::Cluster;
 use latido_core::id::NodeId;
-use latido_core::outdating::{Exchange, CopyVotes};
+use latido_core::outdating::{CopyVotes, Exchange};
 use latido_core::wire::NameHash;
 use latido_platform::process::Wake;
 use latido_platform::thread::lock;

@@ -111,3 +111,4 @@ drbd-voter-too-old = { $voter } runs a release that does not record which copy o
     takeover can serve old data: upgrade it
 drbd-maybe-stale = this node cannot take over { $name }: { $peer } may have written without it. Start
     { $peer }, or repair the connection. Only if it is permanently lost: `latido drbd serve { $name }`
+drbd-not-detached = its disk has not been detached yet: see `dmesg`

@@ -115,3 +115,4 @@ drbd-voter-too-old = { $voter } ejecuta una versión que no registra qué copia 
     que un relevo puede servir datos antiguos: actualícelo
 drbd-maybe-stale = este nodo no puede asumir { $name }: es posible que { $peer } haya escrito sin él. Arranque
     { $peer } o repare la conexión. Únicamente si se ha perdido para siempre: `latido drbd serve { $name }`
+drbd-not-detached = su disco aún no se ha separado: consulte `dmesg`

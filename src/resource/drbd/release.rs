@@ -1,17 +1,20 @@
 //! The release of a frozen primary that may not write alone. Its processes cannot even be killed
 //! while they wait for the disk, so their writes are made to fail.
-use super::{DrbdResource, MAJOR, run};
-use latido_messages::Message;
+use super::{DrbdResource, MAJOR, picture, run};
+use latido_messages::{Message, msg};
 use latido_platform::mount_table::MountTable;
 use latido_platform::{fs_shutdown, thread};
 use std::fs::File;
 use std::os::unix::fs::MetadataExt;
 use std::sync::mpsc::channel;
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 const STACK: usize = 64 << 10;
 /// A shutdown has taken effect by then, although it still waits for the disk.
 const SHUTDOWN: Duration = Duration::from_millis(300);
+/// How long a forced detach may take, and the interval of polling for its end.
+const DETACH: Duration = Duration::from_secs(5);
+const POLL: Duration = Duration::from_millis(50);
 
 /// Fails the pending and later writes. The data stays as after a power cut, so DRBD resynchronises
 /// it without a split brain after [`rejoin`].
@@ -20,9 +23,19 @@ pub fn release(data: &DrbdResource) -> Result<(), Message> {
     // Without its disk, it would otherwise write to the peer's as soon as that is reachable.
     run("drbdadm", &["--", "--force", "disconnect", name])?;
     shut_down_file_systems(data);
-    // Resuming with a disk would start a new generation of the data.
-    run("drbdadm", &["--", "--force", "detach", name])?;
-    run("drbdadm", &["resume-io", name]).map(drop)
+    for volume in &data.volumes {
+        run("drbdsetup", &["detach", &volume.minor, "--force"])?;
+    }
+    // Resuming with a disk, even one that is `Failed` and about to go, would start a new generation
+    // of the data, and so a split brain.
+    let end = Instant::now() + DETACH;
+    while !picture()?.of(name).is_none_or(|data| data.all_disks_are(&["Diskless"])) {
+        if Instant::now() >= end {
+            return Err(msg!(drbd_not_detached));
+        }
+        std::thread::sleep(POLL);
+    }
+    data.volumes.iter().try_for_each(|it| run("drbdsetup", &["resume-io", &it.minor]).map(drop))
 }
 
 /// Attaches and connects a released resource, once it is secondary.

@@ -224,7 +224,7 @@ impl DrbdResource {
         self.all_disks_are(&["UpToDate", "Consistent", "Outdated"])
     }
 
-    fn all_disks_are(&self, states: &[&str]) -> bool {
+    pub(super) fn all_disks_are(&self, states: &[&str]) -> bool {
         !self.volumes.is_empty() && self.volumes.iter().all(|it| states.contains(&&*it.disk))
     }
 

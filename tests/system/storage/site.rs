@@ -111,10 +111,11 @@ impl Site {
         self.switch(&format!("ip link set lan{machine} {master}"));
     }
 
-    /// Cuts the nodes' crossover cable and one node's LAN cable, or repairs both.
+    /// The same for both of a node's network cables.
     pub(super) fn set_cables(&self, node: usize, plugged: bool) {
         self.set_lan(node, plugged);
-        self.set_networks(!plugged);
+        let master = if plugged { "master crossover" } else { "nomaster" };
+        self.switch(&format!("ip link set crossover{node} {master}"));
     }
 
     /// Runs the same commands on both nodes at once.

@@ -8,16 +8,19 @@ use latido_testing::wait_for;
 use std::collections::BTreeSet;
 use std::time::Duration;
 
+/// Starting a program takes a second or more on these machines, so the times are long.
 const CONFIG: &str = r#"
 [quorum]
 rule = "majority"
+[resources]
+monitor = "1m"
 [[witness]]
 name = "third"
 [[group]]
 name = "app"
 failback = "manual"
 resources = [
-  { drbd = "r0" },
+  { drbd = "r0", kill_timeout = "10s" },
   { mount = "/srv/app", device = "/dev/drbd0", type = "ext4" },
   { run = ["/usr/bin/python3", "/commits.py"] },
 ]
@@ -88,6 +91,7 @@ impl Database {
     fn healthy(&self) -> usize {
         for node in [0, 1] {
             self.site.until(node, "in sync", &|status| {
+                assert!(!status["problems"].to_string().contains("split brain on r0"));
                 let hears_all = status["nodes"][1 - node]["state"] == "alive";
                 hears_all
                     && status["groups"][0]["local"] != "blocked"
@@ -139,9 +143,11 @@ fn an_isolated_owner_loses_no_commit_and_rejoins_without_a_reboot() {
     for _ in 0..2 {
         let owner = database.healthy();
         database.isolate(owner);
-        assert!(!database.site.log(owner).contains("stop failed"));
     }
     database.healthy();
+    for node in [0, 1] {
+        assert!(!database.site.log(node).contains("stop failed"));
+    }
 }
 
 #[test]
