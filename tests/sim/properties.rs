@@ -198,7 +198,7 @@ fn step(cluster: &mut Cluster, random: &mut Random, now: u64, jobs: &mut Vec<(Gr
     let group = GroupId::new(random.index(GROUPS_MAX)).unwrap();
     let link = LinkId::new(random.index(LINKS_MAX)).unwrap();
     let outcomes = [Outcome::Running, Outcome::Stopped, Outcome::Partial, Outcome::Failed];
-    match random.below(27) {
+    match random.below(28) {
         26 => {
             let [reached, of] = [random.below(4) as u8, random.below(4) as u8];
             cluster.handle(at, Input::Apart { reached, of });
