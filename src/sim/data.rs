@@ -141,6 +141,8 @@ impl World {
         let found = if kept == 0 { Replacement::Empty } else { Replacement::SameDisk };
         if found.has_vanished(removed != 0, false) {
             disk.record.integrity = Integrity::Damaged;
+            // Its sessions end, and a new one compares the records first.
+            self.data.disks.iter_mut().for_each(|disk| disk.source = None);
             self.lose_disk(node);
             self.tell_replica(node);
         } else {
