@@ -1,5 +1,5 @@
-//! The linker: this board's memory, cortex-m-rt's sections, defmt's strings; and notes of what calls
-//! what, for `boards/check`.
+//! Linker settings: the board's memory layout, the scripts of cortex-m-rt and defmt, and
+//! relocations for `boards/check`.
 use std::path::PathBuf;
 use std::{env, fs};
 

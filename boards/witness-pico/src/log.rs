@@ -1,12 +1,12 @@
-//! defmt's frames in a ring in memory that a debugger reads (Segger's RTT). A full ring loses what
-//! comes: the witness never waits for a reader. (The usual crate for it panics when it is entered
-//! twice; here nothing can interrupt, so nothing enters twice.)
+//! A defmt logger that writes to a ring buffer for a debugger (Segger RTT). A full buffer drops
+//! output instead of blocking. The usual crate is avoided because it contains a panic for re-entry,
+//! which cannot occur without interrupts.
 use core::cell::UnsafeCell;
 use core::ptr;
 
 const RING_LEN: usize = 512;
 
-/// What the debugger looks for, in Segger's layout.
+/// The RTT control block.
 #[repr(C)]
 struct Control {
     id: [u8; 16],
@@ -46,11 +46,11 @@ unsafe impl Sync for Encoder {}
 
 static ENCODER: Encoder = Encoder(UnsafeCell::new(defmt::Encoder::new()));
 
-/// Makes the ring known; its memory is not cleared by the start code.
+/// Initializes the control block, which the start-up code does not clear.
 pub(crate) fn begin() {
     let control = &raw mut _SEGGER_RTT;
-    // SAFETY: called once, before anything is logged; a debugger only reads. The name comes last,
-    // when all the rest is in place.
+    // SAFETY: called once, before any logging. The id is written last, so a debugger never finds an
+    // incomplete block.
     unsafe {
         (&raw mut (*control).up_count).write_volatile(1);
         (&raw mut (*control).down_count).write_volatile(0);
@@ -67,8 +67,8 @@ pub(crate) fn begin() {
 fn put(bytes: &[u8]) {
     let control = &raw mut _SEGGER_RTT;
     for byte in bytes {
-        // SAFETY: one thread of execution; the debugger moves `read` only, to a place in the ring,
-        // and the place that is written is taken modulo the ring's length.
+        // SAFETY: there is one thread of execution, the debugger changes only `read`, and the write
+        // index is reduced modulo the ring's length.
         unsafe {
             let write = (&raw const (*control).write).read_volatile();
             let next = (write + 1) % RING_LEN as u32;

@@ -1,4 +1,4 @@
-//! The chip: clocks, lines, pins, watchdog. Ten of its blocks, by the addresses of its data sheet.
+//! The RP2040's clocks, UARTs, pins and watchdog, at the register addresses of its data sheet.
 use crate::{stack, store};
 use latido_core::time::Instant;
 use latido_core::witness::health::Cause;
@@ -23,9 +23,9 @@ const CHIP_RESET: usize = 0x4006_4008;
 const SIO: usize = 0xD000_0000;
 const SYSTICK: usize = 0xE000_E010;
 const ICSR: usize = 0xE000_ED04;
-/// Writing to a register's place this far on clears the bits that are written.
+/// The offset of a register's atomic-clear alias.
 const CLEAR: usize = 0x3000;
-/// And here sets them.
+/// The offset of a register's atomic-set alias.
 const SET: usize = 0x2000;
 
 /// ADC, pins and pads, both PLLs, timer, both UARTs.
@@ -34,33 +34,33 @@ const PLLS: u32 = 1 << 12 | 1 << 13;
 
 const LAMP: usize = 25;
 const BUTTON: usize = 22;
-/// Their contacts stand in the nodes' power lines, closed at rest.
+/// The relays in the nodes' power lines, which are normally closed.
 const RELAY_PINS: [usize; RELAYS] = [18, 19];
-/// Pulled to ground as long as a node has power, where that is wired.
+/// Optional inputs, pulled to ground while a node has power.
 const SENSE_PINS: [usize; RELAYS] = [16, 17];
-/// Bridged to ground where the relays are switched by a low level.
+/// A jumper to ground selects active-low relays.
 const LEVEL: usize = 21;
-/// It sees a third of the supply (on a Pico W the radio uses it).
+/// Measures a third of the supply voltage. On a Pico W, the radio uses this pin.
 const SUPPLY: usize = 29;
 const SUPPLY_INPUT: u32 = 3;
-/// Transmits and receives of each line.
+/// The TX and RX pins of each line.
 const LINE_PINS: [[usize; 2]; LINES] = [[0, 1], [4, 5]];
 
-/// What a pin is connected to.
+/// GPIO function selectors.
 const TO_UART: u32 = 2;
 const TO_SIO: u32 = 5;
 const TO_NOTHING: u32 = 31;
-/// A pad: input with hysteresis, 4 mA; pulled up: what is not connected is an idle line.
+/// Pad settings: input with hysteresis, 4 mA. A pull-up makes an unconnected line read as idle.
 const PLAIN: u32 = 0b0101_0010;
 const PULLED_UP: u32 = PLAIN | 1 << 3;
 const OFF: u32 = 1 << 7;
 
-/// 125 MHz by 115,200 baud by 16 is 67 and 52/64.
+/// 125 MHz / (16 × 115,200 baud) = 67 + 52/64.
 const BAUD: [u32; 2] = [67, 52];
 const SLEEP_TICKS: u32 = 125_000;
-/// A second, counted twice in each microsecond (erratum E1).
+/// One second. The counter decrements twice per microsecond (erratum E1).
 const WATCHDOG_LOAD: u32 = 2_000_000;
-/// Before a wanted reset, in a register that survives it.
+/// Marks a requested reset, in a scratch register that survives it.
 const ASKED: u32 = 0x1a71_d002;
 
 /// A register of 32 bits.
@@ -78,8 +78,8 @@ impl Register {
         unsafe { (self.0 as *mut u32).write_volatile(value) }
     }
 
-    /// Waits until all these bits are set. Before the watchdog runs a chip whose clock never comes
-    /// is as good as one without power.
+    /// Waits until all `bits` are set. There is no timeout: a chip without a clock cannot work
+    /// anyway.
     fn wait(self, bits: u32) {
         while self.read() & bits != bits {}
     }
@@ -91,7 +91,7 @@ pub(crate) struct Machine {
     low: bool,
 }
 
-/// Starts the chip anew.
+/// Resets the chip.
 pub(crate) fn restart() -> ! {
     const TRIGGER: u32 = 1 << 31;
     Register(POWER + 8).write(0x0001_FFFC);
@@ -111,13 +111,13 @@ fn cause() -> Cause {
     if by_pin { Cause::Pin } else { Cause::Power }
 }
 
-/// 12 MHz times `times`, through both dividers.
+/// Sets a PLL to 12 MHz × `times`, divided by both `dividers`.
 fn pll(base: usize, times: u32, dividers: [u32; 2]) {
     let power = Register(base + 4);
     power.write(0b10_1101);
     Register(base).write(1);
     Register(base + 8).write(times);
-    // The oscillator, and when it is stable its dividers.
+    // Power up the VCO, wait for its lock, then enable the post dividers.
     power.write(0b00_1100);
     Register(base).wait(1 << 31);
     Register(base + 0xC).write(dividers[0] << 16 | dividers[1] << 12);
@@ -125,7 +125,7 @@ fn pll(base: usize, times: u32, dividers: [u32; 2]) {
 }
 
 fn clocks() {
-    // The crystal, then everything that was set up before is let go of.
+    // Start the crystal, and switch the system and reference clocks to it.
     Register(CRYSTAL + 0xC).write(47);
     Register(CRYSTAL).write(0x00FA_BAA0);
     Register(CRYSTAL + 4).wait(1 << 31);
@@ -133,20 +133,20 @@ fn clocks() {
     Register(CLOCKS + 0x44).wait(1);
     Register(CLOCKS + 0x30).write(2);
     Register(CLOCKS + 0x38).wait(1 << 2);
-    // Into reset what is used and may have run before.
+    // Reset the blocks that we use, which may still be configured from before.
     Register(RESETS + SET).write(BLOCKS);
     Register(RESETS + CLEAR).write(BLOCKS);
     Register(RESETS_DONE).wait(PLLS);
     pll(PLL_SYS, 125, [6, 2]);
     pll(PLL_USB, 100, [5, 5]);
-    // The core, the UARTs from the same, the ADC from its own.
+    // The CPU and UARTs use the system PLL, the ADC the USB PLL.
     Register(CLOCKS + 0x3C).write(0);
     Register(CLOCKS + 0x3C).write(1);
     Register(CLOCKS + 0x44).wait(1 << 1);
     Register(CLOCKS + 0x48).write(1 << 11);
     Register(CLOCKS + 0x60).write(1 << 11);
     Register(RESETS_DONE).wait(BLOCKS);
-    // Microseconds.
+    // Generate one tick per microsecond.
     Register(WATCHDOG + 0x2C).write(12 | 1 << 9);
 }
 
@@ -177,21 +177,21 @@ impl Machine {
         cortex_m::asm::delay(1_000);
         let low = Register(SIO + 4).read() & 1 << LEVEL == 0;
         let mut machine = Machine { cause, low };
-        // At rest before anything is driven: both nodes have power.
+        // Set the idle level before enabling the outputs, so that both nodes keep their power.
         machine.cut([false; RELAYS]);
         for relay in RELAY_PINS {
             Register(SIO + 0x24).write(1 << relay);
             pin(relay, TO_SIO, PLAIN);
         }
         Register(ADC).write(1);
-        // Only its coming matters, every millisecond: it ends a sleep.
+        // SysTick fires every millisecond, only to wake the CPU.
         Register(SYSTICK + 4).write(SLEEP_TICKS - 1);
         Register(SYSTICK + 8).write(0);
         Register(SYSTICK).write(0b111);
         // Everything but the oscillators is reset by the watchdog.
         Register(POWER + 8).write(0x0001_FFFC);
         Register(WATCHDOG + 4).write(WATCHDOG_LOAD);
-        // It stands still while a debugger has stopped the core.
+        // Enable the watchdog, paused while a debugger halts the CPU.
         Register(WATCHDOG).write(1 << 30 | 0b111 << 24);
         machine
     }
@@ -213,7 +213,7 @@ impl Board for Machine {
     fn get(&mut self, line: usize) -> Option<u8> {
         let uart = *UARTS.get(line)?;
         let empty = Register(uart + 0x18).read() & 1 << 4 != 0;
-        // Errors stand beside the byte; the check of its frame throws it away anyway.
+        // Ignore the error flags: a damaged byte fails the frame's checksum.
         (!empty).then(|| Register(uart).read().to_le_bytes()[0])
     }
 
@@ -227,7 +227,7 @@ impl Board for Machine {
     }
 
     fn rest(&mut self) {
-        // Wakes within a millisecond; until then a line's FIFO of 32 bytes holds all that comes.
+        // Sleeps for at most a millisecond, which the UART's 32-byte FIFO can bridge.
         cortex_m::asm::wfi();
         Register(ICSR).write(1 << 25);
     }
@@ -239,7 +239,7 @@ impl Board for Machine {
     fn noise(&mut self, noise: &mut [u8; NOISE_LEN]) {
         for byte in noise {
             for _ in 0..8 {
-                // The ring oscillator's jitter, taken seldom enough that it has moved.
+                // Sample the ring oscillator slowly enough for jitter to accumulate.
                 cortex_m::asm::delay(1_000);
                 let bit = Register(RING + 0x1C).read() & 1;
                 *byte = *byte << 1 | bit.to_le_bytes()[0];
@@ -278,7 +278,7 @@ impl Board for Machine {
         const READY: u32 = 1 << 8;
         Register(ADC).write(1 | 1 << 2 | SUPPLY_INPUT << 12);
         (0..10_000).find(|_| Register(ADC).read() & READY != 0)?;
-        // A third of it, against 3.3 V, in twelve bits.
+        // The 12-bit ADC measures a third of the supply against 3.3 V.
         u16::try_from((Register(ADC + 4).read() & 0xFFF) * 3 * 3_300 / 4_096).ok()
     }
 

@@ -1,5 +1,5 @@
-//! The witness on a Raspberry Pi Pico: UART0 (GPIO 0 and 1) and UART1 (GPIO 4 and 5) go to the
-//! nodes, the lamp is the board's own, GPIO 22 is the button that erases.
+//! The witness firmware for the Raspberry Pi Pico. UART0 (GPIO 0 and 1) and UART1 (GPIO 4 and 5)
+//! connect to the nodes, the on-board LED shows the status, and GPIO 22 is the erase button.
 //!
 //! Interrupts are never taken: they only wake the loop from its sleep.
 #![no_std]
@@ -15,8 +15,8 @@ mod store;
 use machine::Machine;
 use witness::Loop;
 
-/// The second stage of the boot: reads flash by the command that every chip knows, as the ROM's
-/// own functions do. The witness runs from a small cache; speed is no matter.
+/// The second-stage boot loader. It uses the slow read command that every flash chip supports, as
+/// the ROM does. That is fast enough, because the code is cached.
 #[unsafe(link_section = ".boot2")]
 #[unsafe(no_mangle)]
 #[used]
@@ -35,12 +35,12 @@ fn main() -> ! {
     state.run(&mut machine)
 }
 
-/// Never taken, as interrupts are off; an emulator that takes it all the same comes back from it.
+/// Unused on hardware, where interrupts are disabled. An emulator may call it anyway.
 #[cortex_m_rt::exception]
 fn SysTick() {}
 
-/// `boards/check` shows that there is no way to get here but one that cannot be: a keystream of
-/// 256 GiB at its end.
+/// Unreachable in practice: `boards/check` proves that the only possible panic is the exhaustion of
+/// a 256 GiB keystream.
 #[panic_handler]
 fn panic(_: &core::panic::PanicInfo<'_>) -> ! {
     machine::restart()

@@ -1,7 +1,7 @@
 //! The functions that the chip's ROM has for writing its flash.
 use core::mem::transmute;
 
-/// Where the ROM names its table of functions, and the function that looks one up.
+/// The ROM's pointers to its function table and its lookup function.
 const TABLE: *const u16 = 0x14 as *const u16;
 const LOOK_UP: *const u16 = 0x18 as *const u16;
 
@@ -22,7 +22,7 @@ pub(crate) struct Rom {
 }
 
 fn find(code: [u8; 2]) -> Address {
-    // SAFETY: the two places hold what the data sheet says (2.8.3), in every version of the ROM.
+    // SAFETY: every ROM version has these two pointers (data sheet, 2.8.3).
     unsafe {
         let (table, look_up) = (TABLE.read_volatile(), LOOK_UP.read_volatile());
         let look_up: LookUp = transmute(look_up as usize as Address);

@@ -1,9 +1,9 @@
-//! The last two sectors of the flash. While the flash is written nothing can be read from it, not
-//! even the program: what writes runs from RAM, and nothing interrupts it.
+//! Storage in the last two flash sectors. Flash cannot be read while it is being written, so the
+//! writing code runs from RAM with interrupts disabled.
 use crate::rom::Rom;
 use witness::SECTOR_LEN;
 
-/// Where flash is read.
+/// The address at which flash is mapped.
 const FLASH: usize = 0x1000_0000;
 const FLASH_LEN: usize = 2 * 1024 * 1024;
 /// Where the sectors begin, from the flash's start.
@@ -19,8 +19,8 @@ const ERASE_SECTOR: u8 = 0x20;
 #[inline(never)]
 #[unsafe(link_section = ".data.write_flash")]
 unsafe fn write_flash(rom: &Rom, at: u32, page: Option<&[u8; PAGE_LEN]>) {
-    // SAFETY: in the order that the chip's data sheet has (2.8.3.1.3); the page is in RAM. At the
-    // end flash is read as the second stage of the boot had set it up.
+    // SAFETY: the calls follow the data sheet (2.8.3.1.3), and the page is in RAM. The last call
+    // restores the read mode that the boot loader had set.
     unsafe {
         (rom.connect)();
         (rom.leave)();
@@ -36,12 +36,12 @@ unsafe fn write_flash(rom: &Rom, at: u32, page: Option<&[u8; PAGE_LEN]>) {
 pub(crate) fn read(sector: usize, offset: usize, bytes: &mut [u8]) {
     let start = FLASH + STORE + sector * SECTOR_LEN + offset;
     for (at, byte) in (start..FLASH + FLASH_LEN).zip(bytes) {
-        // SAFETY: it is flash.
+        // SAFETY: the address is within the mapped flash.
         *byte = unsafe { (at as *const u8).read_volatile() };
     }
 }
 
-/// Page by page; bytes around stay as they are, because ones change nothing.
+/// Writes whole pages, padded with 0xFF, which leaves the surrounding bytes unchanged.
 #[inline(never)]
 pub(crate) fn program(sector: usize, offset: usize, bytes: &[u8]) {
     let rom = Rom::look_up();

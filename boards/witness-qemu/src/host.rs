@@ -1,4 +1,4 @@
-//! Semihosting: what the emulator does for its guest. The numbers are Arm's.
+//! Arm semihosting calls, through which QEMU gives access to the host.
 use core::ffi::CStr;
 
 const OPEN: usize = 0x01;

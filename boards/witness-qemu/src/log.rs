@@ -1,5 +1,5 @@
-//! defmt's frames go out on UART0. (The usual crates for it panic when they are entered twice; here
-//! nothing can interrupt, so nothing enters twice.)
+//! A defmt logger on UART0. The usual crates are avoided because they contain a panic for re-entry,
+//! which cannot occur without interrupts.
 use crate::machine::{Register, UART0};
 use core::cell::UnsafeCell;
 
@@ -23,7 +23,7 @@ fn put(bytes: &[u8]) {
     const TX_FULL: u32 = 1;
     let (data, state) = (Register(UART0), Register(UART0 + 4));
     for byte in bytes {
-        // QEMU's line is as fast as the host; a stuck one costs a little of the log.
+        // Bound the wait, so that a stuck UART only loses log output.
         let _ = (0..10_000).find(|_| state.read() & TX_FULL == 0);
         data.write(u32::from(*byte));
     }

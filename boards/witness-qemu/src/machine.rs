@@ -9,23 +9,23 @@ use witness::{Board, Flash, LINES, NOISE_LEN, SECTOR_LEN};
 
 pub(crate) const UART0: usize = 0x4000_4000;
 const UARTS: [usize; LINES] = [0x4000_5000, 0x4000_6000];
-/// Interrupts of what the UARTs receive.
+/// The UARTs' receive interrupts.
 const RECEIVES: u32 = 1 << 2 | 1 << 4;
 /// Runs down from all ones at the core's clock.
 const TIMER: usize = 0x4000_0000;
 const WATCHDOG: usize = 0x4000_8000;
-/// A lamp, for whoever looks at the emulator's board.
+/// The status LED.
 const LAMP: usize = 0x4002_8000;
-/// More lamps, of the board's controller: they stand for the relays.
+/// The LEDs of the board's controller, which simulate the relays.
 const RELAY_LAMPS: usize = 0x4002_F004;
 const MICROSECOND: u32 = 25;
-/// It resets at the second expiry.
+/// Half the watchdog's timeout: it resets on its second expiry.
 const WATCHDOG_HALF: u32 = 500_000 * MICROSECOND;
-/// What the memory that no start clears holds while the loop turns, and before a wanted reset.
+/// Values of `MARK`, which survives a reset: while running, and before a requested reset.
 const RUNNING: u32 = 0x1a71_d001;
 const ASKED: u32 = 0x1a71_d002;
 
-// Parts of a core that every Cortex-M has.
+// Standard Cortex-M registers.
 const SYSTICK: usize = 0xE000_E010;
 const NVIC_ENABLE: usize = 0xE000_E100;
 const NVIC_CLEAR: usize = 0xE000_E280;
@@ -118,7 +118,8 @@ impl Board for Machine {
     }
 
     fn rest(&mut self) {
-        // A byte that comes between these two is pending already, and ends the sleep at once.
+        // A byte that arrives after the check leaves its interrupt pending, so `wfi` returns at
+        // once.
         if !(0..LINES).any(Self::received) {
             cortex_m::asm::wfi();
         }
@@ -144,7 +145,7 @@ impl Board for Machine {
     }
 
     fn button(&mut self) -> bool {
-        // Of FPGAIO; QEMU's are never pressed.
+        // The FPGAIO button, which is never pressed in QEMU.
         Register(LAMP + 8).read() & 1 != 0
     }
 

@@ -26,8 +26,8 @@ fn main() -> ! {
     state.run(&mut machine)
 }
 
-/// `boards/check` shows that there is no way to get here but one that cannot be: a keystream of
-/// 256 GiB at its end.
+/// Unreachable in practice: `boards/check` proves that the only possible panic is the exhaustion of
+/// a 256 GiB keystream.
 #[panic_handler]
 fn panic(_: &core::panic::PanicInfo<'_>) -> ! {
     cortex_m::peripheral::SCB::sys_reset()

@@ -1,4 +1,4 @@
-//! How much of the stack was ever used: the start code has painted it.
+//! The stack's high-water mark, found from the pattern that the start-up code fills it with.
 
 unsafe extern "C" {
     static _stack_end: u32;
@@ -11,7 +11,7 @@ const PAINT: u32 = 0xCCCC_CCCC;
 /// The most bytes of stack that were ever used, and the bytes of memory below it.
 pub(crate) fn used() -> (Option<u16>, u16) {
     let (end, start) = (&raw const _stack_end as usize, &raw const _stack_start as usize);
-    // SAFETY: it is memory, and only read; what stands there above the mark means nothing here.
+    // SAFETY: the address is aligned and within the stack, and is only read.
     let painted = |at: &usize| unsafe { (*at as *const u32).read_volatile() } == PAINT;
     let clean = (end..start).step_by(4).take_while(painted).count() * 4;
     let used = start.saturating_sub(end).saturating_sub(clean);

@@ -1,8 +1,8 @@
-//! What a board remembers: its settings, and how often it has started.
+//! A board's persistent state: its settings and its boot count.
 //!
-//! Settings are one frame as on a serial line, with its check. The count is a number and a row of
-//! marks behind it, one of which is written at each start, so that a sector is erased once in four
-//! thousand starts.
+//! The settings are stored as one serial frame, including its checksum. The boot count is a base
+//! number followed by one marker byte per boot, so its sector is erased only once in four thousand
+//! boots.
 use crate::{Board, NOISE_LEN};
 use chacha20poly1305::aead::AeadInOut;
 use chacha20poly1305::{KeyInit, XChaCha20Poly1305, XNonce};
@@ -13,7 +13,7 @@ use latido_core::time::Duration;
 
 /// Bytes that are erased together.
 pub const SECTOR_LEN: usize = 4096;
-/// Sectors that a board has to give.
+/// The number of sectors that a board must provide.
 pub const SECTORS: usize = 2;
 
 const SETTINGS: usize = 0;
@@ -25,8 +25,7 @@ const PIECE: usize = 64;
 /// How long the button must be held at a start to erase everything.
 const HELD: Duration = Duration::from_millis(3_000);
 
-/// Flash memory that outlives a loss of power. Nothing of it fails by itself: what was written is
-/// read back where it matters.
+/// Flash memory. Operations report no errors, so important writes are read back.
 pub trait Flash {
     /// Reads from a place in a sector.
     fn read(&mut self, sector: usize, offset: usize, bytes: &mut [u8]);
@@ -36,7 +35,7 @@ pub trait Flash {
     fn erase(&mut self, sector: usize);
 }
 
-/// Counts this start.
+/// Increments and returns the boot count.
 pub(crate) fn count_start(flash: &mut impl Flash) -> u32 {
     let mut base = [0; BASE_LEN];
     flash.read(STARTS, 0, &mut base);
@@ -53,7 +52,7 @@ pub(crate) fn count_start(flash: &mut impl Flash) -> u32 {
     starts
 }
 
-/// Marks that were written.
+/// The number of boot markers.
 fn marks(flash: &mut impl Flash) -> u32 {
     let mut marks = 0;
     let mut offset = BASE_LEN;
@@ -72,12 +71,12 @@ fn marks(flash: &mut impl Flash) -> u32 {
     marks
 }
 
-/// Forgets the settings.
+/// Erases the settings.
 pub(crate) fn erase(flash: &mut impl Flash) {
     flash.erase(SETTINGS);
 }
 
-/// Keeps settings; whether they read back as they were written.
+/// Writes the settings, and returns whether they read back correctly.
 pub(crate) fn save(flash: &mut impl Flash, frame: &[u8]) -> bool {
     flash.erase(SETTINGS);
     flash.program(SETTINGS, 0, frame);
@@ -91,7 +90,7 @@ pub(crate) fn save(flash: &mut impl Flash, frame: &[u8]) -> bool {
     })
 }
 
-/// The settings, if there are any; `deframer` has seen nothing yet.
+/// Reads the settings, if any. `deframer` must be unused.
 pub(crate) fn load(flash: &mut impl Flash, deframer: &mut Deframer) -> Option<BoardSettings> {
     let mut piece = [0; 1];
     flash.read(SETTINGS, 0, &mut piece);
@@ -104,12 +103,13 @@ pub(crate) fn load(flash: &mut impl Flash, deframer: &mut Deframer) -> Option<Bo
             return provision::decode(frame)?.ok();
         }
     }
-    // Whatever this was, the next frame begins anew.
+    // Reset the deframer after invalid data.
     let _ = deframer.push(&mut &[0][..]);
     None
 }
 
-/// The incarnation of a start: noise may be poor, but its start's number is new and the key secret.
+/// Derives this boot's incarnation. Even with poor noise, the boot count makes it unique and the
+/// key makes it unpredictable.
 pub(crate) fn incarnation(
     settings: &BoardSettings,
     starts: u32,
@@ -119,7 +119,7 @@ pub(crate) fn incarnation(
     let parts = starts.to_le_bytes().into_iter().chain(*noise);
     nonce.iter_mut().zip(parts).for_each(|(place, byte)| *place = byte);
     if let Some(last) = nonce.last_mut() {
-        // The nonces of frames end in zeros: this is none of them.
+        // Frame nonces end in zeros, so this avoids reusing one.
         *last |= 1;
     }
     let mut bytes = [0; 8];
@@ -136,7 +136,7 @@ pub(crate) fn button_held(board: &mut impl Board) -> bool {
     let start = board.now();
     while board.button() {
         board.pet();
-        // A flicker that nothing else makes.
+        // Flicker faster than any status code.
         let now = board.now();
         board.light((now.micros() / 50_000).is_multiple_of(2));
         if now.since(start) >= HELD {

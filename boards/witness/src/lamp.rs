@@ -3,7 +3,7 @@ use latido_core::id::NodeSet;
 use latido_core::time::Instant;
 use latido_core::witness::WitnessEvent;
 
-/// A lamp that blinks a number in every period.
+/// The state that determines the blink code.
 pub(crate) struct Lamp {
     provisioned: bool,
     alive: NodeSet,
@@ -33,7 +33,7 @@ impl Lamp {
         let step = now.micros() / (BLINK_US / 2);
         let (blink, half) = ((step / 2) % PERIOD, step % 2);
         match (self.provisioned, self.alive.len()) {
-            // Nobody has given it a key: it flickers.
+            // Not provisioned: continuous blinking.
             (false, _) => half == 0,
             // Two nodes or more: all is well, a steady light.
             (true, 2..) => true,

@@ -1,8 +1,8 @@
-//! What every witness board does, whatever the board: a loop around `latido_core::witness` that
-//! takes bytes from serial lines, answers on them, keeps its settings in flash and never stops.
+//! The board-independent witness firmware: a loop that connects `latido_core::witness` to serial
+//! lines and stores its settings in flash.
 //!
-//! One loop, no interrupt handler, no heap, no recursion, no panic: a board's watchdog is petted
-//! only here, once in each turn.
+//! It has no interrupt handlers, heap, recursion or panics. The watchdog is petted once per
+//! iteration.
 #![no_std]
 #![forbid(unsafe_code)]
 
@@ -23,19 +23,19 @@ use latido_core::wire::NameHash;
 use latido_core::witness::health::{Cause, Health, Version};
 use latido_core::witness::power::RELAYS;
 use latido_core::witness::{Key, Witness, WitnessInput, WitnessOutput};
-use local::Question;
+use local::RequestKind;
 use output::Outgoing;
 
 /// Serial lines: one to each node.
 pub const LINES: usize = 2;
-/// Bytes that one line may bring before the others get their turn.
+/// The maximum number of bytes read from one line per iteration.
 const BYTES_PER_TURN: usize = 64;
-/// So long the answer to a request has time to go out.
+/// The delay before a reset, so that the reply can be sent.
 const RESET_AFTER: Duration = Duration::from_millis(100);
-/// Bytes of bad randomness that a board gives at a start.
+/// Bytes of low-quality entropy that a board supplies at boot.
 pub const NOISE_LEN: usize = 20;
 
-/// What a board can do.
+/// The hardware interface that each board implements.
 pub trait Board {
     /// Its name, for people.
     const NAME: &'static str;
@@ -44,35 +44,35 @@ pub trait Board {
     fn now(&mut self) -> Instant;
     /// The next byte that has come on a line.
     fn get(&mut self, line: usize) -> Option<u8>;
-    /// Whether the line took this byte; `false`: later.
+    /// Sends a byte. Returns false if the transmitter is full.
     fn put(&mut self, line: usize, byte: u8) -> bool;
     /// Sleeps until a byte may have come, at most for a millisecond or two.
     fn rest(&mut self);
-    /// Tells the watchdog that the loop turns.
+    /// Restarts the watchdog's timer.
     fn pet(&mut self);
-    /// Fills `noise` with what nobody can foretell; it need not be evenly distributed.
+    /// Fills `noise` with unpredictable bytes, which need not be uniform.
     fn noise(&mut self, noise: &mut [u8; NOISE_LEN]);
-    /// The lamp.
+    /// Switches the status lamp.
     fn light(&mut self, on: bool);
     /// Whether the button that erases everything is held.
     fn button(&mut self) -> bool;
-    /// Which nodes' power it sees; none where nothing is wired.
+    /// Whether each node's power is sensed as on; false if the input is not wired.
     fn lit(&mut self) -> [bool; RELAYS];
-    /// Which nodes are to be without power; all have it at the start.
+    /// Sets the relays: true cuts a node's power. All nodes have power at boot.
     fn cut(&mut self, dark: [bool; RELAYS]);
     /// Why it started.
     fn cause(&self) -> Cause;
     /// The number of its chip, where it has one.
     fn serial(&self) -> Option<u64>;
-    /// Its supply, where it can be measured.
+    /// The supply voltage, if the board can measure it.
     fn millivolts(&mut self) -> Option<u16>;
     /// The most bytes of stack that were ever used, and the bytes of memory that are not stack.
     fn memory(&self) -> (Option<u16>, u16);
-    /// Starts anew.
+    /// Resets the board.
     fn reset(&mut self) -> !;
 }
 
-/// Everything that the loop keeps. Made once, as a constant, in its place.
+/// The firmware's state. It is initialized as a constant, so it never passes through the stack.
 pub struct Loop {
     witness: Witness<1>,
     lines: [Deframer; LINES],
@@ -81,10 +81,10 @@ pub struct Loop {
     started: u32,
     /// It has settings.
     provisioned: bool,
-    /// What may be told of them.
+    /// The non-secret part of the settings.
     known: Known,
-    /// What was told of the board's health last is of this second.
-    told: u32,
+    /// The uptime in seconds at the last health update.
+    health_updated_s: u32,
     reset_at: Option<Instant>,
 }
 
@@ -98,11 +98,11 @@ impl Loop {
         started: 0,
         provisioned: false,
         known: Known { name: NameHash(0), tag: 0, keys: Vec::new() },
-        told: 0,
+        health_updated_s: 0,
         reset_at: None,
     };
 
-    /// Runs for good.
+    /// Runs the firmware forever.
     pub fn run<B: Board + Flash>(&mut self, board: &mut B) -> ! {
         self.begin(board);
         loop {
@@ -127,8 +127,8 @@ impl Loop {
         }
     }
 
-    /// Settings and randomness of this start. Not inlined, as everything that needs much of the
-    /// stack for a moment: else the loop would need it all the time.
+    /// Loads the settings and derives the incarnation. Like other functions with large frames, it
+    /// is not inlined, so that the main loop's frame stays small.
     #[inline(never)]
     fn begin<B: Board + Flash>(&mut self, board: &mut B) {
         self.started = flash::count_start(board);
@@ -149,7 +149,7 @@ impl Loop {
             self.witness.begin(settings.name, incarnation, now);
             self.known = Known { name: settings.name, tag: settings.tag, ..Known::default() };
             for &(number, key) in &settings.keys {
-                // Cannot fail: what does not fit was not taken when it was provisioned.
+                // Cannot fail: provisioning rejects settings with too many keys.
                 let _ = self.witness.accept(&Key { tag: settings.tag, number, key });
                 let _ = self.known.keys.push(number);
             }
@@ -169,7 +169,7 @@ impl Loop {
         );
     }
 
-    /// Takes what has come on a line; whether there may be more.
+    /// Processes received bytes. Returns whether more may be waiting.
     fn receive<B: Board + Flash>(&mut self, board: &mut B, line: usize) -> bool {
         for _ in 0..BYTES_PER_TURN {
             let Some(byte) = board.get(line) else { return false };
@@ -184,13 +184,13 @@ impl Loop {
             if self.provisioned {
                 self.witness.handle_in_place(now, link, frame);
             }
-            // An answer is late while the frames behind it are read.
+            // Reply before reading further frames, to keep latency low.
             self.send(board, now);
         }
         true
     }
 
-    /// Hands bytes to the lines, and asks for the next frame when they have all of the last.
+    /// Continues sending the current frame, and polls for the next once it is complete.
     fn send<B: Board>(&mut self, board: &mut B, now: Instant) {
         self.outgoing.advance(board, now);
         while !self.outgoing.busy() {
@@ -220,23 +220,23 @@ impl Loop {
         u32::try_from(now.micros() / 1_000_000).unwrap_or(u32::MAX)
     }
 
-    /// Answers who prepares this board.
+    /// Answers a provisioning request.
     #[inline(never)]
-    fn answer<B: Board + Flash>(&mut self, board: &mut B, line: usize, question: Question) {
+    fn answer<B: Board + Flash>(&mut self, board: &mut B, line: usize, question: RequestKind) {
         let now = board.now();
         let answer = match question {
-            Question::Identify(number) => BoardAnswer::Identity(self.identity(board, number)),
-            Question::Provision if self.provisioned => BoardAnswer::Provisioned,
-            Question::Provision => self.provision(board, line),
-            Question::Erase => {
+            RequestKind::Identify(number) => BoardAnswer::Identity(self.identity(board, number)),
+            RequestKind::Provision if self.provisioned => BoardAnswer::Provisioned,
+            RequestKind::Provision => self.provision(board, line),
+            RequestKind::Erase => {
                 warn!("erased, as told");
                 flash::erase(board);
                 self.reset_at = Some(now + RESET_AFTER);
                 BoardAnswer::Done
             }
-            Question::Unknown => BoardAnswer::What,
+            RequestKind::Unknown => BoardAnswer::What,
         };
-        // What was on its way to the nodes is lost: the next frame says the same.
+        // Dropping a pending frame is harmless: the next one repeats its state.
         self.outgoing.drop_all();
         let Some(frame) = self.outgoing.frame() else { return };
         if let Some(len) = provision::encode(&answer, frame) {
@@ -244,7 +244,7 @@ impl Loop {
         }
     }
 
-    /// Keeps the settings that have come on a line, as they stand there.
+    /// Saves the settings from the line's last frame, without re-encoding them.
     fn provision<B: Board + Flash>(&mut self, board: &mut B, line: usize) -> BoardAnswer {
         let request = self.lines.get(line).map(Deframer::last).unwrap_or_default();
         let (Some(settings), Some(frame)) = (local::settings(request), self.outgoing.frame())
@@ -281,13 +281,13 @@ impl Loop {
         }
     }
 
-    /// Once a second.
+    /// Updates the reported health once per second.
     fn health<B: Board>(&mut self, board: &mut B, now: Instant) {
         let uptime = Self::uptime(now);
-        if uptime == self.told && uptime != 0 {
+        if uptime == self.health_updated_s && uptime != 0 {
             return;
         }
-        self.told = uptime;
+        self.health_updated_s = uptime;
         self.witness.set_health(Some(Health {
             version: VERSION,
             uptime,
@@ -298,14 +298,13 @@ impl Loop {
     }
 }
 
-/// This firmware's.
 const VERSION: Version = Version {
     major: number(env!("CARGO_PKG_VERSION_MAJOR")),
     minor: number(env!("CARGO_PKG_VERSION_MINOR")),
     patch: number(env!("CARGO_PKG_VERSION_PATCH")),
 };
 
-/// The number that a text is.
+/// Parses a version component at compile time.
 const fn number(text: &str) -> u8 {
     match u8::from_str_radix(text, 10) {
         Ok(number) => number,

@@ -1,35 +1,34 @@
-//! What is said on the cable, with little memory: settings are kept as the bytes that came, and
-//! decoded only to see that they can be.
+//! Parsing of provisioning requests. To save memory, settings are decoded only for validation, and
+//! stored as the received bytes.
 use latido_core::provision::{self, BoardRequest, MARK};
 
-/// A request without what comes with it.
+/// A request without its payload.
 #[derive(Clone, Copy)]
-pub(crate) enum Question {
+pub(crate) enum RequestKind {
     Identify(u32),
     Provision,
     Erase,
     Unknown,
 }
 
-/// What a frame asks, if it is none for the witness.
-pub(crate) fn question(frame: &[u8]) -> Option<Question> {
-    (frame.first() == Some(&MARK)).then(|| understood(frame))
+/// The kind of provisioning request; `None` for an ordinary witness frame.
+pub(crate) fn question(frame: &[u8]) -> Option<RequestKind> {
+    (frame.first() == Some(&MARK)).then(|| decode_kind(frame))
 }
 
 #[inline(never)]
-fn understood(frame: &[u8]) -> Question {
+fn decode_kind(frame: &[u8]) -> RequestKind {
     match provision::decode::<BoardRequest>(frame) {
-        Some(Ok(BoardRequest::Identify(number))) => Question::Identify(number),
+        Some(Ok(BoardRequest::Identify(number))) => RequestKind::Identify(number),
         Some(Ok(BoardRequest::Provision(settings))) if !settings.keys.is_empty() => {
-            Question::Provision
+            RequestKind::Provision
         }
-        Some(Ok(BoardRequest::Erase)) => Question::Erase,
-        _ => Question::Unknown,
+        Some(Ok(BoardRequest::Erase)) => RequestKind::Erase,
+        _ => RequestKind::Unknown,
     }
 }
 
-/// The bytes of the settings in a request that was understood: they follow the mark and the number
-/// of the request.
+/// The encoded settings in a valid request, after the mark and the variant's tag.
 pub(crate) fn settings(request: &[u8]) -> Option<&[u8]> {
     match request {
         [MARK, _, settings @ ..] => Some(settings),
@@ -37,7 +36,7 @@ pub(crate) fn settings(request: &[u8]) -> Option<&[u8]> {
     }
 }
 
-/// Writes settings as they are kept; the length.
+/// Writes the stored form of the settings to `out`, and returns its length.
 pub(crate) fn copy(settings: &[u8], out: &mut [u8]) -> Option<usize> {
     let (mark, rest) = out.split_first_mut()?;
     *mark = MARK;

@@ -1,14 +1,14 @@
 //! The frame that goes out, on one line or on all of them.
 //!
-//! There is one buffer. The next frame is made when the last one is out: a witness's frames say
-//! what is so now, so a line that is slower than the nodes talk gets fewer, and none that is old.
+//! There is a single buffer, and the next frame is built only after the last was sent. Frames carry
+//! the current state, so a slow line gets fewer of them, but never stale ones.
 use crate::{Board, LINES};
 use latido_core::framing::{ENCODED_MAX, FRAME_AT, encode_in_place};
 use latido_core::limits::FRAME_MAX;
 use latido_core::time::{Duration, Instant};
 use latido_core::wire::FrameBuf;
 
-/// A line that takes no byte for so long has nobody at its end: the rest is dropped.
+/// If no byte can be sent for this long, the rest of the frame is dropped.
 const STUCK: Duration = Duration::from_millis(50);
 
 pub(crate) struct Outgoing {
@@ -29,12 +29,12 @@ impl Outgoing {
         moved_at: Instant::from_micros(0),
     };
 
-    /// Whether a line has not got all of it.
+    /// Whether any line is still sending.
     pub(crate) fn busy(&self) -> bool {
         self.next.iter().any(|next| *next < self.len)
     }
 
-    /// Where the next frame is to be written; only while none is on its way. Always there.
+    /// The buffer for the next frame, to be used only while idle. Never `None`.
     pub(crate) fn frame(&mut self) -> Option<&mut FrameBuf> {
         self.bytes.get_mut(FRAME_AT..)?.first_chunk_mut()
     }
@@ -48,20 +48,20 @@ impl Outgoing {
         self.moved_at = now;
     }
 
-    /// The first `len` bytes of [`frame`](Self::frame) as they go on a line, to be kept elsewhere.
+    /// Encodes the first `len` bytes of [`frame`](Self::frame) for storage instead of sending.
     pub(crate) fn encode(&mut self, len: usize) -> Option<&[u8]> {
         self.drop_all();
         let len = encode_in_place(&mut self.bytes, len)?;
         self.bytes.get(..len)
     }
 
-    /// Forgets what is on its way.
+    /// Abandons the frame that is being sent.
     pub(crate) fn drop_all(&mut self) {
         self.len = 0;
         self.next = [0; LINES];
     }
 
-    /// Gives each line what it takes.
+    /// Writes as many bytes as each line accepts.
     pub(crate) fn advance<B: Board>(&mut self, board: &mut B, now: Instant) {
         let mut moved = false;
         for (line, next) in self.next.iter_mut().enumerate() {
