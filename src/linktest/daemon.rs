@@ -7,10 +7,10 @@ use latido_core::io::LinkState;
 /// link under test.
 pub fn asked(report: &Report, means: impl Fn(&str) -> bool) -> Option<LinkVerdict> {
     let link = report.links.iter().find(|link| means(&link.name))?;
-    Some(judge(link, report))
+    Some(diagnose(link, report))
 }
 
-fn judge(link: &LinkReport, report: &Report) -> LinkVerdict {
+fn diagnose(link: &LinkReport, report: &Report) -> LinkVerdict {
     let verdict = |fault, text: String, hints: &[&str]| LinkVerdict {
         ok: fault == LinkFault::None,
         link: link.name.clone(),

@@ -142,7 +142,7 @@ impl TestContext {
     }
 
     /// Describes the state of the modem lines.
-    fn lines_say(&self) -> Option<String> {
+    fn describe_lines(&self) -> Option<String> {
         let lines = self.lines?;
         let all = [("CTS", lines.cts), ("DSR", lines.dsr), ("DCD", lines.dcd)];
         let on: Vec<&str> = all.iter().filter(|(_, on)| *on).map(|(name, _)| *name).collect();
@@ -172,11 +172,11 @@ impl TestContext {
     }
 }
 
-pub(super) fn held(scene: &TestContext, holder: &DeviceHolder) -> LinkVerdict {
+pub(super) fn held(context: &TestContext, holder: &DeviceHolder) -> LinkVerdict {
     let DeviceHolder { pid, name } = holder;
-    let device = &scene.link;
+    let device = &context.link;
     let tty = device.rsplit('/').next().unwrap_or(device);
-    let cure = match name.as_str() {
+    let fix = match name.as_str() {
         "agetty" | "getty" | "login" => {
             format!("a login console: systemctl disable --now serial-getty@{tty}.service")
         }
@@ -191,82 +191,86 @@ pub(super) fn held(scene: &TestContext, holder: &DeviceHolder) -> LinkVerdict {
         _ => format!("stop it, or see what starts it: systemctl status {pid}"),
     };
     let text = format!("{device} is held by {name} (process {pid}), which would consume the input");
-    scene.verdict(LinkFault::Held, text, vec![cure])
+    context.verdict(LinkFault::Held, text, vec![fix])
 }
 
-pub(super) fn not_opened(scene: &TestContext, error: &OpenError) -> LinkVerdict {
-    scene.verdict(LinkFault::NotOpened, error.why.clone(), vec![error.cure.clone()])
+pub(super) fn not_opened(context: &TestContext, error: &OpenError) -> LinkVerdict {
+    context.verdict(LinkFault::NotOpened, error.why.clone(), vec![error.cure.clone()])
 }
 
 /// The most specific diagnosis that the findings allow.
-pub(super) fn judge(scene: &TestContext, found: &Findings) -> LinkVerdict {
-    let mut verdict = first(scene, found);
+pub(super) fn diagnose(context: &TestContext, found: &Findings) -> LinkVerdict {
+    let mut verdict = main_fault(context, found);
     if !verdict.ok {
-        verdict.hints.extend(scene.lines_say());
-        if scene.console {
+        verdict.hints.extend(context.describe_lines());
+        if context.console {
             verdict.hints.push(format!(
                 "{} is a kernel console, which causes noise: remove `console={}` from the kernel \
                  command line (/proc/consoles)",
-                scene.link,
-                scene.link.rsplit('/').next().unwrap_or(&scene.link)
+                context.link,
+                context.link.rsplit('/').next().unwrap_or(&context.link)
             ));
         }
     }
     verdict
 }
 
-fn first(scene: &TestContext, found: &Findings) -> LinkVerdict {
+fn main_fault(context: &TestContext, found: &Findings) -> LinkVerdict {
     if let Some(why) = &found.lost {
         let hint = "check the connector and `dmesg`".to_owned();
-        return scene.verdict(LinkFault::Lost, format!("lost during the test: {why}"), vec![hint]);
+        return context.verdict(
+            LinkFault::Lost,
+            format!("lost during the test: {why}"),
+            vec![hint],
+        );
     }
     let places = 0..found.heard.len();
     let heard: Vec<usize> = places.clone().filter(|at| found.heard[*at] > 0).collect();
     let by: Vec<usize> = places.filter(|at| found.hears_us[*at].is_some()).collect();
     if !by.is_empty() {
-        return works(scene, found, &by);
+        return works(context, found, &by);
     }
     if !heard.is_empty() {
-        let names = join(scene, &heard);
+        let names = join(context, &heard);
         let text = format!(
             "one direction only: frames from {names} arrive, but ours are not received there"
         );
-        let mut hints: Vec<String> = scene.firewall(&format!("{names}'s")).into_iter().collect();
-        if scene.serial() {
+        let mut hints: Vec<String> = context.firewall(&format!("{names}'s")).into_iter().collect();
+        if context.serial() {
             hints.push("the wire from our TX to its RX is broken, missing or miswired".into());
         }
-        return scene.verdict(LinkFault::NotHeard, text, hints);
+        return context.verdict(LinkFault::NotHeard, text, hints);
     }
     if found.unopened.is_some() || found.other_cluster.is_some() || found.other_version > 0 {
-        return strange(scene, found);
+        return foreign_frames(context, found);
     }
     if found.namesakes > 0 {
         let text = "received frames with this node's name that this test did not send";
         let hint = "a daemon runs here but was not found (pass its --runtime-dir), or another \
                     machine uses this name (--node, `uname -n`)";
-        return scene.verdict(LinkFault::OtherCluster, text, vec![hint.to_owned()]);
+        return context.verdict(LinkFault::OtherCluster, text, vec![hint.to_owned()]);
     }
     if found.own > 0 {
-        return own(scene, found);
+        return own(context, found);
     }
     if found.damaged > 0 {
-        return noise(scene);
+        return noise(context);
     }
-    silence(scene, found)
+    silence(context, found)
 }
 
-fn works(scene: &TestContext, found: &Findings, by: &[usize]) -> LinkVerdict {
-    let text = format!("works both ways with {}", join(scene, by));
-    let mut verdict = scene.verdict(LinkFault::None, text, Vec::new());
+fn works(context: &TestContext, found: &Findings, by: &[usize]) -> LinkVerdict {
+    let text = format!("works both ways with {}", join(context, by));
+    let mut verdict = context.verdict(LinkFault::None, text, Vec::new());
     let micros = |at: &usize| found.hears_us[*at].and_then(|span| span.as_micros().try_into().ok());
-    verdict.heard_by = by.iter().map(|at| (scene.nodes[*at].clone(), micros(at))).collect();
+    verdict.heard_by = by.iter().map(|at| (context.nodes[*at].clone(), micros(at))).collect();
     for (name, micros) in &verdict.heard_by {
         if let Some(micros) = micros {
             let round_trip = span(Duration::from_micros(*micros));
             verdict.text.push_str(&format!("; round trip with {name} {round_trip}"));
         }
     }
-    if scene.serial() && found.own > 0 {
+    if context.serial() && found.own > 0 {
         verdict.hints.push("our own frames also come back: a harmless RS-485 adapter echo".into());
     }
     if found.damaged > 0 {
@@ -279,12 +283,12 @@ fn works(scene: &TestContext, found: &Findings, by: &[usize]) -> LinkVerdict {
 }
 
 /// Diagnoses Latido frames with a different key, cluster or version.
-fn strange(scene: &TestContext, found: &Findings) -> LinkVerdict {
-    let Some(cluster) = &scene.cluster else {
+fn foreign_frames(context: &TestContext, found: &Findings) -> LinkVerdict {
+    let Some(cluster) = &context.cluster else {
         let text = "Latido frames arrive, so this direction works; they cannot be decrypted \
                     without a configuration";
         let hint = "pass --config FILE or --ha-dir DIR to supply the key".to_owned();
-        return scene.verdict(LinkFault::NoKey, text, vec![hint]);
+        return context.verdict(LinkFault::NoKey, text, vec![hint]);
     };
     if let Some((number, known)) = found.unopened {
         let text = if known {
@@ -293,7 +297,7 @@ fn strange(scene: &TestContext, found: &Findings) -> LinkVerdict {
             format!("frames of this cluster arrive, but their key {number} is missing here")
         };
         let hint = "both nodes need the same key file: run `latido key list`".to_owned();
-        return scene.verdict(LinkFault::WrongKey, text, vec![hint]);
+        return context.verdict(LinkFault::WrongKey, text, vec![hint]);
     }
     match found.other_cluster {
         Some((tag, true)) => {
@@ -303,7 +307,7 @@ fn strange(scene: &TestContext, found: &Findings) -> LinkVerdict {
                 "the peer has the right key, but calls its cluster {theirs}, not \"{cluster}\""
             );
             let hint = "set the same [cluster] name on both nodes".to_owned();
-            scene.verdict(LinkFault::OtherCluster, text, vec![hint])
+            context.verdict(LinkFault::OtherCluster, text, vec![hint])
         }
         Some((tag, false)) => {
             let text = format!(
@@ -312,61 +316,61 @@ fn strange(scene: &TestContext, found: &Findings) -> LinkVerdict {
             let hint =
                 "the cable goes to the wrong machine, or both cluster name and key differ there"
                     .to_owned();
-            scene.verdict(LinkFault::OtherCluster, text, vec![hint])
+            context.verdict(LinkFault::OtherCluster, text, vec![hint])
         }
         None => {
             let text = "frames of another version of Latido arrive";
             let hint = "install the same version on both nodes".to_owned();
-            scene.verdict(LinkFault::OtherVersion, text, vec![hint])
+            context.verdict(LinkFault::OtherVersion, text, vec![hint])
         }
     }
 }
 
-fn own(scene: &TestContext, found: &Findings) -> LinkVerdict {
-    if scene.serial() {
+fn own(context: &TestContext, found: &Findings) -> LinkVerdict {
+    if context.serial() {
         let text = format!(
             "own echo: {} of {} frames come back, and nothing else: a loopback plug, or an \
              echoing RS-485 adapter with no peer. The port itself works",
             found.own, found.sent
         );
-        return scene.verdict(LinkFault::Loopback, text, Vec::new());
+        return context.verdict(LinkFault::Loopback, text, Vec::new());
     }
     let text = "only our own frames come back: the network reflects them, and no peer responds";
     let hint = "check for a switch loop, and that Latido or this test is running on the peer";
-    scene.verdict(LinkFault::OwnEcho, text, vec![hint.to_owned()])
+    context.verdict(LinkFault::OwnEcho, text, vec![hint.to_owned()])
 }
 
-fn noise(scene: &TestContext) -> LinkVerdict {
-    let baud = scene.baud.unwrap_or_default();
-    if let Some(speed) = scene.works_at {
+fn noise(context: &TestContext) -> LinkVerdict {
+    let baud = context.baud.unwrap_or_default();
+    if let Some(speed) = context.works_at {
         let text = format!("wrong speed: only noise at {baud} baud, but frames at {speed} baud");
         let hint =
             format!("use the same speed at both ends: `baud = {speed}` here, or {baud} there");
-        return scene.verdict(LinkFault::WrongSpeed, text, vec![hint]);
+        return context.verdict(LinkFault::WrongSpeed, text, vec![hint]);
     }
     let mut text = format!("noise: bytes arrive at {baud} baud, but no complete frame");
-    if !scene.tried.is_empty() {
-        text.push_str(&format!(", nor at any of {} other speeds", scene.tried.len()));
+    if !context.tried.is_empty() {
+        text.push_str(&format!(", nor at any of {} other speeds", context.tried.len()));
     }
     let hints = [
         "the other end may be a login console (getty), a kernel console or a modem",
         "a missing ground wire (GND to GND), or 3.3 V wired to RS-232 without a level shifter",
         "two RS-485 nodes that send at the same time, or A and B swapped",
     ];
-    scene.verdict(LinkFault::Noise, text, hints.map(str::to_owned).to_vec())
+    context.verdict(LinkFault::Noise, text, hints.map(str::to_owned).to_vec())
 }
 
-fn silence(scene: &TestContext, found: &Findings) -> LinkVerdict {
-    if scene.carrier == Some(false) {
-        let interface = scene.medium.interface().unwrap_or_default();
+fn silence(context: &TestContext, found: &Findings) -> LinkVerdict {
+    if context.carrier == Some(false) {
+        let interface = context.medium.interface().unwrap_or_default();
         let text = format!("{interface} has no carrier");
         let hint = format!("check the cable and the switch; run `ip link set {interface} up`");
-        return scene.verdict(LinkFault::NoCarrier, text, vec![hint]);
+        return context.verdict(LinkFault::NoCarrier, text, vec![hint]);
     }
     let runs = "is Latido or this test running on this link at the other end?".to_owned();
     let mut hints = vec![runs];
     let mut text = format!("nothing received, not even noise ({} frames sent)", found.sent);
-    if scene.serial() {
+    if context.serial() {
         hints.push("TX must go to RX and RX to TX: a null-modem cable, not a straight one".into());
         hints.push("is it the right port? dmesg | grep tty".into());
         hints.push(
@@ -378,8 +382,8 @@ fn silence(scene: &TestContext, found: &Findings) -> LinkVerdict {
             hints
                 .insert(0, "the local firewall drops outgoing frames, or there is no route".into());
         }
-        hints.extend(scene.firewall("a"));
-        if scene.is_udp() {
+        hints.extend(context.firewall("a"));
+        if context.is_udp() {
             hints.push(
                 "is the peer's link of the same type? With --peer it must be `udp = \
                  \"unicast\"`, otherwise \"broadcast\""
@@ -388,10 +392,10 @@ fn silence(scene: &TestContext, found: &Findings) -> LinkVerdict {
         }
         hints.push("do both ends use the same interface, network and VLAN?".into());
     }
-    scene.verdict(LinkFault::Silence, text, hints)
+    context.verdict(LinkFault::Silence, text, hints)
 }
 
-fn join(scene: &TestContext, places: &[usize]) -> String {
-    let names = places.iter().filter_map(|at| scene.nodes.get(*at)).map(String::as_str);
+fn join(context: &TestContext, places: &[usize]) -> String {
+    let names = places.iter().filter_map(|at| context.nodes.get(*at)).map(String::as_str);
     names.collect::<Vec<_>>().join(" and ")
 }

@@ -53,49 +53,49 @@ pub(crate) struct LinkTest {
 /// # Errors
 /// A local problem prevents the test.
 pub(crate) fn run(plan: &LinkTest) -> Result<LinkVerdict, String> {
-    let mut scene = TestContext::new(plan);
+    let mut context = TestContext::new(plan);
     if let Medium::Serial { device, .. } = &plan.link.medium {
         if let Some(holder) = serial_port::holder(device) {
-            return Ok(diagnosis::held(&scene, &holder));
+            return Ok(diagnosis::held(&context, &holder));
         }
-        scene.console = serial_port::is_console(device);
-        scene.lines = serial_port::lines(device);
+        context.console = serial_port::is_console(device);
+        context.lines = serial_port::lines(device);
     }
     if let Some(interface) = plan.link.medium.interface() {
-        scene.carrier = carrier(interface);
+        context.carrier = carrier(interface);
     }
     let tag = plan.config.as_ref().map_or(0, |(config, _)| config.cluster_tag());
     let filter = HeaderFilter::new(VERSION, &[tag]).with_strangers();
     let mut port = match Port::open(&plan.link, &filter) {
         Ok(port) => port,
-        Err(error) => return Ok(diagnosis::not_opened(&scene, &error)),
+        Err(error) => return Ok(diagnosis::not_opened(&context, &error)),
     };
     let mut probe = LinkProbe::new(plan)?;
     let found = probe.exchange(&mut port, plan.patience)?;
     drop(port);
     if found.is_noise() {
-        scene.tried = SPEEDS.into_iter().filter(|speed| Some(*speed) != scene.baud).collect();
-        scene.works_at = other_speed(&scene, plan, &mut probe, &filter)?;
+        context.tried = SPEEDS.into_iter().filter(|speed| Some(*speed) != context.baud).collect();
+        context.works_at = other_speed(&context, plan, &mut probe, &filter)?;
     }
-    Ok(diagnosis::judge(&scene, &found))
+    Ok(diagnosis::diagnose(&context, &found))
 }
 
 /// The baud rate at which frames arrive, if any. Only listens, because sending would cause noise.
 fn other_speed(
-    scene: &TestContext,
+    context: &TestContext,
     plan: &LinkTest,
     probe: &mut LinkProbe,
     filter: &HeaderFilter,
 ) -> Result<Option<u32>, String> {
     let Medium::Serial { device, .. } = &plan.link.medium else { return Ok(None) };
-    for &speed in &scene.tried {
+    for &speed in &context.tried {
         // Skip baud rates that the driver does not support.
         let Ok(mut port) = at(device, speed)
             .and_then(|link| Port::open(&link, filter).map_err(|error| error.to_string()))
         else {
             continue;
         };
-        let found: Findings = probe.listen(&mut port, plan.hearing())?;
+        let found: Findings = probe.listen(&mut port, plan.listen_time())?;
         if found.frames > 0 {
             return Ok(Some(speed));
         }
@@ -114,7 +114,7 @@ pub fn quoted(text: &str) -> String {
 
 impl LinkTest {
     /// The time within which a peer is certain to send a frame.
-    fn hearing(&self) -> Duration {
+    fn listen_time(&self) -> Duration {
         let interval = |(config, _): &(NodeConfig, usize)| {
             config.timing.interval * u32::from(self.link.medium.every(config.timing.interval))
         };

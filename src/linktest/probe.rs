@@ -12,7 +12,7 @@ use rustix::event::{PollFd, PollFlags, Timespec, poll};
 use std::time::{Duration, Instant};
 
 /// How long to keep listening after both directions are confirmed.
-const AFTERWARDS: Duration = Duration::from_millis(300);
+const LINGER: Duration = Duration::from_millis(300);
 /// The noise threshold: more damaged runs than a start in mid-frame can explain.
 const NOISE: u64 = 3;
 
@@ -105,11 +105,11 @@ impl LinkProbe {
     pub(super) fn exchange(
         &mut self,
         port: &mut Port,
-        patience: Duration,
+        timeout: Duration,
     ) -> Result<Findings, String> {
         let mut found = Findings::default();
         let begun = Instant::now();
-        let (mut next, mut end) = (begun, begun + patience);
+        let (mut next, mut end) = (begun, begun + timeout);
         let mut proven = false;
         while Instant::now() < end && found.lost.is_none() {
             if Instant::now() >= next {
@@ -120,7 +120,7 @@ impl LinkProbe {
             if found.both_ways() && !proven {
                 proven = true;
                 // A test at the other end still needs our acknowledgement.
-                end = end.min(Instant::now() + AFTERWARDS.max(self.every * 3));
+                end = end.min(Instant::now() + LINGER.max(self.every * 3));
             }
         }
         Ok(found)
@@ -176,7 +176,9 @@ impl LinkProbe {
         let mut buffer: FrameBuf = [0; FRAME_MAX];
         loop {
             match port.receive(&mut buffer) {
-                Received::Frame(len) => self.note(buffer.get(..len).unwrap_or_default(), found),
+                Received::Frame(len) => {
+                    self.classify_frame(buffer.get(..len).unwrap_or_default(), found)
+                }
                 Received::Nothing => break,
                 // Modem lines are read separately, before sending.
                 Received::Lines(_) => {}
@@ -190,7 +192,7 @@ impl LinkProbe {
         Ok(())
     }
 
-    fn note(&mut self, frame: &[u8], found: &mut Findings) {
+    fn classify_frame(&mut self, frame: &[u8], found: &mut Findings) {
         found.frames += 1;
         let header = match Header::decode(frame) {
             Ok(header) => header,
