@@ -1,7 +1,7 @@
-//! What one heartbeat costs the core: `cargo bench -p latido-sim`.
+//! Benchmarks of the core's cost per heartbeat: `cargo bench -p latido-sim`.
 //!
-//! Real peers exchange real frames; what is measured is one frame of one of them, handled by a copy
-//! of another in the steady state.
+//! Real peers exchange frames until they reach the steady state. Each benchmark then runs on a
+//! clone of one node.
 use divan::Bencher;
 use divan::counter::BytesCount;
 use latido_core::framing::{Deframer, ENCODED_MAX, encode};
@@ -18,23 +18,23 @@ const SIZES: [(usize, usize); 3] = [(2, 2), (3, 3), (8, 32)];
 
 fn main() {
     for (nodes, groups) in SIZES {
-        let talk = Talk::new(nodes, groups);
-        let (bytes, serial) = (talk.frame.len(), line(&talk.frame).len());
+        let state = SteadyState::new(nodes, groups);
+        let (bytes, serial) = (state.frame.len(), line(&state.frame).len());
         println!("| a frame of {nodes} voters and {groups} groups | {bytes} | {serial} |");
     }
     divan::main();
 }
 
 /// Nodes in the steady state, and the frame that the last of them has just sent.
-struct Talk {
+struct SteadyState {
     clusters: Vec<Cluster>,
     frame: Vec<u8>,
     now: u64,
     link: LinkId,
 }
 
-impl Talk {
-    fn new(nodes: usize, groups: usize) -> Talk {
+impl SteadyState {
+    fn new(nodes: usize, groups: usize) -> SteadyState {
         let rule = if nodes == 2 { Rule::AssumeDead } else { Rule::Majority };
         // Times as on a LAN; the machines have been up for a day.
         let setup = Setup {
@@ -48,30 +48,30 @@ impl Talk {
             ..Setup::default()
         };
         let now = 86_400_000_000;
-        let born = |node: usize| {
+        let new_node = |node: usize| {
             let held_until = [Instant::default(); GROUPS_MAX];
             let incarnation = Incarnation(0x9abc_def0_1234_5678 + node as u64);
             let identity = Identity { incarnation, memory: None, held_until, seed: 5 };
             Cluster::new(setup.config(node), &identity, Instant::from_micros(now))
         };
         let link = LinkId::new(0).expect("the first link");
-        let mut clusters: Vec<Cluster> = (0..nodes).map(born).collect();
+        let mut clusters: Vec<Cluster> = (0..nodes).map(new_node).collect();
         for cluster in &mut clusters {
             cluster.handle(Instant::from_micros(now), Input::Link { link, up: true });
         }
-        let mut talk = Talk { clusters, frame: Vec::new(), now, link };
-        while talk.now < now + 20_000_000 || talk.frame.is_empty() {
-            talk.round();
+        let mut state = SteadyState { clusters, frame: Vec::new(), now, link };
+        while state.now < now + 20_000_000 || state.frame.is_empty() {
+            state.round();
         }
         let running = |cluster: &Cluster| {
             let groups = cluster.status().groups;
             groups.iter().filter(|group| group.local == Phase::Running).count()
         };
-        assert_eq!(talk.clusters.iter().map(running).sum::<usize>(), groups, "not settled");
-        talk
+        assert_eq!(state.clusters.iter().map(running).sum::<usize>(), groups, "not settled");
+        state
     }
 
-    /// A millisecond: whoever is due sends; the last frame of the last node is not delivered.
+    /// Advances by one millisecond. The last node's frame is held back until the next round.
     fn round(&mut self) {
         if !self.frame.is_empty() {
             let frame = std::mem::take(&mut self.frame);
@@ -81,7 +81,7 @@ impl Talk {
         for node in 0..self.clusters.len() {
             let at = self.now + node as u64;
             self.clusters[node].handle(Instant::from_micros(at), Input::Tick);
-            if let Some(frame) = carry_out(&mut self.clusters[node], at) {
+            if let Some(frame) = drain_outputs(&mut self.clusters[node], at) {
                 if node + 1 == self.clusters.len() {
                     self.frame = frame;
                 } else {
@@ -100,14 +100,14 @@ impl Talk {
         }
     }
 
-    /// The node that hears the frame: all its outputs are drained.
-    fn hearer(&self) -> Cluster {
+    /// A clone of the first node, with its outputs drained.
+    fn receiver(&self) -> Cluster {
         self.clusters[0].clone()
     }
 }
 
-/// Does what the core says, at once and with success; the frame that it sends.
-fn carry_out(cluster: &mut Cluster, now: u64) -> Option<Vec<u8>> {
+/// Completes each of the core's jobs successfully. Returns the frame that it sends, if any.
+fn drain_outputs(cluster: &mut Cluster, now: u64) -> Option<Vec<u8>> {
     let mut buffer = [0; FRAME_MAX];
     let mut frame = None;
     while let Some(output) = cluster.poll(&mut buffer) {
@@ -133,13 +133,13 @@ fn line(frame: &[u8]) -> Vec<u8> {
     out[..len].to_vec()
 }
 
-/// A heartbeat of a peer: unsealed, judged, every decision taken, everything said polled.
+/// Decrypting and processing a peer's heartbeat, and polling all outputs.
 #[divan::bench(args = SIZES)]
 fn handle_heartbeat(bencher: Bencher<'_, '_>, (nodes, groups): (usize, usize)) {
-    let talk = Talk::new(nodes, groups);
-    let at = Instant::from_micros(talk.now + 200);
-    bencher.with_inputs(|| talk.hearer()).bench_local_refs(|cluster| {
-        cluster.handle(at, Input::Frame { link: talk.link, bytes: black_box(&talk.frame) });
+    let state = SteadyState::new(nodes, groups);
+    let at = Instant::from_micros(state.now + 200);
+    bencher.with_inputs(|| state.receiver()).bench_local_refs(|cluster| {
+        cluster.handle(at, Input::Frame { link: state.link, bytes: black_box(&state.frame) });
         let mut buffer = [0; FRAME_MAX];
         while let Some(output) = cluster.poll(&mut buffer) {
             black_box(output);
@@ -147,17 +147,17 @@ fn handle_heartbeat(bencher: Bencher<'_, '_>, (nodes, groups): (usize, usize)) {
     });
 }
 
-/// The second copy of it, by another link.
+/// Processing a duplicate of that heartbeat, as a second link delivers it.
 #[divan::bench(args = SIZES)]
 fn handle_second_copy(bencher: Bencher<'_, '_>, (nodes, groups): (usize, usize)) {
-    let talk = Talk::new(nodes, groups);
-    let at = Instant::from_micros(talk.now + 200);
-    let mut hearer = talk.hearer();
-    hearer.handle(at, Input::Frame { link: talk.link, bytes: &talk.frame });
-    carry_out(&mut hearer, talk.now + 200);
-    let at = Instant::from_micros(talk.now + 210);
-    bencher.with_inputs(|| hearer.clone()).bench_local_refs(|cluster| {
-        cluster.handle(at, Input::Frame { link: talk.link, bytes: black_box(&talk.frame) });
+    let state = SteadyState::new(nodes, groups);
+    let at = Instant::from_micros(state.now + 200);
+    let mut receiver = state.receiver();
+    receiver.handle(at, Input::Frame { link: state.link, bytes: &state.frame });
+    drain_outputs(&mut receiver, state.now + 200);
+    let at = Instant::from_micros(state.now + 210);
+    bencher.with_inputs(|| receiver.clone()).bench_local_refs(|cluster| {
+        cluster.handle(at, Input::Frame { link: state.link, bytes: black_box(&state.frame) });
         let mut buffer = [0; FRAME_MAX];
         while let Some(output) = cluster.poll(&mut buffer) {
             black_box(output);
@@ -165,24 +165,24 @@ fn handle_second_copy(bencher: Bencher<'_, '_>, (nodes, groups): (usize, usize))
     });
 }
 
-/// A frame of a stranger who has no key.
+/// Rejecting a frame that fails authentication.
 #[divan::bench(args = SIZES)]
 fn refuse_forgery(bencher: Bencher<'_, '_>, (nodes, groups): (usize, usize)) {
-    let mut talk = Talk::new(nodes, groups);
-    let at = Instant::from_micros(talk.now + 200);
-    let last = talk.frame.len() - 1;
-    talk.frame[last] ^= 1;
-    let mut cluster = talk.hearer();
+    let mut state = SteadyState::new(nodes, groups);
+    let at = Instant::from_micros(state.now + 200);
+    let last = state.frame.len() - 1;
+    state.frame[last] ^= 1;
+    let mut cluster = state.receiver();
     bencher.bench_local(|| {
-        cluster.handle(at, Input::Frame { link: talk.link, bytes: black_box(&talk.frame) });
+        cluster.handle(at, Input::Frame { link: state.link, bytes: black_box(&state.frame) });
     });
 }
 
-/// The node's own heartbeat: the turn, the frame, its seal.
+/// Building and encrypting this node's heartbeat.
 #[divan::bench(args = SIZES)]
 fn send_heartbeat(bencher: Bencher<'_, '_>, (nodes, groups): (usize, usize)) {
-    let talk = Talk::new(nodes, groups);
-    let idle = talk.hearer();
+    let state = SteadyState::new(nodes, groups);
+    let idle = state.receiver();
     let due = idle.deadline().at;
     bencher.with_inputs(|| idle.clone()).bench_local_refs(|cluster| {
         cluster.handle(due, Input::Tick);
@@ -194,12 +194,12 @@ fn send_heartbeat(bencher: Bencher<'_, '_>, (nodes, groups): (usize, usize)) {
     });
 }
 
-/// A tick at which nothing is due: what the turn alone costs.
+/// A tick at which nothing is due.
 #[divan::bench(args = SIZES)]
 fn idle_tick(bencher: Bencher<'_, '_>, (nodes, groups): (usize, usize)) {
-    let talk = Talk::new(nodes, groups);
-    let mut cluster = talk.hearer();
-    let mut now = talk.now + 200;
+    let state = SteadyState::new(nodes, groups);
+    let mut cluster = state.receiver();
+    let mut now = state.now + 200;
     let due = cluster.deadline().at;
     bencher.bench_local(|| {
         // Time must pass for anything to happen; a heartbeat must not fall due.
@@ -208,26 +208,26 @@ fn idle_tick(bencher: Bencher<'_, '_>, (nodes, groups): (usize, usize)) {
         if at < due {
             cluster.handle(at, Input::Tick);
         } else {
-            now = talk.now + 200;
-            cluster = talk.hearer();
+            now = state.now + 200;
+            cluster = state.receiver();
         }
     });
 }
 
-/// A frame as it goes on a serial line.
+/// Encoding a frame for a serial line.
 #[divan::bench(args = SIZES)]
 fn line_encode(bencher: Bencher<'_, '_>, (nodes, groups): (usize, usize)) {
-    let frame = Talk::new(nodes, groups).frame;
+    let frame = SteadyState::new(nodes, groups).frame;
     let mut out = [0; ENCODED_MAX];
     bencher
         .counter(BytesCount::of_slice(&frame))
         .bench_local(|| encode(black_box(&frame), black_box(&mut out)));
 }
 
-/// The same, found again in the bytes of the line.
+/// Decoding a frame from a serial line.
 #[divan::bench(args = SIZES)]
 fn line_decode(bencher: Bencher<'_, '_>, (nodes, groups): (usize, usize)) {
-    let line = line(&Talk::new(nodes, groups).frame);
+    let line = line(&SteadyState::new(nodes, groups).frame);
     let mut deframer = Deframer::new();
     bencher.counter(BytesCount::of_slice(&line)).bench_local(|| {
         let mut bytes = black_box(&line[..]);

@@ -29,7 +29,7 @@ fn an_address_is_announced_every_minute_and_the_gateway_is_asked() {
 }
 
 #[test]
-fn what_the_group_says_holds_unless_the_address_says_something_else() {
+fn address_settings_override_group_settings() {
     let group = "reannounce = \"5m\"\nneighbours = [\"192.168.0.7\"]\nannounce_check = false\n";
     let found = address(&with(group, "")).announcing;
     assert_eq!((found.every, found.check), (Duration::from_secs(300), false));
@@ -42,7 +42,7 @@ fn what_the_group_says_holds_unless_the_address_says_something_else() {
 }
 
 #[test]
-fn wrong_ones_are_named_with_the_cure() {
+fn invalid_values_are_reported_with_a_fix() {
     for (group, address, message, cure) in [
         ("reannounce = \"10ms\"", "", "`reannounce` is out of range", "0 for never"),
         ("reannounce = 60", "", "`reannounce = 60` is not a valid duration", "60s"),

@@ -13,7 +13,7 @@ fn utf16(text: &str) -> Vec<u8> {
 }
 
 #[test]
-fn what_is_harmless_is_read() {
+fn harmless_encodings_and_line_ends_are_accepted() {
     let (_dir, plain) = Dir::toml(TOML);
     let expected = good(&plain).digest();
     for (name, text) in [
@@ -40,7 +40,7 @@ fn what_is_harmless_is_read() {
 }
 
 #[test]
-fn every_file_of_heartbeat_too() {
+fn heartbeat_files_accept_them_too() {
     let plain = Dir::heartbeat(None, None, None);
     let expected = good(&plain.load()).clone();
     type Change = fn(&str) -> Vec<u8>;
@@ -69,7 +69,7 @@ fn every_file_of_heartbeat_too() {
 }
 
 #[test]
-fn what_nobody_can_see_is_named() {
+fn invisible_and_lookalike_characters_are_reported() {
     let changed = |from: &str, to: &str| toml(TOML.replace(from, to).as_bytes());
     let (_dir, loaded) = changed("\"ftp\"\nnodes", "“ftp”\nnodes");
     only_error(&loaded, 2, "“ is a typographic quote", "`name  = \"ftp\"`");

@@ -2,7 +2,7 @@
 use super::*;
 
 #[test]
-fn check_says_what_a_good_one_means() {
+fn check_summarizes_a_valid_configuration() {
     let dir = Dir::fixture("pi-and-laptop");
     let outcome = check::check(vec![ConfigSource::Heartbeat(dir.0.to_path_buf())]);
     assert!(!outcome.failed());
@@ -67,7 +67,7 @@ fn source_is_chosen() {
 }
 
 #[test]
-fn a_short_dead_time_is_named_beside_the_lifetime_in_the_kernel() {
+fn check_mentions_the_address_lifetime_if_dead_is_shorter() {
     for (dead, said) in [("1s", true), ("1300ms", false), ("2s", false)] {
         let (dir, _) = Dir::toml(&TOML.replace("\"1s\"", &format!("\"{dead}\"")));
         let outcome = check::check(vec![ConfigSource::Latido(dir.0.join("latido.toml"))]);

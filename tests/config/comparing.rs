@@ -27,7 +27,7 @@ fn tomls(one: &[&str], other: &[&str]) -> (check::ConfigCheck, [Dir; 2]) {
 }
 
 /// Warnings and errors about the comparison, as one line.
-fn told(outcome: &check::ConfigCheck) -> String {
+fn findings(outcome: &check::ConfigCheck) -> String {
     let found = outcome.checked.iter().flat_map(|(_, loaded)| &loaded.diagnostics);
     let warnings = found.filter(|one| one.message.contains("the nodes differ"));
     let warnings = warnings.map(|one| format!("{one} "));
@@ -64,11 +64,14 @@ fn nodes_that_never_hear_each_other_are_an_error_with_both_values() {
         assert_eq!(outcome.differences.len(), 1, "{one} | {other}: {:?}", outcome.differences);
         let text = outcome.text(false);
         assert!(text.contains("error: "), "{text}");
-        let told = told(&outcome);
+        let findings = findings(&outcome);
         for part in parts {
-            assert!(told.contains(part), "`{part}` is missing: {told}");
+            assert!(findings.contains(part), "`{part}` is missing: {findings}");
         }
-        assert!(outcome.json()["differences"][0].as_str().unwrap().contains("connect"), "{told}");
+        assert!(
+            outcome.json()["differences"][0].as_str().unwrap().contains("connect"),
+            "{findings}"
+        );
     }
 }
 
@@ -84,14 +87,14 @@ fn a_path_that_stays_silent_beside_one_that_works_is_a_warning() {
     assert!(outcome.text(false).contains("works; 0 errors and 1 warning"));
     let tagged = "ethernet = \"eth1\"\nvlan = 5";
     let (outcome, _dirs) = tomls(&[tagged], &["ethernet = \"eth1\""]);
-    assert!(!outcome.failed(), "a switch may take the tag off: {}", told(&outcome));
-    assert!(told(&outcome).contains("VLAN 5"), "{}", told(&outcome));
+    assert!(!outcome.failed(), "a switch may take the tag off: {}", findings(&outcome));
+    assert!(findings(&outcome).contains("VLAN 5"), "{}", findings(&outcome));
     let (outcome, _dirs) = tomls(&[tagged], &["ethernet = \"eth1\"\nvlan = 6"]);
-    assert!(outcome.failed() && told(&outcome).contains("VLAN 6"), "{}", told(&outcome));
+    assert!(outcome.failed() && findings(&outcome).contains("VLAN 6"), "{}", findings(&outcome));
 }
 
 #[test]
-fn what_links_are_called_and_whom_they_name_is_each_nodes_own() {
+fn link_names_and_peers_may_differ() {
     for (one, other) in [
         ("bcast eth0 eth1", "bcast enp3s0 enp4s0"),
         ("bcast eth0\nserial /dev/ttyS0", "bcast eth0\nserial /dev/ttyUSB0"),
@@ -102,16 +105,16 @@ fn what_links_are_called_and_whom_they_name_is_each_nodes_own() {
         ("udpport 695\nbcast eth0", "udpport 695\nbcast eth0"),
     ] {
         let (outcome, _dirs) = heartbeats(one, other);
-        assert!(!outcome.failed(), "{one} | {other}: {}", told(&outcome));
-        assert_eq!(told(&outcome), "", "{one} | {other}");
+        assert!(!outcome.failed(), "{one} | {other}: {}", findings(&outcome));
+        assert_eq!(findings(&outcome), "", "{one} | {other}");
     }
 }
 
 #[test]
-fn what_has_to_be_copied_is_what_differs() {
+fn the_fix_names_the_file_that_differs() {
     let pair = |one: Dir, other: Dir| {
         let sources = [&one, &other].map(|dir| ConfigSource::Heartbeat(dir.0.to_path_buf()));
-        told(&check::check(sources.to_vec()))
+        findings(&check::check(sources.to_vec()))
     };
     let usual = || Dir::heartbeat(None, None, None);
     let keys = Dir::heartbeat(None, None, Some("auth 1\n1 sha1 another-secret-of-that-length\n"));

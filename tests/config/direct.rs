@@ -39,7 +39,7 @@ fn the_nodes_files_may_differ_in_it() {
 }
 
 #[test]
-fn what_cannot_be_a_cable_is_named_with_the_cure() {
+fn what_cannot_be_a_cable_is_reported_with_a_fix() {
     let three = "peers = [\"52:54:00:12:34:01\", \"52:54:00:12:34:02\", \"52:54:00:12:34:03\"]";
     for (link, message, severity) in [
         (format!("ethernet = \"eth1\"\n{three}"), "`peers` lists 3", Severity::Error),
@@ -68,7 +68,7 @@ fn what_cannot_be_a_cable_is_named_with_the_cure() {
 }
 
 #[test]
-fn a_witness_beside_the_two_nodes_speaks_against_no_cable() {
+fn a_witness_causes_no_warning_about_direct_links() {
     let text = TOML
         .replace("assume-dead", "majority")
         .replace("[timing]", "[[witness]]\nname = \"pico\"\n\n[timing]")

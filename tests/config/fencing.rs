@@ -97,7 +97,7 @@ fn line_of_rule() -> usize {
 }
 
 #[test]
-fn what_is_wrong_with_a_device_is_named_with_the_cure() {
+fn what_is_wrong_with_a_device_is_reported_with_a_fix() {
     let rest = "[[fence]]\nnodes = [\"pi\", \"debian\"]\ncommand = [\"/p\"]\n";
     let first = TOML.lines().count() + 1;
     for (device, line, message, cure) in [
@@ -140,7 +140,7 @@ fn what_is_wrong_with_a_device_is_named_with_the_cure() {
 }
 
 #[test]
-fn what_cannot_be_stopped() {
+fn stop_failure_settings_are_validated() {
     let own = "[self_fence]\ncommand = [\"/sbin/reboot\", \"-f\"]\ntakes = \"3s\"\n";
     let line = line_of_rule() + 1;
     let with = |quorum: &str, rest: &str| {
@@ -204,7 +204,7 @@ fn heartbeats_stonith_lines_are_devices() {
 }
 
 #[test]
-fn each_node_shoots_with_its_last_device() {
+fn each_node_uses_its_last_stonith_device() {
     let loaded = stonith(
         "stonith_host alpha rps10 /dev/ttyS1 beta 0\nstonith_host beta rps10 /dev/ttyS1 alpha 0\n\
          stonith_host gamma null beta",

@@ -11,7 +11,7 @@ fn resources(line: &str) -> Loaded {
 }
 
 #[test]
-fn a_good_one_has_nothing_to_be_said() {
+fn a_valid_configuration_has_no_diagnostics() {
     let loaded = with("");
     good(&loaded);
     assert_eq!(said(&loaded), "");
@@ -61,7 +61,7 @@ fn relations_of_times() {
 }
 
 #[test]
-fn wrong_values_are_named_with_the_cure() {
+fn wrong_values_are_reported_with_a_fix() {
     for (line, message, cure) in [
         ("udpport 99999", "invalid UDP port `99999`", "65535"),
         ("udpport 0", "invalid UDP port `0`", "694"),
@@ -98,7 +98,7 @@ fn wrong_values_are_named_with_the_cure() {
 }
 
 #[test]
-fn what_is_not_done_is_named() {
+fn unsupported_directives_are_reported() {
     for (line, message) in [
         ("hopfudge 1", "hopfudge is not used"),
         ("hopfudge x", "`hopfudge x` is not a number"),
@@ -299,7 +299,7 @@ fn resources_that_are_misspelt_are_spelt_out() {
 }
 
 #[test]
-fn what_no_node_can_serve_does_not_work_though_the_other_groups_do() {
+fn an_unusable_group_does_not_block_the_others() {
     for (line, cure) in [
         ("alpha 10.1.1.5/24/eth0, 10.1.1.6/24/eth0", "`10.1.1.5/24/eth0`"),
         ("alpha 10.1.1.5/24/eth0;drbddisk", "`10.1.1.5/24/eth0 drbddisk`"),
@@ -477,7 +477,7 @@ fn missing_files_are_all_named() {
 }
 
 #[test]
-fn who_am_i() {
+fn the_local_node_is_identified() {
     let dir = Dir::heartbeat(None, None, None);
     let loaded = dir.load();
     let config = good(&loaded);

@@ -92,7 +92,7 @@ const TOML_WORDS: &[&str] = &[
     "1e999",
 ];
 
-fn look(loaded: &Loaded) {
+fn check_loaded(loaded: &Loaded) {
     let has_errors = loaded.diagnostics.iter().any(|one| one.severity == Severity::Error);
     assert_eq!(has_errors, loaded.config.is_none(), "{}", said(loaded));
     for one in &loaded.diagnostics {
@@ -173,9 +173,9 @@ proptest! {
         let dir = Dir::heartbeat(None, None, None);
         dir.write("haresources", &resources);
         dir.write("authkeys", &keys);
-        look(&dir.load());
+        check_loaded(&dir.load());
         dir.write("ha.cf", &hacf);
-        look(&dir.load());
+        check_loaded(&dir.load());
     }
 
     #[test]
@@ -183,8 +183,8 @@ proptest! {
         let (dir, loaded) = Dir::toml(TOML);
         good(&loaded);
         dir.write("keys", &keys);
-        look(&load(&ConfigSource::Latido(dir.0.join("latido.toml"))));
-        look(&load(&ConfigSource::Latido(dir.write("other.toml", &toml))));
+        check_loaded(&load(&ConfigSource::Latido(dir.0.join("latido.toml"))));
+        check_loaded(&load(&ConfigSource::Latido(dir.write("other.toml", &toml))));
     }
 
     #[test]

@@ -37,7 +37,7 @@ fn defaults() {
 }
 
 #[test]
-fn what_is_written_counts() {
+fn explicit_values_override_the_defaults() {
     let loaded = toml(
         "hosts = [\"2001:db8::1\"]\ninterval = \"50ms\"\ndead = \"300ms\"\nsettle = \"500ms\"",
     );
@@ -51,7 +51,7 @@ fn what_is_written_counts() {
 }
 
 #[test]
-fn wrong_ones_are_named_with_the_cure() {
+fn invalid_values_are_reported_with_a_fix() {
     let here = TOML.lines().count() + 3;
     for (lines, message, cure) in [
         ("hosts = []", "no reference hosts are listed", "router"),
@@ -99,7 +99,7 @@ fn wrong_ones_are_named_with_the_cure() {
 }
 
 #[test]
-fn a_reference_that_is_a_node_is_told_of() {
+fn a_reference_that_is_a_node_is_reported() {
     let loaded =
         ha_cf("ucast eth1 10.0.0.1\nucast eth1 10.0.0.2\nping_group all 10.0.0.1 10.0.0.9");
     good(&loaded);

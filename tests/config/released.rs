@@ -1,5 +1,5 @@
-//! Digests as the released version makes them. Nodes of two successive releases compare them while
-//! they are upgraded one by one: another value would make two files of one pair that has one.
+//! Pinned configuration digests. Successive releases compare them during a rolling upgrade, so a
+//! changed value would make identical configurations appear different.
 use super::*;
 
 #[test]
@@ -19,7 +19,7 @@ fn digests_are_those_of_the_released_version() {
     let loaded = latido_import::load(&ConfigSource::Latido(path));
     let config = good(&loaded);
     assert_eq!((config.digest(), config.voters_digest()), (3_364_768_750, 1_461_155_377));
-    // What decides whether two files mean the same group, and the same references.
+    // The digests by which nodes compare their groups and references.
     let outline = config.outline();
     let groups: Vec<u32> = outline.groups.iter().map(|group| group.contents).collect();
     assert_eq!((groups, outline.references), (vec![3_774_272_441, 3_380_922_020], 3_715_427_328));

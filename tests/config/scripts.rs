@@ -1,13 +1,13 @@
-//! Heartbeat's scripts, and what takes their place.
+//! Heartbeat's resource scripts and their built-in replacements.
 use super::*;
 
-/// Every script that need not be run.
+/// Every script that has a built-in replacement.
 const LINE: &str = "alpha 10.1.1.5/24/eth0 Raid1::/etc/mdadm.conf::/dev/md0 LVM::vg0 \
                     drbddisk::r0 Filesystem::/dev/drbd0::/data::ext3::noatime \
                     IPsrcaddr::10.1.1.5 SendArp::10.1.1.5/eth1 MailTo::root::::down\n";
 
-/// Nodes of the released version run the scripts. Both must see one and the same resource, also
-/// after a node has gone on by its own copy of the configuration.
+/// Nodes of the released version still run the scripts. Both versions must see the same resource,
+/// even after a node restarts from its saved configuration.
 #[test]
 fn what_takes_the_place_of_a_script_is_the_same_resource() {
     let dir = Dir::heartbeat(None, Some(LINE), None);

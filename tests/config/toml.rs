@@ -27,7 +27,7 @@ fn the_documented_one() {
 }
 
 #[test]
-fn wrong_values_are_named_with_the_cure() {
+fn wrong_values_are_reported_with_a_fix() {
     for (from, to, message, cure) in [
         (
             "interval     = \"100ms\"",
@@ -188,7 +188,7 @@ fn places() {
 }
 
 #[test]
-fn everything_is_said_at_once() {
+fn all_errors_are_reported_at_once() {
     let text = TOML
         .replace("interval  ", "intervall ")
         .replace("assume-dead", "fensing")
@@ -362,7 +362,7 @@ fn raw_ethernet_links() {
 }
 
 #[test]
-fn wrong_raw_ethernet_links_are_named_with_the_cure() {
+fn wrong_raw_ethernet_links_are_reported_with_a_fix() {
     for (lines, message, cure) in [
         ("vlan = 0", "`vlan = 0` is out of range", "from 1 to 4094"),
         ("vlan = 4095", "`vlan = 4095` is out of range", "from 1 to 4094"),

@@ -2,16 +2,16 @@
 use super::*;
 
 /// Two uplinks, the first with these lines.
-fn ways(lines: &str) -> Loaded {
+fn uplinks(lines: &str) -> Loaded {
     let second = "[[uplink]]\nname = \"lte\"\ninterface = \"eth1\"\naddress = \"192.168.8.9/24\"\n";
     let first = format!("[[uplink]]\nname = \"fibre\"\ninterface = \"eth0\"\n{lines}\n");
     Dir::toml(&format!("{TOML}\n{second}{first}")).1
 }
 
 #[test]
-fn wrong_ones_are_named_with_the_cure() {
-    assert_eq!(said(&ways("gateway = \"192.168.1.1\"")), "");
-    assert_eq!(said(&ways("gateway6 = \"fe80::1\"")), "");
+fn invalid_values_are_reported_with_a_fix() {
+    assert_eq!(said(&uplinks("gateway = \"192.168.1.1\"")), "");
+    assert_eq!(said(&uplinks("gateway6 = \"fe80::1\"")), "");
     for (lines, message, cure) in [
         ("nodes = [\"pie\"]", "unknown node pie", "did you mean `pi`?"),
         (
@@ -42,7 +42,7 @@ fn wrong_ones_are_named_with_the_cure() {
         ("dns = [\"127.0.0.53\"]", "127.0.0.53 is a loopback address", "\"1.1.1.1\""),
         ("http_contains = \"success\"", "`http_contains` requires `http`", "add `http"),
     ] {
-        let loaded = ways(lines);
+        let loaded = uplinks(lines);
         let found = find(&loaded, message);
         assert!(found.is_error() && found.cure.contains(cure), "{lines}: {}", said(&loaded));
     }
@@ -50,10 +50,10 @@ fn wrong_ones_are_named_with_the_cure() {
 
 /// In many offices the router is the only name server, and its DNS service can fail separately.
 #[test]
-fn the_router_may_be_asked_for_names_if_others_show_the_line() {
+fn the_router_may_be_the_dns_probe_if_other_probes_exist() {
     let router = "gateway = \"192.168.1.1\"\ndns = [\"192.168.1.1\"]";
-    assert_eq!(said(&ways(router)), "");
-    let alone = ways(&format!("{router}\ntargets = []"));
+    assert_eq!(said(&uplinks(router)), "");
+    let alone = uplinks(&format!("{router}\ntargets = []"));
     assert!(find(&alone, "the router responds even when its uplink is down").is_error());
 }
 

@@ -24,7 +24,7 @@ fn two_nodes_and_a_witness_are_a_majority() {
 }
 
 #[test]
-fn what_is_wrong_with_witnesses_is_said() {
+fn invalid_witnesses_are_reported() {
     for (text, message, cure) in [
         (with(&[]), "`majority` with two voters can never take over", "[[witness]]"),
         (with(&["pi"]), "pi is a node", "a different name"),

@@ -1,8 +1,8 @@
-//! Round-trip tests: a written configuration contains everything that the original says. An
-//! engine's successor uses it, and nothing must change with it.
+//! Round-trip tests. A restarted engine uses the written configuration, so it must equal the
+//! original.
 use super::*;
 
-/// Together they say everything that [`MANUAL`] names.
+/// Together, these use every key in [`MANUAL`].
 const SAMPLES: [&str; 6] = [
     r#"realtime = 7
 [cluster]
@@ -342,12 +342,12 @@ pub(crate) fn is_written_whole(dir: &Dir, loaded: &Loaded) {
 }
 
 #[test]
-fn all_that_can_be_said_is_written() {
+fn every_documented_key_survives_a_round_trip() {
     for sample in SAMPLES {
         let (dir, loaded) = Dir::toml(sample);
         is_written_whole(&dir, &loaded);
     }
-    // A new key belongs here, too. `takeover_max` is for `check` alone.
+    // Add each new key to the samples. `takeover_max` is used only by `check`.
     let lines = MANUAL.iter().flat_map(|page| page.lines());
     let rows = lines.filter_map(|line| line.strip_prefix("| `")?.split_once('`'));
     for (key, _) in rows.filter(|(key, _)| !key.starts_with('{') && *key != "takeover_max") {

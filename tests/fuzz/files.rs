@@ -1,21 +1,21 @@
 //! The readers of configuration files.
-use super::{bodies, kept};
+use super::{bodies, run_corpus};
 use proptest::prelude::*;
 use std::fs;
 use std::path::Path;
 
 #[test]
 fn fuzz_kept_files() {
-    kept("latido_toml", bodies::latido_toml);
-    kept("key_file", bodies::key_file);
-    kept("ha_cf", bodies::ha_cf);
-    kept("haresources", bodies::haresources);
-    kept("authkeys", bodies::authkeys);
-    kept("incron", bodies::incron);
-    kept("lsyncd", bodies::lsyncd);
-    kept("keepalived_conf", bodies::keepalived_conf);
-    kept("ldirectord_cf", bodies::ldirectord_cf);
-    kept("mon_cf", bodies::mon_cf);
+    run_corpus("latido_toml", bodies::latido_toml);
+    run_corpus("key_file", bodies::key_file);
+    run_corpus("ha_cf", bodies::ha_cf);
+    run_corpus("haresources", bodies::haresources);
+    run_corpus("authkeys", bodies::authkeys);
+    run_corpus("incron", bodies::incron);
+    run_corpus("lsyncd", bodies::lsyncd);
+    run_corpus("keepalived_conf", bodies::keepalived_conf);
+    run_corpus("ldirectord_cf", bodies::ldirectord_cf);
+    run_corpus("mon_cf", bodies::mon_cf);
 }
 
 /// Words of a dictionary (libFuzzer's form: a quoted word a line) among noise.
@@ -34,7 +34,7 @@ pub(crate) fn text(dictionary: &str) -> impl Strategy<Value = Vec<u8>> + use<> {
     prop::collection::vec(word, 0..60).prop_map(|words| words.concat())
 }
 
-/// A backslash stands before a quote and a backslash; of `\x…` only a newline and é are used.
+/// Decodes the escapes that the dictionaries use: quote, backslash, newline and é.
 fn unescaped(word: &str) -> Vec<u8> {
     let word = word.replace("\\x0a", "\n").replace("\\xc3\\xa9", "é");
     word.replace("\\\"", "\"").replace("\\\\", "\\").into_bytes()

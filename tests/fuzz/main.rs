@@ -1,4 +1,4 @@
-//! The fuzzer's targets on stable Rust: over the kept inputs, and over bytes drawn at random.
+//! Tests that run the fuzz targets on the corpus and on random bytes.
 //!
 //! `fuzz/run` lets libFuzzer look for more; what it finds goes to `fuzz/corpus`.
 mod bodies;
@@ -8,8 +8,8 @@ mod network;
 use proptest::prelude::*;
 use std::path::Path;
 
-/// Runs `target` over its kept inputs, by name.
-fn kept(name: &str, target: impl Fn(&[u8])) {
+/// Runs `target` on each file in the corpus `name`.
+fn run_corpus(name: &str, target: impl Fn(&[u8])) {
     let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("fuzz/corpus").join(name);
     let entries = std::fs::read_dir(&folder).unwrap_or_else(|error| panic!("{folder:?}: {error}"));
     let mut files: Vec<_> = entries.map(|entry| entry.expect("readable").path()).collect();
@@ -22,7 +22,7 @@ fn kept(name: &str, target: impl Fn(&[u8])) {
     }
 }
 
-/// Few byte values, so that equal choices meet, or any.
+/// Random bytes, biased towards a few values so that choices often coincide.
 fn bytes(len: usize) -> impl Strategy<Value = Vec<u8>> {
     let byte = prop_oneof![3 => 0..16u8, 2 => any::<u8>(), 1 => Just(0u8), 1 => 240..=255u8];
     prop::collection::vec(byte, 0..len)
@@ -30,30 +30,30 @@ fn bytes(len: usize) -> impl Strategy<Value = Vec<u8>> {
 
 #[test]
 fn fuzz_kept_frames() {
-    kept("frame", bodies::frame);
+    run_corpus("frame", bodies::frame);
 }
 
 #[test]
 fn fuzz_kept_lines() {
-    kept("line", bodies::line);
+    run_corpus("line", bodies::line);
 }
 
 #[test]
 fn fuzz_kept_clusters() {
-    kept("cluster", |data| {
+    run_corpus("cluster", |data| {
         bodies::cluster(data);
     });
 }
 
 #[test]
 fn fuzz_kept_records() {
-    kept("flight", bodies::flight);
-    kept("cluster", bodies::flight);
+    run_corpus("flight", bodies::flight);
+    run_corpus("cluster", bodies::flight);
 }
 
 #[test]
 fn fuzz_kept_witnesses() {
-    kept("witness", |data| {
+    run_corpus("witness", |data| {
         bodies::witness(data);
     });
 }
@@ -73,19 +73,19 @@ proptest! {
         bodies::line(&data);
     }
 
-    /// Any life of a node, twice: the same inputs give the same outputs.
+    /// The core is deterministic.
     #[test]
     fn fuzz_clusters(data in bytes(2_000)) {
         prop_assert_eq!(bodies::cluster(&data), bodies::cluster(&data));
     }
 
-    /// Any life of a node is recorded and replayed to the same decisions.
+    /// Every recorded run replays to the same decisions.
     #[test]
     fn fuzz_records(data in bytes(2_000)) {
         bodies::flight(&data);
     }
 
-    /// The same of a witness.
+    /// The witness is deterministic.
     #[test]
     fn fuzz_witnesses(data in bytes(2_000)) {
         prop_assert_eq!(bodies::witness(&data), bodies::witness(&data));

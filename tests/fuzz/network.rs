@@ -1,16 +1,16 @@
 //! The parsers that face the network: traps, mon's clients, the nodes' exchanges, and sync.
 use super::files::text;
-use super::kept;
+use super::run_corpus;
 use proptest::prelude::*;
 
 #[test]
 fn fuzz_kept_messages() {
-    kept("trap", latido_mon::fuzz::trap);
-    kept("moncmd", latido_mon::fuzz::commands);
-    kept("mon_exchange", latido_mon::fuzz::peer_update);
-    kept("web_exchange", latido_web::fuzz::exchange);
-    kept("http_headers", latido_web::fuzz::headers);
-    kept("sync", latido_sync::fuzz::lines);
+    run_corpus("trap", latido_mon::fuzz::trap);
+    run_corpus("moncmd", latido_mon::fuzz::commands);
+    run_corpus("mon_exchange", latido_mon::fuzz::peer_update);
+    run_corpus("web_exchange", latido_web::fuzz::exchange);
+    run_corpus("http_headers", latido_web::fuzz::headers);
+    run_corpus("sync", latido_sync::fuzz::lines);
 }
 
 proptest! {

@@ -125,7 +125,8 @@ fn simulate(nodes: &[ModelNode; 2], choice: LatidoChoice, changes: &[u8]) {
         let expected = keepalived_owner(nodes, results, last);
         let serving = Vec::from_iter(world.serving(0).iter().map(|it| it ^ choice.preferred));
         assert_eq!(serving, expected.as_slice(), "results {results:06b}\n{}", world.story());
-        // Unlike keepalived, Latido damps returns to a node that has just failed. This ends that.
+        // Unlike keepalived, Latido delays failback to a node that has just failed. Clear that
+        // state.
         let clear = Command::Everywhere(ClusterOrder::ClearFailures(GroupSet::first(1)));
         (0..2).for_each(|node| world.apply(Fault::Command(node, clear)));
         last = expected.unwrap_or(last);

@@ -55,7 +55,7 @@ impl<'a> Bytes<'a> {
         self.u8() & 1 == 1
     }
 
-    /// True for `part` of 256 bytes; not when the bytes are used up.
+    /// True with a probability of `part`/256. Always false once the bytes are used up.
     pub(crate) fn rarely(&mut self, part: u8) -> bool {
         self.u8() > 255 - part
     }

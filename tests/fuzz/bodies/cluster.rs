@@ -1,5 +1,5 @@
-//! The whole core, fed with arbitrary inputs: frames of its peers that are plausible often enough
-//! to get far, frames of unknown senders, reports, commands, links, jumps of the clock, restarts.
+//! The fuzz target for the whole core: mostly plausible peer frames, invalid frames, reports,
+//! commands, link changes, clock jumps and restarts.
 use super::bytes::Bytes;
 use super::{copies, health};
 use latido_core::id::{GroupId, GroupSet, Incarnation, JobId, LinkId, LinkSet, NodeId, Term};
@@ -16,46 +16,46 @@ use latido_sim::Setup;
 use std::io::Write;
 use std::ops::Deref;
 
-/// One input costs the fuzzer some microseconds: enough for any story.
+/// The maximum number of inputs per run. Each takes a few microseconds.
 const STEPS_MAX: usize = 2_000;
-/// Outputs of one input: some once, some for each group, and a full ring of events. What is written
-/// down lets the core go on within the same drain: all that twice.
+/// A bound on one input's outputs: a fixed part, four per group, and a full event ring. It is
+/// doubled, because saving the state lets the core continue within the same drain.
 const OUTPUTS_MAX: usize = 2 * (20 + 4 * GROUPS_MAX + 64);
 /// The first witness' name.
 const WITNESS: NameHash = NameHash(77);
 /// Beyond it sums of times saturate, and the deadline may be "never".
 const FAR: u64 = 1 << 62;
 
-/// A node's life by any bytes; a digest of all that it said.
+/// Runs a node on the inputs that `data` encodes. Returns a digest of its outputs.
 pub(crate) fn cluster(data: &[u8]) -> u64 {
-    live::<Plain>(data)
+    run_node::<Plain>(data)
 }
 
-/// The same of a node that stands in another way.
-pub(super) fn live<N: Node>(data: &[u8]) -> u64 {
+/// Like [`cluster`], for any wrapper of the core.
+pub(super) fn run_node<N: Node>(data: &[u8]) -> u64 {
     let mut bytes = Bytes::new(data);
-    let mut play = Play::<N>::new(&mut bytes);
-    play.has_copies = matches!(data.first(), Some(0xb0..=0xdf));
-    play.has_health = matches!(data.first(), Some(0x0b..=0x0f | 0x50..=0x77 | 0xb0..=0xbf));
-    play.drain(None);
+    let mut harness = Harness::<N>::new(&mut bytes);
+    harness.has_copies = matches!(data.first(), Some(0xb0..=0xdf));
+    harness.has_health = matches!(data.first(), Some(0x0b..=0x0f | 0x50..=0x77 | 0xb0..=0xbf));
+    harness.drain(None);
     for _ in 0..STEPS_MAX {
         if bytes.is_empty() {
             break;
         }
-        play.step(&mut bytes);
-        play.cluster.end_turn();
+        harness.step(&mut bytes);
+        harness.cluster.end_turn();
     }
-    play.cluster.end();
-    play.said
+    harness.cluster.end();
+    harness.digest
 }
 
-/// A node as its engine has it.
+/// The core, as an engine drives it.
 pub(super) trait Node: Deref<Target = Cluster> + From<Cluster> {
     fn handle(&mut self, now: Instant, input: Input<'_>);
     fn poll(&mut self, frame: &mut FrameBuf) -> Option<Output>;
-    /// What waited was read.
+    /// Called at the end of each event loop iteration.
     fn end_turn(&mut self) {}
-    /// It is gone.
+    /// Called before a restart and at the end of the run.
     fn end(&mut self) {}
 }
 
@@ -85,12 +85,12 @@ impl Node for Plain {
     }
 }
 
-struct Play<N> {
+struct Harness<N> {
     config: Config,
     cluster: N,
     incarnation: u64,
     now: u64,
-    /// Clock of the peers, which started elsewhere.
+    /// The offset of the peers' clocks.
     ahead: u64,
     /// Sequence number of the last frame sent.
     sent: u64,
@@ -99,21 +99,21 @@ struct Play<N> {
     /// The last authentic frame of a peer.
     heard: Vec<u8>,
     links_up: LinkSet,
-    /// Of these, those whose other end has hung up since they were opened.
+    /// The links that are up, but whose other end has hung up.
     hung_up: LinkSet,
     jobs: Vec<(GroupId, JobId)>,
     fences: Vec<(NodeId, JobId)>,
-    /// The copy before a switchover that was asked for last.
+    /// The latest requested copy before a switchover.
     copying: Option<(GroupId, JobId)>,
-    /// The note that was asked for.
+    /// The number of the last `Output::Note`.
     notes: Option<JobId>,
     /// The runtime directory cannot be written.
     full: bool,
     /// The groups have replicated files and disks.
     has_copies: bool,
-    /// The workers tell the health of their resources.
+    /// Whether health inputs are generated.
     has_health: bool,
-    said: u64,
+    digest: u64,
 }
 
 fn keys() -> Keys {
@@ -137,7 +137,7 @@ fn identity(incarnation: u64, memory: Option<&[u8]>, now: u64) -> Identity<'_> {
     Identity { incarnation: Incarnation(incarnation), memory, held_until, seed: 5 }
 }
 
-/// One of many configurations.
+/// An arbitrary valid configuration.
 fn config(bytes: &mut Bytes<'_>) -> Config {
     let rule = bytes.pick(&[Rule::AssumeDead, Rule::Majority, Rule::Majority, Rule::Fencing]);
     let two = rule != Rule::Majority;
@@ -179,15 +179,15 @@ fn config(bytes: &mut Bytes<'_>) -> Config {
     Config::new(settings).expect("right in itself")
 }
 
-impl<N: Node> Play<N> {
-    fn new(bytes: &mut Bytes<'_>) -> Play<N> {
+impl<N: Node> Harness<N> {
+    fn new(bytes: &mut Bytes<'_>) -> Harness<N> {
         let config = config(bytes);
         let now = 1_000_000;
         let len = if bytes.rarely(32) { bytes.below(200) } else { 0 };
         let memory = (len > 0).then(|| bytes.take(len));
         let identity = identity(1, memory, now);
         let cluster = Cluster::new(config.clone(), &identity, Instant::from_micros(now));
-        Play {
+        Harness {
             config,
             cluster: cluster.into(),
             incarnation: 1,
@@ -205,7 +205,7 @@ impl<N: Node> Play<N> {
             full: false,
             has_copies: false,
             has_health: false,
-            said: 0xcbf2_9ce4_8422_2325,
+            digest: 0xcbf2_9ce4_8422_2325,
         }
     }
 
@@ -226,7 +226,7 @@ impl<N: Node> Play<N> {
             }
             6 => self.hear(bytes),
             7 => self.answer(bytes),
-            8 => self.strange(bytes),
+            8 => self.invalid_frame(bytes),
             9 | 10 => {
                 let link = link(bytes.below(LINKS_MAX));
                 let up = !bytes.rarely(64);
@@ -269,7 +269,7 @@ impl<N: Node> Play<N> {
             _ if bytes.rarely(4) => bytes.u64() >> bytes.below(40),
             _ => self.config.warn.micros(),
         };
-        // "Never" is no moment at which anything could come in.
+        // No input can arrive at `Instant::NEVER`.
         self.now = self.now.saturating_add(step).min(Instant::NEVER.micros() - 1);
     }
 
@@ -282,14 +282,14 @@ impl<N: Node> Play<N> {
         self.drain(asked);
     }
 
-    /// Carries out what the core says, and checks it.
+    /// Handles and checks all of the core's outputs.
     fn drain(&mut self, asked: Option<u32>) {
         let mut buffer = [0; FRAME_MAX];
         let (mut count, mut transmitted, mut answered) = (0, false, None);
         while let Some(output) = self.cluster.poll(&mut buffer) {
             count += 1;
             assert!(count <= OUTPUTS_MAX, "poll does not end: {output:?}");
-            self.note(format!("{output:?}").as_bytes());
+            self.add_to_digest(format!("{output:?}").as_bytes());
             match output {
                 Output::Start { group, job }
                 | Output::Stop { group, job }
@@ -338,7 +338,7 @@ impl<N: Node> Play<N> {
         assert_eq!(self.cluster.poll(&mut buffer), None, "None is not the end");
         let due = self.cluster.deadline().at.micros();
         assert!(due > self.now || self.now > FAR, "a busy loop: due at {due}, now {}", self.now);
-        self.look();
+        self.check_status();
     }
 
     fn sent_frame(&mut self, links: LinkSet, frame: &[u8]) {
@@ -354,39 +354,39 @@ impl<N: Node> Play<N> {
         assert_eq!(body.groups.len(), self.config.groups.len());
         self.sent = header.sequence;
         self.last = frame.to_vec();
-        self.note(frame);
+        self.add_to_digest(frame);
     }
 
     fn memory(&mut self) -> Vec<u8> {
         let mut memory = [0; MEMORY_MAX];
         let len = self.cluster.memory(&mut memory).expect("the memory fits");
-        self.note(&memory[..len]);
+        self.add_to_digest(&memory[..len]);
         memory[..len].to_vec()
     }
 
-    /// What people and the engine ask between two inputs.
-    fn look(&mut self) {
+    /// Checks the invariants of the status between two inputs.
+    fn check_status(&mut self) {
         let status = self.cluster.status();
         assert_eq!(status.me, self.config.me);
-        // A frame may show that one is there that has hung up.
-        let told = status.links_up.0;
-        assert_eq!(told & !self.links_up.0, 0);
-        assert_eq!(self.links_up.0 & !told & !self.hung_up.0, 0);
+        // A link that hung up may be reported either way, because a frame can revive it.
+        let reported = status.links_up.0;
+        assert_eq!(reported & !self.links_up.0, 0);
+        assert_eq!(self.links_up.0 & !reported & !self.hung_up.0, 0);
         for group in GroupId::all().take(self.config.groups.len()) {
             let until = self.cluster.vouched_until(group);
-            self.note(&until.map_or(0, Instant::micros).to_le_bytes());
+            self.add_to_digest(&until.map_or(0, Instant::micros).to_le_bytes());
             let inspected = self.cluster.inspect(group);
-            // A group that nobody vouches for may not be on its way up.
+            // A starting or running group must have a deadline and a claim.
             let up = matches!(inspected.phase, Phase::Starting | Phase::Running);
             assert!(!up || until.is_some(), "{group:?} is {:?} for nobody", inspected.phase);
             assert!(!up || inspected.claim.is_some(), "{group:?} runs without a claim");
         }
     }
 
-    /// FNV-1a: two runs of the same bytes say the same.
-    fn note(&mut self, said: &[u8]) {
+    /// Adds to the FNV-1a digest that is used to check determinism.
+    fn add_to_digest(&mut self, bytes: &[u8]) {
         let step = |hash: u64, byte: &u8| (hash ^ u64::from(*byte)).wrapping_mul(0x100_0000_01b3);
-        self.said = said.iter().fold(self.said, step);
+        self.digest = bytes.iter().fold(self.digest, step);
     }
 
     fn hear(&mut self, bytes: &mut Bytes<'_>) {
@@ -397,7 +397,7 @@ impl<N: Node> Play<N> {
     }
 
     /// Frames that no peer has made: noise, damage, another key, our own ones.
-    fn strange(&mut self, bytes: &mut Bytes<'_>) {
+    fn invalid_frame(&mut self, bytes: &mut Bytes<'_>) {
         let link = link(bytes.below(LINKS_MAX));
         let mut frame = match bytes.below(4) {
             0 => {
@@ -415,7 +415,7 @@ impl<N: Node> Play<N> {
         self.handle(Input::Frame { link, bytes: &frame });
     }
 
-    /// What the devices and the LAN say.
+    /// Feeds in a result from a fence device, a reference host or a link.
     fn answer(&mut self, bytes: &mut Bytes<'_>) {
         let input = match bytes.below(9) {
             8 if bytes.rarely(64) => {
@@ -471,7 +471,7 @@ impl<N: Node> Play<N> {
         self.handle(Input::Command { id: bytes.u32(), command });
     }
 
-    /// The daemon dies and is started again, with its memory, without it, or with some other.
+    /// Restarts the core with intact, missing or corrupted memory.
     fn restart(&mut self, bytes: &mut Bytes<'_>) {
         let mut memory = self.memory();
         match bytes.below(4) {
@@ -497,7 +497,7 @@ impl<N: Node> Play<N> {
         self.drain(None);
     }
 
-    /// A frame of a peer under `keys`, saying anything: plausible often enough to get far.
+    /// An encrypted peer frame with arbitrary but mostly plausible contents.
     fn frame(&self, bytes: &mut Bytes<'_>, keys: &Keys) -> Vec<u8> {
         let body = if bytes.rarely(16) {
             let len = usize::from(bytes.u8());

@@ -13,7 +13,7 @@ use latido_core::wire::NameHash;
 const REPLICAS: u8 = 0xd2;
 const DISKS: u8 = 0xd8;
 
-/// What the companions say. `copying`: the copy that the core waits for.
+/// An input from a companion. `copying` is the copy that the core waits for.
 pub(super) fn input(
     bytes: &mut Bytes<'_>,
     config: &Config,
@@ -65,7 +65,7 @@ pub(super) fn put(out: &mut Vec<u8>, value: &impl serde::Serialize) {
     out.extend(&*postcard::to_slice(value, &mut [0; 128]).expect("an entry is short"));
 }
 
-/// With few ids, so that two histories are related in every way.
+/// Uses few epoch ids, so that every relation between two histories occurs.
 fn replica(bytes: &mut Bytes<'_>) -> Replica {
     use Integrity::{Altered, Complete, Damaged, Empty, Foreign, Partial};
     let generation =

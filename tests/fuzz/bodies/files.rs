@@ -107,14 +107,14 @@ fn copier(copier: Copier, data: &[u8]) {
 
 /// Checks that no word of a secret file appears in the diagnostics that `read` returns.
 fn keeps_secret(file: &[u8], read: impl Fn(&[u8]) -> String) {
-    let said = read(file);
+    let output = read(file);
     let words = file.split(u8::is_ascii_whitespace).filter(|word| word.len() >= SECRET_MIN);
     // Secrets are masked with asterisks and underlined with carets, and JSON adds a leading quote.
     // A word made of only these characters would look like a leak.
     let is_mark = |byte: &u8| matches!(byte, b'*' | b'^' | b'"');
     let words = words.filter(|word| !word.iter().all(is_mark));
     let words = words.filter_map(|word| std::str::from_utf8(word).ok());
-    for secret in words.filter(|word| said.contains(word)) {
+    for secret in words.filter(|word| output.contains(word)) {
         // Long lines are truncated with dots, so `.****` appears for many files. A word has leaked
         // only if replacing it in the file removes it from the diagnostics.
         let letter = (b'g'..=b'z').find(|letter| !secret.as_bytes().contains(letter));
@@ -124,7 +124,7 @@ fn keeps_secret(file: &[u8], read: impl Fn(&[u8]) -> String) {
         {
             other[at..at + secret.len()].fill(letter);
         }
-        assert!(letter.is_some() && read(&other).contains(secret), "tells a secret: {said}");
+        assert!(letter.is_some() && read(&other).contains(secret), "tells a secret: {output}");
     }
 }
 
@@ -132,7 +132,7 @@ fn latido(toml: &[u8], keys: &[u8]) -> String {
     with_scratch(|dir| {
         dir.write("keys", keys);
         let source = ConfigSource::Latido(dir.write("latido.toml", toml));
-        look(dir, &load(&source))
+        check_loaded(dir, &load(&source))
     })
 }
 
@@ -142,20 +142,20 @@ fn heartbeat(ha_cf: &[u8], haresources: &[u8], authkeys: &[u8]) -> String {
         dir.write("haresources", haresources);
         dir.write("authkeys", authkeys);
         let source = ConfigSource::Heartbeat(dir.path.to_path_buf());
-        look(dir, &load(&source))
+        check_loaded(dir, &load(&source))
     })
 }
 
 /// Returns all diagnostics for the files, in every output format.
-fn look(dir: &mut Scratch, loaded: &Loaded) -> String {
+fn check_loaded(dir: &mut Scratch, loaded: &Loaded) -> String {
     let errors = loaded.diagnostics.iter().any(|one| one.is_error());
     assert_eq!(loaded.config.is_none(), errors, "{:?}", loaded.diagnostics);
-    let mut said = String::new();
+    let mut output = String::new();
     for one in &loaded.diagnostics {
-        said += &format!("{one}\n{}\n{}\n", one.render(false), one.json());
+        output += &format!("{one}\n{}\n{}\n", one.render(false), one.json());
         assert!(!one.render(true).is_empty() && !one.message.is_empty());
     }
-    let Some(config) = &loaded.config else { return said };
+    let Some(config) = &loaded.config else { return output };
     assert_eq!(differences(config, config), [""; 0]);
     for me in 0..config.nodes.len() {
         // The core does its own validation, and must accept whatever the parser accepts.
@@ -171,7 +171,7 @@ fn look(dir: &mut Scratch, loaded: &Loaded) -> String {
     // The written file has only one node's values. The engine stores these two beside it.
     (back.source, back.shared_digest) = (config.source.clone(), config.shared_digest);
     assert_eq!(&back, config, "{written}");
-    said
+    output
 }
 
 /// A per-thread directory, reused because creating it would take most of each run.

@@ -1,6 +1,6 @@
-//! The flight recorder: any life of a node is replayed to the same decisions, and records that say
-//! anything at all are read or refused.
-use super::cluster::{Node, live};
+//! The fuzz target for the flight recorder: every run must replay to the same decisions, and
+//! invalid records must not cause a panic.
+use super::cluster::{Node, run_node};
 use latido_core::id::Incarnation;
 use latido_core::io::{Input, Output};
 use latido_core::limits::GROUPS_MAX;
@@ -11,39 +11,39 @@ use latido_recorder::{Dump, DumpHeader, RecordedCluster, TapeSegment};
 use latido_sim::Setup;
 use std::ops::Deref;
 
-/// Any bytes as a file, as the steps of a node, and as the choices in a life that is recorded.
+/// Uses `data` as a record file, as recorded steps, and as the inputs of a recorded run.
 pub(crate) fn flight(data: &[u8]) {
     if let Ok(record) = Dump::decode(data) {
         let _ = record.replay(|_, _| {});
     }
     steps(data);
-    live::<Witnessed>(data);
+    run_node::<RecordingNode>(data);
 }
 
 /// A node with a recorder.
-struct Witnessed {
+struct RecordingNode {
     node: RecordedCluster,
     /// Inputs that it was given.
-    told: u64,
+    inputs: u64,
     turns: u64,
 }
 
-impl Deref for Witnessed {
+impl Deref for RecordingNode {
     type Target = Cluster;
     fn deref(&self) -> &Cluster {
         &self.node
     }
 }
 
-impl From<Cluster> for Witnessed {
-    fn from(cluster: Cluster) -> Witnessed {
-        Witnessed { node: RecordedCluster::new(cluster), told: 0, turns: 0 }
+impl From<Cluster> for RecordingNode {
+    fn from(cluster: Cluster) -> RecordingNode {
+        RecordingNode { node: RecordedCluster::new(cluster), inputs: 0, turns: 0 }
     }
 }
 
-impl Node for Witnessed {
+impl Node for RecordingNode {
     fn handle(&mut self, now: Instant, input: Input<'_>) {
-        self.told += 1;
+        self.inputs += 1;
         self.node.handle(now, input);
     }
 
@@ -66,11 +66,15 @@ impl Node for Witnessed {
         assert_eq!(Dump::decode(&record.encode()).as_ref(), Ok(&record));
         let replayed = record.replay(|_, _| {}).expect("of this version");
         assert_eq!(replayed.difference, None, "after {} inputs", replayed.inputs);
-        assert!(replayed.inputs == self.told || !whole, "of {} inputs: {replayed:?}", self.told);
+        assert!(
+            replayed.inputs == self.inputs || !whole,
+            "of {} inputs: {replayed:?}",
+            self.inputs
+        );
     }
 }
 
-/// Any bytes as what followed a sound state.
+/// Replays `data` as the steps after a valid initial state.
 fn steps(data: &[u8]) {
     let now = Instant::from_micros(1_000_000);
     let identity = Identity {

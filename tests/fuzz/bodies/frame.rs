@@ -15,7 +15,7 @@ pub(crate) fn frame(data: &[u8]) {
             body(&keys, header, text);
         }
     }
-    // What somebody with the key may send.
+    // A sender with the key can put any bytes into the body.
     let header = Header::decode(&[&[VERSION, 1], &[0; FRAME_MIN][..]].concat()).expect("a header");
     body(&keys, header, data);
 }

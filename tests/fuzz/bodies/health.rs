@@ -12,7 +12,7 @@ use latido_core::time::{Duration, Instant};
 /// The mark of the section (docs/protocol.md).
 const HEALTH: u8 = 0xd9;
 
-/// What the workers and administrators say.
+/// An input from a worker or an administrator.
 pub(super) fn input(bytes: &mut Bytes<'_>, config: &Config, now: u64) -> Input<'static> {
     let group = group(bytes.below(config.groups.len() + 1));
     match bytes.below(8) {

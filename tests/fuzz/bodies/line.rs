@@ -1,4 +1,4 @@
-//! Frames on a serial line: the accumulator of bytes.
+//! The fuzz target for serial framing.
 use super::bytes::Bytes;
 use latido_core::framing::{Deframer, ENCODED_MAX, encode};
 use latido_core::limits::FRAME_MAX;
@@ -30,8 +30,8 @@ pub(crate) fn line(data: &[u8]) {
     assert_eq!(again, found, "pieces of {sizes:?}");
     assert_eq!(pieces.tally(), whole.tally());
 
-    // Whatever came before, the next frame is whole. (What came before may be one that lacked
-    // nothing but the delimiter.)
+    // The next frame must be found after any noise. Its leading delimiter may also complete a frame
+    // in the noise.
     let next = &noise[..noise.len().min(FRAME_MAX)];
     let next = if next.is_empty() { b"frame" } else { next };
     let after = frames(&mut whole, &encoded(next));

@@ -1,7 +1,6 @@
-//! The fuzz targets, run by the fuzzer and, with bytes of their own, by the tests: one function a
-//! target.
+//! The fuzz targets, shared by libFuzzer and the tests.
 //!
-//! Each takes any bytes and panics if a promise is broken.
+//! Each takes arbitrary bytes and panics if an invariant is violated.
 mod bytes;
 mod cluster;
 mod copies;

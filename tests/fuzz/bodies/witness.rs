@@ -11,27 +11,27 @@ use latido_core::wire::{
 use latido_core::witness::{Key, Witness, WitnessInput, WitnessOutput};
 
 const STEPS_MAX: usize = 2_000;
-/// Every list of voters of both clusters answered, unproven ones too, and a full ring of events.
+/// A bound on one input's outputs: an answer per voter list, proven or not, and a full event ring.
 const OUTPUTS_MAX: usize = 128;
 const NAME: NameHash = NameHash(77);
 const TAGS: [u32; 2] = [0x5151, 0x7272];
 /// Beyond it sums of times saturate.
 const FAR: u64 = 1 << 62;
 
-/// A witness' life by any bytes; a digest of all that it said.
+/// Runs a witness on the inputs that `data` encodes. Returns a digest of its outputs.
 pub(crate) fn witness(data: &[u8]) -> u64 {
     let mut bytes = Bytes::new(data);
-    let mut play = Play::new();
+    let mut harness = Harness::new();
     for _ in 0..STEPS_MAX {
         if bytes.is_empty() {
             break;
         }
-        play.step(&mut bytes);
+        harness.step(&mut bytes);
     }
-    play.said
+    harness.digest
 }
 
-struct Play {
+struct Harness {
     witness: Witness<2>,
     incarnation: u64,
     now: u64,
@@ -40,7 +40,7 @@ struct Play {
     last: Vec<u8>,
     heard: Vec<u8>,
     links_up: LinkSet,
-    said: u64,
+    digest: u64,
 }
 
 fn secret(tag: u32) -> [u8; 32] {
@@ -51,7 +51,7 @@ fn keys(tag: u32) -> Keys {
     Keys::new(1, &[(1, secret(tag))]).expect("one key")
 }
 
-fn born(incarnation: u64, now: u64) -> Witness<2> {
+fn new_witness(incarnation: u64, now: u64) -> Witness<2> {
     let keys = TAGS.map(|tag| Key { tag, number: 1, key: secret(tag) });
     let now = Instant::from_micros(now);
     Witness::new(NAME, &keys, Incarnation(incarnation), now).expect("two clusters with a key each")
@@ -61,18 +61,18 @@ fn node(bytes: &mut Bytes<'_>) -> NodeId {
     NodeId::new(bytes.below(VOTERS_MAX)).expect("within the table")
 }
 
-impl Play {
-    fn new() -> Play {
+impl Harness {
+    fn new() -> Harness {
         let now = 1_000_000;
-        Play {
-            witness: born(1, now),
+        Harness {
+            witness: new_witness(1, now),
             incarnation: 1,
             now,
             sent: now,
             last: Vec::new(),
             heard: Vec::new(),
             links_up: LinkSet::EMPTY,
-            said: 0xcbf2_9ce4_8422_2325,
+            digest: 0xcbf2_9ce4_8422_2325,
         }
     }
 
@@ -94,7 +94,7 @@ impl Play {
                 self.links_up.set(link, up);
                 self.handle(WitnessInput::Link { link, up });
             }
-            3 => self.strange(bytes),
+            3 => self.invalid_frame(bytes),
             4 => self.hear(bytes),
             5 if bytes.rarely(32) => self.restart(),
             _ => {
@@ -106,7 +106,7 @@ impl Play {
 
     fn restart(&mut self) {
         self.incarnation += 1;
-        self.witness = born(self.incarnation, self.now);
+        self.witness = new_witness(self.incarnation, self.now);
         self.sent = self.now;
         self.links_up = LinkSet::EMPTY;
     }
@@ -118,12 +118,12 @@ impl Play {
         while let Some(output) = self.witness.poll(&mut buffer) {
             count += 1;
             assert!(count <= OUTPUTS_MAX, "poll does not end: {output:?}");
-            self.note(format!("{output:?}").as_bytes());
+            self.add_to_digest(format!("{output:?}").as_bytes());
             match output {
                 WitnessOutput::Transmit { links, len } => {
                     self.sent_frame(links, &buffer[..usize::from(len)]);
                 }
-                // The frames that it has not sent may be of anybody who knows the key.
+                // Anybody with the key can send frames in its name, so this is legitimate.
                 WitnessOutput::Restart => self.restart(),
                 WitnessOutput::Event(_) => {}
             }
@@ -151,13 +151,13 @@ impl Play {
         }
         self.sent = header.sequence;
         self.last = frame.to_vec();
-        self.note(frame);
+        self.add_to_digest(frame);
     }
 
-    /// FNV-1a: two runs of the same bytes say the same.
-    fn note(&mut self, said: &[u8]) {
+    /// Adds to the FNV-1a digest that is used to check determinism.
+    fn add_to_digest(&mut self, bytes: &[u8]) {
         let step = |hash: u64, byte: &u8| (hash ^ u64::from(*byte)).wrapping_mul(0x100_0000_01b3);
-        self.said = said.iter().fold(self.said, step);
+        self.digest = bytes.iter().fold(self.digest, step);
     }
 
     fn hear(&mut self, bytes: &mut Bytes<'_>) {
@@ -168,7 +168,7 @@ impl Play {
     }
 
     /// Noise, damage, our own frames.
-    fn strange(&mut self, bytes: &mut Bytes<'_>) {
+    fn invalid_frame(&mut self, bytes: &mut Bytes<'_>) {
         let mut frame = match bytes.below(3) {
             0 => {
                 let len = usize::from(bytes.u8());
@@ -185,7 +185,7 @@ impl Play {
         self.handle(WitnessInput::Frame { link, bytes: &frame });
     }
 
-    /// A frame of a node, sealed; its body is anything, plausible often enough to get far.
+    /// An encrypted peer frame with arbitrary but mostly plausible contents.
     fn frame(&self, bytes: &mut Bytes<'_>) -> Vec<u8> {
         let tag = bytes.pick(&TAGS);
         let header = Header {
