@@ -197,8 +197,7 @@ impl WatchedProcess {
     }
 }
 
-/// Between fork and exec: joins the family whose [`procs_file`](Family::door) this is. System calls
-/// only.
+/// Between fork and exec: joins a family through its [`Family::procs_file`]. System calls only.
 pub(super) fn join(procs_file: &CStr) {
     // If this fails, the process is found by its environment.
     if let Ok(file) = rustix::fs::open(procs_file, OFlags::WRONLY | OFlags::CLOEXEC, Mode::empty())

@@ -2,7 +2,7 @@
 //!
 //! A gate stays in the kernel and closes when its daemon dies. A second daemon that was started
 //! manually and killed would thus silence the real service's addresses permanently. Every daemon
-//! therefore removes orphaned gates. The kernel ([`presence`]) shows whether a daemon has exited;
+//! therefore removes orphaned gates. The kernel shows whether a daemon has exited;
 //! the deadline does not, because it is always expired on a node that owns nothing.
 use super::{AUDIT, GROUPS_MAP, Tag, attach, key};
 use crate::netlink::NetlinkSocket;
