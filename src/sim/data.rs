@@ -256,7 +256,7 @@ impl World {
             CopyRole::Unchanged => {}
             CopyRole::Receive(source) => {
                 disk.received_under_service |=
-                    self.machines[node].services[0].runs == RunState::All;
+                    self.machines[node].services[0].runs != RunState::Nothing;
                 (disk.sends, disk.has_epoch) = (false, false);
                 if !self.copy_all(source.index(), node) {
                     self.connect(source.index(), node, own.yields);

@@ -15,6 +15,7 @@ fn a_standby_only_has_states_that_the_owner_had() {
 fn play(seed: u64, steps: &[(&[Fault], u32)], expected: u32) -> Result<Summary, Violation> {
     let mut world = World::new(Setup { seed, ..Setup::default() });
     world.copy_files(false);
+    world.service(0, 0).probe_takes = SECOND / 10;
     for (faults, writes) in steps {
         faults.iter().for_each(|fault| world.apply(*fault));
         world.run_until(world.now + 5 * SECOND)?;
@@ -52,6 +53,23 @@ pub(crate) fn replace(seed: u64) -> Result<Summary, Violation> {
         (&[Fault::PowerOff(0)], 0),
     ];
     play(seed, &steps, expected)
+}
+
+/// The owner's daemon is killed. When it returns, its service still runs beside the new owner's.
+pub(crate) fn outlive_daemon(seed: u64) -> Result<Summary, Violation> {
+    let steps: [(&[Fault], u32); 3] = [
+        (&[Fault::PowerOn(0), Fault::PowerOn(1)], 1),
+        (&[Fault::KillAll(0)], 1),
+        (&[Fault::Revive(0)], 0),
+    ];
+    play(seed, &steps, 2)
+}
+
+#[test]
+fn no_files_are_received_under_a_service_that_has_outlived_its_daemon() {
+    (0..4).for_each(|seed| {
+        _ = outlive_daemon(seed).unwrap_or_else(|why| panic!("seed {seed}: {why}"))
+    });
 }
 
 #[test]

@@ -50,7 +50,10 @@ fn play(mutation: AnyMutation) -> Play {
         AnyMutation::Safety(mutation) => mutation,
         AnyMutation::Disk(_) => return latido_sim::disk_swarm::run,
         AnyMutation::Placement(_) => return order_swarm::run,
-        AnyMutation::File(FileMutation::DeletesUnsaved | FileMutation::ReceivesUnderService) => {
+        AnyMutation::File(FileMutation::ReceivesUnderService) => {
+            return crate::replication::outlive_daemon;
+        }
+        AnyMutation::File(FileMutation::DeletesUnsaved) => {
             return data_swarm::run;
         }
         AnyMutation::File(FileMutation::DistrustsRestore | FileMutation::TrustsEmptyDirectory) => {
