@@ -14,7 +14,7 @@ use std::{fs, io};
 
 /// While this file is in the state directory, the peer may be running the old daemon.
 pub const AWAITING_PEER: &str = "awaiting-peer";
-/// In the runtime directory: when the offer expires, the owned groups, and the pinned ones.
+/// The file in the runtime directory with the offer's expiry, the owned groups and the pinned ones.
 const OFFER: &str = "adoption";
 const OFFER_LASTS: Duration = Duration::from_millis(120_000);
 /// Ten years, for `initial_dead`.
@@ -95,7 +95,7 @@ pub(super) fn awaits_peer(state_dir: &Path) -> bool {
     state_dir.join(AWAITING_PEER).exists()
 }
 
-/// Returns settings that wait for the peer without a limit, and reports that until it is heard.
+/// Returns settings that wait indefinitely for the peer, and reports a defect until it is heard.
 pub(super) fn await_peer(
     settings: &Config,
     (state_dir, runtime): (&Path, &Path),
@@ -110,7 +110,8 @@ pub(super) fn await_peer(
         while !is_ready() || fs::remove_file(&file).is_err() && file.exists() {
             std::thread::sleep(POLL);
         }
-        // If the file returned after a power cut, this node would not serve alone.
+        // Sync the removal: if the file reappeared after a power cut, this node would not serve
+        // alone.
         let _ = fs::File::open(latido_config::directory(&file)).and_then(|dir| dir.sync_all());
         defects.remove(AWAITING_PEER);
     };

@@ -1,4 +1,4 @@
-//! The roles in which a takeover or a companion starts this program again, as `/proc/self/exe`.
+//! Dispatch of the helper processes that a takeover or a companion starts as `/proc/self/exe`.
 //!
 //! They are recognised before the command line is parsed: some depend on the name by which the
 //! program was called, and a takeover should not wait for the parser to be built.

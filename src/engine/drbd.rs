@@ -49,7 +49,7 @@ const LOOK: Duration = Duration::from_secs(2);
 const PAUSES: Backoff = Backoff::millis(1000, 60_000);
 /// Timeout for DRBD's tools.
 const LIMIT: Duration = Duration::from_secs(20);
-/// An owner heard this long after the connection was lost did not fail with it.
+/// If the owner is still heard this long after DRBD disconnected, only the connection has failed.
 const AFTERWARDS: Duration = Duration::from_secs(2);
 
 /// Starts reporting, if the configuration has DRBD resources. `first`: nothing runs here yet.

@@ -1,4 +1,4 @@
-//! The loop itself: wait, read the clock once, drain every link, then let the timers decide.
+//! The event loop: it waits, reads the clock once, drains every link, and then handles the timers.
 mod links;
 mod peer_death;
 mod restart;
@@ -137,7 +137,7 @@ pub(super) struct Engine {
     next_pet: Instant,
     /// A fence request that no device accepted. Its failure is still to be reported to the core.
     unarmed: Option<(NodeId, JobId)>,
-    /// Copies for a switchover that found their queue full.
+    /// Switchover copy jobs that did not fit into their queue.
     unqueued: [Option<JobId>; latido_core::limits::GROUPS_MAX],
     /// The last power request for a witness that was passed to the core.
     asked: Option<SwitchRequest>,
@@ -400,7 +400,7 @@ impl Engine {
 
     /// Carries out all outputs of the core.
     fn act(&mut self, memory: &mut MemoryFile) {
-        // Before a claim turns into a start: BACKUP precedes MASTER.
+        // Report roles before a claim leads to a start, so that BACKUP precedes MASTER.
         self.report_roles();
         self.drain(memory);
         while let Some((node, request)) = self.unarmed.take() {
@@ -536,7 +536,7 @@ impl Engine {
         self.vouch_for(Duration::ZERO);
     }
 
-    /// The same, with the deadlines extended by `longer`.
+    /// Like `vouch`, with the deadlines extended by `longer`.
     fn vouch_for(&mut self, longer: Duration) {
         for group in group_ids(self.parts.groups) {
             let until = self.parts.cluster.vouched_until(group).map(|until| until + longer);

@@ -36,7 +36,7 @@ impl Startup<'_> {
     ) -> io::Result<drbd::SharedDisks> {
         let (config, runtime, conditions) = (self.config, self.runtime.path(), &facts.conditions);
         if self.adoption.is_some() {
-            // An earlier Latido may have left it, with its maintenance.
+            // Discard an earlier daemon's file, including its maintenance mode.
             let _ = std::fs::remove_file(runtime.join(FILE));
         } else if let Ok(saved) = std::fs::read(runtime.join(FILE)) {
             conditions.recall(&saved);

@@ -120,7 +120,7 @@ fn end_standby(runtime: &Path) {
     let note = runtime.join(NOTE);
     let ended = |mut client: Client| client.order(Order::Fit, &[]).is_ok();
     if note.exists() && Client::connect(runtime).is_ok_and(ended) {
-        // If it stays, the standby is ended once more.
+        // If removal fails, the standby is only ended once more.
         let _ = std::fs::remove_file(&note);
     }
 }

@@ -1,7 +1,8 @@
 //! The floating addresses without `interface` in whose subnet this node has had its own address.
 //!
-//! Such an address follows no other route: when a laptop's cable is unplugged, those lead to a VPN,
-//! or to Wi-Fi in another network. The list survives a boot without the cable.
+//! Such an address never follows another route: when a laptop's cable is unplugged, the remaining
+//! routes lead to a VPN or to Wi-Fi in another network. The list is saved, for a boot without the
+//! cable.
 use latido_config::{Durability, NodeConfig, StateFile};
 use latido_platform::netlink::NetlinkSocket;
 use latido_resource::cards_in_subnet;

@@ -1,4 +1,4 @@
-//! The thread that inspects this node every few seconds, for what no event announces.
+//! The thread that polls this node every few seconds for changes that cause no event.
 use crate::control::facts::Facts;
 use crate::observations::{Observations, Observer};
 use crate::standby::StandbyInspection;
@@ -18,7 +18,7 @@ const INTERVAL: Duration = Duration::from_secs(3);
 /// In the state directory: the groups that a replacement node has not run yet, one on each line.
 /// `latido pair` writes it.
 pub const REPLACEMENT_FILE: &str = "replacement";
-/// What a new engine needs in the runtime directory: bytes, and files.
+/// The free bytes and inodes that a new engine needs in the runtime directory.
 const RUNTIME_SPACE: (u64, u64) = (256 << 10, 16);
 
 struct NodeInspection {
@@ -28,7 +28,7 @@ struct NodeInspection {
     facts: Facts,
     standby: StandbyInspection,
     replacement: StateFile<String>,
-    /// The groups in that file.
+    /// The groups listed in `REPLACEMENT_FILE`.
     untried: Vec<String>,
 }
 
@@ -89,7 +89,7 @@ impl NodeInspection {
         for (index, group) in self.config.groups.iter().enumerate() {
             if self.runs_here(index) && self.untried.contains(&group.name) {
                 self.untried.retain(|name| *name != group.name);
-                // If this fails, the group returns on request only, after the next start too.
+                // If this fails, the group again needs a manual failback after the next start.
                 let _ = self.replacement.write(&self.untried.join("\n"));
             }
             let matters = group.prefer.last() != Some(&self.me) && group.prefer.contains(&self.me);

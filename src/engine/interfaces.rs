@@ -36,29 +36,29 @@ pub(super) enum SensorEvent {
     Disk(latido_core::outdating::Step),
     /// The heartbeat wire of a node changed.
     Beat(NodeId),
-    /// The clients of a group can be served through its addresses' interfaces, or not.
+    /// Whether a group's clients can be served through its addresses' interfaces.
     Able(GroupId, bool),
-    /// Those interfaces have the machine's own address, or floating ones no longer wait for it.
+    /// Whether a group's interfaces have the machine's own address, or the wait for it was waived.
     OwnAddress(GroupId, bool),
     /// An observation about a group holds, or has ended.
     Observed(GroupId, Observation, bool),
-    /// The kernel can run a group's virtual services, or cannot.
+    /// Whether the kernel can run a group's virtual services.
     Ipvs(GroupId, bool),
     /// What the load balancer shares with its peers.
     Balance(latido_core::balance::BalanceNote),
-    /// The conditions that a group needs are good here, or one is not.
+    /// Whether all conditions that a group needs are good here.
     Suits(GroupId, bool),
     /// The result of a group's tracked checks.
     Tracked(GroupId, latido_core::tracking::Tracking, latido_core::time::Instant),
     /// A resource of a group fails repeatedly, or has recovered.
     Failing(GroupId, Option<Duration>),
-    /// The resources of a group serve, or do not.
+    /// The health of a group's resources.
     Health(GroupId, latido_core::health::LocalHealth),
     /// Maintenance mode began or ended.
     Maintained(bool),
     /// This node's copy of a group's files.
     Replica(GroupId, Replica),
-    /// The files of a group were copied for a switchover, or could not be.
+    /// Whether a group's files were copied for a switchover.
     Copied(GroupId, JobId, bool),
 }
 
@@ -148,7 +148,7 @@ pub(super) fn watch(
                         changed = true;
                     }
                     NetChange::Link { .. } | NetChange::Overrun => changed = true,
-                    // An address may bring the route by which an interface is found.
+                    // A new address may add the route that determines an interface.
                     NetChange::Address { .. } => changed = true,
                 }
             }
@@ -248,7 +248,7 @@ impl CarrierWatcher {
                 all &= now || place.0.spare;
                 any |= now;
             }
-            // A routed address cannot be told from one whose LAN has never been connected.
+            // A routed address looks the same as one whose LAN has never been connected, so warn.
             let guessed = addresses.iter().filter_map(|(it, found)| {
                 let card = &known.iter().find(|link| Some(link.index) == *found)?.name;
                 (!homes.contains(it.address))

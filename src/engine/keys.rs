@@ -19,7 +19,7 @@ use std::time::{Duration, Instant};
 const LETTERS: usize = 2;
 /// Polling interval for the peers' key state.
 const LOOK: Duration = Duration::from_millis(10);
-/// Nothing is known.
+/// The value for an unknown key.
 const NONE: u32 = u32::MAX;
 
 /// The key state last published by the event loop, as key numbers.
@@ -40,7 +40,7 @@ pub(super) struct KeyInbox {
     board: Arc<KeyStatus>,
 }
 
-/// The other end.
+/// The other threads' end.
 #[derive(Clone)]
 pub(super) struct KeyHandle {
     letters: Sender<Keys>,
@@ -163,7 +163,7 @@ impl KeyChange {
         Ok(())
     }
 
-    /// The same, after a key trial. Takes a few heartbeats.
+    /// Like `peers_have`, after a key trial. Takes a few heartbeats.
     pub(super) fn ask(&self, new: &ClusterKeys) -> Result<(), ControlReply> {
         if new.active != self.used
             && let Ok(mut client) = Client::connect(self.place.path())

@@ -81,7 +81,7 @@ pub(super) fn keep_file(source: &ConfigSource, runtime_dir: &Path) {
     let write =
         |bytes: Vec<u8>| latido_config::replace_file(&copy, &bytes, 0o600, Durability::Process);
     if std::fs::read(source.path()).and_then(write).is_err() {
-        // No copy is better than an outdated one. Heartbeat's directory has none.
+        // Remove the copy rather than leave it outdated. Heartbeat configurations have no copy.
         let _ = std::fs::remove_file(copy);
     }
 }

@@ -86,7 +86,7 @@ impl Orphans {
         let (sender, reports) = channel();
         let nobody_vouches: Arc<[AtomicU64]> = groups.iter().map(|_| AtomicU64::new(0)).collect();
         let resources = Resources::new(&groups, who, nobody_vouches, move |report| {
-            // Read until all of them are stopped.
+            // The receiver lives until all groups have stopped.
             let _ = sender.send(report);
         })?;
         let groups = GroupId::all().zip(groups).collect();

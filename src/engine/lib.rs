@@ -111,7 +111,7 @@ pub fn run(options: &EngineOptions) -> u8 {
     let _ = rustix::thread::set_name(c"latido");
     let again = supervisor::is_started_again();
     latido_import::remember_host_names(&options.state_dir);
-    // Before the directory is touched: a first engine whose file is bad leaves no trace.
+    // Read the file before creating the directory, so that an invalid one leaves nothing behind.
     let read = if again { None } else { read_first(options) };
     if read.is_none() && !again && !goes_on(options) {
         return supervisor::EXIT_CONFIG;
@@ -261,7 +261,7 @@ fn serve(
     let remembered = last_good::rename(remembered, runtime);
     let adoption =
         adoption::begin(config, runtime.path()).map_err(say("cannot record the initial state"))?;
-    // The old daemon has run since: what an earlier Latido knew about the peer proves nothing.
+    // After an adoption the saved state is stale, because the old daemon has run since.
     let remembered = remembered.filter(|_| adoption.is_none());
     // The previous engine's list is stale.
     let _ = runtime.note_not_stopped(&[]);

@@ -1,5 +1,5 @@
-//! Collection of the settings of the companion `monitor`. It reads mon's own files by itself:
-//! whatever is wrong with them keeps no node from starting.
+//! Collection of the settings of the companion `monitor`. It reads mon's files itself, so errors in
+//! them cannot prevent a node from starting.
 use super::file_sync::in_force;
 use latido_api::ControlReply;
 use latido_api::watched::{self, MonitorSettings};

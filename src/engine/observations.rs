@@ -1,5 +1,5 @@
-//! The observations of this node's threads about its groups: the reasons, for the status, and the
-//! bare facts, for the core.
+//! Observations about this node's groups. The status shows their reasons; the core learns only
+//! whether they hold.
 use crate::interfaces::SensorEvent;
 use crate::outside::OutsideChecks;
 use latido_core::id::GroupId;
@@ -38,7 +38,7 @@ struct ObservationsShared {
     notify_cleared: AtomicBool,
     /// An administrator has said that the lost addresses and routes are intended.
     losses_accepted: AtomicBool,
-    /// An administrator has asked for the next reload, whatever its trial would find.
+    /// An administrator has forced the next reload, regardless of its trial.
     reload_forced: AtomicBool,
 }
 

@@ -20,7 +20,7 @@ use std::process::Command;
 use std::sync::Mutex;
 use std::time::{Duration, Instant};
 
-/// A failure that the companion has not repeated in time is discarded, with this margin.
+/// Extra time for the companion to repeat a failure before it is discarded.
 const OVERDUE: Duration = Duration::from_secs(30);
 /// Interval and timeout for reading this node's firewall rules.
 const FIREWALL: Duration = Duration::from_secs(10);
@@ -30,7 +30,7 @@ const FIREWALL_GRACE_S: u64 = 3;
 /// One repeated check.
 struct RepeatedCheck {
     group: usize,
-    /// Its group and what it asks. It identifies the check in results and in the state file.
+    /// Its group and description, which identify it in results and in the state file.
     name: String,
     outside: OutsideCheck,
 }

@@ -366,7 +366,7 @@ struct ProgramRunner {
 
 impl ProgramRunner {
     fn run(mut self) {
-        // Where it cannot be written, the next engine looks only for those that it starts itself.
+        // If this fails, the next engine finds only the processes of its own configured programs.
         let _ = std::fs::write(&self.note, self.jobs.len().max(self.gone.len()).to_string());
         self.clear();
         std::mem::take(&mut self.gone).iter().for_each(Family::leave);

@@ -46,7 +46,7 @@ pub(super) struct DumpSender {
 enum DumpTrigger {
     /// It needs an explanation.
     Asked,
-    /// The same, but it may recur.
+    /// It needs an explanation, and may recur.
     Repeated,
     /// This machine is about to be reset.
     Last,
@@ -58,7 +58,7 @@ impl DumpSender {
     /// Requests a dump if `event` warrants one.
     pub(super) fn tell(&self, now: Instant, event: Event) {
         if weight(event).is_some() {
-            // Full: a record is about to be written, and has this event in it.
+            // If the queue is full, a dump is already pending and will include this event.
             let _ = self.events.try_send((now, event));
         }
     }
@@ -209,7 +209,7 @@ impl DumpWriter {
         true
     }
 
-    /// How often this has happened without a pause of an hour.
+    /// Counts an occurrence of the event. The count restarts after an hour without one.
     fn count(&mut self, at: Instant, event: Event) -> u32 {
         let what = (discriminant(&event), event.subject());
         self.repeated.retain(|known| at.since(known.last) < REPEATED);

@@ -2,7 +2,7 @@
 //!
 //! Changes take effect through a restart of the engine, which adopts running resources and starts
 //! new ones. First this engine stops removed resources, using their old definitions
-//! ([`super::change`]). A change of keys alone needs no restart and misses no heartbeat.
+//! (`resource_changes.rs`). A change of keys alone needs no restart and misses no heartbeat.
 use super::keys::{KeyChange, KeyHandle};
 use super::resource_changes::ConfigChange;
 use super::{EngineOptions, reload_trial};
@@ -182,7 +182,7 @@ impl Reload {
                  the old one",
             ));
         }
-        // The released version uses only its own timing.
+        // Older releases ignore the timing that we announce.
         let older = |node: NodeId| {
             self.clerk.key_of(node).is_some() && !self.clerk.waits_by_our_times(node)
         };

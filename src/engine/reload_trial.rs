@@ -1,5 +1,5 @@
-//! The trial of a new configuration before a reload. It runs new checks once, so it is a process of
-//! its own: one typing mistake in a required check would stop its group on all nodes.
+//! The trial of a new configuration before a reload: a typo in a required check would stop its
+//! group on all nodes. The trial runs new checks once, in a separate process.
 use latido_api::ControlReply;
 use latido_config::{GroupConfig, NodeConfig, Resource};
 use latido_platform::process::printed_by;
@@ -7,7 +7,7 @@ use std::path::Path;
 use std::process::Command;
 use std::time::Duration;
 
-/// Longer than any check should take. A trial without a result refuses nothing.
+/// Longer than any check should take. A trial that times out does not block the reload.
 const LIMIT: Duration = Duration::from_secs(50);
 
 /// Whether the new configuration has checks, real servers or addresses that the old one has not.

@@ -144,7 +144,7 @@ impl ConfigChange {
         old.filter_map(|group| Some((group.name.as_str(), names(group)?))).collect()
     }
 
-    /// The refusal, if a group that runs here would get something that another node runs.
+    /// Refuses the reload if a local group would gain a resource that a peer is running.
     fn taken(&self) -> Option<ControlReply> {
         let asked = Instant::now();
         loop {
@@ -172,7 +172,8 @@ impl ConfigChange {
             let together = format!("run `latido takeover --group {other}`, then reload again");
             let known = self.old.groups.iter().find(|known| known.name == other);
             let cure = match known.map(|known| self.gets_ours(known, status)) {
-                // That node would refuse this file, too: it would get something that runs here.
+                // The peer would refuse this file too, because it would gain a resource that runs
+                // here.
                 Some(true) => together,
                 Some(false) => format!("reload {node} with the same file first; or {together}"),
                 None => format!("reload {node} with the same file first"),
@@ -182,7 +183,7 @@ impl ConfigChange {
         })
     }
 
-    /// Whether `group`, which runs elsewhere, gets something that runs here.
+    /// Whether `group`, which runs elsewhere, gains a resource that runs here.
     fn gets_ours(&self, group: &GroupConfig, status: &Report) -> bool {
         let Some(twin) = twin(group, &self.old, &self.new) else { return false };
         let runs_here = |one: &&GroupConfig| {

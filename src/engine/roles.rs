@@ -1,5 +1,4 @@
-//! Notification of promotable agents of where their groups run: those on the nodes without the
-//! group follow the one that is promoted.
+//! Delivery of group locations to promotable agents, so that replicas follow the promoted node.
 //!
 //! It polls the status over the control socket, outside the event loop, and only if such an agent
 //! is configured.
@@ -75,7 +74,7 @@ fn seen(status: &Report) -> CrmView {
     CrmView { nodes: nodes.collect(), groups: running.collect() }
 }
 
-/// Where a group runs, once it does.
+/// The node on which a group is running, if any.
 fn owner(group: &GroupReport) -> Option<String> {
     group.owner.clone().filter(|_| group.state.known() == Some(Phase::Running))
 }

@@ -6,9 +6,9 @@ use latido_node::logging::Logger;
 use latido_platform::thread;
 use std::sync::mpsc::{SyncSender, sync_channel};
 
-/// Between two tries to write.
+/// Retry interval after a failed write.
 const AGAIN: std::time::Duration = std::time::Duration::from_secs(2);
-/// Writing a file needs little, and all of it is locked into memory.
+/// The stack size in bytes. Small, because stacks are locked into memory.
 const STACK: usize = 128 << 10;
 
 /// Starts the thread `name`, which calls `write` for each value sent until that succeeds. Meanwhile

@@ -21,11 +21,11 @@ const STOP_ATTEMPTS: u32 = 5;
 const STOP_PAUSE: Duration = Duration::from_secs(1);
 /// Maximum part of the stop timeout reserved for killing a hung script and querying its status.
 const STOP_RESERVE: Duration = Duration::from_secs(3);
-/// The longest time that a status may take.
+/// Timeout of a status action.
 const STATUS_LIMIT: Duration = Duration::from_secs(20);
-/// Between SIGTERM and SIGKILL.
+/// Time between SIGTERM and SIGKILL.
 const GRACE: Duration = Duration::from_millis(500);
-/// How often a notification looks whether its resource still runs.
+/// Interval at which a `notify` action checks that its resource is still running.
 const NOTIFY_POLL: Duration = Duration::from_millis(250);
 
 /// Why a script's action did not end by itself.
@@ -88,7 +88,7 @@ impl Worker {
         {
             match started {
                 Err(why) if service.has_crashed() => return Err(service.reason().unwrap_or(why)),
-                // systemd calls that a success.
+                // systemd reports a skipped start as a success.
                 Ok(()) if service.was_skipped() => return Err(msg!(script_unit_skipped, name)),
                 _ => {}
             }
@@ -140,8 +140,8 @@ impl Worker {
             }
             Ok(ran) => {
                 if unable == Some(ran.end) {
-                    // All actions fail alike, as when its tools are missing. It has started
-                    // nothing, and this node must be able to release the group.
+                    // `start` failed like `status`, as when the script's tools are missing. It has
+                    // started nothing, and this node must be able to release the group.
                     self.started[index] = was_started;
                 }
                 Err(ran.message())
@@ -251,7 +251,7 @@ impl Worker {
         }
     }
 
-    /// Waits, unless the daemon ends.
+    /// Sleeps for `span`, or until the daemon exits.
     fn pause(&mut self, span: Duration) {
         let end = Instant::now() + span;
         while !self.slots.quits() && self.kill_due().is_none_or(|at| Instant::now() < at) {
@@ -376,7 +376,7 @@ impl Worker {
         }
     }
 
-    /// Starts an action. What it starts itself belongs to the resource `index`.
+    /// Starts an action. Its child processes belong to the resource `index`.
     pub(super) fn launch(
         &self,
         index: Option<usize>,
@@ -399,8 +399,8 @@ impl Worker {
         spawn_as(self.with_agent_env(command, program, watched, limit), &launch)
     }
 
-    /// Starts a process that goes on reading `pipe` when we stop: a service whose output is closed
-    /// is killed at its next line.
+    /// Starts a process that keeps reading `pipe` after the engine stops reading it. Without a
+    /// reader, a service would die of SIGPIPE at its next write.
     pub(super) fn reader(&self, label: &str, pipe: &OwnedFd) -> Option<OutputReader> {
         let dir = self.shared.outputs.get()?;
         OutputReader::appoint(dir, (&self.group.name, label), pipe)

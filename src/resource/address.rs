@@ -12,7 +12,7 @@ use std::net::{IpAddr, Ipv4Addr};
 /// servers behind a load balancer keep their service address there.
 const LOOPBACK: u32 = 1;
 
-/// An address as the kernel gets it, and the interfaces it goes on.
+/// An address in its netlink form, and the interfaces that it is added to.
 #[derive(Clone, Debug)]
 pub(super) struct AddressPlan {
     pub(super) address: IfAddress,
@@ -49,9 +49,10 @@ impl AddressPlan {
     }
 }
 
-/// IPv6 has one route for all addresses of a network. The kernel would give the machine's own route
-/// our lifetime of a second, or replace it if it has another metric. That route may come and go
-/// with router advertisements, so it is looked for each time.
+/// Adds or renews an address without changing the machine's own prefix route. IPv6 has one such
+/// route for all addresses of a network: the kernel would give it our one-second lifetime, or
+/// replace it if its metric differs. Router advertisements can add or remove that route, so it is
+/// looked up each time.
 fn put(socket: &mut NetlinkSocket, mut address: IfAddress) -> NetlinkResult<()> {
     if address.address.is_ipv6() && has_lasting_route(socket, &address) {
         address.flags.0 |= Flags::NOPREFIXROUTE.0;
@@ -71,8 +72,7 @@ fn has_lasting_route(socket: &mut NetlinkSocket, address: &IfAddress) -> bool {
     socket.routes(false).map_or(true, |routes| routes.iter().any(lasts))
 }
 
-/// Lifetime of an address in the kernel; it is renewed four times a second. One second is the
-/// shortest that the kernel offers.
+/// Lifetime of an address in the kernel: one second, the minimum. It is renewed every `REFRESH`.
 ///
 /// IPv6 addresses are deprecated from the start, so that outgoing connections prefer a permanent
 /// source address (RFC 6724, rule 3). Incoming connections are not affected. IPv4 addresses are not
@@ -206,7 +206,7 @@ pub(super) fn resolve(
     };
     let flags = match ip {
         IpAddr::V6(_) => Flags::NODAD,
-        // Its narrower route would make it the source of the machine's connections in that range.
+        // A more specific route would make this the source address for connections to that range.
         IpAddr::V4(_) if prefix < bits && is_in_wider_subnet(socket, ip, prefix, link.index) => {
             Flags::NOPREFIXROUTE
         }

@@ -24,7 +24,7 @@ impl AddressKeeper {
                     }
                 }
             }
-            // The machine's own address has come or gone.
+            // The machine's own address was added or removed.
             if is_beside && !is_floating {
                 shared.check_order.store(true, Ordering::Release);
                 any = true;

@@ -152,8 +152,9 @@ impl AddressKeeper {
         held.refresh_at
     }
 
-    /// After a change of the machine's own addresses: ends a wait for them, or moves the address
-    /// behind them if it is on one of these `interfaces`. Returns whether it was moved.
+    /// Handles a change of the machine's own addresses: stops waiting for them, or reorders the
+    /// floating address after them if it is on one of `interfaces`. Returns whether it was
+    /// reordered.
     fn put_behind(&mut self, group: &str, held: &mut HeldAddress, interfaces: &[u32]) -> bool {
         let now = clock::now().micros();
         if held.missing == Some(Missing::Suspended) {

@@ -234,7 +234,7 @@ mod tests {
             let mut buffer = [0; FRAME_MAX];
             let gateway = "fe80::1".parse().expect("an address");
             let frame = advertisement(&mut buffer, EthernetAddress([2; 6]), gateway, router);
-            // RFC 4861, 4.4: R, S and O are the first bits behind type, code and checksum.
+            // RFC 4861, 4.4: R, S and O are the first bits after type, code and checksum.
             let flags = frame[ETHERNET_HEADER + 40 + 4];
             assert_eq!(flags, if router { 0xa0 } else { 0x20 });
         }

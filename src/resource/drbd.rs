@@ -18,33 +18,33 @@ use std::path::Path;
 use std::process::{Command, Stdio};
 use std::time::{Duration, Instant};
 
-/// In the runtime directory: where the `fence-peer` handler reaches the daemon.
+/// The socket in the runtime directory through which the `fence-peer` handler reaches the daemon.
 pub const HANDLER_SOCKET: &str = "drbd.sock";
 /// The handler's exit code after which DRBD changes nothing: the peer is not fenced.
 pub const UNFENCED: u8 = 1;
 /// The handler's exit code for an outdated peer. Only with it does DRBD promote a disk that has not
 /// been connected since it came up.
 pub const OUTDATED: u8 = 4;
-/// There while the kernel has DRBD.
+/// Exists while the DRBD module is loaded.
 const MODULE: &str = "/sys/module/drbd";
 /// The devices' major number.
 const MAJOR: u32 = 147;
-/// Between two looks, or two attempts.
+/// Polling and retry interval.
 const PAUSE: Duration = Duration::from_millis(250);
-/// How long a start waits for what should come by itself: a connection, the end of a resync. DRBD
-/// looks for its peer every 10 s, unless it is told otherwise.
+/// How long a start waits for a connection or the end of a resync. By default, DRBD tries to
+/// connect every 10 s.
 const PATIENCE: Duration = Duration::from_secs(15);
-/// How long a stop waits for whoever still has the device open.
+/// How long a stop waits for the device to be closed.
 const BUSY: Duration = Duration::from_secs(2);
-/// What is left of the time when the reason is told.
+/// Part of an action's timeout reserved for reporting the error.
 const RESERVE: Duration = Duration::from_secs(1);
-/// For so long after the machine's start the peers may not have had the time to answer.
+/// Time after boot during which the peers may not have connected yet, in microseconds.
 const YOUNG: u64 = 120_000_000;
 
 pub(super) fn start(name: &str, limit: ActionDeadline) -> NativeResult {
     let was_down = look(name)?.is_none();
     if was_down && let Err(why) = run("drbdadm", &["up", name]) {
-        // Somebody else may have been quicker.
+        // Another process may have brought it up meanwhile.
         look(name)?.ok_or_else(|| msg!(drbd_not_up, name, why))?;
     }
     let settings = std::cell::LazyCell::new(|| DrbdSettings::read(name));
@@ -76,7 +76,7 @@ pub(super) fn start(name: &str, limit: ActionDeadline) -> NativeResult {
                 if allows_two(name) {
                     (msg!(drbd_two_primaries, why, name), false)
                 } else if run("drbdadm", &["primary", name]).is_ok() {
-                    // Asked for this, DRBD finds out at once whether a silent peer lives.
+                    // A promotion attempt makes DRBD check at once whether a silent peer is alive.
                     return Ok(());
                 } else {
                     (why, false)
@@ -101,7 +101,7 @@ pub(super) fn start(name: &str, limit: ActionDeadline) -> NativeResult {
     }
 }
 
-/// Why nothing is started on this data, and what there is to do.
+/// The message for a refused promotion, with the fix.
 fn refusal(name: &str, why: &Message) -> Message {
     msg!(drbd_refused, name, why)
 }
@@ -130,7 +130,7 @@ pub(super) fn status(name: &str, limit: ActionDeadline) -> Result<NativeState, M
         let Some(data) = look(name)?.filter(|data| data.primary) else {
             return Ok(NativeState::Stopped);
         };
-        // With `fencing resource-and-stonith` that is so until the fence-peer handler has answered.
+        // With `fencing resource-and-stonith`, I/O is suspended until the fence-peer handler exits.
         if data.suspended.as_deref() != Some("fencing") || limit.left() <= RESERVE {
             return judge(&data);
         }
@@ -147,12 +147,12 @@ fn judge(data: &DrbdResource) -> Result<NativeState, Message> {
     data.obstacle().map_or(Ok(NativeState::Running), |why| Err(unwritable(name, &why)))
 }
 
-/// A resource as it is now; `None`: it is down.
+/// The current state of a resource; `None`: it is down.
 fn look(name: &str) -> Result<Option<DrbdResource>, Message> {
     Ok(picture()?.of(name))
 }
 
-/// Everything that is up.
+/// The state of all resources that are up.
 pub fn picture() -> Result<DrbdState, Message> {
     let mut picture = DrbdState::default();
     if is_loaded() {
@@ -162,19 +162,19 @@ pub fn picture() -> Result<DrbdState, Message> {
     Ok(picture)
 }
 
-/// Whether the kernel has DRBD. To ask its programs would load it.
+/// Whether the DRBD module is loaded. Running DRBD's tools to find out would load it.
 pub fn is_loaded() -> bool {
     Path::new(MODULE).exists()
 }
 
-/// Whether the configuration in force lets both nodes write at the same time.
+/// Whether the active configuration allows two primaries.
 fn allows_two(name: &str) -> bool {
     let shown = run("drbdsetup", &["show", name]).unwrap_or_default();
     let mut lines = shown.lines().map(str::trim);
     lines.any(|line| line.starts_with("allow-two-primaries") && line.contains("yes"))
 }
 
-/// Runs one of DRBD's programs: what it prints, or why it failed.
+/// Runs a DRBD tool. Returns its output, or why it failed.
 pub fn run(program: &str, args: &[&str]) -> Result<String, Message> {
     let mut command = Command::new(program);
     command.args(args).env("DRBD_DONT_WARN_ON_VERSION_MISMATCH", "1").stdin(Stdio::null());
@@ -194,7 +194,7 @@ pub fn run(program: &str, args: &[&str]) -> Result<String, Message> {
     Err(why.unwrap_or_else(|| format!("{program}: {}", output.status)).into())
 }
 
-/// What DRBD's programs say of a failure, without the commands that they have run themselves.
+/// The error message of a DRBD tool, without the lines about its subcommands.
 fn reason(printed: &str) -> Option<String> {
     let lines = printed.lines().map(str::trim);
     let lines = lines.filter(|line| !line.is_empty() && !line.starts_with("Command '"));
@@ -202,7 +202,7 @@ fn reason(printed: &str) -> Option<String> {
     (!lines.is_empty()).then(|| lines.join("; "))
 }
 
-/// Who uses a device: file systems, other devices on top of it, processes.
+/// The users of a device: file systems, stacked devices and processes.
 fn users(minor: &str) -> Vec<Message> {
     let mounts = MountTable::read().unwrap_or_default();
     let mounted =

@@ -1,7 +1,7 @@
 //! The environment of every program that is started here.
 use std::path::Path;
 
-/// Heartbeat's variables: who runs here, and where its files are, if there are any.
+/// Heartbeat's environment variables: the node's name and, if given, Heartbeat's directories.
 pub fn environment(node: &str, ha_dir: Option<&Path>) -> Vec<(String, String)> {
     let mut all = vec![("HA_CURHOST", node.to_owned()), ("OCF_ROOT", "/usr/lib/ocf".to_owned())];
     if std::env::var_os("PATH").is_none() {

@@ -4,12 +4,11 @@ use latido_api::event_log::log_event;
 use latido_messages::Message;
 use latido_platform::netlink::NetlinkError;
 
-/// `label`: the resource (`web/nginx`), or its group.
+/// Logs a warning. `label`: the resource (`web/nginx`), or its group.
 pub(super) fn log_warning(label: &str, message: &Message) {
     log_event(Level::Warning, label, message);
 }
 
-/// The same for an error.
 pub(super) fn log_error(label: &str, message: &Message) {
     log_event(Level::Error, label, message);
 }

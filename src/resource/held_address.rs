@@ -97,8 +97,8 @@ impl HeldAddress {
         held
     }
 
-    /// Notes that another process has removed it, through this netlink port. It is restored at
-    /// once, unless that has just been done: `ip address flush` repeats until nothing is left.
+    /// Records a removal by the process with netlink port `by`. The address is restored at once,
+    /// unless it has just been restored: `ip address flush` repeats until no address is left.
     pub(super) fn note_removal(&mut self, by: u32, now: u64) {
         let is_repeated = now < self.removed_at.saturating_add(FLUSH);
         self.refresh_at = if is_repeated { now + FLUSH } else { now };

@@ -16,7 +16,7 @@ use std::time::{Duration, Instant};
 /// How long a start and a stop wait for the table.
 const START_WAIT: Duration = Duration::from_secs(5);
 const STOP_WAIT: Duration = Duration::from_millis(500);
-/// Interval at which a waiting start looks for a stop.
+/// Interval at which a waiting start checks for a stop request.
 const POLL_INTERVAL: Duration = Duration::from_millis(10);
 
 impl Resources {

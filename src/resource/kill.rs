@@ -22,7 +22,7 @@ const GONE: Duration = Duration::from_secs(1);
 const LOOK: Duration = Duration::from_millis(2);
 /// Time allowed for processes to exit after a script's stop.
 const ENDING: Duration = Duration::from_secs(10);
-/// They are signalled again after this time.
+/// Remaining processes are signalled again after this time.
 const ASK: Duration = Duration::from_secs(1);
 /// Timeout for a script's status; short, because the lease is about to expire.
 const SAID: Duration = Duration::from_millis(300);
@@ -100,8 +100,8 @@ impl Worker {
         ends && self.watched[index].hit && self.is_gone(index)
     }
 
-    /// Whether a script says that its resource runs although its processes were killed: others may
-    /// do the work for it, such as a virtual machine's.
+    /// Whether a script reports its resource as running although its processes were killed. The
+    /// resource may run in unrelated processes, as a virtual machine does.
     pub(super) fn runs_elsewhere(&mut self, label: &str, program: &ScriptKind) -> bool {
         if program.unit().is_some() {
             return false;
@@ -137,8 +137,8 @@ impl Worker {
         true
     }
 
-    /// Kills the processes of one resource whose stop has failed. Whether there were any, and none
-    /// is left.
+    /// Kills the processes of a resource whose stop has failed. Returns true if there were any and
+    /// all have exited.
     pub(super) fn kill_one(&mut self, label: &str, index: Option<usize>) -> bool {
         let Some(index) = index else { return false };
         let Some(watched) = self.watched.get(index) else { return false };

@@ -114,9 +114,9 @@ impl Worker {
     }
 }
 
-/// Whether `old` and `new` are the same resource. Their other settings, such as the interface of an
-/// address, may differ: those are changed without a stop. A script is the same as what takes its
-/// place: a disk that the one has mounted is not unmounted for the other.
+/// Whether `old` and `new` are the same resource. Settings that change without a stop, such as the
+/// interface of an address, may differ. A script equals the resource that replaces it, so that a
+/// disk mounted by the script stays mounted.
 pub fn is_same(old: &Resource, new: &Resource) -> bool {
     match (&old.kind, &new.kind) {
         (ResourceSpec::Address(old), ResourceSpec::Address(new)) => {

@@ -1,5 +1,4 @@
-//! The sockets that listen on the interfaces: one for each kind of frame and interface, for all the
-//! addresses there.
+//! Packet sockets: one for each interface and kind of frame, shared by that interface's addresses.
 //!
 //! Closing a packet socket takes the kernel 13 ms or more. So an unused socket is kept for reuse,
 //! with a filter that drops everything.
@@ -26,7 +25,7 @@ const IPV4_FROM_AT: u32 = 26;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum FrameKind {
-    /// ARP packets that name an address as their sender's.
+    /// ARP packets with a given sender address.
     Arp,
     /// Neighbour advertisements of an address.
     Advertisement,

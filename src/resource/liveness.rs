@@ -4,14 +4,14 @@ use std::time::Duration;
 
 /// The pause before a bad status is checked again: somebody may be restarting the service.
 pub(super) const CONFIRM: Duration = Duration::from_millis(150);
-/// A process that an init script leaves behind for less than this is no daemon.
+/// A process started by an init script must live this long to count as a daemon.
 pub(super) const DAEMON_AGE: Duration = Duration::from_secs(5);
-/// How often a script's status may be bad after its first start before it is no longer believed.
+/// The number of bad statuses after a script's first start before its status is ignored.
 const FIRST_START_TRIES: u32 = 8;
-/// How often it may be bad after a restart before the restart has failed.
+/// The number of bad statuses after a restart before the restart counts as failed.
 const RESTART_TRIES: u32 = 6;
 const PAUSES: Backoff = Backoff::millis(50, 6400);
-/// Between two looks at a unit that is starting.
+/// Polling interval for a unit that is starting.
 const STARTING_POLL: Duration = Duration::from_millis(500);
 
 /// Where a status comes from.
@@ -23,7 +23,7 @@ pub(super) enum StatusSource {
     Agent,
     /// Old scripts may never report "running".
     Script,
-    /// A script that starts a daemon, so that no process means no service.
+    /// A script that starts a daemon: without a process, the service is down.
     DaemonScript,
     /// A script without the action `status`.
     Processes,
@@ -54,18 +54,17 @@ pub(super) enum SeenRunning {
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(super) struct StatusRecord {
     pub(super) seen: SeenRunning,
-    /// Bad ones in a row, since the last start.
+    /// Consecutive bad statuses since the last start.
     pub(super) bad: u32,
 }
 
 impl StatusRecord {
-    /// Whether the status says nothing, because it has never reported "running".
+    /// Whether the status is unusable, because it has never reported "running".
     pub(super) fn is_useless(self) -> bool {
         self.seen == SeenRunning::Never && self.bad >= FIRST_START_TRIES
     }
 }
 
-/// The decision.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Liveness {
     Running,
@@ -75,7 +74,8 @@ pub(super) enum Liveness {
     Unknown,
 }
 
-/// `has_processes`: a unit still has all the processes of its last good status; a script has any.
+/// Decides whether a resource has failed. For a unit, `has_processes` means that all processes of
+/// its last good status still exist; for a script, that it has any process.
 pub(super) fn judge(
     source: StatusSource,
     status: LastStatus,
@@ -83,7 +83,7 @@ pub(super) fn judge(
     has_processes: bool,
 ) -> Liveness {
     use StatusSource::{Agent, DaemonScript, Processes, Program, Script, Systemd};
-    // Two signs agree, so the status is believed even if it has never reported "running".
+    // The missing processes confirm the status, even if it has never reported "running".
     let has_died = source == DaemonScript && status == LastStatus::Down && !has_processes;
     let tries = match (source, record.seen) {
         (Program, _) | (_, SeenRunning::SinceStart) => 0,
@@ -118,7 +118,7 @@ mod tests {
         for (source, status, seen, bad, has_processes, expected) in [
             (Script, Runs, Never, 9, false, Running),
             (Program, Down, Never, 0, false, Failed),
-            // systemd is believed from the first answer.
+            // systemd's status is trusted from the start.
             (Systemd, Down, Never, 0, false, Starting(CONFIRM)),
             (Systemd, Down, Never, 1, false, Failed),
             (Systemd, Down, Never, 20, false, Failed),
@@ -129,14 +129,14 @@ mod tests {
             (Systemd, Missing, Never, 1, false, Starting(PAUSES.nth(1))),
             (Systemd, Missing, Never, 9, false, Failed),
             (Processes, Down, SinceStart, 1, false, Failed),
-            // A script only after it has reported "running".
+            // A script's status is trusted only after it has reported "running".
             (Script, Down, Never, 0, false, Starting(PAUSES.first)),
             (Script, Down, Never, 8, false, Unknown),
             (Script, Down, BeforeStart, 5, false, Starting(PAUSES.nth(5))),
             (Script, Down, BeforeStart, 7, false, Failed),
             (Script, Down, SinceStart, 0, false, Starting(CONFIRM)),
             (Script, Missing, SinceStart, 1, true, Failed),
-            // Or if its daemon has no process either.
+            // It is also trusted if the script's daemon has no process.
             (DaemonScript, Down, Never, 0, false, Starting(PAUSES.first)),
             (DaemonScript, Down, Never, 7, false, Failed),
             (DaemonScript, Down, Never, 50, false, Failed),

@@ -1,5 +1,5 @@
-//! File systems: mounted by mount(2), or by the program `mount` where that does more; unmounted
-//! together with whatever keeps them busy.
+//! File system resources. They are mounted with mount(2), or mount(8) where necessary. Unmounting
+//! terminates the processes that keep them busy.
 pub(super) mod disk;
 mod holders;
 mod options;
@@ -21,7 +21,7 @@ use std::time::{Duration, Instant};
 
 /// How long a disk may take to appear: udev gives it its names a moment after DRBD has promoted it.
 const APPEARS: Duration = Duration::from_secs(5);
-/// How long a mount may take to show after `mount` has ended.
+/// How long a mount may take to appear after mount(8) has exited.
 const SHOWS: Duration = Duration::from_secs(2);
 /// Part of an action's timeout reserved for reporting the error.
 const RESERVE: Duration = Duration::from_millis(500);
@@ -70,7 +70,7 @@ pub(super) fn start(it: &Mount, setting: &MountContext, limit: ActionDeadline) -
             mount_disk(disk, it, &place.directory)
         }
         Some(MountSource::Elsewhere) => {
-            // If the time runs out, this is the last line.
+            // On a timeout, this line is reported as the last output.
             println!("waiting for {} to be mounted", it.device);
             mount_by_program(it, &place.directory)
         }
@@ -157,8 +157,9 @@ impl<'a> MountTarget<'a> {
         }
     }
 
-    /// Whether its disk is mounted for the machine itself, or by an earlier mount of the group.
-    /// Then this is one more part of it, such as a subvolume of btrfs, and the rest is not its own.
+    /// Whether the disk is also mounted as the root file system or by an earlier resource of the
+    /// group. This mount is then only a part of it, such as a btrfs subvolume, and does not own the
+    /// other mounts.
     fn is_part_of_another(&self, setting: &MountContext, table: &MountTable) -> bool {
         let Some(MountSource::Disk(disk)) = &self.device else { return false };
         let earlier: Vec<PathBuf> = setting.before.iter().map(|dir| table.name(dir)).collect();
@@ -168,8 +169,8 @@ impl<'a> MountTarget<'a> {
         })
     }
 
-    /// A mount of the file system, if a stop must unmount all of them: the disk may belong to
-    /// another node next. That still holds when its own directory is unmounted already.
+    /// Any mount of the file system, if a stop must remove all its mounts because another node may
+    /// own the disk next. This applies even if the configured directory is already unmounted.
     fn whole(&self, setting: &MountContext, table: &MountTable) -> Option<Mounted> {
         if self.is_part_of_another(setting, table) {
             return None;
@@ -188,7 +189,7 @@ impl<'a> MountTarget<'a> {
         (on_disk && !of_system).then_some(one)
     }
 
-    /// Whether what is mounted there can be used.
+    /// Checks that the mounted file system is usable.
     fn check(&self, table: &MountTable, limit: ActionDeadline) -> NativeResult {
         let Some(one) = self.find(table) else { return Ok(()) };
         let (there, source) = (self.directory.display(), &one.source);
@@ -203,7 +204,7 @@ impl<'a> MountTarget<'a> {
         }
         let directory = self.directory.clone();
         let look = move || {
-            // A client answers the second from its cache.
+            // `read_dir` alone is not enough: a network file system answers it from its cache.
             rustix::fs::statfs(&directory)?;
             std::fs::read_dir(&directory)?.next().transpose().map(drop)
         };
@@ -236,8 +237,8 @@ fn source_of(one: &Mounted) -> Option<&Path> {
     Some(Path::new(&one.source)).filter(|path| path.starts_with("/dev"))
 }
 
-/// Whether a mount shows a disk. btrfs and FUSE have anonymous numbers, never the disk's: only
-/// their source tells.
+/// Whether a mount belongs to this disk. btrfs and FUSE have anonymous device numbers, so they are
+/// identified by their source.
 pub(super) fn is_of(one: &Mounted, path: &Path) -> bool {
     let Some(number) = disk::number(path) else { return false };
     let is_it = |source: &Path| {
@@ -246,7 +247,8 @@ pub(super) fn is_of(one: &Mounted, path: &Path) -> bool {
     one.disk == number || source_of(one).is_some_and(is_it)
 }
 
-/// Which part of which disk a directory is: a mount by `bind` shows the same.
+/// The device number of a directory and its path within that file system, as a bind mount lists
+/// them.
 fn part_shown_by(path: &Path, table: &MountTable) -> Option<((u32, u32), PathBuf)> {
     let path = std::fs::canonicalize(path).ok()?;
     let id = holders::mount_of(&path)?;
@@ -277,7 +279,7 @@ fn refuse_shared(disk: &Path, table: &MountTable) -> NativeResult {
     }
 }
 
-/// Checks the disk if that is wanted.
+/// Runs a file system check if one is required.
 fn prepare(disk: &Path, it: &Mount) -> NativeResult {
     if it.fsck {
         return disk::check(disk, it.fs.as_deref());
@@ -324,7 +326,7 @@ fn call_mount(
     rustix::mount::mount(disk, directory, fs, flags, data)
 }
 
-/// Why the kernel does not mount a disk, and what to do.
+/// The message for a failed mount, with the fix.
 fn refusal(disk: &Path, fs: Option<&str>, error: &io::Error) -> Message {
     let disk = disk.display();
     let why = match error.raw_os_error().map(Errno::from_raw_os_error) {
@@ -387,7 +389,7 @@ fn mount_by_program(it: &Mount, directory: &Path) -> NativeResult {
     }
 }
 
-/// Runs a program; its errors go to the log, too. A process that it leaves is not waited for.
+/// Runs a program and also logs its errors. Does not wait for its background processes.
 fn exit_and_errors(mut command: Command) -> io::Result<(Option<i32>, String)> {
     latido_platform::permissions::admit(&mut command)?;
     let (mut reader, writer) = io::pipe()?;

@@ -17,7 +17,7 @@ use std::time::{Duration, Instant};
 const VARIABLE: &str = "LATIDO_RESOURCE";
 /// Set by the worker: the reason of a failure is also printed as a record, in JSON.
 const RECORDS: &str = "LATIDO_RECORDS";
-/// Exit codes, as LSB has them for `status`.
+/// Exit codes, as defined by LSB for `status`.
 const DONE: u8 = 0;
 const FAILED: u8 = 1;
 const STOPPED: u8 = 3;
@@ -31,7 +31,7 @@ pub(super) enum Native {
     Source(IpAddr),
 }
 
-/// What a mount must know besides its own keys.
+/// The state that a mount needs besides its configuration.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) struct MountContext {
     /// The directories of the earlier mounts in its group.
@@ -55,19 +55,17 @@ pub(super) type NativeResult = Result<(), Message>;
 pub(super) struct ActionDeadline(Instant);
 
 impl ActionDeadline {
-    /// A deadline `span` from now.
     pub(super) fn within(span: Duration) -> ActionDeadline {
         ActionDeadline(Instant::now() + span)
     }
 
-    /// What is left until then.
     pub(super) fn left(self) -> Duration {
         self.0.saturating_duration_since(Instant::now())
     }
 }
 
 impl Native {
-    /// Of a kind that needs no script.
+    /// `None` if this kind of resource is not built in.
     pub(super) fn of(kind: &ResourceSpec) -> Option<Native> {
         Some(match kind {
             ResourceSpec::Mount(mount) => Native::Mount(mount.clone(), MountContext::default()),

@@ -155,7 +155,7 @@ impl CheckedNeighbour {
     }
 }
 
-/// The gateway and the neighbours that are named, as far as they are on this link.
+/// The gateway and the configured neighbours that are on this link.
 fn targets(netlink: &mut NetlinkSocket, plan: &AddressPlan) -> Vec<Ipv4Addr> {
     let lan = plan.lan.index;
     let mut found = plan.wanted.announcing.neighbours.clone();

@@ -171,7 +171,8 @@ impl Worker {
         command.env("PATH", path).env(variable, place);
         if agent.is_promotable() {
             self.add_promotable_env(&mut command);
-            // These agents find Pacemaker's commands there; some others expect a server there.
+            // Promotable agents look for Pacemaker's commands in this directory. It is not set for
+            // other agents, some of which expect their server's binary there.
             command.env("HA_SBIN_DIR", &tools);
         }
         command

@@ -14,7 +14,7 @@ const WAITING_MAX: usize = 4096;
 /// A request. The numbers are resource indices within the group.
 pub(super) enum ResourceOrder {
     Restart(usize),
-    /// Forget the failures of this one; `None`: of all.
+    /// Clears the failures of one resource, or (`None`) of all.
     Clear(Option<usize>),
     /// The last answer of a check.
     Checked {
@@ -23,7 +23,7 @@ pub(super) enum ResourceOrder {
         check: usize,
         answer: CheckAnswer,
     },
-    /// Where the promotable ones run.
+    /// The current roles of the promotable resources.
     Roles(super::promotable::Roles),
 }
 
@@ -58,17 +58,17 @@ impl Orders {
         held.iter().find(|it| it.plan.address.address == address).map(|it| it.plan.lan.index)
     }
 
-    /// Stops a resource that runs here, with what depends on it, and starts it again.
+    /// Restarts a local resource and its dependents.
     pub fn restart(&self, group: GroupId, resource: usize) {
         self.give(group, ResourceOrder::Restart(resource));
     }
 
-    /// Forgets how often it has failed.
+    /// Clears a resource's failure count.
     pub fn clear(&self, group: GroupId, resource: usize) {
         self.give(group, ResourceOrder::Clear(Some(resource)));
     }
 
-    /// The same for all resources of a group.
+    /// Clears the failure counts of all resources of a group.
     pub fn clear_group(&self, group: GroupId) {
         self.give(group, ResourceOrder::Clear(None));
     }
@@ -87,7 +87,7 @@ impl Orders {
         self.answered(group, (resource, run), check, failed.unwrap_or(CheckAnswer::Good));
     }
 
-    /// The same for any answer.
+    /// Reports any result of a check.
     pub fn answered(
         &self,
         group: GroupId,
@@ -98,7 +98,7 @@ impl Orders {
         self.give(group, ResourceOrder::Checked { resource, run, check, answer });
     }
 
-    /// Makes a group's worker look at its health again.
+    /// Makes a group's worker re-evaluate its health.
     pub fn wake(&self, group: GroupId) {
         self.slots.get(group.index()).into_iter().for_each(|slots| slots.wake.set());
     }

@@ -53,7 +53,7 @@ fn file_name(group: &str, resource: &str) -> PathBuf {
     let resource = resource.rsplit('/').next().unwrap_or(resource);
     let name = format!("{group}.{resource}");
     let name: String = name.chars().map(|c| if usual(c) { c } else { '_' }).take(80).collect();
-    // No hidden file, and not `..`.
+    // Avoid hidden files and `..`.
     name.trim_start_matches('.').into()
 }
 

@@ -1,8 +1,9 @@
 //! The rule that the machine's own address comes first on an interface.
 //!
-//! NetworkManager takes a port that has a foreign address for somebody else's, and never configures
-//! it again. And the kernel uses an interface's first address as the source of outgoing packets.
-//! So a floating address is added only after the own one, and is moved behind it if necessary.
+//! NetworkManager treats an interface with a foreign address as externally managed, and never
+//! configures it again. The kernel also uses an interface's first address as the source of outgoing
+//! packets. So a floating address is added only after the machine's own, and is reordered if
+//! necessary.
 use latido_core::time::Instant;
 use latido_platform::netlink::{Flags, IfAddress, Interface, NetlinkSocket, Scope};
 use latido_platform::thread::lock;
@@ -24,7 +25,7 @@ pub fn is_own_address(address: &IfAddress) -> bool {
 pub struct ExpectedAddress {
     /// It is an IPv4 address; otherwise IPv6.
     pub ipv4: bool,
-    /// When it was last decided not to wait for it any longer.
+    /// When the wait for this address was last waived.
     pub waived_at: Option<Instant>,
 }
 

@@ -15,7 +15,7 @@ use std::io::{self, Write as _};
 use std::path::{Path, PathBuf};
 use std::sync::Mutex;
 
-/// Tells an agent's children where that directory is.
+/// The environment variable that passes the state directory to an agent's child processes.
 const PLACE: &str = "LATIDO_AGENTS";
 const TOOLS: [&str; 7] = [
     "attrd_updater",
@@ -26,7 +26,7 @@ const TOOLS: [&str; 7] = [
     "crm_node",
     "crm_resource",
 ];
-/// Where the groups run.
+/// The file that lists where the groups run.
 const CLUSTER: &str = "cluster";
 /// Pacemaker's exit codes.
 const DONE: u8 = 0;
@@ -39,15 +39,15 @@ const NO_SUCH: u8 = 105;
 pub struct CrmView {
     /// The nodes, and whether each is online.
     pub nodes: Vec<(String, bool)>,
-    /// The groups that run, each with the node where it does.
+    /// The running groups, each with its node.
     pub groups: Vec<(String, String)>,
 }
 
 impl CrmView {
-    /// Writes it down for the agents of this runtime directory.
+    /// Saves the view in the runtime directory, for the agents.
     ///
     /// # Errors
-    /// The kernel's.
+    /// The file cannot be written.
     pub fn write(&self, runtime: &Path) -> io::Result<()> {
         CrmView::file(&place(runtime)).write(self)
     }
@@ -77,7 +77,7 @@ impl ResourcesShared {
     pub(super) fn tools(&self) -> Option<(PathBuf, (&'static str, PathBuf))> {
         let place = place(self.outputs.get()?.parent()?);
         let tools = place.join("bin");
-        // Each group has a worker of its own.
+        // The workers of several groups may get here concurrently.
         static MAKING: Mutex<()> = Mutex::new(());
         let _alone = lock(&MAKING);
         if !tools.join(TOOLS[TOOLS.len() - 1]).exists()
@@ -94,7 +94,7 @@ impl ResourcesShared {
 
 fn link(tools: &Path) -> io::Result<()> {
     let program = std::env::current_exe()?.display().to_string();
-    // A package upgrade has replaced the file: the new one does as well.
+    // If a package upgrade has replaced the executable, use the new one.
     let program = program.trim_end_matches(" (deleted)");
     std::fs::create_dir_all(tools)?;
     for tool in TOOLS {
@@ -107,8 +107,8 @@ fn link(tools: &Path) -> io::Result<()> {
     Ok(())
 }
 
-/// Acts as the command of Pacemaker's by whose name this program was called; its exit code.
-/// `None`: it was called otherwise.
+/// Emulates the Pacemaker command `called`, and returns its exit code. `None` if there is no such
+/// command.
 pub fn answer(called: &str, args: &[String]) -> Option<u8> {
     let tool = TOOLS.into_iter().find(|tool| called.rsplit('/').next() == Some(*tool))?;
     let place = std::env::var_os(PLACE)?;
@@ -143,13 +143,14 @@ pub fn answer(called: &str, args: &[String]) -> Option<u8> {
 struct CrmArgs {
     /// Options without a value, by their letters.
     flags: Vec<char>,
-    /// The others.
+    /// Options with a value.
     values: Vec<(char, String)>,
 }
 
 impl CrmArgs {
     fn read(tool: &str, args: &[String]) -> CrmArgs {
-        // Long names: the same letters in all of them, but for the query of attrd_updater.
+        // Long options and their short forms. All tools share them, except for attrd_updater's
+        // query.
         const LONG: [(&str, char); 24] = [
             ("name", 'n'),
             ("attr-name", 'n'),
@@ -225,7 +226,7 @@ impl CrmArgs {
     }
 }
 
-/// One call of such a command.
+/// One invocation of an emulated command.
 struct CrmCall {
     tool: &'static str,
     given: CrmArgs,
@@ -237,7 +238,7 @@ struct CrmCall {
     me: String,
 }
 
-/// What it prints, or its exit code and why.
+/// The output, or the exit code and error message.
 type CrmResult = Result<String, (u8, String)>;
 
 impl CrmCall {
@@ -246,7 +247,7 @@ impl CrmCall {
             "crm_attribute" | "crm_master" | "attrd_updater" => self.attribute(),
             "crm_node" => Ok(self.nodes()),
             "crm_mon" => Ok(self.status()),
-            // It goes to crm_mon, which needs nothing of it.
+            // Agents pass this output to crm_mon, whose emulation ignores it.
             "cibadmin" if self.given.has('Q') || self.given.has('G') => Ok("<cib/>\n".to_owned()),
             "crm_resource" if self.given.has('W') => Ok(self.whereabouts()),
             _ => Err((USAGE, "not supported by Latido: see docs/agents.md".to_owned())),
@@ -304,7 +305,7 @@ impl CrmCall {
         })
     }
 
-    /// Whether `-U` has a value, and no node's name.
+    /// Whether the argument of `-U` is a value rather than a node name.
     fn updates(&self) -> bool {
         self.tool == "attrd_updater"
     }
@@ -340,7 +341,7 @@ impl CrmCall {
         text
     }
 
-    /// As `crm_resource --locate` has it: DRBD's agent looks for the word Master.
+    /// The output of `crm_resource --locate`. DRBD's agent searches it for "Master".
     fn whereabouts(&self) -> String {
         let name = self.given.value('r').unwrap_or(&self.instance);
         match self.seen.owner(&self.group) {
@@ -349,7 +350,7 @@ impl CrmCall {
         }
     }
 
-    /// As `crm_mon --output-as=xml` has it.
+    /// The output of `crm_mon --output-as=xml`.
     fn status(&self) -> String {
         let mut text = String::from("<pacemaker-result>\n<nodes>\n");
         for (number, (name, there)) in (1..).zip(&self.seen.nodes) {
@@ -413,9 +414,9 @@ mod tests {
         let dir = temp.path("crm");
         let mut agent = Agent(dir.clone(), CrmView::default());
         let missing = |answer: CrmResult| matches!(answer, Err((NO_SUCH, _)));
-        // Stateful, by way of ocf_promotion_score.
+        // The Stateful agent, through ocf_promotion_score.
         assert_eq!(agent.says("crm_attribute -p -v 10"), "");
-        // redis, and DRBD's.
+        // The redis and DRBD agents.
         assert_eq!(agent.says("crm_master -N pi -l reboot -G --quiet"), "10\n");
         assert_eq!(agent.says("crm_master -q -l reboot -G"), "10\n");
         assert_eq!(agent.says("crm_master -l reboot -D"), "");

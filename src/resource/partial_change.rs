@@ -28,7 +28,6 @@ pub struct GroupChange {
 /// The labels of the stopped resources, or the failure to stop or start one.
 type ChangeResult = Result<Vec<String>, String>;
 
-/// What a worker is to do.
 enum ChangeTask {
     Stop(Vec<bool>),
     Start(GroupConfig, Vec<bool>),
@@ -70,7 +69,7 @@ impl GroupChanger {
     /// order in all groups, then new ones are started in order. Returns the stopped resources.
     ///
     /// # Errors
-    /// What did not stop or start. Then [`take_back`](Self::take_back).
+    /// A resource failed to stop or start; call [`take_back`](Self::take_back).
     pub fn change(&self, steps: Vec<GroupChange>) -> Result<Vec<String>, String> {
         let stopped = self.have(steps.iter().map(|step| ChangeTask::Stop(step.gone.clone())))?;
         self.have(steps.into_iter().map(|step| ChangeTask::Start(step.next, step.new)))?;
@@ -114,7 +113,7 @@ impl GroupChanger {
 impl Worker {
     /// Runs the pending task. Returns whether there was one.
     pub(super) fn change_part(&mut self) -> bool {
-        // What the engine has asked for before comes first: it may be the adoption.
+        // The engine's pending job comes first, because it may adopt the group.
         let next = lock(&self.slots.part).take_if(|_| !self.slots.job_waits());
         let Some(ChangeOrder { task, done }) = next else { return false };
         let outcome = match task {
@@ -222,7 +221,7 @@ impl Worker {
             watched.rest();
             watched.restarts.succeeded();
         }
-        // A stop of the whole group has its own time, and does not wait for this one.
+        // A stop of the whole group has its own timeout, and aborts this one.
         let stopped =
             self.stop_resource(&label, Some(index), &resource, started, ScriptAbort::OnStop);
         stopped.map_err(|why| self.tell(&label, msg!(resource_not_stopped, resource = label, why)))

@@ -7,7 +7,7 @@ use latido_config::{NodeConfig, Resource, ResourceSpec, name_hash, subject};
 use latido_platform::netlink::NetlinkSocket;
 use std::path::Path;
 
-/// Where systemd notes which units are enabled.
+/// The directory in which systemd records enabled units.
 const UNITS: &str = "/etc/systemd/system";
 
 /// Refuses a floating address that is one of this machine's own: removing it would make the machine
@@ -53,7 +53,7 @@ pub fn has_addresses_of(group: &latido_config::GroupConfig) -> Result<bool, Stri
     Ok(group.resources.iter().filter_map(Resource::address).any(|it| !among(&all, it).is_empty()))
 }
 
-/// What keeps groups from starting here, a sentence for each.
+/// One message for each problem that prevents a group from starting here.
 pub fn missing(config: &NodeConfig) -> Vec<String> {
     let mut missing = Vec::new();
     for group in &config.groups {

@@ -1,7 +1,7 @@
 //! The systemd units that a service's start would wait for.
 //!
-//! A disabled service has asked for nothing since the boot, so its first start would have to wait
-//! for the network, for mounts and for a container engine. A standby requests them in advance.
+//! The dependencies of a disabled service are not started at boot, so its first start would have to
+//! wait for the network, mounts and a container engine. A standby starts them in advance.
 use super::readiness::{Obstacle, group_provides};
 use super::script::unit_of;
 use latido_config::GroupConfig;
@@ -14,7 +14,7 @@ use std::time::Duration;
 pub const QUEUED_START: Duration = Duration::from_millis(300);
 /// Targets that provide nothing, and only wait: for every configured port, or for the Internet.
 const WAITING_TARGETS: [&str; 2] = ["network-online.target", "time-sync.target"];
-/// Services that every node may run. Any other one might belong on the owner alone.
+/// Services that every node may run. Any other service may be meant only for the owner.
 const CONTAINER_ENGINES: [&str; 2] = ["docker.service", "containerd.service"];
 /// The most units that are inspected for one resource.
 const UNITS_MAX: usize = 128;
@@ -138,8 +138,8 @@ pub fn prepare_units(group: &GroupConfig, all: &[GroupConfig], request: bool) ->
     obstacles
 }
 
-/// If the start of `unit` is queued, or else of any service, declares the [`WAITING_TARGETS`] that
-/// are pending as reached. Returns a warning for each.
+/// Marks the pending [`WAITING_TARGETS`] as reached if the start of `unit` (`None`: of any service)
+/// is queued. Returns a warning for each.
 pub fn end_waits(unit: Option<&str>) -> Vec<Message> {
     if !systemd::is_running() {
         return Vec::new();

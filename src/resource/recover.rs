@@ -14,7 +14,7 @@ use log::info;
 use std::collections::VecDeque;
 use std::time::{Duration, Instant};
 
-/// Before the second restart within the window, and so on; the first one comes at once.
+/// Back-off from the second restart within the window on; the first is immediate.
 const PAUSES: Backoff = Backoff::millis(500, 60_000);
 /// Stop timeout for a failed resource; clients have no service meanwhile.
 const STOP_LIMIT: Duration = Duration::from_secs(10);
@@ -34,9 +34,9 @@ pub struct RepeatedFailure {
 /// The restarts of one resource.
 #[derive(Debug, Default)]
 pub(super) struct Restarts {
-    /// Those within the window.
+    /// The times of the restarts within the window.
     lately: VecDeque<Instant>,
-    /// The next one.
+    /// When the next restart is due.
     again: Option<Instant>,
     /// Consecutive unsuccessful restarts.
     vain: u32,
@@ -47,7 +47,6 @@ impl Restarts {
         u32::try_from(self.lately.len()).unwrap_or(u32::MAX)
     }
 
-    /// When the next one comes.
     pub(super) fn due(&self) -> Option<Instant> {
         self.again
     }
@@ -56,7 +55,7 @@ impl Restarts {
         self.again.is_some_and(|at| Instant::now() >= at)
     }
 
-    /// One more failure; whether a restart is left for it.
+    /// Records a failure. Returns whether the restart limit allows another restart.
     pub(super) fn next(&mut self, monitoring: &Monitoring, now: Instant) -> bool {
         while self.lately.front().is_some_and(|at| now - *at >= monitoring.window) {
             self.lately.pop_front();
@@ -89,7 +88,7 @@ impl Restarts {
         self.again = self.again.max(Some(Instant::now() + pause));
     }
 
-    /// The next one has to wait.
+    /// Reschedules the next restart after the shortest pause.
     pub(super) fn postpone(&mut self) {
         self.again = Some(Instant::now() + PAUSES.first);
     }
@@ -98,7 +97,7 @@ impl Restarts {
         self.again = None;
     }
 
-    /// It runs: if it has done so for a while, the next pause is short again.
+    /// Resets the back-off once the resource has run long enough.
     pub(super) fn settle(&mut self) {
         if self.lately.back().is_none_or(|last| last.elapsed() >= PAUSES.longest) {
             self.vain = 0;
@@ -107,7 +106,7 @@ impl Restarts {
 }
 
 impl Worker {
-    /// A resource has failed.
+    /// Handles the failure of a resource.
     pub(super) fn failed(&mut self, index: usize, failure: ResourceFailure) {
         if self.finds_intervention(index) {
             return;
@@ -157,7 +156,7 @@ impl Worker {
         }
     }
 
-    /// Whether nothing is done when this resource fails.
+    /// Whether recovery is disabled for this resource.
     pub(super) fn is_left_alone(&self, index: usize) -> bool {
         let on_failure = self.group.resources[index].monitoring.on_failure;
         self.shared.is_maintained() || on_failure == OnFailure::Report
@@ -180,7 +179,7 @@ impl Worker {
         }
     }
 
-    /// Starts it again, with what depends on it.
+    /// Restarts a resource and its dependents.
     pub(super) fn try_again(&mut self, index: usize) {
         let label = self.label(&self.group.resources[index]);
         match self.restart_from(index, true) {
@@ -249,7 +248,7 @@ impl Worker {
         Ok(())
     }
 
-    /// A resource that is about to be stopped. One that has `failed` gets little time.
+    /// The resource's settings for a stop, with a shorter timeout if it has `failed`.
     pub(super) fn to_stop(&self, index: usize, failed: bool) -> Resource {
         let mut resource = self.group.resources[index].clone();
         if failed {
@@ -259,7 +258,7 @@ impl Worker {
         resource
     }
 
-    /// A resource that is about to be started again.
+    /// The resource's settings for a restart.
     fn to_start(&self, index: usize) -> Resource {
         let mut resource = self.group.resources[index].clone();
         let serving = &self.watched[index].serving;

@@ -118,13 +118,13 @@ fn is_beside(route: &TableRoute, wanted: &TableRoute) -> bool {
         && route.metric() == wanted.metric()
 }
 
-/// Whether it would take the place of a DHCP client's route. dhclient cannot add its own then, and
-/// the machine would have none after our stop.
+/// Whether the route would conflict with a DHCP client's. dhclient could not add its own then, and
+/// the machine would have no default route after our stop.
 fn leaves_room(wanted: &TableRoute) -> bool {
     wanted.is_main_default() && wanted.metric() == 0
 }
 
-/// Whether the machine has an address without a lease in the network of the route's router.
+/// Whether the machine has a static address in the subnet of the route's gateway.
 fn has_static_address(socket: &mut NetlinkSocket, it: &Route) -> bool {
     let Some(via) = it.via else { return true };
     let network = |address, bits| TableRoute::new(address, bits).to();
@@ -157,7 +157,7 @@ fn describe(socket: &mut NetlinkSocket, route: &TableRoute) -> Option<String> {
     (via + &dev).strip_prefix(' ').map(str::to_owned)
 }
 
-/// What to do about a refusal.
+/// The fix for an error from the kernel.
 fn fix(errno: Errno, it: &Route) -> Option<Message> {
     match errno {
         Errno::NETUNREACH | Errno::HOSTUNREACH => Some(msg!(route_fix_via)),

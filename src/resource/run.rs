@@ -152,7 +152,7 @@ impl Worker {
             self.pump();
         }
         if let Some(watched) = index.and_then(|index| self.watched.get_mut(index)) {
-            // Reaped.
+            // Forget the main process, and reap it.
             watched.family.begins_with(0);
             watched.main.take().iter_mut().for_each(|main| _ = main.ended());
             watched.output.take().iter_mut().for_each(ScriptOutput::finish);
@@ -163,7 +163,7 @@ impl Worker {
         Ok(())
     }
 
-    /// How a program has ended, as far as this process has seen it.
+    /// Describes the program's exit, if this process observed it.
     pub(super) fn how_it_ended(&mut self, index: usize) -> Option<Message> {
         self.pump();
         let watched = &mut self.watched[index];

@@ -1,9 +1,9 @@
 //! The record of resources that have run on this machine and were not stopped since.
 //!
-//! A status that cannot tell counts as "stopped" only for the others: a node that lacks an agent's
-//! tools must be able to let a group go, but not one where the tools went missing while the
-//! resource ran. An empty file in the runtime directory records it, so that the next engine and the
-//! next daemon of this boot know it too.
+//! An unknown status counts as "stopped" only for resources without this record. A node that lacks
+//! an agent's tools must be able to release a group, unless the tools disappeared while the
+//! resource ran. The record is an empty file in the runtime directory, so it survives engine and
+//! daemon restarts.
 use super::events::log_warning;
 use super::native::{MountContext, Native};
 use super::preflight::family_name;
@@ -41,7 +41,7 @@ impl Worker {
         }
     }
 
-    /// The program of a resource. A mount also learns what surrounds it.
+    /// The program of a resource, including the context for a mount.
     pub(super) fn program(&self, resource: &Resource) -> Result<ScriptKind, Message> {
         let mut program = ScriptKind::locate(&resource.kind)?;
         if let ScriptKind::Native(Native::Mount(_, setting)) = &mut program {

@@ -304,7 +304,7 @@ pub(super) fn executable(path: &Path) -> Result<(), Message> {
     can_run(path).and_then(|()| reject_untrusted(path))
 }
 
-/// The same for a command line that runs as this user; `None`: as the user for programs.
+/// Checks that `user` may run a command line. `None`: the default user for programs.
 pub(super) fn executable_by(
     command: &[String],
     user: Option<&str>,

@@ -161,7 +161,7 @@ impl ServingRecord {
         Some(at)
     }
 
-    /// Marks it as serving; since its start, if no check has failed.
+    /// Marks it as serving, backdated to its start if no check has failed.
     fn prove(&mut self) {
         let since = if self.was_bad { clock::now() } else { self.started };
         if self.failure().is_none() {

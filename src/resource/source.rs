@@ -15,9 +15,10 @@ use std::net::IpAddr;
 /// The metric of a second, unused copy. It exists while the first shares metric 0 with the
 /// original, and identifies the route that `ip route replace default` was meant to replace.
 const REMINDER: u32 = u32::MAX;
-/// Seconds that an IPv6 copy lives: without its address it loses only the source.
+/// Lifetime of an IPv6 copy, in seconds. When its address is removed, the kernel keeps the route
+/// and only clears its source.
 const LIFETIME: u32 = 300;
-/// It is renewed when it has fewer left.
+/// The copy is renewed when fewer seconds than this remain.
 const RENEW: u32 = 240;
 /// Earlier releases changed the route itself, and added this to the original's metric.
 const BEHIND: u32 = 1 << 30;
@@ -46,7 +47,7 @@ impl DefaultRoutes {
         routes.retain(TableRoute::is_main_default);
         let (mut copies, machines): (Vec<_>, Vec<_>) =
             routes.into_iter().partition(TableRoute::is_source_copy);
-        // Another group may have one, too.
+        // Ignore the copies of other groups.
         copies.retain(|copy| copy.source().is_none_or(|source| source == address));
         Ok(DefaultRoutes { address, addresses: socket.addresses()?, machines, copies })
     }
@@ -81,8 +82,9 @@ impl DefaultRoutes {
         });
         let has_own = !own.is_empty();
         own.retain(|own| own.scope == Scope::Global);
-        // Only a static network can be routed to this machine. One from DHCP or advertisements has
-        // lost its own router, and the router of another interface would drop its packets.
+        // Only a static network can be routed to this machine through another interface. A network
+        // from DHCP or router advertisements has lost its router, and another interface's router
+        // would drop its packets.
         let is_static = !own.is_empty() && own.iter().all(|own| own.lifetime == Lifetime::FOREVER);
         Ok(match () {
             () if is_static || link.no_arp => self.copies_of(best),
@@ -103,8 +105,8 @@ impl DefaultRoutes {
         })
     }
 
-    /// `ip route replace default …` has hit our copy: the route that it replaced is still there,
-    /// behind the new one. Returns the new route and the old one.
+    /// Detects that `ip route replace default …` has replaced our copy instead of the original,
+    /// which still exists after the new route. Returns the new route and the original.
     fn half_replaced(&self) -> Option<(&TableRoute, &TableRoute)> {
         let [reminder] = &self.copies[..] else { return None };
         let (new, rest) = self.machines.split_first()?;
@@ -117,7 +119,7 @@ impl DefaultRoutes {
         if let Some((new, old)) = self.half_replaced() {
             socket.delete_route(old)?;
             if new.leads_like(old) {
-                // The kernel may have taken the one for the other.
+                // The kernel may have deleted the new route instead of the old one.
                 socket.replace_route(new)?;
             }
             return Ok(true);
@@ -148,7 +150,7 @@ impl DefaultRoutes {
     /// Ensures that exactly these copies exist. Returns whether anything changed.
     fn keep(&self, socket: &mut NetlinkSocket, wanted: &[TableRoute]) -> NetlinkResult<bool> {
         let mut changed = false;
-        // The reminder first: alone it would mean that the other copy was replaced.
+        // Delete the `REMINDER` copy first: on its own, it means that the other copy was replaced.
         for copy in self.copies.iter().rev() {
             if !wanted.iter().any(|wanted| is_same(copy, wanted)) {
                 changed |= socket.delete_route(copy)?;

@@ -1,6 +1,7 @@
 //! Upkeep of `source`: its route follows the machine's default route as soon as that changes.
 //!
-//! A copy that waited for the next status would lead to a router that DHCP has replaced.
+//! If the copy were updated only at the next status query, it could point to a router that DHCP has
+//! replaced.
 use super::native::NativeState;
 use super::source;
 use super::worker::Worker;
@@ -10,12 +11,12 @@ use log::{debug, info};
 use rustix::fd::BorrowedFd;
 use std::time::{Duration, Instant};
 
-/// A program that changes routes is done after this time, and is not disturbed in between.
+/// Delay after a route change, so that the program that made it can finish.
 const SETTLE: Duration = Duration::from_millis(200);
-/// Between two looks without any change: an IPv6 copy has to be renewed.
+/// Polling interval without route changes, needed to renew an IPv6 copy.
 const RENEW: Duration = Duration::from_secs(30);
 
-/// Hears of changed routes while a group with a `source` runs here.
+/// Monitors route changes while a group with a `source` runs here.
 pub(super) struct SourceUpkeep {
     monitor: NetlinkMonitor,
     due: Instant,
@@ -26,7 +27,7 @@ impl SourceUpkeep {
         self.monitor.fd()
     }
 
-    /// Reads what has changed.
+    /// Drains the route events and schedules an update.
     pub(super) fn hear(&mut self) {
         while self.monitor.next().is_some() {
             self.due = self.due.min(Instant::now() + SETTLE);
@@ -35,7 +36,7 @@ impl SourceUpkeep {
 }
 
 impl Worker {
-    /// Does what is due; when to come again at the latest.
+    /// Updates the source routes if that is due. Returns the time until the next update.
     pub(super) fn keep_sources(&mut self) -> Option<Duration> {
         let mut all = self.group.resources.iter();
         if !self.up || !all.any(|it| matches!(it.kind, ResourceSpec::Source(_))) {
@@ -44,7 +45,7 @@ impl Worker {
         }
         let now = Instant::now();
         if self.sources.is_none() {
-            // Without it the status still notices, only later.
+            // Without the monitor, the next status query detects a change.
             let monitor = NetlinkMonitor::routing().ok()?;
             self.sources = Some(SourceUpkeep { monitor, due: now });
         }
@@ -55,7 +56,7 @@ impl Worker {
         upkeep.due = now + RENEW;
         for (index, resource) in self.group.resources.iter().enumerate() {
             let ResourceSpec::Source(address) = resource.kind else { continue };
-            // Maintenance puts nothing back, but a copy that is there must not go stale.
+            // In maintenance, a missing copy is not restored, but an existing one is still updated.
             let is_absent = || source::status(address) == Ok(NativeState::Stopped);
             if !self.started[index] || self.is_left_alone(index) && is_absent() {
                 continue;
@@ -64,7 +65,7 @@ impl Worker {
             match source::follow(&mut self.socket, address) {
                 Ok(None) => {}
                 Ok(Some(news)) => info!(target: "resource", "{label}: {news}"),
-                // Its status reports what lasts.
+                // The status query reports a persistent error.
                 Err(why) => debug!(target: "resource", "{label}: {why}"),
             }
         }

@@ -124,7 +124,8 @@ impl ResourceTable {
         });
     }
 
-    /// Why it has failed, or cannot be watched; the text for its [`ResourceHealth`].
+    /// Records why a resource has failed or cannot be monitored. Returns the text for its
+    /// [`ResourceHealth`].
     pub(super) fn explain(&self, place: (usize, usize), why: &Message, failed: bool) -> String {
         self.change(place, |known| {
             if failed {

@@ -66,7 +66,7 @@ impl Worker {
         };
         let watched = &mut self.watched[index];
         if watched.heads.iter().any(WatchedProcess::has_ended) {
-            // Only systemd knows whether the rest of a unit is enough.
+            // Only systemd knows whether a unit still works with its remaining processes.
             watched.heads.retain(|head| !head.has_ended() && watched.units.is_empty());
             watched.next = Some(Instant::now());
         }
@@ -151,7 +151,7 @@ impl Worker {
         });
         match asked {
             Ok(pending_query) => self.watched[index].pending_query = Some(pending_query),
-            // The check of the standby reports what is missing, and when it is back.
+            // On a standby, the readiness check reports a missing program.
             Err(_) if !self.up && !self.unpromoted.runs_here(index) => {}
             // The resource may still be running, so do not recover it.
             Err(why) => {

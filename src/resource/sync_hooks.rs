@@ -34,12 +34,12 @@ impl Resources {
 }
 
 impl Worker {
-    /// Before the first resource is started.
+    /// Calls the hook before the first resource starts.
     pub(super) fn data_begins(&self) {
         self.tell_carrier(DataPhase::Begins, START_WAIT, ScriptAbort::OnStop);
     }
 
-    /// After the last one was stopped; `ran`: it had been started here.
+    /// Calls the hook after the last resource has stopped. `ran`: the group had been started here.
     pub(super) fn data_ended(&self, ran: bool) {
         // After a lost lease there is no time, and another node may already run the group.
         if ran && !self.killed {

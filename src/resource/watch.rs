@@ -358,7 +358,7 @@ impl Worker {
             Liveness::Starting(pause) => {
                 watched.next = Some(Instant::now() + pause);
                 if watched.record.is_useless() {
-                    // Shows that nothing monitors it.
+                    // Publish the status, to show that the resource is not monitored.
                     watched.serving.runs |= source == StatusSource::DaemonScript;
                     self.board(index, ResourceHealth::Runs);
                 }

@@ -1,4 +1,4 @@
-//! The thread of one group: does its jobs, one after the other.
+//! The worker thread of a group, which runs its jobs in sequence.
 use super::address::{OwnAddress, among, machines, places, resolve};
 use super::address_upkeep::yield_to_engine;
 use super::events::{kernel_error, log_error, log_warning};
@@ -30,7 +30,7 @@ use std::time::Duration;
 
 /// How long a new interface waits for the lease gate.
 const GATE_WAIT: Duration = Duration::from_secs(2);
-/// How old the decision not to wait for the machine's own address may be at a start.
+/// At a start, the maximum age of a decision not to wait for the machine's own address.
 const WAIVER_AGE: latido_core::time::Duration = latido_core::time::Duration::from_millis(3_000);
 
 /// What may abort a script.
@@ -42,12 +42,11 @@ pub(super) enum ScriptAbort {
     OnQuit,
     /// Any waiting job.
     OnJob,
-    /// Nothing.
     Never,
 }
 
 impl ScriptAbort {
-    /// Whether it does so now.
+    /// Whether the script must be aborted now.
     pub(super) fn is_due(self, slots: &WorkerSlots) -> bool {
         match self {
             ScriptAbort::OnStop => slots.stop_waits(),
@@ -60,7 +59,6 @@ impl ScriptAbort {
 
 type ReportResult = Box<dyn Fn(JobResult) + Send + Sync>;
 
-/// A group's worker.
 pub(super) struct Worker {
     pub(super) group: GroupConfig,
     pub(super) id: GroupId,
@@ -70,30 +68,30 @@ pub(super) struct Worker {
     pub(super) shared: Arc<ResourcesShared>,
     pub(super) socket: NetlinkSocket,
     pub(super) sources: Option<super::source_upkeep::SourceUpkeep>,
-    /// Processes that read what services go on printing.
+    /// Processes that read the output of services after their scripts have exited.
     pub(super) readers: Vec<Child>,
     /// Which resources were started by us and not stopped since.
     pub(super) started: Vec<bool>,
-    /// All of it was started, and not stopped since.
+    /// The whole group was started, and has not been stopped since.
     pub(super) up: bool,
-    /// Whether `up` is certain. It is not at first, nor after a probe that did not find everything
-    /// stopped: then the engine orders a start or a stop next.
+    /// Whether `up` is reliable. False initially and after a probe that did not find everything
+    /// stopped; the engine then requests a start or a stop.
     settled: bool,
-    /// What is known of each resource while it is watched.
+    /// The monitoring state of each resource.
     pub(super) watched: Vec<WatchedResource>,
-    /// What runs here without the group.
+    /// The promotable resources that run here while the group does not.
     pub(super) unpromoted: Unpromoted,
     /// A resource is failing repeatedly, and the engine has been notified.
     pub(super) failing: bool,
     /// The group health last reported to the engine.
     pub(super) health: LocalHealth,
-    /// An address is suspended, so the resources behind it are not judged.
+    /// An address is suspended, so the resources that depend on it are not monitored.
     pub(super) suspended: bool,
-    /// The last probe found all of it running.
+    /// The last probe found the whole group running.
     found_running: bool,
     /// The lease was over before the group was stopped: its processes were killed.
     pub(super) killed: bool,
-    /// The last change of what belongs to the group.
+    /// The undo log of the last change to the group's resources.
     pub(super) changed: Option<super::partial_change::UndoLog>,
     report: ReportResult,
 }
@@ -169,7 +167,7 @@ impl Worker {
                 Some(WorkerJob::Probe(job)) => {
                     self.begin();
                     let outcome = self.probe();
-                    // Else a start or a stop follows.
+                    // After any other outcome, a start or a stop follows.
                     self.settled = outcome == Outcome::Stopped;
                     self.found_running = outcome == Outcome::Running;
                     if self.settled {
@@ -212,7 +210,7 @@ impl Worker {
         }
     }
 
-    /// Waits for a job or for news, and meanwhile reaps the readers whose services have ended.
+    /// Waits for a job or an event, and reaps the readers whose services have exited.
     pub(super) fn wait(&mut self, limit: Option<Duration>) {
         let mut fds = vec![Some(self.slots.wake.as_fd())];
         fds.extend(self.readers.iter().map(Child::fd));
@@ -435,7 +433,8 @@ impl Worker {
                 states.push((label, state));
             }
         }
-        // A script with other arguments may say that it runs when the former one does.
+        // Stop leftovers first: a script with new arguments may mistake its old instance for
+        // itself.
         let cleared = self.clear_up(ScriptAbort::OnStop);
         for (index, resource) in resources.iter().enumerate() {
             let state = match &resource.kind {

@@ -60,7 +60,7 @@ impl CompanionReports {
         self.lock().on_record = Some(OnRecord(Arc::new(call)));
     }
 
-    /// The files of each group.
+    /// The file sync report of each group.
     pub fn syncs(&self) -> Vec<SyncReport> {
         let table = self.lock();
         let fresh = table.syncs.values().filter(|(.., at)| at.elapsed() < HOLDS);
@@ -84,12 +84,12 @@ impl CompanionReports {
         self.lock().uplinks_ended = true;
     }
 
-    /// The same for the companion `monitor`.
+    /// Invalidates the report of the companion `monitor`.
     pub(crate) fn forget_watches(&self) {
         self.lock().watches = None;
     }
 
-    /// Adds the messages behind the texts of the files and the uplinks.
+    /// Adds the translatable messages of the file sync and uplink reports.
     pub(super) fn add_messages(&self, to: &mut MessageTable) {
         let table = self.lock();
         let syncs = table.syncs.values().map(|(_, messages, _)| messages);

@@ -69,7 +69,7 @@ impl Conditions {
         self.set_since(name, (bad, clock::now()), why, lasts)
     }
 
-    /// The same for a state that began earlier.
+    /// Like `set`, for a state that began earlier.
     pub(crate) fn set_since(
         &self,
         name: &str,
@@ -154,7 +154,7 @@ impl Conditions {
         self.report_with(needs, now, &mut MessageTable::default())
     }
 
-    /// The same; the reasons are added to `messages`.
+    /// Like `report`, but also adds the reasons to `messages`.
     pub(super) fn report_with(
         &self,
         needs: &[(String, Vec<String>)],

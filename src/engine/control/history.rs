@@ -82,7 +82,7 @@ pub(super) fn command(request: &ControlRequest, client: &impl AsFd, journal: Opt
     let by = request.by.clone().or_else(|| user::behind(client));
     let mut what = match (request.command, &request.name) {
         (Order::UseUplink, None) => "uplink auto".to_owned(),
-        // With groups it only moves them, and does not put the node in standby.
+        // With a list of groups, `standby` only moves them and does not put the node in standby.
         (Order::Standby, _) if !request.groups.is_empty() => "switchover".to_owned(),
         (command, _) => command.word().to_owned(),
     };

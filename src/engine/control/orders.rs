@@ -1,5 +1,5 @@
-//! The orders about groups that this daemon is carrying out. Each is checked against a fresh
-//! report, given to the core, and followed until its groups are served, whoever has given it.
+//! The group commands in progress. Each is validated against a fresh report, passed to the core,
+//! and tracked until its groups are served, whichever client sent it.
 use super::facts::Facts;
 use latido_api::orders::{OrderState, PendingOrder, forecast};
 use latido_api::protocol::{self, ControlReply, ControlRequest, Order};
@@ -11,7 +11,7 @@ use latido_platform::clock;
 
 /// The intervals between two reports: while a client waits for a result, and otherwise.
 const POLL: [Duration; 2] = [Duration::from_millis(10), Duration::from_millis(100)];
-/// `force` holds for an order that is given within this time, as in the core.
+/// `force` applies to orders given within this time, as in the core.
 const FORCED: Duration = Duration::from_millis(10_000);
 
 /// What the server is to do for an order.
@@ -43,7 +43,7 @@ struct OpenOrder {
 #[derive(Default)]
 pub(super) struct OpenOrders {
     open: Vec<OpenOrder>,
-    /// The groups of the last `force` (none: all), and until when it holds.
+    /// The groups of the last `force` (empty means all), and its expiry.
     forced: Option<(Vec<String>, Instant)>,
     /// When a report was last requested.
     polled: Instant,

@@ -31,13 +31,13 @@ impl PartialEq for PortUsers {
 impl Eq for PortUsers {}
 
 impl PortUsers {
-    /// `None`: it is no serial link.
+    /// `None` if it is not a serial link.
     pub(super) fn of(link: &Link) -> Option<PortUsers> {
         let Medium::Serial { device, .. } = &link.medium else { return None };
         Some(PortUsers { device: device.clone(), last: Arc::default() })
     }
 
-    /// Names one of them.
+    /// A message that names another program using the port, if any.
     pub(super) fn obstacle(&self) -> Option<Message> {
         let mut last = lock(&self.last);
         last.take_if(|(at, _)| at.elapsed() >= REUSED);
@@ -57,7 +57,7 @@ impl PortUsers {
 
 fn uses(pid: u32, device: &Path) -> bool {
     let entries = fs::read_dir(format!("/proc/{pid}/fd")).into_iter().flatten().flatten();
-    // Names first: `stat` would hang on a dead NFS server's files.
+    // Compare names first: `stat` would hang on a dead NFS server's files.
     let open: Vec<_> =
         entries.filter_map(|it| Some((fs::read_link(it.path()).ok()?, it))).collect();
     let identity = |path: &Path| fs::metadata(path).ok().map(|it| (it.dev(), it.ino()));

@@ -8,7 +8,7 @@ use latido_core::id::NodeId;
 use latido_messages::MessageTable;
 use latido_platform::slew;
 
-/// Whether two nodes can never own one group at once, as far as this node knows now.
+/// Reports whether two owners of one group are currently ruled out, as far as this node knows.
 pub(super) fn report(snapshot: &Snapshot, facts: &Facts, messages: &mut MessageTable) -> Quorum {
     let status = &snapshot.status;
     let named = |(index, name)| Some((NodeId::new(index)?, name, false));

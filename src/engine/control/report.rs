@@ -24,10 +24,10 @@ use latido_node::link::LinesSeen;
 use latido_node::logging::PastEvent;
 use std::net::{IpAddr, SocketAddr};
 
-/// Events in a report.
+/// The number of events in a report.
 const EVENTS: usize = 20;
 
-/// Joins a snapshot, the facts and the last events.
+/// Builds the status report from a snapshot, the facts and the last events.
 pub fn report(
     snapshot: &Snapshot,
     facts: &Facts,
@@ -37,7 +37,7 @@ pub fn report(
     build(snapshot, facts, events, log_trouble.map(Message::from))
 }
 
-/// The same with the log file's problem as a message.
+/// Like `report`, with the log file error as a translatable message.
 pub(super) fn build(
     snapshot: &Snapshot,
     facts: &Facts,

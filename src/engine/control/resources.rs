@@ -171,7 +171,7 @@ fn warnings(id: GroupId, known: &GroupStatus, facts: &Facts) -> Vec<Message> {
     warnings
 }
 
-/// The problems that this node's observations of a group amount to.
+/// The problems derived from this node's observations of a group.
 pub(super) fn problems(id: GroupId, known: &GroupStatus, facts: &Facts) -> Vec<Message> {
     let (index, group) = (id.index(), facts.names.group(id));
     let is_owner = known.local == Phase::Running;

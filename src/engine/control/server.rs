@@ -66,11 +66,11 @@ pub struct ServerHooks {
     pub restore: Box<dyn FnMut() -> Result<(), String> + Send>,
     /// Collects the web companion's settings. Also runs on the server thread.
     pub desk: Box<dyn FnMut() -> Result<DeskReport, ControlReply> + Send>,
-    /// The same for the companion `sync`.
+    /// Collects the settings of the companion `sync`.
     pub sync: Box<dyn FnMut() -> Result<SyncSettings, ControlReply> + Send>,
-    /// The same for the companion `uplink`.
+    /// Collects the settings of the companion `uplink`.
     pub uplink: Box<dyn FnMut() -> Result<UplinkSettings, ControlReply> + Send>,
-    /// The same for the companion `monitor`.
+    /// Collects the settings of the companion `monitor`.
     pub monitor: Box<dyn FnMut() -> Result<MonitorSettings, ControlReply> + Send>,
     /// Saves the manually selected uplink; `None`: the best working one.
     #[allow(clippy::type_complexity)]
@@ -176,7 +176,7 @@ struct ServerLoop {
     /// Receives the outcome of the resource change in progress.
     changing: Option<Receiver<ControlReply>>,
     orders: OpenOrders,
-    /// The daemon is shutting down, and the forecast for that was logged.
+    /// The daemon is shutting down, and the expected effect on clients was logged.
     is_ending: bool,
 }
 
@@ -583,7 +583,7 @@ impl ServerLoop {
         for client in &mut self.clients {
             match client.waiting {
                 ClientWait::Snapshot(_) => client.reply(&reply),
-                // The engine responds, so the client's order may take its time.
+                // The engine is responding, so do not time out the client's order.
                 ClientWait::Reply(id, _) if self.orders.has(id) => {
                     client.active = Instant::now();
                     client.waiting = ClientWait::Reply(id, client.active);

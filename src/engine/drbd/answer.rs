@@ -5,7 +5,7 @@ use latido_resource::drbd::{self, DrbdPeer, DrbdResource};
 /// What is known besides DRBD's state.
 #[derive(Clone, Copy, Debug, Default)]
 pub(super) struct OutdateContext {
-    /// This node has written without the peer, too.
+    /// This node has also written data while disconnected.
     pub(super) ahead: bool,
     /// DRBD is promoting the disk here, and waits for its handler: `drbdsetup outdate` would hang.
     pub(super) promoting: bool,
@@ -28,9 +28,10 @@ pub(super) fn decide(
         () if any(&["Attaching", "Negotiating"]) => Answer::Pending,
         () if !any(&USABLE) && any(&["Outdated"]) => Answer::Outdated,
         () if !any(&USABLE) => Answer::Inconsistent,
-        // DRBD refuses the mark while it believes that it is connected.
+        // DRBD refuses to outdate a disk while it considers itself connected.
         () if connected => Answer::Pending,
-        // Not old, but different: a person chooses, and DRBD does not copy from a marked disk.
+        // The data has diverged, so an administrator must choose. DRBD would not resync from a disk
+        // marked as outdated.
         () if data.is_up_to_date() && (known.ahead || peer.is_some_and(DrbdPeer::is_outdated)) => {
             Answer::Ahead
         }
@@ -42,15 +43,15 @@ pub(super) fn decide(
 /// States of a disk that DRBD may promote.
 const USABLE: [&str; 2] = ["UpToDate", "Consistent"];
 
-/// Marks the disks of a resource that is up.
+/// Marks the disks of a resource that is up as outdated.
 pub(super) fn mark(data: &DrbdResource) -> Result<(), String> {
-    // `drbdadm outdate` fails with DRBD 9: it passes the name on, where a number is wanted.
+    // `drbdadm outdate` fails with DRBD 9: it passes a name where a number is expected.
     let mut usable = data.volumes.iter().filter(|volume| USABLE.contains(&volume.disk.as_str()));
     Ok(usable
         .try_for_each(|volume| drbd::run("drbdsetup", &["outdate", &volume.minor]).map(drop))?)
 }
 
-/// The same for a resource that is down, in its metadata.
+/// Marks a resource that is down as outdated, in its metadata.
 pub(super) fn mark_down(name: &str, request: Request) -> Result<Answer, String> {
     if let Some(answer) = by_metadata(&drbd::run("drbdadm", &["dstate", name])?) {
         return Ok(answer);
@@ -63,8 +64,8 @@ pub(super) fn mark_down(name: &str, request: Request) -> Result<Answer, String> 
     Ok(Answer::Outdated)
 }
 
-/// What `drbdadm dstate` prints for a resource that is down, a line for each volume. `UpToDate`
-/// there means that the peer is known to be outdated.
+/// Interprets the output of `drbdadm dstate` for a resource that is down, one line per volume.
+/// `UpToDate` there means that the peer is known to be outdated.
 fn by_metadata(printed: &str) -> Option<Answer> {
     let states = || printed.lines().filter_map(|line| line.trim().split('/').next());
     let all = |wanted: &[&str]| states().count() > 0 && states().all(|one| wanted.contains(&one));

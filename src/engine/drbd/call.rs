@@ -60,7 +60,7 @@ impl HandlerCall {
         HandlerCall { node: node.to_owned(), rule, end: begun + limit, ignored: None, begun }
     }
 
-    /// `None`: it has to wait.
+    /// The result of the call; `None` if it must keep waiting.
     pub(super) fn judge(
         &mut self,
         data: &DrbdResource,
@@ -71,7 +71,7 @@ impl HandlerCall {
         if reply != DiskReply::Ignored {
             self.ignored = None;
         }
-        // The peer's disk may have failed after it was written alone.
+        // The peer's disk may have failed after writes that this node never received.
         let is_known =
             self.rule == Rule::AssumeDead || votes.direct.permits(solo_write(data, true));
         if reply == DiskReply::Given(Answer::Inconsistent) && !is_known {

@@ -89,7 +89,7 @@ pub(super) fn start(
         voters: NodeId::all().zip(config.nodes.clone()).chain(witnesses).collect(),
         defects: defects.clone(),
         patience: NOTICES + config.timing.dead,
-        // cast: any of its bits
+        // cast: any 32 random bits will do.
         number: latido_node::run_dir::draw_incarnation()?.0 as u32,
         board: board.clone(),
         door: HandlerSocket::new(runtime),
@@ -113,7 +113,7 @@ pub(super) fn start(
     Ok(board)
 }
 
-/// The DRBD resources with their groups, and each with its other nodes.
+/// The DRBD resources with their groups, and a pair for each resource and peer.
 fn disks(
     config: &NodeConfig,
     me: usize,
@@ -161,7 +161,7 @@ fn is_named(host: &str, node: &str) -> bool {
     host.eq_ignore_ascii_case(node) || one_is_short && short(host) == short(node)
 }
 
-/// Whether the handler may ask for this copy to be written alone.
+/// Whether the handler may request to write this copy without the peer.
 fn may_ask(data: &DrbdResource, (_, votes): &PairState) -> bool {
     data.is_up_to_date()
         || data.is_consistent()
@@ -244,7 +244,7 @@ impl DrbdFencing {
         super::set_problems(&self.defects, "drbd-votes", problems);
     }
 
-    /// DRBD's connection to the node of a pair. That of DRBD 8.4 has no name.
+    /// DRBD's connection to a pair's node. In DRBD 8.4 the connection has no name.
     fn peer<'a>(&self, index: usize, data: &'a DrbdResource) -> Option<&'a DrbdPeer> {
         let named = data.peers.iter().find(|peer| is_named(&peer.name, &self.pairs[index].node.1));
         let nameless =

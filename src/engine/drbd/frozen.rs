@@ -71,7 +71,7 @@ impl FreezeState {
             (_, false) => FreezeState::Normal,
             (_, true) if !self.is_due(runtime, name) => return,
             (_, true) => {
-                // Without the marker, only a restart at this moment needs an administrator.
+                // If this fails, an administrator is needed only if the engine restarts right now.
                 let _ = fs::write(marker(runtime, name), "");
                 log(Level::Warning, "this node may not write alone, so its pending writes fail");
                 if let Err(why) = drbd::release(data) {

@@ -1,7 +1,7 @@
-//! The socket by which the `fence-peer` handler reaches the daemon, for root alone.
+//! The root-only socket through which the `fence-peer` handler reaches the daemon.
 //!
-//! The handler sends one line, `RESOURCE SECONDS HOST`, where 0 seconds leave the limit to the
-//! daemon. It gets one line: DRBD's exit code, a space, and the reason.
+//! The handler sends one line, `RESOURCE SECONDS HOST`; 0 seconds selects the daemon's default
+//! timeout. The reply is one line: DRBD's exit code, a space, and the reason.
 use latido_api::Level;
 use latido_messages::printable_with;
 use latido_node::logging::Logger;
@@ -14,11 +14,11 @@ use std::os::unix::net::{UnixListener, UnixStream};
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
-/// Bytes of the longest line.
+/// Maximum line length, in bytes.
 const LINE_MAX: u64 = 1024;
-/// The handler sends its line, and takes the answer, within this time.
+/// Timeout for reading the request and for writing the reply.
 const PROMPT: Duration = Duration::from_secs(2);
-/// Calls that are taken in one turn.
+/// Maximum number of calls accepted per iteration.
 const AT_ONCE: usize = 64;
 
 pub(super) struct HandlerSocket {
@@ -28,7 +28,7 @@ pub(super) struct HandlerSocket {
     failed: bool,
 }
 
-/// A handler that waits.
+/// The connection of a handler that waits for its reply.
 #[derive(Debug)]
 pub(super) struct HandlerConn {
     stream: UnixStream,
@@ -47,7 +47,7 @@ impl HandlerSocket {
         self.listener.as_ref().map(AsFd::as_fd)
     }
 
-    /// The calls that have come. Opens the socket, at first and when somebody has removed it.
+    /// Accepts the pending calls. Creates the socket on first use, or if it was removed.
     pub(super) fn visitors(&mut self, teller: &Logger) -> Vec<HandlerConn> {
         if self.listener.is_none() || !self.path.exists() {
             let opened = self.open();
@@ -65,7 +65,7 @@ impl HandlerSocket {
         streams.take(AT_ONCE).filter_map(|(stream, _)| HandlerConn::read(stream)).collect()
     }
 
-    /// It gets its name only when it is private.
+    /// Binds under a temporary name, and renames the socket once it is private.
     fn open(&self) -> io::Result<UnixListener> {
         let hidden = self.path.with_extension("new");
         let _ = fs::remove_file(&hidden);
@@ -90,7 +90,7 @@ impl HandlerConn {
     }
 
     pub(super) fn answer(mut self, code: u8, text: &str) {
-        // A handler that has gone needs no answer.
+        // The handler may have exited.
         let _ = self.stream.write_all(format!("{code} {text}\n").as_bytes());
     }
 }

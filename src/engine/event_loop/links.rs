@@ -10,7 +10,7 @@ use latido_node::logging::Notice;
 use latido_node::reachability::Origin;
 use latido_node::run_dir::MemoryFile;
 
-/// Frames taken from one link before the others and the timers get their turn.
+/// Maximum number of frames read from one link before other links and timers are handled.
 const FRAMES_PER_TURN: usize = 64;
 
 impl Engine {

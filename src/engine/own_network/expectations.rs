@@ -149,7 +149,7 @@ impl Expectations {
         self.change(|parts| parts.retain(|(name, _)| is_used(name)));
     }
 
-    /// What is lacking now. A default route through another interface will do.
+    /// The parts that are missing now. A default route through another interface is sufficient.
     pub(super) fn missing(&self, state: &NetworkState) -> Vec<InterfacePart> {
         let is_missing = |(name, part): &&InterfacePart| match part.is_address() {
             true => state.link(name).is_none_or(|link| !part.has_address(link.index, state)),

@@ -1,8 +1,9 @@
 //! Monitoring of this machine's own addresses and default routes, on the interfaces of the floating
 //! addresses.
 //!
-//! What an interface has had once, it is expected to have. While its own address is missing,
-//! floating addresses wait for it. If the loss lasts, this node has a problem and is not ready.
+//! An interface is expected to keep any address or route that it has had. While its own address is
+//! missing, floating addresses wait for it. If the loss persists, this node reports a problem and
+//! is not ready.
 mod expectations;
 mod network_manager;
 mod other_cards;
@@ -30,16 +31,17 @@ use std::path::Path;
 
 /// The condition that is bad while something is lost. Every group with an address needs it.
 pub(crate) const CONDITION: &str = "network:own";
-/// How long a floating address waits for the own one, with a carrier. That is enough for DHCP.
+/// How long a floating address waits for the machine's own while there is a carrier: enough for
+/// DHCP.
 const ADDRESS_WAIT: Duration = Duration::from_millis(10_000);
-/// The same on an interface that has never been seen with a carrier: long enough for NetworkManager
-/// to begin with it.
+/// The wait on an interface that has never had a carrier: enough for NetworkManager to start
+/// configuring it.
 const GUESS: Duration = Duration::from_millis(2_000);
 /// A loss is a problem after this time with a carrier.
 const LOSS: Duration = Duration::from_millis(5_000);
 /// An owner keeps its group for this long without the address: enough to reapply a static profile.
 const OWNER_WAIT: Duration = Duration::from_millis(1_000);
-/// Between two inspections without an event: while something is lost, and otherwise.
+/// Polling intervals: while something is missing, and otherwise.
 const POLL: [std::time::Duration; 2] =
     [std::time::Duration::from_secs(1), std::time::Duration::from_secs(10)];
 const STACK: usize = 128 << 10;
@@ -69,7 +71,7 @@ struct FloatingAddress {
 #[derive(Clone, Copy)]
 struct NetworkLoss {
     since: Instant,
-    /// Since when it has been lacking with a carrier.
+    /// Since when it has been missing although there is a carrier.
     with_carrier: Option<Instant>,
 }
 
@@ -143,7 +145,7 @@ pub(super) fn watch(
     };
     let mut monitor = NetlinkMonitor::routing()?;
     let mut is_excluded = watcher.floating.iter().all(|it| it.config.virtual_mac.is_none());
-    // After a reload, the start must not wait for it: addresses are in use.
+    // Only the first engine waits for NetworkManager: after a reload, addresses are in use.
     is_excluded = is_excluded || first && network_manager::exclude_virtual_macs();
     watcher.look(first);
     let run = move || {
@@ -151,7 +153,7 @@ pub(super) fn watch(
             is_excluded = is_excluded || network_manager::exclude_virtual_macs();
             let is_settled = watcher.losses.is_empty();
             wait_readable(&[Some(monitor.fd())], Some(POLL[usize::from(is_settled)]));
-            // A takeover of hundreds of addresses is one change.
+            // Debounce, because a takeover may add hundreds of addresses.
             std::thread::sleep(std::time::Duration::from_millis(20));
             while monitor.next().is_some() {}
             watcher.look(false);
@@ -220,7 +222,8 @@ impl NetworkWatcher {
         }
     }
 
-    /// What a group's programs add would look like the machine's own, and be missed after a stop.
+    /// Addresses and routes added by a group's programs would be learnt as the machine's own, and
+    /// reported as lost after a stop.
     fn runs_programs(&self) -> bool {
         let is_stopped = |group| {
             let known = self.facts.resource_board.of(group);
@@ -241,12 +244,13 @@ impl NetworkWatcher {
         }
     }
 
-    /// Decides on which interfaces floating addresses wait, and which groups cannot run for it.
+    /// Decides on which interfaces floating addresses wait, and which groups cannot run as a
+    /// result.
     fn decide_waits(&mut self, state: &NetworkState, now: Instant) {
         let (mut waits, mut blocked) = (BTreeMap::new(), BTreeMap::new());
         for (name, part) in self.expectations.first_addresses() {
             let Some(link) = state.link(name) else { continue };
-            // The kernel's name, which an alternative one follows in the list.
+            // Use the primary name, which precedes any alternative name in the list.
             let real = state.links.iter().find(|it| it.index == link.index).unwrap_or(link);
             let loss = self.losses.get(&(name.to_owned(), part)).copied();
             let is_waived = loss.is_some_and(|loss| loss.has_lasted(ADDRESS_WAIT, now))

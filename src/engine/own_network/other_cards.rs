@@ -1,4 +1,4 @@
-//! The ARP settings that keep other network cards from speaking for a floating address.
+//! The ARP settings that keep other network cards from answering for a floating address.
 //!
 //! By default, Linux answers ARP on every interface for all of its addresses. A client could then
 //! learn the Wi-Fi card for an address that is on the wired one. IPv6 needs nothing of the kind.
@@ -19,7 +19,7 @@ const CARDS: [&str; 5] = ["veth", "dsa", "bond", "team", "vlan"];
 /// The previous values of the [`SETTINGS`], by interface index.
 type PreviousValues = BTreeMap<u32, [u32; 2]>;
 
-/// The file keeps them for the daemon's last engine.
+/// The file that saves the previous values across engine restarts, until shutdown.
 fn file(runtime: &Path) -> StateFile<PreviousValues> {
     StateFile::json(runtime.join("arp-settings"), 0o600, Durability::Process)
 }

@@ -17,7 +17,7 @@ use std::time::Duration;
 
 /// A new engine has recorded its services within this time.
 const FIRST_LOOK: Duration = Duration::from_secs(2);
-/// Without a lease there is nothing to do. Another configuration may bring one.
+/// Polling interval without leases, which a reload may introduce.
 const NO_LEASE: Duration = Duration::from_secs(60);
 
 /// The supervisor's production hooks: [`Release`], and killing services.
@@ -77,7 +77,7 @@ pub fn services(config: &NodeConfig) -> Vec<NotedService> {
         return services;
     }
     for (place, group) in config.groups.iter().enumerate() {
-        // Half of that time is the engine's own.
+        // Half of the kill time is reserved for the engine's own attempt.
         let ahead = group.kill_times().0 / 4;
         let lease = config.lease(group, Silencer::Gate).total;
         for resource in &group.resources {

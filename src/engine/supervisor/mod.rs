@@ -33,8 +33,8 @@ use std::time::{Duration, Instant};
 /// Exit code of an engine whose configuration is not valid (`EX_CONFIG` of sysexits.h): starting it
 /// again would not help.
 pub const EXIT_CONFIG: u8 = 78;
-/// Exit code of an engine that was refused what it needs before it ever ran (`EX_OSERR`): starting
-/// it again at once would not help, but a service manager's next try may.
+/// Exit code of an engine that could not get a system resource at its first start (`EX_OSERR`). An
+/// immediate restart would not help, but a later one by the service manager may.
 pub const EXIT_REFUSED: u8 = 71;
 /// Exit code of an engine whose runtime directory is in use or not writable, or whose host name
 /// matches no node (`EX_TEMPFAIL`). The addresses here may belong to another engine, so nothing is
@@ -105,8 +105,8 @@ pub trait SupervisorHooks {
     fn release(&mut self) -> Result<Vec<String>, String>;
     /// Logs a message. Must not block.
     fn say(&mut self, level: Level, text: &str);
-    /// An engine has just been started. When to [`look`](SupervisorHooks::look) first; `None`:
-    /// never.
+    /// Called after an engine has started. Returns the delay before the first
+    /// [`look`](SupervisorHooks::look); `None`: never.
     fn begin(&mut self) -> Option<Duration> {
         None
     }
@@ -199,8 +199,8 @@ impl Supervisor<'_> {
         }
         // If this fails, the engine only takes longer to exit.
         let _closer = closer::prepare(&mut command);
-        // With short times each millisecond counts: the new engine starts with the real-time
-        // priority that the old one had given to this process.
+        // With short timeouts every millisecond counts, so the new engine inherits the real-time
+        // priority that the old one gave to this process.
         sched::inherited(|| command.spawn())
     }
 
@@ -216,8 +216,8 @@ impl Supervisor<'_> {
     fn attend(&mut self, mut child: Child) -> ExitStatus {
         let pid = Pid::from_child(&child);
         let pidfd = rustix::process::pidfd_open(pid, PidfdFlags::empty()).ok();
-        // Its main thread (from Linux 6.9 on): when the engine is killed, that one ends long before
-        // the others.
+        // Also watch the main thread (Linux 6.9 and later), which exits long before the others when
+        // the engine is killed.
         let mut main = rustix::process::pidfd_open(pid, THREAD).ok();
         let after = |span| Instant::now() + span;
         let mut next = self.hands.begin().map(after);

@@ -116,7 +116,7 @@ mod as_root {
     use latido_platform::netlink::{IfAddress, Lifetime, LinkKind};
     use latido_testing::TempDir;
 
-    /// As an engine sets it, but for longer.
+    /// An address as an engine would add it, but with a longer lifetime.
     fn ours(address: IfAddress) -> IfAddress {
         IfAddress { lifetime: Lifetime { preferred: 5, valid: 5 }, ..address }
     }
@@ -167,7 +167,7 @@ mod as_root {
             noted("192.0.2.20", Some("lato0")),
             noted("192.0.2.21", Some("elsewhere")),
             noted("2001:db8::20", None),
-            // By mistake: the machine's own.
+            // The machine's own address, recorded by mistake.
             noted("192.0.2.1", Some("lato0")),
         ];
         runtime.note_addresses(&notes).expect("notes");

@@ -14,7 +14,7 @@ use std::os::unix::net::UnixStream;
 use std::sync::Arc;
 use std::time::Duration;
 
-/// A companion that sends no request for so long is killed.
+/// A companion that sends no request for this long is killed.
 const SILENT: Duration = Duration::from_secs(15);
 const RESTART: RespawnPolicy = RespawnPolicy {
     pause: |step| Backoff::millis(1_000, 30_000).nth(step),
@@ -101,7 +101,7 @@ fn metrics(control: &WitnessControl, child: &mut SupervisedChild) {
     let error = supervise(child, "metrics", &mut |request| match request {
         STATUS => Ok(serde_json::to_string(&control.status())?),
         PING => {
-            // It binds its addresses after the first one.
+            // The companion binds its addresses after the first ping.
             pings = pings.saturating_add(1);
             lock(&control.metrics_error).take_if(|_| pings > 1);
             Ok(serde_json::to_string(&lock(&control.settings).metrics)?)

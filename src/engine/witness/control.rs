@@ -34,7 +34,7 @@ pub(super) struct WitnessControl {
     pub(super) metrics_error: Mutex<Option<String>>,
     /// The incarnation under which the last witness on this machine had the seat, and when.
     pub(super) predecessor: OnceLock<(Incarnation, Instant)>,
-    /// What the companion is to hand over, and who waits for that.
+    /// The state for the companion to hand over, and the channel for the result.
     pub(super) stopping: Mutex<Option<(HandOver, mpsc::Sender<bool>)>>,
 }
 

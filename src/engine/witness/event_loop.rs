@@ -18,14 +18,14 @@ use rustix::time::{
 use std::io;
 use std::sync::Arc;
 
-/// Frames taken from one source before the others and the timers get their turn.
+/// Maximum number of frames read from one source before other sources and timers are handled.
 const FRAMES_PER_TURN: u32 = 64;
 /// Interval between turns of the overflow queues. This limits the CPU time that floods can use.
 const OVERFLOW: Duration = Duration::from_millis(10);
 /// Interval between checks of the links and floods, and between feeds of systemd's watchdog.
 const UPKEEP: Duration = Duration::from_millis(2_000);
-/// Waking up costs more than answering a frame. From so many frames in 100 ms, the loop pauses
-/// after emptying its queues, and answers several at once.
+/// A wake-up costs more than answering a frame. At this many frames per 100 ms, the loop pauses
+/// after draining its queues, so that it answers frames in batches.
 const BUSY_FRAMES: u32 = 400;
 const BUSY_PAUSE: std::time::Duration = std::time::Duration::from_micros(500);
 
@@ -35,7 +35,7 @@ const SIGNALS: u64 = 101;
 const TIMER: u64 = 102;
 const JOBS: u64 = 103;
 
-/// Work for another thread. It must be short, because frames wait meanwhile.
+/// A job that another thread submits to the loop. It must be short, because it delays frames.
 pub(super) type FleetJob = Box<dyn FnOnce(&mut Fleet, &WitnessNetwork) + Send>;
 
 /// The loop's state.
@@ -122,7 +122,8 @@ impl WitnessLoop {
             let Some((len, origin)) = self.network.receive(source, &mut buffer) else {
                 return Ok(count);
             };
-            // Read after the frame: a vote must not start before its claim was sent (rule 3).
+            // Read the clock after the frame: a vote must not start before its claim was sent (rule
+            // 3).
             let now = clock::now();
             let frame = buffer.get_mut(..len).unwrap_or_default();
             let worth = self.fleet.take(now, frame, &origin, &mut self.network)?;
@@ -143,7 +144,7 @@ impl WitnessLoop {
 
     fn run_jobs(&mut self) {
         self.jobs.hush();
-        // Only those that are waiting now: their senders follow up at once.
+        // Run only the jobs queued so far, because their senders submit more immediately.
         let jobs: Vec<FleetJob> = std::iter::from_fn(|| self.jobs.take()).collect();
         for job in jobs {
             job(&mut self.fleet, &self.network);

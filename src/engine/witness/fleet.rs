@@ -16,7 +16,7 @@ use std::io;
 use std::ops::Range;
 use std::sync::Arc;
 
-/// Timers handled before frames get their turn.
+/// Maximum number of timers handled before frames are read again.
 const TIMERS_PER_TURN: usize = 64;
 /// Senders of unknown clusters that are remembered, and for how long.
 const STRANGERS_MAX: usize = 8;
@@ -97,7 +97,7 @@ impl Fleet {
         Some((tenure, self.sites.into_iter().filter_map(|it| it.1.hand_over(now, since)).collect()))
     }
 
-    /// The number of clusters that it hears, without those that do not hear its answers.
+    /// The number of clusters that this witness hears, excluding those that do not hear it.
     pub(super) fn reached(&mut self) -> usize {
         let now = clock::now();
         let active_since = self.active_since(now);
@@ -218,7 +218,7 @@ impl Fleet {
         }
     }
 
-    /// The status of the clusters in these places.
+    /// The status of the clusters in this index range.
     pub(super) fn site_reports(&self, places: Range<usize>) -> Vec<SiteReport> {
         let now = clock::now();
         let sites = self.sites.iter().skip(places.start).take(places.len());

@@ -8,7 +8,7 @@ use log::{info, warn};
 use std::hash::{BuildHasher, RandomState};
 use std::net::SocketAddr;
 
-/// So many wasted frames within a second start a flood. So many within `REVIEW` continue it.
+/// This many wasted frames within a second start a flood; as many within `REVIEW` prolong it.
 const WASTED_MAX: u32 = 1_000;
 const REVIEW: Duration = Duration::from_millis(10_000);
 /// Ports of one host that are throttled one by one.
@@ -32,7 +32,7 @@ pub(super) struct PeriodCounter<const MILLIS: u64> {
 }
 
 impl<const MILLIS: u64> PeriodCounter<MILLIS> {
-    /// Adds `events`, and returns the number.
+    /// Adds `events`, and returns the total for the period.
     pub(super) fn add(&mut self, now: Instant, events: u32) -> u32 {
         if now >= self.end {
             *self = PeriodCounter { end: now + Duration::from_millis(MILLIS), count: 0 };
@@ -89,7 +89,8 @@ impl Floods {
             self.throttled.retain(|known| !is_its_port(known));
             SteeredSender::Host(host)
         } else {
-            // A gateway for many sites, which would not fit through the overflow queue.
+            // Do not throttle a gateway for many sites: its traffic would not fit the overflow
+            // queue.
             return false;
         };
         if self.throttled.len() == STEERED_MAX {

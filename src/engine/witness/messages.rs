@@ -7,8 +7,8 @@ use latido_core::time::Instant;
 use latido_core::witness::WitnessEvent;
 use latido_node::logging::Logger;
 
-/// Reports of nodes that come or go, within ten seconds. After a start, or when the witness's own
-/// network fails, all nodes do.
+/// Maximum number of messages about nodes joining or leaving, per ten seconds. All nodes do so
+/// after a start, or when the witness's own network fails.
 const PRESENCE_MAX: u32 = 64;
 
 pub(super) struct WitnessLog {

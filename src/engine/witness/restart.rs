@@ -7,11 +7,11 @@ use latido_platform::clock;
 use serde::{Deserialize, Serialize};
 use std::path::Path;
 
-/// Any other witness of this name that has started since is still blind for so long (rule 4), and
-/// so has given no vote.
+/// How long the file is valid. Any witness of this name that has started since cannot have voted
+/// within this time (rule 4).
 const VALID: Duration = Duration::from_millis(9_000);
 
-/// Without a seat, its votes. With one, the votes go through etcd.
+/// The saved state: the votes, unless the witness has a seat and passes them through etcd.
 #[derive(Serialize, Deserialize)]
 pub(super) enum WitnessLegacy {
     Votes(FleetVotes),
@@ -43,7 +43,8 @@ impl RestartFile {
         Some(RestartFile { file: StateFile::json(path, 0o600, Durability::Process), identity })
     }
 
-    /// What the predecessor has left, and when. It counts only once, so the file is removed.
+    /// Reads the predecessor's state and stop time, and removes the file so that it is used only
+    /// once.
     pub(super) fn take(&self) -> Option<(WitnessLegacy, Instant)> {
         let note = self.file.load()?;
         // Of two processes that start together, only one succeeds.
@@ -52,7 +53,7 @@ impl RestartFile {
         is_valid.then_some((note.legacy, note.at))
     }
 
-    /// For a witness that has stopped voting at `at`.
+    /// Saves the state of a witness that stopped voting at `at`.
     pub(super) fn leave(&self, legacy: WitnessLegacy, at: Instant) {
         if let Err(error) =
             self.file.write(&RestartNote { identity: self.identity.clone(), at, legacy })

@@ -1,13 +1,14 @@
-//! The ways back to the nodes of one cluster, learned from their authentic frames.
+//! The return paths to the nodes of one cluster, learned from their authentic frames.
 use super::network::{FrameOrigin, WitnessNetwork};
 use latido_core::id::Incarnation;
 use latido_core::limits::VOTERS_MAX;
 use latido_core::wire::Header;
 use latido_platform::udp_server::ReturnPath;
 
-/// Addresses of one node, which may have several uplinks.
+/// Maximum number of addresses per node, which may have several uplinks.
 const PATHS_MAX: usize = 3;
-/// An address is forgotten when so many of the node's frames in a row came only from others.
+/// An address is dropped after this many consecutive frames came only from the node's other
+/// addresses.
 const MISSED_MAX: u8 = 4;
 
 #[derive(Default)]
@@ -20,7 +21,7 @@ pub(super) struct ReturnRoutes {
 
 struct NodeRoute {
     incarnation: Incarnation,
-    /// That of its newest frame.
+    /// The sequence number of its newest frame.
     sequence: u64,
     sent: u16,
     /// Each with the number of frames that it has missed.

@@ -21,7 +21,7 @@ use std::sync::Arc;
 const RATE_MAX: u32 = 1_000;
 /// Log lines per minute.
 const LINES_MAX: u32 = 30;
-/// Timers are set at most so far ahead, so that needless ones cannot pile up.
+/// Timers are set at most this far ahead, so that obsolete ones cannot accumulate.
 const HORIZON: Duration = Duration::from_millis(20_000);
 /// The core sees one link; [`ReturnRoutes`] chooses the real ones.
 const LINK: LinkId = LinkId::new(0).unwrap();
@@ -42,9 +42,9 @@ pub(super) struct Site {
     since: Instant,
     /// Created at the first frame.
     voter: Option<Witness<1>>,
-    /// The predecessor's votes, until then.
+    /// The predecessor's votes, until `voter` is created.
     inherited: Option<Box<HandedVotes>>,
-    /// When it was last active, and heard the cluster without being heard.
+    /// When the active witness last heard the cluster without being heard by it.
     unanswered_at: Option<Instant>,
     routes: ReturnRoutes,
     history: SiteHistory,
@@ -127,7 +127,7 @@ impl Site {
         Some((self.cluster.cluster.clone(), votes.filter(|_| self.since >= active_since)?))
     }
 
-    /// The voter, if the witness is active. It never survives a time without the seat.
+    /// The voter, if the witness is active. It is discarded whenever the seat is lost.
     fn voter(&mut self, context: &SiteContext<'_>) -> io::Result<Option<&mut Witness<1>>> {
         let Some(active_since) = context.active_since else {
             if self.voter.is_some() {

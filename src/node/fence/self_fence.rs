@@ -1,5 +1,4 @@
-//! Self-fencing of this machine: by a command that was prepared at the start, or without one by a
-//! reset.
+//! Self-fencing of this machine, by a command prepared at start-up or else by a reset.
 use latido_api::Level;
 use latido_api::event_log::log_node_event;
 use latido_config::SelfFence;
@@ -14,15 +13,15 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
 
-/// Between two looks at the command.
+/// Polling interval for the command's exit.
 const LOOK: Duration = Duration::from_millis(10);
-/// Between two tries, at least.
+/// Minimum time between attempts.
 const PAUSE: Duration = Duration::from_secs(1);
 
-/// The lowest real-time priority comes before all ordinary processes.
+/// The lowest real-time priority, which is enough to preempt ordinary processes.
 const PRIORITY: u8 = 1;
 
-/// What the engine holds.
+/// The engine's handle for self-fencing.
 pub struct SelfFencer(Arc<Trigger>);
 
 struct Trigger {
@@ -31,11 +30,11 @@ struct Trigger {
 }
 
 impl SelfFencer {
-    /// Makes the command ready (without a permitted one the machine is reset at once), and a thread
-    /// that waits for the moment.
+    /// Prepares the command and starts a thread that waits for the trigger. Without a permitted
+    /// command, the trigger resets the machine directly.
     ///
     /// # Errors
-    /// No thread or no eventfd is to be had.
+    /// A thread or an eventfd cannot be created.
     pub fn start(own: Option<&SelfFence>, node: &str) -> io::Result<SelfFencer> {
         let prepare = |own: &SelfFence| -> io::Result<(Prepared, Duration)> {
             let seconds = own.takes.as_secs().max(1).to_string();
@@ -51,8 +50,8 @@ impl SelfFencer {
         let trigger = Arc::new(Trigger { pulled: AtomicBool::new(false), wake: Wake::new()? });
         let shared = trigger.clone();
         thread::start("self-fence", super::STACK, move || {
-            // It must come to its turn whatever else the machine does. Where that is not permitted
-            // it goes without.
+            // The thread must run even under heavy load. If real-time priority is denied, it runs
+            // at normal priority.
             let _ = latido_platform::sched::realtime(PRIORITY);
             while !shared.pulled.load(Ordering::Acquire) {
                 wait_readable(&[Some(shared.wake.as_fd())], None);
@@ -67,15 +66,15 @@ impl SelfFencer {
         Ok(SelfFencer(trigger))
     }
 
-    /// Ends this machine. Never blocks, allocates nothing; cannot be called off.
+    /// Fences this machine. Never blocks or allocates, and cannot be cancelled.
     pub fn reset(&self) {
         self.0.pulled.store(true, Ordering::Release);
         self.0.wake.set();
     }
 }
 
-/// Whether the command passes the permission check. One that does not is replaced by a reset: the
-/// other nodes count on this machine's end.
+/// Whether the command passes the permission check. If not, a reset replaces it, because the other
+/// nodes rely on this machine stopping.
 pub(super) fn is_permitted(own: &SelfFence) -> bool {
     let Some(why) = super::program::rejection(&own.command) else {
         return true;
@@ -84,17 +83,17 @@ pub(super) fn is_permitted(own: &SelfFence) -> bool {
     false
 }
 
-/// One try. It returns only if that was in vain.
+/// Tries to reset the machine. Returns only on failure.
 fn reset_machine() {
     let why = reset::now();
     log_node_event(Level::Error, msg!(self_fence_cannot_reset, why));
     std::thread::sleep(PAUSE);
 }
 
-/// One try. It returns only if that was in vain.
+/// Runs the self-fencing command. Returns only on failure.
 fn end_machine(prepared: &Prepared, takes: Duration) {
     let begun = Instant::now();
-    // First the command, then words.
+    // Start the command before logging.
     let running = prepared.run();
     log_node_event(Level::Error, msg!(self_fence_resets));
     match running {

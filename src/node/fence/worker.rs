@@ -21,7 +21,7 @@ use std::time::{Duration, Instant};
 const PAUSE: Duration = Duration::from_secs(1);
 /// The polling interval while waiting for the power to go off.
 const POLL_INTERVAL: Duration = Duration::from_millis(200);
-/// Between SIGTERM and SIGKILL, at most; it is part of the time limit.
+/// Maximum time between SIGTERM and SIGKILL; it counts towards the timeout.
 const GRACE: Duration = Duration::from_millis(500);
 /// The longest delay before a failed self-test is repeated.
 const TEST_AGAIN: Duration = Duration::from_secs(60);
@@ -125,7 +125,7 @@ impl<R: Fn(FenceResult)> FenceWorker<R> {
         self.slot.wake.clear();
     }
 
-    /// Waits, unless the daemon ends.
+    /// Sleeps until `until`, or until the daemon exits.
     fn pause(&self, until: Instant) {
         while !self.slot.quits() {
             let left = until.saturating_duration_since(Instant::now());

@@ -43,7 +43,7 @@ pub struct HookSettings {
     pub program: Vec<String>,
     /// It is killed after this time.
     pub timeout: Duration,
-    /// For which events; empty: for all.
+    /// The events that trigger it; empty means all.
     pub events: Vec<String>,
     /// Environment variables in addition to the event's.
     pub environment: Vec<(String, String)>,
@@ -227,7 +227,7 @@ impl HookSender {
             }
             Err(Errno::AGAIN) => {
                 self.lost += 1;
-                // Once is enough until there is room again.
+                // Report only the first dropped event until the pipe has room again.
                 if self.lost > 1 {
                     return Ok(());
                 }

@@ -19,7 +19,7 @@ use std::time::Duration;
 /// If more changes are waiting, the oldest is dropped: the present role matters most.
 const WAITING_MAX: usize = 8;
 const STACK: usize = 256 << 10;
-/// In place of a role: the previous daemon has called the programs for BACKUP or FAULT.
+/// A placeholder role: the previous daemon has called the programs for BACKUP or FAULT.
 const NOT_MASTER: &str = "not MASTER";
 
 /// A notify program with its arguments for one role.
@@ -56,8 +56,9 @@ impl NotifyCall {
         calls
     }
 
-    /// Sets a group's role when the daemon starts. `is_master`: the daemon that Latido replaces has
-    /// made the calls. Otherwise they are due, because a crash has ended what they had started.
+    /// Sets a group's role when the daemon starts. `is_master` is set if the daemon that Latido
+    /// replaces has already called the programs. With `None` they are called again, because a crash
+    /// has stopped what they had started.
     ///
     /// # Errors
     /// The runtime directory is not writable.
@@ -67,12 +68,12 @@ impl NotifyCall {
         std::fs::write(role_file(runtime, group), role.unwrap_or_default())
     }
 
-    /// Why a program has failed to make this node MASTER of a group, until its next role.
+    /// The failure of a group's MASTER notify program. It is kept until the role changes.
     pub fn master_failure(runtime: &Path, group: &str) -> Option<String> {
         std::fs::read_to_string(failure_file(runtime, group)).ok()
     }
 
-    /// Forgets that failure.
+    /// Clears the failure of a group's MASTER notify program.
     pub fn clear_failure(runtime: &Path, group: &str) {
         let _ = std::fs::remove_file(failure_file(runtime, group));
     }
@@ -116,7 +117,8 @@ impl RoleQueue {
     /// Returns whether the oldest role was dropped.
     fn push(&self, role: Option<GroupRole>) -> bool {
         let mut waiting = lock(&self.0);
-        // A late MASTER would promote a database, or fetch an address, beside the new owner.
+        // A stale MASTER call would promote a database or take an address while a peer is the
+        // owner.
         waiting.retain(|old| role.is_none() || *old != Some(GroupRole::Master));
         waiting.push(role);
         self.1.notify_one();
@@ -129,7 +131,7 @@ impl RoleQueue {
     }
 }
 
-/// Serves lines of the form `ROLE GROUP` until they end and all calls are made.
+/// Handles `ROLE GROUP` lines until EOF, then waits for all calls to finish.
 pub(super) fn serve(settings: HookSettings, lines: &mut dyn Iterator<Item = String>) {
     let (settings, mut threads) = (Arc::new(settings), Vec::new());
     let mut queues: Vec<(&str, Arc<RoleQueue>)> = Vec::new();
@@ -165,7 +167,7 @@ fn follow(group: &str, queue: &RoleQueue, settings: &HookSettings) {
             // If this process is killed now, its successor makes the calls for any role.
             let _ = std::fs::remove_file(&file);
             NotifyCall::clear_failure(runtime, group);
-            // It ends with this block.
+            // The helper thread exits at the end of this block.
             let _waits = (role == GroupRole::Master).then(|| end_waits_meanwhile(group));
             for call in settings.notify.iter().filter(|it| it.group == group && it.role == word) {
                 if let Err(why) = call.run(settings, &mut readers) {
@@ -192,7 +194,7 @@ fn end_waits_meanwhile(group: &str) -> mpsc::Sender<()> {
             end_waits(None).iter().for_each(|text| warn(&group, format_args!("{text}")));
         }
     };
-    // Without the thread, they wait as long as systemd makes them.
+    // Without the thread, the units wait for systemd's own timeout.
     let _ = thread::start("waits", STACK, watch);
     running
 }

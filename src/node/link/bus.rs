@@ -34,7 +34,7 @@ impl BusAccess {
     pub(super) fn new(bus: &latido_config::Bus, baud: u32, port: BorrowedFd<'_>) -> BusAccess {
         let uses_rts = bus.direction == Direction::Rts;
         if uses_rts {
-            // Listening. A port without RTS has an adapter that switches by itself.
+            // Switch to receiving. A port without RTS has an adapter that switches automatically.
             let _ = modem::set(port, modem::OwnLines::Rts, false);
         } else if !modem::kernel_rs485(port) {
             log::info!("RS-485: the driver does not switch the transceiver; its adapter must");

@@ -28,7 +28,7 @@ const TAG: usize = 4;
 const MARK: [u8; 2] = [b'L', 1];
 /// The mark and the length.
 const PREFIX: usize = 4;
-/// The shortest frame on an Ethernet, less its checksum; a switch may take a tag off on the way.
+/// The minimum Ethernet frame length, without the checksum. A switch may strip a VLAN tag.
 const SHORTEST: usize = 60;
 const LONGEST: usize = HEADER + TAG + PREFIX + FRAME_MAX;
 /// Tag protocol identifier of IEEE 802.1Q.
@@ -234,10 +234,10 @@ fn listen(
 ) -> io::Result<(packet::PacketSocket, Option<EthernetAddress>)> {
     let socket = packet::PacketSocket::sender()?;
     filter.attach_ethernet(&socket, index, form)?;
-    // An older kernel hands them to the filter, which drops them.
+    // Older kernels pass outgoing frames to the filter, which drops them.
     let _ = socket.ignore_outgoing();
     if sockopt::set_socket_recv_buffer_size_force(&socket, RECEIVE_BUFFER).is_err() {
-        // Without CAP_NET_ADMIN as much as net.core.rmem_max allows.
+        // Without CAP_NET_ADMIN, the size is limited by net.core.rmem_max.
         sockopt::set_socket_recv_buffer_size(&socket, RECEIVE_BUFFER)?;
     }
     socket2::SockRef::from(&socket).set_priority(PRIORITY)?;

@@ -54,7 +54,7 @@ enum PortKind {
 pub enum Received {
     /// A frame of this length is at the start of the buffer.
     Frame(usize),
-    /// Nothing more at the moment; the descriptor becomes readable when there is.
+    /// No input is pending; the descriptor becomes readable when more arrives.
     Nothing,
     /// The peer's modem lines have dropped (false), or are all up again. There may be frames too.
     Lines(bool),
@@ -66,7 +66,7 @@ pub enum Received {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[must_use]
 pub enum Sent {
-    /// The kernel has it, for at least one peer.
+    /// The kernel has accepted the frame for at least one peer.
     Done,
     /// Not sent. A serial line queues it until there is room or a newer frame replaces it; other
     /// links drop it, because the next frame supersedes it.
@@ -104,7 +104,7 @@ pub struct PortCounters {
     pub received: u64,
     /// Frames handed to the kernel.
     pub sent: u64,
-    /// Frames that met a full line or buffer, or that the kernel refused to send.
+    /// Frames not sent because the line or buffer was full, or the kernel refused them.
     pub busy: u64,
     /// The last send error, such as no route or a firewall.
     pub refusal: Option<Errno>,
@@ -140,7 +140,7 @@ pub fn unsuitable(link: &latido_config::Link) -> Option<OpenError> {
     ethernet::suitable(interface).err().map(|obstacle| obstacle.of(link))
 }
 
-/// An [`OpenError`] whose link the caller knows.
+/// An [`OpenError`] without the link's name.
 struct OpenFailure {
     why: Message,
     cure: Message,
@@ -165,7 +165,7 @@ impl Port {
         Self::open_to(link, filter, &udp::Resolved::of(link), None)
     }
 
-    /// Opens a link whose peers' addresses are known. `priority`: of a thread that it needs.
+    /// Opens a link whose peers are already resolved. `priority` applies to its helper thread.
     fn open_to(
         link: &latido_config::Link,
         filter: &HeaderFilter,
@@ -226,7 +226,7 @@ impl Port {
         received
     }
 
-    /// Who sent the last frame, on UDP.
+    /// The source address of the last UDP frame.
     pub fn source(&self) -> Option<SocketAddr> {
         match &self.kind {
             PortKind::Udp(udp) => udp.source(),
@@ -304,7 +304,7 @@ impl Port {
         self.tally
     }
 
-    /// Closes it without waiting for bytes that a stuck line would never take.
+    /// Closes the port and discards unsent output, which would block on a stuck line.
     fn discard(self) {
         if let PortKind::Serial(serial) = &self.kind {
             serial.forget_output();

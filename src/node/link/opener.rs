@@ -1,8 +1,8 @@
 //! Opening of links, and reopening after a loss, in background threads.
 //!
-//! Opening may block: a name server that does not answer, a driver that resets its adapter. So
-//! may closing a serial line. Links whose peers are names have a thread of their own, so that no
-//! name server holds up the others.
+//! Opening may block on an unresponsive name server or a driver that resets its adapter, and
+//! closing a serial line may block too. Links with host names use a separate thread, so that DNS
+//! cannot delay the others.
 use super::udp::Resolved;
 use super::{OpenError, Port};
 use latido_config::Medium;
@@ -25,10 +25,11 @@ const RETRY: Backoff = Backoff::millis(200, 2000);
 const PROVEN: Duration = Duration::from_secs(2);
 /// How often the names of an open link are looked up again.
 const LOOKUP: Duration = Duration::from_secs(60);
-/// `getaddrinfo` needs a good part of it; the default of 2 MiB would count against a memory lock.
+/// Stack size: enough for `getaddrinfo`. The default of 2 MiB would count against the memory lock
+/// limit.
 const STACK: usize = 256 * 1024;
 
-/// A port to hand over, or why there is none.
+/// An opened port, or the error.
 type OpenResult = (LinkId, Result<Port, OpenError>);
 /// A lost port to close and open again.
 type LostPort = (LinkId, Port);
@@ -70,7 +71,7 @@ impl Opener {
             }
             let mine = links.iter().filter(|(_, link)| has_names(link) == slow);
             let jobs = mine.map(|(id, link)| OpenJob::new(*id, link.clone())).collect();
-            // A link has one port at a time, so reopen() never meets a full channel.
+            // A link has one port at a time, so the channel is never full in `reopen`.
             let (sender, receiver) = mpsc::sync_channel(2 * LINKS_MAX);
             let work =
                 OpenWorker { jobs, filter, priority, send: send.clone(), ready: ready.clone() };
@@ -89,8 +90,8 @@ impl Opener {
         self.ready.as_fd()
     }
 
-    /// A link that was opened, or why it could not be: once for each distinct reason, while the
-    /// attempts go on. Call until `None`.
+    /// The next opened port or error. Each distinct error is returned once, while retries continue.
+    /// Call until `None`.
     ///
     /// A new port for an open link replaces the old one, because its peers' addresses have changed.
     pub fn take(&mut self) -> Option<(LinkId, Result<Port, OpenError>)> {
@@ -155,7 +156,7 @@ impl OpenJob {
         }
     }
 
-    /// Its port was lost.
+    /// Schedules reopening after the port was lost.
     fn lost(&mut self, now: Instant) {
         let proven = self.open_since.take().is_some_and(|since| now - since >= PROVEN);
         if proven {
@@ -190,14 +191,15 @@ impl OpenJob {
         let now = Instant::now();
         match result {
             Ok(port) => {
-                // Short-lived ports keep growing the wait; `lost` resets it for a proven one.
+                // Keep the back-off: `lost` resets it only if the port has stayed open for
+                // `PROVEN`.
                 self.open_since = Some(self.open_since.unwrap_or(now));
                 self.reported = None;
                 self.look_up_later(&resolved);
                 self.resolved = resolved;
                 Some(Ok(port))
             }
-            // The present port goes on with the old addresses.
+            // Keep the open port, with the old addresses.
             Err(_) if self.open_since.is_some() => {
                 self.due = Some(now + RETRY.longest);
                 None

@@ -23,7 +23,7 @@ pub struct Ports {
 }
 
 impl Ports {
-    /// No link is open yet: `opener` hands them over.
+    /// Creates an empty set, to which `opener` delivers the ports.
     ///
     /// # Errors
     /// The epoll descriptor cannot be created.
@@ -43,7 +43,7 @@ impl Ports {
         let _ = epoll::delete(&self.epoll, fd);
     }
 
-    /// Sleeps until something is readable; how many of `events` were filled in.
+    /// Blocks until a descriptor is readable. Returns the number of `events` filled in.
     pub fn wait(&self, events: &mut [Event]) -> rustix::io::Result<usize> {
         epoll::wait(&self.epoll, events, None)
     }

@@ -50,7 +50,7 @@ pub(super) struct Serial {
     armed: bool,
     deframer: Deframer,
     input: BufferSlice<READ_LEN>,
-    /// Being written: the driver took the part before `from`.
+    /// The frame being written; the driver has accepted the bytes before `from`.
     current: BufferSlice<ENCODED_MAX>,
     /// The next frame to send.
     next: BufferSlice<ENCODED_MAX>,
@@ -230,7 +230,7 @@ impl Serial {
     pub(super) fn send(&mut self, frame: &[u8], tally: &mut PortCounters) -> Sent {
         let replaced = !self.next.is_empty();
         let Some(len) = encode(frame, &mut self.next.bytes) else {
-            // Longer than a frame can be: the caller's mistake, not the line's.
+            // An oversized frame is the caller's error, not a link failure.
             self.next.set(0);
             tally.busy += 1;
             return Sent::Busy;
@@ -395,7 +395,7 @@ pub(super) fn open_tty(builder: SerialPortBuilder, flow: Flow) -> serialport::Re
     // Discard stale input, which may have arrived at another speed.
     port.clear(ClearBuffer::Input)?;
     hang_up_on_close(tty::descriptor(&port)).map_err(std::io::Error::from)?;
-    // The crate opens without blocking and then makes it block.
+    // The `serialport` crate switches to blocking mode after opening.
     rustix::fs::fcntl_setfl(tty::descriptor(&port), OFlags::NONBLOCK)
         .map_err(std::io::Error::from)?;
     Ok(port)

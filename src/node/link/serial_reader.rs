@@ -78,7 +78,7 @@ impl SerialReader {
         }
     }
 
-    /// Whether the line has ended: its device is gone, or the other end of a pseudo-terminal.
+    /// Whether the line has hung up: the device or the other end of a pseudo-terminal is gone.
     pub(super) fn has_ended(&self) -> bool {
         self.thread.as_ref().is_none_or(JoinHandle::is_finished)
     }

@@ -47,7 +47,7 @@ impl SerialSettings {
             return Err(Errno::NODEV);
         }
         let had_discipline = tty::set_discipline(port, tty::N_TTY).unwrap_or(false);
-        // Whether output was suspended cannot be read.
+        // Always resume output, because there is no way to query whether it is suspended.
         tcflow(port, Action::OOn)?;
         if !had_discipline && essence(&tcgetattr(port)?) == essence(&self.wanted) {
             return Ok(());

@@ -1,12 +1,12 @@
-//! Link statistics from the heartbeats: the quality of each path, and the times that suit it.
+//! Link statistics from the heartbeats: the quality of each path, and suitable timing settings.
 //!
 //! ```text
 //!  engine ── Recorder ── core's PeerQuality ──► Snapshot ──► latido status
 //!               └─────── Gaps, mapped words ──► Measured ──► latido advise
 //! ```
 //!
-//! The engine counts each frame in the core's type and stores the one changed bucket in a mapped
-//! file: the control socket's thread reads it there, and the next engine goes on from it.
+//! The engine counts each frame in a `PeerQuality` and stores the changed bucket in a mapped file.
+//! The control socket's thread reads that file, and the next engine resumes from it.
 mod reader;
 #[cfg(test)]
 mod tests;
@@ -22,17 +22,17 @@ use latido_core::time::{Duration, Instant};
 use std::hash::{DefaultHasher, Hash, Hasher};
 use std::sync::Arc;
 
-/// What is known of every path, for people.
+/// The quality of each path, for display.
 pub type Qualities = [[LinkQuality; LINKS_MAX]; VOTERS_MAX];
 
-/// Words of a histogram: two counts in each, the sum, the longest.
+/// Words per histogram: the buckets (two per word), the sum and the maximum.
 const HISTOGRAM: usize = BUCKETS / 2 + 2;
-/// How often an engine has begun, and when the first one did.
+/// Word indices of the number of engine starts, and of the time of the first.
 const STARTS: usize = 0;
 const SINCE: usize = 1;
 const PEERS: usize = 2;
 
-/// Where each peer's counts are.
+/// The position of each peer's counters in the file.
 #[derive(Clone, Debug)]
 struct Layout {
     peers: Vec<(NodeId, String)>,
@@ -52,7 +52,7 @@ impl Layout {
         }
     }
 
-    /// Names this layout, and what the counts were measured with.
+    /// A hash of the layout and the heartbeat interval.
     fn key(&self, config: &NodeConfig) -> u64 {
         let mut hasher = DefaultHasher::new();
         (BUCKETS, config.timing.interval, &self.links).hash(&mut hasher);
@@ -60,7 +60,8 @@ impl Layout {
         hasher.finish()
     }
 
-    /// Outages, silences over all links, echoes; silences on each link.
+    /// One word for outages, then histograms: silences across all links, echoes, and silences per
+    /// link.
     fn peer_words(&self) -> usize {
         1 + HISTOGRAM * (2 + self.links.len())
     }
@@ -86,22 +87,22 @@ impl Layout {
     }
 }
 
-/// Counts the frames; the engine has it.
+/// The engine's frame counters.
 pub struct StatsRecorder {
     layout: Layout,
     gaps: Arc<Gaps>,
-    /// The place of each voter among the peers.
+    /// Each voter's index among the peers.
     places: [Option<usize>; VOTERS_MAX],
     peers: Box<[PeerQuality]>,
     every: [u8; LINKS_MAX],
 }
 
 impl StatsRecorder {
-    /// Goes on from what an earlier engine of this boot has counted with the same interval, nodes
-    /// and links.
+    /// Opens the statistics. Keeps the counts of an earlier engine of this boot if the interval,
+    /// nodes and links are unchanged.
     ///
     /// # Errors
-    /// The file cannot be made or mapped.
+    /// The file cannot be created or mapped.
     pub fn open(
         runtime: &RuntimeDir,
         config: &impl ToNodeConfig,
@@ -139,7 +140,7 @@ impl StatsRecorder {
         Ok(StatsRecorder { layout, gaps, places, peers, every })
     }
 
-    /// For whoever wants to read what was counted.
+    /// A handle for reading the statistics.
     pub fn board(&self) -> QualityReader {
         QualityReader::new(self.gaps.clone(), self.layout.clone())
     }
@@ -164,7 +165,7 @@ impl StatsRecorder {
         gaps.set(layout.outages(place), u64::from(peer.outages()));
     }
 
-    /// What is known of every path now.
+    /// The current quality of each path.
     pub fn look(&self, now: Instant) -> Qualities {
         let mut all = Qualities::default();
         for (peer, (node, _)) in self.peers.iter().zip(&self.layout.peers) {

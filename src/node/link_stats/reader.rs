@@ -15,7 +15,7 @@ impl QualityReader {
         QualityReader(Some((gaps, Arc::new(layout))))
     }
 
-    /// What was counted up to now.
+    /// The current statistics.
     pub fn look(&self, now: Instant) -> Measured {
         let Some((gaps, layout)) = &self.0 else { return Measured::default() };
         let histogram = |start: usize| {

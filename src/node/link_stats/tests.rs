@@ -22,12 +22,12 @@ fn now() -> CurrentTiming {
     }
 }
 
-/// A number between 0 and 1, neither of them.
+/// A random number strictly between 0 and 1.
 fn unit(random: &mut Random) -> f64 {
     (random.below(1 << 52) as f64 + 0.5) / (1_u64 << 52) as f64
 }
 
-/// What lies between two heartbeats, in microseconds.
+/// Generates the time between two heartbeats, in microseconds.
 type Draw = fn(&mut Random) -> f64;
 
 /// Kinds of networks.
@@ -67,11 +67,11 @@ fn a_replay_has_no_more_false_alarms_than_told() {
     for (name, draw) in NETWORKS {
         let mut random = Random::new(7);
         let measured = measure(draw, MEASURED, &mut random);
-        // One alarm in four hours is put up with, half the measured time.
+        // Accept one false alarm in four hours, which is half the measured time.
         let advice = advise(&measured, &now(), YEAR / 14_400.0);
         let recommended = advice.recommended.unwrap_or_else(|| panic!("{name}: nothing"));
         assert!(advice.verdict == Confidence::Enough, "{name}: {advice:?}");
-        // What is recommended, and times that are too short for some of the networks.
+        // The recommended dead time, and some that are too short for some of the networks.
         let told = [110_000, 130_000, 170_000, 230_000, 400_000, 700_000].map(|dead_us| {
             (
                 dead_us,
@@ -89,7 +89,7 @@ fn a_replay_has_no_more_false_alarms_than_told() {
             }
         }
         for (dead, told, alarms) in all {
-            // Three standard deviations of what was measured and of what is replayed.
+            // Allow three standard deviations of the measured and replayed samples.
             let told = told / YEAR * time;
             let chance = 3.0 * (told * (1.0 + REPLAYED as f64 / MEASURED as f64)).sqrt() + 1.0;
             assert!(alarms <= told + chance, "{name}, {dead} µs: {alarms} alarms, told {told}");
@@ -117,10 +117,10 @@ fn a_year_cannot_be_claimed_after_an_hour() {
     let measured = measure(NETWORKS[0].1, 36_000, &mut Random::new(1));
     let advice = advise(&measured, &now(), TARGET);
     assert_eq!(advice.verdict, Confidence::Short);
-    // Once in a hundred times the hour.
+    // One alarm in 100 hours, which is 100 times the measured period.
     assert!((87.0..88.5).contains(&advice.alarms_per_year), "{advice:?}");
     assert!((advice.needed_s - YEAR / 100.0).abs() < 1.0);
-    // Nothing in an hour: at most 3 an hour.
+    // An hour without alarms proves only a rate of at most 3 per hour.
     assert!((advice.proven_per_year - 3.0 * YEAR / 3_600.0).abs() < 300.0, "{advice:?}");
 }
 

@@ -1,11 +1,10 @@
-//! Log messages about groups: who claims, starts and stops them, and what keeps two nodes from
-//! owning one.
+//! Log messages about groups: claims, starts, stops and split-brain protection.
 use latido_api::{Names, span_message};
 use latido_core::id::{NodeId, Term};
 use latido_core::io::{Doubt, Held, Reason, StopReason};
 use latido_messages::{Message, msg};
 
-/// `4/pi`
+/// Formats a term, such as `4/pi`.
 pub(super) fn term_name(term: Term, names: &Names) -> String {
     format!("{}/{}", term.count, names.node(term.node))
 }

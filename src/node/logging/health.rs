@@ -8,7 +8,7 @@ use latido_core::id::GroupId;
 use latido_core::time::Duration;
 use latido_messages::{Message, msg};
 
-/// What has changed, and how much it matters.
+/// The level and message of a health change.
 pub(super) fn changed(id: GroupId, change: HealthChange, names: &Names) -> (Level, Message) {
     let group = names.group(id);
     match change {
@@ -33,7 +33,8 @@ pub(super) fn changed(id: GroupId, change: HealthChange, names: &Names) -> (Leve
     }
 }
 
-/// The event `health`: docs/health.md. A move has none: its cause goes into the event `switchover`.
+/// The `health` event (docs/health.md). `None` for a move, whose cause is part of the `switchover`
+/// event.
 pub(super) fn record(id: GroupId, change: HealthChange, names: &Names) -> Option<Record> {
     let (cause, owner, ago, lasted) = match change {
         HealthChange::Outage(cause, ago, owner) => (reason_word(cause), owner, Some(ago), None),

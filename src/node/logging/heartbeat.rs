@@ -55,7 +55,7 @@ impl HeartbeatLine {
     }
 }
 
-/// A line of Latido's own in the same form.
+/// Formats one of Latido's own lines in Heartbeat's style.
 pub(super) fn line(line: LogLine<'_>) -> String {
     let level = match line.level {
         Level::Error => "ERROR",

@@ -1,17 +1,17 @@
 //! Rate limiting of the log: token buckets for each source, and for everything.
 use std::time::{Duration, Instant};
 
-/// Sources that are told apart; the one that was silent longest makes room for a new one.
+/// Maximum number of tracked sources; the least recently used one is evicted.
 const SOURCES: usize = 64;
 /// Lines that one source may write at once.
 const BURST: f64 = 20.0;
-/// Lines per second of one source in the long run.
+/// The sustained rate of one source.
 const LINES_PER_S: f64 = 0.2;
 /// Bytes that all sources together may write at once.
 const BURST_BYTES: f64 = 32_768.0;
-/// Bytes per second of all sources together in the long run.
+/// The sustained rate of all sources together.
 const BYTES_PER_S: f64 = 800.0;
-/// Suppressed lines are confessed at the latest after this.
+/// Maximum delay before the number of suppressed lines is reported.
 const CONFESS_AFTER: Duration = Duration::from_secs(10);
 
 #[derive(Debug)]
@@ -30,16 +30,16 @@ pub(super) struct RateLimiter {
     tokens: f64,
     last: Instant,
     suppressed: u32,
-    /// More for those who asked for debug output.
+    /// Multiplier of the limits, raised for debug output.
     factor: f64,
 }
 
 /// Whether a line is written.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum RateDecision {
-    /// It is; and so many lines of its source were not, before.
+    /// Write it. Holds the number of earlier lines from its source that were suppressed.
     Write(u32),
-    /// It is not, and was counted.
+    /// Drop it; it has been counted.
     Suppress,
 }
 
@@ -54,7 +54,7 @@ impl RateLimiter {
         }
     }
 
-    /// Judges a line of `bytes` bytes from the source `key`.
+    /// Decides whether to write a line of `bytes` bytes from the source `key`.
     pub(super) fn judge(&mut self, now: Instant, key: u64, bytes: usize) -> RateDecision {
         let gained = now.duration_since(self.last).as_secs_f64() * BYTES_PER_S * self.factor;
         self.tokens = (self.tokens + gained).min(BURST_BYTES * self.factor);
@@ -78,7 +78,7 @@ impl RateLimiter {
         RateDecision::Write(before)
     }
 
-    /// How many lines were suppressed long enough ago to be confessed now; each is counted once.
+    /// Takes the number of suppressed lines that are due to be reported.
     pub(super) fn confess(&mut self, now: Instant) -> u32 {
         let mut sum = std::mem::take(&mut self.suppressed);
         for source in &mut self.sources {

@@ -253,7 +253,7 @@ pub(super) fn of_line(
         let (cause, peer) = (Some(cause.to_owned()), subject);
         return Record { cause, peer, ..Record::saying("node-why", word(level), message) };
     }
-    // `web/nginx`
+    // A resource's label has the form `web/nginx`.
     let group = subject.as_ref().and_then(|label| label.split_once('/'));
     let group = group.map(|(group, _)| group.to_owned());
     let group = group.filter(|group| names.groups.contains(group));

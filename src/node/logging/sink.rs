@@ -20,14 +20,14 @@ const OPEN_APART: Duration = Duration::from_millis(60_000);
 /// Where the log goes, and how much of it.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct LogSettings {
-    /// What the configuration says.
+    /// The configured log settings.
     pub log: Log,
-    /// Whether stderr is the journal's: lines then carry `<N>`.
+    /// Whether stderr goes to the journal; lines then have a `<N>` level prefix.
     pub journal: bool,
 }
 
 impl LogSettings {
-    /// For this process: asks the environment whether stderr is the journal's.
+    /// Creates the settings, detecting whether stderr goes to the journal.
     pub fn new(log: Log) -> LogSettings {
         LogSettings { log, journal: stderr_is_journal() }
     }
@@ -102,13 +102,13 @@ impl LogFile {
 pub(super) struct LogLine<'a> {
     pub(super) level: Level,
     pub(super) wall: SystemTime,
-    /// Since the machine's start; shown while the wall clock is not set.
+    /// Shown instead of the time while the wall clock is not set.
     pub(super) uptime: Duration,
     pub(super) text: &'a str,
 }
 
 impl Sinks {
-    /// Opens everything; the rest is used where a file cannot be opened ([`Sinks::trouble`]).
+    /// Opens all sinks. A file that cannot be opened is skipped; see [`Sinks::trouble`].
     pub(super) fn open(settings: LogSettings) -> (Sinks, Vec<String>) {
         let mut sinks = Sinks {
             facility: settings.log.syslog.as_deref().and_then(facility).unwrap_or(3),
@@ -193,8 +193,8 @@ impl Sinks {
     }
 }
 
-/// Writes one line to stderr at once, without the thread: for the supervisor, and before the
-/// thread runs. When stderr is a pipe that nobody empties, the line is dropped.
+/// Writes a line directly to stderr, for the supervisor and before the log thread starts. The line
+/// is dropped if stderr is a full pipe.
 pub fn stderr(level: Level, text: &str) {
     let error = std::io::stderr();
     let mut ready = [PollFd::new(&error, PollFlags::OUT)];
@@ -248,7 +248,7 @@ pub(super) fn stamp(wall: SystemTime, uptime: Duration) -> String {
     }
 }
 
-/// How the log writes the time `at`, if it is `now`.
+/// The log timestamp for `at`, given the current time `now`.
 pub fn stamp_at(at: Instant, now: Instant) -> String {
     let ago = std::time::Duration::from_micros(now.since(at).micros());
     let wall = SystemTime::now().checked_sub(ago).unwrap_or(SystemTime::UNIX_EPOCH);
@@ -263,12 +263,12 @@ fn unset(line: LogLine<'_>) -> String {
     }
 }
 
-/// sd-daemon(3): the level in front, the journal adds the time.
+/// The format of sd-daemon(3): a level prefix, and no time, which the journal adds.
 fn journal(line: LogLine<'_>) -> String {
     format!("<{}>{}{}\n", line.level as u8, unset(line), line.text)
 }
 
-/// `Nov  3 12:00:01 `, as syslog has it.
+/// A date in syslog's format: `Nov  3 12:00:01 `.
 pub fn short_date(at: Calendar) -> String {
     const MONTHS: [&str; 12] =
         ["Jan", "Feb", "Mar", "Apr", "May", "Jun", "Jul", "Aug", "Sep", "Oct", "Nov", "Dec"];
@@ -378,7 +378,7 @@ mod tests {
 
     #[test]
     fn a_file_that_takes_no_more_is_told_until_it_does() {
-        // Every write to it says that no space is left.
+        // Every write to /dev/full fails with ENOSPC.
         let log = Log { file: Some("/dev/full".into()), ..Log::default() };
         let (mut sinks, complaints) = Sinks::open(LogSettings { log, journal: false });
         assert!(complaints.is_empty() && sinks.trouble().is_none());

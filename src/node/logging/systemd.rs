@@ -31,7 +31,7 @@ impl SdNotify {
         SdNotify { socket, watchdog }
     }
 
-    /// Whether a service manager has asked to be told.
+    /// Whether a service manager expects notifications.
     pub fn is_heard(&self) -> bool {
         self.socket.is_some()
     }
@@ -41,7 +41,7 @@ impl SdNotify {
         self.watchdog.map(|limit| limit / 2)
     }
 
-    /// The configuration is valid and the links are open.
+    /// Reports that the configuration is valid and the links are open.
     pub fn ready(&self) {
         self.send(b"READY=1");
     }
@@ -51,7 +51,7 @@ impl SdNotify {
         self.send(format!("STATUS={}", text.replace('\n', " ")).as_bytes());
     }
 
-    /// The configuration is being read again; end it with [`SdNotify::ready`].
+    /// Reports the start of a reload; [`SdNotify::ready`] reports its end.
     pub fn reloading(&self) {
         let now = rustix::time::clock_gettime(rustix::time::ClockId::Monotonic);
         let seconds = u64::try_from(now.tv_sec).unwrap_or(0);
@@ -59,19 +59,19 @@ impl SdNotify {
         self.send(format!("RELOADING=1\nMONOTONIC_USEC={us}").as_bytes());
     }
 
-    /// The service has begun to end.
+    /// Reports the start of a shutdown.
     pub fn stopping(&self) {
         self.send(b"STOPPING=1");
     }
 
-    /// The engine's loop is alive. Never blocks, allocates nothing.
+    /// Feeds systemd's watchdog. Never blocks or allocates.
     pub fn watchdog(&self) {
         if self.watchdog.is_some() {
             self.send(b"WATCHDOG=1");
         }
     }
 
-    /// Never blocks; a manager that does not listen is no reason to fail.
+    /// Never blocks, and ignores errors.
     fn send(&self, message: &[u8]) {
         if let Some((socket, address)) = &self.socket {
             let flags = SendFlags::DONTWAIT | SendFlags::NOSIGNAL;

@@ -35,9 +35,9 @@ const TEXT_MAX: usize = 512;
 /// A past event, or a resource's last output.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct PastEvent {
-    /// When, on the wall clock (not to be trusted, hence only shown).
+    /// The wall-clock time, which is unreliable and only used for display.
     pub wall: SystemTime,
-    /// When, since the machine's start.
+    /// The time since boot.
     pub at: Instant,
     /// The severity.
     pub level: Level,
@@ -94,7 +94,7 @@ impl NoticeSender {
         }
     }
 
-    /// The same for a caller that tries again. Returns false if the queue is full.
+    /// Like `tell`, for a caller that retries. Returns false if the queue is full.
     pub fn offer(&mut self, now: Instant, notice: Notice) -> bool {
         let queued = self.queue.enqueue((now, notice)).is_ok();
         self.shared.ring();
@@ -120,7 +120,7 @@ impl Logger {
         self.explain_silence(level, text.into().into(), None, cause);
     }
 
-    /// The same with a message, about this node if it is known.
+    /// Like `explain`, with a translatable message and the silent node, if known.
     pub fn explain_silence(
         &self,
         level: Level,
@@ -153,7 +153,7 @@ impl Logger {
         self.file_problem().map(String::from)
     }
 
-    /// The same as a message.
+    /// The current log file error, as a translatable message.
     pub fn file_problem(&self) -> Option<Message> {
         self.shared.trouble.lock().unwrap_or_else(PoisonError::into_inner).clone()
     }
@@ -164,12 +164,12 @@ impl Logger {
         self.shared.ring();
     }
 
-    /// Keeps what happens from now on in this history, too. Once for each process.
+    /// Also records future events in `journal`. Call it once per process.
     pub fn keep_history(&self, journal: Journal) {
         let _ = self.shared.journal.set(journal);
     }
 
-    /// That history; `None`: there is none.
+    /// The event history on disk, if any.
     pub fn journal(&self) -> Option<&Journal> {
         self.shared.journal.get()
     }
@@ -185,7 +185,8 @@ impl Logger {
         &self.shared.history
     }
 
-    /// Makes this the receiver of the [`log`] macros. Once for each process; later calls are void.
+    /// Makes this the receiver of the [`log`] macros. Only the first call in a process has an
+    /// effect.
     pub fn receive_log(&self, debug: u8) {
         if log::set_boxed_logger(Box::new(self.clone())).is_ok() {
             let logger = self.clone();
@@ -211,7 +212,7 @@ impl Logger {
         }
     }
 
-    /// The same with a shorter timeout.
+    /// Like `finish`, with the given timeout.
     pub fn finish_within(&self, limit: std::time::Duration) {
         self.shared.end.store(true, Ordering::Release);
         self.shared.ring();
@@ -254,10 +255,10 @@ struct LogRecord {
     level: Level,
     source: u64,
     message: Message,
-    /// Among the events, too.
+    /// Also keep it in the list of recent events.
     keep: bool,
     cause: Option<&'static str>,
-    /// With a cause, the silent node; else the resource or the device.
+    /// The silent node if `cause` is set; otherwise the resource or device.
     subject: Option<String>,
 }
 
@@ -353,9 +354,8 @@ struct LogWriter {
     limit: RateLimiter,
     /// When a log file error was last reported.
     warned_at: Option<std::time::Instant>,
-    /// If the files are written as Heartbeat wrote them.
+    /// Set if the log files use Heartbeat's format.
     heartbeat_log: Option<HeartbeatLog>,
-    /// Makes records of what happens, for the history.
     recorder: RecordBuilder,
 }
 
@@ -453,7 +453,7 @@ impl LogWriter {
         }
     }
 
-    /// Into the history, if there is one.
+    /// Adds a record to the history, if there is one.
     fn note(&self, record: Option<latido_api::history::Record>) {
         if let (Some(journal), Some(record)) = (self.shared.journal.get(), record) {
             journal.note(record);
@@ -512,7 +512,7 @@ fn kin(text: &str) -> u64 {
     let mut hasher = DefaultHasher::new();
     let head = text.chars().take(40).filter(|c| !c.is_ascii_digit());
     head.for_each(|c| c.hash(&mut hasher));
-    // Apart from the sources of notices, which lack this bit.
+    // This bit distinguishes these keys from those of notices.
     hasher.finish() | 1 << 63
 }
 

@@ -61,7 +61,8 @@ impl Rivals {
     pub(super) fn at(&self, now: Instant, may_be_peer: impl Fn(&Rival) -> bool) -> Vec<Rival> {
         let known = self.known.lock().unwrap_or_else(PoisonError::into_inner);
         let lasting = |one: &&Rival| one.count > 1 && now.since(one.at) < LATELY;
-        // Judged here, because a claim may be noted before the engine knows of the reunion.
+        // Filter here, because a claim may be recorded before the engine knows that the peer is
+        // back.
         let letting_go = self.letting_go.load(Ordering::Relaxed);
         let excused = |one: &Rival| one.at.micros() < letting_go && may_be_peer(one);
         let judged = |one: &Rival| Rival { certain: one.certain && !excused(one), ..*one };

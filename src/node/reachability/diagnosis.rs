@@ -93,8 +93,8 @@ pub struct Diagnoser {
 }
 
 impl Diagnoser {
-    /// Starts the thread; it acts in the network namespace of the calling thread. `tell` is called
-    /// by it with each result. It ends when the engine's end is dropped.
+    /// Starts the thread in the caller's network namespace. It calls `tell` with each result, and
+    /// exits when this handle is dropped.
     ///
     /// # Errors
     /// The thread cannot be started.
@@ -300,7 +300,7 @@ fn udp_port(link: &Link) -> Option<u16> {
     }
 }
 
-/// Without the port, and an IPv4 address as such.
+/// Clears the port, and converts an IPv4-mapped address to IPv4.
 fn plain(address: SocketAddr) -> SocketAddr {
     match address {
         SocketAddr::V6(v6) => match v6.ip().to_ipv4_mapped() {

@@ -17,7 +17,7 @@ pub(super) struct LanRouter {
     dead: u64,
     netlink: NetlinkSocket,
     address: Option<IpAddr>,
-    /// When the latest request was sent that it has answered, in microseconds.
+    /// The send time of the latest answered request, in microseconds.
     confirmed: Option<u64>,
 }
 
@@ -46,7 +46,8 @@ impl LanRouter {
         self.address
     }
 
-    /// It counts once the peer is overdue, which was last heard at that time (0: never).
+    /// Whether the router counts as a substitute, which it does once the peer is overdue.
+    /// `heard_at` is 0 if the peer was never heard.
     pub(super) fn counts(&self, heard_at: u64, now: u64) -> bool {
         heard_at == 0 || now >= heard_at + self.dead / 2
     }

@@ -47,7 +47,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU32, AtomicU64, Ordering};
 use std::thread::JoinHandle;
 
-/// Bytes of a thread's stack. Small, because all of it is locked into memory.
+/// The stack size in bytes. Small, because stacks are locked into memory.
 const STACK: usize = 128 * 1024;
 
 /// Minimum probe interval, in microseconds.
@@ -66,8 +66,8 @@ pub enum GuardFinding {
     Confirmed(ProbeId, u8),
     /// Another machine on the LAN says that it has an address of this group.
     Answered(GroupId),
-    /// A machine that may be the other node has an address of this group that runs here, and comes
-    /// first.
+    /// A machine that may be the peer also has an address of this running group, and takes
+    /// precedence.
     Contested(GroupId),
 }
 
@@ -84,7 +84,7 @@ pub struct Guards {
     on: bool,
     /// The dead time. Set only under `assume-dead`, the only rule that needs the peer's addresses.
     dead: Option<u64>,
-    /// When it was heard last, in microseconds.
+    /// When the peer was last heard, in microseconds.
     heard_at: u64,
     /// Recorded sources of the peer's frames, and of other frames in its name.
     origins: [[Origin; LINKS_MAX]; 2],
@@ -97,7 +97,7 @@ struct GuardsShared {
     /// Probe interval, in microseconds.
     every: AtomicU64,
     /// Groups that are not taken over because another machine answers for their addresses, one bit
-    /// each. The log is to say which machine.
+    /// each. That machine is to be logged.
     held_back: AtomicU32,
     quit: AtomicBool,
     pinger: Wake,
@@ -152,8 +152,8 @@ impl Guards {
         })
     }
 
-    /// Starts what the configuration asks for; it acts in the network namespace of the calling
-    /// thread. `tell` is called by the threads, never by the caller of [`Guards::ask`].
+    /// Starts the configured probes in the caller's network namespace. `tell` runs on the probe
+    /// threads, never on the thread that calls [`Guards::ask`].
     ///
     /// # Errors
     /// Sockets (which need CAP_NET_RAW), descriptors or threads cannot be created.
@@ -164,7 +164,7 @@ impl Guards {
         Guards::start_noting(config, None, tell)
     }
 
-    /// The same, and saves the peer's addresses in a file for the next boot.
+    /// Like `start`, but also saves the peer's addresses in a file for the next boot.
     ///
     /// # Errors
     /// As [`Guards::start`].
@@ -243,7 +243,7 @@ impl Guards {
             }
         }
         let noted = &mut self.origins[usize::from(!opened)][link.index()];
-        // Nearly always it is the same as before.
+        // The origin rarely changes.
         if *noted != origin && peer_addresses.note(link, origin, opened) {
             (*noted, news) = (origin, news || opened);
         }
@@ -305,8 +305,7 @@ impl GuardsShared {
     }
 }
 
-/// Addresses that the configuration itself shows to be one of the two nodes, or to move between
-/// them.
+/// The nodes' addresses and the floating addresses, as far as the configuration lists them.
 fn named(config: &NodeConfig) -> Vec<IpAddr> {
     let peers = config.links.iter().flat_map(|link| match &link.medium {
         Medium::Unicast { peers, .. } if config.nodes.len() == 2 => &peers[..],

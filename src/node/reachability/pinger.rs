@@ -23,7 +23,7 @@ use std::os::fd::AsFd;
 use std::sync::Arc;
 use std::time::Duration;
 
-/// Replies taken before the timers get their turn.
+/// Maximum number of replies read before the timers are handled.
 const REPLIES_PER_TURN: usize = 256;
 /// Minimum time between log lines for one reference, in microseconds.
 const QUIET: u64 = 10_000_000;
@@ -34,7 +34,7 @@ const PACKET_MAX: usize = 60 + MESSAGE_MAX;
 
 pub(super) struct Pinger<T> {
     shared: Arc<GuardsShared>,
-    /// For IPv4 and IPv6, or why there is none.
+    /// The IPv4 and IPv6 sockets, or the errors from opening them.
     sockets: [io::Result<IcmpSocket>; 2],
     pub(super) lan: Option<LanSender>,
     pub(super) router: Option<LanRouter>,
@@ -64,14 +64,14 @@ pub(super) struct Pinger<T> {
 struct Host {
     reference: usize,
     name: String,
-    /// Its number among the names, if it is not an address.
+    /// Its index in the resolver, if it is a host name.
     lookup: Option<usize>,
     address: Option<IpAddr>,
     /// It is a node or a floating address, so it is no evidence of our connectivity when the peer
     /// is silent.
     node: bool,
     answered: Option<u64>,
-    /// When the latest request was sent that it has answered.
+    /// The send time of the latest answered request.
     confirmed: Option<u64>,
     /// Its latest answer is older than `dead`.
     lost: bool,
@@ -224,7 +224,7 @@ impl<T: Fn(GuardFinding)> Pinger<T> {
         }
     }
 
-    /// Whether a peer is late.
+    /// Starts or ends the probe round that the engine requests while a peer is late.
     fn heed(&mut self, now: u64) {
         let asked = self.shared.asked();
         match self.asked {
@@ -234,7 +234,7 @@ impl<T: Fn(GuardFinding)> Pinger<T> {
         }
     }
 
-    /// Until the next request.
+    /// The time until the next request.
     fn pause(&self, now: u64) -> u64 {
         let every = self.shared.every();
         match self.asked {
@@ -257,7 +257,7 @@ impl<T: Fn(GuardFinding)> Pinger<T> {
         let silent = self.hosts.iter().filter(|host| host.lost && !host.node);
         let router = self.router.as_mut().and_then(|it| it.find(silent.map(|host| host.address)));
         if let Some(router) = router.filter(|it| !self.board.peer_addresses.is_the_peer(*it)) {
-            // The hosts behind it report the error.
+            // A send error is already reported for the hosts behind the router.
             let _ = self.ping(router, request);
         }
     }
@@ -353,7 +353,7 @@ impl<T: Fn(GuardFinding)> Pinger<T> {
         self.confirm();
     }
 
-    /// The same without the two nodes themselves. `known`: of each reference, whether it answers.
+    /// Like `judge`, excluding the two nodes. `known`: every reference has a result.
     fn judge_apart(&mut self, known: bool, now: u64) {
         let (mut reached, mut apart) = (0, 0);
         for (index, reference) in self.references.iter_mut().enumerate() {
@@ -366,8 +366,8 @@ impl<T: Fn(GuardFinding)> Pinger<T> {
             } else if hosts.all(|host| host.node) {
                 reference.apart = false;
             } else if self.asked.is_none() {
-                // One of several hosts is a node. That node counts it in any case: we do if another
-                // one of them answered before it fell silent.
+                // One of the reference's hosts is a node, which always reaches itself. The
+                // reference counts here only if another host answered before the peer fell silent.
                 reference.apart = answered;
             }
             if reference.apart != before {
@@ -377,7 +377,7 @@ impl<T: Fn(GuardFinding)> Pinger<T> {
             reached += u8::from(reference.apart && answered);
         }
         self.apart = apart;
-        // While the nodes hear each other, they compare the hosts themselves.
+        // While the nodes are in contact, they compare only the hosts, not the router.
         if self
             .router
             .as_ref()
@@ -469,7 +469,7 @@ fn hosts(references: &References) -> (Vec<Host>, Vec<String>) {
     (hosts, names)
 }
 
-/// A reference that is this machine always answers, whatever is cut.
+/// Warns of a reference that is this machine, and so answers even without a network.
 fn warn_of_own(hosts: &[Host]) {
     let Ok(mut netlink) = netlink::NetlinkSocket::open() else { return };
     for host in hosts {

@@ -12,7 +12,7 @@ use log::{debug, warn};
 use std::io;
 use std::net::{IpAddr, Ipv4Addr};
 
-/// Frames taken before the next probes are due.
+/// Maximum number of frames read between two rounds of probes.
 const FRAMES_PER_TURN: usize = 256;
 const FRAME_MAX: usize = 128;
 /// Maximum number of replies kept per round.
@@ -31,11 +31,11 @@ pub(super) struct ProbeSocket {
     pub(super) claims: Vec<SeenClaim>,
 }
 
-/// "Who has this address?"
+/// A query for the holder of an address.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct AddressProbe {
     pub(super) role: AddressRole,
-    /// The group that it moves with.
+    /// The address's group, if it is a floating address.
     pub(super) group: Option<GroupId>,
     pub(super) address: IpAddr,
 }
@@ -86,7 +86,7 @@ impl ProbeSocket {
     }
 }
 
-/// What the configuration says of the addresses that are probed.
+/// The configuration of the address probes.
 pub(super) struct ProbeSettings {
     /// Floating addresses, each with its group.
     pub(super) addresses: Vec<(GroupId, AddressConfig)>,
@@ -121,7 +121,7 @@ pub(super) struct Planner {
     netlink: NetlinkSocket,
     references: ReferenceStatus,
     learns: bool,
-    /// Addresses of our own interfaces: an answer from there is our own kernel's.
+    /// This machine's MAC addresses, which identify replies from its own kernel.
     pub(super) macs: Vec<MacBytes>,
     /// The addresses that cannot be probed have been logged.
     said: bool,
@@ -320,7 +320,8 @@ fn free(
     let asked = |address: &IpAddr| questions.iter().any(|one| one.address == *address);
     let mut found = Vec::new();
     for (address, prefix) in networks.into_iter().filter(|(_, prefix)| *prefix > 0) {
-        // Odd steps through the network, from the top: routers and pools begin below.
+        // Step down from the top of the subnet with an odd stride: routers and DHCP pools use the
+        // low addresses.
         let candidates = (1..64_u32).map(|step| member(address, prefix, step));
         let good: Vec<IpAddr> =
             candidates.flatten().filter(|one| !taken(one) && !asked(one)).collect();
@@ -335,7 +336,8 @@ fn free(
     found
 }
 
-/// An address in the network of another one; `None`: its first or its last.
+/// Candidate number `step` in the subnet of `address`; `None` for the subnet's first or last
+/// address.
 fn member(address: IpAddr, prefix: u8, step: u32) -> Option<IpAddr> {
     match address {
         IpAddr::V4(v4) => {
@@ -365,7 +367,7 @@ fn open(index: u32, questions: &[AddressProbe]) -> io::Result<packet::PacketSock
         false => (ETHERTYPE_ARP, &[][..], ARP_SENDER_AT),
         true => (ETHERTYPE_IPV6, &ADVERTISEMENT[..], TARGET_END_AT),
     };
-    // Bound last: nothing comes in before the filter is there.
+    // Bind last, so that nothing arrives before the filter is attached.
     let socket = packet::PacketSocket::sender()?;
     socket.only(also, at, &values)?;
     socket.listen(index, ethertype)?;

@@ -67,7 +67,7 @@ impl Drop for NameResolver {
 }
 
 impl ResolverShared {
-    /// Looks up every name once; whether all were found.
+    /// Resolves every name once. Returns whether all were found.
     fn round(&self, names: &[String], changed: &impl Fn()) -> bool {
         let mut complete = true;
         for (index, name) in names.iter().enumerate() {

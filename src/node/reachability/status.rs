@@ -76,7 +76,7 @@ impl ReferenceStatus {
         self.problems().into_iter().map(String::from).collect()
     }
 
-    /// The same as messages.
+    /// The problems found on the LAN, as translatable messages.
     pub fn problems(&self) -> Vec<Message> {
         self.peer_addresses.warnings()
     }

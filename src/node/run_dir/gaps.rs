@@ -1,8 +1,8 @@
-//! Counts that outlive the engine's process: how long the peers were silent between two heartbeats.
+//! Statistics of the gaps between the peers' heartbeats, which survive an engine restart.
 use super::{BootId, RunDirError, RuntimeDir, create};
 use latido_platform::mapped_words::MappedWords;
 
-/// The words in front: two of the boot id, one of the layout.
+/// Header size in words: two for the boot id, one for the layout.
 const HEADER: usize = 3;
 
 /// Words in a mapped file; every thread may read them while one writes.
@@ -12,11 +12,11 @@ pub struct Gaps {
 }
 
 impl RuntimeDir {
-    /// Opens the counts: so many words, whose meaning `layout` names. Those of another boot or of
-    /// another layout are cleared.
+    /// Opens a file of `words` counters, whose format is identified by `layout`. Counters from
+    /// another boot or layout are cleared.
     ///
     /// # Errors
-    /// The file cannot be made or mapped.
+    /// The file cannot be created or mapped.
     pub fn gaps(&self, layout: u64, words: usize) -> Result<Gaps, RunDirError> {
         let path = self.path.join("gaps");
         create(&path)
@@ -31,7 +31,8 @@ impl Gaps {
         let boot = u128::from_be_bytes(boot.0);
         let header = [boot as u64, (boot >> 64) as u64, layout];
         if (0..HEADER).any(|index| mapped.get(index) != header[index]) {
-            // Cleared before the header vouches for them: a kill in between clears them again.
+            // Clear before writing the header, so that they are cleared again after a kill in
+            // between.
             (0..HEADER + words).for_each(|index| mapped.set(index, 0));
             (0..HEADER).rev().for_each(|index| mapped.set(index, header[index]));
         }

@@ -1,10 +1,11 @@
-//! The core's memory on a file: two slots written in turn, so that one is always whole.
+//! The file for the core's saved state. Its two slots are written alternately, so one is always
+//! intact.
 use super::BootId;
 use crc::{CRC_32_ISO_HDLC, Crc};
 use rustix::fd::OwnedFd;
 use std::io;
 
-/// Bytes that can be remembered at most.
+/// Maximum size of the saved state, in bytes.
 pub const MEMORY_FILE_MAX: usize = 4096;
 
 const MAGIC: [u8; 4] = *b"LTM1";
@@ -40,7 +41,7 @@ impl MemoryFile {
         Ok((MemoryFile { file, boot, generation, buffer }, newest.map(|(_, content)| content)))
     }
 
-    /// Replaces what is remembered. On an error the former content is still there.
+    /// Replaces the saved state. On an error, the previous state remains.
     ///
     /// # Errors
     /// More than [`MEMORY_FILE_MAX`] bytes; those of `pwrite(2)`.
@@ -63,7 +64,7 @@ impl MemoryFile {
                 Err(error) => return Err(error.into()),
             }
         }
-        // Only a whole write counts: after a failed one the same slot is written again.
+        // Advance only after a complete write, so that a failed slot is rewritten.
         self.generation = generation;
         Ok(())
     }

@@ -43,21 +43,21 @@ use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 use std::{fmt, io};
 
-/// Where the runtime directory is unless the command line says otherwise.
+/// The default runtime directory.
 pub const DEFAULT_DIR: &str = "/run/latido";
 
 /// The default directory for state that must survive a reboot.
 pub const STATE_DIR: &str = "/var/lib/latido";
 
-/// How long a predecessor that is just ending may keep the lock.
+/// How long to wait for an exiting engine to release the lock.
 const LOCK_PATIENCE: Duration = Duration::from_millis(300);
 
-/// Tells one boot of the machine from another: [`clock::boot`], as a number.
+/// The identifier of a boot: [`clock::boot`], as a number.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct BootId(pub [u8; 16]);
 
 impl BootId {
-    /// This boot's.
+    /// The id of the current boot.
     ///
     /// # Errors
     /// `/proc` is not mounted, or holds something else.
@@ -132,7 +132,7 @@ impl RuntimeDir {
     /// Creates the directory (mode 0755) if needed, and locks it.
     ///
     /// # Errors
-    /// It cannot be made or written, or another daemon holds it ([`RunDirError::busy`]).
+    /// It cannot be created or written, or another daemon holds it ([`RunDirError::busy`]).
     pub fn open(path: &Path) -> Result<RuntimeDir, RunDirError> {
         let cure = "run as root, or choose a writable directory with --runtime-dir";
         std::fs::DirBuilder::new()
@@ -161,7 +161,7 @@ impl RuntimeDir {
     /// Recreates the directory and lock if they were removed. Returns whether it did.
     ///
     /// # Errors
-    /// Those of [`RuntimeDir::open`]; [`RunDirError::busy`]: another daemon was quicker.
+    /// Those of [`RuntimeDir::open`]; [`RunDirError::busy`]: another daemon has the lock.
     pub fn restore(&mut self) -> Result<bool, RunDirError> {
         let mine = rustix::fs::fstat(&self._lock);
         let there = rustix::fs::stat(self.path.join("lock"));
@@ -187,7 +187,7 @@ impl RuntimeDir {
     /// Opens the memory file; the second value is what the last engine of this boot wrote.
     ///
     /// # Errors
-    /// The file cannot be made or read.
+    /// The file cannot be created or read.
     pub fn memory(&self) -> Result<(MemoryFile, Option<Vec<u8>>), RunDirError> {
         let path = self.path.join("memory");
         create(&path)
@@ -198,7 +198,7 @@ impl RuntimeDir {
     /// Opens the shared deadlines; those of another boot are cleared.
     ///
     /// # Errors
-    /// The file cannot be made or mapped.
+    /// The file cannot be created or mapped.
     pub fn vouch(&self) -> Result<SharedDeadlines, RunDirError> {
         let path = self.path.join("vouch");
         create(&path)
@@ -279,7 +279,7 @@ pub struct SharedDeadlines {
 impl SharedDeadlines {
     /// How many words there are.
     pub const WORDS: usize = 32;
-    /// The words in front: two of the boot id.
+    /// Header size in words; it holds the boot id.
     const HEADER: usize = 2;
 
     fn open(file: &rustix::fd::OwnedFd, boot: BootId) -> io::Result<SharedDeadlines> {
@@ -298,7 +298,7 @@ impl SharedDeadlines {
         Ok(SharedDeadlines { words })
     }
 
-    /// Those of the engine on this runtime directory; `None`: it has none of this boot.
+    /// Opens the deadlines in this runtime directory; `None` if there are none from this boot.
     pub fn of(dir: &Path) -> Option<SharedDeadlines> {
         let flags = OFlags::RDWR | OFlags::CLOEXEC | OFlags::NOFOLLOW;
         let file = rustix::fs::open(dir.join("vouch"), flags, Mode::empty()).ok()?;
@@ -332,7 +332,7 @@ fn lock_within(file: &rustix::fd::OwnedFd, patience: Duration) -> io::Result<()>
     loop {
         match rustix::fs::flock(file, FlockOperation::NonBlockingLockExclusive) {
             Ok(()) => return Ok(()),
-            // A predecessor that was killed this instant, or its half-started child.
+            // The lock may be held by an engine that was just killed, or by its half-started child.
             Err(rustix::io::Errno::WOULDBLOCK) if Instant::now() < until => {
                 std::thread::sleep(Duration::from_millis(2));
             }

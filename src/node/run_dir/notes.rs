@@ -1,4 +1,4 @@
-//! Short notes of the engine for the commands.
+//! Small state files that the engine writes for the commands.
 use super::RuntimeDir;
 use latido_config::{Durability, StateFile};
 use rustix::fd::OwnedFd;
@@ -11,7 +11,7 @@ const NOT_STOPPED: &str = "not-stopped";
 const UNCOPIED: &str = "uncopied-";
 
 impl RuntimeDir {
-    /// Notes who starts the engine again, for [`supervisor`]. Not for the real-time loop.
+    /// Records the supervisor's PID, for [`supervisor`]. Not for the real-time loop.
     ///
     /// # Errors
     /// The file cannot be written, or there is no such process.
@@ -20,8 +20,8 @@ impl RuntimeDir {
         note(self.path(), SUPERVISOR).write(&format!("{pid} {started}\n"))
     }
 
-    /// Notes what the engine leaves running, one line each, for [`not_stopped`]; nothing removes
-    /// the note. Not for the real-time loop.
+    /// Records what the engine leaves running, one line each, for [`not_stopped`]. An empty list
+    /// removes the file. Not for the real-time loop.
     ///
     /// # Errors
     /// The file cannot be written.
@@ -31,19 +31,18 @@ impl RuntimeDir {
     }
 }
 
-/// A file of the runtime directory that everybody may read.
+/// A world-readable file in the runtime directory.
 pub(super) fn note(dir: &Path, name: &str) -> StateFile<String> {
     StateFile::text(dir.join(name), 0o644, Durability::Process)
 }
 
-/// The supervisor of the last engine on this directory, if it still lives: its process number, and
-/// a descriptor that surely is that process.
+/// The PID and a pidfd of the last engine's supervisor, if it is still running.
 pub fn supervisor(dir: &Path) -> Option<(u32, OwnedFd)> {
     let text = note(dir, SUPERVISOR).load()?;
     let (pid, started) = text.trim().split_once(' ')?;
     let (pid, started): (u32, u64) = (pid.parse().ok()?, started.parse().ok()?);
     let process = pidfd_open(Pid::from_raw(i32::try_from(pid).ok()?)?, PidfdFlags::empty()).ok()?;
-    // Looked at after it was opened: the number may have been given to another process.
+    // Check after opening the pidfd, because the PID may have been reused.
     (start_time(pid) == Some(started)).then_some((pid, process))
 }
 
@@ -52,12 +51,12 @@ pub fn not_stopped(dir: &Path) -> Vec<String> {
     note(dir, NOT_STOPPED).load().unwrap_or_default().lines().map(str::to_owned).collect()
 }
 
-/// The note of what was not copied to the other nodes when a group last stopped here.
+/// The file that lists what was not copied to the peers when a group last stopped here.
 pub fn uncopied_file(dir: &Path, group: &str) -> PathBuf {
     dir.join(format!("{UNCOPIED}{}", group.replace('/', "_")))
 }
 
-/// That note's text, once.
+/// Reads and removes a group's `uncopied_file`.
 pub fn take_uncopied(dir: &Path, group: &str) -> Option<String> {
     let file = uncopied_file(dir, group);
     std::fs::read_to_string(&file).ok().inspect(|_| _ = std::fs::remove_file(file))
@@ -67,7 +66,7 @@ pub fn take_uncopied(dir: &Path, group: &str) -> Option<String> {
 /// it has ended.
 pub(super) fn start_time(pid: u32) -> Option<u64> {
     let stat = std::fs::read_to_string(format!("/proc/{pid}/stat")).ok()?;
-    // The name stands in parentheses and may hold anything, parentheses too.
+    // The name is in parentheses, and may itself contain any character.
     let mut fields = stat.get(stat.rfind(')')? + 1..)?.split_ascii_whitespace();
     let state = fields.next()?;
     if matches!(state, "Z" | "X") {

@@ -1,4 +1,4 @@
-//! Other daemons on this machine: a daemon looks for them before it starts.
+//! Detection of other daemons on this machine, before a daemon starts.
 use super::notes::start_time;
 use super::{LOCK_PATIENCE, NotedAddress, is_locked, noted_addresses, supervisor};
 use latido_platform::gate::Tag;
@@ -9,18 +9,18 @@ use std::os::unix::fs::MetadataExt;
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
-/// How long a daemon that was killed may take to go.
+/// How long a killed daemon may take to exit.
 const BURIAL: Duration = Duration::from_secs(2);
 
-/// Microseconds of a clock tick as /proc counts them (`USER_HZ`, 100 on all these machines).
+/// Microseconds per clock tick in /proc (`USER_HZ` is 100 on all supported platforms).
 const TICK: u64 = 10_000;
 
-/// A daemon that lives.
+/// A running daemon.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct RunningDaemon {
     /// Its runtime directory.
     pub dir: PathBuf,
-    /// Its process, the supervisor if it has one; `None`: not to be seen from here.
+    /// Its PID, or its supervisor's if it has one; `None` if it is not visible from here.
     pub pid: Option<u32>,
 }
 
@@ -38,8 +38,8 @@ impl fmt::Display for RunningDaemon {
     }
 }
 
-/// The daemon that works on a runtime directory, also while its engine is being started again, and
-/// also for those who may not look into the directory.
+/// The daemon that uses a runtime directory. Also works during an engine restart, and without
+/// permission to read the directory.
 pub fn running(dir: &Path) -> Option<RunningDaemon> {
     let found = |pid| Some(RunningDaemon { dir: dir.to_owned(), pid });
     if let Some(process) = other_daemons::of(Tag::of_directory(dir)) {
@@ -51,7 +51,7 @@ pub fn running(dir: &Path) -> Option<RunningDaemon> {
     if is_locked(dir) { found(None) } else { None }
 }
 
-/// The same, unless it is just ending.
+/// Like `running`, but first waits briefly for an exiting daemon.
 pub fn occupied(dir: &Path) -> Option<RunningDaemon> {
     let until = Instant::now() + LOCK_PATIENCE;
     loop {
@@ -63,8 +63,8 @@ pub fn occupied(dir: &Path) -> Option<RunningDaemon> {
     }
 }
 
-/// Daemons on other runtime directories, with the addresses of their groups. Two who have the same
-/// one would take it from each other.
+/// Daemons with other runtime directories, and their groups' addresses. Two daemons with the same
+/// address would keep taking it from each other.
 pub fn others(dir: &Path) -> Vec<(RunningDaemon, Vec<NotedAddress>)> {
     let real = |dir: &Path| dir.canonicalize().unwrap_or_else(|_| dir.to_owned());
     let mine = real(dir);
@@ -75,9 +75,9 @@ pub fn others(dir: &Path) -> Vec<(RunningDaemon, Vec<NotedAddress>)> {
         .collect()
 }
 
-/// Which of them has one of these addresses, too, and which address. One that is just ending is
-/// waited for: the kernel may still be closing the sockets of a daemon that was killed, and to
-/// refuse a start for that would leave the address to nobody.
+/// Another daemon that manages one of `addresses`, and that address. Waits for an exiting daemon:
+/// the kernel may still be closing its sockets, and refusing to start would leave the address
+/// unserved.
 pub fn rival(dir: &Path, addresses: &[NotedAddress]) -> Option<(RunningDaemon, IpAddr)> {
     let until = Instant::now() + BURIAL;
     loop {
@@ -94,13 +94,13 @@ pub fn rival(dir: &Path, addresses: &[NotedAddress]) -> Option<(RunningDaemon, I
     }
 }
 
-/// Anybody may have a directory with such files; only root's and our own mean something.
+/// Any user can create such a directory, so only root's and our own are trusted.
 fn is_trusted(dir: &Path) -> bool {
     let me = rustix::process::geteuid().as_raw();
     std::fs::metadata(dir).is_ok_and(|known| [0, me].contains(&known.uid()))
 }
 
-/// When a process started, by the clock on the wall.
+/// The wall-clock start time of a process.
 fn since(pid: u32) -> Option<String> {
     let started = start_time(pid)?.checked_mul(TICK)?;
     let age = Duration::from_micros(clock::now().micros().checked_sub(started)?);

@@ -1,5 +1,5 @@
-//! The list of services that the supervisor ends when a lease is over and the engine hangs. The
-//! engine notes it, because the supervisor reads no configuration.
+//! The list of services that the supervisor kills if a lease expires while the engine hangs. The
+//! engine writes it, because the supervisor reads no configuration.
 use super::notes::note;
 use super::{RunDirError, RuntimeDir, SharedDeadlines};
 use std::path::Path;
@@ -10,28 +10,28 @@ const FILE: &str = "services";
 /// A service of a group that runs only during its lease.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct NotedService {
-    /// The place of its group: that of its word in [`SharedDeadlines`].
+    /// Its group's index in [`SharedDeadlines`].
     pub group: usize,
     /// How long its group's lease is.
     pub lease: Duration,
-    /// So long before the end of the lease it is killed.
+    /// It is killed this long before the lease expires.
     pub ahead: Duration,
-    /// Whose processes those are.
+    /// The owner of its processes.
     pub whose: ProcessOwner,
 }
 
-/// Whose processes a service has.
+/// The owner of a service's processes.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum ProcessOwner {
-    /// Ours: the family with this name ([`latido_platform::process_tree`]).
+    /// Latido, with the name of the process family ([`latido_platform::process_tree`]).
     Family(String),
-    /// The service manager's: the unit with this name.
+    /// systemd, with the name of the unit.
     Unit(String),
 }
 
 impl RuntimeDir {
-    /// Notes the services of all groups, for [`noted_services`]; none where there are no leases.
-    /// Not for the real-time loop.
+    /// Records the services of all groups, for [`noted_services`]. The list is empty without
+    /// leases. Not for the real-time loop.
     ///
     /// # Errors
     /// The file cannot be written.

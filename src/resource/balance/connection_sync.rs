@@ -60,9 +60,9 @@ impl SyncDaemons {
 /// Why connections are sent again.
 #[derive(PartialEq, Eq)]
 pub(super) enum ResendFor {
-    /// All of them, for the peers.
+    /// Sends all connections to the peers.
     Peers,
-    /// Those from the previous director, so that this kernel links them to their servers.
+    /// Sends the previous director's connections, so that this kernel links them to their servers.
     Takeover,
     /// The persistence entries of these servers, so that they expire in this kernel. It would not
     /// replace them when the director gives their clients another server.
@@ -120,7 +120,7 @@ fn send(balancer: &Balancer, group: usize, purpose: &ResendFor) -> io::Result<()
     for entry in IpvsConnection::all()?.filter(is_wanted) {
         let to = entry.service.listen().map(|listen| listen.ip());
         let exact = services.clone().filter(|it| it.rule.key == entry.service);
-        // The list shows neither the mark of a connection, nor that a service for port 0 took it.
+        // The kernel lists neither a connection's mark nor whether it matched a port 0 service.
         let wide = services.clone().filter(|it| match it.rule.key {
             ServiceKey::Tcp(all) | ServiceKey::Udp(all) => all.port() == 0 && Some(all.ip()) == to,
             ServiceKey::Mark(_) | ServiceKey::Mark6(_) => {

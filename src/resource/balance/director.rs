@@ -1,4 +1,4 @@
-//! The thread that keeps the kernel's table in line with the facts in [`Balancer`].
+//! The thread that reconciles the kernel's IPVS table with the state in [`Balancer`].
 use super::connection_sync::{ResendFor, Resending, SyncDaemons, resend};
 use super::drain_file::DrainSaver;
 use super::drains::{DrainCounters, in_maintenance};
@@ -49,14 +49,14 @@ pub struct BalancePlaces<'a> {
     pub state: &'a Path,
 }
 
-/// News for the engine.
+/// An event for the engine.
 #[derive(Debug)]
 pub enum BalanceEvent {
-    /// The heartbeats carry this from now on.
+    /// The note to send in heartbeats from now on.
     Note(BalanceNote),
     /// Whether this node can run the group.
     Able(GroupId, bool),
-    /// The group's services have begun or ceased to serve.
+    /// The health of the group's virtual services has changed.
     Health(GroupId),
     /// Whether the named group's servers fail from here, although a peer reaches them.
     Isolated(String, bool),
@@ -74,7 +74,7 @@ struct DirectedGroup {
     keep_until: Option<Instant>,
     /// It has just become the director, and the inherited connections are being linked.
     linking: Option<(Resending, Instant)>,
-    /// When to send its connections to the peers, and the last time's progress.
+    /// When to resend its connections to the peers, and the progress of the last resend.
     resend_at: Option<Instant>,
     resending: Option<Resending>,
     renewal: PersistenceRenewal,
@@ -126,7 +126,7 @@ struct Director {
     record_file: StateFile<IpvsRecord>,
     drains: DrainSaver,
     next_inspection: Instant,
-    /// By how much two nodes' checks of a server can be out of step.
+    /// The maximum time between two nodes' checks of the same server.
     check_spread: Duration,
 }
 
@@ -206,7 +206,7 @@ pub(super) fn start(
     thread::start("director", STACK, work).map(drop)
 }
 
-/// Continues from where the previous engine was.
+/// Restores the previous engine's state.
 fn inherit(shared: &Balancer, record: &IpvsRecord, drains: &DrainCounters) {
     let state = &mut *lock(&shared.state);
     state.drains = drains.clone();
@@ -235,7 +235,7 @@ impl Director {
         let mut state = lock(&shared.state);
         if self.peers.receive(&peers, &mut state.drains) {
             for group in &mut self.groups {
-                // Also now, because a failback may come before the second attempt.
+                // Also resend now, because a failback may come before the second attempt.
                 if group.role == DirectorRole::Director && !group.is_resending() {
                     group.resending = Some(resend(&shared, group.id.index(), ResendFor::Peers));
                 }
@@ -288,7 +288,7 @@ impl Director {
                 problems.extend(kernel::missing_address(config, &group.name, &managed));
             }
         }
-        // The family gets a new number if the module is reloaded.
+        // The netlink family gets a new ID if the module is reloaded.
         self.socket = IpvsSocket::open().ok();
         if let Some(socket) = &mut self.socket {
             problems.extend(kernel::apply_settings(config).err());
@@ -308,7 +308,7 @@ impl Director {
         for server in state.services.iter_mut().flat_map(|service| &mut service.servers) {
             let is_in = |list: &[u32]| server.hashes.iter().any(|hash| list.contains(hash));
             let dead = self.peers.dead_servers.iter().find(|(_, hash)| *hash == server.hashes[0]);
-            // An address that all nodes have, such as that of a container bridge, means this one.
+            // An address that all nodes have, such as a container bridge's, refers to this node.
             let dead = dead.filter(|_| !is_in(&self.own_servers));
             server.exclusion = match dead {
                 _ if is_in(maintenance) => Some(Exclusion::Maintenance),
@@ -452,7 +452,7 @@ impl Director {
         outcome
     }
 
-    /// Publishes each group's health. Returns the news for the engine.
+    /// Publishes each group's health. Returns the events for the engine.
     fn judge(&mut self, state: &mut BalanceState) -> Vec<BalanceEvent> {
         let (mut events, mut note) =
             (Vec::new(), BalanceNote { rules: self.note.rules, ..BalanceNote::default() });

@@ -1,8 +1,8 @@
 //! The set of drained servers, which all nodes share.
 //!
 //! Each server has a counter of the `drain` and `enable` commands given for it; odd means drained.
-//! Nodes exchange the counters and keep the higher one, so no clock and no leader is needed.
-//! A node that is alone may have outdated counters, so it repeats its drains if they lose.
+//! Nodes exchange the counters and keep the higher one, so no clock or leader is needed. A node
+//! without peers may have outdated counters, so it repeats a drain that a higher counter overrides.
 use super::plan::Exclusion;
 use super::{BalanceState, Balancer, peers};
 use latido_api::ControlReply;
@@ -109,13 +109,13 @@ impl Balancer {
     /// Drains `ADDRESS` or `ADDRESS:PORT`. `force`: even the last available server of a service.
     ///
     /// # Errors
-    /// The refusal.
+    /// The reply that explains why the request was refused.
     pub fn drain(&self, server: &str, force: bool) -> Result<(), ControlReply> {
         let mut state = lock(&self.state);
         let hash = find(&state, server)?;
         for (plan, service) in state.services.iter().zip(&self.config.services) {
             let used = plan.servers.iter().zip(plan.weights(service)).filter(|it| it.1 > 0);
-            // With none available from here, it may still be the director's last one.
+            // Even if this node can use no server, this may be the last one the director can use.
             let is_last =
                 used.map(|(it, _)| it.hashes.contains(&hash)).min().unwrap_or_else(|| {
                     plan.servers
@@ -131,7 +131,7 @@ impl Balancer {
         state.drains.set(hash, true);
         let is_alone = peers::running(&lock(&self.peers)).next().is_none();
         state.drains.unshared.extend(is_alone.then_some(hash));
-        // Now, so that two quick commands cannot drain the last two servers.
+        // Apply it now, so that two quick commands cannot drain the last two servers.
         let all = state.services.iter_mut().flat_map(|service| &mut service.servers);
         all.filter(|it| it.hashes.contains(&hash))
             .for_each(|it| it.exclusion = Some(Exclusion::Drained));
@@ -142,7 +142,7 @@ impl Balancer {
     /// Ends a drain. `ADDRESS` also ends the drains of its single ports.
     ///
     /// # Errors
-    /// The refusal.
+    /// The reply that explains why the request was refused.
     pub fn enable(&self, server: &str) -> Result<(), ControlReply> {
         let state = &mut *lock(&self.state);
         let hash = find(state, server)?;

@@ -12,12 +12,13 @@ use std::net::SocketAddr;
 
 /// A server is reported with this many half-open connections, if it has no others.
 const HALF_OPEN_MIN: u32 = 3;
-/// The kernel lists connections slowly, in the order of a hash: so many are a fair sample.
+/// The sample size. The kernel lists connections slowly, but in hash order, so the first ones are
+/// representative.
 const SAMPLE: usize = 2000;
 
 /// A server for which no completed connection has been found yet.
 struct Suspect {
-    /// The index of its service, and its own.
+    /// The service index and the server index.
     place: (usize, usize),
     service: ServiceKey,
     address: SocketAddr,

@@ -1,9 +1,9 @@
 //! The decision that a peer would serve a group better, because it reaches more real servers.
 use std::time::{Duration, Instant};
 
-/// How long a standby that has just started may wait for its first check results unnoticed.
+/// How long a newly started standby may lack check results before it counts as isolated.
 const FIRST_RESULTS: Duration = Duration::from_secs(1);
-/// A director that is still isolated after this time has a peer in standby, or none that is able.
+/// If a director is still isolated after this time, its peers are in standby or cannot take over.
 const HAND_OVER: Duration = Duration::from_secs(2);
 /// A node that gave a group up takes it again if it has had no director for this long.
 const ORPHANED: Duration = Duration::from_secs(5);
@@ -14,7 +14,7 @@ const RETRY: Duration = Duration::from_secs(1800);
 #[derive(Clone, Copy)]
 pub(super) struct ServedCounts {
     pub(super) here: u8,
-    /// The most on a peer; `None`: no peer knows yet.
+    /// The highest count among the peers; `None`: no peer has results yet.
     pub(super) elsewhere: Option<u8>,
     /// Some service cannot be served from here.
     pub(super) failing: bool,
@@ -25,10 +25,10 @@ pub(super) struct ServedCounts {
 /// The state behind the condition `servers:GROUP`.
 #[derive(Default)]
 pub(super) struct Isolation {
-    /// Since when a peer has done better.
+    /// Since when a peer has been able to serve more services.
     since: Option<Instant>,
     reported: Option<bool>,
-    /// This engine has once done as well as its peers.
+    /// At some point, this engine could serve as many services as its peers.
     is_proven: bool,
 }
 
@@ -46,7 +46,8 @@ impl Isolation {
         spread: Duration,
     ) -> Option<bool> {
         let was_isolated = self.is_isolated();
-        // On a standby it lasts, or the group would fail back while the director reloads.
+        // A standby stays isolated while no peer reports a count. Otherwise the group would fail
+        // back while the director reloads.
         let is_worse = elsewhere.map_or(is_standby && was_isolated, |peer| here < peer);
         let is_behind = is_worse && (failing || unchecked);
         self.is_proven |= !unchecked && (!failing || elsewhere.is_some() && !is_worse);
@@ -54,7 +55,7 @@ impl Isolation {
         let patience = match is_standby && !self.is_proven {
             // A change of role must not clear it, or the group would start and stop endlessly.
             _ if was_isolated => Duration::ZERO,
-            // Or the group would fail back to a node that has just started.
+            // No delay, or the group would fail back to a node that has just started.
             true if failing && !unchecked => Duration::ZERO,
             true => FIRST_RESULTS,
             false => spread,
@@ -72,9 +73,9 @@ pub(super) enum DirectedBy {
     Nobody,
 }
 
-/// A bad condition does not undo a `switchover` or a `standby`. So an isolated director whose
-/// clients get nothing goes on to declare itself unable, as without a carrier. A standby does not:
-/// its checks may need the group's addresses.
+/// The state of a director that gives up its group. A bad condition does not override `switchover`
+/// or `standby`, so an isolated director that cannot serve its clients declares itself unable, as
+/// on carrier loss. A standby does not, because its checks may need the group's addresses.
 #[derive(Clone, Copy, Default)]
 pub(super) enum Resignation {
     #[default]
@@ -86,8 +87,8 @@ pub(super) enum Resignation {
 }
 
 impl Resignation {
-    /// Returns whether this node is unable. `served`: how many services still work, if it is
-    /// isolated and one fails.
+    /// Returns whether this node is unable to run the group. `served`: the number of working
+    /// services, given only if the node is isolated and a service fails.
     pub(super) fn update(
         &mut self,
         now: Instant,

@@ -9,7 +9,7 @@ use std::io::ErrorKind;
 use std::net::{IpAddr, UdpSocket};
 use std::path::Path;
 
-/// The firewall mark of a service that exists for a moment, to test a scheduler: "Lati".
+/// The firewall mark ("Lati") of a temporary service that tests a scheduler.
 const TEST_MARK: u32 = 0x4c61_7469;
 
 /// Why this kernel cannot run a group's services, with the fix. It loads the missing modules.
@@ -42,7 +42,7 @@ pub fn obstacle(config: &BalanceConfig, group: &str) -> Option<Message> {
     None
 }
 
-/// Adds the kernel's services to a socket.
+/// Returns the socket together with the kernel's services.
 fn with_services(mut socket: IpvsSocket) -> NetlinkResult<(IpvsSocket, Vec<IpvsService>)> {
     socket.services().map(|services| (socket, services))
 }

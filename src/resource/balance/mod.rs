@@ -47,7 +47,7 @@ pub(crate) enum DirectorRole {
     Standby,
 }
 
-/// A group's part in load balancing.
+/// A group's load balancing state.
 #[derive(Default)]
 struct BalancedGroup {
     name: String,
@@ -74,7 +74,7 @@ impl BalancedGroup {
 /// The facts and the plan. No thread waits for the kernel or a disk while it holds the lock.
 #[derive(Default)]
 struct BalanceState {
-    /// By `GroupId`.
+    /// Indexed by `GroupId`.
     groups: Vec<BalancedGroup>,
     /// In the order of the configuration.
     services: Vec<ServicePlan>,

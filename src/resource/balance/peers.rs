@@ -97,7 +97,7 @@ impl PeerExchange {
         }
     }
 
-    /// The time until the note may change without any news.
+    /// The time until the note may change without new input.
     pub(super) fn due(&self) -> Option<Duration> {
         self.differing.map(|_| self.turn)
     }

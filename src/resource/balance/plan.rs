@@ -10,7 +10,7 @@ use std::net::SocketAddr;
 /// The last result of one check.
 #[derive(Clone, Default)]
 struct ServerVerdict {
-    /// After `rise` and `fall`; `None`: it has not run.
+    /// The result after applying `rise` and `fall`; `None`: the check has not run.
     passes: Option<bool>,
     /// It could not be run the last time.
     not_run: bool,
@@ -23,7 +23,7 @@ pub(super) enum Exclusion {
     Drained,
     /// There is a file for it in `maintenance_dir`.
     Maintenance,
-    /// It is this node, which may still have a table and would send the packets back.
+    /// The server is a dead node, which may still have a table and would send the packets back.
     NodeDead {
         name: String,
         had_table: bool,
@@ -32,7 +32,7 @@ pub(super) enum Exclusion {
 
 /// A configured server.
 pub(super) struct ServerPlan {
-    /// Of its address, and of its address and port.
+    /// The hashes of `ADDRESS` and `ADDRESS:PORT`.
     pub(super) hashes: [u32; 2],
     verdicts: Vec<ServerVerdict>,
     pub(super) exclusion: Option<Exclusion>,
@@ -68,7 +68,7 @@ impl ServerPlan {
         let not_run = !finding.well && finding.bad_for_ms.is_none();
         let passes = match verdict.passes {
             before if not_run => before.filter(|passed| !passed),
-            // Only a server that has passed may fail `fall` times.
+            // The `fall` threshold applies only to a server that was passing.
             before => Some(!finding.failed && (finding.well || before == Some(true))),
         };
         std::mem::replace(verdict, ServerVerdict { passes, not_run, message }).passes != passes
@@ -186,7 +186,8 @@ impl ServicePlan {
         all.any(|(plan, server)| plan.state() == RealServerState::Up && server.rule.weight > 0)
     }
 
-    /// With no server up, uses those on dead nodes that were no directors: their checks decide.
+    /// If no server is up, stops excluding those on dead nodes that were not directors, and relies
+    /// on their checks instead.
     pub(super) fn use_last_resort(&mut self, service: &VirtualService) {
         if !self.has_server_up(service) {
             for server in self.servers.iter_mut().filter(|it| !it.verdicts.is_empty()) {

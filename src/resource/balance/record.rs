@@ -25,7 +25,7 @@ impl IpvsRecord {
     pub(super) fn file(runtime: &Path) -> StateFile<IpvsRecord> {
         let decode = |bytes: &[u8]| {
             let mut record = IpvsRecord::default();
-            // Skip the lines of a later release.
+            // Skip unknown lines, which a later release may have written.
             std::str::from_utf8(bytes).ok()?.lines().for_each(|line| _ = record.read_line(line));
             Some(record)
         };

@@ -12,7 +12,7 @@ use latido_messages::{Message, MessageTable, msg};
 use latido_platform::ipvs::{Forwarding, IpvsServer, TrafficCounts};
 use latido_platform::thread::lock;
 
-/// A message names at most this many servers, and the status this many services.
+/// The maximum number of servers named in a message, and of services named in the status.
 const NAMED_MAX: usize = 4;
 
 /// Some servers of a service, for one message.
@@ -20,7 +20,7 @@ struct ServerList {
     service: String,
     names: String,
     count: usize,
-    /// The reason for the state of the first.
+    /// The reason for the first server's state.
     why: Message,
 }
 

@@ -70,13 +70,13 @@ impl ServiceTable {
                 edits.push((TableEdit::Change, IpvsServer { weight: 0, ..*old }));
             }
         }
-        // Servers come in before others go out, so that the service is never empty in between.
+        // Add servers before removing others, so that the service is never empty.
         edits.sort_by_key(|(edit, it)| match edit {
             TableEdit::Add => false,
             TableEdit::Change => it.weight == 0,
             TableEdit::Delete => true,
         });
-        // One refusal must not keep the other servers out.
+        // Continue after an error, so that the other servers are still updated.
         let mut outcome = Ok(());
         for (edit, server) in &edits {
             outcome = outcome.and(socket.edit_server(*edit, rule.key, server));

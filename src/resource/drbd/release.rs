@@ -10,7 +10,7 @@ use std::sync::mpsc::channel;
 use std::time::{Duration, Instant};
 
 const STACK: usize = 64 << 10;
-/// A shutdown has taken effect by then, although it still waits for the disk.
+/// A file system shutdown takes effect within this time, even if the call still blocks on the disk.
 const SHUTDOWN: Duration = Duration::from_millis(300);
 /// How long a forced detach may take, and the interval of polling for its end.
 const DETACH: Duration = Duration::from_secs(5);

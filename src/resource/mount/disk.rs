@@ -8,16 +8,16 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::time::Duration;
 
-/// How long `findfs` may look at the disks.
+/// Timeout of `findfs`.
 const LOOK_UP: Duration = Duration::from_secs(5);
-/// `KEY=` in front of a name, and where udev lists such names.
+/// The `KEY=` prefixes of device names, each with udev's directory for such names.
 const NAMES: [(&str, &str); 4] = [
     ("UUID=", "by-uuid"),
     ("LABEL=", "by-label"),
     ("PARTUUID=", "by-partuuid"),
     ("PARTLABEL=", "by-partlabel"),
 ];
-/// File systems by what stands at a fixed place of the disk. ext4 takes ext2 and ext3, too.
+/// File system signatures: offset, magic bytes and type. The ext4 driver also mounts ext2 and ext3.
 const KNOWN: [(u64, &[u8], &str); 5] = [
     (EXT + 0x38, b"\x53\xef", "ext4"),
     (0, b"XFSB", "xfs"),
@@ -25,24 +25,24 @@ const KNOWN: [(u64, &[u8], &str); 5] = [
     (1024, b"\x10\x20\xf5\xf2", "f2fs"),
     (0, b"hsqs", "squashfs"),
 ];
-/// Where the description of an ext and of a btrfs file system begins.
+/// The offsets of the ext and btrfs superblocks.
 const EXT: u64 = 1024;
 const BTRFS: u64 = 65536;
 
-/// What a name of a device leads to.
+/// A resolved device name.
 pub(crate) enum MountSource {
     Disk(PathBuf),
-    /// An image of a disk, in a file.
+    /// A disk image.
     File(PathBuf),
     Directory(PathBuf),
-    /// Nothing that this machine has: a name for a server, or for the file system itself.
+    /// No local device: the name refers to a server or a virtual file system.
     Elsewhere,
 }
 
-/// `None`: it is the name of a disk, and there is no such disk.
+/// Resolves the device name; `None` if it names a disk that does not exist.
 pub(crate) fn find(it: &Mount) -> Option<MountSource> {
     let name = it.device.as_str();
-    // `//server/share`, unless it is a path with a slash too many.
+    // `//server/share`, unless it is a local path with a doubled slash.
     let is_smb = matches!(it.fs.as_deref(), Some("cifs" | "smb3"));
     if name.starts_with("//") && (is_smb || !Path::new(name).exists()) {
         return Some(MountSource::Elsewhere);
@@ -63,7 +63,7 @@ pub(crate) fn find(it: &Mount) -> Option<MountSource> {
 fn by_name(name: &str, value: &str, list: &str) -> Option<PathBuf> {
     let path = Path::new("/dev/disk").join(list).join(escaped(value));
     std::fs::canonicalize(path).ok().or_else(|| {
-        // Without udev, or before it has seen the disk.
+        // Fall back to `findfs`: udev may be missing, or may not have seen the disk yet.
         let mut command = Command::new("findfs");
         command.arg(name);
         let found = printed_by(command, LOOK_UP)?;
@@ -71,14 +71,14 @@ fn by_name(name: &str, value: &str, list: &str) -> Option<PathBuf> {
     })
 }
 
-/// As udev writes a name into a path.
+/// Escapes a name as udev does in paths.
 fn escaped(name: &str) -> String {
     let plain = |c: char| c.is_ascii_alphanumeric() || "#+-.:=@_".contains(c) || !c.is_ascii();
     let write = |c: char| if plain(c) { c.to_string() } else { format!("\\x{:02x}", c as u32) };
     name.chars().map(write).collect()
 }
 
-/// The number of a disk.
+/// The major and minor number of a disk.
 pub(crate) fn number(path: &Path) -> Option<(u32, u32)> {
     let meta = path.metadata().ok().filter(|meta| meta.file_type().is_block_device())?;
     Some((rustix::fs::major(meta.rdev()), rustix::fs::minor(meta.rdev())))
@@ -120,9 +120,9 @@ pub(super) fn is_damaged(path: &Path) -> bool {
         && part::<1>(&disk, EXT + 0x3a).is_some_and(|[state]| state & ERRORS != 0)
 }
 
-/// Checks a file system and repairs what can be repaired without questions.
+/// Runs fsck with automatic repairs only.
 pub(super) fn check(path: &Path, fs: Option<&str>) -> Result<(), Message> {
-    // The exit code of fsck(8) is a sum.
+    // The exit code of fsck(8) is a bit mask.
     const LEFT: i32 = 4;
     let disk = path.display();
     let mut command = Command::new("fsck");

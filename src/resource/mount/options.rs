@@ -1,8 +1,8 @@
-//! Options as mount(8) takes them, for the system call: flags, and words for the file system.
+//! Conversion of mount(8) options to the flags and the data string of mount(2).
 use rustix::mount::MountFlags;
 use std::ffi::CString;
 
-/// What each word switches on or off.
+/// The flag that each option sets or clears.
 const FLAGS: [(&str, MountFlags, bool); 20] = [
     ("ro", MountFlags::RDONLY, true),
     ("rw", MountFlags::RDONLY, false),
@@ -25,9 +25,9 @@ const FLAGS: [(&str, MountFlags, bool); 20] = [
     ("async", MountFlags::SYNCHRONOUS, false),
     ("dirsync", MountFlags::DIRSYNC, true),
 ];
-/// What means something to /etc/fstab's readers alone.
+/// Options that matter only in /etc/fstab.
 const FOR_OTHERS: [&str; 5] = ["defaults", "auto", "noauto", "nofail", "_netdev"];
-/// What only the program `mount` does.
+/// Options that only mount(8) implements.
 const FOR_PROGRAM: [&str; 21] = [
     "loop",
     "offset",
@@ -52,7 +52,7 @@ const FOR_PROGRAM: [&str; 21] = [
     "runbindable",
 ];
 
-/// `None`: some of it is for the program `mount`.
+/// The flags and data for mount(2); `None` if an option requires mount(8).
 pub(super) fn for_the_call(options: &str) -> Option<(MountFlags, CString)> {
     let (mut flags, mut data) = (MountFlags::empty(), Vec::new());
     for word in options.split(',').map(str::trim).filter(|word| !word.is_empty()) {
@@ -69,14 +69,14 @@ pub(super) fn for_the_call(options: &str) -> Option<(MountFlags, CString)> {
     Some((flags, CString::new(data.join(",")).ok()?))
 }
 
-/// The same with `fg` for `bg`. With `bg`, nfs(5) reports success when the server does not answer,
-/// and mounts later: by then the group may run on another node.
+/// Replaces `bg` with `fg`. With `bg`, nfs(5) reports success when the server does not answer, and
+/// mounts later, when the group may be running on another node.
 pub(super) fn in_foreground(options: &str) -> String {
     let words = options.split(',').map(|word| if word.trim() == "bg" { "fg" } else { word });
     words.collect::<Vec<_>>().join(",")
 }
 
-/// Whether the file system is to be read alone.
+/// Whether the options request a read-only mount.
 pub(super) fn only_read(options: &str) -> bool {
     let last = options.split(',').map(str::trim).rfind(|word| matches!(*word, "ro" | "rw"));
     last == Some("ro")

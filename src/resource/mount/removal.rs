@@ -1,4 +1,4 @@
-//! Unmounting of a file system, with all that is mounted on it and all that keeps it busy.
+//! Unmounting of a file system and its submounts, and termination of the processes that use them.
 use super::holders::{self, MountHolder};
 use super::{MountTarget, RESERVE, share};
 use crate::native::{ActionDeadline, NativeResult};
@@ -15,7 +15,7 @@ use std::time::{Duration, Instant};
 
 /// Time allowed for processes to exit after SIGTERM.
 const PATIENCE: Duration = Duration::from_secs(5);
-/// Between two attempts.
+/// Back-off between attempts.
 const PAUSES: Backoff = Backoff::millis(5, 250);
 
 /// An unmount in progress.
@@ -76,7 +76,7 @@ impl<'a> Removal<'a> {
         }
     }
 
-    /// Whether it is a share whose server does not answer. It has until processes are killed.
+    /// Whether it is a network share whose server does not respond before the `kill` deadline.
     fn is_silent_share(&self) -> Result<bool, Message> {
         let table = MountTable::read()?;
         let Some(one) = self.place.find(&table).filter(|one| share::is_share(one)) else {
@@ -129,7 +129,7 @@ fn unmount_one(
     is_silent: bool,
 ) -> Result<(), Errno> {
     let unmount_last = || {
-        // A path leads to what was mounted there last: that may be something else.
+        // A path refers to the topmost mount, which may be a different one.
         let is_there = |one: &&&Mounted| {
             table.is_bare(one) && holders::mount_of(&one.directory).is_none_or(|id| id == one.id)
         };

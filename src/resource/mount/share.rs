@@ -1,4 +1,4 @@
-//! Shares of file servers, which may be gone when the group stops.
+//! Network shares, whose server may be unreachable when the group stops.
 use super::within;
 use latido_platform::mount_table::Mounted;
 use latido_platform::process::{ChildExit, spawn};
@@ -8,18 +8,18 @@ use std::path::Path;
 use std::process::Command;
 use std::time::{Duration, Instant};
 
-/// The types whose data is on another machine.
+/// Network file system types.
 const TYPES: [&str; 6] = ["nfs", "nfs4", "cifs", "smb3", "ceph", "9p"];
-/// How long an unmount is waited for. The mount is gone first; then the kernel takes leave of the
-/// server, which need not be waited for.
+/// How long to wait for an unmount. The kernel removes the mount first and then disconnects from
+/// the server; only the first step matters.
 const UNMOUNT: Duration = Duration::from_secs(1);
 
 pub(super) fn is_share(one: &Mounted) -> bool {
     TYPES.contains(&one.fs.as_str())
 }
 
-/// Whether the server answers in time. A program asks, because it can be killed: a thread that
-/// waits would keep the mount busy.
+/// Whether the server responds in time. The test runs in a child process, which can be killed; a
+/// blocked thread would keep the mount busy.
 pub(super) fn answers(directory: &Path, patience: Duration) -> bool {
     let mut command = Command::new("stat");
     command.args(["-f", "--"]).arg(directory);
@@ -34,8 +34,8 @@ fn fails(command: Command, patience: Duration) -> bool {
     end != Some(ChildExit::Exited(0))
 }
 
-/// Fails the requests that wait for the server, and unmounts unless it is busy. After a plain or a
-/// lazy unmount the kernel would go on sending them, also when the group runs on another node.
+/// Aborts pending requests to the server, and unmounts unless the mount is busy. After a normal or
+/// lazy unmount the kernel would keep sending them, even once the group runs on another node.
 pub(super) fn unmount_by_force(directory: &Path) -> Result<(), Errno> {
     let path = directory.to_owned();
     let force = move || unmount(&path, UnmountFlags::FORCE | UnmountFlags::NOFOLLOW);

@@ -1,7 +1,7 @@
-//! The check of a standby: what would make the start of a group fail on this node.
+//! Readiness checks of a standby: they find what would make a group fail to start on this node.
 //!
-//! It changes nothing. What an earlier resource of the group may bring, such as a program on the
-//! group's disk or a volume that an agent activates, cannot be looked for and is not reported.
+//! They change nothing. They skip anything that an earlier resource of the group may provide, such
+//! as a program on the group's disk or a volume that an agent activates.
 mod programs;
 mod storage;
 mod unit;
@@ -12,10 +12,10 @@ use latido_platform::mount_table::MountTable;
 use latido_platform::netlink::NetlinkSocket;
 use std::path::{Path, PathBuf};
 
-/// Links that are followed in one path.
+/// Maximum number of symlinks followed in one path.
 const LINKS_MAX: usize = 16;
 
-/// How an obstacle is looked for.
+/// The method used to find obstacles.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Inspection {
     /// By looking at files: cheap enough for every few seconds.
@@ -27,7 +27,7 @@ pub enum Inspection {
 /// One reason why a resource would not start here.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Obstacle {
-    /// The resource's place in its group.
+    /// The resource's index in its group.
     pub resource: usize,
     /// What is missing.
     pub why: Message,
@@ -83,7 +83,7 @@ fn of_resource(resource: &Resource, earlier: &EarlierResources, how: Inspection)
         (ResourceSpec::Service { .. } | ResourceSpec::Script { .. } | ResourceSpec::Ocf(_), _) => {
             programs::script(&resource.kind, earlier, how)
         }
-        // An address without its interface makes the group unable, which the core knows.
+        // The core already knows if the interface of an address is missing.
         (
             ResourceSpec::Address(_)
             | ResourceSpec::Source(_)
@@ -105,7 +105,7 @@ fn interface(name: &str) -> Readiness {
     }
 }
 
-/// What the resources before one may bring when they start.
+/// What the earlier resources of a group may provide once they have started.
 #[derive(Default)]
 struct EarlierResources {
     /// The directories of all groups' mounts.
@@ -160,13 +160,13 @@ impl EarlierResources {
         is_below(path) || is_below(&resolved(path))
     }
 
-    /// Whether a program cannot be judged yet. On the owner, one on the group's disk can.
+    /// Whether a program cannot be checked yet, because its disk may not be mounted here.
     fn hides(&self, program: &Path) -> bool {
         self.may_bring(program) && !program.exists()
     }
 }
 
-/// A path without links, also where its end or a link's target does not exist.
+/// Resolves symlinks, even if the last component or a link's target does not exist.
 fn resolved(path: &Path) -> PathBuf {
     let mut path = path.to_owned();
     for _ in 0..LINKS_MAX {

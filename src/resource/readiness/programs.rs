@@ -14,7 +14,7 @@ use std::os::unix::fs::MetadataExt;
 use std::path::Path;
 use std::time::{Duration, Instant};
 
-/// An agent has so long for `validate-all`.
+/// Timeout of an agent's `validate-all`.
 const VALIDATION: Duration = Duration::from_secs(10);
 /// What `check_binary` of resource-agents prints before the name.
 const NO_COMMAND: &str = "couldn't find command: ";
@@ -39,7 +39,7 @@ pub(super) fn run(run: &RunSpec, earlier: &EarlierResources) -> Readiness {
     }
 }
 
-/// Of a check that is a program.
+/// The readiness of a check program.
 pub(super) fn check(
     command: &[String],
     user: Option<&str>,
@@ -74,7 +74,8 @@ pub(super) fn script(
     }
 }
 
-/// No directory above a program is closed to its user; `None`: the user for programs.
+/// Checks that `user` can traverse all parent directories of a program. `None`: the default user
+/// for programs.
 fn reachable(program: &Path, user: Option<&str>) -> Readiness {
     let uid = user.and_then(User::local).map(|user| user.uid);
     let is_other = |owner| uid.map_or(user.is_none() && owner == 0, |uid| uid != 0 && uid != owner);
@@ -96,10 +97,10 @@ fn script_argument(command: &[String], earlier: &EarlierResources) -> Readiness 
     }
 }
 
-/// A file or directory that a program or unit needs, if this is a full path.
+/// Checks that a required file or directory exists. Relative paths are skipped.
 pub(super) fn file(path: &str, needed_by: &str, earlier: &EarlierResources) -> Readiness {
     let path = Path::new(path);
-    // What is in /run is made when something starts.
+    // Files in /run are created when a service starts.
     let is_due = path.is_absolute() && !path.starts_with("/run") && !earlier.may_bring(path);
     match is_due && path.try_exists().is_ok_and(|exists| !exists) {
         true => Err(msg!(standby_no_file, program = needed_by, path)),
@@ -107,12 +108,12 @@ pub(super) fn file(path: &str, needed_by: &str, earlier: &EarlierResources) -> R
     }
 }
 
-/// The program behind a script's `#!`, also behind `env`.
+/// Checks the interpreter in a script's `#!` line, including one run through `env`.
 pub(super) fn interpreter(program: &Path, earlier: &EarlierResources) -> Readiness {
     let mut head = Vec::new();
     let _ = std::fs::File::open(program).and_then(|file| file.take(256).read_to_end(&mut head));
     let head = String::from_utf8_lossy(&head);
-    // As the kernel reads it: the carriage return of a file from Windows belongs to the name.
+    // Like the kernel, treat the CR of a Windows line ending as part of the name.
     let line = head.strip_prefix("#!").and_then(|rest| rest.split('\n').next()).unwrap_or_default();
     let mut words = line.split([' ', '\t']).filter(|word| !word.is_empty());
     let needed = match words.next() {
@@ -133,11 +134,11 @@ pub(super) fn interpreter(program: &Path, earlier: &EarlierResources) -> Readine
     }
 }
 
-/// Asks the agent. Its "not installed" may mean a file on the group's disk, so behind another
-/// resource only a missing command counts.
+/// Runs the agent's `validate-all`. "Not installed" may refer to a file on the group's disk, so
+/// after another resource only a missing command counts.
 fn validate(agent: &Agent, earlier: &EarlierResources) -> Readiness {
     if agent.is_promotable() {
-        // It runs on a standby, too, and is watched there.
+        // A promotable agent also runs on a standby, and is monitored there.
         return Ok(());
     }
     let mut command = agent.command("validate-all");

@@ -12,10 +12,10 @@ use std::path::Path;
 use std::process::Command;
 use std::time::Duration;
 
-/// Where commands are that the `PATH` of an ordinary user does not reach.
+/// Command directories that are not in an ordinary user's `PATH`.
 pub(super) const SYSTEM_DIRS: [&str; 3] = ["/usr/local/sbin", "/usr/sbin", "/sbin"];
 const LOOK_UP: Duration = Duration::from_secs(5);
-/// Network file systems that need a `mount.TYPE`, and Debian's package of it.
+/// Network file systems that need a `mount.TYPE` helper, each with its Debian package.
 const HELPERS: [(&str, &str); 7] = [
     ("nfs", "nfs-common"),
     ("nfs4", "nfs-common"),
@@ -64,7 +64,7 @@ pub(super) fn mount(it: &Mount, earlier: &EarlierResources, how: Inspection) -> 
     }
 }
 
-/// The disk is there, and not mounted behind Latido's back.
+/// Checks that the disk exists and is not mounted outside Latido.
 fn device(it: &Mount, earlier: &EarlierResources) -> Readiness {
     let name = &it.device;
     let path = Path::new("/dev").join(name);
@@ -126,7 +126,7 @@ fn is_known(fs: &str) -> bool {
     list.map_or(true, |list| list.split_whitespace().any(|known| known == fs))
 }
 
-/// Whether a module can be loaded; it is not.
+/// Checks that a module can be loaded, without loading it.
 fn module(name: &str, prefix: &str) -> Readiness {
     // A container has no modprobe, and its host may load the module.
     let Some(program) = user_program::find("modprobe".as_ref(), &SYSTEM_DIRS) else {

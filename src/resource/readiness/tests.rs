@@ -1,4 +1,4 @@
-//! Tests of the standby's check, on files of their own.
+//! Tests of the readiness checks, using temporary files.
 use super::*;
 use latido_config::{Failback, Mount, RunSpec};
 use latido_testing::{TempDir, write_script};
@@ -79,7 +79,7 @@ fn what_an_earlier_resource_brings_is_not_missing() {
         assert_eq!(found(vec![disk.clone(), run(&program, None)]), [""; 0]);
         assert_eq!(found(vec![script(&tool, &[&data]), run(&program, None)]), [""; 0]);
     }
-    // Where the disk is mounted, its programs are judged like others.
+    // Once the disk is mounted, its programs are checked like any others.
     std::fs::create_dir(&data).expect("a directory");
     write_script(&data.join("open"), "#!/bin/sh\n");
     let open = std::os::unix::fs::PermissionsExt::from_mode(0o777);

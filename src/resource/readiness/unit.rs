@@ -14,7 +14,7 @@ const PROPERTIES: &str = "Id,LoadState,Requires,ExecStartPre,ExecStart,ExecStart
                           StateDirectory,CacheDirectory,LogsDirectory";
 
 pub(super) fn unit(name: &str, earlier: &EarlierResources) -> Readiness {
-    // A service manager that does not answer says nothing about a unit.
+    // If systemd does not respond, no obstacle is reported.
     let shown = show(PROPERTIES, &[name]).pop().unwrap_or_default();
     judge_unit(name, &shown, earlier)?;
     let required: Vec<&str> = shown.words("Requires").collect();
@@ -86,7 +86,7 @@ fn command(unit: &str, line: &str, has_own_path: bool, earlier: &EarlierResource
     let why = program.metadata().err().map(|error| msg!(script_cannot_run, error));
     why.map_or(Ok(()), |why| Err(msg!(standby_unit_program, program, unit, why)))?;
     interpreter(program, earlier)?;
-    // Quotes are not shown: only a single argument without a blank or a variable is certain.
+    // systemctl omits quotes, so only a single argument without spaces or variables is reliable.
     match field("argv[]=").map(|words| words.split(' ').collect::<Vec<_>>()).as_deref() {
         Some([_, script]) if is_interpreter(program) && !script.contains('$') => {
             file(script, unit, earlier)

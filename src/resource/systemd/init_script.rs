@@ -14,7 +14,8 @@ pub(crate) fn unit_of_script(path: &Path) -> Option<String> {
         .then(|| name.strip_suffix(".sh").unwrap_or(name).to_owned())
 }
 
-/// `None`: neither this file nor one that it loads decides that.
+/// Whether a script delegates to systemd; `None` if neither it nor a file that it sources shows
+/// that.
 fn hands_over(path: &Path, levels: u8) -> Option<bool> {
     let levels = levels.checked_sub(1).filter(|_| path.is_absolute() && path.is_file())?;
     let is_code = |line: &&str| !line.starts_with('#') || line.starts_with("#!");

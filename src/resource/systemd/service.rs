@@ -12,15 +12,15 @@ use std::time::{Duration, Instant};
 const PROPERTIES: &str = "Id,Type,RemainAfterExit,ActiveState,SubState,Result,ExecMainStatus,\
                           NRestarts,ConditionResult,ConditionTimestampMonotonic,TriggeredBy,\
                           ConsistsOf,ControlGroup,InvocationID,Job,SourcePath";
-/// So many restarts by systemd within this time mean that a service does not stay up.
+/// This many restarts by systemd within this time count as a crash loop.
 const CRASH_LOOP: (u32, Duration) = (3, Duration::from_secs(60));
 /// How much of a unit's journal is quoted, in characters.
 const QUOTE_MAX: usize = 400;
 
-/// What systemd says of a service that should be running.
+/// systemd's state of a service that should be running.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum UnitState {
-    /// Also a one-shot unit that has done its work, and an idle one whose socket listens.
+    /// Includes a completed one-shot unit, and an idle unit whose socket is listening.
     Running,
     /// It is starting or restarting.
     Starting,
@@ -68,12 +68,12 @@ impl SystemdService {
         self.units.iter().map(|unit| unit.value("Id").to_owned()).collect()
     }
 
-    /// Their processes.
+    /// The processes of the unit and its parts.
     pub(crate) fn families(&self) -> Vec<Family> {
         self.units.iter().filter_map(|unit| Family::at(unit.value("ControlGroup"))).collect()
     }
 
-    /// Whether nothing of it runs.
+    /// Whether the unit and all its parts are stopped.
     pub(crate) fn is_stopped(&self) -> bool {
         !self.units.iter().any(is_live)
     }
@@ -88,7 +88,7 @@ impl SystemdService {
         self.units.iter().any(has_crashed)
     }
 
-    /// Whether systemd has left the unit itself out because of a `Condition…=`.
+    /// Whether systemd has skipped the main unit because of a `Condition…=`.
     pub(crate) fn was_skipped(&self) -> bool {
         self.units.first().is_some_and(was_skipped)
     }
@@ -113,7 +113,7 @@ impl SystemdService {
         }
     }
 
-    /// Why it is [`UnitState::Down`], in its own words if it has exited with an error.
+    /// Why it is [`UnitState::Down`], quoting its output if it has exited with an error.
     pub(crate) fn reason(&self) -> Option<Message> {
         let unit = self.units.iter().find(|unit| self.state_of(unit) == UnitState::Down)?;
         let (name, result) = (unit.value("Id"), unit.value("Result"));
@@ -129,7 +129,7 @@ impl SystemdService {
     }
 }
 
-/// What earlier answers add: failures that a unit's present state does not show.
+/// Earlier query results, used to detect failures that a unit's current state does not show.
 #[derive(Debug, Default)]
 pub(crate) struct ServiceHistory {
     /// systemd's count of restarts at the beginning of the present period, and that time.
@@ -139,7 +139,7 @@ pub(crate) struct ServiceHistory {
 }
 
 impl ServiceHistory {
-    /// Records an answer. Returns why the service has failed, although its state may be good.
+    /// Records a query result. Returns a failure that only the history shows, such as a crash loop.
     pub(crate) fn note(&mut self, service: &SystemdService, now: Instant) -> Option<Message> {
         let unit = service.units.first()?;
         let name = unit.value("Id");
@@ -162,7 +162,7 @@ impl ServiceHistory {
     }
 }
 
-/// False for an init script for a single action, whose processes are background jobs.
+/// False for a one-shot init script, whose processes are only background jobs.
 fn may_have_daemon(unit: &UnitProperties) -> bool {
     let script = Path::new(unit.value("SourcePath"));
     knows_status(script) || controls_daemon(script)

@@ -1,6 +1,6 @@
-//! The stop of a group's units, in their order even when the machine shuts down.
+//! Ordered stopping of a group's units, even during a system shutdown.
 //!
-//! systemd would stop them all at once, beside Latido. So each service gets a transient unit that
+//! systemd would stop them all in parallel with Latido. So each service gets a transient unit that
 //! is ordered after it, and whose stop lasts until Latido has stopped. An `After=` on Latido's own
 //! unit would need a `daemon-reload`, and could make a cycle.
 use super::SystemdService;
@@ -36,8 +36,8 @@ pub(crate) fn hold_at_shutdown(unit: &str) -> bool {
     printed_by(command, QUERY_TIMEOUT).is_some()
 }
 
-/// The command that stops a unit. It runs the `usual` one only if that will do: that does not wait
-/// for the unit's parts, and at a shutdown it would wait for Latido's own end.
+/// The command that stops a unit. It runs `usual` unless the unit has parts, for which `usual`
+/// would not wait, or the system is shutting down, when `usual` would block until Latido exits.
 ///
 /// A shell decides this, because the worker must be free to kill the group when its lease ends.
 pub(crate) fn stop_command(unit: &str, usual: &Command) -> Command {

@@ -1,4 +1,4 @@
-//! Tests of resources that fail while their group runs, and of those behind them.
+//! Tests of resources that fail while their group runs, and of their dependents.
 use super::*;
 use latido_config::RunSpec;
 use latido_platform::process::{Launch, spawn_as};
@@ -11,7 +11,7 @@ const RESTARTS: Duration = Duration::from_secs(60);
 /// A program in the foreground that writes its process id to `file`, unless `{file}.broken` exists.
 fn program(lab: &Lab, file: &str) -> Resource {
     let path = lab.dir.join(file).display().to_string();
-    // Whoever sees that it was tried finds the process of that time.
+    // Write the PID before counting the attempt, so that a test never reads a stale PID.
     let line = format!(
         "test -e {path}.broken || echo $$ >{path}; echo x >>{path}.tries; \
          test ! -e {path}.broken || exit 1; exec sleep 60"
@@ -27,7 +27,7 @@ impl Lab {
         tries.len() / 2
     }
 
-    /// Ends a program, and has none of that name start again.
+    /// Kills a program and makes its restarts fail.
     fn break_down(&self, file: &str) {
         std::fs::write(self.dir.join(format!("{file}.broken")), "").expect("written");
         kill(self.pid(file));
@@ -82,7 +82,7 @@ fn what_is_being_mended_is_not_started_in_between() {
     wait_for(RESTARTS, "it was tried again", || (lab.tries("server") >= 3).then_some(()));
     let orders = lab.resources.as_ref().expect("running").orders();
     orders.maintain(true);
-    // One may be under way.
+    // A restart may be in progress.
     std::thread::sleep(Duration::from_millis(200));
     let tries = lab.tries("server");
     // Longer than the longest pause so far.
@@ -93,11 +93,11 @@ fn what_is_being_mended_is_not_started_in_between() {
     wait_for(RESTARTS, "it runs again", || (lab.tries("server") == tries + 1).then_some(()));
 }
 
-/// Its end is noticed by its processes, but nobody has looked for them yet.
+/// The service exits before the worker has found the processes to monitor.
 #[test]
 fn what_ends_right_after_it_has_said_that_it_runs_is_started_again() {
     let mut lab = Lab::without_cable();
-    // Its first status ends it, and says what was true before.
+    // The first status action kills the service, but still reports it as running.
     let body = "case $action in
 start) echo x >>$state.tries; setsid sleep 60 >/dev/null 2>&1 & echo $! >$state;;
 stop) kill $(cat $state) 2>/dev/null; rm -f $state;;
@@ -113,7 +113,7 @@ esac";
     assert!(runs(lab.pid("server.state")));
 }
 
-/// As systemd's units and virtual machines are: no process of theirs is our child's.
+/// As with systemd units and virtual machines, the processes are not our descendants.
 #[test]
 fn what_others_run_for_a_script_is_stopped_by_it_at_the_end_of_the_lease() {
     let mut lab = Lab::without_cable();
@@ -137,7 +137,7 @@ fn what_others_run_for_a_script_is_stopped_by_it_at_the_end_of_the_lease() {
     family.leave();
 }
 
-/// To give its group away would need the same stop.
+/// Moving the group would need the same stop.
 #[test]
 fn what_does_not_stop_for_a_restart_is_left_as_it_is() {
     let mut lab = Lab::without_cable();

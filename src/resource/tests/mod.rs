@@ -1,4 +1,4 @@
-//! Whole groups against the real kernel.
+//! Tests of whole groups against the real kernel.
 mod as_root;
 mod failing;
 mod script;
@@ -116,7 +116,7 @@ impl Lab {
         JobId(self.jobs)
     }
 
-    /// The outcome of a job; other reports are passed over.
+    /// The outcome of a job; other reports are skipped.
     fn outcome(&self, job: JobId) -> Outcome {
         loop {
             let report =
@@ -148,8 +148,8 @@ impl Lab {
         all.into_iter().find(|address| address.address == ip(text))
     }
 
-    /// A script that writes `NAME ARGS` of each call to the file `calls`, then does `body`, where
-    /// `$action` is what is wanted and `$state` a file of its own.
+    /// A script that logs `NAME ARGS` of each call to the file `calls` and then runs `body`, in
+    /// which `$action` is the action and `$state` a private file.
     fn script(&self, name: &str, body: &str, timeout: Duration) -> Resource {
         let path = self.dir.join(name);
         let dir = self.dir.display();

@@ -9,12 +9,12 @@ use latido_core::wire::{Body, HEADER_LEN, Heard, NameHash};
 use latido_core::witness::{Witness, WitnessCounters, WitnessEvent};
 use std::net::SocketAddr;
 
-/// A symptom has ended, or a new cluster is overdue, after so long without a frame.
+/// After this long without a frame, a symptom has ended, or a new cluster is overdue.
 const QUIET: Duration = Duration::from_millis(10_000);
 /// Shorter symptoms are normal during restarts.
 const PERSISTENT: Duration = Duration::from_millis(3_000);
 
-/// For so long, a cluster that has not heard this candidate does not count for it.
+/// A cluster that did not hear this candidate counts as unreached for this long.
 const UNANSWERED: Duration = Duration::from_millis(600_000);
 
 /// The first and the last frame of a series that indicates a problem.
@@ -35,7 +35,7 @@ impl Symptom {
     }
 }
 
-/// What the voter does not keep itself.
+/// Diagnostic state that the voter does not keep.
 #[derive(Default)]
 pub(super) struct SiteHistory {
     duplicate: Symptom,
@@ -84,7 +84,7 @@ impl SiteHistory {
         match event {
             WitnessEvent::Granted(_, group, _) => self.granted.retain(|(vote, _)| vote.0 != group),
             WitnessEvent::Lost(_) => {}
-            // Its peer did not hear it because it was down.
+            // The node was down, so its silence was not a partition.
             WitnessEvent::Alive(_) => self.partitioned = Symptom::default(),
             _ => return,
         }
@@ -115,8 +115,8 @@ impl Site {
         self.heard_at.is_some_and(|at| now.since(at) <= QUIET)
     }
 
-    /// Whether its frames arrive, and this candidate's answers would. A standby goes by what it
-    /// found when it was active, so that two candidates do not keep displacing each other.
+    /// Whether the cluster and this candidate can hear each other. A standby uses the result from
+    /// when it was active, so that two candidates do not keep displacing each other.
     pub(in crate::witness) fn is_reached(&mut self, now: Instant, active: Option<Instant>) -> bool {
         let is_tried =
             active.is_some_and(|since| self.since >= since && now.since(self.since) > QUIET);

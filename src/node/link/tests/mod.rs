@@ -1,4 +1,4 @@
-//! Links on real kernels: network namespaces of our own (root needed) and pseudo-terminals.
+//! Tests of links against the real kernel, in network namespaces (as root) and on pseudo-terminals.
 mod as_root;
 mod serial;
 mod turn;
@@ -13,14 +13,14 @@ use std::time::{Duration, Instant};
 const PATIENCE: Duration = Duration::from_secs(20);
 
 const TAG: u32 = 0x8A5C_1F03;
-/// Of a link of two clusters.
+/// The filter of a link that two clusters share.
 const FILTER: HeaderFilter = HeaderFilter::new(1, &[0x0102_0304, TAG]);
 
 fn link(name: &str, medium: Medium) -> Link {
     Link::new(name, medium)
 }
 
-/// A frame of `len` bytes with our header, told apart by `mark`.
+/// A frame of `len` bytes with our header, identified by `mark`.
 fn frame(mark: u64, len: usize) -> Vec<u8> {
     let mut frame = vec![1, 1];
     frame.extend(TAG.to_le_bytes());
@@ -32,7 +32,7 @@ fn frame(mark: u64, len: usize) -> Vec<u8> {
     frame
 }
 
-/// Waits until `fd` is readable; false when patience is over.
+/// Waits until `fd` is readable. Returns false on timeout.
 fn readable(fd: BorrowedFd<'_>, patience: Duration) -> bool {
     let mut polled = [PollFd::new(&fd, PollFlags::IN)];
     let timeout = Timespec {
@@ -42,7 +42,7 @@ fn readable(fd: BorrowedFd<'_>, patience: Duration) -> bool {
     poll(&mut polled, Some(&timeout)).expect("poll") > 0
 }
 
-/// The next frame, or the loss, that comes within patience.
+/// Waits for the next frame, or for the loss of the link.
 fn await_frame(port: &mut Port) -> Result<Vec<u8>, LossCause> {
     let end = Instant::now() + PATIENCE;
     let mut buffer = [0; FRAME_MAX];
@@ -60,7 +60,7 @@ fn await_frame(port: &mut Port) -> Result<Vec<u8>, LossCause> {
     }
 }
 
-/// Everything that has come so far.
+/// All frames received so far.
 fn drain(port: &mut Port) -> Vec<Vec<u8>> {
     let mut buffer = [0; FRAME_MAX];
     let mut found = Vec::new();
@@ -70,7 +70,7 @@ fn drain(port: &mut Port) -> Vec<Vec<u8>> {
     found
 }
 
-/// What the opener has next.
+/// Waits for the opener's next result.
 fn await_opened(opener: &mut Opener) -> (LinkId, Result<Port, OpenError>) {
     let end = Instant::now() + PATIENCE;
     loop {

@@ -1,4 +1,4 @@
-//! Nodes on a simulated bus: nothing but times.
+//! Tests of turn-taking on a simulated bus, which models only timing.
 use crate::link::turn::{BusArbiter, SendTime};
 use latido_config::{Bus, BusTiming, Direction};
 use proptest::prelude::*;
@@ -15,11 +15,11 @@ enum Heard {
 }
 
 struct Station {
-    /// None: it is off.
+    /// `None`: the node is powered off.
     turn: Option<BusArbiter>,
     waits: bool,
     next_beat: u64,
-    /// It looks again then.
+    /// Its next wake-up time.
     wake: u64,
     inbox: VecDeque<(u64, Heard)>,
     /// When its last whole frame ended, and the longest time between two of them.
@@ -40,9 +40,9 @@ struct World {
     interval: u64,
     stations: Vec<Station>,
     wire: Vec<Sending>,
-    /// Every wake-up and every delivery is late by up to so much.
+    /// Maximum delay of each wake-up and delivery.
     late: u64,
-    /// Their own bytes come back to them.
+    /// Whether nodes receive their own bytes.
     echo: bool,
     random: u64,
     collisions: u64,
@@ -75,7 +75,7 @@ impl World {
         self.random % below.max(1)
     }
 
-    /// Begins to measure.
+    /// Resets the measurements.
     fn forget(&mut self) {
         let now = self.now;
         self.collisions = 0;
@@ -179,7 +179,7 @@ impl World {
         (station.last, station.longest) = (now, 0);
     }
 
-    /// Switches everybody on, at moments of their own.
+    /// Powers all nodes on with staggered heartbeats, and lets the bus settle.
     fn start(&mut self) {
         for index in 0..self.stations.len() {
             self.switch(index, true);
@@ -190,7 +190,7 @@ impl World {
         self.forget();
     }
 
-    /// The longest silence of anybody who is on, in per cent of a turn.
+    /// The longest silence of any running node, as a percentage of the interval.
     fn worst(&self) -> u64 {
         let on = self.stations.iter().filter(|station| station.turn.is_some());
         on.map(|station| station.longest).max().expect("somebody") * 100 / self.interval
@@ -200,8 +200,8 @@ impl World {
 proptest! {
     #![proptest_config(ProptestConfig { cases: 32, ..ProptestConfig::default() })]
 
-    /// Everybody speaks at least once in two turns and a half (a frame may come just after the
-    /// chance), whatever the speed, however late within the slot, with and without echo.
+    /// Every node sends at least once in 2.5 turns (a frame may just miss its slot), at any speed
+    /// and any delay within the slot, with and without echo.
     #[test]
     fn everybody_has_its_turn(
         stations in 2u8..=8, fast in any::<bool>(), echo in any::<bool>(), seed in any::<u64>(),
@@ -214,7 +214,7 @@ proptest! {
         prop_assert_eq!(world.collisions, 0, "frames collided");
     }
 
-    /// One goes and comes: the others lose nothing by that for long.
+    /// A node that leaves and returns delays the others only briefly.
     #[test]
     fn missing_nodes_hold_nobody_up(
         stations in 3u8..=6, gone in 0usize..3, echo in any::<bool>(), seed in any::<u64>(),
@@ -232,7 +232,7 @@ proptest! {
         prop_assert_eq!(world.collisions, 0, "frames collided");
     }
 
-    /// All begin at the same moment, after a power cut of everything.
+    /// All nodes start simultaneously, as after a power cut.
     #[test]
     fn a_common_start_ends_in_order(
         stations in 2u8..=8, echo in any::<bool>(), seed in any::<u64>(),
@@ -245,8 +245,7 @@ proptest! {
         prop_assert!(world.worst() <= 350, "{} % of a turn", world.worst());
     }
 
-    /// A machine that is overloaded wakes up anywhere within several slots: frames collide, but
-    /// nobody is silent for ever.
+    /// An overloaded node wakes up several slots late: frames collide, but no node starves.
     #[test]
     fn nodes_that_wake_up_late_recover(
         stations in 2u8..=4, echo in any::<bool>(), seed in any::<u64>(),

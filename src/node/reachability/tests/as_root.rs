@@ -72,7 +72,7 @@ impl Cable {
         cable
     }
 
-    /// Gives the other machine an address, or takes it away.
+    /// Adds or removes an address on the other machine.
     fn there_has(&self, address: &str, on: bool) {
         let address: IpAddr = address.parse().unwrap();
         self.there.run(move || {
@@ -145,7 +145,7 @@ fn start(
     })
 }
 
-/// Waits until so many references are within reach; a new cable takes a while to carry anything.
+/// Waits until `count` references are reachable; a new veth pair drops frames at first.
 fn reached(findings: &Receiver<GuardFinding>, count: u8) {
     while findings.recv_timeout(SOON).expect("a finding") != GuardFinding::Reached(count) {}
 }
@@ -154,7 +154,7 @@ fn reached(findings: &Receiver<GuardFinding>, count: u8) {
 fn references_are_reached_lost_and_reached_again() {
     let cable = Cable::new();
     cable.there_has("10.79.0.9", true);
-    // 10.79.0.66 is nobody; the second reference has a member that answers.
+    // 10.79.0.66 does not exist, but the other host of that reference answers.
     let lists: &[&[&str]] = &[&["10.79.0.2"], &["10.79.0.66", "10.79.0.9"], &["fd79::2"]];
     let (guards, findings) = start(&cable, hosts(lists), &[]);
     reached(&findings, 3);
@@ -181,7 +181,7 @@ fn a_name_is_looked_up_and_one_that_is_unknown_holds_up_nothing() {
 fn while_a_peer_is_late_references_are_asked_at_once_and_confirmed() {
     let cable = Cable::new();
     let slow = References { interval: SOON * 2, dead: SOON * 10, ..hosts(&[&["10.79.0.2"]]) };
-    // There are only fifty quick requests: they have to last for as long as this test may wait.
+    // Only 50 fast pings are sent, so spread them over this test's timeout.
     let every = latido_core::time::Duration::from_micros(latido_config::micros(SOON / 50));
     cable.there_has("10.79.0.2", false);
     let (mut guards, findings) = start(&cable, slow, &[]);
@@ -189,13 +189,13 @@ fn while_a_peer_is_late_references_are_asked_at_once_and_confirmed() {
     guards.ask(true, GroupSet::EMPTY, every);
     assert_eq!(findings.recv_timeout(ms(200)).ok(), None);
     cable.there_has("10.79.0.2", true);
-    // It need not wait for its usual turn.
+    // The host is found without waiting for the normal ping interval.
     assert_eq!(findings.recv_timeout(SOON), Ok(GuardFinding::Reached(1)));
     assert_eq!(findings.recv_timeout(SOON), Ok(GuardFinding::Apart(1, 1)));
     assert_eq!(findings.recv_timeout(SOON), Ok(confirmed(1, 1)));
     guards.ask(false, GroupSet::EMPTY, every);
     assert!(!guards.is_present(ProbeId(1)));
-    // What was confirmed then says nothing now.
+    // A confirmation from an earlier round does not count.
     cable.there_has("10.79.0.2", false);
     guards.ask(true, GroupSet::EMPTY, every);
     assert_eq!(findings.recv_timeout(ms(200)).ok(), None);
@@ -216,7 +216,7 @@ fn who_has_an_address_is_found_out_only_while_it_is_asked_for() {
         while findings.recv_timeout(SOON).expect("an answer") != answered {}
         println!("{address}: answered {:?} after it was asked for", asked.elapsed());
         cable.there_has(address, false);
-        // What is under way comes in; then it is silent for longer than twenty probes.
+        // Drain replies in flight, until none has arrived for more than twenty probes.
         while findings.recv_timeout(ms(300)).is_ok() {}
         cable.there_has(address, true);
         findings.recv_timeout(SOON).expect("an answer again");
@@ -230,7 +230,7 @@ fn who_has_an_address_is_found_out_only_while_it_is_asked_for() {
 #[test]
 fn our_own_answer_is_none() {
     let cable = Cable::new();
-    // The address is ours, and so is the machine that announces it.
+    // This machine has the address, and announces it itself.
     cable.here.run(|| give(&mut NetlinkSocket::open().unwrap(), "10.79.0.20".parse().unwrap(), 24));
     let (mut guards, findings) = start(&cable, hosts(&[&["10.79.0.2"]]), &["10.79.0.20"]);
     reached(&findings, 1);

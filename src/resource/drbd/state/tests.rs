@@ -1,7 +1,7 @@
 //! Tests of the parser of DRBD's state.
 use super::*;
 
-/// DRBD 8.4.11: `drbdsetup events2 --now`, on the node that is not in use, its peer being copied.
+/// DRBD 8.4.11: `drbdsetup events2 --now` on the standby, during a resync from its peer.
 const COPIED: &str = "\
 exists resource name:r0 role:Secondary suspended:no
 exists connection name:r0 peer-node-id:0 conn-name:peer connection:Connected role:Secondary
@@ -10,7 +10,7 @@ exists peer-device name:r0 peer-node-id:0 conn-name:peer volume:0 replication:Sy
 peer-disk:UpToDate resync-suspended:no
 exists -";
 
-/// 8.4.11: both nodes were written without each other, and have met again.
+/// DRBD 8.4.11: a reconnection after a split brain.
 const SPLIT: &str = "\
 exists resource name:r0 role:Primary suspended:no
 exists connection name:r0 peer-node-id:0 conn-name:peer connection:Connecting role:Unknown
@@ -26,7 +26,7 @@ change connection name:r0 peer-node-id:0 conn-name:peer connection:StandAlone
 destroy peer-device name:r0 peer-node-id:0 conn-name:peer volume:0
 destroy connection name:r0 peer-node-id:0 conn-name:peer";
 
-/// DRBD 9.2.9, drbd-utils 9.22: the same, on the node that has let go.
+/// DRBD 9.2.9, drbd-utils 9.22: the demoted node of a split brain, before it reconnects.
 const SPLIT_9: &str = "\
 exists resource name:r0 role:Primary suspended:no force-io-failures:no may_promote:no \
 promotion_score:10102
@@ -46,7 +46,7 @@ response helper name:r0 peer-node-id:0 conn-name:beta helper:fence-peer status:1
 change peer-device name:r0 peer-node-id:0 conn-name:beta volume:0 peer-disk:Outdated peer-client:no
 change resource name:r0 role:Secondary may_promote:yes promotion_score:10101";
 
-/// … and after both have met.
+/// The events that follow `SPLIT_9` when the nodes reconnect.
 const MET_9: &str = "\
 change peer-device name:r0 peer-node-id:0 conn-name:beta volume:0
 call helper name:r0 peer-node-id:0 conn-name:beta volume:0 minor:0 helper:initial-split-brain
@@ -64,7 +64,7 @@ fn read(lines: &str) -> DrbdResource {
     picture.of("r0").expect("it is up")
 }
 
-/// The same with another state of its disk and of its connection.
+/// A disconnected resource with these local and peer disk states.
 fn lone(disk: &str, peer_disk: &str) -> DrbdResource {
     let lines = COPIED.replace("Connected role:Secondary", "Connecting role:Unknown");
     let lines =
@@ -134,7 +134,7 @@ fn drbd_9_tells_a_split_brain_in_the_same_way() {
     assert_eq!((met.peers[0].name.as_str(), met.volumes[0].minor.as_str()), ("beta", "0"));
 }
 
-/// `drbdadm up` without metadata: the resource is there, and looks for nobody.
+/// After `drbdadm up` without metadata, the resource exists but does not try to connect.
 #[test]
 fn a_disk_that_drbd_does_not_take_is_no_split_brain() {
     let lone = lone("Diskless", "DUnknown");

@@ -82,7 +82,7 @@ fn an_address_is_added_announced_renewed_and_removed() {
     assert_eq!(lab.probe(), Outcome::Stopped);
     assert_eq!(lab.start(), Outcome::Running);
     let begin = Instant::now();
-    // At the time of the report it is on the wire already.
+    // The announcement is sent before the start is reported.
     let mut heard = heard_arp(&ears, "192.168.7.20");
     assert!(heard.starts_with(&[ArpOperation::Request, ArpOperation::Reply]), "{heard:?}");
     let found = lab.find("192.168.7.20").expect("there");
@@ -201,7 +201,7 @@ fn an_address_is_withdrawn_at_once_when_nobody_vouches_and_returns_with_the_vouc
     let mut lab = Lab::new();
     lab.run(vec![address("192.168.7.20")]);
     assert_eq!(lab.start(), Outcome::Running);
-    // Its last renewal is at most 250 ms old, so until then the kernel would have kept it.
+    // The address was renewed recently, so it cannot have expired within this time.
     assert!(withdrawal_delay(&mut lab) < Duration::from_millis(750), "it has only expired");
     let ears = packet::PacketSocket::receiver(lab.peer, 0x0806).expect("a packet socket");
     lab.vouch[0].store(FOREVER, Ordering::Relaxed);
@@ -222,7 +222,7 @@ fn an_address_that_somebody_takes_away_is_put_back_and_announced() {
     assert!(lab.socket.delete_address(&found).expect("removed"));
     wait_until("it is back", || lab.find("192.168.7.20").is_some());
     wait_until("it is announced", || !heard_arp(&ears, "192.168.7.20").is_empty());
-    // A carrier that returns: neighbours may have learnt something else meanwhile.
+    // The carrier returns: the neighbours' ARP entries may have changed meanwhile.
     std::thread::sleep(Duration::from_millis(300));
     lab.socket.set_up(lab.peer, false).expect("the cable is pulled");
     std::thread::sleep(Duration::from_millis(50));
@@ -237,7 +237,7 @@ fn the_machines_own_address_stays_although_it_came_after_ours() {
     let mut lab = Lab::new();
     lab.run(vec![address("192.168.7.20")]);
     assert_eq!(lab.start(), Outcome::Running);
-    // A network manager begins anew: now ours is the network's first address.
+    // A network manager reconfigures the interface, which makes our address the primary one.
     let own = netlink::IfAddress::new(lab.veth, ip("192.168.7.1"), 24);
     lab.socket.delete_address(&own).expect("removed");
     lab.socket.add_address(&own).expect("added");
