@@ -82,7 +82,11 @@ impl TimedStream {
             // Divide the time, so that an unreachable address leaves some for the others.
             let rest = u32::try_from(addresses.len() - tried).unwrap_or(u32::MAX);
             match connect(address, limit.remaining()? / rest, limit) {
-                Ok(stream) => return Ok(TimedStream { stream, limit }),
+                Ok(stream) => {
+                    // Otherwise the records of a TLS handshake wait for delayed acknowledgements.
+                    let _ = stream.set_nodelay(true);
+                    return Ok(TimedStream { stream, limit });
+                }
                 Err(error) => last = Some(limit.failure(&error)),
             }
         }

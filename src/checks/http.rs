@@ -95,8 +95,12 @@ fn send(
     limit: CheckLimit,
     certificate: &mut ServerCertificate,
 ) -> Result<Box<dyn Read>, CheckError> {
+    // `sudo latido check --now` should see the trust store as the check's user does.
+    let needs_user =
+        || user.is_some() && rustix::process::geteuid().is_root() && curl::is_installed();
     let is_supported = |target: &HttpTarget<'_>| {
-        let knows_scheme = target.scheme == "http" || crate::HAS_TLS && target.scheme == "https";
+        let knows_scheme =
+            target.scheme == "http" || crate::HAS_TLS && target.scheme == "https" && !needs_user();
         target.is_plain() || knows_scheme && CheckOptions::is_host(target.site)
     };
     let Some(target) = HttpTarget::parse(&hop.url).filter(is_supported) else {

@@ -202,11 +202,11 @@ impl DrbdWatcher {
                 PAUSES.longest
             };
             match events.read(limit) {
+                Some(true) if fresh => {}
                 Some(true) => {
+                    fresh = true;
                     // A promise must be withdrawn without delay when the peer's disk fails.
-                    if !std::mem::replace(&mut fresh, true) {
-                        self.board.wake.set();
-                    }
+                    self.board.wake.set();
                 }
                 Some(false) => {
                     events.child.kill(Duration::ZERO);

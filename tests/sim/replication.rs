@@ -84,8 +84,7 @@ fn the_side_with_less_to_lose_gives_way() {
 
 #[test]
 fn a_stale_copy_of_a_disk_is_never_served() {
-    let seeds =
-        std::env::var("LATIDO_SIM_SEEDS").map_or(8, |text| text.parse().expect("a number"));
+    let seeds = std::env::var("LATIDO_SIM_SEEDS").map_or(8, |text| text.parse().expect("a number"));
     for seed in 0..seeds {
         disk_swarm::run(seed).unwrap_or_else(|why| panic!("seed {seed}: {why}"));
     }
