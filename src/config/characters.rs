@@ -19,7 +19,7 @@ pub(super) type CharAt = (usize, char);
 /// Text normalised for the parsers.
 #[derive(Debug, Default, PartialEq, Eq)]
 pub(super) struct PlainText {
-    /// As long as the original.
+    /// The normalised text, with the same length in bytes as the original.
     pub(super) text: String,
     /// Typographic quotes used in place of straight ones.
     pub(super) quotes: Vec<CharAt>,
@@ -84,7 +84,8 @@ pub fn odd(c: char) -> Option<(&'static str, Option<char>)> {
     })
 }
 
-/// `the – in it is an en dash (U+2013): type -`, for the first such character of a text.
+/// Describes the first look-alike or invisible character in `text`, for example
+/// `the – in it is an en dash (U+2013): type -`.
 pub(super) fn explain(text: &str) -> Option<String> {
     let (c, (name, meant)) = text.chars().find_map(|c| Some((c, odd(c)?)))?;
     let code = u32::from(c);

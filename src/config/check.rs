@@ -69,7 +69,7 @@ pub(super) fn ends_by_kill(script: &str) -> bool {
     !DISKS.contains(&script) && !ELSEWHERE.contains(&script)
 }
 
-/// Checks a configuration; `None` if there is any error, now or reported before.
+/// Validates a configuration; `None` if `report` has any error, including earlier ones.
 pub fn check(mut raw: Raw, report: &mut Diagnostics) -> Option<NodeConfig> {
     check_nodes(&raw, report);
     check_timing(&raw.timing, report);
@@ -343,8 +343,8 @@ fn same_path(a: &Medium, b: &Medium) -> bool {
 }
 
 impl Medium {
-    /// The n for which this link carries every n-th heartbeat of a typical pair: 1 unless it is too
-    /// slow.
+    /// Returns n if this link carries every n-th heartbeat of a typical pair. It is 1 unless the
+    /// link is too slow.
     pub fn every(&self, interval: Duration) -> u8 {
         self.every_of(interval, SERIAL_FRAME_BYTES)
     }

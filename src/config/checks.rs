@@ -4,21 +4,21 @@ use super::write::{TomlEntries, entry};
 use serde::{Deserialize, Serialize};
 use std::time::Duration;
 
-/// In the check of a real server: its port.
+/// The placeholder for a real server's port in its check.
 pub const EACH_PORT: &str = "{port}";
 
-/// A question that is asked again and again while a resource runs.
+/// A health check that runs periodically while a resource is running.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Check {
-    /// What is asked, and whom.
+    /// The check's type and target.
     pub question: Question,
-    /// Between two questions.
+    /// The interval between runs.
     pub every: Duration,
-    /// How long the answer may take.
+    /// The timeout of one run.
     pub timeout: Duration,
-    /// What failed is well again after so many good answers in a row.
+    /// The number of consecutive successes after which a failed target is healthy again.
     pub rise: u32,
-    /// What was well has failed after so many bad answers in a row.
+    /// The number of consecutive failures after which a healthy target has failed.
     pub fall: u32,
     /// Optional details of the request and of the expected response.
     #[serde(default)]
@@ -41,7 +41,7 @@ pub struct CheckOptions {
     pub follow_redirects: bool,
     /// `exec`: only exit code 0 passes.
     pub strict: bool,
-    /// `outside = false`: standbys do not repeat it.
+    /// Standbys do not run this check (`outside = false`).
     pub owner_only: bool,
 }
 
@@ -60,50 +60,50 @@ impl CheckOptions {
     }
 }
 
-/// What is asked, and whom.
+/// The type and target of a health check.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Question {
-    /// A service that greets, or at least takes a connection.
+    /// A network service that must accept a connection or respond in its protocol.
     Service {
-        /// What it speaks.
+        /// The service's protocol.
         protocol: Protocol,
         /// An address or a name.
         host: String,
-        /// Its TCP port, of `ntp` its UDP port.
+        /// The TCP port, or the UDP port for `ntp`.
         port: u16,
     },
-    /// A web page.
+    /// An HTTP request.
     Http {
         /// `http://…` or `https://…`.
         url: String,
-        /// The status that the answer must have; `None`: any below 400.
+        /// The expected status code; `None`: any below 400.
         status: Option<u16>,
-        /// What must stand in the page.
+        /// Text that the page must contain.
         contains: Option<String>,
-        /// Whether an `https` server must prove who it is.
+        /// Whether to verify the certificate of an `https` server.
         verify: bool,
     },
-    /// An echo request.
+    /// A ping.
     Icmp {
         /// An address or a name.
         host: String,
     },
-    /// A name server.
+    /// A DNS query.
     Dns {
         /// An address or a name.
         host: String,
         /// Its UDP port.
         port: u16,
-        /// What it is asked for.
+        /// The name to resolve.
         name: String,
-        /// An address that must be among its answers; `None`: any answer will do.
+        /// An address that the response must contain; `None`: any answer passes.
         answer: Option<String>,
     },
-    /// A program with the exit codes of a Nagios plug-in: 0 and 1 are well, 2 and more are not.
+    /// A program with the exit codes of a Nagios plug-in: 0 and 1 pass, higher codes fail.
     Exec {
         /// Its path and its arguments.
         command: Vec<String>,
-        /// Whom it runs as; `None`: nobody of importance.
+        /// The user to run as; `None`: an unprivileged user.
         user: Option<String>,
     },
     /// A process of this name runs on this machine.
@@ -114,27 +114,27 @@ pub enum Question {
     File(String),
 }
 
-/// What a service speaks.
+/// The protocol of a service check.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Protocol {
-    /// A connection is enough.
+    /// Plain TCP: the connection must be accepted.
     Tcp,
-    /// Mail transport: RFC 5321.
+    /// SMTP (RFC 5321).
     Smtp,
-    /// Mailboxes: RFC 9051.
+    /// IMAP (RFC 9051).
     Imap,
-    /// Mailboxes: RFC 1939.
+    /// POP3 (RFC 1939).
     Pop3,
-    /// Files: RFC 959.
+    /// FTP (RFC 959).
     Ftp,
-    /// Secure shell: RFC 4253.
+    /// SSH (RFC 4253).
     Ssh,
-    /// Time: RFC 5905.
+    /// NTP (RFC 5905).
     Ntp,
 }
 
 impl Protocol {
-    /// All of them.
+    /// All protocols.
     pub const ALL: [Protocol; 7] = [
         Protocol::Tcp,
         Protocol::Smtp,
@@ -158,7 +158,7 @@ impl Protocol {
         }
     }
 
-    /// The port that it usually has; `None`: any.
+    /// The default port; `None` for plain TCP.
     pub fn port(self) -> Option<u16> {
         match self {
             Protocol::Tcp => None,
@@ -173,9 +173,9 @@ impl Protocol {
 }
 
 impl Check {
-    /// A check with the usual times.
+    /// A check with the default interval, timeout and thresholds.
     pub fn new(question: Question) -> Check {
-        // Postfix's postscreen(8) lets a client wait 6 s for the end of the greeting.
+        // Postfix's postscreen(8) delays the end of its greeting by 6 s.
         let is_smtp = matches!(question, Question::Service { protocol: Protocol::Smtp, .. });
         let timeout = Duration::from_secs(if is_smtp { 10 } else { 5 });
         let every = Duration::from_secs(10);
@@ -212,12 +212,12 @@ impl Check {
         check
     }
 
-    /// As `latido.toml` has it.
+    /// The check's entries in `latido.toml`, without default values.
     pub(super) fn table(&self) -> TomlEntries {
         self.changes_from(&Check::new(self.question.clone()))
     }
 
-    /// The same, where the default times are those of `usual`.
+    /// Like `table`, with the defaults taken from `usual`.
     pub(super) fn changes_from(&self, usual: &Check) -> TomlEntries {
         let options = &self.options;
         self.question
@@ -237,7 +237,7 @@ impl Check {
 }
 
 impl Question {
-    /// In a few words: `http http://192.168.0.20/`, `smtp 192.168.0.20:25`.
+    /// A short description, such as `http://192.168.0.20/` or `smtp 192.168.0.20:25`.
     pub fn text(&self) -> String {
         match self {
             Question::Service { protocol, host, port } => {
@@ -288,7 +288,7 @@ impl Question {
     }
 }
 
-/// A host with its port, as people write it.
+/// Formats `host:port`, with an IPv6 address in brackets and `{port}` for port 0.
 fn place(host: &str, port: u16) -> String {
     let port = if port == 0 { EACH_PORT.to_owned() } else { port.to_string() };
     if host.contains(':') { format!("[{host}]:{port}") } else { format!("{host}:{port}") }

@@ -239,7 +239,7 @@ pub fn disagreements(a: &NodeConfig, b: &NodeConfig) -> Vec<Disagreement> {
     found
 }
 
-/// Which of Heartbeat's files has to be the same for two nodes to agree on a setting.
+/// The fix for a setting that differs between two Heartbeat configurations.
 fn heartbeats_cure(setting: Setting<'_>) -> &'static str {
     match setting {
         Setting::Nodes => {
@@ -255,7 +255,7 @@ fn heartbeats_cure(setting: Setting<'_>) -> &'static str {
     }
 }
 
-/// Whether one of the nodes sends with a key that the other one does not accept.
+/// Reports each node whose active key the other does not accept.
 fn other_keys(a: &NodeConfig, b: &NodeConfig) -> Vec<Disagreement> {
     // With Heartbeat's files, keys also depend on the node names. If those differ, the secrets
     // cannot be compared.

@@ -51,11 +51,11 @@ pub enum DdnsProvider {
 /// The address families of a name.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum DdnsFamily {
-    /// IPv4 alone.
+    /// IPv4 only.
     V4,
-    /// IPv6 alone.
+    /// IPv6 only.
     V6,
-    /// One of each.
+    /// IPv4 and IPv6.
     Both,
 }
 
@@ -138,7 +138,7 @@ impl Ddns {
     pub(super) const ASK: [&'static str; 3] =
         ["https://checkip.amazonaws.com", "https://api64.ipify.org", "https://icanhazip.com"];
 
-    /// The table as `latido.toml` has it.
+    /// Serialises the table for `latido.toml`.
     pub(super) fn table(&self) -> String {
         entry("provider", self.provider.word())
             .changed("server", &*self.server, self.provider.usual_server())

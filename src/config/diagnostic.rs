@@ -170,11 +170,11 @@ fn byte_of(text: &str, index: usize) -> usize {
     text.char_indices().nth(index).map_or(text.len(), |(byte, _)| byte)
 }
 
-/// A place in one of a [`Diagnostics`]'s files.
+/// A source location in a file registered with [`Diagnostics`].
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct At {
     file: usize,
-    /// Bytes of the file's text; `None`: all of it.
+    /// The byte range; `None`: the whole file.
     span: Option<(usize, usize)>,
 }
 
@@ -189,7 +189,7 @@ impl At {
         At { file, span: Some((start, end)) }
     }
 
-    /// A part of it: `length` bytes from its byte `offset` on.
+    /// The subrange of `length` bytes that starts at `offset`.
     pub fn part(self, offset: usize, length: usize) -> Self {
         let span = self.span.map(|(start, end)| {
             let from = (start + offset).min(end);
@@ -270,14 +270,14 @@ impl Diagnostics {
         self.add((Severity::Warning, true), at, message, cure.into());
     }
 
-    /// A warning that is kept however many there are.
+    /// Reports a warning even if the limit on diagnostics has been reached.
     pub fn essential_warning(&mut self, at: At, message: &str, cure: &str) {
         let others = std::mem::take(&mut self.items);
         self.warning(at, message, cure);
         self.items.extend(others);
     }
 
-    /// Removes the warnings about exactly this place.
+    /// Removes the warnings at exactly this location.
     pub fn withdraw_warnings(&mut self, at: At) {
         self.items.retain(|(place, found)| *place != at || found.is_error());
     }
@@ -303,7 +303,7 @@ impl Diagnostics {
         self.errors
     }
 
-    /// The line number of a place, from 1; for messages that name an earlier line.
+    /// The 1-based line number of a location, for messages that refer to an earlier line.
     pub fn line(&self, at: At) -> usize {
         self.locate(at).0
     }
@@ -331,7 +331,7 @@ impl Diagnostics {
         if is_error {
             self.errors += 1;
         }
-        // Always room for the first error: a configuration is never refused without a reason.
+        // The first error is exempt from the limit, so that a refusal always has a reason.
         let first = (is_error && self.errors == 1)
             || (stops_group && !self.items.iter().any(|(_, known)| known.stops_group));
         if self.items.len() >= DIAGNOSTICS_MAX && !first {

@@ -112,8 +112,8 @@ impl NodeConfig {
     }
 }
 
-/// One digest for the nodes that read one file, if per-node values make their own digests differ.
-/// Otherwise they would treat each other for ever as if a reload were under way.
+/// A common digest for all nodes, if per-node values make their individual digests differ. Without
+/// it, the nodes would permanently assume that a reload is in progress.
 pub(super) fn shared(digests: &[u32]) -> Option<u32> {
     let words: Vec<String> = digests.iter().map(u32::to_string).collect();
     let differ = digests.windows(2).any(|two| two[0] != two[1]);
@@ -249,7 +249,7 @@ fn what(resource: &Resource) -> (String, u64) {
     }
 }
 
-/// What a resource with `replaces` is on a node that does not replace it. In haresources, a name
+/// The resource type that a node sees if it still runs the replaced script. In haresources, a name
 /// without arguments is a service.
 pub(super) fn replaced_kind(resource: &Resource) -> &'static str {
     let is_bare = matches!(resource.kind, ResourceSpec::Ipvs(_)) && !resource.name.contains("::");

@@ -1,30 +1,29 @@
-//! Bytes of a file → UTF-8 with Unix line ends, whatever editor has saved it.
+//! Conversion of file contents to UTF-8 with Unix line endings.
 //!
-//! Only what cannot be meant otherwise is converted. Letters of one-byte encodings (Latin-1) stay
-//! as they are: a secret is its bytes.
+//! Only unambiguous encodings are converted. Single-byte encodings such as Latin-1 are left
+//! unchanged, because converting a secret would change it.
 
-/// UTF-8, or the bytes as they are, and whether they were UTF-16.
+/// Converts UTF-16 to UTF-8 and normalises line endings. Also returns whether it was UTF-16.
 pub(super) fn decode(bytes: Vec<u8>) -> (Vec<u8>, bool) {
     let (mut bytes, converted) = match order(&bytes) {
         Some(order) => (utf16(&bytes, order), true),
         None => (bytes, false),
     };
-    // Editors of other systems begin a file with it; in no format here it means anything.
+    // Some editors add a byte-order mark, which has no meaning in any supported format.
     if bytes.starts_with("\u{feff}".as_bytes()) {
         bytes.drain(..3);
     }
-    // DOS ended a text with Ctrl-Z.
+    // Ctrl-Z is the DOS end-of-file marker.
     if bytes.last() == Some(&0x1a) {
         bytes.pop();
     }
     (if bytes.contains(&b'\r') { unix_lines(&bytes) } else { bytes }, converted)
 }
 
-/// How two bytes make a unit.
+/// Decodes one UTF-16 code unit.
 type ByteOrder = fn([u8; 2]) -> u16;
 
-/// Whether it is UTF-16: by its byte-order mark, or because every other byte is zero, which no text
-/// has in any other encoding.
+/// Detects UTF-16 and its byte order, from a byte-order mark or from alternating zero bytes.
 fn order(bytes: &[u8]) -> Option<ByteOrder> {
     match bytes {
         [0xff, 0xfe, ..] => return Some(u16::from_le_bytes),
@@ -47,8 +46,8 @@ fn utf16(bytes: &[u8], order: ByteOrder) -> Vec<u8> {
     letters.collect::<String>().into_bytes()
 }
 
-/// Windows ends a line with CR LF, old Macs with CR alone; a file that was converted twice has more
-/// than one CR before its LF.
+/// Converts line endings to LF: CR LF (Windows), CR (classic Mac OS), and several CRs before an LF
+/// (a file that was converted twice).
 fn unix_lines(bytes: &[u8]) -> Vec<u8> {
     let mut lines = Vec::with_capacity(bytes.len());
     let mut returns = 0;

@@ -59,7 +59,7 @@ pub struct FenceDevice {
 pub enum DeviceKind {
     /// An external command (docs/fencing.md).
     Command(Vec<String>),
-    /// A program of fence-agents: options on its standard input.
+    /// An agent from the fence-agents package, which reads its options from standard input.
     Agent {
         /// Name or path.
         agent: String,
@@ -79,7 +79,7 @@ pub enum DeviceKind {
     Witness(String),
 }
 
-/// A relay in a node's power line: active cuts the power.
+/// A relay in a node's power line. Activating it cuts the power.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Relay {
     /// The pin that drives it.
@@ -88,7 +88,7 @@ pub struct Relay {
     pub pulse: Option<Duration>,
     /// The pin that reads active while the node has power.
     pub sense: Option<String>,
-    /// How long the node may run on after its power is cut.
+    /// How long the node may keep running after its power is cut.
     pub settle: Duration,
 }
 
@@ -152,7 +152,7 @@ pub struct RawFencing {
     pub delay: Option<Located<Duration>>,
     /// The self-fencing method, if set.
     pub own: Option<SelfFence>,
-    /// The source locations of `stop_failure` and `rule`.
+    /// The location of `stop_failure`.
     pub stop_failure_at: At,
     /// The location of the quorum rule.
     pub rule_at: At,
@@ -178,7 +178,7 @@ pub struct RawDevice {
     pub at: At,
     /// The nodes that it fences.
     pub nodes: Vec<Located<String>>,
-    /// Its `nodes` are not resolved yet.
+    /// The device's settings, with `nodes` not yet resolved.
     pub device: FenceDevice,
 }
 
@@ -232,7 +232,7 @@ impl FenceDevice {
         self.program().and_then(fence_agents::no_proof).map(|why| why.english())
     }
 
-    /// The same as a message.
+    /// Like `proves_nothing`, as a translatable message.
     pub fn why_no_proof(&self) -> Option<Message> {
         let why = self.program().and_then(fence_agents::no_proof)?;
         Some(Message::new(why.id(), why.english(), &[]))
@@ -260,7 +260,7 @@ impl FenceDevice {
 }
 
 impl NodeConfig {
-    /// The devices that switch `node`, in their order.
+    /// The devices that can fence `node`, in the order in which they are tried.
     pub fn devices_of(&self, node: usize) -> impl Iterator<Item = &FenceDevice> {
         self.fencing.devices.iter().filter(move |device| device.nodes.contains(&node))
     }
@@ -279,12 +279,12 @@ impl NodeConfig {
         lasts && cycled && self.watchdog.is_none()
     }
 
-    /// The longest time that fencing `node` takes, all devices failing but the last.
+    /// The worst-case time to fence `node`, when only the last device succeeds.
     pub fn fence_time(&self, node: usize) -> Duration {
         self.devices_of(node).map(FenceDevice::longest).sum()
     }
 
-    /// The same for the node that takes longest.
+    /// The longest `fence_time` of any node.
     pub fn longest_fence(&self) -> Duration {
         (0..self.nodes.len()).map(|node| self.fence_time(node)).max().unwrap_or_default()
     }

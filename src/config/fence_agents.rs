@@ -67,19 +67,19 @@ pub(super) fn not_power(name: &str) -> Option<&'static str> {
     find(&NOT_POWER, name)
 }
 
-/// Why its "off" proves nothing.
+/// Why the agent's "off" result does not prove that the node is off, if that is the case.
 pub(super) fn no_proof(name: &str) -> Option<Template> {
     find(&NO_PROOF, name).or_else(|| find(&[ASKS], name))
 }
 
-/// Whether its "off" lets a group start elsewhere.
+/// Whether the agent's "off" result permits a takeover.
 pub(super) fn counts(name: &str) -> bool {
     find(&NO_PROOF, name).is_none()
 }
 
-/// Whether only its `reboot` is proof. `fence_sbd` writes a message to a disk. `status` and a
-/// second `off` report the node as off once the message is written; `reboot` waits until the node
-/// must have acted on it.
+/// Whether only the agent's `reboot` action proves fencing. `fence_sbd` writes a message to a disk.
+/// `status` and a second `off` report the node as off once the message is written; `reboot` waits
+/// until the node must have acted on it.
 pub(super) fn proves_by_reset(name: &str) -> bool {
     plain(name) == "fence_sbd"
 }

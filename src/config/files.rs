@@ -37,7 +37,7 @@ pub fn read_up_to(path: &Path, largest: u64) -> Result<Content, String> {
         }
         _ => format!("cannot read the file: {error}"),
     };
-    // A FIFO in its place must not block the program.
+    // Opening must not block if the path is a FIFO.
     let nonblocking = rustix::fs::OFlags::NONBLOCK.bits() as i32;
     let file = File::options().read(true).custom_flags(nonblocking).open(path).map_err(say)?;
     let metadata = file.metadata().map_err(say)?;
@@ -64,7 +64,7 @@ pub fn text(
     text_up_to(report, path, FILE_MAX, syntax, cure)
 }
 
-/// The same for a file of at most `largest` bytes.
+/// Like `text`, for a file of at most `largest` bytes.
 pub(super) fn text_up_to(
     report: &mut Diagnostics,
     path: &Path,

@@ -1,25 +1,25 @@
-//! `[health]`: when this machine is no longer fit, and hands its groups over before it fails.
+//! `[health]`: the limits at which a machine switches its groups over before it fails.
 use super::write::{OrFalse, TomlEntries};
 use std::time::Duration;
 
-/// When a machine is no longer fit.
+/// The limits at which a machine counts as unhealthy.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct HealthLimits {
-    /// From so many degrees Celsius on; fit again five degrees below. `None`: whatever it is.
+    /// The temperature limit in °C. The machine recovers 5 °C below it. `None`: no limit.
     pub temperature: Option<u32>,
-    /// Whether `temperature` is the default. It is then raised on a machine that bears more heat.
+    /// Whether `temperature` is the default, which is raised on hardware rated for more heat.
     pub usual_temperature: bool,
-    /// While its supply is too weak.
+    /// Whether under-voltage counts as unhealthy.
     pub under_voltage: bool,
-    /// While its processor is slowed down.
+    /// Whether CPU throttling counts as unhealthy.
     pub throttled: bool,
-    /// While one of these is mounted read-only.
+    /// Paths that must not be mounted read-only.
     pub writable: Vec<String>,
-    /// After so many new errors of its file systems. `None`: however many.
+    /// The number of new file system errors that counts as unhealthy; `None`: no limit.
     pub disk_errors: Option<u32>,
-    /// How long one of these must be bad before the machine is unfit.
+    /// How long a problem must last before the machine is unhealthy.
     pub lasts: Duration,
-    /// How long it must be good again before the machine is fit.
+    /// How long a problem must be absent before the machine is healthy again.
     pub recovers: Duration,
 }
 
@@ -39,7 +39,7 @@ impl Default for HealthLimits {
 }
 
 impl HealthLimits {
-    /// The table as `latido.toml` has it.
+    /// Serialises the table for `latido.toml`.
     pub(super) fn table(&self) -> String {
         TomlEntries::default()
             .put_if(!self.usual_temperature, "temperature", OrFalse(self.temperature))

@@ -1,8 +1,8 @@
-//! `[hooks]`: a program that is called when something happens.
+//! `[hooks]`: a program that runs on cluster events.
 use super::write::entry;
 use std::time::Duration;
 
-/// What a hook can be called for, as `events` names it.
+/// The valid values of `events`.
 pub const EVENTS: [&str; 14] = [
     "group-running",
     "group-stopped",
@@ -20,22 +20,22 @@ pub const EVENTS: [&str; 14] = [
     "fence-failed",
 ];
 
-/// What is called when something happens, and when.
+/// The hook program and the events that trigger it.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Hooks {
     /// Its path and its arguments.
     pub program: Vec<String>,
-    /// It is killed after so long.
+    /// The time after which the program is killed.
     pub timeout: Duration,
-    /// Which events; empty: all.
+    /// The events that trigger it; empty: all.
     pub events: Vec<String>,
 }
 
 impl Hooks {
-    /// How long a program may take unless written.
+    /// The default of `timeout`.
     pub(super) const TIMEOUT: Duration = Duration::from_secs(30);
 
-    /// The table as `latido.toml` has it.
+    /// Serialises the table for `latido.toml`.
     pub(super) fn table(&self) -> String {
         entry("program", &self.program)
             .changed("timeout", self.timeout, Hooks::TIMEOUT)

@@ -10,7 +10,7 @@ pub const HA_DIR: &str = "/etc/ha.d";
 impl ConfigSource {
     /// The given path, otherwise `/etc/latido/latido.toml`, otherwise `/etc/ha.d`.
     ///
-    /// The error says what to do.
+    /// The error suggests a fix.
     pub fn find(config: Option<PathBuf>, ha_dir: Option<PathBuf>) -> Result<ConfigSource, String> {
         match (config, ha_dir) {
             (Some(_), Some(_)) => Err("use either --config or --ha-dir".to_string()),
@@ -62,9 +62,9 @@ impl ConfigSource {
 impl NodeConfig {
     /// Which node this machine is: an index into [`NodeConfig::nodes`].
     ///
-    /// That is `name` if given; else the first line of Heartbeat's `nodeinfo` file; else
-    /// `uname -n`. One of the two may have a domain that the other lacks. The error names the nodes
-    /// that exist.
+    /// The machine's name is `name` if given, otherwise the first line of Heartbeat's `nodeinfo`
+    /// file, otherwise `uname -n`. Either it or the node's name may omit the domain. The error
+    /// lists the configured nodes.
     pub fn local_node(&self, name: Option<&str>) -> Result<usize, String> {
         self.find_node(name).map_err(|who| {
             format!(

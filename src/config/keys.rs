@@ -21,7 +21,7 @@ const FORM: &str = "each line is `use N`, or `N` followed by 64 hexadecimal digi
 /// The frame key of a Heartbeat secret:
 /// HKDF-SHA256 (RFC 5869, no salt, info = `latido frame key v1` followed by the cluster's name).
 ///
-/// The name is in it so that two clusters with the same secret do not share a key.
+/// Including the name gives different keys to two clusters with the same secret.
 pub fn derive(secret: &[u8], cluster: &str) -> [u8; 32] {
     let info = [b"latido frame key v1".as_slice(), cluster.as_bytes()];
     let mut key = [0; 32];
@@ -73,12 +73,12 @@ pub fn unauthenticated() -> ClusterKeys {
     }
 }
 
-/// The text of a key file that holds `keys`; `read` reads it.
+/// Serialises `keys` as a key file.
 pub fn key_file(keys: &ClusterKeys) -> String {
     format!("# Latido keys: keep secret, the same file on every node.\n{}", key_lines(keys))
 }
 
-/// The same without its comment.
+/// Like `key_file`, without the leading comment.
 pub(super) fn key_lines(keys: &ClusterKeys) -> String {
     let mut text = format!("use {}\n", keys.active);
     for (id, key) in &keys.keys {
@@ -100,7 +100,7 @@ pub(super) fn read(report: &mut Diagnostics, path: &Path) -> Option<ClusterKeys>
     read_except(report, path, &mut |_| false)
 }
 
-/// Reads a key file, without the lines that `takes` accepts.
+/// Reads a key file, skipping the lines for which `takes` returns true.
 pub(super) fn read_except(
     report: &mut Diagnostics,
     path: &Path,
@@ -126,7 +126,7 @@ pub(super) fn read_except(
     files::say_converted(report, file, &content);
     let mut rest = String::new();
     for line in text.split_inclusive('\n') {
-        // Blanked out, so that the other lines keep their places.
+        // Skipped lines become spaces, to preserve the offsets of the others.
         rest += &if takes(line) { " ".repeat(line.len() - 1) + "\n" } else { line.to_owned() };
     }
     let text = files::plain(report, file, &rest, Syntax::Words);

@@ -4,8 +4,8 @@ use super::{GroupConfig, NodeConfig, Resource, Rule, StopFailure, Timing, format
 
 use std::time::Duration;
 
-/// How long an address stays up after its last renewal if the daemon cannot take it down: its
-/// lifetime in the kernel, and the pause until the kernel checks it.
+/// How long an address stays up after its last renewal if the daemon cannot remove it: its kernel
+/// lifetime, plus the delay until the kernel checks for expiry.
 pub const KERNEL_LIFETIME: Duration = Duration::from_millis(1300);
 
 /// The mechanism that disables a group's addresses when its lease expires, even without the daemon.
@@ -13,7 +13,7 @@ pub const KERNEL_LIFETIME: Duration = Duration::from_millis(1300);
 pub enum Silencer {
     /// The kernel's lease gate, immediately.
     Gate,
-    /// Their lifetime in the kernel, [`KERNEL_LIFETIME`] after it was last renewed.
+    /// The address lifetime in the kernel, which ends [`KERNEL_LIFETIME`] after the last renewal.
     Lifetime,
 }
 
@@ -24,7 +24,7 @@ pub struct TimePart {
     pub name: &'static str,
     /// Its length.
     pub span: Duration,
-    /// Where it comes from.
+    /// An explanation of its origin, for display.
     pub source: String,
 }
 
@@ -43,14 +43,14 @@ pub struct Account {
     pub parts: Vec<TimePart>,
 }
 
-/// What has to happen before a lease ends.
+/// The time needed for the steps that must finish before a lease expires.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 struct Endings {
     /// The time allowed for stopping the resources.
     stop: Duration,
-    /// Where that comes from.
+    /// The explanation of `stop`, for display.
     stop_source: String,
-    /// The reset of this machine after a stop that hangs.
+    /// The time that this machine needs to reset itself if a stop hangs.
     reset: Option<Duration>,
     /// The timeout of the watchdog, which resets the machine if nothing else stops the resources.
     watchdog: Option<Duration>,
@@ -68,7 +68,7 @@ impl Endings {
     }
 }
 
-/// The lease with these endings.
+/// Computes a lease that leaves time for `endings`.
 fn lease(timing: &Timing, endings: &Endings) -> Account {
     let mut parts = vec![
         TimePart::new(
@@ -97,8 +97,8 @@ impl NodeConfig {
         self.endings(group, silencer).stop
     }
 
-    /// How long before the end of its lease this machine resets itself if `group` is not stopped;
-    /// `None`: it does not. An address needs no reset.
+    /// How long before its lease expires this machine resets itself if `group` has not stopped.
+    /// `None`: it does not reset, for example because the group has only addresses.
     pub fn reset_budget(&self, group: &GroupConfig) -> Option<Duration> {
         let asked = self.rule == Rule::Majority && self.stop_failure == StopFailure::Reset;
         let needs = group.resources.iter().any(|resource| resource.outlasts_daemon());
@@ -498,7 +498,7 @@ mod tests {
                         let ours = lease(&timing, &endings).total.as_micros() as u64;
                         let core = in_the_core(&timing, &endings);
                         assert_eq!(ours, core.lease(group).micros(), "{timing:?} {endings:?}");
-                        // The owner stops counting early enough for all of it.
+                        // The owner's share of the lease leaves time for all of these steps.
                         let last = stop + reset.unwrap_or(0) + watchdog.unwrap_or(0);
                         let counted = core.counted(group).micros();
                         assert!(counted + 1 >= (dead + 2 * interval + last) * 1000);

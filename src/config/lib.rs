@@ -267,7 +267,7 @@ pub struct Link {
     pub medium: Medium,
     /// A direct cable without a switch: loss of carrier means that the peer or the cable failed.
     pub direct: bool,
-    /// The witness to which alone this link leads. Its frames use that witness's vote-only key.
+    /// The witness to which this link is dedicated. Its frames use that witness's vote-only key.
     pub witness: Option<String>,
 }
 
@@ -449,7 +449,7 @@ impl Resource {
         self.address().is_some()
     }
 
-    /// Whether it stands for load balancing. Groups that both have one do not share anything.
+    /// Whether it is a load-balancing resource. Two groups that each have one do not conflict.
     pub fn is_ipvs(&self) -> bool {
         matches!(self.kind, ResourceSpec::Ipvs(_))
     }

@@ -9,14 +9,15 @@ use latido_core::wire::{
 use std::path::PathBuf;
 use std::time::Duration;
 
-/// Bits on the line for each byte: start, eight, stop.
+/// Bits per byte on the line: one start bit, eight data bits and one stop bit.
 const BITS_PER_BYTE: u64 = 10;
-/// Bytes that a UART collects before it reports them, at worst: those of its FIFO.
+/// The size of a UART's FIFO: the most bytes that it buffers before it delivers them.
 const FIFO: u64 = 16;
 /// The allowance for scheduling and for the adapter. Most USB adapters buffer input for up to 16
 /// ms.
 const LATENCY: Duration = Duration::from_millis(20);
-/// Turns that must fit into `dead`: two in a row may be lost, and one is under way.
+/// The number of bus cycles that must fit into `dead`, allowing for two consecutive lost frames and
+/// one in transit.
 const TURNS: u32 = 4;
 
 /// How a serial line is wired and used.
@@ -30,13 +31,13 @@ pub struct SerialLine {
     pub bus: Option<Bus>,
 }
 
-/// Whether the peer may stop us by its RTS.
+/// Hardware flow control: whether the peer can pause transmission with RTS.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Flow {
-    /// None. A dead peer can then not stop us.
+    /// No flow control, so a dead peer cannot block transmission.
     #[default]
     None,
-    /// RTS and CTS, for adapters that lose bytes without.
+    /// RTS/CTS flow control, for adapters that would otherwise lose bytes.
     RtsCts,
 }
 
@@ -48,48 +49,48 @@ pub enum Modem {
     Device,
     /// They are not read.
     Off,
-    /// From a file, for tests: its words are the lines that are up.
+    /// From a file that lists the asserted lines, for tests.
     File(PathBuf),
 }
 
 /// An RS-485 bus.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Bus {
-    /// What switches the driver on.
+    /// How the transmitter is enabled.
     pub direction: Direction,
-    /// Between two nodes' beginnings when the first of them stays silent; `None`: by the speed.
+    /// How long the next node waits for a silent node; `None`: derived from the baud rate.
     pub slot: Option<Duration>,
     /// Number of nodes on the bus. A witness is never on it.
     pub stations: u8,
-    /// Bytes of a usual frame on the line.
+    /// The encoded size of a typical frame, in bytes.
     pub frame: u16,
 }
 
-/// What switches an RS-485 transceiver to sending and back.
+/// How an RS-485 transceiver is switched between sending and receiving.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Direction {
-    /// The driver of the port if it can, else the adapter by itself.
+    /// By the port's driver if it supports that, otherwise by the adapter itself.
     #[default]
     Auto,
-    /// Latido, by RTS.
+    /// By Latido, using RTS.
     Rts,
 }
 
 /// The times of a bus, in microseconds.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct BusTiming {
-    /// Nodes that take turns.
+    /// The number of nodes on the bus.
     pub stations: u8,
-    /// One byte on the wire.
+    /// The transmission time of one byte.
     pub byte: u64,
-    /// A usual frame on the wire.
+    /// The transmission time of a typical frame.
     pub frame: u64,
     /// The time reserved for a node to start sending.
     pub slot: u64,
 }
 
 impl Bus {
-    /// The times at this speed.
+    /// The bus timing at this baud rate.
     pub fn pace(&self, baud: u32) -> BusTiming {
         let byte = BITS_PER_BYTE * 1_000_000 / u64::from(baud.max(1));
         let own = micros(LATENCY) + FIFO * byte;
@@ -103,14 +104,14 @@ impl Bus {
 }
 
 impl BusTiming {
-    /// The longest time from a node's turn to its next: everybody sends a usual frame.
+    /// The length of one bus cycle in which every node sends a typical frame.
     pub fn turn(&self) -> Duration {
         let each = self.frame.saturating_add(self.slot);
         Duration::from_micros(each.saturating_mul(u64::from(self.stations)))
     }
 
-    /// How late in its slot a node may start, in µs. The next node must notice before its own slot,
-    /// despite its UART's FIFO.
+    /// How late in its slot a node may start sending, in µs. The next node must detect the
+    /// transmission before its own slot begins, despite the delay of its UART's FIFO.
     pub fn window(&self) -> u64 {
         (self.slot.saturating_sub(FIFO * self.byte) / 2).max(self.slot / 4)
     }
@@ -122,13 +123,13 @@ impl BusTiming {
 }
 
 impl Medium {
-    /// Which of the heartbeats a link carries if a frame has `bytes`: every one, or every n-th if
-    /// it is too slow.
+    /// Returns n if this link carries every n-th heartbeat of `bytes` bytes; 1 unless it is too
+    /// slow.
     pub(super) fn every_of(&self, interval: Duration, bytes: u64) -> u8 {
         let Medium::Serial { baud, line, .. } = self else { return 1 };
         let needed = match &line.bus {
             Some(bus) => micros(bus.pace(*baud).turn()),
-            // A fifth of the line's time stays free for frames out of turn.
+            // Reserve a fifth of the line's capacity for unscheduled frames.
             None => bytes_us(bytes, *baud).saturating_mul(5) / 4,
         };
         u8::try_from(needed.div_ceil(micros(interval).max(1)).max(1)).unwrap_or(u8::MAX)
@@ -136,12 +137,12 @@ impl Medium {
 }
 
 impl NodeConfig {
-    /// Which of the heartbeats `link` carries: every one, or every n-th if it is too slow.
+    /// Returns n if `link` carries every n-th heartbeat; 1 unless it is too slow.
     pub fn every(&self, link: &Link) -> u8 {
         link.medium.every_of(self.timing.interval, self.frame_on_line())
     }
 
-    /// Bytes of a usual frame on a serial line.
+    /// The encoded size of a typical frame, in bytes.
     pub fn frame_on_line(&self) -> u64 {
         let voters = self.nodes.len() + self.witnesses.len();
         frame_on_line(voters, self.witnesses.len(), self.groups.len())
@@ -150,12 +151,12 @@ impl NodeConfig {
     }
 }
 
-/// What the generation record of a group's files adds to a frame, at most.
+/// The most bytes that the generation record of a group's files adds to a frame.
 const RECORD_ON_LINE: u64 = 40;
-/// What the load balancer's section adds, with a few drains in transit.
+/// The bytes that the load balancer's section adds to a frame, with a few drains pending.
 const BALANCE_ON_LINE: u64 = 48;
 
-/// How long `bytes` take, in microseconds.
+/// The transmission time of `bytes`, in microseconds.
 pub fn bytes_us(bytes: u64, baud: u32) -> u64 {
     bytes.saturating_mul(BITS_PER_BYTE).saturating_mul(1_000_000).div_ceil(u64::from(baud).max(1))
 }
@@ -163,7 +164,7 @@ pub fn bytes_us(bytes: u64, baud: u32) -> u64 {
 /// The encoded size of a frame from the owner of all groups in a fully connected cluster, with
 /// delimiters, checksum and byte stuffing.
 pub fn frame_on_line(voters: usize, witnesses: usize, groups: usize) -> u64 {
-    // Sequence numbers count microseconds since the start: four months.
+    // Sequence numbers count microseconds since startup; this is about four months.
     const SEQUENCE: u64 = 10_000_000_000_000;
     const AGE: u64 = 1_000_000;
     let mut body =

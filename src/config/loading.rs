@@ -22,13 +22,13 @@ pub struct Loaded {
     pub diagnostics: Vec<Diagnostic>,
 }
 
-/// Reads and checks a `latido.toml` that is meant for another machine: with `keys` as the key file
-/// that it names, or without one.
+/// Reads and validates another machine's `latido.toml`. `keys` replaces the configured key file;
+/// with `None`, no keys are read.
 pub fn load_for_another(path: &Path, keys: Option<&Path>) -> Loaded {
     load_toml(path, None, keys.map_or(KeyRing::Elsewhere, KeyRing::Is))
 }
 
-/// Checks a key file alone.
+/// Validates a key file without a configuration.
 pub fn check_keys(path: &Path) -> Vec<Diagnostic> {
     let mut report = diagnostic::Diagnostics::default();
     let _ = keys::read(&mut report, path);

@@ -1,10 +1,10 @@
-//! Lookup of the line where a configuration names something, for problems found after it was read.
+//! Lookup of source locations for problems that are found after a configuration was parsed.
 use super::characters::Syntax;
 use super::diagnostic::{At, Diagnostics};
 use super::{ConfigSource, Diagnostic, Severity, files};
 
-/// A diagnostic about a word (an interface, an address): with the first line that has it, or about
-/// the configuration as a whole if none has it so.
+/// Creates a diagnostic at the first occurrence of `word`, such as an interface or an address. If
+/// the word is not found, the diagnostic refers to the whole configuration.
 pub fn about(
     source: &ConfigSource,
     word: &str,
@@ -19,7 +19,7 @@ pub fn about(
         }
     };
     for path in paths {
-        // What is wrong with the file was said.
+        // Problems with the file itself have already been reported.
         let Some((_, text)) = files::text(&mut Diagnostics::default(), &path, syntax, "") else {
             continue;
         };
@@ -37,7 +37,7 @@ pub fn about(
     Diagnostic::whole(severity, source.path(), message, cure)
 }
 
-/// The first byte of a word that stands by itself, outside comments.
+/// The byte offset of the first whole-word match outside comments.
 fn find(text: &str, word: &str) -> Option<usize> {
     let goes_on = |c: char| c.is_alphanumeric() || matches!(c, '-' | '_' | '.');
     let mut start = 0;

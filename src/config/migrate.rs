@@ -22,7 +22,7 @@ pub fn migrate(config: &NodeConfig) -> String {
     migrate_with_keys(config, Path::new(KEYS_FILE))
 }
 
-/// The same, with the keys in another file.
+/// Like `migrate`, with `keys` as the key file.
 pub fn migrate_with_keys(config: &NodeConfig, keys: &Path) -> String {
     let mut text = entry("realtime", OrFalse(config.realtime)).lines();
     // Spaces after a key align the values.
@@ -135,7 +135,7 @@ fn group_table(config: &NodeConfig, group: &GroupConfig) -> String {
         .under("[[group]]")
 }
 
-/// `names`: those of the cluster and the group.
+/// `names` are the cluster's name and the group's name.
 fn resource_fields(resource: &Resource, names: (&str, &str)) -> TomlEntries {
     let kind = match &resource.kind {
         ResourceSpec::Address(address) => address_fields(address, names),

@@ -17,7 +17,7 @@ pub struct Monitoring {
     pub failure_timeout: Duration,
     /// What is done when it fails.
     pub on_failure: OnFailure,
-    /// What is done when it runs where its group does not.
+    /// The action when a resource runs on a node that does not own its group.
     pub stray: Stray,
     /// The time allowed for killing it when the lease expires. The default depends on its kind.
     pub kill_timeout: Option<Duration>,
@@ -42,10 +42,10 @@ impl OnFailure {
     }
 }
 
-/// What is done with a resource that runs on a node that does not own its group.
+/// The action when a resource runs on a node that does not own its group.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Stray {
-    /// `latido status` names it.
+    /// It is reported in `latido status`.
     Report,
     /// It is stopped.
     Stop,

@@ -1,4 +1,4 @@
-//! `notify` of a group: programs that are called when this node's role changes, as by keepalived.
+//! A group's `notify`: keepalived-style programs that run when this node's role changes.
 use super::write::{TomlEntries, entry};
 use super::{GroupConfig, NodeConfig};
 use latido_core::tracking::GroupRole;
@@ -7,7 +7,7 @@ use std::time::Duration;
 /// A notify program.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct NotifyProgram {
-    /// The role that it is called for. `None`: all, with four more arguments.
+    /// The role that triggers it. `None`: every role, and keepalived's four arguments are appended.
     pub(super) on: Option<GroupRole>,
     /// Its path and its own arguments.
     pub command: Vec<String>,

@@ -17,7 +17,7 @@ const SEPARATOR: char = '\t';
 const RESOURCES_OF: &str = "resources of group ";
 /// Separates a setting from its group in a line's name.
 const OF_GROUP: &str = " of group ";
-/// Between two resources.
+/// Separates the items of an ordered list.
 const THEN: &str = ", then ";
 
 impl NodeConfig {
@@ -114,8 +114,8 @@ pub fn resources_told(what: &str, value: Option<&str>) -> Option<(String, Vec<St
     Some((group.to_owned(), resources.collect()))
 }
 
-/// The setting and the group, if a line called `what` is about a group. Nodes exchange these names:
-/// they never change.
+/// Splits the name of an outline line into setting and group, if it is a group setting. Nodes
+/// exchange these names, so they must never change.
 pub fn group_setting(what: &str) -> Option<(&str, &str)> {
     what.split_once(OF_GROUP)
 }

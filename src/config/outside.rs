@@ -1,4 +1,4 @@
-//! The checks of a group that can be made from another machine, as its clients would.
+//! The checks of a group that another machine can run, to test the service as a client sees it.
 use super::{AddressConfig, Check, GroupConfig, Protocol, Question, Resource, UrlParts};
 use serde::{Deserialize, Serialize};
 use std::fmt;
@@ -46,12 +46,12 @@ impl fmt::Display for ServicePort {
 pub struct OutsideCheck {
     /// The check to run.
     pub check: Check,
-    /// The original goes to `localhost`, so the service may not be meant for other machines.
+    /// The original check targets `localhost`, so the service may be for local use only.
     pub from_loopback: bool,
 }
 
 impl Question {
-    /// The address or name that a network check goes to.
+    /// The target host of a network check.
     pub fn host(&self) -> Option<&str> {
         match self {
             Question::Service { host, .. } | Question::Dns { host, .. } => Some(host),
@@ -61,7 +61,7 @@ impl Question {
         }
     }
 
-    /// The port that it goes to.
+    /// The target port of a network check.
     pub fn port(&self) -> Option<ServicePort> {
         let (transport, number) = match self {
             Question::Service { protocol: Protocol::Ntp, port, .. }

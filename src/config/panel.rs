@@ -1,35 +1,35 @@
-//! Wires, and `[panel]`: lamps that show this node's state, and a button that switches over.
+//! GPIO settings: heartbeat wires, and the status LEDs and switchover button of `[panel]`.
 use super::write::TomlEntries;
 
 /// A heartbeat wire to the other node: `[[link]] gpio`.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Wire {
-    /// The pin that changes with every heartbeat.
+    /// The output pin, toggled at every heartbeat.
     pub drive: String,
-    /// The pin that the other node's is wired to.
+    /// The input pin, wired to the other node's output.
     pub watch: String,
 }
 
-/// Pins, where there are any.
+/// The optional pins of the LEDs and the button.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Panel {
     /// Lit while this node owns a group.
     pub owner: Option<String>,
-    /// Lit while it owns none and could.
+    /// Lit while this node owns no group and is ready to take over.
     pub standby: Option<String>,
-    /// Lit while something needs somebody.
+    /// Lit while a problem needs attention.
     pub alarm: Option<String>,
-    /// Held for two seconds it switches over.
+    /// Triggers a switchover when held for two seconds.
     pub button: Option<String>,
 }
 
 impl Panel {
-    /// Whether there is anything.
+    /// Whether no pin is configured.
     pub fn is_empty(&self) -> bool {
         *self == Panel::default()
     }
 
-    /// The key and the pin of each.
+    /// Each configuration key with its pin.
     pub fn pins(&self) -> [(&'static str, &Option<String>); 4] {
         [
             ("owner", &self.owner),
@@ -39,7 +39,7 @@ impl Panel {
         ]
     }
 
-    /// The table as `latido.toml` has it; empty without one.
+    /// Serialises the table for `latido.toml`; empty if no pin is configured.
     pub(super) fn table(&self) -> String {
         let pins = self.pins().into_iter().filter_map(|(key, pin)| Some((key, pin.as_ref()?)));
         TomlEntries::of(pins).under_if_any("[panel]")

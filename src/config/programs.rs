@@ -2,19 +2,19 @@
 //! `[environment]`: additional variables for scripts (its `env`).
 use super::write::entry;
 
-/// A program that runs as long as the daemon does, and is started again when it ends.
+/// A program that runs as long as the daemon does, and is restarted when it exits.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Program {
     /// Its path and its arguments.
     pub command: Vec<String>,
-    /// Whom it runs as; `None`: root.
+    /// The user to run as; `None`: root.
     pub user: Option<String>,
-    /// When it dies, everything is handed over (Heartbeat's `failfast` rebooted the machine).
+    /// If it dies, all groups move to another node (Heartbeat's `failfast` rebooted the machine).
     pub failfast: bool,
 }
 
 impl Program {
-    /// The table as `latido.toml` has it.
+    /// Serialises the table for `latido.toml`.
     pub(super) fn table(&self) -> String {
         entry("command", &self.command)
             .optional("user", self.user.as_ref())

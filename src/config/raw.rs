@@ -15,16 +15,16 @@ use std::time::Duration;
 /// A configuration whose values are well-formed but not yet compared with each other.
 pub struct Raw {
     pub source: ConfigSource,
-    /// Where to point at when something is missing.
+    /// The location for diagnostics about missing settings.
     pub whole: At,
     pub cluster: String,
-    /// As written, lower-case, without repetitions.
+    /// In file order, lower-case, without duplicates.
     pub nodes: Vec<Located<String>>,
     pub witnesses: Vec<Located<String>>,
     pub timing: RawTiming,
     pub rule: Rule,
     pub stop_failure: StopFailure,
-    /// A takeover must not take longer.
+    /// The upper limit for the takeover time.
     pub takeover_max: Option<Located<Duration>>,
     pub probe: bool,
     pub references: RawReferences,
@@ -44,20 +44,20 @@ pub struct Raw {
     /// `None`: they could not be read, which has been reported.
     pub keys: Option<ClusterKeys>,
     pub links: Vec<Located<Medium>>,
-    /// The places of those that are a cable from machine to machine.
+    /// The source locations of the links that are direct cables.
     pub direct: Vec<At>,
     /// The source locations of the links that lead to one witness, each with its name.
     pub to_witnesses: Vec<(At, Located<String>)>,
-    /// There are more that could not be read, which has been reported.
+    /// Some links were invalid; their errors have been reported.
     pub links_unread: bool,
     pub groups: Vec<RawGroup>,
     pub log: Log,
     pub realtime: Option<u8>,
 }
 
-/// Times, each with the place to point at; defaults are filled in.
+/// The timing settings with their source locations, and with defaults filled in.
 pub struct RawTiming {
-    /// No default stands for a time that could not be read: they can be compared.
+    /// All configured durations were parsed, so they can be checked against each other.
     pub readable: bool,
     pub interval: Located<Duration>,
     pub warn: Located<Duration>,
@@ -81,19 +81,19 @@ pub struct RawGroup {
 /// A resource as written.
 pub struct RawResource {
     pub at: At,
-    /// The text itself.
+    /// The resource's source text.
     pub written: String,
     pub kind: ResourceSpec,
     pub start_timeout: Option<Duration>,
     pub stop_timeout: Option<Duration>,
     pub monitoring: Monitoring,
     pub checks: Vec<Check>,
-    /// The Heartbeat script whose place it takes.
+    /// The Heartbeat script that it replaces.
     pub replaces: Option<String>,
 }
 
 impl RawResource {
-    /// How people call it.
+    /// The display name.
     pub fn name(&self) -> String {
         self.replaces.clone().unwrap_or_else(|| resource_name(&self.kind))
     }

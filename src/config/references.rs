@@ -80,7 +80,7 @@ pub(super) fn check(
     let written = |time: &Option<Located<Duration>>| time.as_ref().map(|time| time.value);
     let dead = written(&raw.dead).unwrap_or(timing.dead.max(DEAD_MIN));
     let interval = written(&raw.interval).unwrap_or((dead / 5).min(INTERVAL_MAX));
-    // Two nodes notice the same loss at most `dead` and an interval apart.
+    // Two nodes detect the same loss within `dead` plus one interval of each other.
     let settle = match &raw.settle {
         Settle::Usual => Some(dead * 2),
         Settle::After(time) => Some(time.value),

@@ -5,7 +5,7 @@ use regex_lite::{Regex, RegexBuilder};
 pub struct PerlRegex(Regex);
 
 impl PerlRegex {
-    /// Of Perl's `flags`, `i` and `s` count.
+    /// Compiles a pattern. Only `i` and `s` in `flags` have an effect.
     ///
     /// # Errors
     /// Why the pattern is invalid or unsupported.
@@ -23,7 +23,7 @@ impl PerlRegex {
     }
 }
 
-/// A character for each byte: responses are not decoded.
+/// Maps each byte to one character, because responses are matched without decoding.
 fn bytewise(bytes: &[u8]) -> String {
     bytes.iter().copied().map(char::from).collect()
 }

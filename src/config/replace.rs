@@ -97,7 +97,7 @@ impl NewFile {
         name: impl Fn(&Path, &Path) -> io::Result<()>,
     ) -> io::Result<()> {
         if outlives == Durability::PowerCut {
-            // Before the rename: else the new name could reach the disk without the content.
+            // Sync before the rename, or the new name could reach the disk before the content.
             self.file.sync_all()?;
         }
         name(&self.place, &self.path)?;
@@ -148,7 +148,7 @@ mod tests {
         let scratch = TempDir::new();
         let path = scratch.join("note");
         replace_file(&path, OLD, 0o600, Durability::PowerCut).expect("written");
-        // Cut before, in, and after the writing of the content.
+        // Interrupt before, during and after writing the content.
         for written in [&b""[..], b"new", b"new new"] {
             let place = with_suffix(&path, ".new");
             std::mem::forget(NewFile::create(place, &path, written, 0o600).expect("written"));

@@ -7,7 +7,7 @@ use serde::{Deserialize, Serialize};
 use std::net::IpAddr;
 use std::path::PathBuf;
 
-/// A program that Latido starts in the foreground, and whose end it notices at once.
+/// A program that Latido runs in the foreground, so that its exit is detected immediately.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct RunSpec {
     /// Its path and its arguments.
@@ -20,18 +20,18 @@ pub struct RunSpec {
     pub directory: Option<PathBuf>,
     /// Additional environment variables.
     pub env: Vec<(String, String)>,
-    /// Its limits, as `ulimit` and systemd call them: `nofile`, `core`.
+    /// Resource limits, named as in `ulimit` and systemd: `nofile`, `core`.
     pub limits: Vec<(String, u64)>,
 }
 
 /// An OCF resource agent of `/usr/lib/ocf/resource.d`.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Ocf {
-    /// Its directory there: `heartbeat`.
+    /// The provider directory, such as `heartbeat`.
     pub provider: String,
     /// Its name: `Filesystem`.
     pub agent: String,
-    /// What it gets as `OCF_RESKEY_…`: names and values.
+    /// The parameter names and values, passed as `OCF_RESKEY_…` variables.
     pub params: Vec<(String, String)>,
     /// It runs on every node, and is promoted on the group's owner.
     pub promotable: bool,
@@ -46,13 +46,13 @@ pub struct Mount {
     pub device: String,
     /// Its type; `None`: detected.
     pub fs: Option<String>,
-    /// As `mount -o` takes them; empty: none.
+    /// The options for `mount -o`; may be empty.
     pub options: String,
-    /// It is checked before it is mounted.
+    /// Whether to run fsck before mounting.
     pub fsck: bool,
 }
 
-/// A route that exists where the group is.
+/// A route that is installed on the group's owner.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Route {
     /// The destination; `None`: the default route.
@@ -73,7 +73,7 @@ pub struct Route {
 }
 
 impl Route {
-    /// As `ip route` writes it.
+    /// The route in `ip route` syntax.
     pub fn text(&self) -> String {
         let mut text = match &self.to {
             Some((network, bits)) => format!("{network}/{bits}"),
@@ -94,14 +94,14 @@ impl Route {
     }
 }
 
-/// The condition that tells how the data of a DRBD resource is on a node.
+/// The name of the condition for the state of a DRBD resource's data on a node.
 pub fn drbd_condition(name: &str) -> String {
     format!("drbd:{name}")
 }
 
 impl GroupConfig {
-    /// All conditions that must be good where it runs, if there is such a node: those that it
-    /// names, that the data of its DRBD resources is the newest, and that its real servers respond.
+    /// The conditions that the owner must meet, provided that some node meets them: `needs`,
+    /// up-to-date DRBD data, and reachable real servers.
     pub fn conditions(&self) -> Vec<String> {
         let data = self.resources.iter().filter_map(|resource| match &resource.kind {
             ResourceSpec::Drbd(name) => Some(drbd_condition(name)),

@@ -44,7 +44,7 @@ impl KeyFile {
         KeyFile::of_node(source, None)
     }
 
-    /// The same for `node`; `None` is this machine.
+    /// The key file of a configuration as read by `node`; `None` is this machine.
     ///
     /// # Errors
     /// As [`KeyFile::of`].
@@ -114,7 +114,7 @@ impl KeyFile {
     /// The single line of `text` (all or part of a key file) whose key number is new here.
     ///
     /// # Errors
-    /// There is none, or there are several, or the number means another key here.
+    /// There is not exactly one new key, or a number is already used for a different key.
     pub fn news(&self, text: &str) -> Result<String, String> {
         let mut news = Vec::new();
         for line in text.lines() {
@@ -289,7 +289,7 @@ fn chooses(line: &str, form: KeyFileFormat) -> bool {
     }
 }
 
-/// The line with another number as its second word; everything else stays.
+/// Replaces the number in the line's second word, and preserves the rest.
 fn renumbered(line: &str, number: u8) -> String {
     let start = line.len() - line.trim_start().len();
     let rest = &line[start..];
@@ -301,7 +301,7 @@ fn renumbered(line: &str, number: u8) -> String {
     format!("{head}{}{number}{}", if blank.is_empty() { " " } else { blank }, &tail[digits..])
 }
 
-/// Where the configuration of a report was read.
+/// Converts the configuration path in a status report to a `ConfigSource`.
 pub fn source_of(place: &str) -> ConfigSource {
     let path = PathBuf::from(place);
     if path.is_dir() || place == HA_DIR {
@@ -342,7 +342,7 @@ mod tests {
         let added = fs::read_to_string(&path).expect("text");
         assert_eq!(added, format!("{text}2 {}\n", "ab".repeat(32)));
         assert_eq!(fs::metadata(&path).expect("there").permissions().mode() & 0o777, 0o600);
-        // The other node takes it from a copy.
+        // The other node imports the new key from a copy of the file.
         let mut other = KeyFile::of(&source).expect("reads");
         other.text.clone_from(&text);
         assert_eq!(other.news(&added), Ok(format!("2 {}", "ab".repeat(32))));
@@ -378,7 +378,7 @@ mod tests {
         let expected = format!("{}2 sha1 {secret}\n", text.replace("auth 1", "auth 2"));
         assert_eq!(fs::read_to_string(&path).expect("text"), expected);
         assert!(file.add("16 sha1 0123456789abcdef").expect_err("too large").contains("0 to 15"));
-        // What the daemon would refuse is not written.
+        // A file that the daemon would reject is not written.
         let mut file = KeyFile::of(&source).expect("reads");
         file.add("3 sha512 0123456789abcdef").expect("a line");
         let why = file.store().expect_err("no such method");

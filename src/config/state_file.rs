@@ -9,7 +9,7 @@ use std::io::{self, ErrorKind, Read};
 use std::path::{Path, PathBuf};
 use std::str::FromStr;
 
-/// A file's path, format and permissions, and what a write to it survives. It has one writer.
+/// A state file's path, format, permissions and durability. It must have only one writer.
 #[derive(Clone, Debug)]
 pub struct StateFile<T> {
     path: PathBuf,
@@ -22,7 +22,7 @@ pub struct StateFile<T> {
 }
 
 impl<T> StateFile<T> {
-    /// A file in a format of its own; `decode` returns `None` for damaged content.
+    /// A file in a custom format; `decode` returns `None` for damaged content.
     pub fn new(
         path: PathBuf,
         mode: u32,
@@ -34,7 +34,7 @@ impl<T> StateFile<T> {
         StateFile { path, mode, durability, encode, decode, limit, creates_directory }
     }
 
-    /// Reads no more than so many bytes.
+    /// Limits reads to `limit` bytes.
     pub fn at_most(self, limit: u64) -> Self {
         StateFile { limit, ..self }
     }
@@ -44,7 +44,7 @@ impl<T> StateFile<T> {
         StateFile { creates_directory: true, ..self }
     }
 
-    /// Where it is.
+    /// The file's path.
     pub fn path(&self) -> &Path {
         &self.path
     }
@@ -71,7 +71,7 @@ impl<T> StateFile<T> {
     /// Replaces the file, as [`replace_file`] does.
     ///
     /// # Errors
-    /// It cannot be written; the file is as it was.
+    /// An I/O error or an encoding failure; the file is never partly written.
     pub fn write(&self, value: &T) -> io::Result<()> {
         let bytes = (self.encode)(value).ok_or(ErrorKind::InvalidData)?;
         if self.creates_directory {

@@ -3,19 +3,19 @@
 /// Longest word that is compared, in characters.
 const WORD_MAX: usize = 64;
 
-/// The candidate that `word` was probably meant to be. Case does not count; of equals the first.
+/// The candidate closest to `word`, ignoring case, if any is close enough. The first wins a tie.
 pub fn suggest<'a>(word: &str, candidates: impl IntoIterator<Item = &'a str>) -> Option<&'a str> {
     let name = word.to_lowercase();
     let length = name.chars().count();
     if length == 0 || length > WORD_MAX {
         return None;
     }
-    // Costs are doubled, so that a likeness (o and 0) is half a mistake.
+    // Costs are doubled, so that a look-alike (o for 0) counts as half an edit.
     let limit = 2 * (length / 3).clamp(1, 3);
     let mut best: Option<(usize, &str)> = None;
     for candidate in candidates {
         let known = candidate.to_lowercase();
-        // One with its domain, the other without.
+        // The names differ only in their domain.
         if host(&known) == host(&name) && known != name {
             return Some(candidate);
         }
@@ -40,8 +40,8 @@ pub fn did_you_mean(word: &str, candidates: &[&str], otherwise: &str) -> String 
     }
 }
 
-/// Twice the number of insertions, deletions, substitutions and swaps of neighbours. A substitution
-/// of characters that look alike counts once: the second comparison does not see it.
+/// Twice the edit distance (insertions, deletions, substitutions and adjacent swaps). A look-alike
+/// substitution counts only once, because the second comparison ignores it.
 fn distance(a: &str, b: &str) -> usize {
     let shape = |c| match c {
         '0' => 'o',

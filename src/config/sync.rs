@@ -1,15 +1,15 @@
-//! `[[sync]]`: files that are the same on all nodes of a group. The companion `sync` carries them.
+//! `[[sync]]`: files that the sync companion replicates to all nodes of a group.
 use super::write::TomlEntries;
 use serde::{Deserialize, Serialize};
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
-/// The released format of the file that marks copies: the owner's name follows.
+/// The text before the owner's name in the replica marker file. This format is released.
 const COPIES_OF: &str = "its files are copies of those on ";
 
-/// The port at which the nodes fetch each other's files.
+/// The TCP port for file replication.
 pub const SYNC_PORT: u16 = 7695;
-/// The socket of the companion `sync`, in the runtime directory.
+/// The name of the sync companion's socket in the runtime directory.
 pub const SYNC_DOOR: &str = "sync";
 
 /// Files that the owner of a group sends to the other nodes.
@@ -17,54 +17,54 @@ pub const SYNC_DOOR: &str = "sync";
 pub struct FileSync {
     /// The group.
     pub group: String,
-    /// Directories, by their full paths.
+    /// The absolute paths of the replicated directories.
     pub paths: Vec<PathBuf>,
-    /// What is left out: patterns, as rsync has them.
+    /// Exclude patterns, in rsync syntax.
     pub exclude: Vec<String>,
-    /// How often everything is compared, besides after each takeover.
+    /// The interval between full comparisons. One also runs after each takeover.
     pub full: Duration,
-    /// A node whose files are older than this is a worse place for the group.
+    /// The replication lag beyond which a node is less preferred as the group's owner.
     pub lag: Duration,
-    /// Conflict copies that were reviewed, and deleted files, are kept for so long.
+    /// The retention time for reviewed conflict copies and deleted files.
     pub kept_for: Duration,
-    /// All of that together takes no more room than this, in MiB.
+    /// The total size limit for these saved files, in MiB.
     pub kept_mib: u32,
-    /// Addresses of the nodes, for links from which none is known (raw Ethernet, serial lines).
+    /// The nodes' addresses, for links that do not reveal them (raw Ethernet, serial lines).
     pub hosts: Vec<String>,
-    /// What a node does that starts alone.
+    /// The policy for a node that starts without its peers.
     #[serde(default)]
     pub when_unsure: WhenUnsure,
-    /// Files are sent to each node at no more than so many KiB per second.
+    /// The bandwidth limit per receiving node, in KiB per second.
     #[serde(default)]
     pub bwlimit: Option<u32>,
-    /// Files about which status gives no warning (databases, mapped files, user IDs): patterns, as
-    /// in `exclude`.
+    /// Patterns, as in `exclude`, for files whose status warnings are suppressed (databases, mapped
+    /// files, user IDs).
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub no_warn: Vec<String>,
 }
 
-/// What a node does that cannot know whether another node has newer files.
+/// The policy for a node that cannot determine whether another node has newer files.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
 pub enum WhenUnsure {
-    /// It serves its own, and reports that.
+    /// Serve the local files, and report that.
     #[default]
     Serve,
-    /// It waits for the other node, or for a person.
+    /// Wait for the other node or for an administrator.
     Wait,
 }
 
 impl FileSync {
-    /// How often everything is compared, unless written.
+    /// The default of `full`.
     pub(super) const FULL: Duration = Duration::from_secs(3600);
-    /// How old files may be, unless written.
+    /// The default of `lag`.
     pub(super) const LAG: Duration = Duration::from_secs(60);
-    /// How long saved copies are kept, unless written: 30 days.
+    /// The default of `kept_for`: 30 days.
     pub(super) const KEPT_FOR: Duration = Duration::from_secs(30 * 86_400);
-    /// How much room that may take, unless written, in MiB.
+    /// The default of `kept_mib`.
     pub(super) const KEPT_MIB: u32 = 1024;
 
-    /// One directory, of which nothing else is said; it belongs to no group yet.
+    /// One directory with default settings and no group.
     pub fn of(path: PathBuf) -> FileSync {
         FileSync {
             group: String::new(),
@@ -81,29 +81,29 @@ impl FileSync {
         }
     }
 
-    /// The condition that tells how old the files of a group are on a node.
+    /// The name of the condition for how current a group's files are on a node.
     pub fn condition(group: &str) -> String {
         format!("data:{group}")
     }
 
-    /// What the file of [`copies`](Self::copies) contains. Earlier releases show it as it is.
+    /// The content of the [`copies`](Self::copies) marker. Earlier releases display it verbatim.
     pub fn copies_note(owner: &str) -> String {
         format!("{COPIES_OF}{owner}")
     }
 
-    /// The node that this file names; `None`: there is no such file.
+    /// The owner named in the replica marker; `None` if there is no marker.
     pub fn copied_from(place: &std::path::Path, group: &str) -> Option<String> {
         let note = std::fs::read_to_string(FileSync::copies(place, group)).ok()?;
         Some(note.strip_prefix(COPIES_OF).unwrap_or(&note).to_owned())
     }
 
-    /// The file that says, in the directory of the companion `sync`, that the files of a group are
-    /// copies of another node's.
+    /// The path of the replica marker in `place`, the sync companion's directory. The marker
+    /// records that the group's files are copies of another node's.
     pub fn copies(place: &Path, group: &str) -> PathBuf {
         place.join(format!("copies-{}", group.replace('/', "_")))
     }
 
-    /// The table as `latido.toml` has it.
+    /// Serialises the table for `latido.toml`.
     pub fn table(&self) -> String {
         TomlEntries::default()
             .changed("group", &*self.group, "")

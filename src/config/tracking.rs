@@ -8,9 +8,9 @@ use std::time::Duration;
 pub struct Track {
     /// What is checked.
     pub check: Check,
-    /// Its name in the status; by default that of what is checked.
+    /// Its name in the status; by default derived from the check.
     pub label: Option<String>,
-    /// The group never runs where it fails. Otherwise it prefers a node where it passes.
+    /// If true, the group never runs where the check fails; if false, it only avoids such nodes.
     pub required: bool,
     /// A failure counts as a pass, and a pass as a failure.
     pub invert: bool,
@@ -23,7 +23,7 @@ pub struct Track {
 pub struct TrackedCheck {
     /// The condition that holds its result.
     pub condition: String,
-    /// The check, as its first group has it.
+    /// The check's settings, from the first group that tracks it.
     pub track: Track,
     /// The index of each group that tracks it, and whether that group requires it.
     pub groups: Vec<(usize, bool)>,
@@ -49,7 +49,7 @@ pub(super) fn default_check(question: Question) -> Check {
 }
 
 impl Track {
-    /// The beginning of the conditions' names.
+    /// The prefix of the condition names.
     pub const PREFIX: &str = "track:";
 
     fn name(&self) -> String {
@@ -58,7 +58,7 @@ impl Track {
         name.chars().filter(|c| is_label_character(*c)).take(LABEL_MAX).collect()
     }
 
-    /// What is checked, without the times: a result stays valid as long as this is the same.
+    /// The check's identity, excluding its timing. A result stays valid while this is unchanged.
     pub fn subject(&self) -> String {
         let mut check = Check::new(self.check.question.clone());
         check.options = self.check.options.clone();

@@ -1,5 +1,5 @@
-//! `[[uplink]]`: connections to the Internet, best first. The companion `uplink` tests them and
-//! chooses.
+//! `[[uplink]]`: connections to the Internet, in order of preference. The uplink companion probes
+//! them and selects one.
 use super::write::entry;
 use serde::{Deserialize, Serialize};
 use std::net::{Ipv4Addr, Ipv6Addr};
@@ -55,7 +55,7 @@ pub struct Uplink {
 impl Uplink {
     /// An uplink with default settings.
     pub fn new(name: impl Into<String>, interface: impl Into<String>) -> Uplink {
-        // Each is a name server, and answers echo requests.
+        // Public DNS resolvers that also answer pings.
         let public = [[1; 4], [8; 4], [9; 4]].map(Ipv4Addr::from).to_vec();
         Uplink {
             name: name.into(),
@@ -79,7 +79,7 @@ impl Uplink {
         }
     }
 
-    /// The table as `latido.toml` has it.
+    /// Serialises the table for `latido.toml`.
     pub(super) fn table(&self) -> String {
         let usual = Uplink::new(&*self.name, &*self.interface);
         entry("name", &self.name)

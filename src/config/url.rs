@@ -1,6 +1,6 @@
 //! The parts of an `http` or `https` URL (RFC 3986, 3), as they are written.
 
-/// A URL, taken apart. Nothing is decoded, and `{placeholders}` stay where they are.
+/// The components of a URL. Nothing is decoded, and `{placeholders}` are preserved.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct UrlParts<'a> {
     /// Without `://`.
@@ -18,7 +18,7 @@ pub struct UrlParts<'a> {
 }
 
 impl<'a> UrlParts<'a> {
-    /// Any text has such parts; some may be empty.
+    /// Splits a URL without validating it. Missing parts are empty or `None`.
     pub fn of(url: &'a str) -> UrlParts<'a> {
         let cut = |text: &'a str, mark| match text.split_once(mark) {
             Some((before, after)) => (before, Some(after)),
@@ -46,14 +46,14 @@ impl<'a> UrlParts<'a> {
         (!host.is_empty()).then(|| (host.trim_matches(['[', ']']), port))
     }
 
-    /// The `name=value` pairs of the query, whole, each with its name.
+    /// The query parameters, each as its name and its whole `name=value` text.
     pub fn parameters(&self) -> impl Iterator<Item = (&'a str, &'a str)> + use<'a> {
         let pairs = self.query.unwrap_or_default().split('&').filter(|pair| !pair.is_empty());
         pairs.map(|pair| (pair.split_once('=').map_or(pair, |(name, _)| name), pair))
     }
 }
 
-/// The URL again, without the fragment, which is never sent.
+/// Reassembles the URL without the fragment, which is never sent.
 impl std::fmt::Display for UrlParts<'_> {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         write!(f, "{}://", self.scheme)?;

@@ -58,7 +58,7 @@ pub fn parse_duration(text: &str) -> Result<Duration, String> {
     duration(text, true)
 }
 
-/// A duration as `duration` reads it, in the largest unit that is exact.
+/// Formats a duration in the syntax that `duration` parses, in the largest exact unit.
 pub fn format_duration(span: Duration) -> String {
     let micros = span.as_micros();
     for (unit, factor) in [("h", 3_600_000_000), ("m", 60_000_000)] {

@@ -31,7 +31,7 @@ impl WebConfig {
         serves || !self.notify.is_empty() || !self.ddns.is_empty()
     }
 
-    /// The tables as `latido.toml` has them.
+    /// Serialises the tables for `latido.toml`.
     pub(super) fn tables(&self) -> String {
         let mut text = String::new();
         text.extend(self.page.as_ref().map(Page::table));
@@ -213,7 +213,7 @@ pub struct Login {
 }
 
 impl std::fmt::Debug for Login {
-    /// Without the password.
+    /// Omits the password.
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         write!(f, "Login({}, {})", self.user, self.password_file.display())
     }
@@ -318,8 +318,8 @@ impl Webhook {
         self.headers.iter().any(|(given, _)| given.eq_ignore_ascii_case(name))
     }
 
-    /// The header in which the service expects the secret, if there is one, and the configuration
-    /// does not put it elsewhere.
+    /// The header in which the service expects the secret; `None` if there is no such header or no
+    /// secret, or if the configuration places the secret itself.
     pub fn token_header(&self) -> Option<&'static str> {
         let name = match self.template.as_str() {
             "ntfy" => "Authorization",
@@ -329,7 +329,7 @@ impl Webhook {
         (self.secret.is_some() && !self.places_secret() && !self.has_header(name)).then_some(name)
     }
 
-    /// Whether a parameter of the URL would replace the message, or have it read as markup.
+    /// Whether a URL parameter is ignored, because it would replace the message or enable markup.
     pub fn ignores(&self, parameter: &str) -> bool {
         let names: &[&str] = match self.template.as_str() {
             "ntfy" => &["message", "m", "x-message", "topic"],

@@ -33,7 +33,7 @@ pub struct WitnessConfig {
     pub refused: Vec<RefusedCluster>,
     /// TCP addresses on which it serves `/metrics`.
     pub metrics: Vec<SocketAddr>,
-    /// The seat that it must hold to vote.
+    /// The etcd seat that this witness must hold in order to vote.
     pub etcd: Option<EtcdConfig>,
 }
 
@@ -75,7 +75,7 @@ pub struct EtcdConfig {
 }
 
 impl ServedCluster {
-    /// Whether both have one of their keys in common.
+    /// Whether the two clusters have a key in common.
     pub fn shares_a_key(&self, other: &ServedCluster) -> bool {
         self.keys.keys.iter().any(|key| other.keys.keys.contains(key))
     }

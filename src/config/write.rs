@@ -1,6 +1,6 @@
 //! The writer of `latido.toml`'s tables and values.
 //!
-//! None of this text goes into a digest or an outline: `digest` and `outline` have their own words.
+//! This output is never hashed: `digest` and `outline` do their own formatting.
 use super::{Mac, format_duration};
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
 use std::path::{Path, PathBuf};
@@ -26,7 +26,7 @@ pub(crate) fn toml_key(name: &str) -> String {
     if bare { name.to_owned() } else { toml_string(name) }
 }
 
-/// An array of values that are TOML already, each on its own line if there are several.
+/// An array of already serialised values, one per line if there are several.
 pub fn multiline_array(values: &[String]) -> RawToml {
     RawToml(match values {
         [] | [_] => format!("[{}]", values.concat()),
@@ -34,13 +34,13 @@ pub fn multiline_array(values: &[String]) -> RawToml {
     })
 }
 
-/// A value as `latido.toml` has it.
+/// A value that can be serialised for `latido.toml`.
 pub trait ToToml {
     /// Its TOML text.
     fn toml(&self) -> String;
 }
 
-/// Text that is TOML already.
+/// Already serialised TOML.
 pub struct RawToml(pub String);
 
 /// A value, or `false` for none.
@@ -96,7 +96,7 @@ pub(super) fn entry(key: &str, value: impl ToToml) -> TomlEntries {
     TomlEntries::default().put(key, value)
 }
 
-/// A table whose keys are the user's, and so are quoted.
+/// A table with user-defined keys, which must be quoted.
 pub(super) fn quoted_keys(pairs: &[(String, String)]) -> TomlEntries {
     TomlEntries::of(pairs.iter().map(|(key, value)| (key.toml(), value)))
 }
@@ -106,7 +106,7 @@ impl TomlEntries {
         pairs.into_iter().fold(Self::default(), |all, (key, value)| all.put(key.as_ref(), value))
     }
 
-    /// Adds an entry. The key is written as it is.
+    /// Adds an entry without quoting its key.
     pub(super) fn put(self, key: &str, value: impl ToToml) -> Self {
         self.put_if(true, key, value)
     }
@@ -167,7 +167,7 @@ impl TomlEntries {
         format!("\n{header}\n{}", self.lines())
     }
 
-    /// The same, or nothing if there are no entries.
+    /// Like `under`, but empty if there are no entries.
     pub(super) fn under_if_any(&self, header: &str) -> String {
         if self.0.is_empty() { String::new() } else { self.under(header) }
     }

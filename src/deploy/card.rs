@@ -15,7 +15,7 @@ pub(crate) const AARCH64: u16 = 183;
 pub(crate) const ARM: u16 = 40;
 pub(crate) const X86_64: u16 = 62;
 
-/// What goes onto the card.
+/// The files to install on the card.
 #[derive(Clone, Debug)]
 pub struct CardContents<'a> {
     /// The program for the card's machine.
@@ -28,7 +28,7 @@ pub struct CardContents<'a> {
     pub enable: bool,
 }
 
-/// What was done, line by line.
+/// A description of each completed step.
 pub type CardSteps = Vec<String>;
 
 /// Installs `cargo` on the card whose partitions are mounted at `boot` and `root`. Idempotent.

@@ -1,4 +1,4 @@
-//! The first `latido.toml` of a machine: short, complete, and explained.
+//! The template for a machine's first `latido.toml`.
 use latido_config::{per_node_value, toml_string};
 use latido_inspect::board::Profile;
 

@@ -9,7 +9,7 @@ use std::io;
 use std::net::{IpAddr, SocketAddr};
 use std::time::Duration;
 
-/// All machines send and listen for so many rounds.
+/// The number of rounds in which all machines send and listen.
 const ROUNDS: u32 = 8;
 const ROUND: Duration = Duration::from_millis(200);
 /// The most packets that are read from a socket in one round.
@@ -44,7 +44,7 @@ pub fn list(node: &str) -> io::Result<Vec<String>> {
     Ok(vec![serde_json::to_string(&all)?])
 }
 
-/// A port as the command takes and prints it.
+/// Formats a port for the command's arguments and output, such as `80/tcp`.
 pub(super) fn word(port: ServicePort) -> String {
     format!("{}/{}", port.number, port.transport.word())
 }
@@ -55,8 +55,8 @@ pub fn exchange(
     (from, to): (IpAddr, IpAddr),
     ports: &[ServicePort],
 ) -> io::Result<Vec<String>> {
-    // A raw socket gets a copy of what has passed the firewall, whether or not a service listens.
-    // It takes no port away from a service that is about to start.
+    // A raw socket receives a copy of every packet that passes the firewall, whether or not a
+    // service listens. It does not occupy a port that a service may need.
     let mut listeners = Vec::new();
     for (transport, protocol) in [(Transport::Tcp, ipproto::TCP), (Transport::Udp, ipproto::UDP)] {
         listeners.push((
@@ -113,7 +113,8 @@ fn open(
     }
 }
 
-/// Of the packets that wait in a raw socket. Only IPv4 packets include their IP header.
+/// The destination ports of the packets queued on a raw socket. Only IPv4 packets include their IP
+/// header.
 fn destination_ports(socket: &OwnedFd, ipv4: bool) -> impl Iterator<Item = u16> {
     let next = move || {
         let mut packet = [0; 64];

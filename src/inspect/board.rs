@@ -1,7 +1,7 @@
 //! Profiles of machines: their serial lines, pins and watchdogs, and their known problems.
 //!
-//! `boards/NAME.toml` are the profiles; they are part of the program. They are included through
-//! symbolic links, because a published crate contains only the files under its own directory.
+//! The profiles in `boards/NAME.toml` are compiled in. They are included through symbolic links,
+//! because a published crate contains only the files under its own directory.
 use serde::Deserialize;
 use std::fs;
 use std::path::Path;
@@ -35,7 +35,7 @@ pub struct Profile {
     pub uart: Uart,
     /// Its watchdog.
     pub watchdog: BoardWatchdog,
-    /// Its pins, where it has any.
+    /// Its GPIO pins, if any.
     pub gpio: Option<Gpio>,
     /// Known problems, each with its solution.
     #[serde(default, rename = "trap")]
@@ -52,7 +52,7 @@ pub struct Uart {
     pub max: u32,
     /// The voltage level of its pins.
     pub level: String,
-    /// Which pins.
+    /// A description of the pins to connect.
     pub pins: String,
     /// Lines that the boot loader's configuration must have.
     pub boot: Vec<String>,
@@ -104,9 +104,9 @@ pub struct Gpio {
 #[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct KnownIssue {
-    /// What happens.
+    /// The problem.
     pub what: String,
-    /// What to do.
+    /// The fix.
     pub cure: String,
 }
 

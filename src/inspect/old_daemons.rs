@@ -1,5 +1,5 @@
-//! Detection of keepalived, ucarp and Heartbeat. They cannot hear Latido, so an address that both
-//! manage gets two owners.
+//! Detection of keepalived, ucarp and Heartbeat. They do not interoperate with Latido, so an
+//! address that both manage gets two owners.
 use latido_config::{ConfigSource, HA_DIR, NodeConfig};
 use latido_import::{
     HostFiles, KeepalivedNode, LocalFiles, keepalived_addresses, load_without_keys,
@@ -23,7 +23,7 @@ const PROGRAM_DIRS: [&str; 5] = [
 ];
 const ENABLED_UNITS: &str = "/etc/systemd/system/multi-user.target.wants";
 
-/// A program that moves addresses.
+/// Another daemon that manages floating addresses.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum OldProgram {
     /// keepalived.
@@ -35,7 +35,7 @@ pub enum OldProgram {
 }
 
 impl OldProgram {
-    /// All of them.
+    /// All detected programs.
     pub const ALL: [OldProgram; 3] = [Self::Keepalived, Self::Heartbeat, Self::Ucarp];
 
     /// The name of its processes and of its service.
@@ -47,7 +47,8 @@ impl OldProgram {
         }
     }
 
-    /// A removed package leaves its init script and its configuration behind.
+    /// Whether its binary or enabled unit exists. The init script and configuration are no
+    /// evidence, because they remain after the package is removed.
     pub fn is_installed(self) -> bool {
         let unit = Path::new(ENABLED_UNITS).join(self.name()).with_extension("service");
         unit.exists() || PROGRAM_DIRS.iter().any(|dir| Path::new(dir).join(self.name()).exists())
@@ -84,9 +85,9 @@ impl OldProgram {
 pub struct OldDaemon {
     /// Which daemon it is.
     pub program: OldProgram,
-    /// Its main process; `None`: it is only enabled.
+    /// The PID of its main process; `None` for an instance found through its service files.
     pub pid: Option<i32>,
-    /// Its configuration.
+    /// The path of its configuration.
     pub path: String,
     /// keepalived's `--config-id`.
     pub id: Option<String>,
@@ -94,7 +95,7 @@ pub struct OldDaemon {
     pub addresses: Vec<IpAddr>,
 }
 
-/// The files as a process sees them, which may be in a container.
+/// The file system as seen by a process, which may run in a container.
 struct ProcessFiles(Option<i32>);
 
 impl ProcessFiles {
@@ -186,7 +187,7 @@ impl OldDaemon {
         }
     }
 
-    /// Those that run in this network namespace.
+    /// The instances that run in this network namespace.
     pub fn running() -> Vec<OldDaemon> {
         let mut found = Vec::new();
         for process in ListedProcess::all() {
@@ -196,7 +197,7 @@ impl OldDaemon {
                 let words =
                     process.arguments().into_iter().map(|it| it.to_string_lossy().into_owned());
                 let words: Vec<String> = words.collect();
-                // Other programs have that name, too. This one has a process title.
+                // Other programs are also named `heartbeat`; Linux-HA's sets a process title.
                 if program != OldProgram::Heartbeat || words.concat().starts_with("heartbeat:") {
                     found.push(OldDaemon::new(program, Some(process.pid), &words));
                 }
@@ -211,7 +212,7 @@ impl OldDaemon {
         OldDaemon::new(program, None, &["/etc/default", "/etc/sysconfig"].map(options).concat())
     }
 
-    /// Those that run, and then those that start at boot.
+    /// The running instances, followed by those that start at boot.
     pub fn all() -> Vec<OldDaemon> {
         let mut found = OldDaemon::running();
         let services = [OldProgram::Keepalived, OldProgram::Heartbeat].into_iter();

@@ -1,5 +1,4 @@
-//! The trial of a new configuration, which the daemon runs before a reload: it refuses a file with
-//! which clients would lose their service.
+//! The test of a new configuration before a reload, which rejects one that would cause an outage.
 use crate::check::now::{ask_servers, ask_tracked};
 use crate::old_daemons::{self, OldDaemon};
 use latido_api::balance::{RealServerState, VirtualServiceReport};
@@ -9,7 +8,7 @@ use std::path::Path;
 
 const FIX: &str = "correct it and try `latido check --now`, or use `latido reload --force`";
 
-/// The refusal of the file that is now on disk, if there is one.
+/// Tests the configuration on disk, and returns the error reply if it must not be loaded.
 pub fn refusal(runtime_dir: &Path) -> Result<Option<ControlReply>, ClientError> {
     let mut client = Client::connect(runtime_dir)?;
     let status = client.status()?;
@@ -28,7 +27,7 @@ pub fn refusal(runtime_dir: &Path) -> Result<Option<ControlReply>, ClientError> 
     Ok(found.map(|(why, fix)| ControlReply::no(format!("nothing was changed: {why}"), fix)))
 }
 
-/// The failure of a tracked check that a running group does not have yet.
+/// The first failure among the tracked checks that `new` adds to existing groups.
 fn failing_check(mut new: NodeConfig, node: &str, runtime_dir: &Path) -> Option<String> {
     let loaded =
         latido_config::load_draft(&runtime_dir.join(latido_engine::LOADED_FILE), node).config;
@@ -60,7 +59,7 @@ fn outage(now: &VirtualServiceReport, new: &VirtualService) -> Option<String> {
     if usable.is_empty() {
         return Some("all are drained or have weight 0".to_owned());
     }
-    // Usually one quick check settles it.
+    // Try a server that is up now first: if it passes, the others need no check.
     if let Some(same) = usable.iter().find(|it| it.rule.address.to_string() == *up) {
         ask_servers(new, std::slice::from_ref(same))?;
     }

@@ -13,17 +13,18 @@ pub const SERVERS_MAX: usize = 2000;
 pub const SERVICES_MAX: usize = 256;
 /// The default scheduler.
 pub(super) const SCHEDULER: &str = "wlc";
-/// The default interval and timeout of a server's check. Clients fail until it does.
+/// The default interval and timeout of a real server's check. It is short, because clients are sent
+/// to a failed server until its check fails.
 const CHECK_TIME: Duration = Duration::from_secs(2);
 
 /// All load balancing of a node.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct BalanceConfig {
-    /// In the order of the file.
+    /// The virtual services, in file order.
     pub services: Vec<VirtualService>,
-    /// `None`: the standby does not know the open connections.
+    /// Connection sync; `None`: the standby does not learn of open connections.
     pub sync: Option<ConnectionSync>,
-    /// A file in this directory that is named after a server drains it.
+    /// The directory of maintenance files: a file named after a server drains that server.
     pub maintenance_dir: Option<PathBuf>,
 }
 
@@ -39,15 +40,15 @@ pub struct ConnectionSync {
 /// A load-balanced service.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct VirtualService {
-    /// The group whose owner is its director.
+    /// The group whose owner acts as the load balancer (director).
     pub group: String,
     /// Its entry in the kernel's table.
     pub rule: IpvsService,
-    /// In the order of the file.
+    /// The real servers, in file order.
     pub servers: Vec<RealServer>,
     /// Gets the connections while no server is available.
     pub fallback: Option<IpvsServer>,
-    /// A server is healthy if all pass. They contain placeholders: [`Check::for_host`].
+    /// The checks that each server must pass, with placeholders for [`Check::for_host`].
     pub checks: Vec<Check>,
     /// A failed server gets weight 0 and keeps its connections, instead of being removed.
     pub quiescent: bool,
@@ -87,9 +88,10 @@ impl BalanceConfig {
         !self.services.is_empty() || self.sync.is_some()
     }
 
-    /// The condition that is bad where a group's servers fail although a peer reaches them.
+    /// The name of the condition that is bad on a node that cannot reach the group's real servers
+    /// while a peer can.
     pub fn condition(group: &str) -> String {
-        // A condition's name is short and has no spaces; a group's may be anything.
+        // Condition names are short and have no spaces; group names have no such limits.
         let name = format!("servers:{group}");
         match super::is_condition(&name) {
             true => name,
@@ -138,7 +140,7 @@ pub(super) fn server_check(question: Question) -> Check {
     Check { every: CHECK_TIME, timeout: if is_smtp { usual.timeout } else { CHECK_TIME }, ..usual }
 }
 
-/// The check of a service that names none: a connection if there is a TCP port, or else a ping.
+/// The default check: a TCP connect if the service has a TCP port, otherwise a ping.
 pub(super) fn default_check(key: ServiceKey) -> Check {
     let host = super::monitor::EACH_HOST.to_owned();
     server_check(match key {

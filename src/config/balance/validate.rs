@@ -10,7 +10,8 @@ use std::path::{Path, PathBuf};
 /// The schedulers of Linux 6.
 const SCHEDULERS: [&str; 14] =
     ["rr", "wrr", "lc", "wlc", "lblc", "lblcr", "dh", "sh", "sed", "nq", "fo", "ovf", "mh", "twos"];
-/// A daemon saves its configuration as one `latido.toml`, which must remain readable.
+/// The size limit of the services as TOML. The daemon saves its configuration as one `latido.toml`,
+/// which must stay within the file size limit.
 const TEXT_MAX: usize = files::FILE_MAX as usize * 3 / 4;
 
 /// Load balancing as written.
@@ -20,7 +21,7 @@ pub struct RawBalance {
     pub services: Vec<RawVirtualService>,
     /// Where connections are synchronised.
     pub sync: SyncChoice,
-    /// `None`: derived from the cluster's name.
+    /// The ID of the sync daemons; `None`: derived from the cluster's name.
     pub sync_id: Option<u8>,
     /// ldirectord's `maintenancedir`: a file in it drains a server.
     pub maintenance_dir: Option<PathBuf>,
@@ -38,7 +39,8 @@ pub enum SyncChoice {
     On(String),
 }
 
-/// A virtual service with its locations. An empty `group` is the one that has its address.
+/// A virtual service with its source locations. An empty `group` selects the group that has the
+/// service's address.
 pub struct RawVirtualService {
     /// Its settings.
     pub service: VirtualService,
@@ -46,7 +48,7 @@ pub struct RawVirtualService {
     pub at: At,
     /// The location of its scheduler.
     pub scheduler_at: At,
-    /// Of each server, and then of the fallback.
+    /// The location of each server, followed by that of the fallback.
     pub servers_at: Vec<At>,
 }
 
@@ -75,7 +77,8 @@ pub(crate) fn complete(raw: &mut Raw, report: &mut Diagnostics) -> BalanceConfig
     }
 }
 
-/// The messages are not authenticated, so a direct cable is best. They need an IP address.
+/// Chooses the interface for connection sync, which needs IP. A direct cable is preferred, because
+/// sync messages are not authenticated.
 fn sync_interface(raw: &Raw) -> Option<String> {
     let has_ip = |it: &Medium| !matches!(it, Medium::Ethernet { .. } | Medium::Serial { .. });
     let udp = raw.links.iter().filter(|link| has_ip(&link.value));

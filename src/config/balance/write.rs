@@ -52,7 +52,8 @@ impl VirtualService {
     }
 }
 
-/// A string, or a table if the server has settings of its own. `method`: that of its service.
+/// A server as a string, or as a table if it has its own settings. `method` is the service's
+/// forwarding method.
 fn server_value(
     server: &IpvsServer,
     checks: Option<&[Check]>,

@@ -17,7 +17,7 @@ impl PinUsage<'_> {
         let bare = pin.trim_start_matches('!');
         let (chip, line) = bare.rsplit_once(':').unwrap_or(("gpiochip0", bare));
         let pin = format!("{chip}:{line}");
-        // Two devices may be meant for two machines, each with its own pins.
+        // Two fence devices may use the same pin number on different machines.
         let meet = |other: Option<usize>| other.is_none() || device.is_none() || other == device;
         let known = self.taken.iter().find(|(known, (_, other))| *known == pin && meet(*other));
         if let Some((_, (other, _))) = known {

@@ -3,7 +3,8 @@ use crate::diagnostic::Diagnostics;
 use crate::raw::RawGroup;
 use crate::{AddressConfig, ResourceSpec};
 
-/// A virtual MAC is one interface, which moves as a whole and is named after its last four bytes.
+/// Reports conflicting virtual MACs. Each is one interface, which moves with all its addresses and
+/// is named after the MAC's last four bytes.
 pub(super) fn check(groups: &[RawGroup], report: &mut Diagnostics) {
     let mut seen: Vec<(usize, [u8; 6], &AddressConfig)> = Vec::new();
     for (index, group) in groups.iter().enumerate() {

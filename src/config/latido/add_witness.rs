@@ -10,7 +10,7 @@ const RULE: &str = "\"majority\"";
 /// The text of a valid `latido.toml` with a witness and the rule `majority`. The first UDP link
 /// gets the witness's `address` if it lists its peers. Other lines are kept.
 pub fn add_witness(text: &str, name: &str, address: &str) -> String {
-    // It has the same length as the text, so its spans fit both.
+    // Normalising preserves offsets, so the spans also apply to `text`.
     let plain = characters::plain(text, Syntax::Toml).text;
     let document = DeTable::parse_recoverable(&plain).0.into_inner();
     let mut edits: Vec<(Range<usize>, String)> = Vec::new();
@@ -44,7 +44,7 @@ pub fn add_witness(text: &str, name: &str, address: &str) -> String {
     text + &end
 }
 
-/// The value of each node, or the one of all.
+/// The entries of a per-node table, or the value itself if it is not one.
 fn per_node<'v, 'i>(value: &'v Spanned<DeValue<'i>>) -> Vec<&'v Spanned<DeValue<'i>>> {
     value.get_ref().as_table().map_or(vec![value], |nodes| nodes.values().collect())
 }

@@ -42,7 +42,7 @@ const CONNECTIONS_MAX: u32 = i32::MAX.unsigned_abs();
 /// The services in the text of [`BalanceConfig::tables`](crate::BalanceConfig::tables).
 ///
 /// # Errors
-/// The first mistake in it.
+/// The first error in the text.
 pub fn virtual_services_of(text: &str) -> Result<Vec<VirtualService>, String> {
     let mut report = Diagnostics::default();
     let file = report.file(Path::new("the virtual services"), text);
@@ -171,7 +171,7 @@ fn rule(table: &TomlTable, key: ServiceKey, report: &mut Diagnostics) -> IpvsSer
     let scheduler = table.string("scheduler", report);
     let mut rule = IpvsService::new(key, scheduler.as_ref().map_or(SCHEDULER, |it| &it.value));
     match table.strings("scheduler_flags", report) {
-        // Without it, `sh` and `mh` refuse the clients of a drained server.
+        // Without the fallback flag, `sh` and `mh` refuse the clients of a drained server.
         None => _ = rule.flags.set(&rule.scheduler, &format!("{}-fallback", rule.scheduler)),
         Some(flags) => {
             for flag in flags.iter().filter(|flag| !rule.flags.set(&rule.scheduler, &flag.value)) {

@@ -118,7 +118,7 @@ fn read_one(table: &TomlTable, subject: CheckSubject, report: &mut Diagnostics) 
     for (key, place) in [("rise", &mut check.rise), ("fall", &mut check.fall)] {
         *place = table.integer(key, 1..=1000, report).unwrap_or(*place);
     }
-    // sshd_config(5), PerSourcePenalties: each connection without a login costs a second.
+    // Each connection without a login adds a 1 s penalty: PerSourcePenalties in sshd_config(5).
     if kind == Protocol::Ssh.word() && check.every < Duration::from_secs(1) {
         let message = "OpenSSH 9.8 and later block an address that connects more than once a \
                        second without logging in; the check then fails";

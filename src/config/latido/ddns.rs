@@ -1,4 +1,4 @@
-//! `[[ddns]]`.
+//! The reader of `[[ddns]]`.
 use super::table::{TomlTable, keys_of};
 use super::web::{enclosed, group_names, path, word};
 use super::webhook::warn_of_unsent_parts;

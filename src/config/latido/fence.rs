@@ -1,4 +1,4 @@
-//! `[[fence]]` and `[self_fence]`.
+//! The reader of `[[fence]]` and `[self_fence]`.
 use super::panel;
 use super::table::{TomlTable, keys_of};
 use crate::diagnostic::{At, Diagnostics, Located};

@@ -41,7 +41,6 @@ const KINDS: [(&str, &str, &[&str]); 10] = [
 /// Keys common to all resources, apart from the monitoring keys.
 const COMMON: [&str; 4] = ["start_timeout", "stop_timeout", "check", "replaces"];
 
-/// The keys that every resource may have.
 fn common() -> Vec<&'static str> {
     COMMON.into_iter().chain(monitoring::KEYS).collect()
 }

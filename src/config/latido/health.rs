@@ -1,4 +1,4 @@
-//! `[health]`.
+//! The reader of `[health]`.
 use super::table::{TomlTable, keys_of};
 use crate::HealthLimits;
 use crate::diagnostic::Diagnostics;

@@ -1,4 +1,4 @@
-//! `[hooks]`.
+//! The reader of `[hooks]`.
 use super::table::{TomlTable, keys_of};
 use crate::Hooks;
 use crate::diagnostic::Diagnostics;

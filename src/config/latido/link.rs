@@ -1,4 +1,4 @@
-//! `[[link]]`.
+//! The reader of `[[link]]`.
 mod serial;
 
 use super::panel;

@@ -78,7 +78,7 @@ pub fn load_text(
     if varies {
         let mut digests = Vec::new();
         for node in &config.nodes {
-            // Another node's warnings may be about its machine, so they are dropped if it is valid.
+            // Report another node's diagnostics only on an error: its warnings may not apply here.
             let mut other = Diagnostics::default();
             other.file(path, text);
             let Some((config, _)) = load_for(Some(node), KeyRing::Elsewhere, &mut other) else {

@@ -37,8 +37,8 @@ fn local_keys(name: &str, table: &DeTable<'_>) -> &'static str {
 
 type ValueVisitor<'v, 'i> = dyn FnMut(&str, &mut Spanned<DeValue<'i>>) + 'v;
 
-/// Visits each value that may differ between nodes and is `wanted`. That test comes first, because
-/// an engine reads its configuration while no heartbeats are sent.
+/// Visits each value that may differ between nodes and satisfies `wanted`. `wanted` is tested first
+/// for speed: the engine sends no heartbeats while it reads its configuration.
 fn walk<'i>(
     name: &str,
     table: &mut DeTable<'i>,
@@ -75,11 +75,11 @@ fn node_names(document: &DeTable<'_>) -> Vec<String> {
     let nodes =
         document.get("cluster").and_then(|it| it.get_ref().get("nodes")?.get_ref().as_array());
     let names = nodes.into_iter().flatten().filter_map(|name| name.get_ref().as_str());
-    // One too many, which is reported when the list is checked.
+    // Allow one more than the limit; validation reports the excess.
     names.take(latido_core::limits::VOTERS_MAX + 1).map(str::to_ascii_lowercase).collect()
 }
 
-/// The node that a key names. As with host names, the domain may be left out.
+/// The values whose key names `node`. As with host names, the domain is optional.
 fn value_for<'t, 'i>(
     values: &'t DeTable<'i>,
     nodes: &[String],
@@ -89,8 +89,8 @@ fn value_for<'t, 'i>(
     own.map(|(_, value)| value)
 }
 
-/// Replaces each per-node table by the value of `node`, or else of this machine. A machine that is
-/// no node gets the values of the first. Returns whether there were any.
+/// Replaces each per-node table with the value for `node` (by default this machine). A machine that
+/// is not a node gets the first node's values. Returns whether any table was found.
 pub(super) fn select(
     document: &mut DeTable<'_>,
     node: Option<&str>,
@@ -119,7 +119,7 @@ pub(super) fn select(
             let problem = match (own.next(), own.next()) {
                 (None, _) if !misspelt => "no value",
                 (Some(_), Some(_)) => "two values",
-                // An unquoted name with a dot.
+                // TOML reads an unquoted name with a dot as a nested table.
                 (Some(one), _) if one.get_ref().is_table() => "a nested table",
                 _ => continue,
             };
@@ -153,7 +153,7 @@ pub fn key_file_of(text: &str, node: Option<&str>) -> Option<String> {
 /// Renames interfaces and serial ports (old name, new name) of one node in the text of a valid
 /// `latido.toml`. Comments, layout and the values of other nodes are kept.
 pub fn rename_ports(text: &str, node: &str, names: &[(String, String)]) -> String {
-    // It has the same length as the text, so its spans fit both.
+    // Normalising preserves offsets, so the spans also apply to `text`.
     let plain = characters::plain(text, Syntax::Toml).text;
     let mut document = DeTable::parse_recoverable(&plain).0.into_inner();
     let (nodes, mut edits) = (node_names(&document), Vec::new());

@@ -1,4 +1,4 @@
-//! `[[program]]` and `[environment]`.
+//! The reader of `[[program]]` and `[environment]`.
 use super::resource_kinds;
 use super::table::{TomlTable, keys_of};
 use crate::Program;

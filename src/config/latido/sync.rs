@@ -1,4 +1,4 @@
-//! `[[sync]]`.
+//! The reader of `[[sync]]`.
 use super::table::{TomlTable, keys_of};
 use super::web::word;
 use crate::diagnostic::{Diagnostics, Located};
@@ -21,7 +21,7 @@ const OWN: [&str; 9] = [
     "/var/run",
 ];
 const DAY: Duration = Duration::from_secs(86_400);
-/// A node that returns learns within this time that another one has newer files.
+/// The time that a returning node needs to notice that another node has newer files.
 const NOTICED: Duration = Duration::from_secs(1);
 
 /// The machine-specific directory that `path` overlaps, if any.

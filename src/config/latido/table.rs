@@ -7,7 +7,7 @@ use std::time::Duration;
 use toml::Spanned;
 use toml::de::{DeTable, DeValue};
 
-/// Keys of every table, for "belongs in …".
+/// The valid keys of each table, also used to suggest where a misplaced key belongs.
 const KEYS: [(&str, &[&str]); 25] = [
     ("[cluster]", &["name", "nodes"]),
     ("[[witness]]", &["name"]),

@@ -14,7 +14,7 @@ use toml::de::DeValue;
 pub(super) const TRACK_KEYS: [&str; 4] = ["label", "required", "invert", "nodes"];
 const NOTIFY_KEYS: [&str; 9] =
     ["exec", "on", "user", "group", "timeout", "nodes", "type", "name", "priority"];
-/// In all groups together; each takes a thread.
+/// Maximum number of tracked checks across all groups. Each uses a thread.
 const TRACKS_MAX: usize = 128;
 
 /// The value of `key`: one table, or a list of them.
@@ -58,7 +58,7 @@ fn is_aimed_at(question: &Question, resources: &[RawResource]) -> bool {
         .any(|it| matches!(&it.kind, ResourceSpec::Address(it) if Some(it.address) == target))
 }
 
-/// A group's tracked checks. Earlier groups have `before` of them.
+/// Reads a group's tracked checks. `before` is the number of them in earlier groups.
 pub(super) fn tracks(
     group: &TomlTable,
     all_nodes: &[Located<String>],

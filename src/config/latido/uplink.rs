@@ -1,4 +1,4 @@
-//! `[[uplink]]`.
+//! The reader of `[[uplink]]`.
 use super::sync::group_of;
 use super::table::{TomlTable, keys_of};
 use crate::diagnostic::{Diagnostics, Located};

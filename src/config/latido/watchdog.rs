@@ -1,4 +1,4 @@
-//! `[watchdog]`.
+//! The reader of `[watchdog]`.
 use super::panel;
 use super::table::{TomlTable, keys_of};
 use crate::diagnostic::Diagnostics;

@@ -210,7 +210,7 @@ pub(super) fn word<'a>(
     found.copied()
 }
 
-/// `"22:00-07:00"`
+/// Parses quiet hours such as `"22:00-07:00"` into minutes after midnight.
 fn quiet(table: &TomlTable, report: &mut Diagnostics) -> Option<(u16, u16)> {
     let written = table.string("quiet", report)?;
     let clock = |text: &str| {

@@ -7,16 +7,16 @@ use crate::{EtcdConfig, InlinedFile, Medium, UrlParts, files, values};
 use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
 
-/// Room for a table for each cluster.
+/// Maximum file size, enough for one table per cluster.
 const FILE_MAX: u64 = 4 << 20;
-/// Not the port of a node's metrics: a machine may run both.
+/// Differs from a node's metrics port, because one machine may run a node and a witness.
 const METRICS_PORT: u16 = 7697;
 
 /// The settings as written.
 #[derive(Default)]
 pub(crate) struct RawWitness {
     pub(crate) name: Option<String>,
-    /// Each with its key file.
+    /// Each cluster's name and key file.
     pub(crate) clusters: Vec<(String, PathBuf)>,
     pub(crate) cluster_dir: Option<PathBuf>,
     pub(crate) links: Vec<Medium>,
@@ -25,7 +25,7 @@ pub(crate) struct RawWitness {
     pub(crate) etcd: Option<EtcdConfig>,
 }
 
-/// Whether a file is a witness's: it has a list of clusters, where a node has one, and no groups.
+/// Whether a file configures a witness: it lists clusters, and has no nodes or groups.
 pub fn is_witness_file(path: &Path) -> bool {
     let Ok(content) = files::read_up_to(path, FILE_MAX) else { return false };
     let text = String::from_utf8_lossy(&content.bytes);

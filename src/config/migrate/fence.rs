@@ -1,4 +1,4 @@
-//! Fencing as `latido.toml` writes it.
+//! Serialisation of the fencing settings for `latido.toml`.
 use crate::fence::{TAKES, TEST_EVERY};
 use crate::write::{TomlEntries, entry};
 use crate::{

@@ -29,7 +29,7 @@ const GUARDED: [&str; 16] = [
 pub const FREE_COMMANDS: [&str; 7] =
     ["quit", "protid", "login", "version", "setview", "getview", "checkauth"];
 
-/// The rules. What they do not allow is refused.
+/// The access rules. Anything that they do not allow is denied.
 #[derive(Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Auth {
     /// A command and who may run it: a user, `all` or `AUTH_ANY`. A leading `!` denies access.
@@ -41,14 +41,14 @@ pub struct Auth {
 }
 
 impl std::fmt::Debug for Auth {
-    /// Without the passwords.
+    /// Omits the passwords.
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         write!(f, "Auth({:?})", self.commands)
     }
 }
 
 impl Auth {
-    /// The rules that belong to a plan; `None`: there are none, and no port is opened.
+    /// Reads a plan's access rules. `None`: there is no `auth.cf`, so no port is opened.
     pub fn of(plan: &MonPlan) -> (Option<Auth>, Vec<Diagnostic>) {
         let Some(path) = plan.auth_file() else { return (None, Vec::new()) };
         let mut report = Diagnostics::default();
@@ -133,7 +133,7 @@ fn doubt_rule(command: &str, users: &str, at: At, report: &mut Diagnostics) {
             report.warning(at, message, "write `all`, or remove the line");
         }
     } else if !GUARDED.contains(&command) {
-        // A misplaced rule for traps has a password in it.
+        // Show only plain words: a misplaced trap rule contains a password.
         let is_word = command.chars().all(|c| c.is_ascii_alphabetic());
         let shown = if is_word { format!(" `{command}`") } else { String::new() };
         let cure = did_you_mean(command, &GUARDED, "remove the line");

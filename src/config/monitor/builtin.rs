@@ -37,7 +37,7 @@ pub enum MonitorKind {
     Ping {
         /// It fails only if no host answers.
         any: bool,
-        /// An answer that takes longer is a failure.
+        /// The maximum round-trip time.
         slowest: Option<Duration>,
     },
     /// A protocol greeting.
@@ -84,7 +84,7 @@ pub struct Dns {
     pub masters: Vec<String>,
     /// How far the serial number may lag.
     pub threshold: u64,
-    /// One master that does not answer is a failure.
+    /// Whether the check fails if any master does not respond.
     pub every_master: bool,
     /// Queries that must resolve: name, record type, and optionally an expected address.
     pub queries: Vec<(String, u16, Option<String>)>,
@@ -108,7 +108,7 @@ const TYPES: [(&str, u16); 10] = [
 const NOT_IN_MON: [&str; 4] = ["https", "ssh", "ntp", "disk"];
 /// Monitors of mon 1.3.6 that always crash under Perl 5.36.
 const DYING: [&str; 5] = ["smtp", "pop3", "imap", "up_rtt", "process"];
-/// The longest time for one host, in seconds.
+/// The maximum timeout per host, in seconds.
 const LONGEST: f64 = 3600.0;
 /// The factor by which fping(8) increases the timeout at each retry.
 const BACKOFF: f64 = 1.5;
@@ -244,7 +244,7 @@ fn waits(name: &str, options: &MonitorOptions) -> Result<Vec<f64>, String> {
             let retries = options.count("r", 20.0)?.unwrap_or(3.0) as i32;
             (0..=retries).map(|retry| first * BACKOFF.powi(retry)).collect()
         }
-        // ping(8) sends one each second, and waits ten more after the last.
+        // ping(8) sends one request per second, and waits 10 s after the last.
         "ping" => {
             if options.has("c") && options.text("c").is_none() {
                 options.differs("-c 0");
@@ -260,14 +260,16 @@ fn is_digits(text: &str) -> bool {
     text.bytes().all(|byte| byte.is_ascii_digit())
 }
 
-/// `named:1-2`. `ps.monitor` expands wildcards, and splits its arguments at spaces.
+/// Whether an argument has the simple form `named:1-2`. mon's `ps.monitor` would expand wildcards
+/// and split at spaces.
 fn is_plain_process(word: &str) -> bool {
     let (name, counts) = word.split_once(':').unwrap_or_default();
     let are_counts = counts.split_once('-').is_some_and(|it| is_digits(it.0) && is_digits(it.1));
     are_counts && !name.is_empty() && !name.contains([' ', '*', '?', '[', '{', '~', '\\'])
 }
 
-/// `/var:2G:10%`. To `freespace.monitor` the path is a regular expression, and inodes have no unit.
+/// Whether an argument has the simple form `/var:2G:10%`. mon's `freespace.monitor` treats the path
+/// as a regular expression, and accepts no unit for inodes.
 fn is_plain_disk(word: &str) -> bool {
     let is_amount = |text: &str, units: &str| {
         let number = text.strip_suffix(|unit| units.contains(unit)).unwrap_or(text);
@@ -317,7 +319,7 @@ fn dns(options: &MonitorOptions) -> Result<Dns, String> {
     })
 }
 
-/// Net::DNS waits twice as long after each try. `-timeout` limits only its queries by TCP.
+/// The total query timeout. Net::DNS doubles it on each retry; `-timeout` applies only to TCP.
 fn dns_seconds(options: &MonitorOptions) -> Result<f64, String> {
     let at_least_one = |name, usual, most| {
         let usual = if options.has(name) { 1.0 } else { usual };

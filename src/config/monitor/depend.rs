@@ -9,7 +9,7 @@ const DEPTH_MAX: usize = 32;
 const SAMPLE: &str = "write services as WATCH:SERVICE, combined with &&, ||, ! and brackets";
 /// The binary operators, lowest precedence first.
 const LEVELS: [&[&str]; 6] = [&["or", "xor"], &["and"], &["||"], &["&&"], &["|", "^"], &["&"]];
-/// Perl's `not` takes everything from this level on.
+/// The lowest precedence level that is part of the operand of Perl's `not`.
 const NOT_LEVEL: usize = 2;
 
 /// Evaluates an expression. `is_well` receives a watch and a service; `SELF` is passed unchanged.

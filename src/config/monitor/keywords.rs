@@ -150,7 +150,7 @@ pub(crate) fn find(tables: &[Keywords], word: &str) -> Option<(&'static str, Val
     tables.iter().flat_map(|table| *table).find(|(known, _)| *known == word).copied()
 }
 
-/// All their names.
+/// The names of all keywords in `tables`.
 pub(crate) fn names(tables: &[Keywords]) -> Vec<&'static str> {
     tables.iter().flat_map(|table| *table).map(|(name, _)| *name).collect()
 }
@@ -264,7 +264,7 @@ pub(super) fn seconds(text: &str) -> Option<u64> {
     (plain && seconds > 0.0 && seconds <= LONGEST).then(|| (seconds.round() as u64).max(1))
 }
 
-/// The keyword alone switches it on.
+/// Parses a boolean. An empty value (a bare keyword) means true.
 pub(super) fn flag(text: &str) -> Option<bool> {
     match text.to_ascii_lowercase().as_str() {
         "" | "1" | "y" | "yes" | "true" | "on" => Some(true),

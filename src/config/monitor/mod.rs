@@ -38,7 +38,7 @@ pub const MONITORS_MAX: u64 = 128;
 /// The placeholder for each host in a watch's check.
 pub const EACH_HOST: &str = "{host}";
 
-/// Keywords with their values, in the order in which they were written. Each value is valid.
+/// Keywords with their validated values, sorted by keyword. Repeated keywords keep their order.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct MonSettings(Vec<(&'static str, String)>);
 
@@ -90,7 +90,7 @@ pub struct MonPlan {
     pub settings: MonSettings,
     /// Hosts and their services.
     pub watches: Vec<Watch>,
-    /// Cross views: a name, and the lines of mon's `alias`.
+    /// mon's `alias` blocks: each name with its lines.
     pub aliases: Vec<(String, Vec<String>)>,
     /// Views for clients: a name and its watches.
     pub views: Vec<(String, Vec<String>)>,
@@ -116,7 +116,7 @@ pub struct Service {
     pub settings: MonSettings,
     /// The built-in check, if no monitor is named.
     pub check: Option<Check>,
-    /// For monitors and alerts: each as `NAME=value`.
+    /// Environment variables for monitors and alerts, as `NAME=value`.
     pub environment: Vec<String>,
     /// Its alerts, by time period.
     pub periods: Vec<Period>,
@@ -125,9 +125,9 @@ pub struct Service {
 /// Alerts, and the times in which they are sent.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Period {
-    /// Its label, or else its times as they were written.
+    /// Its label, or its time specification if it has no label.
     pub name: String,
-    /// Its times: [`is_in_period`].
+    /// Its time specification, for [`is_in_period`].
     pub when: String,
     /// Its alerts, and how often they are sent.
     pub settings: MonSettings,
@@ -136,7 +136,7 @@ pub struct Period {
 /// The node that checks a service.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum On<'a> {
-    /// The owner of this group; `None`: of the first one.
+    /// The owner of this group; `None`: the owner of the first group.
     Owner(Option<&'a str>),
     /// A node that does not own the first group.
     Standby,
@@ -166,7 +166,7 @@ impl MonPlan {
         self.watches.iter().find(|watch| watch.name == name)
     }
 
-    /// The service of these names.
+    /// Looks up a service by watch name and service name.
     pub fn service(&self, watch: &str, service: &str) -> Option<&Service> {
         self.watch(watch)?.services.iter().find(|known| known.name == service)
     }
@@ -187,7 +187,7 @@ impl MonPlan {
         }
     }
 
-    /// One of mon's files or directories, as mon finds it.
+    /// Resolves the path setting `keyword` with mon's defaults and base directories.
     pub fn path(&self, keyword: &str) -> PathBuf {
         let (base, usual) = match keyword {
             "basedir" => return self.settings.text(keyword).unwrap_or("/usr/lib/mon").into(),
@@ -246,7 +246,7 @@ impl Period {
         alert_after(self.settings.text("alertafter")?)
     }
 
-    /// The exit codes that count; `None`: all.
+    /// The exit codes that trigger alerts; `None`: all.
     pub fn exits(&self) -> Option<RangeInclusive<i32>> {
         range(self.settings.text("alertexitrange")?)
     }

@@ -61,7 +61,7 @@ pub fn complete_plan(
 }
 
 impl MonPlan {
-    /// The same plan without the `mon.cf` that it was read from: for `latido.toml`.
+    /// A copy of the plan that no longer refers to `mon.cf`, for writing to `latido.toml`.
     #[must_use]
     pub fn standing_alone(&self) -> MonPlan {
         let mut plan = self.clone();
@@ -94,7 +94,7 @@ struct MonCfParser {
     /// The number of watches from `latido.toml`.
     own: usize,
     globals: MonSettings,
-    /// Global variables that are settings of the services below them.
+    /// Global variables that the following services inherit.
     inherited: MonSettings,
     block: Block,
     /// The position of each value, keyed by watch, service and value.
@@ -263,7 +263,7 @@ impl MonCfParser {
         if !watch.services.is_empty() {
             return self.report.error(at, format!("duplicate watch {name}"), "merge the two");
         }
-        // Without a hostgroup its name is its one host.
+        // Without a hostgroup, the watch's name is its only host.
         watch.hosts.extend(is_new.then(|| name.to_owned()));
         self.block = Block::Watch(number, false);
     }

@@ -1,7 +1,7 @@
-//! The regular expressions that the built-in monitors match as Perl does.
+//! Detection of regular expressions that the built-in monitors cannot match as Perl does.
 //!
-//! `regex-lite` refuses the others or gives them another meaning, so they are left to mon's own
-//! monitors. Each `skip` function returns the text after one element; `None`: that needs Perl.
+//! `regex-lite` rejects these or interprets them differently, so mon's own monitors handle them.
+//! Each `skip` function returns the text after one element, or `None` if the element needs Perl.
 
 /// Whether a regular expression must be left to Perl.
 pub fn needs_perl(pattern: &str) -> bool {
@@ -9,7 +9,8 @@ pub fn needs_perl(pattern: &str) -> bool {
     !std::iter::successors(Some(start), |rest| skip(rest)).any(str::is_empty)
 }
 
-/// The same for telnet's `/ogin:/i`. That is Perl code, in which `$` and `@` begin variables.
+/// Like `needs_perl`, for a telnet prompt such as `/ogin:/i`. A prompt is Perl code, so `$` and `@`
+/// start variables.
 pub(super) fn prompt_needs_perl(prompt: &str) -> bool {
     let parts = prompt.strip_prefix('/').and_then(|rest| rest.rsplit_once('/'));
     let (pattern, flags) = parts.unwrap_or((prompt, ""));
@@ -28,7 +29,7 @@ fn skip(text: &str) -> Option<&str> {
     let (first, rest) = split_first(text)?;
     let rest = match first {
         '*' | '+' | '?' | '{' => return None,
-        // What follows could match the final newline, before which Perl's `$` matches.
+        // Perl's `$` also matches before a final newline, which the rest could then match.
         '$' if rest.contains(['.', '[', '\\', '{', '\n']) => return None,
         '\\' => skip_escape(rest, "dswbDSWB")?,
         '[' => skip_class(rest.strip_prefix('^').unwrap_or(rest))?,
@@ -67,7 +68,7 @@ fn skip_class(mut text: &str) -> Option<&str> {
             '&' | '-' | '~' if rest.starts_with(first) => return None,
             _ => rest,
         };
-        // To Perl, the dash in `[\w-.]` is a dash, and `[]-a]` is a range.
+        // In Perl, the dash in `[\w-.]` is literal, and `[]-a]` is a range.
         let end = rest.strip_prefix('-').filter(|end| !end.starts_with(']'));
         if end.is_some_and(|end| first == ']' || is_set(text) || is_set(end)) {
             return None;

@@ -7,9 +7,9 @@ pub struct Moment {
     pub year: i32,
     /// 1 to 12.
     pub month: i32,
-    /// Of the month, from 1.
+    /// The day of the month, from 1.
     pub day: i32,
-    /// Of the year, from 1.
+    /// The day of the year, from 1.
     pub day_of_year: i32,
     /// 1 is Sunday, 7 Saturday.
     pub weekday: i32,

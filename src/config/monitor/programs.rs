@@ -20,7 +20,7 @@ pub enum MonitorBy {
 pub enum AlertBy {
     /// `mail.alert`: this machine's `sendmail`.
     Mail,
-    /// `file.alert`: it is appended to a file.
+    /// `file.alert`: appends the alert to a file.
     File,
     /// `notify.alert`: every `[[notify]]`.
     Notify,
@@ -31,7 +31,7 @@ pub enum AlertBy {
     Program(PathBuf),
 }
 
-/// Something that will not work as it is written.
+/// A warning about a setting that will not work as written.
 pub(super) struct MonWarning<'a> {
     pub(super) watch: &'a str,
     pub(super) service: &'a str,
@@ -86,8 +86,8 @@ impl MonPlan {
         Ok((by, with_hosts))
     }
 
-    /// The program of a `monitor` line even if one is built in; its arguments; and whether the
-    /// hosts are added to them.
+    /// Resolves a `monitor` line to its external program, even if a built-in exists. Also returns
+    /// the arguments, and whether the hosts are appended to them.
     ///
     /// # Errors
     /// The program does not exist.
@@ -103,7 +103,7 @@ impl MonPlan {
     pub fn alert_by(&self, line: &str) -> Result<(AlertBy, Vec<String>), String> {
         let words = words(line).unwrap_or_default();
         let (name, arguments) = words.split_first().ok_or("no alert is given")?;
-        // mon does not ship the last two, so an installed one is the user's own and is preferred.
+        // mon does not ship the restart alerts, so an installed one is the user's and is preferred.
         let (builtin, stands_in) = match name.as_str() {
             "mail.alert" => (Some(AlertBy::Mail), false),
             "file.alert" => (Some(AlertBy::File), false),

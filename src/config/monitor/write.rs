@@ -4,7 +4,7 @@ use super::{MonPlan, MonSettings, Service};
 use crate::write::{RawToml, ToToml, TomlEntries, entry};
 
 impl MonPlan {
-    /// `[monitor]` and each `[[watch]]`. Read again, they are this plan.
+    /// Serialises the plan as `[monitor]` and `[[watch]]` tables, which parse to an equal plan.
     pub fn tables(&self) -> String {
         let mut text = self.settings.fields().under_if_any("[monitor]");
         for (name, lines) in &self.aliases {

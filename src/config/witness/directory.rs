@@ -4,7 +4,7 @@ use crate::diagnostic::{At, Diagnostic, Diagnostics, Severity};
 use std::io;
 use std::path::{Path, PathBuf};
 
-/// The clusters in `dir` with their files, by name. It stops reading past the limit.
+/// The clusters in `dir` with their key files, sorted by name. Stops once over `CLUSTERS_MAX`.
 pub(super) fn list(dir: &Path, report: &mut Diagnostics) -> Vec<(String, PathBuf)> {
     let mut files = Vec::new();
     let mut read = || -> io::Result<()> {
@@ -15,7 +15,7 @@ pub(super) fn list(dir: &Path, report: &mut Diagnostics) -> Vec<(String, PathBuf
                 let at = At::file(report.file(&path, ""));
                 report.warning(at, "this file is ignored", "make its name end in `.keys`");
             }
-            // Editors and rsync hide their temporary files.
+            // Skip dot files, such as the temporary files of editors and rsync.
             let name = name.strip_suffix(".keys").filter(|_| !name.starts_with('.'));
             files.extend(name.map(|name| (name.to_owned(), path.clone())));
             if files.len() > CLUSTERS_MAX {

@@ -1,5 +1,5 @@
-//! A witness's key file: a node's key file, optionally with lines that name things. Frames contain
-//! only numbers and hashes.
+//! A witness's key file: the format of a node's key file, plus optional names of nodes and groups,
+//! because frames contain only numbers and hashes.
 use super::ServedCluster;
 use crate::diagnostic::{At, Diagnostics};
 use crate::{ClusterKeys, NodeConfig, keys, name_hash, tag_of};
@@ -16,16 +16,16 @@ pub struct ClusterLabels {
     pub witness: Option<String>,
     /// The nodes, by number.
     pub nodes: Vec<String>,
-    /// The digest of the list of voters for which `nodes` is right.
+    /// The digest of the voter list to which `nodes` applies.
     pub voters: Option<u32>,
     /// The groups.
     pub groups: Vec<String>,
 }
 
-/// The text of the file with which `witness` can vote in this cluster, and do nothing else.
+/// The text of a vote-only key file for `witness`.
 ///
 /// # Errors
-/// The cluster has no secret key, or more than a witness accepts.
+/// The cluster is unauthenticated, or has more keys than a witness accepts.
 pub fn vote_key_file(config: &NodeConfig, witness: &str) -> Result<String, String> {
     let own = Keys::new(config.keys.active, &config.keys.keys);
     let own = own.filter(|_| config.keys.authenticated);

@@ -1,4 +1,4 @@
-//! The agent's requests for `latido adopt`, and its answers to those that change nothing.
+//! The agent's requests for `latido adopt`, and the handlers of the read-only ones.
 use super::replacement;
 use crate::remote::agent::output_of;
 use crate::remote::{ConfigDraft, Transaction, encode, wait_until};
@@ -105,7 +105,7 @@ fn try_revert(program: OldProgram) -> Result<(), String> {
     if let Some(address) = ours.find(|it| !addresses.contains(it)) {
         return Err(format!("{address} would have no owner: {path} does not configure it"));
     }
-    // Its other complaints do not keep it from starting.
+    // keepalived starts despite the other errors that `-t` reports.
     if program == OldProgram::Keepalived
         && let Err(text) = output_of(&["keepalived", "-t", "-f", &path])
         && text.contains("Non-existent interface")
@@ -115,13 +115,13 @@ fn try_revert(program: OldProgram) -> Result<(), String> {
     Ok(())
 }
 
-/// What a node runs, and what its checks say.
+/// The groups that a node runs, and the results of its checks.
 #[derive(Default, Serialize, Deserialize)]
 pub(super) struct NodeReadiness {
     pub(super) owned: GroupSet,
     /// The groups with a tracked check that fails here.
     pub(super) failing: GroupSet,
-    /// Each failure, and whether it is a reason not to continue.
+    /// Each failure, and whether it blocks the adoption.
     pub(super) failures: Vec<(String, bool)>,
 }
 
@@ -161,7 +161,8 @@ fn readiness(
     Ok(found)
 }
 
-/// Heartbeat starts these resources again when its peer stops, and Latido may do so too.
+/// Reports owned resources whose `status` action fails. Heartbeat would start them again when its
+/// peer stops, and so might Latido.
 fn without_status(config: &NodeConfig, owned: GroupSet) -> Vec<String> {
     let mut problems = Vec::new();
     for (_, group) in GroupId::all().zip(&config.groups).filter(|it| owned.contains(it.0)) {
@@ -211,7 +212,7 @@ fn renamed_in_firewall(config: &NodeConfig) -> Vec<String> {
     links.into_iter().filter_map(problem).collect()
 }
 
-/// The groups whose addresses are on this machine. Those without addresses are as in `owned`.
+/// The groups whose addresses are on this machine. Groups without addresses are taken from `owned`.
 pub(super) fn by_addresses(config: &NodeConfig, mut owned: GroupSet) -> Result<GroupSet, String> {
     for (id, group) in GroupId::all().zip(&config.groups).filter(|it| it.1.has_address()) {
         owned.set(id, latido_resource::has_addresses_of(group)?);

@@ -1,9 +1,9 @@
 //! `latido adopt`: replaces a running keepalived or Heartbeat on both nodes.
 //!
-//! Latido and the old daemon cannot hear each other, so only one of them may be a candidate for an
-//! address at any time. The standby is replaced first, and claims nothing until it hears Latido on
-//! the owner. Each node's replacement is a single request to its agent, which finishes or reverts
-//! it without the connection. docs/adopt.md has the sequence.
+//! Latido and the old daemon do not interoperate, so only one of them may be a candidate for an
+//! address at any time. The standby is replaced first, and claims nothing until it receives
+//! heartbeats from Latido on the owner. Each node's replacement is a single request to its agent,
+//! which finishes or reverts it even if the connection is lost. docs/adopt.md has the sequence.
 mod inspection;
 mod plan;
 mod preflight;
@@ -22,20 +22,20 @@ use latido_platform::terminal;
 use plan::{AdoptPlan, AdoptedNode};
 use std::path::PathBuf;
 
-/// Time limits for the nodes to meet, for the groups to run, and for a lost connection to return.
+/// Timeouts for the first heartbeats, for the groups to run, and for reconnecting.
 const MEET_SECONDS: u32 = 20;
 const SERVE_SECONDS: u32 = 90;
 const RECONNECT_SECONDS: u32 = 60;
 
 /// The options of [`run`].
 pub struct AdoptOptions {
-    /// The other node, as for ssh.
+    /// The ssh destination of the other node.
     pub peer: Option<SshTarget>,
     /// Return to the old daemon; clients wait while it starts.
     pub undo: bool,
     /// Install this latido.toml, such as the edited output of `latido migrate`.
     pub config: Option<PathBuf>,
-    /// Latido for another processor, or the directory of a release or build.
+    /// Latido binaries for other architectures, or release or build directories to search.
     pub program: Vec<PathBuf>,
     /// Run the tests and show the plan, but change nothing.
     pub dry_run: bool,
@@ -81,7 +81,7 @@ fn reconnect(nodes: &mut BothNodes, args: &AdoptOptions) -> Result<(), String> {
     Ok(())
 }
 
-/// From here on, neither Ctrl-C nor a closed terminal leaves the change half done.
+/// Ignores Ctrl-C, SIGTERM and a closed terminal, which would leave the change half done.
 fn ignore_interruptions() -> Option<Signals> {
     Signals::install(&[signal::HANGUP, signal::INTERRUPT, signal::TERMINATE]).ok()
 }
@@ -134,7 +134,7 @@ fn replace(nodes: &BothNodes, plan: &AdoptPlan) -> Result<(), String> {
     for owners in [false, true] {
         let is_due = |(_, it): &(_, &AdoptedNode)| it.adoption.owned.is_empty() != owners;
         let due = || nodes.iter().zip(&plan.nodes).filter(is_due).rev();
-        // The user may have taken hours to answer, and Heartbeat is busy when its peer has left.
+        // Check again: confirming may have taken hours, and Heartbeat is busy after its peer stops.
         for (node, planned) in nodes.iter().zip(&plan.nodes).filter(|it| !owners || is_due(it)) {
             let request = AdoptRequest::Readiness(plan.program, planned.draft.clone(), false);
             if node.adopt::<NodeReadiness>(request)?.owned != planned.adoption.owned {
@@ -153,7 +153,7 @@ fn replace(nodes: &BothNodes, plan: &AdoptPlan) -> Result<(), String> {
     Ok(())
 }
 
-/// Goes back to the old daemon, unless only the connection has failed and the work is done.
+/// Reverts to the old daemon, unless the adoption succeeded and only the connection was lost.
 fn recover(
     nodes: &mut BothNodes,
     plan: &AdoptPlan,
@@ -186,7 +186,7 @@ fn verify(nodes: &BothNodes) -> Result<String, String> {
         let mut wanted = groups.iter().filter(|group| !group.stopped_by_hand);
         Ok(wanted.find(|group| group.state != Phase::Running).map(health_line))
     })?;
-    // Only for the message: links and checks report within moments.
+    // Briefly wait for link and check results, which affect only the closing message.
     let _ = wait_until(5, &mut || {
         let mut status = nodes[0].report()?;
         let unsettled = status.groups.iter().find(|it| it.health.state != HealthState::Serving);

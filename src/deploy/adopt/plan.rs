@@ -14,7 +14,7 @@ use latido_inspect::old_daemons::OldProgram;
 use latido_platform::systemd;
 use std::path::Path;
 
-/// One node's part.
+/// The plan for one node.
 pub(super) struct AdoptedNode {
     pub(super) old: OldNode,
     pub(super) draft: ConfigDraft,
@@ -30,11 +30,11 @@ pub(super) struct AdoptPlan {
     pub(super) program: OldProgram,
     /// This node and its peer.
     pub(super) nodes: Vec<AdoptedNode>,
-    /// What will not work as it did.
+    /// The differences in behaviour after the conversion.
     pub(super) losses: Vec<String>,
 }
 
-// After a lost connection these give wrong answers, but then the next request fails.
+// These methods return wrong results if the connection is lost, but the next request then fails.
 impl HostFiles for AgentSession {
     fn read(&self, path: &Path) -> Result<Vec<u8>, String> {
         Ok(AgentSession::read(self, &path.to_string_lossy())?.ok_or("no such file")?.bytes)

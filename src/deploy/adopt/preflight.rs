@@ -51,7 +51,7 @@ fn assign_owners(plan: &mut AdoptPlan, found: &[NodeReadiness]) -> Result<(), St
                 (false, false) if group.has_address() => "runs on neither node",
                 (false, false) => "has no address that would show its owner",
                 (is_here, _) => {
-                    // If a check explains it, the group should return when that passes.
+                    // Do not pin a group that a failing check moved: it should fail back later.
                     let would_return = group.failback == Failback::Auto
                         && group.prefer.first() != Some(index)
                         && !there.failing.contains(id);
@@ -69,7 +69,7 @@ fn assign_owners(plan: &mut AdoptPlan, found: &[NodeReadiness]) -> Result<(), St
     Ok(())
 }
 
-/// Heartbeat occupies the ports that Latido will use, and proves that they work.
+/// Tests the links through Heartbeat's status, because Heartbeat still holds their ports.
 fn ask_heartbeat(nodes: &BothNodes, plan: &AdoptPlan) -> Result<(), String> {
     for (node, peer) in nodes.iter().zip(plan.nodes.iter().rev()) {
         if node.test(&["cl_status", "nodestatus", &peer.draft.node])?.text != "active" {

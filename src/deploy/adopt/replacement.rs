@@ -15,26 +15,28 @@ use std::path::Path;
 use std::time::Duration;
 
 pub(super) const MOVED: &str = "a group has moved meanwhile: try again when the pair is stable";
-/// The old daemon's name, `enable` or `disable` to restore its unit, and the peer's name.
+/// The adoption record: the old daemon's name, `enable` or `disable` to restore its unit, and the
+/// peer's name.
 pub(super) const RECORD: &str = "/var/lib/latido/adopted";
-/// Lets the old daemon be killed without a restart, and without the services that it has started.
+/// A drop-in that keeps systemd from restarting the killed daemon or stopping its services.
 pub(super) const DROP_IN: &str = "[Service]\nRestart=no\nKillMode=process\n\
     SuccessExitStatus=SIGKILL\nExecStop=\nExecStopPost=\n";
-/// The old daemons read their files only after systemd has reported their start.
+/// How long a restarted old daemon must stay up. It reads its configuration only after systemd has
+/// reported it as started.
 const STAYS_UP: Duration = Duration::from_secs(1);
 
 pub(super) fn drop_in(program: OldProgram) -> String {
     format!("/run/systemd/system/{}.service.d/zz-latido.conf", program.name())
 }
 
-/// Keeps habit, cron jobs and configuration management from starting the old daemon again.
+/// Keeps administrators, cron jobs and configuration management from restarting the old daemon.
 fn install_guard(program: OldProgram) {
     const GUARD: &str = "# Written by `latido adopt`; `latido adopt --undo` removes it.\n\
         [Service]\nExecStartPre=/bin/sh -c \
         'if systemctl -q is-active latido || systemctl -q is-enabled latido; \
         then echo Latido has replaced this service: see latido adopt --help; exit 1; fi'\n";
     let file = program.guard_file();
-    // Without it, Latido's status still reports such a start.
+    // If this fails, `latido status` still reports a restarted old daemon.
     let _ =
         fs::create_dir_all(latido_config::directory(&file)).and_then(|()| fs::write(&file, GUARD));
     let _ = output_of(&systemd::command_line(&["daemon-reload"]));
@@ -52,7 +54,7 @@ fn systemctl(verb: &str, unit: &str) -> Result<(), String> {
     })
 }
 
-/// Enables or disables a unit, so that it holds after a power cut.
+/// Enables or disables a unit, and flushes the change to disk.
 fn at_boot(verb: &str, unit: &str) -> Result<(), String> {
     systemctl(verb, unit)?;
     output_of(&["sync", "-f", "/etc/systemd/system"]).map(drop)
@@ -92,15 +94,15 @@ impl FrozenDaemon {
         }
     }
 
-    /// Children first: keepalived's would release the addresses when their parent dies.
+    /// Signals children first: keepalived's children release the addresses if their parent dies.
     fn signal(&self, signal: Signal) {
         for pid in self.processes.iter().rev().filter_map(|pid| Pid::from_raw(*pid)) {
-            // It may have ended.
+            // The process may have exited.
             let _ = kill_process(pid, signal);
         }
     }
 
-    /// Ends it: after SIGKILL it releases nothing, after SIGCONT it shuts down in order.
+    /// Stops the daemon. With SIGKILL it releases nothing; with SIGCONT it shuts down cleanly.
     fn end(&mut self, signal: Signal) -> Result<(), String> {
         self.signal(signal);
         self.processes.clear();
@@ -113,8 +115,8 @@ impl FrozenDaemon {
     }
 }
 
-/// Replaces the old daemon. After an error it runs again, unless Latido has already been active:
-/// the peer may have heard that, so only the command can go back safely.
+/// Replaces the old daemon. On an error the old daemon is resumed, unless Latido has already been
+/// active: the peer may have seen that, so only `latido adopt` can revert safely.
 pub(super) fn replace(
     program: OldProgram,
     groups: Adoption,
@@ -134,7 +136,7 @@ pub(super) fn replace(
     }
     changes.commit();
     let ended = old.end(Signal::KILL);
-    // What remains if these fail is harmless.
+    // Leftover files are harmless.
     let _ = fs::remove_file(drop_in(program));
     let _ = fs::remove_file(format!("/run/{}.pid", program.name()));
     install_guard(program);
@@ -149,7 +151,7 @@ fn make_way(old: &mut FrozenDaemon, config: &NodeConfig, groups: Adoption) -> Re
         return Err(MOVED.to_owned());
     }
     match (old.program, groups.owned.is_empty()) {
-        // Its peer would fence a node that falls silent.
+        // Stop cleanly, or the peer would fence this node.
         (OldProgram::Heartbeat, true) => old.end(Signal::CONT)?,
         // Its watchdog would reset the machine, and its `respawn` programs would run twice.
         (OldProgram::Heartbeat, false) => {
@@ -157,14 +159,14 @@ fn make_way(old: &mut FrozenDaemon, config: &NodeConfig, groups: Adoption) -> Re
             if let Some(files) = files.filter(|it| it.watchdog.is_some() || !it.programs.is_empty())
             {
                 old.end(Signal::KILL)?;
-                // If it cannot be stopped, Latido feeds it in a moment.
+                // If the watchdog cannot be stopped, Latido feeds it shortly.
                 files
                     .watchdog
                     .iter()
                     .for_each(|it| _ = latido_platform::watchdog::stop(&it.device));
             }
         }
-        // If it were resumed, it would take its own pause for the owner's silence.
+        // Kill a standby: if resumed, it would mistake the pause for a dead owner.
         (_, true) => old.end(Signal::KILL)?,
         (_, false) => {}
     }
@@ -180,9 +182,9 @@ pub(super) fn revert(program: OldProgram) -> Result<(), String> {
     let _ = fs::remove_file(program.guard_file());
     let _ = fs::remove_dir(latido_config::directory(&program.guard_file()));
     let exchange = || {
-        // In this order, one of the two starts after a power cut.
+        // This order ensures that at least one daemon starts after a power cut.
         restore_at_boot(program)?;
-        // It may never have been installed here.
+        // Latido may never have been installed here.
         if systemctl("cat", "latido").is_ok() {
             at_boot("disable", "latido")?;
             systemctl("stop", "latido")?;

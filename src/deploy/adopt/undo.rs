@@ -13,12 +13,12 @@ use std::time::{Duration, Instant};
 /// `initdead`.
 const KEEPALIVED_SECONDS: u32 = 45;
 const HEARTBEAT_SECONDS: u32 = 180;
-/// By default, a keepalived that does not hear the owner takes the addresses within this time.
+/// The default time after which keepalived takes over if it receives no advertisements.
 const ELECTION: Duration = Duration::from_secs(4);
-/// How long the standby waits for the owner to take its groups alone, under Latido and keepalived.
+/// The owner's head start over the standby: for Latido, and below for keepalived.
 const HEAD_START_SECONDS: u32 = 6;
 const FIRST_ELECTION_SECONDS: u32 = 16;
-/// Two owners that hear each other have agreed after this time.
+/// The time within which two owners that can communicate resolve their conflict.
 const PREEMPTION: Duration = Duration::from_secs(2);
 
 /// The daemon that was replaced on a node, and the name of its peer.
@@ -119,12 +119,12 @@ fn main_owner(nodes: &BothNodes) -> Result<usize, String> {
 /// Returns to Latido after a failed undo.
 fn resume(nodes: &BothNodes, program: OldProgram, owner: usize) -> Result<(), String> {
     let (owner, standby) = (&nodes[owner], &nodes[1 - owner]);
-    // Without a connection, whatever serves now must go on.
+    // Fail early if a connection is lost, before stopping anything that serves clients.
     super::both_run_latido(nodes)?;
     standby.run(&systemd::command_line(&["disable", "--now", program.name()]))?;
     owner.run(&["rm", "-f", &awaiting_peer()])?;
     owner.adopt::<()>(AdoptRequest::Resume(program))?;
-    // A head start keeps the groups there, unless `initial_dead` would make the clients wait long.
+    // A head start keeps the groups on the owner. It is limited, as `initial_dead` may be long.
     let _ = wait_until(HEAD_START_SECONDS, &mut || {
         Ok(owner.report()?.groups.into_iter().find(|it| it.owner.is_none()).map(|it| it.name))
     });

@@ -12,7 +12,7 @@ use latido_platform::terminal;
 use std::path::PathBuf;
 
 const NOT_RUNNING: &str = "Latido is not running; start it with `systemctl start latido`";
-/// The nodes that have missed this node's configuration because of `--without`, one on each line.
+/// The list of nodes that `--without` skipped, one per line.
 const SKIPPED: &str = "/var/lib/latido/skipped-nodes";
 
 /// The options of [`run`].
@@ -70,7 +70,7 @@ impl<'a> ApplyTarget<'a> {
         let Some(path) = &args.file else { return Ok(self.draft(&self.on_disk)) };
         let path = std::path::absolute(path).unwrap_or_default().display().to_string();
         let file = self.machine.read(&path)?.ok_or_else(|| format!("{path} does not exist"))?;
-        // The stricter permissions win, but the owner's stay as they are.
+        // Use the stricter permissions for group and others, and keep the owner's.
         let mode = self.on_disk.mode & (file.mode | 0o700);
         Ok(ConfigDraft { path, ..self.draft(&FileContents { mode, ..file }) })
     }
@@ -85,7 +85,7 @@ impl<'a> ApplyTarget<'a> {
         self.loaded.as_ref().unwrap_or(&self.on_disk)
     }
 
-    /// Whether the last update here skipped this node.
+    /// Whether this node's last update skipped `other`.
     fn has_skipped(&self, other: &ApplyTarget<'_>) -> Result<bool, String> {
         let list = self.machine.read(SKIPPED)?.unwrap_or_default().text();
         let nodes: Vec<String> = list.lines().map(str::to_owned).collect();

@@ -85,7 +85,7 @@ pub(super) fn compare(
                  stop Latido on all nodes first",
             ));
         }
-        // Nodes compare their copies by the group's name.
+        // Replicas are matched by group name.
         if let Some(group) = old.synced.iter().find(|group| !summary.synced.contains(group))
             && !args.without.is_empty()
             && !args.force

@@ -1,4 +1,4 @@
-//! The reload of one node after the other, with a rollback on all of them if a group suffers.
+//! The rolling reload of all nodes, with a rollback everywhere if a group's health degrades.
 use super::{ApplyOptions, ApplyTarget, NOT_RUNNING, SKIPPED};
 use crate::remote::{AgentSession, ConfigSummary, FileContents, finish, progress, wait_until};
 use latido_api::health::HealthState;
@@ -75,8 +75,8 @@ fn owns_a_group(status: &Report) -> bool {
     status.groups.iter().any(|group| group.owner.as_ref() == Some(&status.node))
 }
 
-/// Moves edits that a daemon has not loaded to a file of their own, and puts the old file back, so
-/// that a rollback or a reboot returns to what was working. Returns whether this node had any.
+/// Moves unapplied edits to a separate file and restores the loaded one, so that a rollback or
+/// reboot returns to a working configuration. Returns whether this node had such edits.
 fn save_edits(targets: &[ApplyTarget<'_>], new: &FileContents) -> Result<bool, String> {
     let mut saved_here = false;
     for target in targets {
@@ -163,7 +163,7 @@ fn update(
     Ok(())
 }
 
-/// The state that a node must reach. It is never better than the state before the change.
+/// The state that a node must reach. Problems that existed before the change are tolerated.
 struct Expectation<'a> {
     /// The number of checks in each group. All must have passed since the reload.
     checks: &'a [(String, usize)],
@@ -182,7 +182,7 @@ fn verify(target: &ApplyTarget<'_>, expect: &Expectation<'_>, seconds: u32) -> R
 }
 
 impl Expectation<'_> {
-    /// What is still to be waited for. An error: waiting would only prolong an outage.
+    /// Describes an unmet expectation, if any. Fails if waiting would only prolong an outage.
     fn missing(&self, before: &Report, now: &Report) -> Result<Option<String>, String> {
         let was_heard = |name| peers(before).any(|it| it.name == name && it.is_heard());
         let lost = peers(now).find(|peer| !peer.is_heard() && was_heard(peer.name.as_str()));

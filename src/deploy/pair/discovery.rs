@@ -54,7 +54,8 @@ impl Wiring {
         }
     }
 
-    /// Each end is a machine and the index of its candidate. `None`: a running daemon.
+    /// Whether a port received frames from `from`. A port is a pair of machine and candidate
+    /// indices; `None` stands for a running daemon.
     fn hears(&self, (machine, link): (usize, usize), from: Option<(usize, usize)>) -> bool {
         self.0[machine].received.iter().any(|it| {
             usize::from(it.link) == link && it.from.map(|(a, b)| (a.into(), b.into())) == from
@@ -82,7 +83,7 @@ pub(super) fn raise_spare_cards(
     Ok(raised)
 }
 
-/// A card that was down needs some seconds to negotiate its link, beyond the LAN's probe.
+/// The probe duration. It is longer if a card was down, to allow for link negotiation.
 fn probe_seconds(surveys: &[Survey]) -> u32 {
     let mut ports = surveys.iter().flat_map(|survey| &survey.interfaces);
     if ports.any(|port| port.spare && !port.up) { 5 } else { 2 }
@@ -106,7 +107,7 @@ pub(super) fn lan_port<'a>(
     })
 }
 
-/// A value for both nodes.
+/// The per-node TOML value for the two nodes.
 pub(super) fn for_both(machines: &[AgentSession], [one, other]: [&str; 2]) -> String {
     per_node_value(&[(&machines[0].name, one), (&machines[1].name, other)])
 }
@@ -167,7 +168,8 @@ pub(super) fn lan_link(machines: &[AgentSession], lan: &[&NetworkPort]) -> Resul
     Err(failure)
 }
 
-/// `why`: the reason why broadcasts do not work. `check` warns of the nodes' own leases.
+/// Warns that unicast needs fixed addresses. `why` explains why broadcast failed. Only the witness
+/// is tested for a DHCP lease, because `check` covers the nodes.
 fn warn_of_unicast(
     machines: &[AgentSession],
     lan: &[&NetworkPort],
@@ -208,7 +210,7 @@ pub(super) fn cable_links(
     let both_have_serial = surveys.iter().all(|survey| !survey.serial.is_empty());
     let mut candidates = Vec::new();
     for (survey, lan) in surveys.iter().zip(lan) {
-        // The LAN comes first. A card that hears it is on the same switch, not on its own cable.
+        // Index 0 is the LAN. A card that receives its frames is on the switch, not a direct cable.
         let mut ports = vec![ethernet(&lan.name)];
         ports.extend(survey.interfaces.iter().filter(|it| it.spare).map(|it| ethernet(&it.name)));
         ports.extend(survey.serial.iter().filter(|_| both_have_serial).map(|it| serial(it, BAUD)));
@@ -245,7 +247,7 @@ pub(super) fn cable_links(
     Ok(tables.concat())
 }
 
-/// A node that joins an existing configuration, maybe with other hardware than its predecessor.
+/// A node that joins an existing configuration, possibly with different hardware.
 pub(super) struct Newcomer<'a> {
     /// Its index among the two machines.
     pub(super) index: usize,
@@ -254,8 +256,8 @@ pub(super) struct Newcomer<'a> {
     pub(super) peer_links: &'a [LinkEnd],
 }
 
-/// The newcomer's interfaces and serial ports that have other names than in the configuration: the
-/// old name and the new one.
+/// Finds the new node's interfaces and serial ports whose names differ from the configuration.
+/// Returns pairs of old and new names.
 pub(super) fn renamed_ports(
     machines: &[AgentSession],
     surveys: &[Survey],

@@ -1,5 +1,5 @@
-//! The first witness of an existing pair. Nodes that are running take it with a reload, so their
-//! groups keep running.
+//! The addition of a first witness to an existing pair. Running nodes only reload, so their groups
+//! keep running.
 use super::discovery;
 use super::plan::{MachinePlan, PairPlan};
 use crate::initial_config::SPLIT_BRAIN;
@@ -9,7 +9,7 @@ use latido_config::lease::Silencer;
 use latido_config::{LATIDO_TOML, Rule};
 use std::time::{Duration, Instant};
 
-/// A witness gives no vote for so long after its start, or for the longest lease.
+/// The minimum time after startup in which a witness does not vote. A longer lease extends it.
 const BLIND: Duration = Duration::from_secs(10);
 /// The time for a reloaded node to hear the witness and to vote.
 const MEET_SECONDS: u32 = 30;
@@ -44,10 +44,10 @@ pub(super) fn reload_nodes(plan: &PairPlan<'_>) -> Result<(), String> {
     for node in plan.machines[..2].iter().filter(|node| plan.adds_witness && node.running) {
         nodes.push((owns_a_group(&node.machine.report()?), node));
     }
-    // The standby first: it shows without any risk that the witness is reached.
+    // Reload the standby first, to test the connection to the witness without risk.
     nodes.sort_by_key(|(is_owner, _)| *is_owner);
     if nodes.first().is_some_and(|(is_owner, _)| *is_owner) {
-        // Until the other node follows, this one depends on the witness's vote.
+        // Until the other node has reloaded too, this one depends on the witness's vote.
         let (config, _) = plan.draft(0).load()?;
         let leases = config.groups.iter().map(|it| config.takeover(it, Silencer::Lifetime).total);
         let blind = leases.fold(BLIND, Duration::max).mul_f32(1.05);
@@ -59,7 +59,7 @@ pub(super) fn reload_nodes(plan: &PairPlan<'_>) -> Result<(), String> {
 
 fn reload(plan: &PairPlan<'_>, node: &MachinePlan<'_>) -> Result<(), String> {
     let (machine, witness) = (node.machine, &plan.machines[2].machine.name);
-    // No reload removes a voter.
+    // A reload cannot remove a voter, so the rollback may need a restart.
     let undo = format!("{PROGRAM} reload --force || systemctl restart latido");
     machine.on_rollback(&["sh", "-c", &undo])?;
     machine.write(LATIDO_TOML, &plan.config)?;

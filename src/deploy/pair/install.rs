@@ -71,7 +71,7 @@ pub(super) fn start_all(plan: &PairPlan<'_>) -> Result<(), String> {
     Ok(())
 }
 
-/// A node that started without hearing its peer could take over groups that are running there.
+/// Tests the links first: a node that cannot reach its peer could take over running groups.
 fn reaches_peer(machine: &AgentSession, links: &[LinkEnd]) -> Result<(), String> {
     let mut failures = "no link to the other node works".to_owned();
     for link in links {
@@ -88,7 +88,7 @@ pub(super) fn enable(plan: &MachinePlan<'_>) -> Result<(), String> {
     if !plan.enabled {
         plan.machine.on_rollback(&systemd::command_line(&["disable", plan.unit()]))?;
         plan.machine.run(&systemd::command_line(&["enable", plan.unit()]))?;
-        // The first thing that people try with a new pair is to pull the plug.
+        // Flush now: users often test a new pair by cutting its power.
         plan.machine.run(&["sync", "-f", "/etc/systemd/system"])?;
     }
     Ok(())

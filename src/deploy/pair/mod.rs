@@ -14,7 +14,7 @@ use std::path::PathBuf;
 
 /// The options of [`run`].
 pub struct PairOptions {
-    /// The other machine, as for ssh; with `witness`, a running pair knows it.
+    /// The ssh destination of the other machine; optional when a running pair gets a witness.
     pub host: Option<SshTarget>,
     /// The floating address, an unused one in the LAN; required for a new pair.
     pub address: Option<String>,
@@ -22,7 +22,7 @@ pub struct PairOptions {
     pub witness: Option<SshTarget>,
     /// The name of a new cluster; by default both host names.
     pub cluster: Option<String>,
-    /// Latido for another processor, or the directory of a release or build.
+    /// Latido binaries for other architectures, or release or build directories to search.
     pub program: Vec<PathBuf>,
     /// Do not send test frames to serial ports; use this if a UPS or another device is attached.
     pub no_serial: bool,
@@ -41,7 +41,7 @@ impl PairOptions {
     }
 }
 
-/// The other node of the pair that is running on this machine.
+/// The ssh destination of the running daemon's peer.
 fn present_peer(local: &AgentSession) -> Result<SshTarget, String> {
     let status = local.status()?.unwrap_or_default();
     let peer = status.nodes.iter().find(|node| !node.me);
@@ -65,7 +65,7 @@ pub fn run(args: &PairOptions) -> Result<String, String> {
     lock_all(&machines)?;
     let plan = PairPlan::new(&machines, args)?;
     plan.show()?;
-    // A check would miss the passwords and scripts that are still to be copied.
+    // An early check would fail on passwords and scripts that are not copied yet.
     let check_first = !plan.copies_other_files;
     if check_first {
         verification::examine(&plan, args.force)?;

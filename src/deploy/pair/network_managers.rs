@@ -14,7 +14,7 @@ pub(super) struct CableSettings {
     pub(super) reloads: Vec<&'static [&'static str]>,
     /// The cards that no manager will bring up any more.
     pub(super) unmanaged: Vec<String>,
-    /// What the administrator has to do instead.
+    /// Manual steps for managers that cannot be configured automatically.
     pub(super) advice: Vec<String>,
 }
 
@@ -37,7 +37,7 @@ impl CableSettings {
                 .split_whitespace()
                 .nth(4)
                 .is_some_and(|it| it.starts_with("configur") || it == "failed");
-            // Both managers would take other characters for patterns or separators.
+            // Both managers would interpret other characters as patterns or separators.
             if !card.bytes().all(|c| c.is_ascii_alphanumeric() || b"._-".contains(&c)) {
                 let is_managed = by_network_manager || by_networkd;
                 settings.advice.extend(
@@ -68,7 +68,8 @@ impl CableSettings {
     }
 }
 
-/// dhcpcd and ifupdown have no directory for overrides, and their own files are the user's.
+/// The manual step for dhcpcd or ifupdown, if needed. They have no drop-in directory, and Latido
+/// does not edit the user's files.
 fn advice(machine: &AgentSession, card: &str) -> Result<Option<String>, String> {
     let has_line = |path, words: &[&str]| -> Result<bool, String> {
         let text = machine.read(path)?.unwrap_or_default().text();
@@ -77,7 +78,7 @@ fn advice(machine: &AgentSession, card: &str) -> Result<Option<String>, String> 
                 && !line.trim_start().starts_with('#')
         }))
     };
-    // A dhcpcd for one interface, as ifupdown starts it, has `INTERFACE.pid` instead.
+    // A per-interface dhcpcd, as started by ifupdown, uses `INTERFACE.pid` and is not matched.
     let is_running = |path| machine.read(path).map(|file| file.is_some());
     if (is_running("/run/dhcpcd/pid")? || is_running("/run/dhcpcd.pid")?)
         && !has_line("/etc/dhcpcd.conf", &["denyinterfaces", card])?

@@ -195,7 +195,7 @@ impl<'a> PairPlan<'a> {
         Ok(())
     }
 
-    /// Empty if an existing configuration has none.
+    /// The pair's floating address; empty if an existing configuration has none.
     fn floating_address(&mut self, args: &PairOptions) -> Result<String, String> {
         let wanted = args.bare_address().map(str::to_owned);
         let Some(source) = self.source else {
@@ -283,8 +283,8 @@ impl<'a> PairPlan<'a> {
         surveys.get(2).map_or(Ok(()), |survey| self.add_witness(survey, &key))
     }
 
-    /// A new machine in a pair that is in service gets its groups back only on request: nobody has
-    /// seen it serve.
+    /// Marks a replacement machine in a pair that is in service, so that groups fail back to it
+    /// only on request. It has not yet proved that it can serve them.
     fn mark_replacement(&mut self) -> Result<(), String> {
         let Some(source) = self.source else { return Ok(()) };
         let member = &self.machines[source];
@@ -321,12 +321,12 @@ impl<'a> PairPlan<'a> {
         }
     }
 
-    /// Passwords, page users and scripts that the joining node lacks.
+    /// Plans to copy the passwords, page users and scripts that the joining node lacks.
     fn add_other_files(&mut self, source: usize) -> Result<(), String> {
         let member = self.machines[source].machine;
         let joiner = &mut self.machines[1 - source];
         let found = member.run(&["find", "/etc/latido/", "-type", "f", "-print0"])?;
-        // New directories are public, so a file from a private one must protect itself.
+        // New directories are world-readable, so files from private ones need a stricter mode.
         let private =
             member.run(&["find", "/etc/latido/", "-type", "d", "!", "-perm", "-o=x", "-print0"])?;
         let allowed = |path: &str| {
@@ -376,7 +376,7 @@ impl<'a> PairPlan<'a> {
             toml_string(&discovery::lan_port(machine, survey, true)?.name),
         );
         let in_use = match &witness.config {
-            // An interrupted run leaves this very file, and a unit that is not enabled.
+            // An identical file with an unused unit is only left over from an interrupted run.
             Some(own) => own.bytes != text.as_bytes() || witness.enabled || witness.running,
             None => machine.read(KEYS_FILE)?.is_some_and(|own| own.bytes != key.bytes),
         };

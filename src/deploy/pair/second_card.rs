@@ -1,11 +1,11 @@
-//! A second card in the LAN, such as Wi-Fi, as a heartbeat link. With it, a node whose LAN cable is
-//! pulled can still stop its groups in order.
+//! A second LAN interface, such as Wi-Fi, as a heartbeat link. It lets a node whose LAN cable is
+//! unplugged stop its groups cleanly.
 use super::discovery::{connects, for_both, report};
 use crate::remote::{AgentSession, NetworkPort, Survey};
 use latido_config::toml_string;
 
-/// The tables for the configuration, if a node has such a card. They are only offered in a comment
-/// unless the link `is_needed`: an unreliable link raises warnings.
+/// The configuration tables, if a node has such an interface. They are commented out unless
+/// `is_needed`, because an unreliable link causes warnings.
 pub(super) fn tables(
     machines: &[AgentSession],
     (surveys, lan): (&[Survey], &[&NetworkPort]),

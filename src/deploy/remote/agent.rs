@@ -43,7 +43,7 @@ pub fn run(only_protocol: bool) -> ExitCode {
     match agent.changes.roll_back() {
         Ok(()) => ExitCode::SUCCESS,
         Err(why) => {
-            // The connection is gone, so only the system log can keep this.
+            // The connection is closed, so report the error to the system log.
             let _ = execute(&["logger", "-t", "latido", "--", &why].map(String::from), &[], 5);
             ExitCode::FAILURE
         }

@@ -1,4 +1,4 @@
-//! The test of the ports of the groups' checks through each node's firewall, from another node.
+//! The firewall test: each node probes the checked service ports of another node.
 use super::{AgentSession, ConfigDraft, progress};
 use crate::port_test::{PublicPorts, word};
 use latido_config::{ServicePort, position_of};

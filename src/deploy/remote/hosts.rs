@@ -41,8 +41,8 @@ impl KnownHosts {
         SshTarget::parse(lines.rfind(|(name, _)| *name == node)?.1).ok()
     }
 
-    /// Without one that has worked: the node's name if it resolves, or else the address that its
-    /// heartbeats come from.
+    /// The saved destination of `node`; otherwise its name if that resolves; otherwise the source
+    /// address of its heartbeats.
     pub(crate) fn get_or_guess(
         &self,
         node: &str,
@@ -57,7 +57,7 @@ impl KnownHosts {
         SshTarget::parse(address.unwrap_or(node))
     }
 
-    /// Stores how this machine has reached `node`. That is only a convenience, so it may fail.
+    /// Saves the destination of `node`. This is only a convenience, so errors are ignored.
     pub(crate) fn remember(local: &AgentSession, node: &str, peer: &AgentSession) {
         let (Ok(known), Some(destination)) = (Self::read(local), &peer.destination) else { return };
         if known.get(node).as_ref() != Some(destination) {

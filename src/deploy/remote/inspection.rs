@@ -23,7 +23,7 @@ pub(crate) struct ConfigSummary {
     /// The name of the draft's node in `nodes`.
     pub(crate) node: String,
     pub(crate) witnesses: Vec<String>,
-    /// Those of them that must not get the cluster's key.
+    /// The witnesses that must not get the cluster's key.
     #[serde(default)]
     pub(crate) vote_only: Vec<String>,
     /// The links between the nodes.
@@ -55,7 +55,7 @@ pub(crate) struct LinkEnd {
     pub(crate) udp_table: Option<String>,
 }
 
-/// The extent of an examination.
+/// The options for checking a configuration against a machine.
 #[derive(Clone, Serialize, Deserialize)]
 pub(crate) struct Scrutiny {
     /// Whether to add the tests of `latido doctor` to those of `latido check`.

@@ -17,7 +17,7 @@ const BURST_MAX: usize = 256;
 /// One machine's part in a search.
 #[derive(Serialize, Deserialize)]
 pub(crate) struct BeaconPlan {
-    /// The same on all machines.
+    /// The beacons' cluster tag, equal on all machines.
     pub(crate) tag: u32,
     pub(crate) machine: u8,
     /// `[[link]]` tables.

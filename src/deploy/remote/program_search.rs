@@ -46,8 +46,8 @@ pub(super) fn programs_in(dir: &Path, targets: &[BuildTarget]) -> Vec<PathBuf> {
     targets.iter().flat_map(of_target).collect()
 }
 
-/// Whether a file and the way to it belong to `user` or root, and are not open to everybody. It
-/// will run as root, and anybody can put a file with a release's name into /tmp.
+/// Whether a file and its parent directories belong to `user` or root and are not world-writable.
+/// The file will run as root, and anyone can create one with a release's name in /tmp.
 pub(super) fn belongs_to(user: u32, file: &Path) -> bool {
     const ALL_MAY_WRITE: u32 = 0o002;
     const STICKY: u32 = 0o1000;

@@ -72,7 +72,7 @@ pub(crate) struct RemoteOutput {
 }
 
 pub(crate) fn encode(value: &impl Serialize) -> Vec<u8> {
-    // Cannot fail: a vector has room for everything.
+    // Serialising into a `Vec` cannot fail.
     let mut message = postcard::to_extend(value, vec![0; 4]).unwrap_or_else(|_| vec![0; 4]);
     let length = u32::try_from(message.len() - 4).unwrap_or(u32::MAX);
     message[..4].copy_from_slice(&length.to_le_bytes());

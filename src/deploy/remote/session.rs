@@ -19,9 +19,9 @@ use std::process::{Child, ChildStdin, ChildStdout};
 use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
 
-/// The default timeout of a command, and the time that the agent gets in addition for each reply.
+/// The default command timeout. It is also added to the timeout of each reply.
 const COMMAND_SECONDS: u32 = 120;
-/// Long enough for the agent of a lost connection to notice that and roll back.
+/// The lock timeout: long enough for a disconnected agent to time out and roll back.
 const LOCK_SECONDS: u32 = 60;
 
 /// A root agent on one machine.
@@ -90,7 +90,7 @@ impl AgentSession {
         protocol::read_message(&mut reader).map_err(|_| self.close())
     }
 
-    /// Closes the connection, which makes the agent roll back, and returns the error for that.
+    /// Closes the connection, which makes the agent roll back, and returns the error message.
     fn close(&self) -> String {
         self.pending.set(None);
         *thread::lock(&self.input) = None;
@@ -131,7 +131,7 @@ impl AgentSession {
         self.call(&AgentRequest::Read(path.to_owned()))
     }
 
-    /// The file that the running daemon has loaded, which may have been edited since.
+    /// The configuration as the running daemon loaded it. The file on disk may differ.
     pub(crate) fn loaded_config(&self) -> Result<Option<FileContents>, String> {
         self.read(&self.loaded_path())
     }
@@ -194,7 +194,7 @@ impl AgentSession {
         self.reply()
     }
 
-    /// The same with this standard input.
+    /// Like `test`, with `input` as standard input.
     pub(super) fn test_with(&self, command: &[&str], input: &[u8]) -> Result<RemoteOutput, String> {
         self.call(&AgentRequest::Run(owned(command), input.to_vec(), COMMAND_SECONDS))
     }
@@ -240,8 +240,8 @@ impl AgentSession {
         self.call(&AgentRequest::Summarise(draft.clone()))
     }
 
-    /// Checks a configuration against the machine, and prints the findings that `old` does not
-    /// have, too. Returns how many of them would keep the node from working.
+    /// Checks a configuration against the machine, and prints the findings that are new compared
+    /// with `old`. Returns how many of them would keep the node from working.
     pub(crate) fn examine(
         &self,
         draft: &ConfigDraft,
@@ -283,9 +283,9 @@ pub(super) fn owned(words: &[&str]) -> Vec<String> {
     words.iter().map(|word| (*word).to_owned()).collect()
 }
 
-/// Keeps other runs of `pair` and `apply` away from these machines.
+/// Locks these machines against concurrent runs of `pair`, `adopt` and `apply`.
 pub(crate) fn lock_all(machines: &[AgentSession]) -> Result<(), String> {
-    // The same order everywhere, or two runs could wait for each other.
+    // Lock in a fixed order, to avoid a deadlock between two runs.
     let mut sorted: Vec<&AgentSession> = machines.iter().collect();
     sorted.sort_by_key(|machine| machine.name.clone());
     if let Some(same) = sorted.windows(2).find(|two| two[0].name == two[1].name) {
@@ -307,7 +307,7 @@ pub(crate) fn lock_all(machines: &[AgentSession]) -> Result<(), String> {
     Ok(())
 }
 
-/// Polls until `missing` no longer names anything to wait for.
+/// Polls until `missing` returns `None`. On a timeout, the error includes its last result.
 pub(crate) fn wait_until(
     seconds: u32,
     missing: &mut dyn FnMut() -> Result<Option<String>, String>,

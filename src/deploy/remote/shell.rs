@@ -24,7 +24,7 @@ const SSH_OPTIONS: [&str; 6] = [
     "-oRemoteCommand=none",
     "-oClearAllForwardings=yes",
 ];
-/// The most that a command or a login script may print.
+/// Maximum output of a command or login script, in bytes.
 const OUTPUT_MAX: u64 = 64 << 10;
 
 /// A shell on this or another machine.
@@ -36,8 +36,8 @@ pub(super) struct RemoteShell {
 }
 
 impl RemoteShell {
-    /// Starts the agent at `destination`, or on this machine. Also returns whether the program is
-    /// installed there. If not, it uploads one, preferably of `programs`.
+    /// Starts the agent at `destination`, or on this machine. Also returns whether Latido is
+    /// installed there. If not, a binary is uploaded, preferably from `programs`.
     pub(super) fn start_agent(
         destination: Option<&SshTarget>,
         programs: &[PathBuf],
@@ -65,7 +65,7 @@ impl RemoteShell {
 
     fn open(destination: Option<&SshTarget>) -> Result<RemoteShell, String> {
         let label = destination.map_or("this machine".to_owned(), SshTarget::to_string);
-        // Without a terminal, a local sudo cannot swallow the answers to our questions.
+        // `setsid` detaches a local sudo from the terminal, so it cannot consume the user's input.
         let program = if destination.is_some() { "ssh" } else { "setsid" };
         let mut command = Command::new(program);
         if destination.is_some() {
@@ -223,7 +223,7 @@ impl RemoteShell {
     }
 }
 
-/// The user who typed `sudo latido …`: their ssh keys and settings are meant, not root's.
+/// The user who ran `sudo latido …`, whose ssh keys and settings are used instead of root's.
 fn sudo_user() -> Option<User> {
     let command = std::env::var("SUDO_COMMAND").ok()?;
     let direct = command.split(' ').next()?.ends_with("/latido");

@@ -17,7 +17,7 @@ pub(crate) struct Survey {
     pub(crate) has_address: bool,
     /// Unused serial ports, by their most stable names.
     pub(crate) serial: Vec<String>,
-    /// A sentence for each serial port that is in use.
+    /// A message for each serial port that was skipped because it is in use.
     pub(crate) skipped: Vec<String>,
 }
 

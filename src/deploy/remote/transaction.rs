@@ -44,7 +44,7 @@ impl Transaction {
             self.0.push(UndoStep::RemoveFile(path.into()));
             return new.replace(Durability::PowerCut);
         };
-        // A power cut may have left one.
+        // A power cut may have left a stale backup.
         let _ = fs::remove_file(backup_of(path));
         fs::hard_link(path, backup_of(path))?;
         self.0.push(UndoStep::Restore(path.into()));
@@ -97,7 +97,8 @@ mod tests {
     use super::*;
     use latido_testing::TempDir;
 
-    /// A directory with `real` and a link to it, after both it and `new/deep/file` were written.
+    /// A directory with `real` and `link` to it, and a transaction that has written `link` and
+    /// `new/deep/file`.
     fn changed() -> (TempDir, Transaction) {
         let (dir, mut changes) = (TempDir::new(), Transaction::default());
         fs::write(dir.join("real"), "old").expect("written");

@@ -4,8 +4,8 @@ use super::{At, CopiedDir, Diagnostics, Dropped, full_path, say_deletes, say_mov
 use latido_config::did_you_mean;
 use std::path::Path;
 
-/// The events and flags that Latido's replication covers. It never runs two copies of one file at
-/// once, and includes all directories.
+/// The events and flags that Latido's replication covers. It never transfers the same file twice
+/// concurrently, and includes all directories.
 const HONOURED: [&str; 16] = [
     "IN_ATTRIB",
     "IN_CLOSE_WRITE",
@@ -24,7 +24,7 @@ const HONOURED: [&str; 16] = [
     "recursive=true",
     "dotdirs=true",
 ];
-/// The others, with their bits in a numeric mask: inotify(7).
+/// The unsupported events and flags, with their mask bits from inotify(7).
 const OTHERS: [(&str, u32); 10] = [
     ("IN_ACCESS", 0x1),
     ("IN_CLOSE_NOWRITE", 0x10),
@@ -171,7 +171,7 @@ fn copied(path: &Path, command: &[String], at: At, dropped: &mut Dropped) -> Vec
             report.warning(at, message, "add the directories to `paths` manually");
             return None;
         };
-        // The prefix of its file names, at the target and in patterns.
+        // The path prefix that rsync adds at the target and expects in patterns.
         let above = match whole.is_some() || place.ends_with('/') {
             _ if read.relative => path.display().to_string(),
             true => String::new(),

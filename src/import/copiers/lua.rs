@@ -1,5 +1,5 @@
-//! A parser for as much Lua as configuration files use: calls with tables of plain values. Anything
-//! computed is skipped and reported.
+//! A parser for the subset of Lua used in configuration files: calls with tables of literal values.
+//! Computed values are skipped and reported.
 use super::{At, Diagnostics};
 use std::collections::BTreeMap;
 
@@ -79,7 +79,7 @@ pub(super) fn calls(
         } else if reader.take('=') {
             match reader.value(0) {
                 LuaValue::Table(fields) if !is_list(&fields) => _ = reader.names.remove(name),
-                // Further statements may have been skipped with it.
+                // Skipping the expression may also have skipped statements.
                 LuaValue::Other => {
                     reader.names.remove(name);
                     program.get_or_insert(at);
@@ -211,7 +211,6 @@ impl LuaParser<'_> {
             if self.is_over() {
                 return LuaValue::Text(text);
             }
-            // String concatenation.
             if !(self.take('.') && self.take('.')) {
                 return self.computed();
             }

@@ -114,7 +114,8 @@ pub fn read_copier(copier: Copier, path: &Path) -> Copied {
     Copied { syncs, diagnostics: report.finish() }
 }
 
-/// Merges all directories into one table, the limit for a group. They therefore share `exclude`.
+/// Merges all directories into one `[[sync]]`, because a group can have only one. They therefore
+/// share `exclude`.
 fn gather(sources: Vec<CopiedDir>, report: &mut Diagnostics) -> Vec<FileSync> {
     let mut kept: Vec<CopiedDir> = Vec::new();
     let bwlimit = sources.iter().filter_map(|source| source.bwlimit).min();

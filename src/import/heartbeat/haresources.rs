@@ -148,7 +148,7 @@ fn logical_lines(text: &str, file: usize, report: &mut Diagnostics) -> Vec<Resou
             let message = "a `\\` continues a line only as its very last character";
             let at = At::span(file, start + end.len() - 1, start + end.len());
             let cure = "remove any spaces or comment after it";
-            // At the end of a word, it was read as part of the word.
+            // Directly after a word it is valid as part of that word, so only warn.
             match end.strip_suffix('\\').is_some_and(|rest| rest.trim_end() == rest) {
                 true => report.warning(at, message, cure),
                 false => report.error(at, message, cure),
@@ -218,7 +218,7 @@ fn read_group(
     let others = hacf.nodes.iter().filter(|other| other.value != name);
     let mut prefer = vec![Located::new(name.clone(), node.at)];
     prefer.extend(others.map(|other| Located::new(other.value.clone(), node.at)));
-    // What is wrong with the node or with all resources has been reported already.
+    // An unknown node and invalid resources have already been reported.
     if !known.contains(&name.as_str()) || resources.is_empty() {
         return None;
     }

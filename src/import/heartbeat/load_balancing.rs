@@ -11,7 +11,8 @@ use std::path::{Path, PathBuf};
 
 const DIRECTOR: &str = "ldirectord";
 const SYNC: &str = "LVSSyncDaemonSwap";
-/// `env LATIDO_LDIRECTORD=builtin`. Unlike a new directive, older versions accept it.
+/// The variable set by `env LATIDO_LDIRECTORD=builtin`. Older versions accept that line, but would
+/// reject a new directive.
 const OPT_IN: &str = "HA_LATIDO_LDIRECTORD";
 const UNUSABLE: &str = "ldirectord is not installed, and its configuration is missing or invalid";
 
@@ -59,7 +60,7 @@ pub(super) fn replace(
 fn arguments<'a>(resource: &'a RawResource, wanted: &str) -> Option<&'a [String]> {
     match &resource.kind {
         ResourceSpec::Service { name, .. } if name == wanted => Some(&[]),
-        // Without arguments, its `replaces` would be that of the service.
+        // Without arguments, `replaces` could not distinguish the script from the service.
         ResourceSpec::Script { script, args, .. } if script == Path::new(wanted) => {
             Some(&args[..]).filter(|args| !args.is_empty())
         }
@@ -69,7 +70,7 @@ fn arguments<'a>(resource: &'a RawResource, wanted: &str) -> Option<&'a [String]
 
 fn substitute(resource: &mut RawResource, part: IpvsPart, report: &mut Diagnostics) {
     let name = resource.written.split("::").next().unwrap_or_default();
-    // The script is no longer missing.
+    // Withdraw the warning that the script is missing.
     report.withdraw_warnings(resource.at.part(0, name.len()));
     resource.replaces = Some(resource.name());
     resource.kind = ResourceSpec::Ipvs(part);
@@ -102,7 +103,7 @@ fn replace_directors(
     let files: Vec<(&Path, &str)> = found.iter().map(|it| (&*it.0, it.1)).collect();
     let before = report.progress();
     let raw = ldirectord::read(&files, ldirectord::system_lookup, report);
-    // Older versions did not read these files, and served the other groups.
+    // Errors here must not stop the other groups: older versions did not read these files.
     let is_unusable = !opted_in && report.confine_errors(before);
     for (_, _, resource) in found {
         match is_unusable {

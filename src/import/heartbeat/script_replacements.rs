@@ -61,7 +61,7 @@ pub(super) fn replace(resource: &mut RawResource, scripts: &Scripts, report: &mu
         return;
     };
     let args: Vec<&str> = args.iter().map(String::as_str).collect();
-    // Only the script knows which resources these are.
+    // Only the script can expand `all` to a list of DRBD resources.
     let all = (*name, &args[..]) == ("drbddisk", &["all"]);
     if all || (scripts.preferred && scripts.has(name)) {
         return;
@@ -129,7 +129,7 @@ fn instead(script: &str, args: &[&str]) -> Option<ResourceSpec> {
 
 fn file_system(device: &str, directory: &str, rest: &[&str]) -> ResourceSpec {
     let options = rest.get(1).copied().unwrap_or_default();
-    // Such options made `mount` look for the device itself.
+    // `-U` and `-L` are `mount` options that select a device by UUID or label.
     let named = match device.split_at_checked(2) {
         Some(("-U", id)) => format!("UUID={id}"),
         Some(("-L", label)) => format!("LABEL={label}"),
@@ -154,12 +154,12 @@ fn agent(name: &str, params: &[(&str, &str)]) -> ResourceSpec {
 fn ocf(name: &str, params: &[(&str, &str)]) -> Ocf {
     let mut params: Vec<(String, String)> =
         params.iter().map(|(name, value)| ((*name).to_owned(), (*value).to_owned())).collect();
-    // In the order in which a latido.toml is read.
+    // Sorted, as when read from a latido.toml.
     params.sort();
     Ocf { provider: "heartbeat".into(), agent: name.into(), params, promotable: false }
 }
 
-/// The agent that newer machines have instead.
+/// The agent that replaces this one in newer versions of resource-agents.
 fn successor(agent: &Ocf) -> Option<Ocf> {
     let values: Vec<&str> = agent.params.iter().map(|(_, value)| value.as_str()).collect();
     match (agent.agent.as_str(), &values[..]) {

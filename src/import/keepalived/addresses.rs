@@ -136,7 +136,7 @@ fn lose_option(host: &KeepalivedHost, table: &NodeTable, option: &str) {
     host.notes.loss(table.at, problem, "if you need that option, use a `script` resource");
 }
 
-/// `None`: Latido has no such route.
+/// Converts a route; `None` if Latido cannot express it.
 fn route<'a>(instance: &VrrpInstance<'a>, line: &ConfStatement) -> Option<NodeTable<'a>> {
     let (mut kind, mut to, mut options) = ("", "", String::new());
     let mut is_ipv6 = line.word(0) == "inet6";
@@ -165,7 +165,7 @@ fn route<'a>(instance: &VrrpInstance<'a>, line: &ConfStatement) -> Option<NodeTa
     }
     let prefix = if route.via.is_some_and(|via| via.is_ipv6()) { "IPv6 route" } else { "route" };
     let text = route.text();
-    // The nodes' variants of a route could not all be added.
+    // Identify the route without these fields: per-node variants of it cannot coexist.
     (route.via, route.dev, route.src) = (None, None, None);
     let subject = format!("{prefix} {}", route.text());
     let mut table = NodeTable::new(instance.host, &subject, line.at);

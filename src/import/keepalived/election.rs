@@ -1,14 +1,14 @@
-//! The mapping of priorities and weights to `prefer`, `failback` and `track`, by their outcome.
+//! The conversion of priorities and weights to equivalent `prefer`, `failback` and `track`.
 //!
-//! Both programs are compared on one question: does a standby take the group from a live owner? It
-//! is asked for each pair of nodes and each combination of results. Trackers without a weight
-//! exclude a node in both programs, so they need no comparison. In a set of trackers, bit N stands
-//! for an instance's Nth weighted one.
+//! For each pair of nodes and each combination of tracker results, this compares whether a standby
+//! preempts a live owner under keepalived and under Latido. Unweighted trackers exclude a node in
+//! both, so they need no comparison. A set of trackers is a bit mask: bit N is the instance's Nth
+//! weighted tracker.
 use super::instance::{ADDRESS_OWNER, VrrpInstance};
 use super::tables::NodeTable;
 use super::trackers::VrrpTracker;
 
-/// What an election comes to in Latido's terms.
+/// The Latido settings that correspond to a VRRP election.
 #[derive(Default, PartialEq)]
 pub(super) struct ElectionOutcome {
     pub(super) prefer: Vec<String>,
@@ -139,7 +139,8 @@ fn report_useless(all: &[VrrpCandidate], candidate: &VrrpCandidate, tracker: &Vr
     candidate.instance.host.notes.warn(tracker.table.at, problem, fix);
 }
 
-/// Names the combination with the fewest failures in which the programs choose different owners.
+/// Reports the case with the fewest failures in which keepalived and Latido choose different
+/// owners.
 fn report_difference(all: &[VrrpCandidate], fails_back: bool) {
     let (mut count, mut fewest, mut simplest) = (0_u32, u32::MAX, None);
     for (one, other) in pairs(all.len()) {

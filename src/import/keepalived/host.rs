@@ -6,7 +6,7 @@ use latido_config::files;
 use std::os::unix::fs::PermissionsExt;
 use std::path::Path;
 
-/// The most names that are read of one directory.
+/// Maximum number of entries read from one directory.
 pub(super) const NAMES_MAX: usize = 4096;
 /// The most entries of one kind in a block.
 const ITEMS_MAX: usize = 256;
@@ -76,7 +76,7 @@ impl<'a> KeepalivedHost<'a> {
         self.notes.warn(line.at, problem, "correct or remove it");
     }
 
-    /// The last valid whole number of one of the `keywords`.
+    /// The last valid integer value of any of the `keywords`.
     pub(super) fn number(
         &self,
         block: &ConfStatement,
@@ -93,7 +93,7 @@ impl<'a> KeepalivedHost<'a> {
         found
     }
 
-    /// The last valid time of up to a day, in milliseconds. Zero stands for the default.
+    /// The last valid duration (at most a day), in milliseconds. Zero means the default: `None`.
     pub(super) fn millis(&self, block: &ConfStatement, keywords: impl KeywordSet) -> Option<u32> {
         let mut found = None;
         for line in block.all(keywords) {

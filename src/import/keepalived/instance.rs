@@ -9,7 +9,7 @@ use std::net::IpAddr;
 
 /// The priority that weights do not change (RFC 5798, section 5.2.4).
 pub(super) const ADDRESS_OWNER: u32 = 255;
-/// Of one node.
+/// Maximum number of instances per node.
 const INSTANCES_MAX: usize = 128;
 
 pub(super) struct VrrpInstance<'a> {
@@ -87,7 +87,7 @@ impl<'a> VrrpInstance<'a> {
         instance
     }
 
-    /// Cancels the settings that keepalived cancels.
+    /// Disables conflicting settings, as keepalived does.
     fn resolve_conflicts(&mut self) {
         let (block, notes) = (self.block, self.host.notes);
         let is_owner = self.priority == ADDRESS_OWNER;
@@ -131,8 +131,8 @@ impl<'a> VrrpInstance<'a> {
         kind.map(|_| &line.password[..])
     }
 
-    /// How certain it is that both are the same virtual router, from 0 (they are not) to 4. An id
-    /// can be used again on another interface.
+    /// Scores how likely both are the same virtual router, from 0 (different) to 4. The ID alone is
+    /// not enough, because it can be reused on another interface.
     fn likeness(&self, other: &Self) -> u8 {
         if self.addresses.iter().any(|address| other.addresses.contains(address)) {
             3 + u8::from(self.id == other.id)

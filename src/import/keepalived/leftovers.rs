@@ -4,7 +4,7 @@
 use super::notes::ConversionNotes;
 use super::syntax::ConfStatement;
 
-/// Keywords whose absence changes who owns a group or what clients get, with advice.
+/// Unconverted keywords that affect group ownership or clients, with advice.
 const LOSSES: &[(&[&str], &str)] = &[
     (
         &["static_ipaddress", "static_routes", "static_rules"],
@@ -50,7 +50,7 @@ const LOSSES: &[(&[&str], &str)] = &[
     ),
 ];
 
-/// Keywords whose absence clients do not notice, with advice.
+/// Unconverted keywords that do not affect clients, with advice.
 const WARNINGS: &[(&[&str], &str)] = &[
     (&["enable_snmp*", "enable_traps", "enable_dbus"], "use the metrics: see docs/metrics.md"),
     (&["init_file"], "create the file yourself; a missing file counts as 0"),

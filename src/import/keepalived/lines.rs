@@ -8,11 +8,11 @@ use latido_config::{PerlRegex, files};
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
-/// Of `include`, and of definitions that use definitions.
+/// Maximum nesting depth of `include` and of `$` expansion.
 const DEPTH_MAX: usize = 8;
-/// Files read and directories listed for one node.
+/// Maximum number of files read and directories listed per node.
 const FILES_MAX: usize = 256;
-/// Bytes read and substituted for one node.
+/// Maximum number of bytes read and substituted per node.
 const BYTES_MAX: usize = 1 << 20;
 const STATEMENTS_MAX: usize = 20_000;
 const STATEMENT_BYTES_MAX: usize = 2048;
@@ -32,7 +32,7 @@ struct Preprocessor<'a> {
     at: At,
 }
 
-/// The limit that was exceeded.
+/// A result whose error names the exceeded limit.
 type WithinLimits<T = ()> = Result<T, &'static str>;
 
 fn limit(amount: usize, most: usize, what: &'static str) -> WithinLimits {
@@ -304,8 +304,8 @@ fn without_comment(line: &str) -> String {
     code
 }
 
-/// Text of the same length for diagnostics. It hides what follows a word that may introduce a
-/// password, even a misspelt one, and the values of definitions.
+/// Masks secrets for diagnostics, preserving offsets. It hides the values of definitions, and the
+/// text after any word that may introduce a password, even a misspelt one.
 fn without_secrets(text: &str) -> String {
     let mut shown = String::new();
     for line in text.split('\n') {

@@ -45,11 +45,11 @@ pub struct KeepalivedNode<'a> {
 pub struct KeepalivedConversion {
     /// A valid `latido.toml`; `None` if there are errors.
     pub toml: Option<String>,
-    /// Instead of `toml`: the result if it is invalid, to be corrected by hand.
+    /// The converted text if it failed validation, for manual correction. `toml` is then `None`.
     pub invalid: Option<String>,
     /// All errors and warnings. Their files are named `NODE:PATH`.
     pub diagnostics: Vec<Diagnostic>,
-    /// The warnings that change which node owns a group or what clients get, one line each.
+    /// The warnings about differences that affect group ownership or clients, one line each.
     pub losses: Vec<String>,
 }
 

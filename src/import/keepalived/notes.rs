@@ -5,9 +5,9 @@ use std::cell::RefCell;
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 
-/// The most notes of each kind.
+/// Maximum number of notes of each kind.
 const NOTES_MAX: usize = 60;
-/// The same including repetitions, each of which costs a search for its line number.
+/// Maximum number of notes of each kind including duplicates. Each costs a line number lookup.
 const ATTEMPTS_MAX: usize = 4000;
 
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -30,7 +30,7 @@ struct CollectedNotes {
 
 #[derive(Default)]
 struct NoteTally {
-    /// Line numbers and problems, so that what is in all nodes' files is reported once.
+    /// Line numbers and problems, so that a problem common to all nodes' files is reported once.
     reported: BTreeSet<(usize, String)>,
     attempts: usize,
 }
@@ -42,7 +42,7 @@ pub(super) fn add_once(list: &mut Vec<String>, item: &str) {
     }
 }
 
-/// Text that can neither end a comment nor control a terminal.
+/// Truncates and sanitises text, so that it is safe in a TOML comment and on a terminal.
 fn excerpt(text: &str) -> String {
     printable(text).chars().take(400).collect()
 }
@@ -56,7 +56,7 @@ impl ConversionNotes {
         self.add(NoteKind::Error, at, problem.as_ref(), fix.as_ref());
     }
 
-    /// A warning about a change in who owns a group or in what clients get.
+    /// Reports a difference that affects group ownership or clients.
     pub(super) fn loss(&self, at: At, problem: impl AsRef<str>, fix: impl AsRef<str>) {
         self.add(NoteKind::Loss, at, problem.as_ref(), fix.as_ref());
     }

@@ -25,8 +25,7 @@ const TOP_LEVEL_BLOCKS: &[&str] = &[
     "SSL",
 ];
 
-/// For kinds of blocks, the keywords that open another in them. No kind leads back to itself, which
-/// limits the depth.
+/// The blocks that may be nested in each kind of block. There are no cycles, so depth is bounded.
 const INNER_BLOCKS: &[(&[&str], &[&str])] = &[
     (&["global_defs"], &["notification_email"]),
     (&["vrrp_sync_group", "track_group", "garp_group"], &["group", "interfaces"]),
@@ -102,7 +101,7 @@ pub(super) struct ConfStatement {
     pub(super) was_read: Cell<bool>,
 }
 
-/// Splits text into words. Only commands know single quotes and backslashes.
+/// Splits text into words. Single quotes and backslashes are special only in commands.
 pub(super) fn split_words(text: &str, is_command: bool) -> Vec<String> {
     let (mut words, mut word, mut quote) = (Vec::new(), None::<String>, None);
     let mut chars = text.chars();
@@ -130,7 +129,7 @@ pub(super) fn split_words(text: &str, is_command: bool) -> Vec<String> {
 
 impl ConfStatement {
     pub(super) fn new(text: &str, at: At, position: usize) -> Self {
-        // Not within quotes, where it belongs to a command.
+        // Ignore `auth_pass` inside quotes, where it is part of a command.
         let keyword = text.find("auth_pass").filter(|place| {
             let before = &text[..*place];
             !before.contains('"') && before.bytes().last().is_none_or(|c| c <= b' ')
@@ -152,7 +151,7 @@ impl ConfStatement {
         keywords.includes(self.word(0))
     }
 
-    /// The statements of this block that have one of the keywords. They now count as read.
+    /// Returns this block's statements with any of the keywords, and marks them as read.
     pub(super) fn all(&self, keywords: impl KeywordSet) -> Vec<&Self> {
         self.all_where(|keyword| keywords.includes(keyword))
     }
@@ -187,7 +186,7 @@ impl ConfStatement {
         found.inspect(|block| block.was_read.set(true))
     }
 
-    /// Counts it as read, with everything in it.
+    /// Marks this statement and all nested ones as read.
     pub(super) fn mark_read(&self) {
         self.was_read.set(true);
         self.body.iter().for_each(Self::mark_read);
@@ -211,7 +210,7 @@ fn opens_block(line: &ConfStatement, parent: Option<&ConfStatement>) -> bool {
     }
 }
 
-/// `rest` has the next statement at its end.
+/// Parses a block's body. `rest` holds the remaining statements in reverse order.
 fn body_of(
     block: Option<&ConfStatement>,
     rest: &mut Vec<ConfStatement>,

@@ -1,4 +1,4 @@
-//! TOML tables as one node needs them, and their merger into tables for all nodes.
+//! Per-node TOML tables, and their merging into tables for the whole cluster.
 use super::host::KeepalivedHost;
 use super::notes::add_once;
 use latido_config::diagnostic::At;
@@ -33,7 +33,7 @@ impl<'a> NodeTable<'a> {
         self.entries.set(key, value);
     }
 
-    /// Sets a key to a value that is TOML already.
+    /// Sets a key to an already serialised value.
     pub(super) fn raw(&mut self, key: &'static str, value: &str) {
         self.set(key, RawToml(value.to_owned()));
     }
@@ -94,7 +94,7 @@ impl<'a> NodeTable<'a> {
 pub(super) enum AllowedDifferences {
     /// These keys can have a value for each node.
     Keys(&'static [&'static str]),
-    /// Every key can, and the table can be limited to some `nodes`.
+    /// Every key can have a value for each node, and the table can be limited to some `nodes`.
     Any,
 }
 
@@ -107,8 +107,8 @@ impl AllowedDifferences {
     }
 }
 
-/// Merges the tables of each subject, which `expected` nodes should have. A difference that is not
-/// `allowed` is a loss.
+/// Merges the tables that have the same subject. `expected` is the number of nodes that should have
+/// each. A difference that is not `allowed` is reported as a loss.
 pub(super) fn merge<'a>(
     hosts: &[KeepalivedHost],
     tables: &[NodeTable<'a>],

@@ -37,9 +37,9 @@ impl TrackerKind {
     }
 }
 
-/// Of one instance.
+/// Maximum number of trackers per instance.
 const TRACKERS_MAX: usize = 32;
-/// The election is computed for every combination of their results.
+/// Maximum number of weighted trackers: the election is computed for all combinations of results.
 const WEIGHTED_MAX: usize = 8;
 
 pub(super) struct VrrpTracker<'a> {
@@ -76,8 +76,9 @@ pub(super) fn read<'a>(instance: &VrrpInstance<'a>) -> Vec<VrrpTracker<'a>> {
         host.notes.error(instance.block.at, problem, "combine scripts");
         return Vec::new();
     }
-    // Latido watches only the interfaces that have an address of the group, and an owner without a
-    // carrier keeps its group until it hears a successor. Notify scripts expect FAULT at once.
+    // Track the VRRP interface explicitly where needed. Latido monitors only interfaces with an
+    // address of the group, and an owner without a carrier keeps its group until it hears from a
+    // successor, whereas notify scripts expect FAULT immediately.
     let notifies = |block: &ConfStatement| {
         ["notify", "notify_master", "notify_fault"].iter().any(|&it| block.has(it))
     };
@@ -215,7 +216,7 @@ fn effective_weight(
     None
 }
 
-/// Writes the check of a definition. `None`: it names nothing to check.
+/// Adds the check for a definition to `table`; `None` if the definition has no target.
 fn check(
     host: &KeepalivedHost,
     kind: TrackerKind,

@@ -86,7 +86,7 @@ impl CfChecks<'_> {
     }
 
     fn unsupported(&self, what: &str, at: At, report: &mut Diagnostics) -> Check {
-        // Behind a firewall mark, these may have no TCP port.
+        // A firewall mark does not specify the protocol, and these services may be UDP-only.
         let may_be_udp =
             self.key.listen().is_none() && ["dns", "radius", "sip"].contains(&self.service());
         let (check, instead) = match self.is_udp() || may_be_udp {
@@ -170,7 +170,7 @@ impl CfChecks<'_> {
         if text.is_empty() {
             return None;
         }
-        // Perl reads the braces of JSON as text.
+        // Perl treats braces that are not a repeat count, as in JSON, literally.
         let escaped = text.replace("\\{", "{").replace('{', "\\{");
         let is_count = |rest: &str| rest.starts_with(|c: char| c.is_ascii_digit() || c == ',');
         let is_plain = !text.contains("\\\\") && !text.split('{').skip(1).any(is_count);
@@ -240,8 +240,8 @@ impl CfChecks<'_> {
     }
 }
 
-/// Perl's escapes as `PerlRegex` needs them. In the second text, those that both understand are
-/// replaced, for `needs_perl`.
+/// Translates Perl's escapes for `PerlRegex`. The second string is the input for `needs_perl`:
+/// escapes that both engines support are replaced there by a plain one.
 fn translate_escapes(text: &str) -> (String, String) {
     let (mut ours, mut simpler, mut chars) = (String::new(), String::new(), text.chars());
     while let Some(first) = chars.next() {
@@ -252,7 +252,7 @@ fn translate_escapes(text: &str) -> (String, String) {
             Some(bracket @ ('<' | '>')) => bracket.into(),
             Some('A') => "^".to_owned(),
             Some('Z') => "$".to_owned(),
-            // As in `[\w-.]`, the dash is no range.
+            // The dash is literal here, as in `[\w-.]`.
             Some(set @ ('d' | 's' | 'w')) if rest.starts_with('-') => {
                 chars.next();
                 format!("\\{set}\\-")

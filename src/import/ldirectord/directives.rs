@@ -12,18 +12,18 @@ pub(super) enum DirectiveScope {
     Both,
 }
 
-/// What a directive takes.
+/// The type of a directive's value.
 #[derive(Clone, Copy)]
 pub(super) enum DirectiveValue {
     Text,
     Path,
-    /// From, and up to.
+    /// An integer in this inclusive range.
     Number(u32, u32),
     /// One of these space-separated words.
     OneOf(&'static str),
-    /// It has no effect; with the remedy.
+    /// The directive is ignored; the string is the suggested fix.
     Ignored(&'static str),
-    /// `yes` or `no`, of which this one has no effect; with the remedy.
+    /// `yes` or `no`. The given value is ignored; the string is the suggested fix.
     IgnoredIf(bool, &'static str),
 }
 
@@ -66,7 +66,7 @@ const DIRECTIVES: [(&str, DirectiveScope, DirectiveValue); 29] = [
     ("timeout connecttimeout", Both, Ignored("use `checktimeout` or `negotiatetimeout`")),
 ];
 
-/// A directive by its name, in any case.
+/// Looks up a directive, ignoring case.
 pub(super) fn find(name: &str) -> Option<(&'static str, DirectiveScope, DirectiveValue)> {
     DIRECTIVES.iter().find_map(|(names, scope, value)| {
         Some((names.split(' ').find(|known| known.eq_ignore_ascii_case(name))?, *scope, *value))

@@ -1,5 +1,5 @@
-//! The addresses that host names had when the daemon last resolved them. After a blackout the name
-//! server may start later than the daemon, or be one of its own services.
+//! A persistent cache of resolved host names. After a power cut, the name server may start later
+//! than the daemon, or may be one of the daemon's own services.
 use latido_config::{Durability, StateFile};
 use std::net::IpAddr;
 use std::path::Path;
@@ -7,8 +7,8 @@ use std::sync::OnceLock;
 
 static FILE: OnceLock<StateFile<String>> = OnceLock::new();
 
-/// From now on this process saves the host names of `ldirectord.cf` in a state directory, and uses
-/// them when a lookup fails.
+/// Makes this process cache the host names of `ldirectord.cf` in `state_dir`, as a fallback for
+/// failed lookups.
 pub fn remember_host_names(state_dir: &Path) {
     let file = StateFile::text(state_dir.join("ldirectord-hosts"), 0o644, Durability::PowerCut);
     let _ = FILE.set(file.creating_directory());
@@ -27,7 +27,7 @@ impl LastAddresses {
         lines.filter(|it| it.1 == name).filter_map(|it| it.0.parse().ok()).collect()
     }
 
-    /// Replaces them with the names of a valid configuration.
+    /// Replaces the cache with the names from a valid configuration.
     pub(super) fn save(&self, names: &[(String, Vec<IpAddr>)]) {
         let mut text = String::new();
         for (name, addresses) in names {

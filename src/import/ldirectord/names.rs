@@ -7,7 +7,7 @@ use std::net::{IpAddr, SocketAddr};
 use std::path::Path;
 use std::time::{Duration, Instant};
 
-/// For all names together. During a reload, the daemon answers no other command.
+/// The total time limit for all lookups. The daemon answers no other command during a reload.
 const LOOKUP_TIME: Duration = Duration::from_secs(3);
 /// Ports and their names. The first name is the value of `service`.
 const SERVICES: &[(u16, &[&str])] = &[
@@ -119,7 +119,7 @@ impl HostNames {
         self.last.save(&self.known);
     }
 
-    /// The address for an address or a name. `is_ipv6` selects among those of a name.
+    /// Parses an address or resolves a name. `is_ipv6` selects the address family for a name.
     pub(super) fn address(
         &mut self,
         host: &str,
@@ -151,7 +151,7 @@ impl HostNames {
             self.known.push((host.to_owned(), found));
         }
         let all = self.known.iter().find(|(name, _)| name == host).map_or(&[][..], |it| &it.1);
-        // The lowest, so that all nodes agree although DNS rotates its answers.
+        // Take the lowest address, so that all nodes agree even with round-robin DNS.
         let found = all.iter().filter(|address| address.is_ipv6() == is_ipv6).min().copied();
         let fix = "write the address, or list the name in /etc/hosts on every node";
         if found.is_none() {

@@ -16,11 +16,11 @@ const SERVER_SYNTAX: &str = "write `ADDRESS[->LAST][:PORT] gate|masq|ipip [WEIGH
 
 /// A `real=` or `fallback=` line.
 pub(super) struct ServerLine<'a> {
-    /// Of its first address.
+    /// The IPVS entry for the first address of the range.
     pub(super) rule: IpvsServer,
     /// The number of addresses that follow in its range.
     more: u32,
-    /// The port as written, which is checked even if IPVS cannot forward to it.
+    /// The port as written. Health checks use it even if IPVS cannot forward to it.
     pub(super) port: Option<u16>,
     /// Its own `request` and `receive`.
     pub(super) exchange: Option<(&'a str, &'a str)>,
@@ -43,7 +43,7 @@ pub(super) fn read(
         if section.text("checktype") == Some("off") {
             server.rule.weight = 0;
         }
-        // One too many, for `check_services` to report.
+        // Allow one more than the limit, so that `check_services` reports the excess.
         for step in (0..=line.more).take(SERVERS_MAX + 1 - servers.len()) {
             if let IpAddr::V4(first) = line.rule.address.ip() {
                 server.rule.address.set_ip(Ipv4Addr::from(u32::from(first) + step).into());
@@ -178,7 +178,7 @@ fn server_line<'a>(
     let port = port.filter(|port| *port != 0);
     let mut rule = IpvsServer::new(SocketAddr::new(first, port.unwrap_or(key.port())), method);
     if method != Forwarding::Nat && key.listen().is_some() && rule.address.port() != key.port() {
-        // So does ipvsadm.
+        // Use the virtual service's port, as ipvsadm does.
         rule.address.set_port(key.port());
         let message = format!("{key} is not forwarded to this port: only NAT changes ports");
         report.warning(at, message, "use `masq`, or omit the port; `checkport` sets the check's");

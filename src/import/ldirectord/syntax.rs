@@ -118,7 +118,7 @@ impl CfParser {
                 let fix = "indent it below `virtual=`; an empty or unindented line ends a service";
                 report.error(name_at, format!("`{name}` is outside a virtual service"), fix);
             }
-            // The following lines are not reported too.
+            // Avoid repeating the error for the following lines.
             self.is_open = true;
         } else {
             self.is_open = false;
@@ -157,7 +157,7 @@ fn unquoted(text: &str, at: At, report: &mut Diagnostics) -> Option<String> {
     } else if !text.starts_with('"') {
         return Some(text.to_owned());
     } else if let Some((inner, _)) = text[1..].rsplit_once('"') {
-        // From the original line: within quotes, a no-break space is not a space.
+        // Use the original text, to preserve no-break spaces inside quotes.
         return Some(report.text(at.part(1, inner.len())).to_owned());
     } else {
         ("the closing quote is missing", "add a straight \"; `#` starts a comment even in quotes")

@@ -1,7 +1,7 @@
-//! Checks of programs that read this machine's addresses, and would not use a floating one.
+//! Checks for programs that read this machine's addresses and would ignore a floating one.
 //!
-//! A floating address has a lifetime of one second, so that it vanishes with a dead daemon.
-//! Programs that derive router advertisements from addresses need lasting ones.
+//! A floating address has a lifetime of one second, so that it expires if the daemon dies. Programs
+//! that derive router advertisements from addresses need long-lived ones.
 use super::interfaces::LocalNetwork;
 use super::local_machine::HostFinding;
 use latido_config::{GroupConfig, NodeConfig, Resource};
@@ -13,11 +13,11 @@ const DNSMASQ_FILES: [&str; 2] = ["/etc/dnsmasq.conf", "/etc/pihole/dnsmasq.conf
 const DNSMASQ_DIRECTORY: &str = "/etc/dnsmasq.d";
 const RADVD_FILE: &str = "/etc/radvd.conf";
 
-/// The options of one dnsmasq, as its configuration files write them.
+/// The options of one dnsmasq, in the syntax of its configuration files.
 struct DnsmasqOptions(Vec<String>);
 
 impl DnsmasqOptions {
-    /// Those of each running dnsmasq, and those that a group's dnsmasq would have.
+    /// The options of each running dnsmasq, and of one that a group would start.
     fn all(config: &NodeConfig) -> Vec<DnsmasqOptions> {
         let running =
             ListedProcess::all().filter(|it| ["dnsmasq", "pihole-FTL"].contains(&&*it.name));

@@ -43,7 +43,7 @@ fn doubt(name: &str, here: &LocalNetwork) -> Option<HostFinding> {
             return Some(HostFinding::warning(name, message, cure));
         }
     }
-    // Every interface has the network of IPv6's link-local addresses.
+    // Skip IPv6 link-local routers: that network exists on every interface.
     let leads = |router: &&IpAddr| {
         let local = matches!(router, IpAddr::V6(v6) if v6.is_unicast_link_local());
         !local && here.neighbour(**router, Some(link.index)).is_some()

@@ -48,7 +48,7 @@ enum UnitNeed {
 /// The output of `systemctl show`.
 struct UnitSettings(String);
 
-/// A warning for each feature that the unit breaks, with the lines that let it work.
+/// A warning for each feature that the unit breaks, with the unit settings that fix it.
 pub(super) fn look(config: &NodeConfig) -> Vec<HostFinding> {
     let shown = systemd::is_running().then(|| systemd::run(&["show", "latido.service"], LIMIT));
     let unit = UnitSettings(shown.flatten().unwrap_or_default());
@@ -224,7 +224,7 @@ impl UnitSettings {
         self.values(name).any(|value| value != "no")
     }
 
-    /// The lines that the unit lacks for this.
+    /// The lines to add to the unit to satisfy `need`.
     fn lacks(&self, need: &UnitNeed) -> Vec<String> {
         let line = |lacks: bool, line: String| lacks.then_some(line).into_iter().collect();
         match need {

@@ -20,7 +20,7 @@ pub struct LocalNetwork {
     pub gateways: Vec<IpAddr>,
     /// Alternative interface names, with the interface index.
     pub(super) also: Vec<(String, u32)>,
-    /// It answers ARP on every interface for the addresses of all others.
+    /// Whether every interface answers ARP for all local addresses (`arp_ignore` is 0).
     pub(super) answers_for_all: bool,
 }
 
@@ -30,7 +30,7 @@ impl LocalNetwork {
         LocalNetwork::read(&named(config))
     }
 
-    /// The same; `names` may be alternative names of interfaces.
+    /// Reads the current state, and resolves any alternative interface names among `names`.
     pub fn read(names: &[&str]) -> Option<LocalNetwork> {
         let mut socket = NetlinkSocket::open().ok()?;
         let mut here = LocalNetwork {
@@ -70,7 +70,7 @@ impl LocalNetwork {
         self.links.iter().any(|link| link.mac == Some(mac))
     }
 
-    /// The interface that an address goes on: the one that is named, else the one with its network.
+    /// The interface for a floating address: the configured one, otherwise the one in its subnet.
     pub(super) fn home(&self, wanted: &AddressConfig) -> Option<&Interface> {
         match &wanted.interface {
             Some(name) => self.find(name),
@@ -312,7 +312,7 @@ fn mask(wanted: &AddressConfig, here: &LocalNetwork) -> Option<HostFinding> {
     ))
 }
 
-/// Whether a route leads through the address's network, as on a router with one public address.
+/// Whether a route's gateway is in the address's subnet, as on a router with one public address.
 fn has_gateway(wanted: &AddressConfig, config: &NodeConfig) -> bool {
     config.groups.iter().flat_map(|group| &group.resources).any(|resource| {
         let ResourceSpec::Route(route) = &resource.kind else { return false };
@@ -323,7 +323,7 @@ fn has_gateway(wanted: &AddressConfig, config: &NodeConfig) -> bool {
     })
 }
 
-/// An address on one interface, whose network is that of another.
+/// Warns about an address whose subnet is not on its configured interface.
 fn elsewhere(wanted: &AddressConfig, here: &LocalNetwork) -> Option<HostFinding> {
     let address = wanted.address;
     let Some(name) = &wanted.interface else { return nowhere(address, here) };

@@ -19,7 +19,7 @@ pub(super) struct HostFinding {
     pub(super) cure: String,
 }
 
-/// The floating addresses for which to search the LAN. One that a node owns is not a conflict.
+/// The floating addresses to probe for duplicates. An address that a node owns is no conflict.
 #[derive(Clone, Copy)]
 pub enum DuplicateSearch<'a> {
     /// All, unless a cluster is running here.
@@ -92,7 +92,7 @@ pub fn advice(config: &NodeConfig) -> Vec<Diagnostic> {
     found.map(|one| one.say(config)).collect()
 }
 
-/// The `peers` of unicast links that this machine has only by a lease.
+/// Warns about unicast `peers` that are dynamic (DHCP or autoconfigured) addresses of this machine.
 fn leases(config: &NodeConfig, here: &interfaces::LocalNetwork) -> Vec<HostFinding> {
     let peers = config.links.iter().flat_map(|link| match &link.medium {
         Medium::Unicast { peers, .. } => &peers[..],
@@ -130,13 +130,13 @@ pub fn look(
         }
         Err(why) => Some(HostFinding::warning("", why, "see `ip address`")),
     };
-    // An address that such a daemon has added looks like the machine's own.
+    // Prefer this finding: an address added by the old daemon looks like the machine's own.
     let old = old_daemons::conflict(&OldDaemon::all(), config)
         .map(|(what, fix)| HostFinding::warning("", what, fix));
     let own = own.map(|finding| HostFinding { severity: Severity::Error, ..finding });
     found.extend(old.or(own).filter(|_| !matches!(probe, DuplicateSearch::Adopting)));
     if let Some(here) = interfaces::LocalNetwork::look(config) {
-        // Addresses that are in service work, however unusual they look.
+        // Do not warn about addresses that are already in service under the old daemon.
         let is_proven = |it: &HostFinding| {
             matches!(probe, DuplicateSearch::Adopting)
                 && config.addresses().any(|one| one.address.to_string() == it.word)

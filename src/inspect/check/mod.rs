@@ -93,7 +93,6 @@ impl CheckedConfigs {
                 ),
             };
             let found = Diagnostic::whole(severity, source.path(), &message, &cure);
-            // Errors come first.
             let place = if found.is_error() { 0 } else { loaded.diagnostics.len() };
             loaded.diagnostics.insert(place, found);
         }
@@ -112,7 +111,6 @@ impl CheckedConfigs {
                 loaded.diagnostics.extend(machine_advice(config));
                 loaded.diagnostics.extend(mon::look_here(config));
                 self.notes.extend(notes);
-                // Errors come first.
                 loaded.diagnostics.sort_by_key(|found| !found.is_error());
             }
         }
@@ -164,12 +162,11 @@ fn read(source: &ConfigSource, node: Option<&str>) -> Loaded {
     for found in loaded.diagnostics.iter_mut().filter(|found| found.stops_group) {
         found.severity = Severity::Error;
     }
-    // Errors come first.
     loaded.diagnostics.sort_by_key(|found| !found.is_error());
     loaded
 }
 
-/// Checks, and compares each configuration with the first.
+/// Validates each configuration, and compares it with the first valid one.
 pub fn check_as(sources: Vec<ConfigSource>, node: Option<&str>) -> CheckedConfigs {
     let mut checked: Vec<(ConfigSource, Loaded)> =
         sources.into_iter().map(|source| (source.clone(), read(&source, node))).collect();

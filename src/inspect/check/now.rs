@@ -8,7 +8,7 @@ use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
 
 const STACK: usize = 256 << 10;
-/// Checks that run at the same time. They must fit into the usual limit of 1,024 open files.
+/// Maximum number of concurrent checks, to stay within the usual limit of 1,024 open files.
 const AT_ONCE: usize = 128;
 
 /// A check with its result and duration.
@@ -24,7 +24,7 @@ pub struct TimedCheck {
 }
 
 impl TimedCheck {
-    /// A sentence, unless it has passed.
+    /// The failure message; `None` if the check passed.
     pub fn failure(&self) -> Option<String> {
         let why = self.answer.as_ref().err()?.text();
         Some(format!("{} fails ({}: {why})", self.name, self.check.question.text()))
@@ -43,7 +43,7 @@ pub fn ask_tracked(config: &NodeConfig, me: usize) -> Vec<(TrackedCheck, TimedCh
     tracked.into_iter().zip(asked).map(judge).collect()
 }
 
-/// The first failure, if each of these servers fails a check.
+/// Checks the servers. Returns the first failure if all of them fail, otherwise `None`.
 pub fn ask_servers(service: &VirtualService, servers: &[RealServer]) -> Option<String> {
     let mut checks = Vec::new();
     for server in servers {

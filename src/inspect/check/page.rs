@@ -51,7 +51,7 @@ fn obstacles(config: &NodeConfig) -> Vec<HostFinding> {
     ports.chain(page.and_then(|page| bad_certificate(page.tls.as_ref()?))).collect()
 }
 
-/// The same for `latido doctor`: what is wrong, and the fix.
+/// The problems that make the status page unreachable, each with its fix, for `latido doctor`.
 pub fn page_obstacles(config: &NodeConfig) -> Vec<(String, String)> {
     obstacles(config).into_iter().map(|found| (found.message, found.cure)).collect()
 }
@@ -68,7 +68,7 @@ fn bad_certificate(_: &Tls) -> Option<HostFinding> {
     None
 }
 
-/// Whether a program listens there that is not Latido's running web companion.
+/// Whether a program other than Latido's web companion listens on `address`.
 fn is_taken(address: SocketAddr) -> bool {
     if !TcpListener::bind(address).is_err_and(|error| error.kind() == ErrorKind::AddrInUse) {
         return false;

@@ -1,4 +1,4 @@
-//! Programs that cannot run on this machine: missing ones, and those that root refuses to run.
+//! Checks for programs that are missing on this machine or unsafe to run as root.
 use super::local_machine::HostFinding;
 use latido_config::monitor::{AlertBy, MonitorBy};
 use latido_config::{NodeConfig, Question};
@@ -114,7 +114,7 @@ pub(super) fn untrusted(config: &NodeConfig) -> Vec<HostFinding> {
             found.push(HostFinding::warning(program, format!("{program} {why}"), FIX));
         }
     }
-    // The unit's `PATH` has no private directories, whatever this shell's has.
+    // Only /usr matters: unlike this shell's `PATH`, the unit's has no private directories.
     for (dir, why) in untrusted_in_path().iter().filter(|(dir, _)| dir.starts_with("/usr")) {
         let message = format!("{} is excluded from PATH; a program in it {why}", dir.display());
         found.push(HostFinding::warning("", message, FIX));

@@ -1,4 +1,4 @@
-//! The section of `latido check` on a serial line: speed, frames, turns.
+//! The serial link section of `latido check`: speed, frame size and bus timing.
 use super::local_machine::HostFinding;
 use latido_config::lease::whole_ms;
 use latido_config::line::bytes_us;
@@ -11,8 +11,7 @@ const TERMINALS: &str = "/sys/class/tty";
 /// Name prefixes of serial ports.
 const PORTS: [&str; 5] = ["ttyS", "ttyUSB", "ttyACM", "ttyAMA", "ttymxc"];
 
-/// Serial lines whose port this machine does not have. An adapter may be plugged in later, so they
-/// are warnings, as missing interfaces are.
+/// Warns about missing serial ports. They are not errors: an adapter may be plugged in later.
 pub(super) fn missing(config: &NodeConfig) -> Vec<HostFinding> {
     let devices = config.links.iter().filter_map(|link| match &link.medium {
         Medium::Serial { device, .. } => Some(device),
@@ -37,7 +36,7 @@ pub(super) fn missing(config: &NodeConfig) -> Vec<HostFinding> {
     devices.filter_map(|device| say(device)).collect()
 }
 
-/// Whether the kernel keeps a name (`/dev/ttyS3`) for a port that the machine does not have.
+/// Whether a device such as `/dev/ttyS3` is only a placeholder, with no hardware behind it.
 fn is_empty(device: &Path) -> bool {
     let Some(name) = device.file_name() else { return false };
     // 0 is PORT_UNKNOWN in linux/serial_core.h; other kinds of terminal have no `type` file.

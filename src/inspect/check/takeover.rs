@@ -4,7 +4,7 @@ use latido_config::lease::Silencer;
 use latido_config::{NodeConfig, Rule, format_duration};
 use std::time::Duration;
 
-/// Takeovers that take longer than clients want to wait.
+/// Warns about groups whose resources make a takeover slow.
 pub(super) fn slow(config: &NodeConfig) -> Vec<HostFinding> {
     /// The warning threshold.
     const LONG: Duration = Duration::from_secs(10);

@@ -22,11 +22,11 @@ use std::path::Path;
 /// The severity of a finding.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum FindingLevel {
-    /// As it should be.
+    /// No problem.
     Good,
     /// Worth knowing.
     Note,
-    /// Will cost availability some day.
+    /// Works, but puts availability at risk.
     Warning,
     /// Does not work.
     Fault,
@@ -71,7 +71,7 @@ pub fn look(root: &Path, profile: Option<&Profile>, config: Option<&NodeConfig>)
     diagnose(root, profile, config, false)
 }
 
-/// The same. While `adopting`, it ignores the daemon that is about to be replaced.
+/// Like `look`. With `adopting`, it ignores the daemon that is about to be replaced.
 pub fn diagnose(
     root: &Path,
     profile: Option<&Profile>,
@@ -168,7 +168,7 @@ impl Diagnosis<'_> {
         }
     }
 
-    /// Serial devices that matter: those of the configuration, else the board's own.
+    /// The serial devices to check: the configured ones, or the board's without a configuration.
     fn serial_devices(&self) -> Vec<String> {
         match (self.config, self.profile) {
             (Some(config), _) => {

@@ -9,12 +9,12 @@ use std::net::{IpAddr, TcpStream};
 use std::path::Path;
 use std::time::Duration;
 
-/// The timeout of a connection to a peer, and how many closed ports are waited for.
+/// The connection timeout. The search stops after `CLOSED_MAX` blocked ports.
 const CONNECT: Duration = Duration::from_millis(1_500);
 const CLOSED_MAX: usize = 8;
 
-/// Connects to the TCP ports of the groups' checks on each peer that the running daemon hears. A
-/// refusal shows that the port is open, and that nothing listens yet.
+/// Connects to the TCP ports of the groups' checks on each live peer, and reports blocked ones. A
+/// refused connection means that the firewall allows the port and nothing listens yet.
 pub fn closed_on_peers(config: &NodeConfig) -> Vec<Finding> {
     let status = Client::connect(Path::new(DEFAULT_DIR)).and_then(|mut client| client.status());
     let mut ports = BTreeSet::new();

@@ -8,7 +8,7 @@ pub(super) fn look(patient: &mut Diagnosis<'_>) {
     journal(patient);
 }
 
-/// The mount of `/`: device and options.
+/// Checks the mount options of `/`.
 fn root(patient: &mut Diagnosis<'_>) {
     let Some(mounts) = patient.read("proc/mounts") else { return };
     let last = mounts.lines().rev().find(|line| line.split(' ').nth(1) == Some("/"));

@@ -1,7 +1,8 @@
-//! Rules as `iptables-save` and `ip6tables-save` print them (iptables-extensions(8)).
+//! The parser for the output of `iptables-save` and `ip6tables-save` (iptables-extensions(8)).
 use super::rules::{Chain, FirewallRule, FirewallTable, PacketCast, RuleCondition, RuleTarget};
 
-/// The tables that can drop or redirect a packet, each named as its command begins.
+/// Parses the tables that can drop or redirect a packet. Each is named after the command that edits
+/// it, such as `iptables -t raw`.
 pub(super) fn read(text: &str, v6: bool) -> Vec<FirewallTable> {
     let program = if v6 { "ip6tables" } else { "iptables" };
     let table = |name: &str| {
@@ -14,7 +15,7 @@ pub(super) fn read(text: &str, v6: bool) -> Vec<FirewallTable> {
     ["raw", "mangle", "filter", "nat"].into_iter().filter_map(table).collect()
 }
 
-/// One table; none if there is none.
+/// Parses one table; `None` if it is absent.
 fn table(text: &str, table: &str, name: String, v6: bool) -> Option<FirewallTable> {
     let lines = text.lines().skip_while(|line| line.strip_prefix('*') != Some(table)).skip(1);
     let mut table = FirewallTable { name, v6: Some(v6), chains: Vec::new() };
@@ -41,7 +42,7 @@ fn table(text: &str, table: &str, name: String, v6: bool) -> Option<FirewallTabl
     (!table.chains.is_empty()).then_some(table)
 }
 
-/// Words of a line; texts in quotes are one word.
+/// Splits a line into words. A quoted string is one word.
 fn words(line: &str) -> Vec<String> {
     let mut words = vec![String::new()];
     let (mut quoted, mut escaped) = (false, false);
@@ -70,7 +71,7 @@ fn words(line: &str) -> Vec<String> {
     words
 }
 
-/// A rule; none if it decides nothing.
+/// Parses a rule; `None` if it has no verdict.
 fn rule(mut words: impl Iterator<Item = String>) -> Option<FirewallRule> {
     let mut conditions = Vec::new();
     let mut verdict = None;
@@ -84,11 +85,11 @@ fn rule(mut words: impl Iterator<Item = String>) -> Option<FirewallRule> {
         let condition = match word.as_str() {
             "-j" | "-g" => {
                 verdict = target(&value(), word == "-g");
-                // What follows are the target's own options.
+                // The remaining words are options of the target.
                 break;
             }
             "-m" => {
-                // These have their conditions after them; others may be a condition by themselves.
+                // These modules match only through their options; others may match by themselves.
                 let known =
                     ["udp", "tcp", "multiport", "conntrack", "state", "addrtype", "pkttype"];
                 match value().as_str() {
@@ -130,13 +131,13 @@ fn rule(mut words: impl Iterator<Item = String>) -> Option<FirewallRule> {
 
 fn target(name: &str, goes: bool) -> Option<RuleTarget> {
     Some(match name {
-        // What another program decides may pass.
+        // A packet queued to user space may be accepted.
         "ACCEPT" | "NFQUEUE" => RuleTarget::Accept,
         "DROP" | "REJECT" => RuleTarget::Drop,
         "DNAT" | "REDIRECT" => RuleTarget::Redirect,
         "RETURN" => RuleTarget::Return,
-        // Targets that count, mark or log: their names are large letters, as are no chain's of
-        // somebody's own that matters here.
+        // Non-terminating targets, which only log, mark or modify a packet. User-defined chains are
+        // assumed not to have these names.
         "LOG" | "NFLOG" | "ULOG" | "MARK" | "CONNMARK" | "AUDIT" | "CLASSIFY" | "SET"
         | "TCPMSS" => {
             return None;

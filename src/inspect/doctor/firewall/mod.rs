@@ -27,7 +27,7 @@ enum FirewallManager {
 }
 
 pub(super) fn look(patient: &mut Diagnosis<'_>) {
-    // Another system's rules are not in the kernel.
+    // The running kernel does not have the rules of a mounted system.
     if !patient.running() {
         return;
     }
@@ -164,12 +164,12 @@ fn complaints(
     found
 }
 
-/// How it is known that a port is blocked.
+/// The evidence that a port is blocked.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub enum Certainty {
-    /// It is not: only rules that drop it for every sender count.
+    /// Only the rules are known, so they must drop the port for every sender.
     ByRules,
-    /// Packets did not arrive.
+    /// Test packets did not arrive.
     Observed,
 }
 
@@ -287,8 +287,8 @@ fn cure(manager: Option<FirewallManager>, table: &str, chain: &str, packet: &Pac
                 zone.unwrap_or_default()
             )
         }
-        // The file needs the rule without the command. Otherwise it fails to load, and the machine
-        // boots with no firewall.
+        // nftables.conf needs the bare rule. With the whole command in it, the file fails to load
+        // and the machine boots with no firewall.
         FirewallManager::Nft => format!(
             "`nft insert rule {table} {chain} {protocol} dport {port} accept`; to persist it, \
              add `{protocol} dport {port} accept` to /etc/nftables.conf on its own line in \

@@ -1,8 +1,8 @@
-//! Rules as `nft -j list ruleset` prints them (libnftables-json(5)).
+//! The parser for the output of `nft -j list ruleset` (libnftables-json(5)).
 use super::rules::{Chain, FirewallRule, FirewallTable, PacketCast, RuleCondition, RuleTarget};
 use serde_json::Value;
 
-/// The tables that packets of IP meet; none if it is something else.
+/// Parses the tables that apply to IP packets; empty if the text is not a ruleset.
 pub(super) fn read(text: &str) -> Vec<FirewallTable> {
     let document: Value = serde_json::from_str(text).unwrap_or_default();
     let items = document["nftables"].as_array().map_or(&[][..], Vec::as_slice);
@@ -11,7 +11,7 @@ pub(super) fn read(text: &str) -> Vec<FirewallTable> {
         if let Some(chain) = item.get("chain")
             && let Some(table) = table_of(chain, &mut tables)
         {
-            // The others only translate addresses.
+            // Chains of the remaining type, `nat`, only translate addresses.
             let decides = chain["type"] == "filter" || chain["type"] == "route";
             let hook = match chain["hook"].as_str() {
                 Some("ingress" | "prerouting" | "input") if decides => Some(true),
@@ -43,9 +43,9 @@ fn table_of<'a>(item: &Value, tables: &'a mut Vec<FirewallTable>) -> Option<&'a 
     let v6 = match family {
         "ip" => Some(false),
         "ip6" => Some(true),
-        // The second is for all that an interface carries, IP among it.
+        // `netdev` sees all traffic of an interface, including IP.
         "inet" | "netdev" => None,
-        // Frames of a bridge, and ARP.
+        // The `bridge` and `arp` families.
         _ => return None,
     };
     let name = format!("{family} {}", word(&item["table"]));
@@ -63,7 +63,7 @@ fn word(value: &Value) -> String {
     }
 }
 
-/// A rule; one with a map of verdicts is as many as that has entries.
+/// Parses a rule. A verdict map expands to one rule per entry.
 fn rules(expressions: &Value) -> Vec<FirewallRule> {
     let mut conditions = Vec::new();
     for expression in expressions.as_array().into_iter().flatten() {
@@ -76,7 +76,7 @@ fn rules(expressions: &Value) -> Vec<FirewallRule> {
         match kind.as_str() {
             "match" => conditions.push(condition(value)),
             "vmap" => return map(&conditions, value),
-            // They change or count a packet, and let it go on.
+            // Non-terminating statements.
             "counter" | "log" | "mangle" | "notrack" | "meter" | "comment" => {}
             _ => conditions.push(RuleCondition::Unknown),
         }
@@ -86,7 +86,7 @@ fn rules(expressions: &Value) -> Vec<FirewallRule> {
 
 fn verdict(kind: &str, value: &Value) -> Option<RuleTarget> {
     Some(match kind {
-        // What another program decides may pass.
+        // A packet queued to user space may be accepted.
         "accept" | "queue" => RuleTarget::Accept,
         "drop" | "reject" => RuleTarget::Drop,
         "dnat" | "redirect" => RuleTarget::Redirect,
@@ -130,10 +130,10 @@ fn condition(value: &Value) -> RuleCondition {
     }
 }
 
-/// One property of a packet, and one value.
+/// The condition that the packet field `left` equals `right`.
 fn compare(left: &Value, right: &Value) -> RuleCondition {
     let text = word(right);
-    // A set with a name.
+    // Named sets are not resolved.
     if text.starts_with('@') {
         return RuleCondition::Unknown;
     }
@@ -144,7 +144,7 @@ fn compare(left: &Value, right: &Value) -> RuleCondition {
             "l4proto" => protocol(&text),
             "nfproto" => RuleCondition::V6(text == "ipv6"),
             "protocol" if text == "ip" || text == "ip6" => RuleCondition::V6(text == "ip6"),
-            // ARP and whatever else is no IP.
+            // ARP and other non-IP protocols never match.
             "protocol" => RuleCondition::Any(Vec::new()),
             "pkttype" => cast(&text),
             _ => RuleCondition::Unknown,
@@ -152,7 +152,7 @@ fn compare(left: &Value, right: &Value) -> RuleCondition {
     }
     match left["ct"]["key"].as_str() {
         Some("state") => return RuleCondition::State(text),
-        // Nobody translates the addresses of heartbeats.
+        // Heartbeats are assumed not to pass through NAT.
         Some("status") if text == "dnat" || text == "snat" => return RuleCondition::Any(Vec::new()),
         Some(_) => return RuleCondition::Unknown,
         None => {}

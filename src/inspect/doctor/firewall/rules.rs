@@ -1,12 +1,12 @@
 //! Evaluation of firewall rules against a packet, as far as the result is certain.
 //!
-//! A condition that is not known may hold or not: then an `accept` counts and a `drop` does not.
-//! What is said to be dropped is dropped.
+//! If a condition cannot be evaluated, an `accept` rule is assumed to match and a `drop` rule is
+//! not. A reported drop is therefore certain.
 
-/// Rules that call each other deeper than this are not followed.
+/// Maximum depth of nested jumps that are followed.
 const DEPTH_MAX: u8 = 16;
 
-/// Whom a packet is for.
+/// Unicast, multicast or broadcast.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum PacketCast {
     One,
@@ -14,22 +14,22 @@ pub(super) enum PacketCast {
     All,
 }
 
-/// A packet that is to pass.
+/// A packet that the firewall should allow.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct Packet {
     pub(super) v6: bool,
-    /// It arrives; else it leaves.
+    /// True if incoming, false if outgoing.
     pub(super) input: bool,
-    /// Empty: that is not known.
+    /// The interface; empty if unknown.
     pub(super) interface: String,
     /// `udp`, `tcp`, `icmp` or `ipv6-icmp`.
     pub(super) protocol: &'static str,
-    /// Of its sender and its receiver; 0: it has none.
+    /// Both the source and the destination port; 0 if the protocol has no ports.
     pub(super) port: u16,
     pub(super) cast: PacketCast,
-    /// It answers something that this machine has sent.
+    /// Whether it is a reply to a packet from this machine.
     pub(super) answer: bool,
-    /// It comes from a client, to which this machine has sent nothing.
+    /// Whether it is an unsolicited packet from a client.
     pub(super) from_client: bool,
 }
 
@@ -55,14 +55,14 @@ pub(super) enum RuleCondition {
     /// Each of these holds.
     All(Vec<RuleCondition>),
     Not(Box<RuleCondition>),
-    /// By this name, or by its beginning and `*` or `+`.
+    /// The input interface: a name, or a prefix followed by `*` or `+`.
     Arrives(String),
     Leaves(String),
     V6(bool),
     Protocol(String),
-    /// Of the sender, or of the receiver; the first and the last.
+    /// An inclusive range of source or destination ports.
     Port(u16, u16),
-    /// The state that connection tracking sees.
+    /// A connection tracking state.
     State(String),
     Cast(PacketCast),
     Unknown,
@@ -73,7 +73,7 @@ pub(super) enum RuleCondition {
 pub(super) enum RuleTarget {
     Accept,
     Drop,
-    /// It gets another destination address or port.
+    /// Destination NAT to another address or port.
     Redirect,
     Return,
     Jump(String),
@@ -86,37 +86,37 @@ pub(super) struct FirewallRule {
     pub(super) verdict: RuleTarget,
 }
 
-/// Rules in their order.
+/// An ordered list of rules.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(super) struct Chain {
     pub(super) name: String,
-    /// Every packet comes here that arrives (true) or leaves (false).
+    /// Whether it is a base chain for incoming (true) or outgoing (false) packets, if either.
     pub(super) hook: Option<bool>,
-    /// But only on these interfaces; empty: on all.
+    /// The interfaces to which the hook is limited; empty: all.
     pub(super) devices: Vec<String>,
-    /// What no rule decides is dropped.
+    /// Whether the default policy is to drop.
     pub(super) drops: bool,
     pub(super) rules: Vec<FirewallRule>,
 }
 
-/// Chains that know each other.
+/// A table: chains that can jump to each other.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(super) struct FirewallTable {
-    /// As the program that lists it names it: `inet filter`.
+    /// The name used in the firewall's commands, such as `inet filter`.
     pub(super) name: String,
-    /// Only packets of IPv6 (true) or IPv4 (false) come here.
+    /// Whether it applies only to IPv6 (true) or IPv4 (false); `None`: both.
     pub(super) v6: Option<bool>,
     pub(super) chains: Vec<Chain>,
 }
 
-/// What becomes of a packet in a chain.
+/// The result of evaluating a chain for a packet.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum ChainResult {
-    /// Surely.
+    /// Certainly dropped.
     Dropped,
-    /// Perhaps.
+    /// Possibly accepted.
     Accepted,
-    /// Nothing yet.
+    /// No verdict; the calling chain or the policy decides.
     Undecided,
 }
 
@@ -127,7 +127,7 @@ impl RuleCondition {
                 Some(beginning) => (beginning, true),
                 None => (pattern, false),
             };
-            // It may come by any, but what answers somebody else does not come by this one.
+            // An unknown interface may be any except `lo`, since the peer is another machine.
             if packet.interface.is_empty() && pattern != "lo" {
                 return RuleMatch::Maybe;
             }
@@ -148,7 +148,7 @@ impl RuleCondition {
             },
             RuleCondition::Arrives(name) if packet.input => interface(name),
             RuleCondition::Leaves(name) if !packet.input => interface(name),
-            // A packet that leaves has arrived nowhere.
+            // An outgoing packet has no input interface, and vice versa.
             RuleCondition::Arrives(_) | RuleCondition::Leaves(_) => RuleMatch::No,
             RuleCondition::V6(v6) => (packet.v6 == *v6).into(),
             RuleCondition::Protocol(name) => (packet.protocol == name).into(),
@@ -158,11 +158,11 @@ impl RuleCondition {
             RuleCondition::State(state) => match (state.to_ascii_lowercase().as_str(), packet.cast)
             {
                 ("established", _) if packet.answer => RuleMatch::Yes,
-                // A connection that begins.
+                // The first packet of a connection.
                 (state, _) if packet.protocol == "tcp" || packet.from_client => {
                     (state == "new").into()
                 }
-                // Both nodes send: what one has sent makes an answer of the other's.
+                // Both nodes send, so connection tracking may treat a heartbeat as a reply.
                 ("established", PacketCast::One) => RuleMatch::Maybe,
                 ("new", PacketCast::One) if !packet.answer => RuleMatch::Maybe,
                 ("new", _) => (!packet.answer).into(),
@@ -202,7 +202,7 @@ impl FirewallTable {
         self.applies_to(packet) && self.chains.iter().flat_map(|chain| &chain.rules).any(redirects)
     }
 
-    /// The chain in which a packet surely ends.
+    /// The base chain that certainly drops the packet, if any.
     pub(super) fn dropped(&self, packet: &Packet) -> Option<&Chain> {
         if !self.applies_to(packet) {
             return None;
@@ -219,7 +219,7 @@ impl FirewallTable {
     }
 
     fn walk(&self, chain: &Chain, packet: &Packet, depth: u8) -> ChainResult {
-        // Whether it may have left the chain before.
+        // Whether an earlier `return` or `goto` may have matched.
         let mut gone = false;
         for rule in &chain.rules {
             let fits = rule.fits(packet);
