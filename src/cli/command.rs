@@ -212,7 +212,7 @@ pub(super) fn move_groups(
     }
 }
 
-/// Follows an order in place of the daemon.
+/// Tracks an order's progress on the client side, if the daemon cannot.
 fn follow(
     mut order: PendingOrder,
     begun: Instant,

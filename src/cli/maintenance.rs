@@ -53,7 +53,7 @@ pub(super) fn run(args: &MaintenanceArgs) -> ExitCode {
     conclude(Order::Maintenance, said)
 }
 
-/// After the end of this node's maintenance: adds the nodes that are still in theirs.
+/// Appends the names of the nodes that are still in maintenance after this one has left it.
 fn name_others(args: &MaintenanceArgs, said: String) -> Result<String, CommandError> {
     let nodes = Client::connect(&args.place.runtime_dir)?.status()?.nodes;
     let others = nodes.iter().filter(|node| !node.me && node.maintenance && args.state == "off");

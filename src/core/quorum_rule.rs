@@ -68,13 +68,13 @@ impl Rule {
     ) -> Option<Instant> {
         match self {
             Rule::AssumeDead | Rule::Fencing => now,
-            // What was promised to this claim stays promised, whatever a later frame shows.
+            // A later frame cannot shorten a grant already given to this claim.
             Rule::Majority => now.max(before),
         }
     }
 
-    /// Whether a vote still counts when the process that gave it has ended: a voter remembers it,
-    /// or grants nothing for as long.
+    /// Whether a vote still counts after the voter's process has ended. The restarted voter then
+    /// either remembers it or abstains until it has expired.
     pub(crate) const fn vote_outlives_voter(self) -> bool {
         match self {
             Rule::AssumeDead | Rule::Fencing => false,

@@ -43,7 +43,7 @@ pub(crate) enum SnapshotSlot {
     Counters,
 }
 
-/// The same within the state of one group.
+/// A run of adjacent fields within the state of one group.
 #[derive(Clone, Copy)]
 pub(crate) enum GroupSlot {
     Claim,
@@ -163,7 +163,7 @@ struct Numbers {
     accepted: Vec<u8, KEYS_MAX>,
 }
 
-/// The key that a number has in a replay: it protects nothing.
+/// The well-known key that stands in for this key number in a replay. It is not secret.
 fn known(number: u8) -> (u8, [u8; 32]) {
     (number, [number; 32])
 }

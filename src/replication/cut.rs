@@ -18,7 +18,7 @@ const FROZEN_MAX: u64 = 32 << 20;
 /// A file, link or directory as it was inspected.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct FileStamp {
-    /// Its inode and creation time: another file under the same name has others.
+    /// The inode and creation time, which distinguish it from another file with the same name.
     pub identity: (u64, i128),
     /// When its content or attributes last changed.
     pub changed: i128,
@@ -39,13 +39,13 @@ pub struct ChangedPath {
 pub trait OwnerFiles {
     /// All changes up to now that are not taken yet. `None`: they are not known.
     fn changes(&mut self) -> Option<Vec<ChangedPath>>;
-    /// Takes the changes, and says whether those are all.
+    /// Takes pending changes from the backlog. The flag is true if none remain.
     fn take(&mut self) -> (Vec<ChangedPath>, bool);
     /// What is at a path now.
     fn inspect(&mut self, path: &Path) -> Option<FileStamp>;
     /// Everything below a directory, parents first. `None`: more than `most`, or unreadable.
     fn list(&mut self, path: &Path, most: usize) -> Option<Vec<PathBuf>>;
-    /// Copies this version to where services cannot change it. Returns whether it has.
+    /// Copies this version to where services cannot change it. Returns true on success.
     fn freeze(&mut self, path: &Path, stamp: FileStamp) -> bool;
 }
 
@@ -54,7 +54,7 @@ pub trait OwnerFiles {
 pub enum CutVersion {
     /// It does not exist.
     Absent,
-    /// In its place, as long as it stays unchanged.
+    /// At its original path, as long as it stays unchanged.
     Live(FileStamp),
     /// Among the frozen copies.
     Frozen(FileStamp),
@@ -75,14 +75,14 @@ impl CutVersion {
 /// Whether services change files faster than they are fetched.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum WriteLoad {
-    /// They do not, and files are fetched from their places.
+    /// Fetching keeps up, so files are fetched from their original paths.
     #[default]
     Calm,
-    /// They do, so small files are frozen.
+    /// Fetching does not keep up, so small files are frozen.
     Busy,
 }
 
-/// The changes.
+/// The changed paths and their versions at one moment.
 #[derive(Clone, Debug, Default)]
 pub struct Cut {
     /// The version of each path.
@@ -120,7 +120,8 @@ impl Cut {
         if self.name_bytes < NAMES_MAX { PATHS_MAX.saturating_sub(self.versions.len()) } else { 0 }
     }
 
-    /// Adds to `inspected` what could have been seen later than the cut's moment.
+    /// Adds a change to the cut. `inspected` collects the paths that a concurrent change could make
+    /// inconsistent.
     fn add(
         &mut self,
         files: &mut impl OwnerFiles,
@@ -190,7 +191,7 @@ impl Cut {
             || path.ancestors().any(was_listed)
     }
 
-    /// Judges the cut after the standby has fetched its files.
+    /// Checks whether the cut's files changed while the standby was fetching them.
     pub fn verify(&self, files: &mut impl OwnerFiles) -> CutVerdict {
         let mut verdict = CutVerdict { is_intact: self.is_consistent, load: WriteLoad::Calm };
         for (path, version) in &self.versions {
@@ -211,7 +212,7 @@ impl Cut {
     }
 }
 
-/// What has become of a cut's files.
+/// The result of verifying a cut.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct CutVerdict {
     /// The standby has staged a state that the owner had, and may commit it.

@@ -87,8 +87,8 @@ pub struct FileCounts {
 }
 
 impl FileCounts {
-    /// Whether so many deletions, which nobody has observed, wait for a person. `on_purpose`: the
-    /// owner has seen its directory being replaced, as by a restore.
+    /// Whether this many unobserved deletions need an administrator's confirmation. `on_purpose`:
+    /// the owner saw its directory being replaced, for example by a restore.
     pub fn is_mass_deletion(self, files: u64, on_purpose: bool) -> bool {
         const MANY: u64 = 10;
         // `git gc` or an archiver may have run just before a power cut.

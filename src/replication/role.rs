@@ -13,7 +13,7 @@ pub struct RoleFacts<N> {
     pub is_stopped: bool,
     /// The node whose better copy keeps the group from starting here.
     pub better: Option<N>,
-    /// This node is that for another one.
+    /// This node's better copy keeps the group from starting on another node.
     pub is_better: bool,
 }
 

@@ -17,7 +17,8 @@ pub struct DiskRoom {
 }
 
 impl DiskRoom {
-    /// Whether the order has to be given up. It is not if the files would not fit anyway.
+    /// Whether to catch up in several commits, which gives up write ordering. True only if the
+    /// files fit that way but not in one commit.
     pub fn needs_steps(self) -> bool {
         let first = self.free.saturating_add(self.deleted);
         self.needed > self.free

@@ -26,7 +26,7 @@ type SimTree = BTreeMap<PathBuf, FileStamp>;
 /// The owner and its application.
 struct SimOwner {
     random: Random,
-    /// How often the application writes between two steps of a cut, in a million.
+    /// The probability of a write between two steps of a cut, in parts per million.
     haste: u64,
     has_big_files: bool,
     files: SimTree,
@@ -169,7 +169,7 @@ pub fn run(seed: u64) -> Result<Summary, Violation> {
             let at = owner.history.iter().position(is_staged);
             let at =
                 at.ok_or_else(|| violation("the standby has a state that the owner never had"))?;
-            // It must not go back either.
+            // Later commits must not return to an earlier state.
             owner.history.drain(..at);
             committed = round;
             summary.moves += 1;

@@ -21,13 +21,13 @@ pub(super) type Writes = u128;
 pub enum DataFault {
     /// A client writes, at every node that answers.
     Write,
-    /// The owner's directory is replaced with one that has only the first so many writes.
+    /// The owner's directory is replaced with one that has only the first N writes.
     Replace(u32),
     /// A node that is off loses its files and keeps its record.
     Empty(usize),
-    /// A node that is off is installed anew: no record, and some files of its own.
+    /// A powered-off node is reinstalled: it has no record, and some files of its own.
     Reinstall(usize),
-    /// No files get through, or they do again. Heartbeats are not affected.
+    /// Blocks or unblocks file replication. Heartbeats are not affected.
     Block(bool),
 }
 
@@ -35,7 +35,7 @@ pub enum DataFault {
 #[derive(Clone, Debug, Default)]
 pub(super) struct SimDisk {
     pub(super) files: Writes,
-    /// Those that the record stands for, and since when.
+    /// The writes that the record covers, and when that set last changed.
     pub(super) recorded: Writes,
     pub(super) recorded_at: u64,
     /// Conflict copies.
@@ -152,7 +152,7 @@ impl World {
         }
     }
 
-    /// The daemon has started, and tells the core of its copy. `first`: it is no restart.
+    /// Reports the node's copy to its newly started core. `first`: this is not an engine restart.
     pub(super) fn data_revive(&mut self, node: usize, first: bool) {
         let Some(disk) = self.data.disks.get_mut(node) else { return };
         (disk.sends, disk.has_epoch, disk.source, disk.level_at) = (false, false, None, None);
@@ -184,7 +184,7 @@ impl World {
         self.tell_replica(node);
     }
 
-    /// After they were stopped: the rest is copied.
+    /// Copies the remaining changes after the group's services have stopped.
     pub(super) fn data_ended(&mut self, node: usize) {
         if !self.data.disks[node].sends {
             return;
@@ -265,7 +265,7 @@ impl World {
         }
     }
 
-    /// A receiver comes to the node that sends, and gets a part of the files.
+    /// Connects a receiver to the sender and copies some of the files.
     fn connect(&mut self, from: usize, to: usize, yields: bool) {
         self.data.disks[to].source = None;
         let (theirs, ours) = (self.data.disks[from].record, self.data.disks[to].record);
@@ -289,7 +289,7 @@ impl World {
         self.trace.push(now, to, TraceLine::Files("begins to receive", disk.files));
     }
 
-    /// Whether `to` is connected to `from`: then it has everything now.
+    /// Copies everything if `to` is connected to `from`. Returns true on success.
     fn copy_all(&mut self, from: usize, to: usize) -> bool {
         if self.data.disks[to].source != Some(from) || !self.reaches(from, to) {
             return false;
@@ -352,7 +352,7 @@ impl World {
         open && from != to && self.is_working(from) && self.is_working(to)
     }
 
-    /// Whether `other` is alive to `node`.
+    /// Whether `node` considers `other` alive.
     pub(super) fn hears(&self, node: usize, other: usize) -> bool {
         let id = NodeId::new(other).expect("nodes are few");
         let engine = self.machines[node].engine.as_ref();

@@ -9,7 +9,7 @@ use latido_core::io::{Command, Event, Phase, StopReason};
 use latido_core::limits::VOTERS_MAX;
 use latido_core::replica::{Integrity, Replica};
 
-/// A node remembers `--force` for so many microseconds.
+/// How long a node remembers `--force`, in microseconds.
 const FORCED: u64 = 10_000_000;
 
 /// What has become of the writes.
@@ -18,20 +18,21 @@ pub(super) struct WriteLedger {
     acknowledged: Writes,
     /// Written on a chain that no other node had confirmed.
     provisional: Writes,
-    /// They may be missing from what is served.
+    /// Writes that are allowed to be missing from the served files.
     excused: Writes,
     /// A fault has taken a disk that had them.
     pub(super) destroyed: Writes,
     /// When somebody last forced a move, or a node could not serve or was to shut down.
     forced_at: Option<u64>,
     unable_at: [Option<u64>; VOTERS_MAX],
-    /// Of each node: it has heard another one since its daemon started; it was told this last.
+    /// Per node: whether it has heard a peer since its daemon started, and the last record passed
+    /// to its core.
     met: [bool; VOTERS_MAX],
     told: [Option<Replica>; VOTERS_MAX],
 }
 
 impl WriteLedger {
-    /// A node's engine has started; `first`: and its daemon.
+    /// Records an engine start. `first`: the whole daemon has started.
     pub(super) fn started(&mut self, node: usize, first: bool) {
         self.told[node] = None;
         self.met[node] &= !first;
@@ -50,13 +51,13 @@ impl WriteLedger {
 }
 
 impl World {
-    /// A client's write is acknowledged by `node`: its bit, unless all are used.
+    /// Acknowledges a client's write on `node`. Returns its bit, or `None` if all bits are used.
     pub(super) fn acknowledge(&mut self, node: usize) -> Option<Writes> {
         let (disk, ledger) = (&self.data.disks[node], &mut self.data.ledger);
         let write = ledger.acknowledged.checked_add(1)?;
         let missing = ledger.acknowledged & !disk.files;
-        // A write beside others that this copy lacks is a split: one side of it will lose. The real
-        // files do not lose against those of a node that was installed anew.
+        // Writing to a copy that lacks other writes causes a split, and one side will lose. An
+        // established copy never loses to that of a reinstalled node.
         let record = &disk.record;
         let damaged = record.integrity == Integrity::Damaged;
         let unconfirmed = !record.integrity.is_whole() && !record.sure;
@@ -115,7 +116,8 @@ impl World {
             }
             self.data.ledger.met[node] |= (0..self.setup.nodes).any(|it| self.hears(node, it));
         }
-        // Two sides, too: a write has arrived, but not its generation, when the next owner writes.
+        // Copies also diverge if the next owner writes after receiving a write but before receiving
+        // its generation.
         for (one, other) in
             self.data.disks.iter().flat_map(|one| self.data.disks.iter().map(move |it| (one, it)))
         {
@@ -131,7 +133,7 @@ impl World {
         }
     }
 
-    /// What a node tells of group 0.
+    /// Checks a node's start and stop events for group 0.
     pub(super) fn check_files_at(&mut self, node: usize, event: Event) -> Result<(), Violation> {
         match event {
             _ if self.data.disks.is_empty() => Ok(()),
@@ -141,7 +143,7 @@ impl World {
         }
     }
 
-    /// A group starts only on files that no node that is heard, and could serve, has more of.
+    /// Checks that no reachable node that could serve has writes that the starting node lacks.
     pub(super) fn check_start(&mut self, node: usize) -> Result<(), Violation> {
         let (ours, ledger) = (&self.data.disks[node], &self.data.ledger);
         let missing = ledger.acknowledged & !ours.files & !ledger.excused;
@@ -244,7 +246,7 @@ impl World {
         self.data.ledger.forced_at.take_if(|at| *at + FORCED < now);
     }
 
-    /// By then a node has heard what another one has said, or does not hear it at all.
+    /// The time within which a node either receives a peer's state or declares the peer dead.
     fn patience(&self) -> u64 {
         2 * self.setup.dead
     }

@@ -60,7 +60,7 @@ fn play(world: &mut World, seed: u64) -> Result<(), Violation> {
     Ok(())
 }
 
-/// A failback may be under way at any moment: the files have to be right within a few more.
+/// Checks the served files, with a few retries because a failback may be in progress.
 fn settle(world: &mut World, unit: u64) -> Result<(), Violation> {
     for _ in 0..4 {
         if world.check_served().is_ok() {
@@ -71,7 +71,7 @@ fn settle(world: &mut World, unit: u64) -> Result<(), Violation> {
     world.check_served()
 }
 
-/// Plans one thing that happens at `at`; when the next one may.
+/// Schedules one event at `at`. Returns the earliest time for the next one.
 fn plan_step(world: &mut World, random: &mut Random, at: u64, unit: u64) -> u64 {
     let (nodes, dead) = (world.setup.nodes, world.setup.dead);
     let node = random.index(nodes);

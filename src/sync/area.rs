@@ -18,7 +18,7 @@ pub(super) const PARTIAL: &str = "begun";
 const STAGED: &str = "staged";
 /// What is being deleted in the background.
 const TRASH: &str = "trash";
-/// A takeover waits for the deletion of so many staged files.
+/// The most staged files that are deleted synchronously, while a takeover waits.
 const DELETED_AT_ONCE: usize = 1000;
 const STACK: usize = 256 << 10;
 /// Where release 0.2.0 wrote big files.
@@ -26,10 +26,10 @@ const FORMER: &str = "big";
 /// A smaller file is fetched again rather than resumed.
 const RESUMED_MIN: u64 = 1 << 20;
 
-/// One such directory.
+/// The staging directory on one file system.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) struct StagingArea {
-    /// It is for what lies at and below this path: `root`, or a mount point in it.
+    /// The subtree that it serves: `root`, or a mount point below it.
     pub(super) covers: PathBuf,
     /// One of the `paths`.
     pub(super) root: PathBuf,
@@ -39,7 +39,7 @@ pub(super) struct StagingArea {
 }
 
 impl StagingArea {
-    /// Those of a directory in `paths`, beginning with its own.
+    /// The staging areas for a directory in `paths`: its own, then one per mount below it.
     pub(super) fn of_directory(root: &Path) -> Vec<StagingArea> {
         let real = fs::canonicalize(root).unwrap_or_default();
         let named = |disk: PathBuf| Some(root.join(disk.strip_prefix(&real).ok()?));
@@ -53,21 +53,21 @@ impl StagingArea {
         [root.to_owned()].into_iter().chain(disks).map(area).collect()
     }
 
-    /// That of a single file in `paths`.
+    /// The staging area for a single file in `paths`.
     pub(super) fn of_file(root: &Path) -> StagingArea {
         let top = root.parent().unwrap_or(root).to_owned();
         let name = [OWN.as_ref(), root.file_name().unwrap_or_default()].join(OsStr::new("-"));
         StagingArea { covers: root.into(), root: root.into(), own: top.join(name), top }
     }
 
-    /// Those that exist, perhaps from an earlier process.
+    /// The staging areas that exist on disk, possibly from an earlier process.
     pub(super) fn existing(roots: &[PathBuf]) -> Vec<StagingArea> {
         let both =
             |root: &PathBuf| Self::of_directory(root).into_iter().chain([Self::of_file(root)]);
         roots.iter().flat_map(both).filter(StagingArea::exists).collect()
     }
 
-    /// Whoever may write to its parent could have put another directory in its place.
+    /// Whether it exists and we own it. Anyone with write access to its parent could replace it.
     pub(super) fn exists(&self) -> bool {
         let is_ours = |it: &Metadata| it.uid() == rustix::process::geteuid().as_raw();
         fs::symlink_metadata(&self.own).is_ok_and(|it| it.is_dir() && is_ours(&it))

@@ -1,8 +1,8 @@
 //! Conflict copies: files that were saved before they were overwritten or deleted, because no other
 //! node has them. No limit of time or space removes one before a person has reviewed it.
 //!
-//! They lie in `PLACE/kept/GROUP/2026-12-23T05-10-11/`, by its full path. Beside each such
-//! directory a [`BatchInfo`] says where it comes from.
+//! Each is stored under its full path in a batch directory such as
+//! `PLACE/kept/GROUP/2026-12-23T05-10-11/`. The batch's [`BatchInfo`] is next to that directory.
 use super::duplicate::{LinkedCopies, copy_apart, copy_metadata, duplicate, flush_disk};
 use super::known_versions::version;
 use latido_config::{Durability, FileSync, StateFile};
@@ -48,7 +48,7 @@ pub(super) struct ConflictStore {
 /// Why something could not be saved. Then it must not be overwritten either.
 #[derive(Debug)]
 pub(super) enum SaveError {
-    /// There is no room, and all that is there is too young to be removed.
+    /// The size limit is reached, and too few batches are old enough to be removed.
     Full,
     /// A file could not be linked or copied.
     Failed(io::Error),
@@ -98,7 +98,7 @@ fn note_state(batch: &Path) -> StateFile<BatchInfo> {
 }
 
 fn note_of(batch: &Path) -> BatchInfo {
-    // A power cut may have taken it.
+    // The metadata file may have been lost in a power cut.
     note_state(batch).load().unwrap_or_else(|| {
         let (files, bytes) = measure(batch);
         let time = fs::metadata(batch).and_then(|meta| meta.modified()).unwrap_or(UNIX_EPOCH);
@@ -107,8 +107,7 @@ fn note_of(batch: &Path) -> BatchInfo {
     })
 }
 
-/// Everything below a directory that is no directory itself, and empty directories; a directory
-/// comes after what is in it.
+/// Visits all files and empty directories below `dir`, depth first.
 pub(super) fn walk(dir: &Path, each: &mut dyn FnMut(&Path, &fs::Metadata)) {
     let mut open = vec![(dir.to_owned(), None)];
     while let Some((dir, entries)) = open.pop() {
@@ -140,12 +139,12 @@ fn measure(batch: &Path) -> (u64, u64) {
     sum
 }
 
-/// What it takes on the disk, holes not counted.
+/// A file's disk usage in bytes, excluding holes.
 pub(super) fn room_of(meta: &fs::Metadata) -> u64 {
     if meta.is_file() { meta.size().min(meta.blocks() * 512) } else { 0 }
 }
 
-/// Counts again what is in a batch; one without anything goes.
+/// Updates a batch's file and byte counts, or removes the batch if it is empty.
 pub(super) fn recount(batch: &Path) -> io::Result<()> {
     let (files, bytes) = measure(batch);
     if files == 0 {
@@ -154,7 +153,7 @@ pub(super) fn recount(batch: &Path) -> io::Result<()> {
     note_state(batch).write(&BatchInfo { files, bytes, ..note_of(batch) })
 }
 
-/// A person has reviewed a batch.
+/// Marks a batch as reviewed.
 pub(super) fn review(batch: &Path) -> io::Result<()> {
     let note = note_of(batch);
     note_state(batch).write(&BatchInfo { reviewed: note.reviewed.or(Some(now())), ..note })
@@ -167,7 +166,7 @@ pub(super) fn remove_batch(batch: &Path) -> io::Result<()> {
 }
 
 impl ConflictStore {
-    /// That of a group, in the directory that outlives reboots.
+    /// A group's store in the persistent state directory.
     pub(super) fn of(place: &Path, sync: &FileSync) -> ConflictStore {
         ConflictStore {
             dir: place.join(KEPT).join(sync.group.replace('/', "_")),
@@ -181,7 +180,7 @@ impl ConflictStore {
         batches(&self.dir).iter().map(|(_, note)| note.files).sum()
     }
 
-    /// The number of those that are not acknowledged.
+    /// The number of unreviewed files.
     pub(super) fn unreviewed(&self) -> u64 {
         let all = batches(&self.dir).into_iter().filter(|(_, note)| note.reviewed.is_none());
         all.map(|(_, note)| note.files).sum()
@@ -231,7 +230,7 @@ impl ConflictStore {
         let old = |note: &BatchInfo| note.age() >= YOUNG;
         let dated = self.dated();
         let free: u64 = dated.iter().filter(|(_, it)| old(it)).map(|(_, it)| it.bytes).sum();
-        // Nothing is removed in vain.
+        // Remove nothing unless that frees enough space.
         if free < over {
             return Err(SaveError::Full);
         }
@@ -243,7 +242,7 @@ impl ConflictStore {
         if over == 0 { Ok(()) } else { Err(SaveError::Full) }
     }
 
-    /// A new batch; nothing is made before something is put there.
+    /// A new batch. Its directory is created when the first file is saved.
     pub(super) fn batch(&self, why: String) -> Batch<'_> {
         Batch {
             store: self,
@@ -258,7 +257,7 @@ impl ConflictStore {
     }
 }
 
-/// What is saved at once.
+/// Files that are saved together.
 pub(super) struct Batch<'a> {
     store: &'a ConflictStore,
     dir: Option<PathBuf>,
@@ -266,14 +265,14 @@ pub(super) struct Batch<'a> {
     bytes: u64,
     /// Its limit in bytes, determined when the first file is saved.
     spare: Option<u64>,
-    /// A person has asked for what displaces these files.
+    /// An administrator requested the change that replaces these files.
     reviewed: bool,
-    /// Where each was, its inode and its version, and the directory that really had it.
+    /// For each saved file: its original path, inode and version, and canonical parent directory.
     put: Vec<(PathBuf, (u64, u64), Option<PathBuf>)>,
     links: LinkedCopies,
 }
 
-/// The directory that a file is in, without links.
+/// A file's parent directory, with symlinks resolved.
 fn real_parent(path: &Path) -> Option<PathBuf> {
     fs::canonicalize(path.parent()?).ok()
 }
@@ -284,7 +283,7 @@ impl Batch<'_> {
         Batch { spare: said.then_some(u64::MAX), ..self }
     }
 
-    /// The same for what a person's command displaces: that needs no review.
+    /// Marks the batch as reviewed and lifts the size limit, for an administrator's own command.
     pub(super) fn reviewed(self) -> Self {
         Batch { reviewed: true, ..self.without_limit(true) }
     }
@@ -298,7 +297,7 @@ impl Batch<'_> {
         self.put_by(path, &|from, to| duplicate(from, to, given_up))
     }
 
-    /// Saves a file that is not going to be replaced. Unlike others, its copy is kept all the same.
+    /// Saves a file that will not be replaced. Unlike other copies, `settle` keeps this one.
     pub(super) fn put_snapshot(
         &mut self,
         path: &Path,
@@ -337,7 +336,7 @@ impl Batch<'_> {
                 self.put.push((path.to_owned(), then, real_parent(path)));
                 Ok(())
             }
-            // Twice in one batch.
+            // Already saved in this batch.
             Err(error) if error.kind() == io::ErrorKind::AlreadyExists => Ok(()),
             Err(error) => {
                 // Empty directories would count as conflict copies.
@@ -384,8 +383,8 @@ impl Batch<'_> {
         Err(io::ErrorKind::AlreadyExists.into())
     }
 
-    /// When all is done: gives up what is still in its old place. Returns how many files are kept,
-    /// and one of them.
+    /// Finishes the batch, dropping copies whose originals are unchanged. Returns the number of
+    /// files kept and the first one's path.
     pub(super) fn settle(self, given_up: &dyn Fn() -> bool) -> Option<(usize, PathBuf)> {
         let dir = self.dir?;
         // Another file may have the same size and time.
@@ -396,7 +395,7 @@ impl Batch<'_> {
         for (path, then, parent) in self.put {
             let place = place_in(&dir, &path);
             let is_there = stays(&path, then) || has_same_content(&path, &place, given_up);
-            // What is found through a new link is another file.
+            // If a parent has become a symlink, the path now names a different file.
             if is_there && real_parent(&path) == parent {
                 remove_with_parents(&dir, &place);
             } else {
@@ -449,7 +448,7 @@ pub(super) fn place_in(batch: &Path, path: &Path) -> PathBuf {
     batch.join(path.strip_prefix("/").unwrap_or(path))
 }
 
-/// Makes the directories above a file, as they are in its old place.
+/// Creates a file's parent directories in the batch, with the metadata of the originals.
 pub(super) fn copy_parents(batch: &Path, path: &Path) -> io::Result<()> {
     let (mut from, mut to) = (PathBuf::from("/"), batch.to_owned());
     let parts = path.parent().into_iter().flat_map(Path::components);

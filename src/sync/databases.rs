@@ -19,7 +19,7 @@ const MARKERS: [(&str, &str); 4] = [
     ("data.mdb", "LMDB"),
 ];
 
-/// The kind of database that this file shows.
+/// The kind of database that this file belongs to, if it is recognised.
 pub(super) fn kind_of(path: &Path, meta: &Metadata) -> Option<&'static str> {
     if !meta.is_file() || meta.len() == 0 {
         return None;
@@ -30,7 +30,7 @@ pub(super) fn kind_of(path: &Path, meta: &Metadata) -> Option<&'static str> {
     server.or_else(|| is_sqlite().then_some("SQLite"))
 }
 
-/// The data directory, if this file shows a database that consists of one.
+/// The data directory of a database server, if this is its marker file.
 pub(super) fn directory_of(path: &Path) -> Option<&Path> {
     let (marker, _) = MARKERS.iter().find(|(marker, _)| path.ends_with(marker))?;
     path.ancestors().nth(Path::new(marker).iter().count())

@@ -17,8 +17,7 @@ const PART: u64 = 8 << 20;
 /// Longest list of names, and longest value, of extended attributes (xattr(7)).
 const ATTRIBUTE_MAX: usize = 1 << 16;
 
-/// Makes `to` the same as `from`, which is no directory: the same file if that can be, else a
-/// copy.
+/// Hard-links `from` to `to`, or copies it if that is impossible. `from` must not be a directory.
 ///
 /// # Errors
 /// The kernel's; [`io::ErrorKind::Interrupted`]: it is not wanted any more. Nothing of it is left.
@@ -50,7 +49,7 @@ pub(super) fn copy_apart(from: &Path, to: &Path, given_up: &dyn Fn() -> bool) ->
     copy_version(from, &fs::symlink_metadata(from)?, to, given_up)
 }
 
-/// The same, but it fails if `from` is no longer the file of `meta`.
+/// Copies a file, but fails if `from` is no longer the file that `meta` describes.
 pub(super) fn copy_version(
     from: &Path,
     meta: &Metadata,
@@ -111,14 +110,14 @@ fn copy(from: &Path, to: &Path, meta: &Metadata, given_up: &dyn Fn() -> bool) ->
         if given_up() {
             return Err(io::ErrorKind::Interrupted.into());
         }
-        // A file that keeps growing is not followed.
+        // Stop at the original length, even if the file keeps growing.
         if end == start || end >= meta.len() {
             return Ok(());
         }
     }
 }
 
-/// Gives `to` all that belongs to `from` besides its content.
+/// Copies the owner, mode, times and extended attributes of `from` to `to`.
 ///
 /// # Errors
 /// The kernel's.
@@ -146,7 +145,7 @@ fn attribute_names(path: &Path) -> io::Result<Vec<Vec<u8>>> {
     Ok(list.split(|byte| *byte == 0).filter(|name| !name.is_empty()).map(Vec::from).collect())
 }
 
-/// As far as the file system of `to` has them.
+/// Copies the extended attributes that the file system of `to` supports.
 fn copy_attributes(from: &Path, to: &Path) -> io::Result<()> {
     let names = attribute_names(from)?;
     // The machine's own security labels stay.
@@ -175,8 +174,7 @@ mod tests {
     use super::*;
     use latido_testing::TempDir;
 
-    /// /dev/shm is another file system than the one of temporary files, on every machine that
-    /// has tests run.
+    /// Assumes that /dev/shm and the temporary directory are on different file systems.
     #[test]
     fn on_another_file_system_a_copy_has_everything() {
         let (here, there) = (TempDir::new(), TempDir::new_in("/dev/shm"));

@@ -8,7 +8,7 @@ use serde::de::DeserializeOwned;
 use std::path::{Component, PathBuf};
 use std::time::{Duration, Instant};
 
-/// Each line as every message of the protocol, and as the command that sshd hands on.
+/// Parses each line as every protocol message, and as a command forwarded by sshd.
 ///
 /// # Panics
 /// If a message changes when it is passed on, a path leaves the synchronised directory, or rsync

@@ -20,7 +20,7 @@ const FLUSHED_MAX: usize = 32;
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub(super) struct CommitStep {
     pub(super) path: WirePath,
-    /// The version that it replaces. Any other file has been written since, and stays.
+    /// The version to replace. A different version was written later and is left in place.
     pub(super) replaces: Option<u64>,
     /// Where the new version is staged; `None`: the path is deleted.
     pub(super) staged: Option<WirePath>,

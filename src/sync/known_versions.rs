@@ -1,7 +1,7 @@
 //! The record of file versions that another node has had.
 //!
-//! What it has had may be overwritten or deleted here: nobody loses anything. A version is a hash
-//! of 64 bits, so 100,000 files take less than a mebibyte, on the disk as in the memory.
+//! Such a version can be overwritten or deleted here without losing data. A version is a 64-bit
+//! hash, so 100,000 files need less than 1 MiB, on disk and in memory.
 use latido_config::{Durability, FileSync, replace_file};
 use latido_platform::thread::lock;
 use sha2::{Digest, Sha256};
@@ -19,11 +19,11 @@ const FILE: &str = "versions";
 const WIDTH: usize = 8;
 /// The most new versions before they are merged into the sorted list.
 const FRESH_MAX: usize = 1 << 16;
-/// A longer file is begun anew: that makes copies too many, and no disk full.
+/// A longer file is truncated to protect the disk, at the cost of unnecessary conflict copies.
 const LENGTH_MAX: u64 = 256 << 20;
-/// The kind of a file, in `st_mode`.
+/// The file type mask of `st_mode` (`S_IFMT`).
 const KIND: u32 = 0o170_000;
-/// That of a directory.
+/// The file type of a directory (`S_IFDIR`).
 const DIRECTORY: u32 = 0o040_000;
 
 /// The versions that another node has had.
@@ -55,8 +55,8 @@ impl Versions {
     }
 }
 
-/// Where it is noted what `node` has had of these files. Each node has its own place: that one has
-/// had a file does not say that another one has.
+/// The directory that records the versions that `node` has had. Each node has its own, because
+/// nodes may have received different versions.
 pub(super) fn place_of(place: &Path, sync: &FileSync, node: &str) -> PathBuf {
     let mut hash = Sha256::new();
     for part in sync.paths.iter().map(|path| path.as_os_str().as_bytes()).chain([node.as_bytes()]) {
@@ -68,8 +68,8 @@ pub(super) fn place_of(place: &Path, sync: &FileSync, node: &str) -> PathBuf {
     place.join("had").join(name.replace('/', "_"))
 }
 
-/// A file as it is now: its path, size, time of change and kind. A directory is the same whatever
-/// is in it. The same on all machines and in all releases.
+/// A hash of a file's path, size, modification time and type; for a directory, only of its path and
+/// type. It must be identical on all machines and in all releases.
 pub(super) fn version(path: &Path, meta: &Metadata) -> u64 {
     let kind = meta.mode() & KIND;
     let mut hash = Sha256::new();
@@ -85,7 +85,7 @@ pub(super) fn version(path: &Path, meta: &Metadata) -> u64 {
 }
 
 impl KnownVersions {
-    /// Those that are noted in this directory; nothing is read yet.
+    /// Opens the record in this directory. It is loaded on first use.
     pub(super) fn open(dir: &Path) -> KnownVersions {
         KnownVersions { file: dir.join(FILE), all: Mutex::new(None) }
     }
@@ -96,7 +96,7 @@ impl KnownVersions {
         all.get_or_insert_with(|| self.read()).has(version)
     }
 
-    /// Notes what the other node has. If that cannot be written, a copy too many is made one day.
+    /// Records versions that the peer has. A failed write only causes unnecessary conflict copies.
     pub(super) fn note(&self, versions: &[u64]) {
         let mut all = self.lock();
         let mut bytes = Vec::with_capacity(versions.len() * WIDTH);
@@ -114,7 +114,7 @@ impl KnownVersions {
         }
     }
 
-    /// Forgets all others.
+    /// Replaces all recorded versions with these.
     ///
     /// # Errors
     /// It cannot be written; then everything is as it was.
@@ -125,7 +125,7 @@ impl KnownVersions {
         let mut known = self.lock();
         self.make_directory()?;
         let bytes: Vec<u8> = sorted.iter().flat_map(|version| version.to_le_bytes()).collect();
-        // While no file changes nothing is written: this may be an SD card.
+        // Skip the write if nothing has changed, to reduce wear on SD cards.
         if !fs::read(&self.file).is_ok_and(|noted| noted == bytes) {
             replace_file(&self.file, &bytes, 0o600, Durability::Process)?;
         }
@@ -152,7 +152,7 @@ impl KnownVersions {
         fs::create_dir_all(self.file.parent().unwrap_or(Path::new("/")))
     }
 
-    /// What cannot be read is not known: that only means copies too many.
+    /// Treats an unreadable file as empty, which only causes unnecessary conflict copies.
     fn read(&self) -> Versions {
         let bytes = fs::read(&self.file).unwrap_or_default();
         let word = |word: &[u8]| word.try_into().map(u64::from_le_bytes).unwrap_or_default();
@@ -204,7 +204,7 @@ mod tests {
         assert!(last.has(7) && last.has(8));
     }
 
-    /// Nodes of two releases compare them: the first values stay for ever.
+    /// Nodes of different releases compare these hashes, so the values must never change.
     #[test]
     fn versions_are_the_same_everywhere() {
         let scratch = TempDir::new();

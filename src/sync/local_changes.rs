@@ -1,9 +1,9 @@
 //! Detection of local changes to the files of a node that receives them, so that the receiver can
 //! repair that.
 //!
-//! If this node took the group over before, the others would take what it lacks for something that
-//! it has removed on purpose, and keep no copy. So it has to know whether its files are still the
-//! owner's. In doubt they are not: that only makes copies too many.
+//! If this node took over before the repair, its peers would treat missing files as intentional
+//! deletions and keep no copies. So it must know whether its files still match the owner's. When
+//! unsure it assumes that they do not, which only causes unnecessary conflict copies.
 use super::pattern::Patterns;
 use super::subprocess::Halt;
 use latido_config::FileSync;
@@ -34,9 +34,9 @@ const PATHS_MAX: usize = 1000;
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(super) struct LocalChanges {
     pub(super) paths: BTreeSet<PathBuf>,
-    /// More than these, perhaps.
+    /// Other paths may have changed too.
     pub(super) more: bool,
-    /// What [`LocalWatcher::repaired`] wants.
+    /// The change counter, for [`LocalWatcher::repaired`].
     pub(super) count: u64,
 }
 
@@ -44,7 +44,7 @@ pub(super) struct LocalChanges {
 pub(super) struct LocalWatcher {
     roots: Vec<PathBuf>,
     patterns: Patterns,
-    /// Files begin to arrive.
+    /// Set when the receiver starts changing files.
     busy: Wake,
     /// Is set when there is something to repair.
     found: Arc<Wake>,
@@ -53,21 +53,21 @@ pub(super) struct LocalWatcher {
 
 #[derive(Default)]
 struct LocalWatchState {
-    /// It was tried to watch; `changes` is what came of that.
+    /// Setting up the watch has been attempted; `changes` is the result.
     tried: bool,
     changes: Option<FsWatcher>,
-    /// What the receiver itself is changing now, with the inode of each directory that is to stay:
-    /// one that somebody moves away meanwhile makes no other event than the receiver does.
+    /// The paths that the receiver is changing, with the inode of each directory that should
+    /// remain. Events alone would not reveal that another program has moved such a directory.
     own: BTreeMap<PathBuf, Option<u64>>,
     /// Those of them that it has written. An event does not show who has deleted one.
     arrived: BTreeSet<PathBuf>,
     /// Counts the reads that may have found a local change.
     count: u64,
-    /// What it had counted when the last comparison began that has made everything the same.
+    /// The value of `count` up to which local changes have been repaired.
     repaired: Option<u64>,
     /// What the receiver has not taken yet.
     found: LocalChanges,
-    /// Nothing is looked at: a first copy would only flood the kernel's queue.
+    /// Watching is paused during a first copy, which would flood the kernel's queue.
     paused: bool,
 }
 
@@ -169,13 +169,13 @@ impl LocalWatcher {
         (found.more || !found.paths.is_empty()).then_some(found)
     }
 
-    /// These paths are the owner's again.
+    /// Records that these paths match the owner's again.
     pub(super) fn repaired(&self, found: &LocalChanges) {
         let mut state = lock(&self.state);
         state.repaired = state.repaired.map(|repaired| repaired.max(found.count));
     }
 
-    /// A comparison of everything begins. [`compared`](Self::compared) wants what this returns.
+    /// Marks the start of a full comparison. Pass the result to [`compared`](Self::compared).
     pub(super) fn comparing(&self, halt: &Halt) -> u64 {
         let end = Instant::now() + READY;
         while !lock(&self.state).tried && !halt.is_requested() && Instant::now() < end {
@@ -185,13 +185,13 @@ impl LocalWatcher {
         lock(&self.state).count
     }
 
-    /// That comparison has made everything the same.
+    /// Records that the full comparison has succeeded.
     pub(super) fn compared(&self, count: u64) {
         lock(&self.state).repaired = Some(count);
     }
 
-    /// Ends it, after the receiver has stopped. Returns whether the files are surely as it has left
-    /// them, and the watch: the owner needs one, and the kernel may not have enough for two.
+    /// Stops watching, after the receiver has stopped. Returns whether the files are known to be
+    /// untouched, and the watcher for reuse as owner: kernel limits may not allow a second one.
     pub(super) fn end(&self) -> (bool, Option<FsWatcher>) {
         let end = Instant::now() + LAST_LOOK;
         while Instant::now() < end {
@@ -209,13 +209,13 @@ impl LocalWatcher {
         (false, None)
     }
 
-    /// Takes what the kernel has noticed.
+    /// Processes pending file system events.
     fn look(&self, state: &mut LocalWatchState) {
         if state.paused {
             return;
         }
         if state.changes.as_ref().is_some_and(|changes| changes.coverage().unwatched > 0) {
-            // It would prove nothing, and walk through the other directories again and again.
+            // A partial watch proves nothing, and would keep rescanning the unwatched directories.
             state.changes = None;
         }
         let seen = state.changes.as_mut().and_then(|changes| changes.read(Duration::ZERO).ok());

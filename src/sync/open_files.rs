@@ -19,7 +19,7 @@ pub(super) fn writer_of(path: &Path) -> Option<PathBuf> {
     descriptors.flatten().map(|it| it.path()).find(|descriptor| writes(descriptor, path))
 }
 
-/// Whether this is such a descriptor.
+/// Whether `descriptor` has `path` open for writing.
 pub(super) fn writes(descriptor: &Path, path: &Path) -> bool {
     let identity = |path: &Path| fs::metadata(path).ok().map(|it| (it.dev(), it.ino()));
     // Names first: `stat` would hang on a dead NFS server's files.

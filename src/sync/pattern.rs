@@ -3,7 +3,7 @@ use super::area::OWN;
 use std::os::unix::ffi::OsStrExt;
 use std::path::{Path, PathBuf};
 
-/// The patterns of one `exclude`, in their order. The first one that fits decides.
+/// The patterns of one `exclude`, in order. The first match decides.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Patterns(Vec<Pattern>);
 
@@ -19,7 +19,7 @@ impl Patterns {
         Patterns(patterns)
     }
 
-    /// Whether a full path belongs to what is copied of these directories.
+    /// Whether a full path is below one of `roots` and not excluded.
     pub(super) fn carry(&self, roots: &[PathBuf], path: &Path, is_directory: bool) -> bool {
         let below = roots.iter().find_map(|root| path.strip_prefix(root).ok());
         below.is_some_and(|below| {
@@ -33,8 +33,7 @@ impl Patterns {
         bases.filter_map(|it| path.strip_prefix(it).ok()).any(|it| self.leave_out(it, is_directory))
     }
 
-    /// Whether an entry is left out, or a directory that it is in. `path`: below the directory that
-    /// is carried.
+    /// Whether an entry or one of its parents is excluded. `path` is relative to the synced root.
     fn leave_out(&self, path: &Path, is_directory: bool) -> bool {
         let bytes = path.as_os_str().as_bytes();
         let ends = (0..bytes.len()).filter(|at| bytes[*at] == b'/').map(|at| (at, true));
@@ -54,7 +53,7 @@ enum PatternAnchor {
     Whole,
     /// Its last components, this many.
     Last(usize),
-    /// What begins with any of its names.
+    /// Any suffix that starts at a component boundary.
     Any,
 }
 
@@ -62,12 +61,12 @@ enum PatternAnchor {
 struct Pattern {
     /// False: a match is included, whatever patterns follow.
     leaves_out: bool,
-    /// It fits directories only.
+    /// It matches only directories.
     directories: bool,
     place: PatternAnchor,
-    /// It begins with `**`, which may stand for the beginning itself.
+    /// It begins with `**`, which may match an empty prefix.
     open: bool,
-    /// It ends with `***`: a directory fits with all that is in it.
+    /// It ends with `***`, which matches a directory and all its contents.
     contents: bool,
     parts: Vec<PatternToken>,
 }
@@ -140,10 +139,10 @@ impl Pattern {
         }
     }
 
-    /// Whether all of a text is like all of the pattern. Follows every way through the pattern at
-    /// once, so that no pattern takes long.
+    /// Whether the pattern matches the whole text. Tracks all match states at once, to avoid
+    /// exponential backtracking.
     fn is_like(&self, text: &[u8]) -> bool {
-        // At each place: a way leads there.
+        // Whether each position in the pattern is reachable.
         let mut reached = vec![false; self.parts.len() + 1];
         reached[0] = true;
         self.pass_stars(&mut reached);
@@ -163,7 +162,7 @@ impl Pattern {
         reached.last() == Some(&true)
     }
 
-    /// Stars may stand for nothing.
+    /// Advances past stars, which may match the empty string.
     fn pass_stars(&self, reached: &mut [bool]) {
         for (at, part) in self.parts.iter().enumerate() {
             if matches!(part, PatternToken::Star | PatternToken::Stars) {
@@ -186,7 +185,7 @@ impl ByteSet {
         self.0[usize::from(byte / 64)] >> (byte % 64) & 1 == 1
     }
 
-    /// All that are not in it, but never a slash.
+    /// The complement of the set, excluding the slash.
     fn others(self) -> ByteSet {
         ByteSet(self.0.map(|bits| !bits)).without_slash()
     }
@@ -197,7 +196,7 @@ impl ByteSet {
     }
 }
 
-/// `None`: a `[` without its end, which fits nothing.
+/// Tokenises a pattern. `None`: it has an unclosed `[`, and matches nothing.
 fn parts(text: &[u8]) -> Option<Vec<PatternToken>> {
     let mut parts = Vec::new();
     let mut rest = text;
@@ -227,7 +226,7 @@ fn parts(text: &[u8]) -> Option<Vec<PatternToken>> {
     Some(parts)
 }
 
-/// A class after its `[`, and what follows its end.
+/// Parses a character class after its `[`. Also returns the remaining text.
 fn class(text: &[u8]) -> Option<(ByteSet, &[u8])> {
     let negated = matches!(text.first(), Some(b'!' | b'^'));
     let mut rest = &text[usize::from(negated)..];

@@ -1,5 +1,5 @@
-//! The port at which the other nodes reach this one ([`SYNC_PORT`]): each connection is handed to
-//! an sshd of its own, or is that of a node that is being set up.
+//! The listener on [`SYNC_PORT`]. Each connection is either passed to its own sshd or handled as a
+//! setup request.
 //!
 //! So it does not matter how the machine's own sshd is set up, or whether it runs at all.
 use super::{identity, programs, setup};
@@ -23,10 +23,10 @@ use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
 
 const STACK: usize = 256 << 10;
-/// Connections at once that have not shown who they are: altogether, and from one address.
+/// The most concurrent unauthenticated connections, in total and per address.
 const STRANGERS_MAX: usize = 64;
 const SAME_MAX: usize = 8;
-/// Connections that wait for the kernel to be taken.
+/// The listen(2) backlog.
 const BACKLOG: i32 = 32;
 /// Between two tries to open the port.
 const PAUSE: Duration = Duration::from_secs(2);
@@ -48,7 +48,7 @@ pub(super) struct SyncPort(Arc<PortShared>);
 
 struct PortShared {
     settings: Mutex<Arc<SyncSettings>>,
-    /// When the engine was asked for them again.
+    /// When the settings were last requested from the engine.
     asked: Mutex<Option<Instant>>,
     /// Why no connection is accepted.
     closed: Mutex<Option<Message>>,
@@ -90,8 +90,8 @@ impl SyncPort {
         Arc::clone(&lock(&self.0.settings))
     }
 
-    /// The settings as they are now: the cluster's keys change while everything runs. Strangers can
-    /// have them asked for; not often.
+    /// Refreshes the settings, because cluster keys can change at run time. Rate-limited, because
+    /// unauthenticated clients can trigger it.
     fn renewed(&self) -> Arc<SyncSettings> {
         let known = self.settings();
         let mut asked = lock(&self.0.asked);
@@ -133,7 +133,7 @@ impl SyncPort {
                         self.prepare();
                     }
                 }
-                // Who has gone again; or there are no descriptors left, for a while.
+                // The client has disconnected, or descriptors are temporarily exhausted.
                 Err(_) => std::thread::sleep(Duration::from_millis(20)),
             }
         }
@@ -164,7 +164,7 @@ impl SyncPort {
         });
     }
 
-    /// Lets sshd speak with it, and ends with it: the kernel ends sshd when this thread ends.
+    /// Runs sshd on the connection and waits for it. The kernel kills sshd if this thread exits.
     fn hand_over(&self, stream: TcpStream, pass: ConnPermit, settings: &SyncSettings) {
         let Some(sshd) = programs::find("sshd") else { return };
         if identity::lay_out(settings).is_err() || stream.set_read_timeout(None).is_err() {
@@ -192,7 +192,7 @@ impl SyncPort {
                 *lock(&self.0.refuses) = None;
                 pass = None;
             } else if text.starts_with(NO_DIRECTORY) {
-                // It goes when the machine's own sshd is stopped. The other node tries again.
+                // Stopping the system's sshd removes that directory. The peer will retry.
                 self.prepare();
             } else if let Some(why) = obstacle(text.trim()) {
                 *lock(&self.0.refuses) = Some(why);
@@ -226,8 +226,8 @@ fn obstacle(line: &str) -> Option<Message> {
     Some(msg!(sync_root_denied, why, fix))
 }
 
-/// Has sshd read its files. The directory that it wants is there only while the machine's own sshd
-/// runs, on some systems.
+/// Validates the configuration with `sshd -t`. On some systems, the privilege separation directory
+/// exists only while the system's sshd runs.
 fn check(settings: &SyncSettings) -> Result<(), Message> {
     let missing = programs::missing();
     if !missing.is_empty() {
@@ -247,7 +247,7 @@ fn check(settings: &SyncSettings) -> Result<(), Message> {
     test().map(drop).map_err(|why| msg!(sync_sshd_config, why))
 }
 
-/// Why root's shell would not start what sshd wants to start with it (passwd(5)).
+/// Fails if root's login shell (passwd(5)) cannot run sshd's forced command.
 fn shell(accounts: &str) -> Result<(), Message> {
     let root = accounts.lines().find(|line| line.starts_with("root:"));
     let shell = root.and_then(|line| line.rsplit(':').next()).unwrap_or_default();

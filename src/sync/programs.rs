@@ -3,7 +3,7 @@ use latido_messages::{Message, msg};
 use std::path::PathBuf;
 use std::process::{Command, Stdio};
 
-/// Where programs are besides those of the `PATH`: a service's often lacks root's own.
+/// Directories searched in addition to `PATH`, which often lacks `sbin` for a service.
 const PLACES: [&str; 7] = [
     "/usr/sbin",
     "/usr/bin",
@@ -13,14 +13,14 @@ const PLACES: [&str; 7] = [
     "/usr/local/bin",
     "/run/current-system/sw/bin",
 ];
-/// What is needed. Where its name is not the package's: apt's, dnf's, apk's, and the rest's name.
+/// The required programs, with their package names for apt, dnf, apk and other managers.
 const NEEDED: [(&str, [&str; 4]); 4] = [
     ("rsync", ["rsync"; 4]),
     ("ssh", ["openssh-client", "openssh-clients", "openssh-client-default", "openssh"]),
     ("ssh-keygen", ["openssh-client", "openssh", "openssh-keygen", "openssh"]),
     ("sshd", ["openssh-server", "openssh-server", "openssh-server", "openssh"]),
 ];
-/// Who installs packages, and which of the names is theirs.
+/// Package managers: the program, its install command, and the index of its package names.
 const MANAGERS: [(&str, &str, usize); 6] = [
     ("apt-get", "apt install", 0),
     ("dnf", "dnf install", 1),
@@ -30,7 +30,7 @@ const MANAGERS: [(&str, &str, usize); 6] = [
     ("zypper", "zypper install", 3),
 ];
 
-/// The full path of a program; `None`: it is not here. sshd wants to be started by it.
+/// The full path of a program, if it is installed. sshd must be started by its full path.
 pub(super) fn find(name: &str) -> Option<PathBuf> {
     latido_platform::user_program::find(name.as_ref(), &PLACES)
 }
@@ -49,8 +49,7 @@ pub fn missing() -> Vec<Message> {
         .collect()
 }
 
-/// What a program prints; the error is what it says when it fails. Only for those that end soon by
-/// themselves.
+/// Runs a program and returns its stdout, or its stderr on failure. There is no timeout.
 pub(super) fn ask(mut command: Command) -> Result<String, String> {
     command.stdin(Stdio::null()).current_dir("/");
     latido_platform::permissions::admit(&mut command).map_err(|error| error.to_string())?;

@@ -29,7 +29,7 @@ pub(super) const BIG: u64 = 4 << 20;
 /// The most names in a [`HeldFiles`].
 const HELD_MAX: usize = 1000;
 
-/// Who wants the files of which group.
+/// A receiver's request for a group's files.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub(super) struct Hello {
@@ -47,12 +47,12 @@ pub(super) struct Hello {
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub(super) struct Welcome {
-    /// Why there will be no files; the connection ends.
+    /// The reason for a refusal, after which the connection is closed.
     pub(super) refused: Option<String>,
     /// The id and the arguments of `refused`.
     #[serde(skip_serializing_if = "MessageTable::is_empty")]
     pub(super) messages: MessageTable,
-    /// The ownership under which it sends.
+    /// The term in which the sender owns the group.
     pub(super) term: u32,
     /// Its configuration, which must match the receiver's.
     pub(super) paths: Vec<WirePath>,
@@ -117,12 +117,12 @@ pub(super) enum CutSignal {
 /// Where a receiver finds an entry's version.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) enum EntrySource {
-    /// In its place, if it exists. A `tree` has to be compared.
+    /// At its original path, if it exists. A `tree` has to be compared.
     #[default]
     Unknown,
-    /// In its place. A `tree` contains only the batch's entries.
+    /// At its original path. A `tree` contains only the batch's entries.
     Live,
-    /// The same, among the frozen copies.
+    /// Like `Live`, but among the frozen copies.
     Frozen,
     /// It does not exist.
     Absent,
@@ -131,7 +131,7 @@ pub(super) enum EntrySource {
 }
 
 impl Welcome {
-    /// There will be no files.
+    /// A refusal with this reason.
     pub(super) fn refusing(why: &Message) -> Welcome {
         let mut messages = MessageTable::default();
         Welcome { refused: Some(messages.add(why)), messages, ..Welcome::default() }
@@ -145,7 +145,7 @@ pub(super) const EXACT_MAX: u64 = 16 << 20;
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub(super) struct ChangeBatch {
-    /// Counts those with entries, from 1.
+    /// The sequence number among batches with entries, starting at 1.
     pub(super) number: u64,
     pub(super) entries: Vec<ChangeEntry>,
     pub(super) signal: Option<CutSignal>,
@@ -159,14 +159,14 @@ pub(super) struct ChangeBatch {
     pub(super) whole: bool,
     /// A directory was replaced, and is small enough: everything is to be compared by content.
     pub(super) by_content: bool,
-    /// The owner's files may have changed while nobody watched them, since the receiver last had
-    /// them all: by a power cut, an old backup, another disk. What they lack may have been lost.
+    /// The owner's files may have changed unobserved since the receiver was last up to date (a
+    /// power cut, an old backup, another disk), so missing files may be lost rather than deleted.
     pub(super) unseen: bool,
-    /// With `unseen` and `whole`: the changes that it has seen all the same.
+    /// With `unseen` and `whole`: the changes that the owner did observe.
     pub(super) log: Option<ChangeLog>,
     /// What the receiver's copy is once it has committed all batches up to this one.
     pub(super) reaches: Option<Replica>,
-    /// The oldest change that the receiver lacks is so old, in milliseconds; 0: it has all.
+    /// The age of the oldest change that the receiver lacks, in milliseconds; 0 if there is none.
     pub(super) behind_ms: u64,
     /// What it lacks, these entries included.
     pub(super) files: u64,
@@ -181,13 +181,13 @@ pub(super) struct ChangeEntry {
     pub(super) path: WirePath,
     /// It is a directory that is new here with all that is in it.
     pub(super) tree: bool,
-    /// It had this path before: who has it there can rename it first, and need not fetch it.
+    /// Its path before a rename. The receiver can repeat the rename instead of fetching it.
     pub(super) from: Option<WirePath>,
     /// It is a directory.
     pub(super) directory: bool,
     /// The size of a file.
     pub(super) bytes: u64,
-    /// How many names it has; 0: unknown.
+    /// Its hard link count; 0 if unknown.
     pub(super) links: u64,
     pub(super) source: EntrySource,
 }
@@ -248,7 +248,7 @@ impl HeldFiles {
     }
 }
 
-/// A path. What is no UTF-8 in it, and `%`, is written as `%` and two hexadecimal digits.
+/// A path, serialised with percent-encoding for `%` and for bytes that are not UTF-8.
 #[derive(Clone, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub(super) struct WirePath(pub(super) PathBuf);
 
@@ -278,8 +278,7 @@ impl<'de> Deserialize<'de> for WirePath {
     }
 }
 
-/// A path in which `%` and two digits stand for a byte: so it comes through whatever passes it on,
-/// a shell, too.
+/// Decodes a percent-encoded path. The encoding lets it pass safely through a shell.
 pub(super) fn unescaped(text: &str) -> Option<Vec<u8>> {
     let mut parts = text.split('%');
     let mut bytes = parts.next()?.as_bytes().to_vec();

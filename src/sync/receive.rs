@@ -1,8 +1,7 @@
 //! The receiver, which fetches the files of one `[[sync]]` from the node that owns their group.
 //!
-//! One thread talks with the owner, another one does what follows from that, a third one watches
-//! whether somebody else changes the files. Whatever goes wrong is made up for by a comparison of
-//! everything.
+//! One thread talks to the owner, a second applies its changes, and a third watches for local
+//! changes. After any failure, a full comparison repairs the copy.
 mod work;
 
 use super::apply::{OwnerTrust, StandbyCopy};
@@ -50,14 +49,13 @@ pub(super) struct OwnerLink {
     pub(super) node: String,
     /// The term by which it owns the group, as this node's engine knows it.
     pub(super) term: u32,
-    /// Words of the command that reaches it, as ssh has them: the node and what is to be run there
-    /// are added.
+    /// The ssh command line. The node name and the remote command are appended.
     pub(super) ssh: Vec<String>,
     /// A person has moved the group there, though this node's copy may be the better one.
     pub(super) yields: bool,
 }
 
-/// Finds out anew how the owner is reached; else why it is not.
+/// Rebuilds the ssh command for the owner, or returns why the owner is unreachable.
 type RenewFn = dyn Fn() -> Result<Vec<String>, Message> + Send + Sync;
 
 /// Receives until it is stopped.
@@ -139,14 +137,14 @@ impl Receiver {
             let shared = Arc::clone(&receiver.shared);
             let thread = thread::start(name, STACK, move || work(&shared));
             let thread = thread.inspect_err(|_| receiver.stop())?;
-            // The others, which may wait for long, change no file.
+            // Only the writer is waited for: the other threads may block, but change no files.
             *lock(&receiver.writer) = Some(thread);
         }
         Ok(receiver)
     }
 
-    /// Has the words of its [`OwnerLink`] asked for anew before each attempt to connect: a node may
-    /// have another address by then, or be reached by another of its addresses.
+    /// Sets a callback that rebuilds the [`OwnerLink`] command before each connection attempt,
+    /// because the owner's reachable address may change.
     pub(super) fn renew(
         &self,
         words: impl Fn() -> Result<Vec<String>, Message> + Send + Sync + 'static,
@@ -154,11 +152,11 @@ impl Receiver {
         *lock(&self.shared.renew) = Some(Arc::new(words));
     }
 
-    /// Ends it at once. When this returns nothing of it changes a file any more.
+    /// Stops the receiver. It changes no files after this returns.
     pub(super) fn stop(&self) {
         self.shared.halt.request();
         let Some(writer) = lock(&self.writer).take() else { return };
-        // A disk may take long to write what it has; that changes nothing.
+        // Do not wait for a flush, which may be slow and changes no files.
         while !writer.is_finished() && !*lock(&self.shared.flushing) {
             std::thread::sleep(Duration::from_millis(1));
         }
@@ -233,9 +231,8 @@ fn line_of(words: &impl Serialize) -> Vec<u8> {
     line
 }
 
-/// Talking with the owner.
 impl ReceiverShared {
-    /// The thread that does it.
+    /// The thread that connects to the owner, and reconnects with a back-off.
     fn talk(&self) {
         let mut pause = AGAIN.first;
         while !self.halt.is_requested() {

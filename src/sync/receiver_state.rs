@@ -12,16 +12,16 @@ use std::time::{Duration, Instant};
 
 /// The owner sends a batch every 2 s. Its last one is outdated after this time.
 const FRESH: Duration = Duration::from_secs(8);
-/// A connection that fails while a group moves is no trouble yet.
+/// The grace period before a failed connection is reported, since the group may be moving.
 const PATIENCE: Duration = Duration::from_secs(10);
 /// After a failure everything is compared again, after these pauses.
 const AGAIN: Backoff = Backoff::millis(1000, 300_000);
 /// If only some files have failed, the pause is at most this multiple of a comparison's duration,
 /// plus this time.
 const SHARE: (u32, Duration) = (20, Duration::from_secs(5));
-/// More waiting entries are given up for a comparison.
+/// The most queued entries. Beyond that, a full comparison replaces the queue.
 const WAITING_MAX: usize = 16 * ENTRIES_MAX;
-/// What is changed by hand again and again is repaired after these pauses.
+/// The back-off between repairs of repeated local changes.
 const REPAIRS: Backoff = Backoff::millis(250, 60_000);
 
 /// What is to be done next.
@@ -66,8 +66,8 @@ pub(super) struct ReceiverState {
     /// What this copy is once it has all announced changes, and what was last reported.
     reaches: Option<Replica>,
     reported: Option<Replica>,
-    /// Counts the reasons without whose comparison it is not that; how many of them the one that is
-    /// under way makes up for, and how many are made up for.
+    /// Counts of the events that require a comparison: all so far, those that the running
+    /// comparison covers, and those that completed comparisons have covered.
     needs: u64,
     covers: u64,
     covered: u64,
@@ -83,7 +83,7 @@ pub(super) struct ReceiverState {
     /// The local changes that wait, and the number of files being repaired.
     local: Option<LocalChanges>,
     repairing: u64,
-    /// Not before then, and the pause after that.
+    /// The earliest time for the next repair, and the current back-off.
     repair_at: Instant,
     repair_pause: Duration,
     /// What a comparison has still to fetch.
@@ -93,7 +93,7 @@ pub(super) struct ReceiverState {
     /// The numbers of the last batch that was taken, and of the last one that was committed.
     taken: u64,
     arrived: u64,
-    /// Something was left out: only a comparison makes up for it.
+    /// Changes were skipped, so a comparison is required.
     owes: bool,
     /// Nothing can be fetched before the next comparison.
     blocked: bool,
@@ -106,7 +106,7 @@ pub(super) struct ReceiverState {
     /// Since when the owner is not reached, and why.
     unreached: Option<(Instant, Message)>,
     trouble: Option<Message>,
-    /// That was the end of the connection.
+    /// `trouble` was caused by a lost connection.
     lost: bool,
 }
 
@@ -166,7 +166,7 @@ impl ReceiverState {
         self.needs_comparison(now);
     }
 
-    /// An owner without records promises nothing: this is what a comparison with it comes to.
+    /// Sets the state that a comparison reaches, for an owner without generation records.
     pub(super) fn assume(&mut self, replica: Replica) {
         self.reaches = Some(replica);
     }
@@ -305,7 +305,7 @@ impl ReceiverState {
         self.local.is_some() || self.repairing > 0
     }
 
-    /// That is repaired.
+    /// Records that the local changes have been repaired.
     pub(super) fn repaired(&mut self) -> ReceiverReport {
         if self.covered == self.needs {
             self.repairing = 0;
@@ -331,7 +331,7 @@ impl ReceiverState {
         self.reported.replace(reached) != Some(reached)
     }
 
-    /// What the owner knows already.
+    /// A report that repeats the last acknowledgement.
     pub(super) fn arrived(&self) -> ReceiverReport {
         ReceiverReport { done: self.arrived, ..ReceiverReport::default() }
     }
@@ -341,7 +341,7 @@ impl ReceiverState {
         (self.compare_at, self.pause) = (now, AGAIN.first);
     }
 
-    /// Somebody wants to be sure.
+    /// Schedules an immediate comparison by content.
     pub(super) fn compare_now(&mut self, now: Instant) {
         (self.compare_at, self.by_content) = (now, true);
     }
@@ -355,7 +355,7 @@ impl ReceiverState {
         self.compare_at = now + Duration::from_secs(366 * 86_400);
     }
 
-    /// The comparison has come so far that this is left to fetch.
+    /// Records how much the comparison has left to fetch.
     pub(super) fn progressed(&mut self, left: Amount) -> ReceiverReport {
         self.left = left;
         // The connection works again, and the comparison may take hours.
@@ -380,7 +380,7 @@ impl ReceiverState {
         ReceiverReport { done: self.arrived, ..ReceiverReport::default() }
     }
 
-    /// Everything is here as it was at the owner's when the comparison began.
+    /// Records a successful comparison: the files match the owner's as of its start.
     pub(super) fn compared(&mut self, now: Instant, full: Duration) -> ReceiverReport {
         self.left = Amount::default();
         if self.owes || self.is_connected && matches!(self.cut, CutProgress::Overtaken) {

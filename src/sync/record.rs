@@ -70,7 +70,7 @@ impl RecordWriter {
         found.is_file()
     }
 
-    /// Looks at the record. Waits for nothing.
+    /// Reads the record without waiting for the disk.
     pub(super) fn with<T>(&self, look: impl FnOnce(&ReplicaRecord) -> T) -> T {
         self.file.with(look)
     }
@@ -86,7 +86,7 @@ impl RecordWriter {
                 name: Some(self.group.clone()),
                 ..ControlRequest::of(Order::Told)
             };
-            // An engine that is gone reads it at its start; a busy one with the next report.
+            // If this fails, the engine reads the record at its next start or with the next report.
             let _ = Client::connect(&self.runtime).and_then(|mut engine| engine.send(&request));
         }
     }

@@ -21,14 +21,14 @@ use std::process::Command;
 use std::sync::Mutex;
 use std::time::Duration;
 
-/// It prints nothing while it copies a file, however long that takes: it notices by itself when the
-/// other side sends nothing for an hour. So long it may read a file to compare its content.
+/// No output timeout: rsync is silent while it copies a file. Its own timeout is an hour, which
+/// allows for reading a large file to compare its content.
 const SILENCE: Duration = Duration::MAX;
 /// What stands before the numbers of entries, of directories and of bytes in `--stats`.
 const STATISTICS: [&str; 3] = ["Number of files: ", "dir: ", "Total file size: "];
 const TIMEOUT: &str = "--timeout=3600";
 
-/// What one side cannot do in a directory.
+/// Features that the file system on either side lacks.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(super) struct FsLimits {
     no_acls: bool,
@@ -40,24 +40,24 @@ pub(super) struct FsLimits {
 /// Why something could not be fetched.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) enum RsyncError {
-    /// Nobody wants it any more.
+    /// The operation was cancelled.
     Halted,
-    /// Nothing can be fetched before something has changed.
+    /// No file can be fetched until the cause is fixed.
     All(Message),
-    /// The same, because the connection broke.
+    /// The connection was lost.
     Lost(Message),
-    /// Some files could not.
+    /// Only some files could not be fetched.
     Some(Message),
 }
 
 impl RsyncError {
-    /// The same error, where no file can be copied without what has failed.
+    /// Turns an error about single files into one that affects all files.
     pub(super) fn for_all(self) -> RsyncError {
         if let RsyncError::Some(why) = self { RsyncError::All(why) } else { self }
     }
 }
 
-/// What of a directory is looked at. Names are relative to it.
+/// The part of a directory that rsync processes. Names are relative to the directory.
 #[derive(Clone, Copy, Debug)]
 pub(super) enum RsyncScope<'a> {
     /// All of it.
@@ -87,7 +87,7 @@ pub(super) enum ItemChange {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct RsyncItem {
     pub(super) change: ItemChange,
-    /// It is a directory at the owner's; of what is gone: here.
+    /// It is a directory on the owner or, if the owner no longer has it, on this node.
     pub(super) is_dir: bool,
     pub(super) bytes: u64,
     /// When it was modified at the owner's, in seconds since 1970.
@@ -98,7 +98,7 @@ pub(super) struct RsyncItem {
     pub(super) leader: Option<PathBuf>,
 }
 
-/// One rsync after the other, from one owner.
+/// Runs rsync against one owner, one process at a time.
 pub(super) struct Rsync<'a> {
     pub(super) sync: &'a FileSync,
     pub(super) owner: &'a str,
@@ -109,7 +109,7 @@ pub(super) struct Rsync<'a> {
 }
 
 impl Rsync<'_> {
-    /// What would have to be done here; nothing is changed.
+    /// Lists the differences with a dry run.
     pub(super) fn compare(
         &self,
         area: &StagingArea,
@@ -220,7 +220,7 @@ impl Rsync<'_> {
         *limits.entry(area.own.clone()).or_insert_with(first)
     }
 
-    /// What every rsync gets.
+    /// The rsync command with the options and environment common to all runs.
     fn program(&self, letters: &str) -> Command {
         let mut command = Command::new("rsync");
         for (name, value) in [
@@ -279,7 +279,7 @@ impl Rsync<'_> {
         if matches!(scope, RsyncScope::Trees(_) | RsyncScope::These(_)) && !area.is_for_a_file() {
             command.args(["--ignore-missing-args", "--files-from=-", "--from0"]);
         }
-        // With one directory for all that is half written, ext4 takes three times as long.
+        // A first copy uses no `--temp-dir`: a single one makes it three times slower on ext4.
         let mut target = area.top.clone();
         if !dry && !afresh {
             command.arg(option("--temp-dir=", &area.temporary()));
@@ -296,8 +296,8 @@ fn is_afresh(scope: RsyncScope<'_>, dry: bool) -> bool {
     !dry && matches!(scope, RsyncScope::Everything)
 }
 
-/// To how many seconds the file system of this directory of ours keeps times; `None`: more finely.
-/// A comparison to the nanosecond would find every file different there.
+/// The timestamp resolution of this directory's file system, in seconds; `None` for nanoseconds. On
+/// a coarse file system, an exact comparison would find every file different.
 fn coarseness(dir: &Path) -> Option<u8> {
     let odd = std::time::UNIX_EPOCH + Duration::new(1_000_000_001, 123_456_789);
     let dir = fs::File::open(dir).ok()?;
@@ -318,7 +318,8 @@ fn seconds(stamp: &str) -> Option<i64> {
     Some((days - 719_469) * 86_400 + next()? * 3600 + next()? * 60 + next()?)
 }
 
-/// The names, each ended by a zero byte: an option or a comment is none with `./` before it.
+/// A NUL-terminated list of the names. The `./` prefix keeps them from being read as options or
+/// comments.
 fn list_of(scope: RsyncScope<'_>) -> io::Result<OwnedFd> {
     let names = match scope {
         RsyncScope::Everything | RsyncScope::Itself => &[],
@@ -342,8 +343,8 @@ fn option(name: &str, path: &Path) -> OsString {
     option
 }
 
-/// An ssh that shares the connection of another one, and never the other way round: it would not
-/// end before all who share its own, and rsync waits for its end.
+/// Lets ssh reuse a shared connection but never become its master. A master exits only after all
+/// its clients, and rsync would wait for that.
 fn guest(ssh: &[String]) -> Vec<String> {
     let alone = ssh.first().is_some_and(|program| program == "ssh");
     let words = ["-o", "ControlMaster=no"].map(str::to_owned);
@@ -359,8 +360,8 @@ fn joined(words: &[String]) -> String {
     words.iter().map(word).collect::<Vec<_>>().join(" ")
 }
 
-/// What is in a directory of the owner's. Every release of rsync passes it on as it stands: what
-/// means something to a shell is `%` and two digits, which the other side reads back.
+/// The rsync source argument for a directory on the owner. Shell metacharacters are
+/// percent-encoded, so that every rsync release passes it on unchanged.
 fn source(owner: &str, path: &Path) -> String {
     let plain = |byte: u8| byte.is_ascii_alphanumeric() || b"/.-_".contains(&byte);
     let letter = |byte: &u8| match plain(*byte) {
@@ -371,8 +372,8 @@ fn source(owner: &str, path: &Path) -> String {
     format!("{owner}:{path}/")
 }
 
-/// Of a file in whose place a directory cannot be emptied rsync prints no item, only a complaint.
-/// This is the item that it stands for.
+/// Builds the item for a file that is blocked by a non-empty directory, for which rsync prints only
+/// an error.
 fn blocked(complaint: &[u8]) -> Option<Vec<u8>> {
     let rest = complaint.strip_prefix(b"could not make way for ")?;
     let name = &rest[rest.windows(2).position(|pair| pair == b": ")? + 2..];

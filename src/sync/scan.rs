@@ -14,7 +14,7 @@ pub(super) struct DiffListWriter {
     failed: Option<io::Error>,
 }
 
-/// The same, while it is read.
+/// A list of differences that is being read.
 pub(super) struct DiffListReader {
     file: BufReader<File>,
     pub(super) files: u64,
@@ -22,7 +22,7 @@ pub(super) struct DiffListReader {
 }
 
 impl DiffListWriter {
-    /// In this directory, without a name: it goes with this program.
+    /// Creates an unlinked temporary file in this directory.
     pub(super) fn new(place: &Path) -> io::Result<DiffListWriter> {
         fs::create_dir_all(place)?;
         let path = place.join(format!("survey-{:?}", std::thread::current().id()));
@@ -41,7 +41,7 @@ impl DiffListWriter {
         self.failed = self.failed.take().or(done.err());
     }
 
-    /// From its beginning.
+    /// Finishes writing and returns a reader at the start of the list.
     ///
     /// # Errors
     /// Not everything could be written.

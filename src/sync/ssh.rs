@@ -13,8 +13,8 @@ use std::time::Duration;
 /// The connection timeout for each address, which allows for one retransmission.
 const PATIENCE: Duration = Duration::from_millis(2500);
 
-/// Where a node may be, best first: from where its heartbeats come, and what the configuration
-/// names. Several may be wrong ones: whoever answers must have the node's key.
+/// A node's candidate addresses, best first: the source of its heartbeats, then the configured
+/// hosts. Wrong ones are harmless, because the server must have the node's key.
 pub(super) fn addresses(settings: &SyncSettings, report: &Report, node: &str) -> Vec<String> {
     let known = report.nodes.iter().find(|known| known.name == node);
     let named = settings.syncs.iter().flat_map(|sync| &sync.hosts).map(String::as_str);
@@ -28,14 +28,14 @@ pub(super) enum ConnectError {
     Nowhere,
     /// The connection to this address was refused.
     Closed(String),
-    /// What was sent there is not answered, or something in between refuses it.
+    /// The connection to this address timed out or was rejected by a firewall.
     Silent(String),
     /// The system's error, such as a failed name lookup or a missing route.
     Other(String),
 }
 
 impl ConnectError {
-    /// For people; `alive`: heartbeats of that node come in.
+    /// The message for the user. `alive`: the node's heartbeats are arriving.
     pub(super) fn say(&self, node: &str, alive: bool) -> Message {
         match self {
             ConnectError::Nowhere => msg!(sync_no_address, node),
@@ -85,21 +85,20 @@ fn unreached(address: &str, error: &std::io::Error) -> ConnectError {
     }
 }
 
-/// Whether this node was set up with that one.
+/// Whether this node has the peer's key.
 pub(super) fn is_known(settings: &SyncSettings, node: &str) -> bool {
     identity::key_of(settings, node).is_some()
 }
 
-/// What to do if it was not.
+/// The message, with the fix, for a peer whose key is unknown.
 pub(super) fn unknown(settings: &SyncSettings, node: &str) -> Message {
     let me = &settings.node;
     msg!(sync_keys_unknown, node, me)
 }
 
-/// The words of the ssh command that reaches a node. What follows them is the node's name, and
-/// `session` or what rsync adds by itself.
+/// The ssh command line for a node. The caller appends the node's name and the remote command.
 ///
-/// While an ssh that was started so lives, those that follow share its connection.
+/// While one such ssh is running, later ones share its connection.
 ///
 /// # Errors
 /// Why there is none, with the fix.
@@ -144,7 +143,7 @@ fn host_option(node: &str, addresses: &[String]) -> Result<[String; 2], Message>
     Ok(["-o".to_owned(), format!("HostName={}", host(peer))])
 }
 
-/// An address as `HostName` has it, where a `%` begins something else.
+/// Formats an address for ssh's `HostName`, where `%` must be escaped.
 fn host(address: SocketAddr) -> String {
     match address {
         SocketAddr::V6(address) if address.scope_id() > 0 => {

@@ -13,7 +13,7 @@ const RECHECK: Duration = Duration::from_secs(3600);
 /// How long a program's children may take to exit after it.
 const GONE: Duration = Duration::from_millis(300);
 
-/// Ends all that waits for it, once and for all.
+/// A cancellation signal that wakes all waiters and cannot be reset.
 pub(super) struct Halt {
     wake: Wake,
     requested: AtomicBool,
@@ -39,7 +39,7 @@ impl Halt {
     }
 }
 
-/// A line without its end.
+/// A line without its newline.
 #[derive(Clone, Copy, Debug)]
 pub(super) enum OutputLine<'a> {
     /// On standard output.
@@ -53,13 +53,14 @@ pub(super) enum OutputLine<'a> {
 pub(super) enum OutputEnd {
     Exited(i32),
     Signalled(i32),
-    /// Nobody wants it any more.
+    /// The operation was cancelled.
     Halted,
     /// It was silent for too long, or printed too long a line.
     Stuck,
 }
 
-/// Runs a program; `false` ends it. Where this returns, nothing of it lives on.
+/// Runs a program until it exits or `on_line` returns false. None of its processes outlive the
+/// call.
 ///
 /// # Errors
 /// It cannot be started.
@@ -98,7 +99,7 @@ pub(super) fn read_lines(
     };
     if ended != OutputEnd::Exited(0) {
         child.kill(Duration::ZERO);
-        // Whoever still writes for it holds these open.
+        // Child processes that are still running hold these pipes open.
         let end = Instant::now() + GONE;
         while (output.fd().is_some() || errors.fd().is_some()) && Instant::now() < end {
             output.skip();

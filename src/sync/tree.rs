@@ -4,7 +4,7 @@ use super::area::OWN;
 use std::fs::{self, Metadata};
 use std::path::{Component, Path, PathBuf};
 
-/// What has this name below a directory.
+/// The metadata of `name` below `root`.
 pub(super) fn here(root: &Path, name: &Path) -> Option<Metadata> {
     let (mut path, mut meta) = (root.to_owned(), fs::metadata(root).ok()?);
     for part in name.components() {
@@ -14,12 +14,12 @@ pub(super) fn here(root: &Path, name: &Path) -> Option<Metadata> {
     Some(meta)
 }
 
-/// What is at a full path.
+/// The metadata of a full path within one of `roots`.
 pub(super) fn found_among(roots: &[PathBuf], path: &Path) -> Option<Metadata> {
     place_among(roots, path).and_then(|(index, name)| here(&roots[index], &name))
 }
 
-/// The one of `roots` that contains a path which a peer has named, and its name there.
+/// Validates a path from a peer. Returns the index of its root, and the path relative to that root.
 pub(super) fn place_among(roots: &[PathBuf], path: &Path) -> Option<(usize, PathBuf)> {
     roots.iter().enumerate().find_map(|(index, root)| {
         let name = path.strip_prefix(root).ok()?;

@@ -1,10 +1,9 @@
-//! Tests that the simulator catches every deliberate mistake of the core within a bounded number of
-//! seeds.
+//! Tests that the simulator catches every mutation of the core within a bounded number of seeds.
 //!
-//! `cargo test --profile sim -p latido-sim --features mutate teeth`: a command
-//! of its own, because a mistake is made by the whole process. `-- --nocapture` shows the seeds.
-//! `LATIDO_SIM_SEED=…` begins elsewhere, to see how much was luck; `LATIDO_SIM_SEEDS=…` plays so
-//! many seeds for each mistake without stopping, and counts; `LATIDO_SIM_MUTATION=…` plays one.
+//! Run them separately, because a mutation affects the whole process: `cargo test --profile sim -p
+//! latido-sim --features mutate teeth`. `-- --nocapture` shows the seeds. `LATIDO_SIM_SEED` sets
+//! the first seed, `LATIDO_SIM_SEEDS` runs that many seeds per mutation and counts the detections,
+//! and `LATIDO_SIM_MUTATION` selects one mutation.
 use latido_core::Rule;
 use latido_core::mutation::{
     AnyMutation, DiskMutation, FileMutation, Mutation, PlacementMutation, choose,
@@ -14,7 +13,7 @@ use latido_sim::{Fault, Setup, Violation, World, data_swarm, harsh, order_swarm,
 use std::process::Command;
 use std::sync::Mutex;
 
-/// Each mistake is caught within so many seeds.
+/// Each mutation must be caught within this many seeds.
 const BOUND: u64 = 300;
 
 type Play = fn(u64) -> Result<swarm::Summary, Violation>;
@@ -44,7 +43,7 @@ fn name(mutation: AnyMutation) -> String {
     }
 }
 
-/// The swarm in which a mistake matters.
+/// The swarm or scenario that exposes a mutation.
 fn play(mutation: AnyMutation) -> Play {
     let mutation = match mutation {
         AnyMutation::Safety(mutation) => mutation,
@@ -135,8 +134,8 @@ fn counted_twice(seed: u64) -> Result<swarm::Summary, Violation> {
     Ok(swarm::Summary::default())
 }
 
-/// A group that its owner cannot stop, a watchdog that bites late, and the owner heard again just
-/// before another node's lease begins: some two thousand seeds of a swarm apart.
+/// The owner cannot stop its group, its watchdog fires late, and it is heard again just before
+/// another node's lease begins. A swarm hits this about once in 2,000 seeds.
 fn heard_to_be_there(seed: u64) -> Result<swarm::Summary, Violation> {
     let rule = Rule::Majority;
     let (drift, watchdog) = (vec![0; 3], Some(1_000_000));
@@ -163,7 +162,7 @@ fn heard_to_be_there(seed: u64) -> Result<swarm::Summary, Violation> {
     Ok(swarm::Summary::default())
 }
 
-/// Plays one mistake; whether it was caught.
+/// Runs one mutation. Returns whether it was caught.
 fn bites(mutation: AnyMutation) -> bool {
     let first = variable("LATIDO_SIM_SEED").unwrap_or(1);
     let all = variable("LATIDO_SIM_SEEDS");
@@ -182,12 +181,12 @@ fn bites(mutation: AnyMutation) -> bool {
     println!("{}: caught in {} of {played} seeds", name(mutation), found.len());
     let Some((seed, what)) = found.first() else { return false };
     println!("    {seed}: {what}");
-    // The seed and not the core at fault would be no proof.
+    // The same seed must pass without the mutation.
     play(*seed).unwrap_or_else(|violation| panic!("seed {seed}, no mistake: {violation}"));
     true
 }
 
-/// Each mistake in a process of its own, as many at a time as there are processors.
+/// Runs each mutation in its own process, one per CPU at a time.
 #[test]
 fn teeth() {
     if let Ok(only) = std::env::var("LATIDO_SIM_MUTATION") {

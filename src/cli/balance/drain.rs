@@ -124,7 +124,7 @@ pub(super) fn drain(args: &DrainArgs) -> Result<String, CommandError> {
         if !target.entries(&report).all(is_out) {
             return Err(CommandError::Failed(format!("{server} has been enabled again")));
         }
-        // Unknown while a group moves.
+        // The connection count is unknown while a group moves.
         let elsewhere = report.draining_elsewhere;
         let open = elsewhere
             .map(|n| target.entries(&report).map(|it| it.active).fold(n, u32::saturating_add));

@@ -85,7 +85,7 @@ pub(super) fn run(runtime: &Path, name: &str, is_confirmed: bool) -> Result<Stri
     if wait_until(&|now| now.local == Phase::Running) {
         return Ok(format!("{} is running on the local copy of {name}\n", group.name));
     }
-    // This fails if the group is using the disk by now. Otherwise it would keep the peer from it.
+    // Demote the disk so that the peer can use it. This fails if the group is using it by now.
     let _ = drbd::run("drbdadm", &["secondary", name]);
     Err(format!(
         "the local copy now counts as current, but {} has not started: see `latido status`",

@@ -112,7 +112,7 @@ pub(super) fn because(
     }
 }
 
-/// What spoke against each node.
+/// Describes each node's handicaps.
 fn ranking(story: &Timeline, known: &StateAtEvent, group: GroupId) -> Vec<String> {
     let places = story.names.nodes.iter().zip(known.status.groups[group.index()].health.nodes);
     let line = |(node, place): (&String, NodePlacement)| {

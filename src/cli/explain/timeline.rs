@@ -8,7 +8,7 @@ use latido_node::logging;
 use latido_recorder::{Dump, ReplayStep, Replayed, StepKind, Unreadable};
 use std::collections::{BTreeMap, VecDeque};
 
-/// The latest heartbeats that tell how often they came.
+/// The number of recent heartbeats used to estimate their interval.
 const LATEST: usize = 32;
 
 /// Heartbeats of one node on one link.
@@ -20,7 +20,7 @@ pub(super) struct HeartbeatStats {
 }
 
 impl HeartbeatStats {
-    /// One more came.
+    /// Records a heartbeat.
     pub(super) fn note(&mut self, now: Instant) {
         if self.count == 0 {
             self.first = now;
@@ -36,7 +36,7 @@ impl HeartbeatStats {
         self.latest.back().copied().unwrap_or_default()
     }
 
-    /// The time between two of the latest; `None`: there was one.
+    /// The interval between recent heartbeats; `None` if there was only one.
     pub(super) fn every(&self) -> Option<Duration> {
         let pauses = self.latest.iter().zip(self.latest.iter().skip(1));
         let mut pauses: Vec<Duration> = pauses.map(|(one, next)| next.since(*one)).collect();
@@ -45,42 +45,41 @@ impl HeartbeatStats {
     }
 }
 
-/// A question to the LAN.
+/// A period of address probing on the LAN.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct LanQuery {
     pub(super) since: Instant,
-    /// For whose addresses.
+    /// The groups whose addresses were probed.
     pub(super) groups: GroupSet,
-    /// When it ended.
     ended: Option<Instant>,
 }
 
 /// Who was heard on which link.
 pub(super) type HeardPaths = BTreeMap<(u8, u8), HeartbeatStats>;
 
-/// What was known when that happened which is explained.
+/// The node's state at the event being explained.
 pub(super) struct StateAtEvent {
     pub(super) at: Instant,
     pub(super) event: Event,
     pub(super) heard: HeardPaths,
     pub(super) status: Box<Status>,
     pub(super) settings: Box<Settings>,
-    /// What the LAN was asked until then.
+    /// The address probing before the event.
     pub(super) asked: Option<LanQuery>,
-    /// When somebody has answered last.
+    /// When a probe was last answered.
     pub(super) answered: Option<Instant>,
 }
 
 impl StateAtEvent {
-    /// How long a node had been silent, as the core counts it; `None`: it was not heard in all
-    /// these minutes.
+    /// How long a node had been silent, as the core counts it; `None` if the record has no earlier
+    /// heartbeat from it.
     pub(super) fn silence(&self, node: NodeId) -> Option<Duration> {
         let heard = self.heard.keys().any(|(heard, _)| *heard == u8::from(node));
         heard.then(|| self.status.nodes[node.index()].silence)
     }
 }
 
-/// All that the screen is made of.
+/// The data from which the explanation is rendered.
 #[derive(Default)]
 pub(super) struct Timeline {
     pub(super) names: Names,
@@ -103,12 +102,12 @@ impl Timeline {
         Ok(story)
     }
 
-    /// Before anything was replayed.
+    /// An empty timeline, before the replay.
     pub(super) fn begin(record: &Dump) -> Timeline {
         Timeline { names: names(record), ..Timeline::default() }
     }
 
-    /// Takes one step; who was heard in it, and on which link.
+    /// Processes one replay step. Returns the node and link of its heartbeat, if any.
     pub(super) fn take(
         &mut self,
         record: &Dump,

@@ -18,8 +18,7 @@ impl RecordClock<'_> {
         Calendar::local(SystemTime::UNIX_EPOCH.checked_add(wall)?)
     }
 
-    /// `2026-12-23 03:12:04.120`; the time since the machine's start where nobody had set the
-    /// clock.
+    /// `2026-12-23 03:12:04.120`, or the time since boot if the clock was not set.
     pub(super) fn full(self, at: Instant) -> String {
         let Some(day) = self.local(at) else { return self.clock(at) };
         format!("{:04}-{:02}-{:02} {}", day.year, day.month, day.day, self.clock(at))

@@ -1,7 +1,7 @@
-//! Emulation of Heartbeat's commands. Called by the name of one of them (through a link), this
-//! program answers as that one did, version 3.0.6: arguments, output and exit codes.
+//! Emulation of Heartbeat's commands. When invoked through a link with one of their names, this
+//! program has the arguments, output and exit codes of Heartbeat 3.0.6.
 //!
-//! The daemon is the one whose runtime directory `LATIDO_RUNTIME_DIR` names, else the usual one.
+//! `LATIDO_RUNTIME_DIR` overrides the daemon's default runtime directory.
 mod cl_status;
 mod send_arp;
 mod standby_takeover;
@@ -12,7 +12,7 @@ use std::io::Write as _;
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 
-/// What a command has to say, and its exit code.
+/// A command's output and exit code.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 struct CommandOutput {
     /// For standard output, with its line ends.
@@ -32,7 +32,7 @@ impl CommandOutput {
     }
 }
 
-/// The outcome, if this program was called by such a name.
+/// Runs the emulated command, if this program was invoked under its name.
 pub(super) fn command() -> Option<ExitCode> {
     let mut args = std::env::args_os().map(|arg: OsString| arg.to_string_lossy().into_owned());
     let called = args.next()?;

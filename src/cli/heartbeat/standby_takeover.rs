@@ -1,4 +1,4 @@
-//! `hb_standby` and `hb_takeover`: they ask, and do not wait for the outcome.
+//! `hb_standby` and `hb_takeover`, which request a move without waiting for the result.
 use super::{CommandOutput, is_local, is_mine, runtime_dir};
 use latido_api::report::{GroupReport, Report};
 use latido_api::{Client, ClientError, Order};
@@ -79,8 +79,8 @@ pub(super) fn takeover(called: &str, args: &[String]) -> CommandOutput {
     }
 }
 
-/// Heartbeat's commands said nothing of a refusal, and their exit code was 0 all the same: scripts
-/// look at `cl_status rscstatus` afterwards.
+/// Like Heartbeat's commands, exits with 0 even if the order is refused. Scripts check `cl_status
+/// rscstatus` afterwards.
 fn order(
     called: &str,
     order: Order,
@@ -93,7 +93,7 @@ fn order(
         let groups = report.groups.iter();
         let groups = groups.filter(|one| which.has(one, &report) && concerned(one, &report));
         let names: Vec<String> = groups.map(|group| group.name.clone()).collect();
-        // Without names the order would be about all of them.
+        // An empty list would apply the order to all groups.
         if !names.is_empty() {
             client.order(order, &names)?;
         }

@@ -12,7 +12,7 @@ use std::fmt::Write;
 pub(super) fn screen(report: &Report, colour: bool, language: Language) -> String {
     let say = |message: Message| message.render(language);
     let paragraph = |message: Message| wrapped("", "  ", &say(message));
-    // Above all else: while nothing is done about failures, whoever looks must know.
+    // Shown first, because failures are not handled during maintenance.
     let mut text: String = maintenance(report).map(paragraph).collect();
     if !text.is_empty() {
         text.push('\n');
@@ -99,7 +99,7 @@ fn daemon_lines(report: &Report, language: Language) -> String {
     text
 }
 
-/// The last five.
+/// The last five events.
 fn event_lines(report: &Report, language: Language) -> String {
     let mut text = String::new();
     if !report.events.is_empty() {
@@ -167,7 +167,7 @@ fn percent(ppm: u32) -> String {
     }
 }
 
-/// A witness hears a node on any of its links: only those that work say something.
+/// A witness's line. It lists only working links, because any one of them is enough.
 fn witness_line(witness: &NodeReport, report: &Report, language: Language) -> String {
     let up = witness.links.iter().filter(|link| link.state == LinkState::Up);
     let links: Vec<String> = up

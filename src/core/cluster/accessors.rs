@@ -94,7 +94,7 @@ impl Cluster {
         self.must_end(group, self.vouched_until(group)?)
     }
 
-    /// The same for an earlier engine's lease that ends at `end`.
+    /// When `group` must be stopped if an earlier engine's lease ends at `end`.
     pub fn must_end(&self, group: GroupId, end: Instant) -> Option<Instant> {
         stop_deadline(&self.config, group, end)
     }
@@ -138,7 +138,8 @@ impl Cluster {
 
 /// Peers and frames.
 impl Cluster {
-    /// The measurements of the last frame, once. `None` if it was discarded.
+    /// Takes the measurements of the last frame. `None` if it was discarded or they were already
+    /// taken.
     pub fn received(&mut self) -> Option<Reception> {
         self.peers.received()
     }

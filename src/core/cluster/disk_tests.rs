@@ -30,7 +30,8 @@ impl Pair {
         pair
     }
 
-    /// `knows`: it is told of the disk. Otherwise it treats the section as an earlier release does.
+    /// `knows`: the node is given the disk. Otherwise it ignores the section, like an older
+    /// release.
     fn boot(&mut self, me: usize, knows: bool) {
         let group =
             test_settings::group(NameHash(1), [node(1), node(0)], Duration::from_millis(10));

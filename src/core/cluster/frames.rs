@@ -202,8 +202,8 @@ impl Cluster {
         body.predecessor = self.local.predecessor_to_name(self.cx().peers.has_heard());
         self.peers.write_echoes(&peer_context!(self), body);
         let cx = &self.cx();
-        // A goodbye is a proof. So nothing may be blocked, and a crossing goodbye must be gone from
-        // the memory.
+        // Peers treat a goodbye as proof that nothing runs here. So no group may be blocked, and a
+        // peer's simultaneous goodbye must already be removed from the saved state.
         let is_goodbye = self.local.is_saying_goodbye()
             && !self.fx.needs_save()
             && self.config.group_ids().all(|id| self.groups.get(id).phase == Phase::Stopped);

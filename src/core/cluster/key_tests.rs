@@ -22,7 +22,7 @@ fn node(index: usize) -> NodeId {
     NodeId::new(index).unwrap()
 }
 
-/// Keys of these numbers; each number is one key, whoever has it.
+/// Keys with these numbers. A number gives the same key on every node.
 fn keys(sealing: u8, numbers: &[u8]) -> Keys {
     let keys: Vec<(u8, [u8; 32])> = numbers.iter().map(|n| (*n, [*n + 1; 32])).collect();
     Keys::new(sealing, &keys).unwrap()
@@ -43,7 +43,7 @@ fn born(me: usize, incarnation: u64, keys: Keys, tag: u32, now: u64) -> Cluster 
     cluster
 }
 
-/// What it has to say now: frames and events.
+/// Polls all outputs. Returns the frames, the events, and whether a restart was requested.
 fn drained(cluster: &mut Cluster) -> (Vec<Vec<u8>>, Vec<Event>, bool) {
     let mut frame = [0; FRAME_MAX];
     let (mut frames, mut events, mut restart) = (Vec::new(), Vec::new(), false);
@@ -58,7 +58,7 @@ fn drained(cluster: &mut Cluster) -> (Vec<Vec<u8>>, Vec<Event>, bool) {
     (frames, events, restart)
 }
 
-/// Both go on to `until`; everything that one sends the other hears 200 µs later.
+/// Runs both nodes until `until`, delivering each frame after 200 µs.
 fn run(pair: &mut [Cluster; 2], from: &mut u64, until: u64) -> Vec<(usize, Event)> {
     let mut told = Vec::new();
     let mut air: Vec<(u64, usize, Vec<u8>)> = Vec::new();
@@ -112,7 +112,7 @@ fn order(cluster: &mut Cluster, now: u64, command: Command) -> Reply {
 
 #[test]
 fn a_trial_finds_the_peers_with_the_same_key_without_losing_a_heartbeat() {
-    // Of the same number, but another key.
+    // A different key with the same number.
     let other = Keys::new(1, &[(1, [2; 32]), (2, [99; 32])]).unwrap();
     for (second, opened) in [(keys(1, &[1, 2]), true), (keys(1, &[1]), false), (other, false)] {
         let (mut pair, mut now) = met(keys(1, &[1, 2]), second);
@@ -133,7 +133,7 @@ fn a_trial_finds_the_peers_with_the_same_key_without_losing_a_heartbeat() {
 fn a_test_of_a_link_is_answered_and_never_taken_for_the_node() {
     let (mut pair, now) = met(keys(1, &[1]), keys(1, &[1]));
     let us = pair[0].status().incarnation;
-    // It even echoes what we sent last, as only a newcomer may that replaces the known one.
+    // It echoes our latest frame, which would normally let it replace the known incarnation.
     let frame_of = |sequence: u64, testing: bool| {
         let header =
             Header { key: 1, tag: 1, node: node(1), incarnation: Incarnation(4711), sequence };
@@ -160,7 +160,7 @@ fn a_test_of_a_link_is_answered_and_never_taken_for_the_node() {
     let heard = Body::decode(&text).unwrap().heard;
     assert!(heard.iter().any(|it| it.incarnation == Incarnation(4711) && it.sequence == 5));
     assert_eq!(pair[0].cx().peers.get(node(1)).incarnation, Some(Incarnation(78)), "{events:?}");
-    // The same without the flag is a daemon that started anew.
+    // Without the flag, the same frame counts as a restarted daemon.
     pair[0].handle(at, Input::Frame { link: LINK, bytes: &newcomer });
     assert_eq!(pair[0].cx().peers.get(node(1)).incarnation, Some(Incarnation(4711)));
 }
@@ -250,17 +250,17 @@ enum Step {
     Pass(u64),
     /// The same moment again: everything is tried twice.
     Again,
-    /// The link flaps: something to be told out of turn.
+    /// The link flaps, which causes an urgent frame.
     Flap,
-    /// It sleeps.
+    /// The machine is suspended.
     Suspend(u64),
-    /// Keys: the sealing one, of three.
+    /// Selects which of the three keys is used for sending.
     Rekey(u8),
     /// Tries one of them.
     Try(u8),
     /// The engine starts anew in the same boot (a crash, a reload).
     Restart,
-    /// The machine starts anew: its clock too.
+    /// The machine reboots, which resets its clock.
     Reboot,
 }
 
@@ -277,7 +277,7 @@ fn step() -> impl Strategy<Value = Step> {
     ]
 }
 
-/// Under which key, and the nonce's parts.
+/// A frame's key number and the parts of its nonce.
 type Used = (u8, u8, u64, u64);
 
 fn note(frames: &[Vec<u8>], used: &mut BTreeSet<Used>) {
@@ -341,7 +341,7 @@ proptest! {
         play(&mut cluster, &steps, &mut now, &mut sealing, draw, &mut used);
     }
 
-    /// Even where the draw gives the same number twice within a boot.
+    /// Nonces stay unique even if an incarnation number repeats within a boot.
     #[test]
     fn within_a_boot_the_clock_alone_is_enough(
         steps in proptest::collection::vec(step(), 1..200),
@@ -360,7 +360,7 @@ proptest! {
         play(&mut cluster, &steps, &mut now, &mut sealing, || 42, &mut used);
     }
 
-    /// A machine copied while it ran: the first word of the other ends the incarnation.
+    /// After a running machine is cloned, the first frame from the other copy ends the incarnation.
     #[test]
     fn a_clone_that_hears_the_other_sends_nothing_more(
         apart in 1..50_000_u64, wait in 1..100_000_u64,

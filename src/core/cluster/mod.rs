@@ -109,7 +109,7 @@ impl Cluster {
         self.handle_showing(now, input, |_| {});
     }
 
-    /// The same, and passes the plaintext of a frame to `show` if one of our keys decrypts it.
+    /// Like `handle`, and passes a frame's plaintext to `show` if one of our keys decrypts it.
     pub fn handle_showing(&mut self, now: Instant, input: Input<'_>, show: impl FnOnce(&[u8])) {
         let now = now.max(self.now);
         self.quorum.end_recall();
@@ -123,7 +123,7 @@ impl Cluster {
         }
     }
 
-    /// Takes an observation of this node, or its end. Drain [`poll`](Self::poll) afterwards.
+    /// Sets or clears an observation made by this node. Drain [`poll`](Self::poll) afterwards.
     pub fn observe(&mut self, now: Instant, id: GroupId, what: Observation, holds: bool) {
         self.health.observe(&group_context!(self), id, what, holds, &mut self.fx);
         self.due.at = self.now;

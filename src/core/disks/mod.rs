@@ -22,7 +22,7 @@ use heapless::Vec;
 use promises::{CopyVotes, PromiseFrame, Promises};
 use serde::{Deserialize, Serialize};
 
-/// Replicated disks of a cluster; further ones are not known to the core.
+/// The maximum number of replicated disks. The core ignores any others.
 pub const DISKS_MAX: usize = GROUPS_MAX;
 
 /// A peer's reaction to our request.
@@ -38,7 +38,7 @@ pub enum DiskReply {
     Given(Answer),
 }
 
-/// What is under way with one peer about one disk.
+/// The pending requests and answers about one disk, exchanged with one peer.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Exchange {
     /// What we request.
@@ -85,7 +85,7 @@ impl Exchange {
         open && self.theirs.is_some_and(|request| request.written)
     }
 
-    /// Takes what the peer's newest frame says; `echoed`: the newest of ours that it has heard.
+    /// Applies the peer's newest frame. `echoed`: the newest of our frames that it has received.
     fn hear(&mut self, entry: Option<DiskEntry>, echoed: u64, restarted: bool) {
         let request = entry.and_then(|entry| entry.request);
         self.inherited = request.is_none() && (self.inherited || restarted) && self.is_owed();
@@ -269,8 +269,9 @@ impl DiskTable {
 
     /// Whether this node must not claim `group`, because a disk of it misses a peer's writes.
     ///
-    /// Once the disk is marked, the mark keeps it from being promoted. Then this ends with the
-    /// peer, so that a person can go on with the old data when the peer is lost for good.
+    /// Once the disk is marked as outdated, DRBD prevents its promotion. This check then applies
+    /// only while the peer is sending, so an administrator can use the old data if the peer is
+    /// lost.
     pub(crate) fn misses_writes(&self, cx: &GroupContext<'_>, group: GroupId) -> bool {
         let bars = |(node, exchange): (NodeId, &Exchange)| {
             let good =

@@ -82,7 +82,7 @@ pub(crate) struct PromiseFrame<'a> {
     /// The newest of our frames that the sender has received.
     pub(crate) echoed: u64,
     pub(crate) has_restarted: bool,
-    /// Otherwise its node numbers mean other nodes.
+    /// If false, the sender's node numbers refer to different nodes than ours.
     pub(crate) has_same_voters: bool,
 }
 

@@ -92,7 +92,7 @@ pub(crate) struct ProvenOff {
     pub(crate) incarnation: Option<Incarnation>,
 }
 
-/// Who has said goodbye when a frame arrives.
+/// Which of the two nodes have sent a goodbye when a frame arrives.
 #[derive(Clone, Copy)]
 pub(crate) enum GoodbyeState {
     NotPeer,
@@ -163,13 +163,14 @@ impl FenceTable {
         }
         let ends = fence.proof.is_some_and(|(_, names)| names != this || !is_leaving);
         if ends && !on(Mutation::KeepsProof) {
-            // The first frames of a new incarnation echo nothing of ours yet: it only looks silent.
-            // The same incarnation was not off, and is not spared.
+            // A new incarnation only seems silent, because its first frames echo none of ours. If
+            // the incarnation is unchanged, the node was never off and gets no grace period for
+            // booting.
             if fence.proof.is_some_and(|(_, names)| names != this) {
                 fence.spared_until = Some(cx.now + cx.config.dead);
                 fence.rebooted = true;
             } else {
-                // But it gets time to show that it is alive, and that its device was wrong.
+                // Still give it time to prove that it is alive and that the fence device was wrong.
                 fence.retry_at = Some(cx.now + cx.config.dead);
             }
             fence.proof.set(None, fx);

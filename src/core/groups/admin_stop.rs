@@ -57,7 +57,7 @@ impl GroupTable {
         self.get(id).stops.is_stop()
     }
 
-    /// Takes an order that was given on this node. `alone`: no peer hears it now.
+    /// Applies a local stop or start order. `alone`: no peer can receive it now.
     pub(crate) fn set_stopped_by_hand(
         &mut self,
         cx: &Context<'_>,

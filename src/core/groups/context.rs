@@ -140,7 +140,7 @@ impl GroupContext<'_> {
         self.config.others().find(|node| idle && self.peers.may_hold_resource(group, *node))
     }
 
-    /// How long each better node gets to claim a group.
+    /// How long this node waits for each higher-ranked node to claim a group.
     pub(crate) fn claim_turn(&self) -> Duration {
         self.peers.longest_dead() + self.config.interval.times(2)
     }

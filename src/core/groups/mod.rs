@@ -88,7 +88,7 @@ enum ResetStep {
     NotDue,
     Due,
     Issued,
-    /// The reason has ended before the next poll. The reset is still output.
+    /// The cause went away before the next poll. The reset is still output.
     WasDue,
 }
 
@@ -161,7 +161,7 @@ impl Group {
         self.unclean != UncleanRelease::No
     }
 
-    /// The same during the shutdown.
+    /// Whether it was released during shutdown although its stop failed.
     pub(crate) fn is_abandoned(&self) -> bool {
         self.unclean == UncleanRelease::AtShutdown
     }
@@ -329,7 +329,7 @@ impl GroupTable {
         }
     }
 
-    /// Whether the retry of a failed stop is due, once.
+    /// Returns true once when the retry of a failed stop becomes due.
     pub(crate) fn take_due_retry(&mut self, id: GroupId, now: Instant) -> bool {
         self.groups[id.index()].retry_at.take_if(|at| now >= *at).is_some()
     }
@@ -351,7 +351,7 @@ impl GroupTable {
         }
     }
 
-    /// Takes whether any node claims the group.
+    /// Records whether any node claims the group.
     pub(crate) fn note_claimed(&mut self, id: GroupId, is_claimed: bool, now: Instant) {
         let group = &mut self.groups[id.index()];
         group.free_since = (!is_claimed).then_some(group.free_since.unwrap_or(now));
@@ -379,7 +379,7 @@ impl GroupTable {
         self.groups[id.index()].announce = true;
     }
 
-    /// The same for all running groups.
+    /// Announces the addresses of all running groups again.
     pub(crate) fn announce_all(&mut self) {
         for group in &mut self.groups {
             group.announce |= group.phase == Phase::Running;
@@ -429,8 +429,8 @@ impl GroupTable {
         self.groups[id.index()].half_started = true;
     }
 
-    /// The predecessor's ownership, once. A half-started group has none, because its probe may
-    /// succeed before all of it runs.
+    /// Takes the predecessor's ownership. A half-started group has none, because its probe may
+    /// succeed before all its resources run.
     pub(crate) fn take_adoptable(&mut self, id: GroupId) -> Option<(Term, Instant)> {
         let group = &mut self.groups[id.index()];
         let is_half_started = core::mem::take(&mut group.half_started);

@@ -29,7 +29,7 @@ const WIRE_DELAY_MAX: u64 = 3;
 pub(crate) struct Guard {
     /// How many reference hosts this node reaches.
     references: Urgent<u8>,
-    /// The reached and the configured reference hosts, without those that are one of the two nodes.
+    /// The numbers of reachable and configured reference hosts, excluding the two nodes.
     apart: Option<(u8, u8)>,
     /// Since when the addresses and reference hosts are probed.
     asking: Option<Instant>,
@@ -153,7 +153,7 @@ impl Guard {
         probe.answered = probe.asked_since.map(|_| now);
     }
 
-    /// Takes how many reference hosts have answered since probing began.
+    /// Records how many reference hosts have answered since probing began.
     pub(crate) fn set_confirmed(&mut self, cx: &GroupContext<'_>, references: u8) {
         if self.asking.is_some() && references > self.confirmed {
             self.confirmed = references;
@@ -291,7 +291,7 @@ impl Guard {
         };
         let mut others = cx.config.others().filter(doubted);
         let held = others.find_map(|node| Some((node, self.doubt(cx, id, node)?)));
-        // Before the first answer, an open window only means that the time is not over yet.
+        // If no probe was answered, the window is merely still running: do not report that.
         let answered = self.probes[id.index()].answered.is_some();
         let held = held.filter(|(_, doubt)| *doubt != Doubt::Answers || answered);
         let before = core::mem::replace(&mut self.probes[id.index()].held_back, held);

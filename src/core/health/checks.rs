@@ -100,7 +100,7 @@ impl HealthMonitor {
     }
 }
 
-/// What a stop means for the clients.
+/// The outage reason that corresponds to a stop reason.
 const fn stopped_for(reason: StopReason) -> HealthReason {
     match reason {
         StopReason::HandOver | StopReason::Connected | StopReason::Failing => {

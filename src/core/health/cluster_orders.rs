@@ -84,7 +84,7 @@ impl HealthMonitor {
                 (*orders.sending, order)
                 && ours.is_some() != theirs.is_some()
             {
-                // A node that has missed ours so far must not hear it last.
+                // Stop repeating our order, so that no node applies it after this newer one.
                 *orders.sending.quietly() = None;
             }
             return self.obey(cx, order, fx);

@@ -1,8 +1,8 @@
 //! The section of a frame about health. There is none while every group is served and no
 //! administrator is at work.
 //!
-//! A [`HealthSummary`] comes first. A few entries follow, by turns, so that a slow serial link has
-//! room for the frame however many groups fail.
+//! A [`HealthSummary`] comes first, followed by a rotating subset of the entries. So the frame fits
+//! a slow serial link however many groups fail.
 use crate::effects::Effects;
 use crate::groups::context::GroupContext;
 use crate::health::{Beginning, Downtime, HealthMonitor};

@@ -45,8 +45,8 @@ crate::snapshot::snapshot_fields! {
     elsewhere: table, tracking, observations;
 }
 
-/// A moment that may lie before this machine's start, where [`Instant`] ends: a node that boots
-/// during an outage knows its beginning from the others.
+/// A time that may precede this machine's boot, which [`Instant`] cannot represent. A node that
+/// boots during an outage learns its start from the peers.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 struct Beginning(Instant);
 
@@ -192,7 +192,8 @@ impl HealthMonitor {
         for id in cx.config.group_ids() {
             let owner = self.best_owner(cx, id).filter(|_| !self.table.cut_off);
             if owner.is_some_and(|(node, _)| heard.contains(node) && !before.contains(node)) {
-                // An owner that is heard again knows better what has happened meanwhile.
+                // Discard our view of the outage: the owner is reachable again, and its view is
+                // better.
                 self.table.groups[id.index()].downtime = None;
             }
             served.set(id, matches!(owner, Some((_, None))));

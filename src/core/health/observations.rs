@@ -18,8 +18,8 @@ use serde::{Deserialize, Serialize};
 /// The longest time by which two nodes may differ in noticing that a reference host is back.
 const REFERENCE_SKEW: Duration = Duration::from_millis(3_000);
 
-/// Checks from outside reach a verdict within this time. A group that has been without a
-/// confirmation for longer may have been served meanwhile, with nobody there to check it.
+/// The time within which checks from outside give a result. After a longer gap, the outage is not
+/// backdated: the group may have been served with no node there to check it.
 const VERDICT_TIME: Duration = Duration::from_millis(120_000);
 
 /// The observations of all nodes.
@@ -63,7 +63,7 @@ impl HealthMonitor {
         self.observations.nodes[node.index()][what.index()].contains(id)
     }
 
-    /// Takes an observation of this node, or its end.
+    /// Sets or clears an observation made by this node.
     pub(crate) fn observe(
         &mut self,
         cx: &GroupContext<'_>,

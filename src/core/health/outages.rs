@@ -101,14 +101,14 @@ impl HealthMonitor {
         owner: Option<NodeId>,
     ) -> Downtime {
         let entry = &self.table.groups[id.index()];
-        // A node that runs it knows best, unless its daemon has just started.
+        // A node that runs the group trusts its own view, unless its daemon has just started.
         let knows = cx.groups.get(id).phase == Phase::Running && entry.served_by.is_some();
         let heard = entry.heard.filter(|heard| heard.ended.is_none() && !knows);
         let mut outage =
             entry.outage().or(heard).unwrap_or_else(|| self.new_outage(cx, id, fault, owner));
         let by_hand = cx.groups.is_stopped_by_hand(id);
         if by_hand != (outage.cause == HealthReason::ByHand) {
-            // How long it was stopped on purpose says nothing of its next start.
+            // Time spent stopped by hand does not count towards the next outage.
             let cause = if by_hand { HealthReason::ByHand } else { HealthReason::Starting };
             return Downtime { since: Beginning::at(cx.now), cause, ended: None };
         }

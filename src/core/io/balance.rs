@@ -30,7 +30,7 @@ impl BalanceNote {
         self.served.get(group.index() / 8)?.to_le_bytes().get(group.index() % 8)?.checked_sub(1)
     }
 
-    /// Sets that count.
+    /// Sets how many of a group's virtual services have a healthy server.
     pub fn set_served(&mut self, group: GroupId, count: u8) {
         let Some(word) = self.served.get_mut(group.index() / 8) else { return };
         let mut bytes = word.to_le_bytes();

@@ -40,9 +40,9 @@ pub struct CopyStatus {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[cfg_attr(feature = "defmt", derive(defmt::Format))]
 pub enum Bar {
-    /// This node has a better one.
+    /// The given node has a better copy.
     Better(NodeId),
-    /// It is not whole, and a node that is not heard may have one that is.
+    /// The copy is incomplete, and another node may have a complete one.
     NotWhole,
     /// It was not compared with the others since its daemon started, and is to wait for that.
     Unsure,

@@ -3,7 +3,7 @@ use crate::id::{GroupSet, NodeId};
 use crate::wire::NameHash;
 use serde::{Deserialize, Serialize};
 
-/// "Your copy of this disk misses writes: mark it as outdated."
+/// A request that the peer mark its copy of a disk as outdated, because it misses writes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Request {
     /// Chosen by the sender, different for each request, also across restarts.

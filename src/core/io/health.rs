@@ -11,9 +11,9 @@ use serde::{Deserialize, Serialize};
 pub enum HealthState {
     /// It runs, and its checks pass.
     Serving,
-    /// It is started, and has given no good answer yet.
+    /// It has started, but its checks have not passed yet.
     Starting,
-    /// A resource or a check has failed, and has given no good answer since.
+    /// A resource or a check has failed, and has not recovered.
     Failing,
     /// It runs nowhere.
     Down,
@@ -24,8 +24,8 @@ pub enum HealthState {
     Unknown,
 }
 
-/// Why a group is not serving. A number is the place of a resource in its group. Frames number
-/// these by their order.
+/// Why a group is not serving. A number is a resource's index in its group. The order of the
+/// variants is part of the frame format.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[cfg_attr(feature = "defmt", derive(defmt::Format))]
 pub enum HealthReason {
@@ -51,7 +51,7 @@ pub enum HealthReason {
     ByHand,
     /// The nodes have just started.
     Boot,
-    /// This node owned it, and died.
+    /// The given node owned it, and died.
     OwnerDead(NodeId),
     /// Its start failed.
     StartFailed,
@@ -67,7 +67,7 @@ pub enum HealthReason {
     BetterFiles,
     /// No node can run it.
     NoNode,
-    /// This node hears nobody, and the fault is on its own side.
+    /// This node hears no peer because of a fault in its own network.
     CutOff,
     /// That node is silent, and may be running it.
     Silent(NodeId),
@@ -113,14 +113,14 @@ impl HealthReason {
     }
 }
 
-/// What the resources of a group and their checks say on this node.
+/// The health of a group's resources on this node.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct LocalHealth {
     /// `None`: they serve.
     pub fault: Option<HealthReason>,
-    /// The first bad answer; without a fault, the first good one.
+    /// The time of the first failed check or, without a fault, of the first successful one.
     pub since: Instant,
-    /// A restart has brought no good answer.
+    /// A restart did not fix the fault.
     pub restart_failed: bool,
 }
 
@@ -129,9 +129,9 @@ pub struct LocalHealth {
 pub struct GroupHealth {
     /// Whether its clients are served.
     pub state: HealthState,
-    /// Why not.
+    /// Why its clients are not served.
     pub reason: Option<HealthReason>,
-    /// For how long the outage has lasted, or else the state.
+    /// The duration of the outage or, without one, of the current state.
     pub lasts: Duration,
     /// The outage was asked for.
     pub planned: bool,
@@ -173,10 +173,10 @@ pub enum HealthChange {
     Outage(HealthReason, Duration, Option<NodeId>),
     /// This node is cut off.
     Unknown,
-    /// That node has been serving for so long, after an outage of this length. `None`: this node
-    /// saw none, or was wrong about it.
+    /// The serving node, how long it has served, and the length of the preceding outage. `None`:
+    /// this node saw no outage, or was wrong about it.
     Serving(NodeId, Duration, Option<Duration>),
-    /// The first node gives the group to the second, for this handicap; `None`: for `prefer`.
+    /// The source and target of a move, and the handicap that causes it; `None` if `prefer` does.
     Moving(NodeId, NodeId, Option<Handicap>),
 }
 

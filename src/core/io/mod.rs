@@ -807,7 +807,7 @@ pub enum Phase {
 /// The snapshot that [`Cluster::status`](crate::Cluster::status) returns.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Status {
-    /// This node hears nobody, and the fault is on its own side.
+    /// This node hears no peer because of a fault in its own network.
     pub cut_off: bool,
     /// The reachable nodes that are in maintenance.
     pub maintained: NodeSet,

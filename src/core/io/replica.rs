@@ -54,7 +54,7 @@ pub struct Replica {
     pub generation: Generation,
     /// How often an administrator has chosen this copy, or an ancestor, over all others.
     pub decisions: u16,
-    /// Its chain was begun before the other nodes were heard: one of them may have the real files.
+    /// Its history began before any peer was heard, so a peer may have the authoritative files.
     pub provisional: bool,
     /// This node wrote to it last, and did not hand it over: it may have changes that its
     /// generation does not show.

@@ -13,8 +13,8 @@ pub enum Tracking {
     Passing,
     /// One fails: the group runs here only if no node is better.
     Failing,
-    /// One has no result yet: the group does not start here, but keeps running. The node keeps its
-    /// place in line, so that the quickest check does not decide where a group starts.
+    /// A check has no result yet: the group may keep running here, but not start. The node keeps
+    /// its rank, so that the fastest check does not decide where a group starts.
     Pending,
     /// A required one fails: the group does not run here, even if it then runs nowhere.
     Forbidden,

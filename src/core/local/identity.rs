@@ -13,7 +13,7 @@ use crate::time::{Duration, Instant};
 /// The least time between a start and a renewal, which prevents a restart loop.
 const RENEWED_AFTER: Duration = Duration::from_millis(10_000);
 
-/// Whether this machine was copied while it ran: a frame exists that it has not sent.
+/// Whether this machine was cloned while running, as shown by a frame that it did not send.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 enum CloneState {
     Unique,

@@ -124,7 +124,7 @@ pub(crate) fn read_startup(bytes: &[u8]) -> (StartupRecord, StartupExtension, Op
 #[derive(Clone, Copy, Debug, Serialize, Deserialize)]
 struct KeptPlacement {
     name: NameHash,
-    /// The digest of its resources. A failure says nothing about other ones.
+    /// The digest of its resources. The failure is discarded if they have changed.
     contents: NameHash,
     failure: FailureRecord,
     damping: Damping,
@@ -273,7 +273,7 @@ impl MemoryReader<'_> {
         });
         self.local.restore_startup(extension, known_predecessor, keeps_votes);
         self.recall_groups(&memory, &postcard::from_bytes(rest).unwrap_or_default(), held_until);
-        // While no group ran here, a peer may have come up and taken over with a proof about us.
+        // While no group ran here, a peer may have taken over with a proof that this node was off.
         if GroupId::all().all(|id| self.groups.get(id).adoptable.is_none())
             && !on(Mutation::OldProofs)
         {

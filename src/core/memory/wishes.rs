@@ -75,7 +75,7 @@ impl MemoryWriter<'_> {
 }
 
 impl MemoryReader<'_> {
-    /// Restores stored orders. For this node's own state, the memory of this boot is newer.
+    /// Restores stored orders. State saved during this boot is newer, and takes precedence.
     pub(crate) fn recall_wishes(&mut self, stored: &Wishes) {
         let has_rebooted = self.local.predecessor().is_none();
         if stored.standby && has_rebooted {

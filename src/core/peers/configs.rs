@@ -26,7 +26,7 @@ const TEXT_PER_SLOW_FRAME: usize = 384;
 /// From this interval on heartbeats are slow.
 const SLOW: Duration = Duration::from_millis(500);
 
-/// What a frame shows of one group of its sender.
+/// The state of one of the sender's groups, as given in a frame.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct ListedGroup {
     name: NameHash,
@@ -34,7 +34,7 @@ pub(super) struct ListedGroup {
     claimed: bool,
 }
 
-/// What `body` shows of the sender's groups, by its own list.
+/// The sender's groups in `body`, in the order of its configuration.
 pub(super) fn listing(body: &Body) -> Vec<ListedGroup, GROUPS_MAX> {
     let show = |part: &GroupPart| ListedGroup {
         name: part.name,
@@ -92,7 +92,7 @@ pub(super) struct PeerConfig {
     runs: GroupSet,
     /// Our groups of which a resource may be there under another name.
     holds: GroupSet,
-    /// The same, but so far it is only claimed.
+    /// Like `holds`, but the peer has only claimed the other group so far.
     claims: GroupSet,
     /// Groups that we lack, and that are not stopped there.
     besides: Vec<NameHash, GROUPS_MAX>,
@@ -247,7 +247,7 @@ impl PeerPresence<'_> {
         self.shows_another(node) && self.is_sending(node)
     }
 
-    /// The same, but only if the difference matters. Another interface name, for example, does not.
+    /// Whether the node's configuration differs in a way that matters, unlike an interface name.
     pub(super) fn disagrees(&self, node: NodeId) -> bool {
         let (peer, theirs) = (self.get(node), &self.table.configs.theirs[node.index()]);
         if !self.differs(node) {
@@ -363,13 +363,14 @@ impl PeerPresence<'_> {
         other && self.differs(node)
     }
 
-    /// The same, if this node uses `majority`. Orders cannot be coordinated with such a node.
+    /// Whether the node has other voters while this node uses `majority`. Orders cannot be
+    /// coordinated with such a node.
     pub(crate) fn has_other_majority(&self, node: NodeId) -> bool {
         self.config.rule.counts_majority() && self.has_other_voters(node)
     }
 
-    /// The same, if either node uses `majority`. Neither knows whether the other could take a
-    /// group, so groups move only on an order.
+    /// Whether the node has other voters while either node uses `majority`. Neither knows whether
+    /// the other could take a group, so groups move only on an order.
     pub(crate) fn is_apart(&self, node: NodeId) -> bool {
         let counted = self.config.rule.counts_majority() || self.counts_majority_there(node);
         counted && self.has_other_voters(node)

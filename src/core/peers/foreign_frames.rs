@@ -28,7 +28,7 @@ pub(super) struct ForeignFrames {
     next: Instant,
     /// Another machine's frames in our name.
     namesakes: RepeatCounter,
-    /// The last frame in each node's name that our key did not open.
+    /// The link and time of the last undecryptable frame in each node's name.
     unsealed: [Option<(LinkId, Instant)>; VOTERS_MAX],
     /// How many of those came while the node was not alive.
     unopened: [RepeatCounter; VOTERS_MAX],
@@ -37,12 +37,12 @@ pub(super) struct ForeignFrames {
 }
 
 impl ForeignFrames {
-    /// When another machine's frames in our name came last.
+    /// When another machine last sent a frame in our name.
     pub(super) fn namesake(&self) -> Option<Instant> {
         (self.namesakes.count > 0).then_some(self.namesakes.at)
     }
 
-    /// When a frame in the name of `node` came last that our key did not open.
+    /// When the last undecryptable frame in the name of `node` arrived.
     pub(super) fn unsealed(&self, node: NodeId) -> Option<Instant> {
         self.unsealed[node.index()].map(|(_, at)| at)
     }

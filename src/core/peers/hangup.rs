@@ -48,7 +48,7 @@ pub(super) struct Unanswered {
 }
 
 impl PeerTable {
-    /// Takes that a link was opened or lost. Returns whether that is a change.
+    /// Records that a link was opened or lost. Returns whether that is a change.
     pub(crate) fn set_link(
         &mut self,
         cx: &PeerContext<'_>,
@@ -84,7 +84,7 @@ impl PeerTable {
         }
     }
 
-    /// Takes the loss of the carrier on a direct cable. Returns whether that is a change.
+    /// Handles the loss of carrier on a direct cable. Returns whether that is a change.
     pub(crate) fn lose_carrier(
         &mut self,
         cx: &PeerContext<'_>,
@@ -129,7 +129,7 @@ impl PeerTable {
         cx.now + self.presence(cx).longest_dead().ratio(1, 4).max(cx.config.interval.times(2))
     }
 
-    /// Takes the drop of a link's modem lines. Returns whether that is a change.
+    /// Handles the drop of a link's modem lines. Returns whether that is a change.
     pub(crate) fn hang_up(&mut self, cx: &PeerContext<'_>, link: LinkId, fx: &mut Effects) -> bool {
         if !self.links_up.contains(link) {
             return false;
@@ -176,7 +176,7 @@ impl PeerPresence<'_> {
 }
 
 impl Peer {
-    /// Takes its echo of our frame `sequence`.
+    /// Clears the pending hang-up if the echoed `sequence` was sent after it.
     pub(super) fn answers(&mut self, sequence: u64) {
         self.unanswered = self.unanswered.filter(|asked| sequence < asked.at.micros());
     }

@@ -58,7 +58,7 @@ impl PeerTable {
 }
 
 impl PeerPresence<'_> {
-    /// Whether the state of `link` to `node` is too young to mean anything.
+    /// Whether the state of `link` to `node` has changed too recently to be reported.
     pub(super) fn is_link_unsettled(&self, node: NodeId, link: LinkId) -> bool {
         let path = &self.table.reported.links[node.index()][link.index()];
         let settled = path.present.is_some_and(|(state, _)| path.state == Some(state));

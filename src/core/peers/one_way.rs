@@ -58,9 +58,9 @@ impl UnprovenSenders {
         if self.0.push(new).is_ok() {
             return;
         }
-        // It replaces one that is no heir, or the oldest. All engines of a machine number their
-        // frames by one clock: what is dropped here is older than all that is kept, so a recording
-        // of it cannot take the place again.
+        // Evict a sender that is not an heir, or else the oldest. All engines of a machine number
+        // their frames by the same clock, so a replay of the evicted sender is too old to regain
+        // its slot.
         let other = self.0.iter().position(|sender| heir && !sender.heir);
         let place = other.or_else(|| self.oldest_before(at.0));
         if let Some(sender) = place.and_then(|place| self.0.get_mut(place)) {
@@ -68,7 +68,7 @@ impl UnprovenSenders {
         }
     }
 
-    /// Which is the oldest, if all are older than `sent`.
+    /// The index of the oldest sender, if all are older than `sent`.
     fn oldest_before(&self, sent: Instant) -> Option<usize> {
         let all_older = self.0.iter().all(|sender| sender.newest.0 < sent);
         let numbered = self.0.iter().enumerate().filter(|_| all_older);
@@ -120,7 +120,8 @@ impl UnprovenSenders {
 }
 
 impl UnprovenSender {
-    /// When it has been silent for `dead`, or lags its own pace by that plus 2 % clock drift.
+    /// When it counts as silent: after `dead` without a frame, or when its frames fall behind their
+    /// timestamps by `dead` plus 2 % clock drift.
     fn until(&self, dead: Duration) -> Instant {
         let sent = self.newest.0.since(self.first.0);
         (self.newest.1 + dead).min(self.first.1 + sent + sent.ratio(2, 98) + dead)

@@ -52,7 +52,7 @@ pub(super) struct Replaced {
     sequence: u64,
 }
 
-/// A peer that hears another incarnation in our place.
+/// The state of a peer that echoes another incarnation under our name.
 #[derive(Clone, Copy, Debug, Hash)]
 #[cfg_attr(feature = "_record", derive(serde::Serialize, serde::Deserialize))]
 pub(super) struct Namesake {
@@ -108,9 +108,10 @@ pub(crate) struct Peer {
     pub(crate) renewed_at: Option<Instant>,
     /// When a replaced incarnation last sent a timely frame.
     pub(super) twin_at: Option<Instant>,
-    /// It was last heard to hear another incarnation in our place.
+    /// Set if it last echoed another incarnation under our name.
     pub(super) namesake: Option<Namesake>,
-    /// The number of its active key. It takes two frames in a row, because one may be a key trial.
+    /// The number of its active key. A change needs two consecutive frames, because a single one
+    /// may be a key trial.
     pub(crate) key: Option<u8>,
     /// The key of its last frame.
     pub(super) latest_key: u8,
@@ -226,8 +227,7 @@ impl Peer {
     ) {
         let (now, dead) = (check.now, check.dead);
         let named = predecessor.is_some() && predecessor == self.incarnation;
-        // It may not hear us, but still name the incarnation that we had before our machine's
-        // start.
+        // A peer that cannot hear us may still echo our incarnation from before the reboot.
         let is_sending = self.is_sending(now, dead) || self.hears_namesake(now, dead);
         let there = is_sending && (named || !self.alive(now, dead));
         let settled = self.incarnation.is_some() && now.since(self.heard_at) > dead.times(4);
@@ -260,7 +260,8 @@ impl Peer {
         self.namesake.is_some_and(|known| now.since(known.at) < dead)
     }
 
-    /// The same for at least `span`. A single frame may only echo a link test.
+    /// Whether it has echoed another machine under our name for at least `span`. A single frame may
+    /// only echo a link test.
     pub(super) fn has_long_heard_namesake(
         &self,
         now: Instant,
@@ -489,7 +490,7 @@ impl Peer {
     pub(super) fn link(&self, link: LinkId, now: Instant, slack: Duration) -> LinkState {
         let path = self.paths[link.index()];
         let heard = path.heard.is_some_and(|heard| now.since(heard) < slack);
-        // A witness numbers its links by itself: where it is heard, it hears.
+        // A witness has its own link numbers, so assume that it hears us wherever we hear it.
         let named = self.hears_us_on.contains(link) || self.body.flags.witness() && heard;
         let hears = named && self.alive(now, slack);
         match (heard, hears) {

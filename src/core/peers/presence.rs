@@ -1,4 +1,4 @@
-//! The answers to "is this peer there?".
+//! The predicates for a peer's liveness.
 //!
 //! | method | meaning | basis for |
 //! |---|---|---|
@@ -185,7 +185,7 @@ impl<'a> PeerPresence<'a> {
         self.config.others().any(|node| self.get(node).incarnation.is_some())
     }
 
-    /// The same for any engine since the machine booted.
+    /// Whether any engine since boot has had two-way contact with another node.
     pub(crate) fn has_met(&self) -> bool {
         self.local.predecessor_had_contact() || self.has_heard()
     }

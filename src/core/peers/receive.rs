@@ -11,7 +11,7 @@ use crate::wire::outline::Tail;
 use crate::wire::{Body, FrameBuf, Header};
 use crate::witness::health::Health;
 
-/// What follows from a frame that is not a peer's.
+/// The outcome for a frame that is not from a peer.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum DiscardedFrame {
     Ignored,

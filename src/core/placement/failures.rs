@@ -9,13 +9,13 @@ use serde::{Deserialize, Serialize};
 pub(crate) const REMEMBERED: Duration = Duration::from_millis(300_000);
 /// The first pause after a failed start. It doubles with each failure.
 const FIRST_PAUSE: Duration = Duration::from_millis(5_000);
-/// The longest pause, and for how many attempts: about an hour. Then it is [`REMEMBERED`], or the
-/// attempts would fill the history.
+/// The longest retry delay, and the number of attempts (about an hour) that it applies to. Later
+/// attempts wait for [`REMEMBERED`], so that they do not fill the history.
 const QUICK_TRIES: (Duration, u32) = (Duration::from_millis(40_000), 90);
-/// A node waits for its next turn for the outage's length times the first number: at least the
-/// failure's timeout, and at most that times the second.
+/// A failed node's next turn comes after the outage's length times `.0`, clamped between the
+/// failure timeout and that timeout times `.1`.
 const TURN_FACTORS: (u64, u64) = (9, 12);
-/// The least time that is doubled for a flapping node, and how often it is doubled at most.
+/// The minimum base delay for a flapping node, and the maximum number of doublings.
 const DAMPING: (Duration, u8) = (Duration::from_millis(2_000), 6);
 
 /// How a group has failed on this node.
@@ -24,7 +24,7 @@ pub(crate) enum FailureKind {
     /// It would fail again, so this is remembered for as long as another node owns the group.
     #[default]
     Lasting,
-    /// A resource has failed while it ran. That is forgotten in time.
+    /// A resource failed while the group ran. This expires after a timeout.
     Resource,
     /// Its start has failed while a condition was bad. That is forgotten when all are good.
     Condition,
@@ -104,13 +104,13 @@ impl FailureRecord {
     }
 }
 
-/// The damping of returns to a node that loses the group again and again. The node that takes the
-/// group over keeps it, because the other one may have rebooted.
+/// The back-off for returning a group to a node that keeps losing it. The node that takes over
+/// stores this state, because the other one may have rebooted.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub(crate) struct Damping {
-    /// To which node this one last gave the group without an order, and when.
+    /// The target and time of this node's last automatic switchover.
     given: Option<(NodeId, Instant)>,
-    /// How often in a row that did not last.
+    /// The number of consecutive such moves whose target soon lost the group.
     count: u8,
     /// The flapping node, and since when it has been healthy.
     node: Option<(NodeId, Instant)>,

@@ -146,7 +146,7 @@ impl PlacementTable {
         }
         let theirs = cx.peers.get(node).group(id);
         let is_stuck = cx.health.is_stuck_at(id, node);
-        // It does not distinguish these, so one that this node has is no difference.
+        // An older release's score merges these handicaps, so assume that it has the same as we do.
         let alike =
             Handicaps::of(&[Handicap::TrackedCheck, Handicap::NotReady, Handicap::Condition]);
         let shared = self.own_handicaps(cx, id).and(alike);
@@ -195,8 +195,8 @@ impl PlacementTable {
         }
     }
 
-    /// The flags of this node's frames that concern placement. A node that ranks below another one
-    /// for a handicap declines the group: that outweighs everything else in an earlier release.
+    /// The placement flags for this node's frames. A node that a handicap ranks below another sets
+    /// `declined`, which overrides all other criteria in older releases.
     pub(crate) fn flags(&self, cx: &PlacementContext<'_>, id: GroupId) -> GroupFlags {
         let (group, me, ranking) = (cx.groups.get(id), cx.config.me, self.ranking(cx, id));
         let GroupPlacement { order, wish, failure, .. } = self.entry(id);

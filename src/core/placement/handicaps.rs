@@ -50,7 +50,7 @@ impl PlacementTable {
         }
         let body = &cx.peers.get(node).body;
         let theirs = cx.peers.get(node).group(id);
-        // Nothing starts while any node may have something of the group.
+        // Nothing starts while any node may still run one of the group's resources.
         let is_anywhere = |phase: Phase| {
             let counts =
                 |other: &NodeId| cx.peers.lists(id, *other) && !cx.peers.counts_as_gone(*other);

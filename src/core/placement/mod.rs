@@ -1,7 +1,8 @@
 //! Placement (rule 15). This part decides which node should run each group, and when it moves.
 //!
-//! `handicaps.rs` collects what speaks against each node, and [`ranking`] orders the nodes by that.
-//! This file keeps the failures, the order and the wish, and plans the move.
+//! `handicaps.rs` collects each node's handicaps, and [`ranking`] sorts the nodes by them. This
+//! file plans the move, and stores the failures, the pending order and the *wish*: the target of
+//! the last switchover.
 pub(crate) mod failures;
 mod frames;
 mod handicaps;
@@ -113,7 +114,7 @@ impl PlacementTable {
         self.entry(id).failing.is_some()
     }
 
-    /// Takes whether a resource keeps failing. Returns whether that is a change.
+    /// Records whether a resource keeps failing. Returns whether that is a change.
     pub(crate) fn set_failing(
         &mut self,
         cx: &GroupContext<'_>,
@@ -129,8 +130,7 @@ impl PlacementTable {
         *self.entry(id).unsuited
     }
 
-    /// Takes whether all conditions that the group needs are good. Returns whether that is a
-    /// change.
+    /// Records whether all of the group's conditions are good. Returns whether that is a change.
     pub(crate) fn set_conditions(&mut self, id: GroupId, are_good: bool, fx: &mut Effects) -> bool {
         let entry = &mut self.entries[id.index()];
         let has_changed = entry.unsuited.set(!are_good, fx);

@@ -10,7 +10,7 @@ use crate::placement::wish::{GroupWish, MoveOrder};
 use crate::placement::{ORDER_LASTS, PlacementContext, PlacementTable};
 use crate::time::Instant;
 
-/// The handicaps that an order for this node ends.
+/// The handicaps that are cleared when a group is ordered to this node.
 const CLEARED: Handicaps =
     Handicaps::of(&[Handicap::RetryPause, Handicap::HadTurn, Handicap::Failed, Handicap::Standby]);
 
@@ -27,7 +27,7 @@ impl PlacementTable {
                 true => CLEARED.with(Handicap::OldData, true),
                 false => Handicaps::of(&[Handicap::OtherVoters]),
             };
-            // A bad condition is all that shows of a replicated disk that is still being copied.
+            // A replicated disk that is still resyncing is visible only as a bad condition.
             let is_copying =
                 cx.disks.has_disk(id) && is_served && handicaps.has(Handicap::Condition);
             *handicaps = handicaps
@@ -140,7 +140,7 @@ impl PlacementTable {
         }
     }
 
-    /// Whether the target of an order has got a fault since, for which it would be refused.
+    /// Whether an order's target has since developed a fault for which the order would be refused.
     fn has_become_unfit(&self, cx: &PlacementContext<'_>, id: GroupId, target: NodeId) -> bool {
         // During the move there is no owner, and a fault that both nodes have must still not count.
         let source = cx.owner(id).or(cx.groups.get(id).last_owner).unwrap_or(target);

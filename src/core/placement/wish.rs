@@ -1,4 +1,4 @@
-//! An administrator's order to move a group, and the wish that remains when it has arrived.
+//! An administrator's order to move a group, and the preference (*wish*) that remains afterwards.
 use crate::id::NodeId;
 use crate::io::handicap::Handicaps;
 use crate::time::Instant;
@@ -12,7 +12,7 @@ pub(super) struct MoveOrder {
     pub(super) stays: bool,
     /// The handicaps that the target has, and the owner has not.
     pub(super) tolerated: Handicaps,
-    /// It is dropped then, unless the move is under way.
+    /// When the order expires, unless the move is in progress.
     pub(super) until: Instant,
 }
 

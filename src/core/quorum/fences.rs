@@ -55,7 +55,7 @@ impl VoteTable {
             Rule::Majority => {
                 // A node that no voter hears has no lease, and fences nobody.
                 let is_first = cx.config.me < node || !cx.peers.is_heard_by_others(node);
-                // That is as long as a failing fence takes.
+                // Wait for as long as the peer's fence attempt could take to fail.
                 (!is_first).then_some(cx.config.fence_retry)
             }
         }

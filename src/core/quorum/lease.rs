@@ -18,7 +18,7 @@ impl VoteTable {
         match cx.config.rule {
             // The node's own vote; under `assume-dead` a pause of `dead` voids it.
             Rule::AssumeDead | Rule::Fencing => self.has_own_vote(cx, id),
-            // The stop must have ended when the lease does.
+            // The stop must finish before the lease expires.
             Rule::Majority => {
                 let budget = cx.config.stop_budget(id);
                 let budget = if on(Mutation::NoStopBudget) { Duration::ZERO } else { budget };
@@ -75,7 +75,7 @@ impl VoteTable {
                 // Until the probe ends, only the predecessor's lease counts.
                 state.adoptable.map(|(_, held)| held).or(lease)
             }
-            // The node's own vote: `dead` after the last turn of the engine's loop.
+            // The node's own vote lasts until `dead` after the engine loop's last iteration.
             Rule::AssumeDead | Rule::Fencing => match state.adoptable {
                 // The probe may outlast the predecessor's lease. The peer waits for it, so a group
                 // that will be adopted is kept.

@@ -1,4 +1,5 @@
-//! The record of the longest lease that may still run, for which a voter without a memory waits.
+//! The record of the longest lease that may still be valid. A voter without saved state waits that
+//! long before it votes.
 //!
 //! Such a voter may have been configured with shorter leases since its last vote. So each node
 //! records on disk, for each group, the longest lease that was ever configured or claimed, and
@@ -33,7 +34,7 @@ pub(super) struct LongestLeases {
     settled: bool,
     /// The nodes whose latest frame showed our configuration.
     agreeing: NodeSet,
-    /// Since when all nodes do.
+    /// Since when all nodes have shown our configuration.
     agreed_since: Option<Instant>,
     /// The write under way: its job and its contents.
     asked: Option<(JobId, [Duration; GROUPS_MAX])>,

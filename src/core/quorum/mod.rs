@@ -71,12 +71,12 @@ pub(crate) struct Grant {
     pub(crate) lease: Duration,
     /// When it expires.
     pub(crate) until: Instant,
-    /// It is in the memory, and may therefore be sent.
+    /// It has been saved, and may therefore be sent.
     saved: bool,
 }
 
 impl VoteTable {
-    /// The table of a node without a memory.
+    /// The table of a node without saved state.
     pub(crate) fn new(config: &Config, now: Instant) -> VoteTable {
         let forgotten = Saved::new(config.rule.waits_without_memory().then_some(now));
         VoteTable {

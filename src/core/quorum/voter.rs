@@ -1,4 +1,4 @@
-//! The giving of this node's vote, and the counting of votes for its claims.
+//! This node's vote, and the count of the votes for its claims.
 //!
 //! * A claim is numbered by the sequence number of its first frame.
 //! * A grant names the claim frame that set its expiry: the voter holds it until its *receipt* of
@@ -47,7 +47,7 @@ impl VoteTable {
     ) {
         let peer = cx.peers.get(node);
         let Some(now) = peer.incarnation else { return };
-        // After a restart of our own, the old one may be known from our memory alone.
+        // If we have restarted too, the old incarnation may be known only from our saved state.
         let predecessor = peer.body.predecessor;
         let successor = |old: Incarnation| predecessor == Some(old) || on(Mutation::AnySuccessor);
         if before.is_some_and(successor) {
@@ -74,7 +74,7 @@ impl VoteTable {
             return;
         }
         for id in cx.config.group_ids() {
-            // The counted span ends before the voter's own, whatever both clocks do.
+            // We stop counting a grant before it expires at the voter, even with clock drift.
             let counted = cx.config.counted(id);
             let group = &mut self.ballots[id.index()];
             let number = cx.groups.get(id).claim.and_then(|claim| claim.number);
@@ -198,8 +198,8 @@ impl VoteTable {
         })
     }
 
-    /// Gives or renews our vote, unless it is bound to another holder. `phase` is the group's on
-    /// the claimant.
+    /// Gives or renews our vote, unless it is bound to another holder. `phase`: the group's phase
+    /// on the claimant.
     pub(crate) fn give_vote(
         &mut self,
         cx: &GroupContext<'_>,
@@ -219,7 +219,7 @@ impl VoteTable {
         let grant = &mut self.ballots[id.index()].grant;
         let stored = |grant: Grant| (grant.node, grant.incarnation, grant.lease);
         match grant.filter(|old| stored(*old) == stored(new)) {
-            // A renewal changes nothing in the memory.
+            // A renewal does not need to be saved.
             Some(old) => *grant.quietly() = Some(Grant { saved: old.saved, ..new }),
             None => *grant.edit(fx) = Some(new),
         }
@@ -295,7 +295,7 @@ impl VoteTable {
                     || peer.incarnation.is_some_and(|i| i != grant.incarnation)
             }
             Rule::Fencing => cx.peers.is_proven_off(grant.node),
-            // Only a proof: the goodbye of that very incarnation. (A fence has freed it already.)
+            // Only a goodbye from that same incarnation counts. A fence has already freed the vote.
             Rule::Majority => {
                 let that = peer.incarnation == Some(grant.incarnation);
                 peer.left && (that || on(Mutation::AnyGoodbye))
@@ -323,7 +323,7 @@ impl VoteTable {
         self.last_grant(group).is_some_and(ours)
     }
 
-    /// Until when a voter that has lost the record of its last vote gives none. It waits for the
+    /// Until when a voter abstains after losing the record of its last vote. It waits for the
     /// longest of its own lease, the claim's `lease`, the recorded one, and `blackout`.
     pub(crate) fn blind_until(
         &self,
@@ -342,8 +342,8 @@ impl VoteTable {
         self.blind_until(cx, id, Duration::ZERO).is_some_and(|end| cx.now < end)
     }
 
-    /// Ends the blindness for good once its time is over, even if a longer lease is claimed later.
-    /// Returns whether it has just ended.
+    /// Ends the abstention permanently once it has expired, even if a longer lease is claimed
+    /// later. Returns whether it has just ended.
     pub(crate) fn end_blindness(
         &mut self,
         cx: &GroupContext<'_>,

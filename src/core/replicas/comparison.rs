@@ -100,8 +100,8 @@ impl Replicas {
         matches!(bar, Some(Bar::Better(node)) if is_starting(node))
     }
 
-    /// Why the files keep the group from starting on `node`. A node that has the group bars nobody:
-    /// its copy is newer after each write.
+    /// Why the files keep the group from starting on `node`. The current owner's copy is ignored,
+    /// because every write makes it newer.
     fn bar(
         &self,
         cx: &GroupContext<'_>,
@@ -175,7 +175,7 @@ impl Replicas {
         self.copies_mut(id).rival_since = None;
     }
 
-    /// This node's copy has lost, whatever its services still write while they stop.
+    /// Marks this node's copy as the loser, even if its services write more while they stop.
     pub(crate) fn concede(&mut self, cx: &GroupContext<'_>, id: GroupId, fx: &mut Effects) {
         self.announce_copy(cx, id, |own| own.conceded = true, fx);
     }
@@ -193,7 +193,7 @@ impl Replicas {
         let (serves, served) = (cx.is_running_at(id, one), cx.is_running_at(id, other));
         let (ours, theirs) = ((&ours.replica, ours.conceded), (&theirs.replica, theirs.conceded));
         match ours.0.order(theirs.0) {
-            // Either may have changes of its last moments that no generation shows.
+            // Either copy may have last-moment changes that its generation does not record.
             Some(Ordering::Equal) => {
                 let last = ours.0.last_owner && !theirs.0.last_owner && !ours.1;
                 last && !serves && !served && !on(Mutation::ForgetsLastOwner)

@@ -27,7 +27,7 @@ struct ReplicaReport {
     replica: Replica,
     /// It gives the group away although the others lack files, so its copy bars no node.
     yields: bool,
-    /// It has lost against a better copy: where two have diverged, it loses again.
+    /// It has lost to a better copy, so it also loses a tie between diverged copies.
     conceded: bool,
     /// It asks for the group even if it lacks files.
     forces: bool,
@@ -39,7 +39,7 @@ struct ReplicaReport {
     refusals: u8,
 }
 
-/// The same in a frame.
+/// The encoding of a `ReplicaReport` in a frame.
 #[derive(Serialize, Deserialize)]
 struct ReplicaEntry {
     place: u8,

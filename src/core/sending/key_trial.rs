@@ -94,7 +94,7 @@ impl FrameSchedule {
         trial.sent.rotate_right(1);
         trial.sent[0] = now.micros();
         let key = trial.key;
-        // A slow link has time for it half-way between two of its heartbeats.
+        // On a slow link, send the trial frame halfway between two heartbeats.
         let beats = self.beats;
         let spare = |link: &LinkId| {
             let every = u64::from(cx.config.every.get(link.index()).copied().unwrap_or(1).max(1));

@@ -123,8 +123,8 @@ impl FrameSchedule {
             return;
         }
         if is_key_trial {
-            // The peer is trial another key in a frame after each heartbeat. Our frame echoes only
-            // the last one received, so it must be sent before the peer's next heartbeat arrives.
+            // The peer sends a key trial frame after each heartbeat. Our frame echoes only the last
+            // one received, so it must be sent before the peer's next heartbeat arrives.
             self.next_beat = self.next_beat.min(cx.now + interval.ratio(7, 8));
             return;
         }

@@ -24,7 +24,7 @@ use std::path::{Path, PathBuf};
 /// What a commit is going to do.
 #[derive(Default)]
 struct CommitPlan {
-    /// Both with parents first.
+    /// Both lists have parents before their children.
     deletions: Vec<CommitStep>,
     installations: Vec<CommitStep>,
     /// The versions of the installed files.

@@ -30,7 +30,7 @@ pub(crate) trait CompareHooks {
     fn progress(&self, left: Amount);
     /// The local files are going to be changed. `doubtful`: the owner may have lost some.
     fn overwrites(&self, doubtful: bool);
-    /// Commits what is staged, although that is no state of the owner's.
+    /// Commits what is staged, even though the owner never had exactly that state.
     fn commit_early(&self, applier: &mut Applier<'_>) -> Result<(), RsyncError>;
 }
 
@@ -122,7 +122,7 @@ impl Applier<'_> {
             diffs.extend(self.tolerate(diff)?);
         }
         self.hold(&totals)?;
-        // While something differs, the versions that both have had show who has changed it.
+        // While files differ, keep the old shared versions: they show which side made a change.
         let differs = |it: &TreeDiff| it.fetch.files > 0 || !it.deleted.is_empty();
         let is_same = self.skipped.is_none() && !diffs.iter().any(differs);
         if !is_same || self.copy.known.replace(totals.known.iter().copied()).is_err() {

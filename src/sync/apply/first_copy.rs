@@ -14,13 +14,13 @@ use latido_platform::thread;
 use std::fs;
 use std::path::Path;
 
-/// Is in Latido's own directory while a first copy runs, and after it was interrupted.
+/// A marker file in the staging area. It exists while a first copy runs or is interrupted.
 const MARK: &str = "first-copy";
 const STACK: usize = 64 << 10;
 
 impl Applier<'_> {
-    /// Fills a directory if it is empty, and adds what has arrived to `known`. Whether nothing is
-    /// left to compare.
+    /// Fills a directory if it is empty, and adds the fetched versions to `known`. Returns true if
+    /// no comparison is needed afterwards.
     pub(super) fn copy_afresh(
         &mut self,
         area: &StagingArea,
@@ -34,7 +34,7 @@ impl Applier<'_> {
         }
         let is_own = |entry: fs::DirEntry| entry.file_name() == OWN;
         let is_empty = fs::read_dir(root).is_ok_and(|all| all.flatten().all(is_own));
-        // A copy that has a history may have deleted its files, which is worth a word.
+        // A copy with a history may be empty because of deletions, which should be reported.
         if !is_empty || self.copy.recorder.replica().integrity.is_whole() {
             return Ok(false);
         }
@@ -42,12 +42,12 @@ impl Applier<'_> {
         self.stage.unstage(root);
         self.stage.removals.retain(|path, _| !path.starts_with(root));
         replace_file(&mark, b"", 0o600, Durability::PowerCut).map_err(|it| fault_of(&it, root))?;
-        // Nobody watches meanwhile: what is here afterwards is counted.
+        // The watcher is paused during the transfer, so the files are counted afterwards.
         let fetched = self.copy.watcher.unwatched(|| self.rsync.fetch_all(area));
         if matches!(fetched, Ok(_) | Err(RsyncError::Some(_))) {
             let _ = fs::remove_file(&mark);
         }
-        // The disk writes while the files are looked at. Whether it has is asked again afterwards.
+        // Start flushing while the files are counted. A later flush confirms that they are on disk.
         let disk = root.to_owned();
         let _ = thread::start("sync-flush", STACK, move || _ = flush_disk(&disk));
         let theirs = match fetched {
@@ -70,8 +70,8 @@ impl Applier<'_> {
         Ok(is_all)
     }
 
-    /// Removes what an interrupted rsync has left, `.NAME.XXXXXX`: it is no conflict. A file of the
-    /// owner's that has such a name is fetched again.
+    /// Removes the temporary files of an interrupted rsync, `.NAME.XXXXXX`, which are not
+    /// conflicts. A real file with such a name is fetched again.
     fn remove_half_files(&self, root: &Path) {
         if self.copy.recorder.replica().integrity.is_whole() {
             return;

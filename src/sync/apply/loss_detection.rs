@@ -12,7 +12,7 @@ use std::path::Path;
 /// The most announced paths that are remembered.
 const EXPLAINED_MAX: usize = 100_000;
 
-/// How far the owner's files are believed.
+/// The evidence for whether the owner's changes are intentional or data loss.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct OwnerTrust {
     /// The owner's record; `None`: its release has none.
@@ -25,7 +25,7 @@ pub(crate) struct OwnerTrust {
     pub(super) replaced_on_purpose: bool,
     /// Hashes of the paths that it has seen change.
     explained: BTreeSet<u32>,
-    /// Those are all that it has changed since this copy's generation.
+    /// `explained` covers all of the owner's changes since this copy's generation.
     all_explained: bool,
 }
 
@@ -49,7 +49,7 @@ impl OwnerTrust {
         {
             *owner = later;
         }
-        // The change of a directory's mode says nothing of what is in it.
+        // A change to a directory's mode does not explain changes to its contents.
         let entries = batch.entries.iter().filter(|entry| entry.tree || !entry.directory);
         let paths = entries.flat_map(|entry| entry.from.iter().chain([&entry.path]));
         if self.unseen && !self.foreign && self.explained.len() < EXPLAINED_MAX {
@@ -69,7 +69,7 @@ impl OwnerTrust {
         }
     }
 
-    /// Everything here is the owner's now.
+    /// Records that a full comparison has made this copy match the owner's.
     pub(crate) fn compared(&mut self) {
         self.foreign = false;
     }
@@ -77,7 +77,7 @@ impl OwnerTrust {
     /// Whether the owner may have lost this version of a file. `new`: the size and time of what
     /// replaces it.
     pub(super) fn doubts(&self, path: &Path, meta: &Metadata, new: Option<(u64, i64)>) -> bool {
-        // A power cut leaves files empty that were written just before it.
+        // A power cut can leave recently written files empty.
         let emptied = new.is_some_and(|(bytes, _)| bytes == 0) && meta.is_file() && meta.len() > 0;
         let explained = path.ancestors().any(|path| self.explained.contains(&hash_of(path)));
         let updated = !self.all_explained && new.is_some_and(|(_, at)| at > meta.mtime());

@@ -53,7 +53,7 @@ pub(super) struct StandbyCopy {
     pub(super) watcher: LocalWatcher,
 }
 
-/// Which versions are saved although the owner has had them, besides those that it may have lost.
+/// Which superseded versions are saved, in addition to those that the owner may have lost.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Caution {
     /// None.
@@ -97,7 +97,7 @@ impl<'a> Applier<'a> {
         (self.skipped, self.caution) = (None, Caution::Usual);
         let (layout, mut areas) = (lock(&self.copy.layout).clone().unwrap_or_default(), Vec::new());
         for root in self.roots() {
-            // The files would be written underneath that disk.
+            // The files would be written into the mount point of the missing disk.
             if let Some(disk) = missing_mount(root) {
                 return Err(RsyncError::All(msg!(sync_target_unmounted, root, disk)));
             }
@@ -138,7 +138,7 @@ impl<'a> Applier<'a> {
         self.copy.watcher.done();
         self.stage.areas = areas;
         lossy.take_if(|_| layout.file_systems.is_empty());
-        // An existing copy would become worse by falling behind.
+        // Refuse only an incomplete copy: a complete one would get worse by falling behind.
         let refusal = lossy.take_if(|_| !self.copy.recorder.replica().integrity.is_whole());
         *lock(&self.copy.lossy) = lossy;
         refusal.map_or(Ok(()), |why| Err(RsyncError::All(why)))
@@ -160,7 +160,7 @@ impl<'a> Applier<'a> {
         }
     }
 
-    /// Frees the room of all that has not been committed. A comparison must follow.
+    /// Deletes all uncommitted data. A comparison must follow.
     pub(super) fn discard(&mut self) {
         self.stage.clear();
         self.stage.areas.iter().for_each(StagingArea::discard_partial);

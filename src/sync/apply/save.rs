@@ -15,7 +15,7 @@ use std::fs;
 use std::io::{self, ErrorKind};
 use std::path::{Path, PathBuf};
 
-/// Those of one commit.
+/// The versions saved by one commit.
 pub(super) struct SavedVersions<'a> {
     copy: &'a StandbyCopy,
     sync: &'a FileSync,

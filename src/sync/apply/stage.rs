@@ -12,7 +12,7 @@ use std::io;
 use std::os::unix::fs::MetadataExt;
 use std::path::{Path, PathBuf};
 
-/// Why a served path goes, unless a version of it is staged.
+/// Why a served path is removed. A staged version overrides the removal.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum RemovalCause {
     /// The owner has deleted it.
@@ -21,10 +21,10 @@ pub(super) enum RemovalCause {
     Renamed,
 }
 
-/// Whether a served path takes part.
+/// Selects the served paths that an operation applies to.
 pub(super) type PathFilter<'a> = &'a dyn Fn(&Path, &Metadata) -> bool;
 
-/// All paths here are the full ones under which files are served.
+/// The staged changes, identified by the full paths of the served files.
 #[derive(Default)]
 pub(super) struct Stage {
     pub(super) areas: Vec<StagingArea>,
@@ -84,7 +84,7 @@ impl Stage {
         Ok(())
     }
 
-    /// Stages the file `source` for a path. Without that, it is only fetched in full.
+    /// Stages `source` as rsync's basis for `path`. If this fails, the file is fetched in full.
     fn link(&self, source: &Path, path: &Path, given_up: &dyn Fn() -> bool) -> Option<()> {
         let area = self.area_of(path)?;
         Stage::make_directory(area, path.parent()?).ok()?;
@@ -100,7 +100,7 @@ impl Stage {
         }
     }
 
-    /// Has a file fetched in full if it has other names here. rsync would keep the hard link.
+    /// Forces a full fetch of a file with local hard links, which rsync would otherwise keep.
     pub(super) fn split_from_links(&mut self, path: &Path) {
         let Some(served) = self.served(path).filter(Metadata::is_file) else { return };
         let is_basis = self.staged(path).is_some_and(|(_, it)| is_same_file(&it, &served));
@@ -110,7 +110,8 @@ impl Stage {
         }
     }
 
-    /// Removes what `goes` at and below a path. `is_copied` leaves out what is excluded.
+    /// Stages the removal of the paths at and below `path` that `goes` selects. `is_copied` filters
+    /// out excluded paths.
     pub(super) fn remove(
         &mut self,
         path: &Path,

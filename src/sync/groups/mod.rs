@@ -92,7 +92,7 @@ enum SyncMode {
     Hindered(Message),
     /// This node owns it in this term, or has the best copy while it has no owner.
     Sends(Arc<SyncOutbox>, u32),
-    /// The named peer does, in this term.
+    /// This node receives from the named peer, in this term.
     Receives(String, u32, Receiver),
 }
 

@@ -40,7 +40,7 @@ impl SyncGroups {
         }
     }
 
-    /// How the files of each group are. `shared`: the troubles that concern all groups.
+    /// The status of each group's files. `shared`: problems that affect all groups.
     pub(crate) fn reports(&self, shared: &[Message]) -> Vec<ControlRequest> {
         let report = |part: &SyncGroup| {
             let state = part.lock();
@@ -55,7 +55,8 @@ impl SyncGroups {
                     (SyncRole::Sends, peers, troubles, None)
                 }
                 SyncMode::Receives(.., receiver) => {
-                    // Who has just handed over has what the new owner has.
+                    // Just after a switchover, the previous owner has the same files as the new
+                    // one.
                     let same = state.handed.is_some_and(|at| at.elapsed() < part.sync.lag);
                     let same = same && !receiver.state().complete;
                     let behind = receiver.behind(part.sync.lag).filter(|_| !same);
@@ -85,7 +86,7 @@ impl SyncGroups {
 }
 
 impl SyncGroup {
-    /// Changes the record, unless it is so already: that is asked often.
+    /// Updates the record only if the value changes, because this is called often.
     fn change(&self, change: impl Fn(&mut Replica)) {
         let mut replica = self.recorder.replica();
         let before = replica;
@@ -137,7 +138,7 @@ impl SyncGroup {
         }
     }
 
-    /// The problem with a node that lives, and lags more than it may.
+    /// The problem to report if a live peer exceeds the allowed lag.
     fn lags(&self, state: &SyncGroupState, peer: &SyncPeerReport) -> Option<Message> {
         let (group, node, lag) = (&self.sync.group, &peer.node, self.sync.lag);
         let waited = state.sends_since.is_some_and(|since| since.elapsed() > lag);
@@ -147,7 +148,7 @@ impl SyncGroup {
     }
 }
 
-/// What was still missing here when the owner went.
+/// Describes what was still missing here when the owner was lost.
 pub(super) fn lacks(receiver: &Receiver, node: &str) -> Option<Message> {
     let known = receiver.state();
     if !known.complete {

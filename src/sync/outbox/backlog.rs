@@ -1,7 +1,7 @@
 //! The backlog of one receiver: the paths that have changed since it fetched them.
 //!
-//! It keeps where to look, not what is there: a path that changes a thousand times is one entry,
-//! and a directory that is new stands for all that is in it.
+//! It stores paths, not contents: a path that changes a thousand times is one entry, and a new
+//! directory's entry covers everything in it.
 use crate::protocol::{Amount, BIG, ENTRIES_MAX};
 use latido_platform::backoff::Backoff;
 use latido_replication::cut::ChangedPath;
@@ -15,7 +15,7 @@ use std::time::{Duration, Instant, SystemTime};
 const GATHER: Duration = Duration::from_millis(200);
 /// A receiver has begun to compare within this time of the request.
 const BEGINS: Duration = Duration::from_secs(2);
-/// More paths are not remembered: everything is compared instead.
+/// The most paths in a backlog. Beyond that, a full comparison replaces it.
 pub(super) const PATHS_MAX: usize = 100_000;
 /// The most bytes of paths, and of files unless there is only one, in a batch. Smaller batches are
 /// acknowledged sooner.
@@ -23,20 +23,20 @@ const NAMES_MAX: usize = 512 << 10;
 const BYTES_MAX: u64 = 256 << 20;
 /// A path that changes all the time is sent with these pauses.
 const PAUSES: Backoff = Backoff::millis(500, 1000);
-/// A big one rests twice as long as its transfer took, but no longer than this.
+/// A big file pauses for twice its transfer time, up to this limit.
 const BIG_PAUSE_MAX: Duration = Duration::from_secs(10);
-/// With a shorter pause it delays the others so little that no cut leaves it out.
+/// A cut may skip a big file only if its pause is at least this long.
 const SLOW: Duration = Duration::from_secs(2);
 /// A path's back-off is reset this long after its pause.
 const CALM: Duration = Duration::from_secs(1);
-/// With more throttled paths, the calm ones are forgotten.
+/// Above this many throttled paths, those whose back-off has expired are dropped.
 const PACES_MAX: usize = 8192;
 
-/// A change, as it is found when it is noticed.
+/// A changed path and its state when the change was detected.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct NoticedChange {
     pub(super) path: Arc<Path>,
-    /// It stands for all that is below it: a directory that is new, or something that is gone.
+    /// The change covers the whole subtree: a new directory or a deleted path.
     pub(super) tree: bool,
     /// It had this path before.
     pub(super) from: Option<Arc<Path>>,
@@ -46,18 +46,18 @@ pub(super) struct NoticedChange {
 /// One path that the receiver lacks.
 #[derive(Clone, Debug)]
 struct BacklogEntry {
-    /// Since the oldest change that it lacks,
+    /// The time of the oldest unsent change.
     since: Instant,
-    /// and that change's number.
+    /// The sequence number of that change.
     sequence: u64,
     tree: bool,
     amount: Amount,
-    /// Not before then: it changes all the time.
+    /// The earliest time to send a path that changes constantly.
     held: Option<Instant>,
 }
 
 impl BacklogEntry {
-    /// Whether its pause is not over. Changes up to `urgent` have none.
+    /// Whether it is still throttled. Changes up to `urgent` never are.
     fn rests(&self, urgent: u64, now: Instant) -> bool {
         self.sequence > urgent && self.held.is_some_and(|held| held > now)
     }
@@ -97,7 +97,7 @@ pub(super) struct InFlightBatch {
     pub(super) handed: Vec<InFlightPath>,
 }
 
-/// A moment, by both clocks.
+/// A moment on both the monotonic clock and the wall clock.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct StartTime {
     pub(super) at: Instant,
@@ -110,21 +110,21 @@ impl StartTime {
     }
 }
 
-/// A comparison of everything that the receiver does or shall do.
+/// A full comparison by the receiver, pending or in progress.
 #[derive(Clone, Debug)]
 struct FullCompare {
     /// It covers the changes up to this one.
     upto: u64,
     /// Since when something may be missing; `None`: all that is missing is known.
     since: Option<Instant>,
-    /// What was forgotten.
+    /// The size of the backlog that was dropped in favour of this comparison.
     amount: Amount,
     /// What the receiver has found to differ and not fetched yet: better than the owner's count.
     left: Option<Amount>,
     wanted: Instant,
     /// When the receiver was asked for it.
     begun: Option<StartTime>,
-    /// It has to end another one before.
+    /// The receiver may have to finish an earlier comparison first.
     busy: bool,
 }
 
@@ -140,16 +140,16 @@ pub(super) enum NextUpdate {
 #[derive(Debug, Default)]
 pub(super) struct Backlog {
     paths: BTreeMap<Arc<Path>, BacklogEntry>,
-    /// Those of them that are directories in which something has changed since they were counted.
+    /// Directories in `paths` whose contents have changed since they were counted.
     miscounted: BTreeSet<Arc<Path>>,
-    /// What has changed in those, and was added to their amounts: once each.
+    /// Changed paths already added to those directories' amounts, so that each counts once.
     added: BTreeSet<Arc<Path>>,
-    /// In their order.
+    /// Pending renames, oldest first.
     moves: Vec<Move>,
     flight: Option<InFlightBatch>,
     whole: Option<FullCompare>,
     paces: BTreeMap<Arc<Path>, PathThrottle>,
-    /// The last path that was handed out: the next batch goes on behind it.
+    /// The last path sent. The next batch continues after it.
     last: Option<Arc<Path>>,
     pub(super) number: u64,
     /// The receiver asks for cuts.
@@ -202,7 +202,7 @@ impl Backlog {
             Some(FullCompare { upto: sequence, since, amount, left, wanted: now, begun, busy });
     }
 
-    /// Somebody wants the receiver to compare everything, though nothing was missed.
+    /// Requests a full comparison although no changes were missed.
     pub(super) fn compare(&mut self, now: Instant) {
         if self.whole.is_none() {
             let amount = Amount::default();
@@ -218,7 +218,7 @@ impl Backlog {
         self.takes_cuts || begun.is_some_and(|begun| now > begun.at + BEGINS)
     }
 
-    /// What was under way when the connection ended did not arrive.
+    /// Returns the unacknowledged batch to the backlog after a disconnection.
     fn return_flight(&mut self) {
         let handed = self.flight.take().into_iter().flat_map(|flight| flight.handed);
         for InFlightPath { path, tree, amount, since, sequence, .. } in handed {
@@ -234,7 +234,7 @@ impl Backlog {
         self.whole.as_ref().map_or(0, |whole| whole.upto)
     }
 
-    /// Something has changed.
+    /// Adds a change to the backlog.
     pub(super) fn note(&mut self, changed: &NoticedChange, sequence: u64, now: Instant) {
         let NoticedChange { path, tree, from, amount } = changed;
         let mut since = now;
@@ -272,7 +272,7 @@ impl Backlog {
         if lack.tree == *tree {
             lack.amount = *amount;
         } else {
-            // The change of a directory's mode says nothing of what is in it.
+            // A change to a directory's mode does not give the size of its contents.
             self.miscounted.insert(path.clone());
         }
         if self.paths.len() + self.moves.len() > PATHS_MAX {
@@ -294,7 +294,7 @@ impl Backlog {
         }
     }
 
-    /// Forgets what is below a directory. Returns since when the oldest of it was missing.
+    /// Removes the entries below a directory. Returns the time of their oldest change.
     fn forget_below(&mut self, path: &Path) -> Option<Instant> {
         let below = self.paths.range::<Path, _>((Excluded(path), Unbounded));
         let below = below.take_while(|(other, _)| other.starts_with(path));
@@ -340,7 +340,7 @@ impl Backlog {
         Some(NextUpdate::Fetch(flight))
     }
 
-    /// Whether the receiver has to be asked for a comparison. It is from now on.
+    /// Marks a pending comparison as requested. Returns true if the request must be sent now.
     pub(super) fn request_comparison(&mut self, begun: StartTime) -> bool {
         let whole = self.whole.as_mut().filter(|whole| whole.begun.is_none());
         whole.map(|whole| whole.begun = Some(begun)).is_some()
@@ -383,7 +383,7 @@ impl Backlog {
         let mut all: BTreeMap<Arc<Path>, InFlightPath> = BTreeMap::new();
         for mut one in self.flight.take().into_iter().flat_map(|it| it.handed).chain(handed) {
             match all.get(&one.path) {
-                // The change of a directory's mode says nothing of what is in it.
+                // A change to a directory's mode must not replace the entry for its subtree.
                 Some(earlier) if earlier.tree && !one.tree && one.version.is_none() => continue,
                 Some(earlier) => (one.since, one.sequence) = (earlier.since, earlier.sequence),
                 None if all.len() >= PATHS_MAX => continue,
@@ -441,8 +441,8 @@ impl Backlog {
         handed
     }
 
-    /// The others, from where the last batch ended: so a path that changes all the time holds up
-    /// nobody.
+    /// Adds changed paths, continuing after the last batch so that a busy path cannot starve
+    /// others.
     fn hand_paths(&mut self, handed: &mut Vec<InFlightPath>, is_due: DueFn<'_>, begun: StartTime) {
         let covered = self.covered();
         let last = self.last.clone();
@@ -488,7 +488,7 @@ impl Backlog {
         }
     }
 
-    /// A path is sent: if it was so shortly before, it rests twice as long after this.
+    /// Records that a path is sent, and doubles its pause if it was also sent recently.
     fn pace(&mut self, path: &Arc<Path>, now: Instant) {
         let before = self.paces.get(path).filter(|pace| !pace.is_calm(now));
         let pause = before.map_or(PAUSES.first, |pace| PAUSES.after(pace.pause));
@@ -507,12 +507,12 @@ impl Backlog {
         }
     }
 
-    /// What is under way, if it is that of this number.
+    /// The batch in flight, if an acknowledgement of `number` covers it.
     pub(super) fn flight(&self, number: u64) -> Option<&InFlightBatch> {
         self.flight.as_ref().filter(|flight| flight.number <= number)
     }
 
-    /// What was under way has arrived.
+    /// Records that the batch in flight has arrived.
     pub(super) fn arrived(&mut self) {
         let (sent, handed) =
             (Instant::now(), self.flight.take().into_iter().flat_map(|it| it.handed));
@@ -581,7 +581,7 @@ impl Backlog {
         flight.chain(self.paths.iter().map(|(path, lack)| (&**path, lack.amount.bytes, lack.since)))
     }
 
-    /// Whether it lacks nothing but what is on its way.
+    /// Whether all pending changes have been announced to the receiver.
     pub(super) fn is_all_told(&self) -> bool {
         self.whole.is_none() && self.paths.is_empty() && self.moves.is_empty()
     }

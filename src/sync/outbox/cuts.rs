@@ -39,7 +39,7 @@ pub(super) struct Cutter<'a> {
     taken: Vec<InFlightPath>,
     /// The big files that it leaves out, each with the descriptor that writes to it.
     written: BTreeMap<Arc<Path>, PathBuf>,
-    /// What it could not inspect. That must not pass for a deletion.
+    /// Paths that could not be inspected. They must not be treated as deleted.
     unreadable: BTreeSet<PathBuf>,
     links: LinkedCopies,
 }
@@ -163,7 +163,7 @@ impl OwnerFiles for Cutter<'_> {
         let wanted = state.polls.wanted;
         state.waker.iter().for_each(|waker| waker.set());
         self.outbox.changed.notify_all();
-        // Without a watch, which is reported, comparisons are all that there is.
+        // If the watch has failed (which is reported), only comparisons find changes.
         while state.polls.done < wanted && state.trouble.is_none() {
             if state.closed || Instant::now() >= end {
                 return None;
@@ -227,7 +227,7 @@ impl OwnerFiles for Cutter<'_> {
         let is_that = |it: &Metadata| stamp_of(path, it).identity == stamp.identity;
         let Some(meta) = self.found(path).filter(is_that) else { return false };
         let copy = place_in(&self.frozen, path);
-        // A link that an earlier attempt has frozen leads anywhere.
+        // A symlink frozen by an earlier attempt could point anywhere.
         if copy.ancestors().skip(1).take_while(|it| *it != self.frozen).any(Path::is_symlink) {
             return false;
         }

@@ -11,12 +11,12 @@ use std::os::unix::fs::MetadataExt;
 use std::path::Path;
 use std::time::{Duration, Instant};
 
-/// Between two walks lies this time, at least.
+/// The minimum interval between walks.
 const BETWEEN: Duration = Duration::from_millis(500);
 
 /// Changed files whose other names have yet to be found.
 pub(super) struct HardLinks {
-    /// Their inodes. A file of another disk that has the same one is sent along, and does no harm.
+    /// Their inodes. A file with the same inode on another disk is also sent, which is harmless.
     wanted: BTreeSet<u64>,
     next_walk: Instant,
 }

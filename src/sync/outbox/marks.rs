@@ -1,11 +1,11 @@
 //! The generation that a receiver has reached once it has fetched the changes announced to it.
 //!
-//! The generation is raised, on disk, at the first change after a receiver was promised the present
-//! one: so the owner's record is ahead exactly while something is unsent.
+//! The generation on disk is raised at the first change after the current one was announced to a
+//! receiver. So the owner's record is ahead exactly while changes are unsent.
 use latido_core::replica::Replica;
 use std::collections::VecDeque;
 
-/// The most promises that are remembered. A receiver that is further behind gets none for a while.
+/// The most sealed generations kept. A receiver that is further behind is sent none for a while.
 const SEALED_MAX: usize = 64;
 
 /// The generations of one ownership.
@@ -13,7 +13,7 @@ const SEALED_MAX: usize = 64;
 pub(super) struct GenerationMarks {
     /// The last change that each generation stands for, the oldest first.
     sealed: VecDeque<(u64, Replica)>,
-    /// The present generation was promised to nobody: it stands for further changes, too.
+    /// The current generation has not been announced, so it also covers further changes.
     is_open: bool,
     /// There are changes for which it has yet to be raised.
     is_due: bool,
@@ -32,7 +32,7 @@ impl GenerationMarks {
         self.is_due
     }
 
-    /// Whether the present generation was promised to nobody.
+    /// Whether the current generation has not been announced to any receiver.
     pub(super) fn is_open(&self) -> bool {
         self.is_open
     }

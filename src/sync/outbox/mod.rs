@@ -458,7 +458,7 @@ impl SyncOutbox {
         }
         for changed in &found {
             twins.add(&changed.path);
-            // No event names what a new directory had before it was watched.
+            // Files created in a new directory before it was watched produce no events.
             if changed.tree && changed.from.is_none() && !replaced {
                 self.walk(&changed.path, &mut |path, _| {
                     twins.add(path);

@@ -27,7 +27,7 @@ const BEAT: Duration = Duration::from_secs(2);
 const STUCK: Duration = Duration::from_secs(30);
 /// How long a new receiver waits for the watch to begin. Otherwise it compares everything twice.
 const READY: Duration = Duration::from_secs(5);
-/// The clock by which the kernel marks files is behind by up to this.
+/// The maximum lag of the kernel's clock for file timestamps.
 const TICK: Duration = Duration::from_millis(10);
 /// Versions that are noted at once.
 const NOTED: usize = 4096;
@@ -63,7 +63,7 @@ impl SyncOutbox {
         let _ = stream.shutdown(std::net::Shutdown::Both);
     }
 
-    /// Why a receiver gets nothing. One that has no better files gets these, whatever they are.
+    /// Why a receiver is refused. If its copy is no better, even an incomplete local copy is sent.
     fn refusal(&self, hello: &Hello) -> Option<Message> {
         let own = self.recorder.replica();
         if hello.replica.is_some_and(|theirs| is_protected(&theirs, &own, hello.cuts))
@@ -79,8 +79,8 @@ impl SyncOutbox {
         self.unfit()
     }
 
-    /// What this node has seen change, if its files may have changed unwatched since `node` last
-    /// had them all.
+    /// The log of observed changes, if there may also have been unobserved ones since `node` was
+    /// last up to date.
     fn unseen_by(&self, node: &str) -> Option<ChangeLog> {
         self.recorder.with(|it| it.unseen_by.iter().any(|by| by == node).then(|| it.log.clone()))
     }
@@ -97,7 +97,7 @@ impl SyncOutbox {
         while state.waker.is_none() && !state.closed && Instant::now() < end {
             state = self.wait(state, READY);
         }
-        // Before it is welcome: it begins to compare then, and lacks what changes from now on.
+        // Register before sending `Welcome`, so that changes during its comparison are tracked.
         let session = state.arrive(hello, stream.try_clone()?);
         drop(state);
         let paths = self.sync.paths.iter().map(|path| WirePath::from(path.as_path())).collect();
@@ -147,7 +147,7 @@ impl SyncOutbox {
                 let due = due.filter(|due| *due <= now.at).map(|_| SessionStep::Due);
                 peer.request.take().map(SessionStep::Answer).or(due)
             };
-            // It learns at once that it has everything: a moment later this node may be dead.
+            // Report an empty backlog immediately, in case this node fails a moment later.
             let has_all = sent.lacked && peer.sum().0.is_none();
             let unannounced = peer.backlog.unannounced();
             if matches!(step, Some(SessionStep::Update(_) | SessionStep::Due))
@@ -286,7 +286,7 @@ impl SyncOutbox {
         peer.request = report.request.or(peer.request);
         let since = peer.deferred.map_or_else(Instant::now, |(_, since)| since);
         peer.deferred = (report.deferred.files > 0).then_some((report.deferred, since));
-        // Big files that it has put off it does not have yet.
+        // Deferred big files have not arrived yet.
         let most = if peer.deferred.is_some() && !peer.backlog.takes_cuts { BIG } else { u64::MAX };
         if !report.fetched.is_empty() {
             known.note(&report.fetched);
@@ -296,7 +296,8 @@ impl SyncOutbox {
             let big = flight.handed.iter().filter(|one| one.amount.bytes > most);
             peer.big.extend(big.map(|one| (one.path.clone(), (one.amount.bytes, one.begun.at))));
             drop(state);
-            // First: who waits for the files may make this node a receiver, who needs to know.
+            // Record the versions first: a waiting switchover may make this node a receiver, which
+            // needs them.
             self.note_arrived(known, &flight, most);
             state = self.lock();
             let Some(peer) = state.current(node, session) else { return false };
@@ -337,7 +338,7 @@ impl SyncOutbox {
             if *tree && path.symlink_metadata().is_ok_and(|it| it.is_dir()) {
                 notes.add_below(self, path);
             } else if let (Some(version), Ok(found)) = (version, std::fs::symlink_metadata(path)) {
-                // What has changed since then it may not have.
+                // The receiver may lack a version written after the announcement.
                 if known_versions::version(path, &found) == *version {
                     notes.add(&found, *version);
                 }
@@ -351,7 +352,7 @@ struct PendingVersions<'a> {
     known: &'a KnownVersions,
     /// The receiver began to fetch then.
     begun: StartTime,
-    /// It has no file of more bytes yet.
+    /// Files larger than this have not arrived yet.
     most: u64,
     versions: Vec<u64>,
 }
@@ -365,7 +366,7 @@ impl PendingVersions<'_> {
     }
 
     /// Adds every file below a directory that has not changed since the receiver began to fetch it.
-    /// The kernel's mark of the last change (ctime) tells: nobody can set it back.
+    /// Uses ctime, which programs cannot set back.
     fn add_below(&mut self, outbox: &SyncOutbox, directory: &Path) {
         let elapsed = SystemTime::now().duration_since(self.begun.clock).unwrap_or_default();
         if elapsed.abs_diff(self.begun.at.elapsed()) > TICK * 10 {
@@ -413,7 +414,7 @@ impl super::OutboxPeer {
 }
 
 impl OutboxState {
-    /// A receiver has come. Returns the number of its connection; an older one of it ends.
+    /// Registers a receiver and closes its previous session. Returns the new session's number.
     fn arrive(&mut self, hello: &Hello, stream: UnixStream) -> u64 {
         self.sessions += 1;
         self.sequence += 1;

@@ -18,7 +18,6 @@ use std::sync::{Arc, Mutex};
 /// The directories that are sent.
 pub(super) struct SourceDirs(Mutex<Vec<SourceDir>>, Arc<RecordWriter>);
 
-/// One of them.
 struct SourceDir {
     path: PathBuf,
     /// The mount on which it was.
@@ -61,7 +60,7 @@ impl SourceDirs {
         }
     }
 
-    /// The present file systems are the right ones.
+    /// Accepts the currently mounted file systems as the expected ones.
     pub(super) fn accept_disks(&self) {
         lock(&self.0).iter_mut().for_each(|it| it.accepted = disks_of(&it.path));
     }
@@ -85,7 +84,7 @@ impl SourceDirs {
     }
 }
 
-/// A file system that counts no blocks or no inodes has no end of them.
+/// Whether a writable file system is out of blocks or inodes. A total of zero means unlimited.
 pub(crate) fn is_full(disk: &Path) -> bool {
     statvfs(disk).is_ok_and(|it| {
         let used_up = (it.f_blocks > 0 && it.f_bavail == 0) || (it.f_files > 0 && it.f_favail == 0);
@@ -112,7 +111,7 @@ impl SourceDir {
             _ => false,
         };
         let found = disks_below(path);
-        // Whoever removes the directory, too, does not want its files on any node.
+        // If the mount point was removed too, the deletion of its files is intentional.
         let lost = || below.iter().find(|disk| !found.contains(*disk) && disk.is_dir()).cloned();
         let disk = mount.clone().filter(|_| is_gone).or_else(lost).or_else(|| missing_mount(path));
         if let Some(disk) = disk {

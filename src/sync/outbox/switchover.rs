@@ -101,7 +101,7 @@ impl SyncOutbox {
         state.handed_until = None;
         let was_stopped = std::mem::take(&mut state.is_stopped);
         drop(state);
-        // Nothing has been put in the place of the files.
+        // The missing files were not restored while the group was stopped.
         if was_stopped && self.lock().suspect_since.is_some() && self.judge_files(true).0 {
             self.recorder.update(|record| record.live.damaged = true);
         }

@@ -25,7 +25,7 @@ const QUIET: Duration = Duration::from_millis(500);
 const FILLING_MAX: Duration = Duration::from_secs(5);
 /// The polling interval while something is pending.
 pub(super) const LOOK: Duration = Duration::from_millis(250);
-/// The clock by which the kernel marks files is behind by up to this.
+/// The maximum lag of the kernel's clock for file timestamps.
 const TICK: Duration = Duration::from_millis(10);
 /// The most changed paths, and files of new directories, that one record update examines.
 const GATHERED_MAX: usize = 1024;
@@ -34,13 +34,13 @@ const SAMPLED_AT_ONCE: usize = 8;
 
 /// The changes that the record does not have yet.
 pub(super) struct Unrecorded {
-    /// Each with whether it stands for all that is below it.
+    /// The changed paths, each with whether its whole subtree is included.
     paths: BTreeMap<Arc<Path>, bool>,
-    /// The latest files as they were written: an old backup may lack nothing else.
+    /// A sample of the latest writes, which may be all that an old backup lacks.
     written: Sample,
-    /// There were others, of which nothing is known.
+    /// There were further changes at unknown paths.
     more: bool,
-    /// One of them has taken a file of the sample away.
+    /// A change has removed a sampled file.
     urgent: bool,
     record_at: Instant,
     /// When the sample may be filled again, and the files be verified.
@@ -252,8 +252,8 @@ impl SyncOutbox {
         }
     }
 
-    /// Looks whether the files are still there, if something speaks against it. `replaced`: one of
-    /// the directories is another one now. `changed`: something in them has just changed.
+    /// Checks that the files still exist, if there is reason to doubt it. `replaced`: one of the
+    /// directories was replaced. `changed`: their contents have just changed.
     pub(super) fn verify(&self, changes: &mut Unrecorded, replaced: bool, changed: bool) {
         let _verdict = lock(&self.verdict);
         let (now, since) = (Instant::now(), self.lock().suspect_since);
@@ -276,7 +276,7 @@ impl SyncOutbox {
             changes.filled_at = Some(now);
         }
         let is_busy = changes.filled_at.is_some_and(|at| now - at < QUIET);
-        // Where nothing was amiss at any time, what follows is the services' work.
+        // If no files were ever missing, further changes are normal writes by the services.
         let waits = since.map_or(lacks_files, |since| is_stopped || now - since < FILLING_MAX);
         let filling = !lost && is_busy && waits;
         if lost || filling {
@@ -300,7 +300,7 @@ impl SyncOutbox {
         }
         self.sources.accept_disks();
         let is_small = self.is_small();
-        // Nobody has seen how the files have come to be what they are.
+        // The changes that led to this state were not observed.
         self.recorder.update(|record| {
             record.unseen_by.clone_from(&self.others);
             record.forget_log();

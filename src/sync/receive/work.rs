@@ -72,7 +72,8 @@ impl ReceiverShared {
         done.and(applier.outcome())
     }
 
-    /// `None`: what is staged may be committed. `has_cut`: the owner's last batch was staged last.
+    /// The next batch to stage, or `None` if the stage may be committed. `has_cut`: nothing has
+    /// been staged since the owner's last batch.
     fn next_batch(&self, has_cut: bool) -> Result<Option<ChangeBatch>, RsyncError> {
         if !lock(&self.state).takes_cuts {
             // A release without cuts: each batch is committed by itself.

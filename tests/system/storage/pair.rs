@@ -3,7 +3,7 @@ use serde_json::Value;
 use std::time::{Duration, Instant};
 
 pub(crate) const NODES: [&str; 2] = ["alpha", "beta"];
-/// For whatever takes long on machines as slow as these, beside other work.
+/// The timeout for slow operations, allowing for slow machines on a busy host.
 pub(crate) const LONG: Duration = Duration::from_secs(180);
 
 /// The machines have the shell functions `up`, which starts the daemon with its log in /tmp/log,
@@ -55,7 +55,7 @@ pub(crate) trait Pair {
             }
             let late = Instant::now() > deadline;
             assert!(!late, "{}: not {what}: {}\n{log}", NODES[node], status.unwrap_or_default());
-            // A question keeps such a machine busy, and most changes are logged.
+            // Status queries are expensive on these machines, so wait for the log to change.
             let next = Instant::now() + Duration::from_secs(2);
             while Instant::now() < next && self.log(node) == log {
                 std::thread::sleep(Duration::from_millis(100));

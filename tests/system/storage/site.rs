@@ -61,7 +61,7 @@ pub(super) struct Kit<'a> {
 /// The machines and their cables.
 pub(super) struct Site {
     kernels: Vec<Kernel>,
-    /// It keeps the namespace of the switches, until its input is closed.
+    /// The process that holds the switches' namespace open until its stdin is closed.
     switches: Child,
     cable: NullModem,
     systemd: bool,
@@ -134,7 +134,7 @@ impl Site {
         });
     }
 
-    /// Starts a command; the name of its files.
+    /// Starts a command. Returns the base name of its job files.
     fn begin(&self, machine: usize, line: &str) -> String {
         let job = format!("job{}", self.jobs.replace(self.jobs.get() + 1));
         fs::write(self.kernels[machine].shared().join(&job), line).expect("a file");

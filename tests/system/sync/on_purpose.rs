@@ -1,4 +1,4 @@
-//! Tests that what an administrator does to the owner's files is intended.
+//! Tests that an administrator's changes to the owner's files are treated as intentional.
 use super::scene::{Files, other};
 use crate::world::NODES;
 use std::fs;

@@ -140,7 +140,7 @@ impl Files {
         let files = Files { scene: Scene::pair() };
         files.scene.toml(&(CONFIG.replace("{failback}", failback) + more));
         NODES.iter().for_each(|node| files.install(node));
-        // Somebody has copied it by hand before: it says the same on both.
+        // Simulate a file copied by hand: the same content on both nodes, with different times.
         let readme = files.disk("pi", "incoming/readme");
         let then = std::time::UNIX_EPOCH + std::time::Duration::from_secs(1_000_000_000);
         let opened = std::fs::File::options().write(true).open(readme);
@@ -158,7 +158,7 @@ impl Files {
         );
         self.scene.write(node, "disk/ftp/incoming/readme", "uploads go here\n");
         self.scene.write(node, "disk/empty/none", "");
-        // Whoever uploads is vsftpd's user for that.
+        // Uploads run as vsftpd's user `ftp`.
         let own = self.disk(node, "incoming");
         assert!(Command::new("chown").arg("ftp").arg(own).status().expect("chown").success());
     }
@@ -174,7 +174,7 @@ impl Files {
 
     /// Cuts a node's power.
     pub(crate) fn cut(&self, node: &str) {
-        // Else its daemon would see the cables go first, and stop in order.
+        // Otherwise its daemon would see the links fail first, and stop cleanly.
         self.scene.lab.node(node).freeze();
         self.scene.lab.node(node).power_cut().expect("power cut");
     }
@@ -211,7 +211,7 @@ impl Files {
         self.scene.run_ok(node, command)
     }
 
-    /// `latido sync setup` on both nodes, as two people would say it.
+    /// Runs `latido sync setup` on both nodes concurrently.
     pub(crate) fn set_up(&self) {
         self.scene.met();
         let said = std::thread::scope(|scope| {
@@ -309,7 +309,7 @@ impl Files {
         });
     }
 
-    /// Waits until none has.
+    /// Waits until none of a node's problems contains these words.
     pub(crate) fn has_no_problem(&self, node: &str, words: &str) {
         self.scene.wait_status(node, format!("no problem says: {words}"), |status| {
             (!status.is_null() && !status["problems"].to_string().contains(words)).then_some(())
@@ -354,12 +354,12 @@ impl Files {
         self.kept_where(node, |_| true)
     }
 
-    /// Those that nobody has acknowledged.
+    /// A node's unreviewed conflict copies.
     pub(crate) fn conflicts(&self, node: &str) -> Vec<(String, String)> {
         self.kept_where(node, |one| one["reviewed"] == false)
     }
 
-    /// The texts of all of them.
+    /// The contents of all of a node's conflict copies.
     pub(crate) fn saved_texts(&self, node: &str) -> Vec<String> {
         self.kept(node).into_iter().map(|(_, text)| text).collect()
     }
@@ -371,7 +371,7 @@ impl Files {
         self.run(node, &["nft", if blocked { rules } else { "delete table inet f" }]);
     }
 
-    /// Parts the nodes' machines from each other on the LAN, or brings them together again.
+    /// Partitions the network between the nodes, or heals the partition.
     pub(crate) fn part(&self, apart: bool) {
         self.scene.safety.set(Overlap::Allowed);
         self.scene.lab.split(LAN, apart).expect("the switch");

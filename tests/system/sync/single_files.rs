@@ -26,7 +26,7 @@ fn a_single_file_is_copied_and_its_neighbours_are_left_alone() {
     files.sh("laptop", "printf back >conf/users");
     has("pi", "back");
 
-    // Its deletion is no vanished disk, whether the standby is there or not.
+    // Its deletion must not be mistaken for a missing disk, even while the standby is down.
     for is_away in [false, true] {
         files.settled("laptop");
         is_away.then(|| files.cut("pi"));

@@ -17,7 +17,7 @@ fn a_file_may_take_long_on_a_slow_line() {
     let arrived = until(Duration::from_secs(600), "the file", || {
         std::thread::sleep(Duration::from_millis(200));
         let status = files.scene.status("laptop");
-        // Without any they are left out.
+        // The field is omitted if there are no problems.
         let troubles = &sync_of(&status)?["troubles"];
         assert!(troubles.is_null(), "after {:?}: {troubles}", begin.elapsed());
         fs::metadata(files.disk("laptop", "film")).ok()

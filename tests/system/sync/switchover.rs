@@ -2,7 +2,7 @@
 use super::scene::{Files, owner};
 use std::fs;
 
-/// The owner has an order that cannot be copied.
+/// A pair whose owner has a file, `order`, that cannot be copied.
 fn blocked() -> Files {
     let files = Files::pair("manual");
     files.block("pi", true);

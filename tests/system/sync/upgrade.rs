@@ -14,7 +14,7 @@ fn fill(files: &Files) -> Vec<u64> {
     inodes(files)
 }
 
-/// A file that is copied again gets another one.
+/// The files' inodes, which change if a file is copied again.
 fn inodes(files: &Files) -> Vec<u64> {
     let of = |node| (0..20).map(move |number| files.disk(node, &format!("page-{number}")));
     NODES.into_iter().flat_map(of).map(|path| fs::metadata(path).expect("there").ino()).collect()

@@ -14,7 +14,7 @@ pub const BUCKETS: usize = 240;
 /// Sub-buckets of an octave, as a power of two: a bucket is at most 12.5 % wide.
 const SUB_BITS: u32 = 3;
 const SUBS: u64 = 1 << SUB_BITS;
-/// From here on everything is in the last bucket: 71 minutes.
+/// Longer durations, from about 71 minutes, all go into the last bucket.
 const CLAMP: u64 = (1 << 32) - 1;
 
 /// A silence of this length is an outage, which no setting of `dead` would bridge.
@@ -73,7 +73,7 @@ impl Reception {
     }
 }
 
-/// How often spans of each length were seen. Buckets grow with the span, 8 in each octave.
+/// A histogram of durations with logarithmic buckets, 8 per power of two.
 #[derive(Clone, Debug)]
 pub struct Histogram {
     counts: [u32; BUCKETS],
@@ -148,7 +148,7 @@ impl Histogram {
         (octave as usize + 1) * SUBS as usize + ((us >> octave) & (SUBS - 1)) as usize
     }
 
-    /// The shortest span of a bucket, and the shortest of the next one.
+    /// A bucket's inclusive lower bound and exclusive upper bound.
     pub fn bounds(bucket: usize) -> (Duration, Duration) {
         (Self::lower(bucket), Self::lower(bucket.saturating_add(1)))
     }
@@ -162,7 +162,7 @@ impl Histogram {
     }
 }
 
-/// Frames that a peer has sent, and how many of them did not come.
+/// The numbers of frames that a peer has sent and that were lost.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Loss {
     /// Sent, by the sender's count.
@@ -188,7 +188,7 @@ impl Loss {
         }
     }
 
-    /// Lost out of a million; `None`: nothing was sent.
+    /// The loss rate in parts per million; `None` if nothing was sent.
     pub fn ppm(self) -> Option<u32> {
         let ppm = self.lost.min(self.sent).saturating_mul(1_000_000).checked_div(self.sent)?;
         u32::try_from(ppm).ok()
@@ -206,14 +206,14 @@ struct Half {
 #[derive(Clone, Debug, Default)]
 pub struct PathQuality {
     heard: Option<Instant>,
-    /// The newest count that came, extended to 64 bits, and which of the 64 up to it came.
+    /// The newest frame count received, extended to 64 bits, and a bitmap of the last 64 frames.
     newest: u64,
     came: u64,
     /// The present half of the window, and the one before.
     halves: [Half; 2],
     began: Instant,
     total: Loss,
-    /// Arrival by our clock less sending by the peer's, of the last frame.
+    /// The last frame's arrival time (our clock) minus its send time (the peer's clock).
     transit: Option<u64>,
     /// In sixteenths of a microsecond.
     jitter: u64,
@@ -227,15 +227,15 @@ pub struct PathQuality {
 pub struct LinkQuality {
     /// Time since its last frame.
     pub silence: Option<Duration>,
-    /// Over the last half to one minute.
+    /// The loss over the last 30 to 60 seconds.
     pub recent: Loss,
     /// Since the start.
     pub total: Loss,
-    /// How much the travelling time varies, as RFC 3550 (section 6.4.1) has it.
+    /// The interarrival jitter, as defined in RFC 3550, section 6.4.1.
     pub jitter: Option<Duration>,
     /// Round trip, smoothed.
     pub rtt_mean: Option<Duration>,
-    /// The longest round trip of the last half to one minute.
+    /// The longest round trip of the last 30 to 60 seconds.
     pub rtt_max: Option<Duration>,
 }
 
@@ -245,7 +245,7 @@ impl PathQuality {
         &self.gaps
     }
 
-    /// The silences, to be restored.
+    /// Mutable access to this link's gap histogram, for restoring it.
     pub fn gaps_mut(&mut self) -> &mut Histogram {
         &mut self.gaps
     }
@@ -290,7 +290,7 @@ impl PathQuality {
         (gap < OUTAGE).then(|| self.gaps.record(gap))
     }
 
-    /// A frame of this number came; the link carries every n-th heartbeat.
+    /// Counts the arrival of frame `count`. `every`: the link carries every n-th heartbeat.
     fn number(&mut self, count: u64, every: u64) {
         let [present, _] = &mut self.halves;
         if count > self.newest {
@@ -351,11 +351,11 @@ pub struct PeerQuality {
 /// Which buckets a frame was counted in.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Counted {
-    /// Of the silences over all links.
+    /// The bucket in the histogram of gaps over all links.
     pub gap: Option<usize>,
-    /// Of the echoes' ages.
+    /// The bucket in the histogram of echo ages.
     pub echo: Option<usize>,
-    /// Of the silences on its link.
+    /// The bucket in the histogram of gaps on the frame's link.
     pub link: Option<usize>,
 }
 
@@ -399,17 +399,17 @@ impl PeerQuality {
         &self.gaps
     }
 
-    /// The silences, to be restored.
+    /// Mutable access to the gap histogram, for restoring it.
     pub fn gaps_mut(&mut self) -> &mut Histogram {
         &mut self.gaps
     }
 
-    /// How old the echoes were that made frames count.
+    /// The ages of the echoes in accepted frames.
     pub fn echoes(&self) -> &Histogram {
         &self.echoes
     }
 
-    /// The echoes, to be restored.
+    /// Mutable access to the echo histogram, for restoring it.
     pub fn echoes_mut(&mut self) -> &mut Histogram {
         &mut self.echoes
     }
@@ -429,7 +429,7 @@ impl PeerQuality {
         &self.paths[link.index()]
     }
 
-    /// One of the paths, to be restored.
+    /// Mutable access to a link's statistics, for restoring them.
     pub fn path_mut(&mut self, link: LinkId) -> &mut PathQuality {
         &mut self.paths[link.index()]
     }

@@ -30,7 +30,7 @@ fn frame(count: u64, sequence: u64) -> Reception {
     }
 }
 
-/// Heartbeats every 100 ms, of which those come that `comes` names.
+/// Sends heartbeats every 100 ms, and delivers those that `comes` selects.
 fn talk(peer: &mut PeerQuality, counts: std::ops::Range<u64>, comes: impl Fn(u64) -> bool) {
     for count in counts.filter(|count| comes(*count)) {
         peer.heard(at(count * 100 * MS + 500), &frame(count, count * 100 * MS), 1);
@@ -120,7 +120,7 @@ fn a_restarted_peer_has_lost_nothing() {
         peer.heard(at(70_000 * MS + count * 100 * MS), &new, 1);
     }
     assert_eq!(peer.link(link(0), at(71_000 * MS), 1).total.lost, 0);
-    // The silence of its restart is no silence of the network's.
+    // The gap caused by its restart does not count as a network gap.
     assert_eq!(peer.gaps().total(), 9);
 }
 

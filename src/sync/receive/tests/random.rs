@@ -8,7 +8,7 @@ use std::fs;
 use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicI64, Ordering};
 
-/// Few names, so that people are in each other's way.
+/// Few names, so that changes often collide.
 const NAMES: [&str; 8] = ["a", "b", "d", "d/a", "d/b", "d/e", "d/e/a", "d/e/b"];
 
 #[derive(Clone, Debug)]
@@ -54,7 +54,7 @@ fn make_way(root: &Path, name: &str) -> Option<PathBuf> {
     first
 }
 
-/// Does it, and returns what has changed: names, whether with all below, and the old names.
+/// Applies an action. Returns each changed path, whether it is a subtree, and its old name.
 fn act(root: &Path, deed: &Deed, text: &str) -> Vec<(PathBuf, bool, Option<PathBuf>)> {
     let name = match deed {
         Deed::Write(name) | Deed::Remove(name) | Deed::Make(name) => NAMES[*name],
@@ -104,8 +104,8 @@ fn act(root: &Path, deed: &Deed, text: &str) -> Vec<(PathBuf, bool, Option<PathB
     changed
 }
 
-/// No two files are changed in the same nanosecond, as they would be by a clock that ticks 250
-/// times a second: a comparison takes those of the same size and time for the same.
+/// Gives a file a unique mtime. With a 250 Hz kernel clock, different files could have the same
+/// size and time, and would compare as equal.
 fn stamp(path: &Path) {
     static NUMBER: AtomicI64 = AtomicI64::new(1);
     let time = |tv_sec| Timespec { tv_sec, tv_nsec: NUMBER.fetch_add(1, Ordering::Relaxed) as _ };

@@ -12,10 +12,10 @@ use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
-/// By this term the owner sends.
+/// The owner's term.
 pub(super) const TERM: u32 = 7;
 
-/// Waits until it is so.
+/// Waits until the condition holds.
 #[track_caller]
 pub(super) fn until(what: &str, so: impl Fn() -> bool) {
     wait_for(Duration::from_secs(60), what, || so().then_some(()));
@@ -79,7 +79,7 @@ impl Owner {
     }
 }
 
-/// Two directories, and what lies between them.
+/// The owner's and the receiver's directories, connected by a mock ssh.
 pub(super) struct Rig {
     dir: TempDir,
     pub(super) here: PathBuf,
@@ -119,7 +119,7 @@ impl Rig {
 
     /// The owner's companion: it serves each session that the script announces.
     fn own(&self, sync: FileSync) {
-        // Open for writing too, it never reads an end.
+        // Open for writing too, so that reads never return EOF.
         let sessions = OpenOptions::new().read(true).write(true).open(self.dir.join("sessions"));
         let sessions = BufReader::new(sessions.expect("a fifo"));
         let (owner, unseen) = (Arc::clone(&self.owner), self.dir.join("unseen"));
@@ -135,7 +135,7 @@ impl Rig {
         });
     }
 
-    /// What `pi` has, `debian` gets.
+    /// Starts a receiver on `debian` that fetches from `pi`.
     pub(super) fn receive(&self) -> Receiver {
         self.receive_from(OwnerLink {
             node: "pi".into(),
@@ -195,7 +195,8 @@ impl Rig {
     /// A receiver comes, compares everything, and goes.
     pub(super) fn compare(&self) {
         let receiver = self.receive();
-        // The report follows the record. A receiver that is stopped before it has a partial copy.
+        // Wait for the report, which follows the record update. Stopping earlier would leave the
+        // copy marked as partial.
         until("all is compared", || self.reports().iter().any(|report| report.compared));
         receiver.stop();
     }

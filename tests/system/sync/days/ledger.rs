@@ -12,7 +12,7 @@ struct Write {
     name: String,
     /// `None`: it was deleted.
     text: Option<String>,
-    /// The writes that clients have made over it: two, if the nodes were apart.
+    /// The writes that overwrote it. There can be two after a split.
     replaced_by: Vec<usize>,
     /// It need not be served.
     excused: bool,
@@ -122,12 +122,12 @@ impl Ledger {
     }
 }
 
-/// Where the node that acknowledges a write stands.
+/// The cluster's state as seen by the node that acknowledges a write.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Side {
     /// The nodes have heard each other since the last check, or were off together.
     Together,
-    /// They have not.
+    /// The nodes have lost contact since the last check.
     Apart,
     /// It was wiped, and has not received the files.
     Reinstalled,

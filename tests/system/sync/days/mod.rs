@@ -16,9 +16,9 @@ use ledger::{Disk, Ledger, Side};
 use std::fs;
 use std::sync::atomic::{AtomicU64, Ordering};
 
-/// Between two checks.
+/// The number of faults between two checks.
 const FAULTS: usize = 5;
-/// Mishaps of the service in one day.
+/// The number of service failures per day.
 const MISHAPS: usize = 3;
 /// No client touches it: a node without it has not received the files.
 const ANCHOR: &str = "anchor";
@@ -55,15 +55,15 @@ struct Day {
     files: Files,
     site: Site,
     observer: Observer,
-    /// So many notifications have been judged.
+    /// The number of notifications already checked.
     judged: usize,
-    /// The node that was wiped has forgotten which of the first so many it has sent.
+    /// The wiped node, and the notification count when it lost its record of what it had sent.
     forgotten: Option<(&'static str, usize)>,
     /// From when until when the nodes were split: the client may reach either.
     splits: Vec<(f64, f64)>,
     random: Random,
     ledger: Ledger,
-    /// What has happened, for whoever looks for the cause.
+    /// The event log, printed if the test fails.
     story: Vec<String>,
     written: usize,
     /// The nodes have not always heard each other since the last check.
@@ -106,9 +106,9 @@ impl Day {
             wiped: None,
         };
         let mut conflicts = 0;
-        // Some days have a second round, on what a person has decided after the first.
+        // Some days have a second round, which starts from the resolved conflicts of the first.
         for round in 0..1 + u64::from(seed % 4 == 1) {
-            // To keep the side of a reinstalled node has removed it.
+            // Resolving in favour of a reinstalled node removes the anchor.
             day.files.write(day.files.calm(), &format!("incoming/{ANCHOR}"), "anchor");
             day.files.calm();
             day.ledger = Ledger::of(&day.disk("pi"));
@@ -275,7 +275,7 @@ impl Day {
         self.files.boot_together(&off);
     }
 
-    /// An orderly one. It excuses only what it reports.
+    /// Reboots a node cleanly. Writes may be missing only if `latido stop` reports that.
     fn reboot(&mut self, node: &'static str) {
         let (_, said) = self.files.scene.latido(node, &["stop"]);
         self.tell(format!("stop: {said}"));
@@ -337,7 +337,8 @@ impl Day {
         }
     }
 
-    /// Repairs everything, judges, and has a person decide. Returns the number of conflict copies.
+    /// Repairs all faults, checks the files and resolves conflicts. Returns the number of conflict
+    /// copies.
     fn check(&mut self) -> usize {
         self.tell("-- everything is repaired".to_owned());
         self.fill(None);

@@ -10,8 +10,8 @@ use rustix::process::Signal;
 /// With a healthy node, service is back within so many seconds: the check notices, a restart gets
 /// its `start_timeout`, and so does the start on the other node, to which the files are copied.
 const RECOVERY: f64 = NOTICE + 2.0 * 4.0 + 5.0;
-/// By so many seconds may the report miss each end of an outage: a pause of the check, and as long
-/// as the client waits for an answer.
+/// The tolerance for each end of a reported outage, in seconds: one check interval plus the
+/// client's timeout.
 const EACH_END: f64 = 0.5 + 1.0;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -70,7 +70,7 @@ impl Day {
         self.judge_report(begun);
     }
 
-    /// Returns from when on a healthy node is there.
+    /// Injects the failure. Returns the time from which a healthy node is available.
     fn cause(&mut self, mishap: Mishap, owner: &'static str) -> f64 {
         let (scene, site, begun) = (&self.files.scene, &self.site, now());
         let set = |node, flaw| site.set(scene, node, flaw, true);
@@ -119,7 +119,7 @@ impl Day {
 
     fn await_recovery(&mut self, mishap: Mishap, (begun, healthy_from): (f64, f64)) {
         let scene = &self.files.scene;
-        // A restart may be over between two questions of the client.
+        // A restart may complete between two client requests.
         let is_noticed = || mishap == Mishap::Dies || !self.observer.outages(begun).is_empty();
         scene.wait("the client to notice", || is_noticed().then_some(()));
         let noticed = now();
@@ -186,7 +186,7 @@ impl Day {
         }
     }
 
-    /// At the end of a day nobody is left believing that the group is down.
+    /// Checks that the day's last notification does not leave the group reported as down.
     pub(super) fn judge_last_alert(&self) {
         self.served();
         self.files.scene.wait("the last notification to be true", || {
