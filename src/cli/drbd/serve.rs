@@ -47,10 +47,10 @@ pub(super) fn run(runtime: &Path, name: &str, is_confirmed: bool) -> Result<Stri
     }
     if !is_confirmed {
         return Err(format!(
-            "nothing was done. This would serve the local copy of {name}, without anything that the \
-             other node has written alone. If there are such writes and that node returns, DRBD \
-             reports a split brain. Make sure that it is off, then run: latido drbd serve {name} \
-             --yes-really"
+            "nothing was done. This would serve the local copy of {name}, without anything that \
+             the other node has written alone. If there are such writes and that node returns, \
+             DRBD reports a split brain. Make sure that it is off, then run: latido drbd serve \
+             {name} --yes-really"
         ));
     }
     let wait_until = |holds: &dyn Fn(&GroupReport) -> bool| {

@@ -15,9 +15,9 @@ pub(super) fn look(config: &NodeConfig) -> Vec<HostFinding> {
             "DRBD resource {name} {why}: a node whose disk has missed writes may be promoted"
         );
         let fix = format!(
-            "on every node set `protocol C;`, `fencing resource-and-stonith;` (DRBD 8.4: in `disk`, \
-             DRBD 9: in `net`) and `handlers {{ fence-peer \"{} drbd fence-peer\"; }}` in the \
-             resource, then run `drbdadm adjust {name}`; see docs/drbd.md",
+            "on every node set `protocol C;`, `fencing resource-and-stonith;` (DRBD 8.4: in \
+             `disk`, DRBD 9: in `net`) and `handlers {{ fence-peer \"{} drbd fence-peer\"; }}` in \
+             the resource, then run `drbdadm adjust {name}`; see docs/drbd.md",
             program.display()
         );
         Some(HostFinding::warning(name, message, fix))
