@@ -40,7 +40,7 @@ pub(super) fn migrate(path: &Path, group: Option<&str>) -> ExitCode {
     let Some(mut config) = load(path) else { return ExitCode::FAILURE };
     let origin = printable(&path.to_string_lossy());
     let mut text = format!("# Services from {origin}. Add them to latido.toml on every node.\n");
-    // Taken out, so that `[ipvs]` leaves connection sync at its default.
+    // Remove the services from `config`, so that `tables` keeps the default for connection sync.
     for mut service in std::mem::take(&mut config.services) {
         service.group = group.unwrap_or_default().to_owned();
         text += &service.table();

@@ -78,7 +78,7 @@ fn plan_step(world: &mut World, random: &mut Random, at: u64, unit: u64) -> u64 
     let span = if random.chance(300_000) { random.between(1, dead) } else { unit * 2 };
     let end = at + random.between(span / 2, span);
     let data = |world: &mut World, at: u64, fault: DataFault| world.plan(at, Fault::Data(fault));
-    // Writes just before it, and some time after it.
+    // Schedule writes shortly before and after the fault begins.
     for moment in [at - random.between(1, dead / 8), random.between(at, end), end] {
         if random.chance(450_000) {
             data(world, moment, Write);

@@ -28,7 +28,7 @@ resources = [
     ..Config::PAIR
 };
 
-/// A copy of the program for one node: nodes that shared a file would each count half of it.
+/// Copies the binary for each node, because sharing it would split its PSS between them.
 pub(crate) fn program(scene: &Scene, node: &str) -> PathBuf {
     let target = format!("{}-unknown-linux-musl", std::env::consts::ARCH);
     let shipped = latido_testing::repository(&format!("target/{target}/release/latido"));
@@ -116,7 +116,7 @@ fn takeovers_touch_no_code_that_is_not_locked() {
         let locked = parts.iter().map(|part| part.1 << 10).sum::<u64>();
         let whole = fs::metadata(program).expect("the copy").len();
         assert!(locked > whole / 10 * 9, "{locked} of {whole} bytes are locked");
-        // As under memory pressure: the kernel drops every page of it that it may.
+        // Simulate memory pressure: evict the binary's unlocked pages.
         let file = fs::File::open(program).expect("the copy");
         file.sync_all().expect("written");
         rustix::fs::fadvise(&file, 0, None, rustix::fs::Advice::DontNeed).expect("advised");

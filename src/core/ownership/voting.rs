@@ -30,8 +30,7 @@ impl OwnershipRules<'_> {
         }
     }
 
-    /// Under `majority`: gives our vote, once it is free, to a claim that had to wait for it, ours
-    /// or another node's.
+    /// Under `majority`: once our vote is free, grants it to a pending claim of any node.
     pub(super) fn give_freed_vote(&mut self, id: GroupId) {
         let group = self.groups.get(id);
         let bound = self.quorum.is_vote_bound(&self.cx(), id);

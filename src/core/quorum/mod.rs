@@ -46,7 +46,7 @@ struct GroupVotes {
     forgotten: Saved<Option<Instant>>,
     /// The end of the predecessor's lease, after an adoption.
     inherited: Option<Instant>,
-    /// Until when each voter's grant for the present claim counts.
+    /// When each vote for the current claim expires.
     votes: [Option<Instant>; VOTERS_MAX],
 }
 
@@ -90,7 +90,7 @@ impl VoteTable {
     pub(crate) fn may_claim(&self, cx: &GroupContext<'_>, id: GroupId) -> bool {
         match cx.config.rule {
             Rule::AssumeDead | Rule::Fencing => self.own_vote_is_free(cx, id),
-            // Our vote may still be bound to a dead owner: the claim stands until it is free.
+            // A dead owner may still hold our vote. Keep claiming until that vote expires.
             Rule::Majority => self.majority_is_in_reach(cx, id),
         }
     }

@@ -31,8 +31,8 @@ impl<'a> RestoreStage<'a> {
         RestoreStage { roots, areas, deleted: BTreeSet::new(), staged: BTreeMap::new() }
     }
 
-    /// Whether a file can be created after the deletions: no parent is a file or a link, and the
-    /// path is no directory with files. An empty directory is deleted.
+    /// Returns false if, after the staged deletions, an ancestor is not a directory or `path`
+    /// contains files. Marks empty directories at `path` for deletion.
     pub(super) fn make_room(&mut self, path: &Path) -> bool {
         let stays =
             |path: &Path| found_among(self.roots, path).filter(|_| !self.deleted.contains(path));
@@ -49,7 +49,7 @@ impl<'a> RestoreStage<'a> {
         is_free
     }
 
-    /// Stages a file, and its missing parents, from a directory that has it under its full path.
+    /// Stages `path` and its missing parents, copying from `BATCH/PATH`.
     pub(super) fn add(
         &mut self,
         batch: &Path,
