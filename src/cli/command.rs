@@ -9,7 +9,7 @@ use std::process::ExitCode;
 use std::time::{Duration, Instant};
 
 /// Interval between status polls.
-pub(super) const LOOK: Duration = Duration::from_millis(10);
+pub(super) const POLL_INTERVAL: Duration = Duration::from_millis(10);
 /// Timeout for a new engine to respond.
 pub(super) const ENGINE_BACK: Duration = Duration::from_secs(10);
 
@@ -89,9 +89,9 @@ macro_rules! moving {
         }
 
         pub(super) fn $run(args: &$name) -> ExitCode {
-            let (names, patience) = (&args.groups.names(), &args.patience);
-            let allowed = allow(names, args.force, patience);
-            conclude($order, allowed.and_then(|()| move_groups($order, names, patience)))
+            let (names, timeout) = (&args.groups.names(), &args.patience);
+            let allowed = allow(names, args.force, timeout);
+            conclude($order, allowed.and_then(|()| move_groups($order, names, timeout)))
         }
     };
 }
@@ -109,16 +109,12 @@ pub(super) struct StartArgs {
 }
 
 /// Gives a repaired standby time to become ready, or with `force` has the daemon skip its checks.
-pub(super) fn allow(
-    names: &[String],
-    force: bool,
-    patience: &WaitArgs,
-) -> Result<(), CommandError> {
+pub(super) fn allow(names: &[String], force: bool, timeout: &WaitArgs) -> Result<(), CommandError> {
     if !force {
-        super::readiness::await_inspection(names, &patience.place.runtime_dir);
+        super::readiness::await_inspection(names, &timeout.place.runtime_dir);
         return Ok(());
     }
-    Client::connect(&patience.place.runtime_dir)?.order(Order::Force, names)?;
+    Client::connect(&timeout.place.runtime_dir)?.order(Order::Force, names)?;
     Ok(())
 }
 
@@ -189,14 +185,14 @@ pub(super) fn carry_out(
 pub(super) fn move_groups(
     order: Order,
     names: &[String],
-    patience: &WaitArgs,
+    timeout: &WaitArgs,
 ) -> Result<String, CommandError> {
-    let mut client = Client::connect(&patience.place.runtime_dir)?;
+    let mut client = Client::connect(&timeout.place.runtime_dir)?;
     let (before, begun) = (client.status()?, Instant::now());
     let request = ControlRequest {
         groups: names.to_vec(),
         follow: true,
-        for_ms: patience.wait.map(|seconds| u64::from(seconds) * 1000),
+        for_ms: timeout.wait.map(|seconds| u64::from(seconds) * 1000),
         ..ControlRequest::of(order)
     };
     match client.send_within(&request, None) {
@@ -206,7 +202,7 @@ pub(super) fn move_groups(
         }
         // The daemon is of an earlier release, or its engine has restarted.
         Ok(_) | Err(ClientError::Lost(..)) => {
-            follow(PendingOrder::new(&request, &before), begun, patience)
+            follow(PendingOrder::new(&request, &before), begun, timeout)
         }
         Err(error) => Err(error.into()),
     }
@@ -216,12 +212,12 @@ pub(super) fn move_groups(
 fn follow(
     mut order: PendingOrder,
     begun: Instant,
-    patience: &WaitArgs,
+    timeout: &WaitArgs,
 ) -> Result<String, CommandError> {
     let mut answered = Instant::now();
     loop {
         let status =
-            Client::connect(&patience.place.runtime_dir).and_then(|mut it| Ok((it.status()?, it)));
+            Client::connect(&timeout.place.runtime_dir).and_then(|mut it| Ok((it.status()?, it)));
         match status.map(|(report, client)| (order.look(&report, begun.elapsed()), client)) {
             Ok((OrderState::Pending, _)) => answered = Instant::now(),
             Ok((OrderState::Done(text), _)) => return Ok(text),
@@ -234,7 +230,7 @@ fn follow(
             Err(error) if answered.elapsed() >= ENGINE_BACK => return Err(error.into()),
             Err(_) => {}
         }
-        std::thread::sleep(LOOK);
+        std::thread::sleep(POLL_INTERVAL);
     }
 }
 

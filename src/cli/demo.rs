@@ -135,10 +135,10 @@ fn faults_of(dir: &Path) -> LabResult<Vec<Diagnostic>> {
         configs.extend(loaded.config);
     }
     if let [one, two] = configs.as_slice() {
-        let cure = "use the same haresources, and the same node and time lines, on both nodes";
+        let fix = "use the same haresources, and the same node and time lines, on both nodes";
         found.extend(differences(one, two).iter().map(|what| {
             let message = format!("the nodes differ in {what}");
-            Diagnostic::whole(Severity::Error, dir, &message, cure)
+            Diagnostic::whole(Severity::Error, dir, &message, fix)
         }));
     }
     Ok(found)
@@ -180,7 +180,7 @@ fn demo(args: &DemoArgs) -> LabResult<()> {
     let mut runs = Vec::new();
     for number in 1..=args.runs {
         if !args.json && args.runs > 1 {
-            say(&format!("Run {number} of {}", args.runs));
+            narrate(&format!("Run {number} of {}", args.runs));
         }
         runs.push(one_run(args, &program, &faults)?);
     }
@@ -191,16 +191,16 @@ fn demo(args: &DemoArgs) -> LabResult<()> {
 }
 
 /// Prints a line of narration.
-fn say(line: &str) {
+fn narrate(line: &str) {
     let _ = writeln!(stdout(), "{line}");
 }
 
 fn one_run(args: &DemoArgs, program: &Path, faults: &[DemoFault]) -> LabResult<DemoRun> {
-    let told = !args.json && args.runs == 1;
+    let narrated = !args.json && args.runs == 1;
     let begun = Instant::now();
-    let mut tell = |line: &str| {
-        if told {
-            say(&format!("{:7.3} s  {line}", begun.elapsed().as_secs_f64()));
+    let mut announce = |line: &str| {
+        if narrated {
+            narrate(&format!("{:7.3} s  {line}", begun.elapsed().as_secs_f64()));
         }
     };
     let settings = settings(args, faults);
@@ -208,14 +208,14 @@ fn one_run(args: &DemoArgs, program: &Path, faults: &[DemoFault]) -> LabResult<D
     let pair = match &args.ha_dir {
         None => {
             let paths = paths(&args.links);
-            if told {
+            if narrated {
                 introduce(&settings.nodes, &paths);
-                say(&format!(
+                narrate(&format!(
                     "Heartbeats are sent every {} ms; a node is declared dead after {} ms \
                      without one.",
                     args.interval, args.dead
                 ));
-                say(&sooner(&settings));
+                narrate(&sooner(&settings));
             }
             let only = picture::only(&paths);
             let measure = FaultParams { dead: settings.dead, seconds, failback: true, only };
@@ -225,11 +225,11 @@ fn one_run(args: &DemoArgs, program: &Path, faults: &[DemoFault]) -> LabResult<D
             let copy = heartbeat::HeartbeatFiles::of(dir, args.fast)?;
             let path = |(link, name, heartbeats)| picture::DemoPath { link, name, heartbeats };
             let paths: Vec<picture::DemoPath> = copy.paths().into_iter().map(path).collect();
-            if told {
+            if narrated {
                 introduce(&copy.nodes(), &paths);
             }
             for line in copy.notes() {
-                tell(line);
+                announce(line);
             }
             let only = picture::only(&paths);
             let measure =
@@ -241,22 +241,22 @@ fn one_run(args: &DemoArgs, program: &Path, faults: &[DemoFault]) -> LabResult<D
     let started = Instant::now();
     let owner = pair.ready(measure.dead * 5 + Duration::from_secs(20))?;
     let mut run = DemoRun { start: started.elapsed(), ..DemoRun::default() };
-    tell(&format!("{owner} has the address {} and serves the client.", pair.address()));
+    announce(&format!("{owner} has the address {} and serves the client.", pair.address()));
     for &fault in faults {
         let before = (fault == DemoFault::Steady).then(|| usage(&pair));
         let mut report = |step: StepResult| {
-            if told {
-                say(&format!("{:10}  {}", "", table::sentence(&step)));
+            if narrated {
+                narrate(&format!("{:10}  {}", "", table::sentence(&step)));
             }
             run.steps.push(step);
         };
-        fault::run(fault, &pair, measure, &mut tell, &mut report)?;
+        fault::run(fault, &pair, measure, &mut announce, &mut report)?;
         if let Some((since, before)) = before {
             run.usage = used_since(since, &before, &usage(&pair).1);
         }
     }
     drop(pair);
-    tell("Everything is cleaned up.");
+    announce("Everything is cleaned up.");
     Ok(run)
 }
 
@@ -310,9 +310,11 @@ fn sooner(settings: &PairSettings) -> String {
 }
 
 fn introduce(nodes: &[String; 2], paths: &[picture::DemoPath]) {
-    say("Two machines and a client, simulated on this computer in separate network namespaces:\n");
-    say(&picture::draw(nodes, paths));
-    say("");
+    narrate(
+        "Two machines and a client, simulated on this computer in separate network namespaces:\n",
+    );
+    narrate(&picture::draw(nodes, paths));
+    narrate("");
 }
 
 /// The current time, and the resource usage so far of each node's daemon processes.

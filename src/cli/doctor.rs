@@ -67,12 +67,17 @@ pub(super) fn run(args: &DoctorArgs) -> ExitCode {
     };
     let mut findings = look(&args.root, profile.as_ref(), config.as_ref());
     if let Some(config) = config.as_ref().filter(|_| args.root == Path::new("/")) {
-        for (what, cure) in latido_inspect::check::page_obstacles(config) {
-            findings.push(Finding { topic: "page", level: FindingLevel::Warning, what, cure });
+        for (what, fix) in latido_inspect::check::page_obstacles(config) {
+            findings.push(Finding { topic: "page", level: FindingLevel::Warning, what, cure: fix });
         }
         for found in latido_inspect::check::machine_advice(config) {
-            let (what, cure) = (found.message, found.cure);
-            findings.push(Finding { topic: "network", level: FindingLevel::Warning, what, cure });
+            let (what, fix) = (found.message, found.cure);
+            findings.push(Finding {
+                topic: "network",
+                level: FindingLevel::Warning,
+                what,
+                cure: fix,
+            });
         }
         findings.extend(closed_on_peers(config));
     }

@@ -88,8 +88,8 @@ fn status() -> Result<String, String> {
     if !drbd::is_loaded() {
         return Ok("no DRBD resource is up here: the DRBD kernel module is not loaded\n".to_owned());
     }
-    let picture = drbd::picture()?;
-    let lines = picture.names().filter_map(|name| Some(lines(name, &picture.of(name)?)));
+    let state = drbd::picture()?;
+    let lines = state.names().filter_map(|name| Some(lines(name, &state.of(name)?)));
     let text: String = lines.collect();
     Ok(if text.is_empty() { "no DRBD resource is up here\n".to_owned() } else { text })
 }

@@ -17,7 +17,7 @@ use std::process::ExitCode;
 use std::time::{Duration, Instant};
 
 /// Interval between status polls.
-const LOOK: Duration = Duration::from_millis(5);
+const POLL_INTERVAL: Duration = Duration::from_millis(5);
 
 const OUT_OF_ORDER: &str = "the pair is not healthy: see `state`";
 
@@ -75,8 +75,8 @@ enum DrillOutcome {
 }
 
 impl DrillOutcome {
-    fn failed(what: impl Into<String>, cure: impl Into<String>) -> DrillOutcome {
-        DrillOutcome::Failed { what: what.into(), cure: cure.into() }
+    fn failed(what: impl Into<String>, fix: impl Into<String>) -> DrillOutcome {
+        DrillOutcome::Failed { what: what.into(), cure: fix.into() }
     }
 
     fn word(&self) -> &'static str {
@@ -90,7 +90,7 @@ impl DrillOutcome {
 
 /// A named step. Steps run in the order listed, read-only ones first.
 type DrillStep = (&'static str, fn(&Drill, &Report) -> DrillOutcome);
-const LOOKS: [DrillStep; 5] = [
+const READ_ONLY_STEPS: [DrillStep; 5] = [
     ("state", read_only_steps::state),
     ("links", read_only_steps::links),
     ("health", read_only_steps::health),
@@ -98,7 +98,7 @@ const LOOKS: [DrillStep; 5] = [
     ("fence", read_only_steps::fence),
 ];
 /// These move groups, so they require a healthy pair.
-const DEEDS: [DrillStep; 5] = [
+const DISRUPTIVE_STEPS: [DrillStep; 5] = [
     ("switchover", disruptive_steps::switchover),
     ("engine", disruptive_steps::engine),
     ("cables", manual_steps::cables),
@@ -129,11 +129,11 @@ pub(super) fn run(args: &DrillArgs) -> ExitCode {
     let config = load_as(&source_of(&report.config.source), Some(&report.node)).config;
     let drill = Drill { args: args.clone(), config };
     let mut done = Vec::new();
-    for (name, step) in LOOKS {
+    for (name, step) in READ_ONLY_STEPS {
         drill.note(&mut done, name, step(&drill, &report));
     }
     let in_order = matches!(done[0].1, DrillOutcome::Passed(_));
-    for (name, step) in DEEDS {
+    for (name, step) in DISRUPTIVE_STEPS {
         let outcome = match in_order.then(|| drill.settled()) {
             None => DrillOutcome::LeftOut(OUT_OF_ORDER.into()),
             Some(Ok(report)) => step(&drill, &report),
@@ -172,7 +172,7 @@ impl Drill {
         self.args.yes_really.contains(&danger)
     }
 
-    fn patience(&self) -> Duration {
+    fn timeout(&self) -> Duration {
         Duration::from_secs(self.args.wait.into())
     }
 
@@ -182,17 +182,17 @@ impl Drill {
             .map_err(|trouble: CommandError| format!("{}: {trouble}", order.word()))
     }
 
-    /// Polls the daemon until `look` returns a value; tolerates engine restarts.
-    fn until<T>(&self, mut look: impl FnMut(&Report) -> Option<T>) -> Option<T> {
-        let deadline = Instant::now() + self.patience();
+    /// Polls the daemon until `poll` returns a value; tolerates engine restarts.
+    fn until<T>(&self, mut poll: impl FnMut(&Report) -> Option<T>) -> Option<T> {
+        let deadline = Instant::now() + self.timeout();
         loop {
-            if let Some(found) = status(&self.args.place).ok().as_ref().and_then(&mut look) {
+            if let Some(found) = status(&self.args.place).ok().as_ref().and_then(&mut poll) {
                 return Some(found);
             }
             if Instant::now() >= deadline {
                 return None;
             }
-            std::thread::sleep(LOOK);
+            std::thread::sleep(POLL_INTERVAL);
         }
     }
 
@@ -231,8 +231,8 @@ fn line(name: &str, outcome: &DrillOutcome) -> String {
         DrillOutcome::Passed(text) | DrillOutcome::LeftOut(text) => {
             format!("{word:8}  {name:10}  {text}\n")
         }
-        DrillOutcome::Failed { what, cure } => {
-            format!("{word:8}  {name:10}  {what}\n{:20}  -> {cure}\n", "")
+        DrillOutcome::Failed { what, cure: fix } => {
+            format!("{word:8}  {name:10}  {what}\n{:20}  -> {fix}\n", "")
         }
     }
 }
@@ -249,12 +249,12 @@ fn summary(done: &DrillResults) -> String {
 
 fn json(node: &str, done: &DrillResults) -> String {
     let step = |(name, outcome): &(&str, DrillOutcome)| {
-        let (text, cure) = match outcome {
+        let (text, fix) = match outcome {
             DrillOutcome::Passed(text) | DrillOutcome::LeftOut(text) => (text, None),
-            DrillOutcome::Failed { what, cure } => (what, Some(cure)),
+            DrillOutcome::Failed { what, cure: fix } => (what, Some(fix)),
         };
         let outcome = outcome.word().to_lowercase();
-        serde_json::json!({ "step": name, "outcome": outcome, "text": text, "cure": cure })
+        serde_json::json!({ "step": name, "outcome": outcome, "text": text, "cure": fix })
     };
     let steps: Vec<serde_json::Value> = done.iter().map(step).collect();
     serde_json::json!({ "ok": !any_failed(done), "node": node, "steps": steps }).to_string()

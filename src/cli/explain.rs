@@ -259,11 +259,11 @@ fn open(path: &Path) -> Result<Dump, String> {
 }
 
 fn unread(path: &Path, error: &io::Error) -> String {
-    let cure = match error.kind() {
+    let fix = match error.kind() {
         io::ErrorKind::PermissionDenied => ": only root may read the records, so use sudo",
         _ => "",
     };
-    format!("{}: {error}{cure}", path.display())
+    format!("{}: {error}{fix}", path.display())
 }
 
 /// Returns whether the replay made the same decisions.
@@ -276,15 +276,15 @@ fn explain(
     if let Some(file) = &args.export {
         return export(record, file);
     }
-    let story = if args.all { steps::show(record) } else { Timeline::of(record, about) };
-    let mut story = story.map_err(|why| format!("{}{why}", screen::known(record)))?;
-    story.names.resources = resource_names(record, args);
+    let timeline = if args.all { steps::show(record) } else { Timeline::of(record, about) };
+    let mut timeline = timeline.map_err(|why| format!("{}{why}", screen::known(record)))?;
+    timeline.names.resources = resource_names(record, args);
     let text = match (args.json, args.all) {
-        (true, _) => screen::json(record, number, &story),
-        (false, true) => screen::verdict(record, &story),
-        (false, false) => screen::screen(record, number, &story),
+        (true, _) => screen::json(record, number, &timeline),
+        (false, true) => screen::verdict(record, &timeline),
+        (false, false) => screen::screen(record, number, &timeline),
     };
-    Ok(super::show(&text) && story.replayed.difference.is_none())
+    Ok(super::show(&text) && timeline.replayed.difference.is_none())
 }
 
 /// Exports a record. Never overwrites an existing file.

@@ -9,7 +9,7 @@ use std::process::ExitCode;
 use std::time::{Duration, Instant};
 
 /// Interval between status polls.
-const LOOK: Duration = Duration::from_millis(20);
+const POLL_INTERVAL: Duration = Duration::from_millis(20);
 
 const FENCE: &str = "\
 Tries the node's fence devices in order (docs/fencing.md): power off, confirm, power on. Services
@@ -92,7 +92,7 @@ fn shoot(args: &FenceArgs) -> Result<String, CommandError> {
                 Ok(format!("{} was switched off: {} confirms it", args.node, last.text))
             } else {
                 // `confirm-dead` frees no vote under `majority`.
-                let cure = match report.quorum.rule.known() {
+                let fix = match report.quorum.rule.known() {
                     Some(Rule::Majority) => "fix the fence device".to_owned(),
                     _ => format!(
                         "power it off manually, then run `latido confirm-dead {}`",
@@ -100,12 +100,10 @@ fn shoot(args: &FenceArgs) -> Result<String, CommandError> {
                     ),
                 };
                 let (node, why) = (&args.node, &last.text);
-                Err(CommandError::Failed(format!(
-                    "{node} could not be switched off: {why}; {cure}"
-                )))
+                Err(CommandError::Failed(format!("{node} could not be switched off: {why}; {fix}")))
             };
         }
-        std::thread::sleep(LOOK);
+        std::thread::sleep(POLL_INTERVAL);
     }
     let text = format!("timed out after {} s; see `latido status`", args.wait);
     Err(CommandError::Failed(text))

@@ -78,7 +78,7 @@ fn write(args: &InitArgs) -> Result<String, String> {
             known.or_else(routed).or_else(usual).ok_or("name the interface with --interface")?
         }
     };
-    let wish = InitialConfig {
+    let initial = InitialConfig {
         cluster: args.cluster.clone(),
         nodes: [node, args.peer.clone()],
         interface,
@@ -86,25 +86,25 @@ fn write(args: &InitArgs) -> Result<String, String> {
         serial: args.serial,
         keys: KEYS_FILE.into(),
     };
-    let text = first_config(&profile, &wish);
+    let text = first_config(&profile, &initial);
     check(&text)?;
     if args.file == Path::new("-") {
         return Ok(text);
     }
-    let say = |error: std::io::Error| match error.kind() {
+    let describe = |error: std::io::Error| match error.kind() {
         std::io::ErrorKind::AlreadyExists => {
             format!("{} already exists: remove it, or use --file -", args.file.display())
         }
         _ => format!("cannot write {}: {error}", args.file.display()),
     };
     if let Some(dir) = args.file.parent().filter(|dir| !dir.as_os_str().is_empty()) {
-        fs::create_dir_all(dir).map_err(say)?;
+        fs::create_dir_all(dir).map_err(describe)?;
     }
-    let mut file = fs::File::create_new(&args.file).map_err(say)?;
+    let mut file = fs::File::create_new(&args.file).map_err(describe)?;
     if let Err(error) = file.write_all(text.as_bytes()).and_then(|()| file.sync_all()) {
         // A partial file would block the next attempt.
         let _ = fs::remove_file(&args.file);
-        return Err(say(error));
+        return Err(describe(error));
     }
     Ok(format!(
         "wrote {file} for {title}, with the LAN on {interface}\nnext: run `latido keygen` if you \
@@ -112,7 +112,7 @@ fn write(args: &InitArgs) -> Result<String, String> {
          and `latido doctor` on both nodes\n",
         file = args.file.display(),
         title = profile.title,
-        interface = wish.interface,
+        interface = initial.interface,
         peer = args.peer
     ))
 }

@@ -14,7 +14,7 @@ use std::process::ExitCode;
 use std::time::{Duration, Instant};
 
 /// Interval between status polls.
-const LOOK: Duration = Duration::from_millis(10);
+const POLL_INTERVAL: Duration = Duration::from_millis(10);
 
 const ENDLESS: &str = "the key test timed out: see `latido status` and try again";
 
@@ -298,8 +298,8 @@ fn read(from: &Path) -> Result<String, CommandError> {
     } else {
         std::fs::File::open(from).and_then(|file| file.take(1 << 17).read_to_string(&mut text))
     };
-    let say = |error| CommandError::Failed(format!("cannot read {}: {error}", from.display()));
-    read.map(|_| text).map_err(say)
+    let describe = |error| CommandError::Failed(format!("cannot read {}: {error}", from.display()));
+    read.map(|_| text).map_err(describe)
 }
 
 /// The other nodes' names, joined for a message.
@@ -373,13 +373,13 @@ fn retire(number: u8, apart: &SkipArgs, place: &KeySourceArgs) -> Result<String,
             )));
         }
         // A peer's key change becomes visible only with its next heartbeat.
-        let patience = interval * HEARD;
+        let timeout = interval * HEARD;
         let started = Instant::now();
         while let Err(refusal) = is_unused(number, active, report, apart) {
-            if started.elapsed() > patience {
+            if started.elapsed() > timeout {
                 return Err(CommandError::Failed(refusal));
             }
-            std::thread::sleep(LOOK);
+            std::thread::sleep(POLL_INTERVAL);
             *report = client.status()?;
         }
     }

@@ -48,7 +48,7 @@ pub fn generate(path: &Path, force: bool) -> Result<(), String> {
 
 /// Atomically writes a file that only its owner may read.
 pub(super) fn write(path: &Path, text: &str, force: bool) -> Result<(), String> {
-    let say = |error: io::Error| format!("cannot write {}: {error}", path.display());
+    let describe = |error: io::Error| format!("cannot write {}: {error}", path.display());
     if !force && path.symlink_metadata().is_ok() {
         return Err(format!(
             "{} already exists and may contain keys in use: choose another file",
@@ -58,7 +58,7 @@ pub(super) fn write(path: &Path, text: &str, force: bool) -> Result<(), String> 
     let dir = directory(path);
     // Create only Latido's own directory; any other missing directory is probably a typo.
     if Path::new(KEYS_FILE).parent() == Some(dir) {
-        fs::DirBuilder::new().recursive(true).mode(0o755).create(dir).map_err(say)?;
+        fs::DirBuilder::new().recursive(true).mode(0o755).create(dir).map_err(describe)?;
     } else if !dir.is_dir() {
         return Err(format!(
             "cannot write {}: directory {dir} does not exist; correct the path or run `mkdir -p \
@@ -67,10 +67,10 @@ pub(super) fn write(path: &Path, text: &str, force: bool) -> Result<(), String> 
             dir = dir.display()
         ));
     }
-    let new = NewFile::write(path, text.as_bytes(), 0o600).map_err(say)?;
+    let new = NewFile::write(path, text.as_bytes(), 0o600).map_err(describe)?;
     let named = match force {
         true => new.replace(Durability::PowerCut),
         false => new.name_if_free(Durability::PowerCut),
     };
-    named.map_err(say)
+    named.map_err(describe)
 }

@@ -209,8 +209,8 @@ fn test(args: &LinkTestArgs) -> Result<LinkVerdict, LinkTestError> {
             }
         },
     };
-    let patience = Duration::from_secs(args.seconds.into());
-    Ok(linktest::run(&LinkTest { link, config, patience })?)
+    let timeout = Duration::from_secs(args.seconds.into());
+    Ok(linktest::run(&LinkTest { link, config, patience: timeout })?)
 }
 
 fn daemon(args: &LinkTestArgs) -> Result<Option<Report>, String> {

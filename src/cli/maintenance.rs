@@ -9,7 +9,7 @@ use std::process::ExitCode;
 use std::time::{Duration, Instant};
 
 /// Timeout for the other nodes to confirm.
-const PATIENCE: Duration = Duration::from_secs(5);
+const TIMEOUT: Duration = Duration::from_secs(5);
 
 const AFTER: &str = "\
 In maintenance mode, a resource that fails on this node is neither restarted nor moved, and no
@@ -48,25 +48,25 @@ pub(super) fn run(args: &MaintenanceArgs) -> ExitCode {
         everywhere: args.all,
         ..ControlRequest::of(Order::Maintenance)
     };
-    let said = send(&args.place, &request, &args.state);
-    let said = said.and_then(|it| if args.all { confirm(args, it) } else { name_others(args, it) });
-    conclude(Order::Maintenance, said)
+    let text = send(&args.place, &request, &args.state);
+    let text = text.and_then(|it| if args.all { confirm(args, it) } else { name_others(args, it) });
+    conclude(Order::Maintenance, text)
 }
 
 /// Appends the names of the nodes that are still in maintenance after this one has left it.
-fn name_others(args: &MaintenanceArgs, said: String) -> Result<String, CommandError> {
+fn name_others(args: &MaintenanceArgs, text: String) -> Result<String, CommandError> {
     let nodes = Client::connect(&args.place.runtime_dir)?.status()?.nodes;
     let others = nodes.iter().filter(|node| !node.me && node.maintenance && args.state == "off");
     Ok(match others.map(|node| &*node.name).collect::<Vec<_>>().join(", ") {
-        others if others.is_empty() => said,
+        others if others.is_empty() => text,
         others => format!(
-            "{said}; still in maintenance: {others}. `latido maintenance off --all` ends that"
+            "{text}; still in maintenance: {others}. `latido maintenance off --all` ends that"
         ),
     })
 }
 
 /// Waits until every reachable node has applied the change.
-fn confirm(args: &MaintenanceArgs, said: String) -> Result<String, CommandError> {
+fn confirm(args: &MaintenanceArgs, text: String) -> Result<String, CommandError> {
     let (mut client, begun) = (Client::connect(&args.place.runtime_dir)?, Instant::now());
     loop {
         let nodes = client.status()?.nodes;
@@ -78,17 +78,17 @@ fn confirm(args: &MaintenanceArgs, said: String) -> Result<String, CommandError>
         if late.is_empty() {
             let absent = names(&|node| !is_there(node));
             return Ok(if absent.is_empty() {
-                said
+                text
             } else {
-                format!("{said}; unreachable: {absent}")
+                format!("{text}; unreachable: {absent}")
             });
         }
-        if begun.elapsed() > PATIENCE {
+        if begun.elapsed() > TIMEOUT {
             return Err(CommandError::Failed(format!(
                 "not confirmed by {late}, which may be on an older release; run the command \
                  there without --all"
             )));
         }
-        std::thread::sleep(PATIENCE / 100);
+        std::thread::sleep(TIMEOUT / 100);
     }
 }

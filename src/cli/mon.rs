@@ -30,8 +30,8 @@ pub(super) fn check(path: &Path, json: bool) -> ExitCode {
         file_json(path, "mon", services.collect(), &found)
     } else {
         let styled = colours(&std::io::stdout());
-        let said: String = found.iter().map(|found| found.render(styled) + "\n\n").collect();
-        said + &lines(&plan, auth.as_ref()) + &verdict(path, &found)
+        let message: String = found.iter().map(|found| found.render(styled) + "\n\n").collect();
+        message + &lines(&plan, auth.as_ref()) + &verdict(path, &found)
     };
     if super::show(&text) && errors == 0 { ExitCode::SUCCESS } else { ExitCode::FAILURE }
 }

@@ -20,9 +20,9 @@ These commands apply to all nodes. docs/mon.md explains watches.
 
 Exit codes: 0 success, or all healthy; 1 refused, or a service is failing; 3 no daemon is running";
 /// How long `test` waits for the monitor.
-const PATIENCE: Duration = Duration::from_secs(60);
+const TIMEOUT: Duration = Duration::from_secs(60);
 /// Interval between polls for the result.
-const LOOK: Duration = Duration::from_millis(200);
+const POLL_INTERVAL: Duration = Duration::from_millis(200);
 
 /// Arguments of `latido monitor`.
 #[derive(clap::Args, Clone, Debug)]
@@ -197,16 +197,16 @@ fn list(place: &Path, name: Option<&str>, json: bool) -> Result<(String, bool), 
 }
 
 fn test(place: &Path, name: &str) -> Result<(String, bool), CommandError> {
-    let look = || {
+    let poll = || {
         let mut known = overview(place)?;
         narrow(&mut known, name).map(|()| known)
     };
     // Timestamps are whole seconds: wait for the next one, so the new result is distinguishable.
-    let before = look()?.now;
-    while look()?.now == before {
-        std::thread::sleep(LOOK);
+    let before = poll()?.now;
+    while poll()?.now == before {
+        std::thread::sleep(POLL_INTERVAL);
     }
-    let known = look()?;
+    let known = poll()?;
     let watch = &known.watches[0];
     if let Some(by) = watch.disabled.as_ref().or(known.stopped.then_some(&watch.name)) {
         return Err(CommandError::Failed(format!(
@@ -218,13 +218,13 @@ fn test(place: &Path, name: &str) -> Result<(String, bool), CommandError> {
         asked.map(|it| format!("test monitor {} {}", watch.name, it.name)).collect();
     watched::ask(place, &commands).map_err(CommandError::Failed)?;
     let began = Instant::now();
-    while began.elapsed() < PATIENCE {
-        let known = look()?;
+    while began.elapsed() < TIMEOUT {
+        let known = poll()?;
         let is_fresh = |it: &WatchedService| it.next_in_s.is_none() || it.last > Some(before);
         if known.watches[0].services.iter().all(is_fresh) {
             return Ok((screen(&known), !known.watches[0].is_failing()));
         }
-        std::thread::sleep(LOOK);
+        std::thread::sleep(POLL_INTERVAL);
     }
     let why = "no result yet: the monitor is slow, or the check is being skipped (`depend`, \
          `exclude_period`, or no enabled host)";

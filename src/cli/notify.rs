@@ -14,7 +14,7 @@ use std::process::ExitCode;
 use std::time::{Duration, Instant};
 
 /// Timeout of `notify test`; each channel gets 30 seconds.
-const PATIENCE: Duration = Duration::from_secs(45);
+const TIMEOUT: Duration = Duration::from_secs(45);
 
 const AFTER: &str = "\
 Notification channels are configured in [[notify]] tables: see docs/notifications.md.
@@ -144,7 +144,7 @@ fn test(place: &Path) -> Result<String, CommandError> {
     let cause = Some("notify test".to_owned());
     note(place, Record { cause, ..Record::new("command", "info", "notify test") })?;
     let (started, mut failed) = (Instant::now(), 0);
-    while !waiting.is_empty() && started.elapsed() < PATIENCE {
+    while !waiting.is_empty() && started.elapsed() < TIMEOUT {
         for event in news.events.iter().filter(|event| event.event == "notified") {
             let passed = match event.cause.as_deref() {
                 Some("test-passed") => true,

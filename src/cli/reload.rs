@@ -1,6 +1,6 @@
 //! `latido reload`: reloads the configuration and reports the effect on this node's groups.
 use super::DaemonArgs;
-use super::command::{CommandError, ENGINE_BACK, LOOK, conclude, timed};
+use super::command::{CommandError, ENGINE_BACK, POLL_INTERVAL, conclude, timed};
 use crate::cli::durations;
 use latido_api::orders::{describe_state, is_under_way};
 use latido_api::placement::is_ranked;
@@ -85,8 +85,8 @@ fn send(runtime_dir: &Path, request: &ControlRequest, wait: u32) -> Result<Strin
     }
     let mut client = Client::connect(runtime_dir)?;
     let started = Instant::now();
-    let patience = Duration::from_secs(wait.into());
-    let answer = match client.send_within(request, Some(patience)) {
+    let timeout = Duration::from_secs(wait.into());
+    let answer = match client.send_within(request, Some(timeout)) {
         Err(ClientError::Lost(_, error))
             if matches!(error.kind(), ErrorKind::WouldBlock | ErrorKind::TimedOut) =>
         {
@@ -121,12 +121,12 @@ fn send(runtime_dir: &Path, request: &ControlRequest, wait: u32) -> Result<Strin
                     format!("the new engine has not responded after {seconds} s; see its log");
                 return Err(CommandError::Failed(why));
             }
-            Some(busy) if started.elapsed() >= patience => {
+            Some(busy) if started.elapsed() >= timeout => {
                 return Err(CommandError::Failed(format!(
                     "applied, but not complete after {wait} s: {busy}; see `latido status`"
                 )));
             }
-            _ => std::thread::sleep(LOOK),
+            _ => std::thread::sleep(POLL_INTERVAL),
         }
     }
     let stopped = answer.messages.get(&note).is(ids::reload_stopped).then(|| format!("; {note}"));
@@ -138,13 +138,13 @@ fn is_busy(group: &GroupReport) -> bool {
 }
 
 fn busy(now: &Report) -> String {
-    let told = |group: &GroupReport| match group.local.known() {
+    let describe = |group: &GroupReport| match group.local.known() {
         Some(Phase::Unknown) => format!("{} is still being probed", group.name),
         Some(Phase::Stopped) => format!("{} is moving to another node", group.name),
         _ => describe_state(group),
     };
     let busy = now.groups.iter().filter(|group| is_busy(group) || is_moving(group));
-    busy.map(told).collect::<Vec<_>>().join(", ")
+    busy.map(describe).collect::<Vec<_>>().join(", ")
 }
 
 /// Whether the group is about to move, because of the new file or a command, not a failure.

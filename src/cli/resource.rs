@@ -14,9 +14,9 @@ use std::process::ExitCode;
 use std::time::Instant;
 
 /// How long to wait for a restart.
-const PATIENCE: std::time::Duration = std::time::Duration::from_secs(60);
+const TIMEOUT: std::time::Duration = std::time::Duration::from_secs(60);
 /// Interval between status polls.
-const LOOK: std::time::Duration = std::time::Duration::from_millis(50);
+const POLL_INTERVAL: std::time::Duration = std::time::Duration::from_millis(50);
 
 const AFTER: &str = "\
 A failed resource is restarted on the same node, along with those after it in its group. The group
@@ -84,7 +84,7 @@ pub(super) fn run(args: &ResourceArgs) -> ExitCode {
 
 /// Restarts a resource, and waits until it is running or has failed.
 fn restart(place: &DaemonArgs, name: &str) -> Result<String, CommandError> {
-    let look = || -> Result<Option<ResourceReport>, CommandError> {
+    let poll = || -> Result<Option<ResourceReport>, CommandError> {
         let groups = Client::connect(&place.runtime_dir)?.status()?.groups;
         let all = groups.into_iter().flat_map(|group| {
             let title = group.name;
@@ -92,13 +92,13 @@ fn restart(place: &DaemonArgs, name: &str) -> Result<String, CommandError> {
         });
         Ok(all.into_iter().find(|(title, one)| title == name || one.name == name).map(|it| it.1))
     };
-    let before = look()?.unwrap_or_default();
+    let before = poll()?.unwrap_or_default();
     let request =
         ControlRequest { name: Some(name.into()), ..ControlRequest::of(Order::RestartResource) };
-    let said = send(place, &request, "")?;
+    let text = send(place, &request, "")?;
     let begun = Instant::now();
-    while begun.elapsed() < PATIENCE {
-        let now = look()?.unwrap_or_default();
+    while begun.elapsed() < TIMEOUT {
+        let now = poll()?.unwrap_or_default();
         if now.last_failure_time != before.last_failure_time {
             let why = now.last_failure.unwrap_or_default();
             return Err(CommandError::Failed(format!("{name}: {why}")));
@@ -106,14 +106,14 @@ fn restart(place: &DaemonArgs, name: &str) -> Result<String, CommandError> {
         if now.run != before.run && now.state == ResourceState::Running {
             return Ok(format!("{name} is running again"));
         }
-        std::thread::sleep(LOOK);
+        std::thread::sleep(POLL_INTERVAL);
     }
-    Ok(said)
+    Ok(text)
 }
 
 /// One line per resource, with details below it.
 fn table(report: &Report, language: Language) -> String {
-    let said = |field: &String| report.messages.get(field);
+    let message = |field: &String| report.messages.get(field);
     let mut text = msg!(resource_list_title, node = report.node).render(language) + "\n";
     for group in &report.groups {
         for resource in &group.resources {
@@ -126,17 +126,17 @@ fn table(report: &Report, language: Language) -> String {
             let state = msg!(resource_list_state, state, since, restarts = resource.restarts);
             // Writing to a String cannot fail.
             let _ = writeln!(text, "{name:<32} {}", state.render(language));
-            let mut lines = Vec::from_iter(resource.why.as_ref().map(said));
+            let mut lines = Vec::from_iter(resource.why.as_ref().map(message));
             if !resource.watched_by.is_empty() {
-                lines.push(msg!(resource_list_watched, means = said(&resource.watched_by)));
+                lines.push(msg!(resource_list_watched, means = message(&resource.watched_by)));
             }
             for check in &resource.checks {
-                lines.push(msg!(resource_list_check, ok = check.ok, answer = said(&check.text)));
+                lines.push(msg!(resource_list_check, ok = check.ok, answer = message(&check.text)));
             }
             if let (Some(why), Some(time), None) =
                 (&resource.last_failure, &resource.last_failure_time, &resource.why)
             {
-                lines.push(msg!(resource_list_failure, time, why = said(why)));
+                lines.push(msg!(resource_list_failure, time, why = message(why)));
             }
             for line in lines {
                 let _ = writeln!(text, "    {}", line.render(language));

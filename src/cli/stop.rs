@@ -1,5 +1,7 @@
 //! `latido stop`: stops groups, or the daemon of this node.
-use super::command::{CommandError, GroupArgs, LOOK, WaitArgs, conclude, move_groups, timed};
+use super::command::{
+    CommandError, GroupArgs, POLL_INTERVAL, WaitArgs, conclude, move_groups, timed,
+};
 use latido_api::orders::{describe_state, forecast, is_copying};
 use latido_api::report::{GroupReport, Report};
 use latido_api::{Client, ClientError, Order};
@@ -116,18 +118,18 @@ fn confirm(status: &Report, is_confirmed: bool) -> Result<(), CommandError> {
     terminal::confirm().map_err(CommandError::Failed)
 }
 
-fn end_daemon(patience: &WaitArgs, is_confirmed: bool) -> Result<String, CommandError> {
-    let mut client = Client::connect(&patience.place.runtime_dir)?;
+fn end_daemon(timeout: &WaitArgs, is_confirmed: bool) -> Result<String, CommandError> {
+    let mut client = Client::connect(&timeout.place.runtime_dir)?;
     confirm(&client.status()?, is_confirmed)?;
     // The question may have taken longer than the daemon keeps an idle connection.
-    client = Client::connect(&patience.place.runtime_dir)?;
+    client = Client::connect(&timeout.place.runtime_dir)?;
     let before = client.status()?;
     // Open the pidfds while the processes are still running: the kernel reuses PIDs.
     let pids = [Some(before.pid), before.supervisor];
     let processes: Vec<OwnedFd> = pids.into_iter().flatten().filter_map(watch).collect();
     client.order(Order::Stop, &[])?;
     let started = Instant::now();
-    let mut deadline = started + patience.limit();
+    let mut deadline = started + timeout.limit();
     let owned = before.groups.iter().filter(|group| group.local != Phase::Stopped);
     let owned: Vec<String> = owned.map(|group| group.name.clone()).collect();
     let mut last = before;
@@ -136,21 +138,21 @@ fn end_daemon(patience: &WaitArgs, is_confirmed: bool) -> Result<String, Command
             if let Ok(report) = client.status() {
                 last = report;
             }
-            if patience.wait.is_none() && last.groups.iter().any(is_copying) {
-                deadline = Instant::now() + patience.limit();
+            if timeout.wait.is_none() && last.groups.iter().any(is_copying) {
+                deadline = Instant::now() + timeout.limit();
             }
             if Instant::now() >= deadline {
                 let runs = |group: &&GroupReport| group.local != Phase::Stopped;
                 let busy = last.groups.iter().filter(runs).map(describe_state);
                 return Err(CommandError::Failed(format!(
                     "timed out after {} s: {}; the shutdown continues, see the log",
-                    patience.limit().as_secs(),
+                    timeout.limit().as_secs(),
                     busy.collect::<Vec<_>>().join(", ")
                 )));
             }
         }
     }
-    let runtime = &patience.place.runtime_dir;
+    let runtime = &timeout.place.runtime_dir;
     report_uncopied(runtime, &owned);
     outcome_of_end(&last.node, &latido_node::run_dir::not_stopped(runtime), started)
 }
@@ -198,7 +200,7 @@ fn watch(pid: u32) -> Option<OwnedFd> {
 }
 
 fn ended(process: &OwnedFd) -> bool {
-    let limit = Timespec::try_from(LOOK).unwrap_or_default();
+    let limit = Timespec::try_from(POLL_INTERVAL).unwrap_or_default();
     let mut fds = [PollFd::new(process, PollFlags::IN)];
     matches!(poll(&mut fds, Some(&limit)), Ok(1..))
 }

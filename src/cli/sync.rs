@@ -209,8 +209,8 @@ fn set_up(
         preview::confirm()?;
     }
     let mut client = Client::connect(runtime)?;
-    let mut say = |line: &str| _ = super::show(&format!("{line}\n"));
-    latido_sync::set_up(&mut client, wait, &mut say)?.map_err(CommandError::Failed)
+    let mut print_line = |line: &str| _ = super::show(&format!("{line}\n"));
+    latido_sync::set_up(&mut client, wait, &mut print_line)?.map_err(CommandError::Failed)
 }
 
 type CommandResult = Result<String, (u8, String)>;
@@ -251,8 +251,8 @@ fn now(runtime_dir: &Path, group: &str) -> CommandResult {
     // Fails if no daemon is running.
     report(runtime_dir)?;
     let mut stream = UnixStream::connect(runtime_dir.join(SYNC_DOOR)).map_err(none)?;
-    let patience = stream.set_read_timeout(Some(std::time::Duration::from_secs(10)));
-    patience.and_then(|()| writeln!(stream, "now {group}")).map_err(none)?;
+    let timeout = stream.set_read_timeout(Some(std::time::Duration::from_secs(10)));
+    timeout.and_then(|()| writeln!(stream, "now {group}")).map_err(none)?;
     let mut answer = String::new();
     std::io::BufReader::new(stream).read_line(&mut answer).map_err(none)?;
     Ok(answer)

@@ -85,9 +85,9 @@ fn send(args: &TrapSendArgs) -> Result<String, CommandError> {
         return Ok("accepted".to_owned());
     };
     let read = |file: &PathBuf| {
-        let cure = "specify a readable file that contains the password";
+        let fix = "specify a readable file that contains the password";
         std::fs::read_to_string(file)
-            .map_err(|why| CommandError::Failed(format!("{}: {why}; {cure}", file.display())))
+            .map_err(|why| CommandError::Failed(format!("{}: {why}; {fix}", file.display())))
     };
     let password = args.password_file.as_ref().map(read).transpose()?;
     let user = args.user.as_deref().zip(password.as_deref().map(str::trim));

@@ -24,9 +24,9 @@ docs/uplink.md explains what is tested, and what is changed on this machine.
 Exit codes: 0 success, or an uplink works; 1 refused, or none works; 3 no daemon is running; 4 the
 state is not known yet, or the daemon cannot be queried";
 /// Timeout for a selection to apply; the companion normally sees it within a second.
-const PATIENCE: Duration = Duration::from_secs(10);
+const TIMEOUT: Duration = Duration::from_secs(10);
 /// Interval between status polls.
-const LOOK: Duration = Duration::from_millis(50);
+const POLL_INTERVAL: Duration = Duration::from_millis(50);
 
 /// Arguments of `latido uplink`.
 #[derive(clap::Args, Clone, Debug)]
@@ -66,8 +66,8 @@ enum UplinkCommand {
 pub(super) fn run(args: &UplinkArgs) -> ExitCode {
     match &args.what {
         UplinkCommand::Status { json, place } => status(*json, place),
-        UplinkCommand::Use { name, place } => conclude_as("uplink use", wish(Some(name), place)),
-        UplinkCommand::Auto { place } => conclude_as("uplink auto", wish(None, place)),
+        UplinkCommand::Use { name, place } => conclude_as("uplink use", select(Some(name), place)),
+        UplinkCommand::Auto { place } => conclude_as("uplink auto", select(None, place)),
         UplinkCommand::Run => ExitCode::from(latido_uplink::run()),
     }
 }
@@ -95,7 +95,7 @@ fn status(json: bool, place: &DaemonArgs) -> ExitCode {
         true => serde_json::to_string(&uplinks).unwrap_or_default() + "\n",
         false => screen(&uplinks),
     };
-    let works = uplinks.ways.iter().any(|way| way.state == UplinkState::Up);
+    let works = uplinks.ways.iter().any(|uplink| uplink.state == UplinkState::Up);
     ExitCode::from(match (super::show(&text), works, uplinks.none.is_some()) {
         (false, ..) | (_, _, true) => super::FAILED,
         (_, true, _) => super::DONE,
@@ -122,11 +122,11 @@ fn screen(report: &UplinksReport) -> String {
     for trouble in &report.troubles {
         text.push_str(&wrapped("  ! ", "    ", trouble));
     }
-    text + &summary(report, &MessageTable::default(), Language::English) + &ways(report)
+    text + &summary(report, &MessageTable::default(), Language::English) + &render_uplinks(report)
 }
 
 fn summary(report: &UplinksReport, messages: &MessageTable, language: Language) -> String {
-    let first = match (report.ways.iter().find(|way| way.used), &report.none) {
+    let first = match (report.ways.iter().find(|uplink| uplink.used), &report.none) {
         (_, Some(why)) => msg!(uplink_none, why = messages.get(why)),
         (Some(UplinkReport { name, .. }), _) => {
             let time = seconds(report.used_s);
@@ -150,11 +150,11 @@ fn summary(report: &UplinksReport, messages: &MessageTable, language: Language) 
     text
 }
 
-fn ways(report: &UplinksReport) -> String {
+fn render_uplinks(report: &UplinksReport) -> String {
     let mut text = String::new();
-    let width = report.ways.iter().map(|way| way.name.chars().count()).max().unwrap_or(0);
-    for way in &report.ways {
-        let UplinkReport { name, interface, gateway, state, used, why, since_s } = way;
+    let width = report.ways.iter().map(|uplink| uplink.name.chars().count()).max().unwrap_or(0);
+    for uplink in &report.ways {
+        let UplinkReport { name, interface, gateway, state, used, why, since_s } = uplink;
         let mark = if *used { '*' } else { ' ' };
         let router = gateway.as_ref().map(|it| format!(" via {it}")).unwrap_or_default();
         let mut line = format!("{interface}{router}, {state} for {}", seconds(*since_s));
@@ -167,21 +167,21 @@ fn ways(report: &UplinksReport) -> String {
 }
 
 /// Selects an uplink, and waits until the selection takes effect.
-fn wish(name: Option<&str>, place: &DaemonArgs) -> Result<String, CommandError> {
+fn select(name: Option<&str>, place: &DaemonArgs) -> Result<String, CommandError> {
     let mut client = Client::connect(&place.runtime_dir)?;
     let request =
         ControlRequest { name: name.map(str::to_owned), ..ControlRequest::of(Order::UseUplink) };
     client.send(&request)?;
-    let end = Instant::now() + PATIENCE;
+    let end = Instant::now() + TIMEOUT;
     loop {
         let uplinks = client.status()?.uplinks;
         if let Some(uplinks) = uplinks.filter(|it| it.wanted.as_deref() == name) {
-            let used = uplinks.ways.iter().find(|way| way.used);
-            let wanted = name.filter(|name| used.is_none_or(|way| way.name != *name));
+            let used = uplinks.ways.iter().find(|uplink| uplink.used);
+            let wanted = name.filter(|name| used.is_none_or(|uplink| uplink.name != *name));
             return Ok(match (used, wanted) {
-                (Some(way), None) => format!("using {}", way.name),
-                (Some(way), Some(name)) => {
-                    format!("saved, but {name} does not work; using {} for now", way.name)
+                (Some(uplink), None) => format!("using {}", uplink.name),
+                (Some(uplink), Some(name)) => {
+                    format!("saved, but {name} does not work; using {} for now", uplink.name)
                 }
                 (None, _) => "saved, but no uplink works".to_owned(),
             });
@@ -190,7 +190,7 @@ fn wish(name: Option<&str>, place: &DaemonArgs) -> Result<String, CommandError> 
             let why = "saved, but the uplinks are not monitored right now: see `latido status`";
             return Err(CommandError::Failed(why.to_owned()));
         }
-        std::thread::sleep(LOOK);
+        std::thread::sleep(POLL_INTERVAL);
     }
 }
 
@@ -200,7 +200,7 @@ mod tests {
 
     #[test]
     fn it_says_which_way_since_when_and_why_not_the_best() {
-        let way = |name: &str, state: UplinkState, why: &str| UplinkReport {
+        let uplink = |name: &str, state: UplinkState, why: &str| UplinkReport {
             name: name.into(),
             interface: "eth0".into(),
             gateway: Some("192.0.2.1".into()),
@@ -212,8 +212,8 @@ mod tests {
         let line = "its router answers, nothing beyond does";
         let report = UplinksReport {
             ways: vec![
-                way("fibre", UplinkState::Down, line),
-                way("lte", UplinkState::Up, "192.0.2.9 answers"),
+                uplink("fibre", UplinkState::Down, line),
+                uplink("lte", UplinkState::Up, "192.0.2.9 answers"),
             ],
             used_s: 120,
             not_best: Some(format!("fibre: {line}")),

@@ -215,21 +215,21 @@ fn test_alone(args: &WatchdogTestArgs) -> Result<String, CommandError> {
 /// Starts recording the time until the reset.
 fn begin(state_dir: &Path, identity: &str, timeout: Duration) -> Option<ResetTest> {
     let marks = ResetTest::begin(state_dir, identity, timeout);
-    let say = |error: &std::io::Error| {
+    let describe = |error: &std::io::Error| {
         let place = state_dir.display();
         super::complain(format_args!("cannot save the reset time in {place}: {error}"));
     };
-    marks.inspect_err(say).ok()
+    marks.inspect_err(describe).ok()
 }
 
 /// Prints a countdown once a second.
 fn wait(span: Duration, mut marks: Option<ResetTest>) {
     let end = Instant::now() + span;
-    let mut told = u64::MAX;
+    let mut reported = u64::MAX;
     while let Some(left) = end.checked_duration_since(Instant::now()) {
-        if left.as_secs() < told {
-            told = left.as_secs();
-            super::show(&format!("not feeding the watchdog; the test fails in {told} s\n"));
+        if left.as_secs() < reported {
+            reported = left.as_secs();
+            super::show(&format!("not feeding the watchdog; the test fails in {reported} s\n"));
             let _ = std::io::stdout().flush();
         }
         if let Some(marks) = &mut marks {

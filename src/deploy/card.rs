@@ -41,7 +41,7 @@ pub fn add(
     root: &Path,
     cargo: &CardContents<'_>,
 ) -> Result<CardSteps, String> {
-    look(profile, boot, root, cargo)?;
+    validate(profile, boot, root, cargo)?;
     let mut done = Vec::new();
     let mut put = |bytes: &[u8], place: &str, mode: u32| -> Result<(), String> {
         done.push(write(bytes, &root.join(place), Some(mode))?);
@@ -67,7 +67,7 @@ pub fn add(
 }
 
 /// Validates everything before anything is written.
-fn look(
+fn validate(
     profile: &Profile,
     boot: &Path,
     root: &Path,
@@ -138,23 +138,23 @@ fn read(path: &Path) -> Result<Vec<u8>, String> {
 /// Writes atomically, unless the content is unchanged. `mode` is `None` on a file system without
 /// permissions.
 fn write(bytes: &[u8], place: &Path, mode: Option<u32>) -> Result<String, String> {
-    let say = |error: io::Error| format!("{}: {error}", place.display());
+    let describe = |error: io::Error| format!("{}: {error}", place.display());
     if fs::read(place).is_ok_and(|there| there == bytes) {
-        let now = fs::metadata(place).map_err(say)?.permissions().mode() & 0o777;
+        let now = fs::metadata(place).map_err(describe)?.permissions().mode() & 0o777;
         let Some(mode) = mode.filter(|mode| *mode != now) else {
             return Ok(format!("{} is already up to date", place.display()));
         };
-        fs::set_permissions(place, fs::Permissions::from_mode(mode)).map_err(say)?;
+        fs::set_permissions(place, fs::Permissions::from_mode(mode)).map_err(describe)?;
         return Ok(format!("{} already exists; mode changed to {mode:o}", place.display()));
     }
     if let Some(dir) = place.parent() {
-        fs::create_dir_all(dir).map_err(say)?;
+        fs::create_dir_all(dir).map_err(describe)?;
     }
-    let new = NewFile::write(place, bytes, mode.unwrap_or(0o644)).map_err(say)?;
+    let new = NewFile::write(place, bytes, mode.unwrap_or(0o644)).map_err(describe)?;
     if let Some(mode) = mode {
-        new.set_mode(mode).map_err(say)?;
+        new.set_mode(mode).map_err(describe)?;
     }
-    new.replace(Durability::PowerCut).map_err(say)?;
+    new.replace(Durability::PowerCut).map_err(describe)?;
     Ok(format!("{} written", place.display()))
 }
 
@@ -163,9 +163,9 @@ fn enable(root: &Path) -> Result<String, String> {
     if link.symlink_metadata().is_ok() {
         return Ok("latido.service is already enabled".into());
     }
-    let say = |error: io::Error| format!("{}: {error}", link.display());
-    fs::create_dir_all(root.join(WANTS)).map_err(say)?;
-    symlink("/etc/systemd/system/latido.service", &link).map_err(say)?;
+    let describe = |error: io::Error| format!("{}: {error}", link.display());
+    fs::create_dir_all(root.join(WANTS)).map_err(describe)?;
+    symlink("/etc/systemd/system/latido.service", &link).map_err(describe)?;
     Ok("latido.service enabled: it starts at boot".into())
 }
 
@@ -207,9 +207,9 @@ fn uart(profile: &Profile, boot: &Path, root: &Path) -> Result<CardSteps, String
     for unit in &profile.uart.services {
         let link = root.join("etc/systemd/system").join(unit);
         if link.symlink_metadata().is_err() {
-            let say = |error: io::Error| format!("{}: {error}", link.display());
-            fs::create_dir_all(root.join("etc/systemd/system")).map_err(say)?;
-            symlink("/dev/null", &link).map_err(say)?;
+            let describe = |error: io::Error| format!("{}: {error}", link.display());
+            fs::create_dir_all(root.join("etc/systemd/system")).map_err(describe)?;
+            symlink("/dev/null", &link).map_err(describe)?;
             done.push(format!("{unit} masked: it uses the serial port"));
         }
     }
@@ -246,7 +246,7 @@ mod tests {
         }
 
         fn add(&self, machine: u16) -> Result<CardSteps, String> {
-            self.put(machine, &first_config(&named("pi-4").expect("known"), &wish()))
+            self.put(machine, &first_config(&named("pi-4").expect("known"), &initial_config()))
         }
 
         fn put(&self, machine: u16, config: &str) -> Result<CardSteps, String> {
@@ -271,7 +271,7 @@ mod tests {
         }
     }
 
-    fn wish() -> InitialConfig {
+    fn initial_config() -> InitialConfig {
         InitialConfig {
             cluster: "home".into(),
             nodes: ["pi".into(), "laptop".into()],

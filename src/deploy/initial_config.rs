@@ -25,9 +25,9 @@ pub struct InitialConfig {
 }
 
 /// The text of the file that `latido init` writes.
-pub fn first_config(profile: &Profile, wish: &InitialConfig) -> String {
-    let (uart, interface) = (&profile.uart, toml_string(&wish.interface));
-    let begin = if wish.serial { "" } else { "# " };
+pub fn first_config(profile: &Profile, initial: &InitialConfig) -> String {
+    let (uart, interface) = (&profile.uart, toml_string(&initial.interface));
+    let begin = if initial.serial { "" } else { "# " };
     let links = format!(
         "# If a name differs between the nodes, give it for each one: {example}\n\
          [[link]]\n\
@@ -38,19 +38,19 @@ pub fn first_config(profile: &Profile, wish: &InitialConfig) -> String {
          {begin}[[link]]\n\
          {begin}serial = {device}\n\
          {begin}baud   = {baud}\n\n",
-        example = per_node_value(&[(&wish.nodes[0], "eth0"), (&wish.nodes[1], "eno1")]),
+        example = per_node_value(&[(&initial.nodes[0], "eth0"), (&initial.nodes[1], "eno1")]),
         level = uart.level,
         pins = uart.pins,
         device = toml_string(&uart.device),
         baud = uart.max.min(115_200),
     );
     let template = ConfigTemplate {
-        cluster: &wish.cluster,
-        nodes: [&wish.nodes[0], &wish.nodes[1]],
+        cluster: &initial.cluster,
+        nodes: [&initial.nodes[0], &initial.nodes[1]],
         witness: None,
-        keys: &wish.keys,
+        keys: &initial.keys,
         links: &links,
-        address: &wish.address,
+        address: &initial.address,
         interface: &interface,
         page: false,
     };
@@ -146,7 +146,7 @@ mod tests {
 
     #[test]
     fn it_has_the_defaults_and_its_examples_work() {
-        let wish = InitialConfig {
+        let initial = InitialConfig {
             cluster: "home".into(),
             nodes: ["pi".into(), "laptop".into()],
             interface: "eth0".into(),
@@ -154,7 +154,7 @@ mod tests {
             serial: false,
             keys: "keys".into(),
         };
-        let (dir, text) = (TempDir::new(), first_config(&all()[0], &wish));
+        let (dir, text) = (TempDir::new(), first_config(&all()[0], &initial));
         let read = |text: &str| {
             fs::write(dir.join("file"), text).expect("written");
             let loaded = latido_config::load_draft(&dir.join("file"), "pi");
@@ -179,7 +179,7 @@ mod tests {
         fs::set_permissions(&keys, fs::Permissions::from_mode(0o600)).expect("private");
         for profile in all() {
             for serial in [false, true] {
-                let wish = InitialConfig {
+                let initial = InitialConfig {
                     cluster: "home".into(),
                     nodes: ["pi".into(), "laptop".into()],
                     interface: profile.interfaces[0].clone(),
@@ -188,7 +188,7 @@ mod tests {
                     keys: keys.display().to_string(),
                 };
                 let file = dir.join("latido.toml");
-                fs::write(&file, first_config(&profile, &wish)).expect("written");
+                fs::write(&file, first_config(&profile, &initial)).expect("written");
                 let loaded = load(&ConfigSource::Latido(file));
                 let config = loaded.config.unwrap_or_else(|| panic!("{:?}", loaded.diagnostics));
                 assert_eq!(config.links.len(), 1 + usize::from(serial));

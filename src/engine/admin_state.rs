@@ -45,7 +45,7 @@ impl AdminStopFile {
 
     /// Reads the saved state, which is empty if the file is missing. An unreadable file is logged
     /// and does not prevent the start.
-    pub(super) fn read(&self, teller: &Logger) -> Wishes {
+    pub(super) fn read(&self, logger: &Logger) -> Wishes {
         let path = self.file.path().display();
         let why = match self.file.read() {
             Ok(wishes) => return wishes.unwrap_or_default(),
@@ -53,15 +53,15 @@ impl AdminStopFile {
         };
         let lost = "this node's standby state and manual group stops are lost: run `latido \
              standby` or `latido stop --group NAME` again if needed";
-        teller.say(Level::Warning, format!("cannot read {path} ({why}): {lost}"));
+        logger.say(Level::Warning, format!("cannot read {path} ({why}): {lost}"));
         Wishes::default()
     }
 
     /// Starts a writer thread, so that the engine never waits for the disk.
-    pub(super) fn clerk(
+    pub(super) fn start_writer(
         self,
         noted: Wishes,
-        teller: Logger,
+        logger: Logger,
         defects: Defects,
     ) -> io::Result<AdminStopWriter> {
         let write = move |wishes: &Wishes| {
@@ -69,7 +69,7 @@ impl AdminStopFile {
                 .map_err(|error| msg!(standby_unsaved, path = self.file.path().display(), error))
         };
         let orders =
-            super::state_writer::start(("wishes", Level::Warning), teller, defects, write)?;
+            super::state_writer::start(("wishes", Level::Warning), logger, defects, write)?;
         Ok(AdminStopWriter { orders, noted, waits: false })
     }
 
@@ -111,15 +111,15 @@ mod tests {
         let dir = TempDir::new();
         let note = AdminStopFile { file: file(dir.join("wishes-c-a")), unfit: dir.join("unfit") };
         let settings = latido_node::logging::LogSettings::new(latido_config::Log::default());
-        let (teller, _) = latido_node::logging::start(settings, Default::default()).expect("a log");
+        let (logger, _) = latido_node::logging::start(settings, Default::default()).expect("a log");
         let mut standby = Wishes::default();
         standby.standby = true;
         note.write(&standby).expect("written");
-        assert_eq!(note.read(&teller), standby);
+        assert_eq!(note.read(&logger), standby);
         std::fs::write(&note.unfit, "").expect("written");
         note.write(&standby).expect("written");
-        assert!(note.read(&teller).is_empty(), "it would stay in standby for ever");
+        assert!(note.read(&logger).is_empty(), "it would stay in standby for ever");
         std::fs::write(note.file.path(), "something else").expect("written");
-        assert!(note.read(&teller).is_empty());
+        assert!(note.read(&logger).is_empty());
     }
 }

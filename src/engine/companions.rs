@@ -5,7 +5,7 @@
 //! check programs run as. `latido desk` serves the status page and metrics and sends notifications.
 //! `latido monitor run` monitors services on any host. Only the companions that the configuration
 //! needs are started. A separate thread supervises them, and nothing blocks on it.
-use super::uplinks::{UplinkRouting, ways_of};
+use super::uplinks::{UplinkRouting, uplinks_of};
 use crate::control::{CompanionReports, Defects};
 use crate::supervised::{RespawnPolicy, SupervisedChild, own_command};
 use latido_api::companion::CHECK_USER;
@@ -31,7 +31,7 @@ const PAUSES: Backoff = Backoff::millis(1_000, 60_000);
 const RESTART: RespawnPolicy =
     RespawnPolicy { pause: |step| PAUSES.nth(step), first_step: 0, stable_after: SETTLED };
 /// Memory limit of the web companion in bytes, whatever untrusted clients send.
-const DESK_BYTES: u64 = 96 << 20;
+const WEB_BYTES: u64 = 96 << 20;
 /// Resource limit numbers, whose type differs between C libraries.
 #[allow(clippy::unnecessary_cast)]
 const DATA: u32 = libc::RLIMIT_DATA as u32;
@@ -83,13 +83,13 @@ const CHECKS: CompanionSpec = CompanionSpec {
         Order::Condition,
     ],
 };
-const DESK: CompanionSpec = CompanionSpec {
+const WEB: CompanionSpec = CompanionSpec {
     name: "desk",
     command: "desk",
     missing: || msg!(companion_no_desk),
     level: Level::Warn,
     // No core file: its memory holds secrets.
-    limits: &[(DATA, DESK_BYTES), (CORE, 0)],
+    limits: &[(DATA, WEB_BYTES), (CORE, 0)],
     outlives: false,
     // The actions that the status page offers to logged-in users.
     requests: {
@@ -145,7 +145,7 @@ const MONITOR: CompanionSpec = CompanionSpec {
         Order::Condition,
     ],
 };
-const SPECS: [&CompanionSpec; 5] = [&CHECKS, &DESK, &SYNC, &UPLINK, &MONITOR];
+const SPECS: [&CompanionSpec; 5] = [&CHECKS, &WEB, &SYNC, &UPLINK, &MONITOR];
 
 /// The requests allowed for the named companion. Unknown names get those of the checks companion.
 pub(super) fn allowed_requests(name: Option<&str>) -> &'static [Order] {
@@ -166,9 +166,9 @@ pub(super) fn start(
     let checks = users(config, node).into_iter().map(|user| Companion::new(&CHECKS, user, None));
     let monitor = watched::place(&desk);
     let others = [
-        (config.desk.is_wanted(), &DESK, Some(desk)),
+        (config.desk.is_wanted(), &WEB, Some(desk)),
         (!config.syncs.is_empty(), &SYNC, None),
-        (ways_of(config, node).next().is_some(), &UPLINK, None),
+        (uplinks_of(config, node).next().is_some(), &UPLINK, None),
         (config.monitor.is_wanted(), &MONITOR, Some(monitor)),
     ];
     let others = others.into_iter().filter(|(wanted, ..)| *wanted);
@@ -201,7 +201,7 @@ pub(super) fn start(
                 }
             }
             // After a restart, the web companion reports any defects that persist.
-            if !companions.iter().any(|one| one.is(&DESK) && one.child.is_running()) {
+            if !companions.iter().any(|one| one.is(&WEB) && one.child.is_running()) {
                 [UNTOLD, UNSERVED, UNNAMED, EXPIRING]
                     .iter()
                     .for_each(|defect| defects.remove(defect));
@@ -356,7 +356,7 @@ impl Companion {
         // The companion would report the same error, but only in English.
         self.user.as_ref().map(|name| User::lookup(name, None)).transpose()?;
         if let Some(state_dir) = &self.state_dir {
-            let role = if self.is(&DESK) { CompanionRole::Web } else { CompanionRole::Monitor };
+            let role = if self.is(&WEB) { CompanionRole::Web } else { CompanionRole::Monitor };
             // Without the directory, a restart loses the record of sent notifications.
             if let Err(error) = super::companion_dirs::prepare(state_dir, role) {
                 warn!("{}: {error}: make it writable, or use --state-dir", state_dir.display());
@@ -411,7 +411,7 @@ mod tests {
     #[test]
     fn no_companion_can_widen_its_rights() {
         assert!(SPECS.iter().all(|spec| !spec.requests.contains(&Order::Restrict)));
-        assert_eq!(allowed_requests(Some("desk")), DESK.requests);
+        assert_eq!(allowed_requests(Some("desk")), WEB.requests);
         assert_eq!(allowed_requests(Some("unknown")), CHECKS.requests);
     }
 }

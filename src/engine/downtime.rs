@@ -22,13 +22,13 @@ const ACTIVITY_PATHS: [&str; 5] = [
 ];
 
 /// Records the `started` event, unless only the engine was restarted.
-pub(super) fn note_start(journal: &Journal, vouch: &Path) {
+pub(super) fn note_start(journal: &Journal, deadlines: &Path) {
     if supervisor::is_started_again() {
         return;
     }
     let version = env!("CARGO_PKG_VERSION");
     let last = journal.since(journal.last().saturating_sub(1)).pop();
-    let (cause, downtime) = match last_vouched(vouch) {
+    let (cause, downtime) = match since_last_deadline(deadlines) {
         // Only the daemon was down, not the machine.
         Some(ago) => ("daemon", Some(ago)),
         None => ("boot", last_activity().and_then(|at| SystemTime::now().duration_since(at).ok())),
@@ -45,10 +45,12 @@ pub(super) fn note_start(journal: &Journal, vouch: &Path) {
 }
 
 /// The time since the latest group deadline that an engine of this boot set.
-fn last_vouched(runtime_dir: &Path) -> Option<Duration> {
-    let vouch = SharedDeadlines::of(runtime_dir)?;
-    let last =
-        (0..SharedDeadlines::WORDS).map(|index| vouch.get(index)).max().filter(|last| *last > 0)?;
+fn since_last_deadline(runtime_dir: &Path) -> Option<Duration> {
+    let deadlines = SharedDeadlines::of(runtime_dir)?;
+    let last = (0..SharedDeadlines::WORDS)
+        .map(|index| deadlines.get(index))
+        .max()
+        .filter(|last| *last > 0)?;
     Some(Duration::from_micros(clock::now().micros().saturating_sub(last)))
 }
 

@@ -44,7 +44,7 @@ const FIRST: Duration = Duration::from_secs(1);
 /// Debounce time: DRBD passes through many states when it connects.
 const QUIET: Duration = Duration::from_millis(200);
 /// Interval between checks for an owner that continues without this node.
-const LOOK: Duration = Duration::from_secs(2);
+const POLL_INTERVAL: Duration = Duration::from_secs(2);
 /// Back-off before `drbdsetup events2` is restarted.
 const PAUSES: Backoff = Backoff::millis(1000, 60_000);
 /// Timeout for DRBD's tools.
@@ -60,7 +60,7 @@ pub(super) fn start(
     (config, me): (&NodeConfig, usize),
     runtime: &Path,
     (conditions, sender): (&Conditions, &Sender<SensorEvent>),
-    (teller, defects): (&Logger, &Defects),
+    (logger, defects): (&Logger, &Defects),
     first: bool,
 ) -> std::io::Result<SharedDisks> {
     let mut names = BTreeMap::new();
@@ -80,17 +80,17 @@ pub(super) fn start(
         return Ok(None);
     }
     let (asked, requests) = sync_channel(1);
-    let board = fencing::start((config, me), runtime, (sender, teller, defects), asked)?;
-    let (told, wait) = sync_channel(1);
+    let board = fencing::start((config, me), runtime, (sender, logger, defects), asked)?;
+    let (ready, wait) = sync_channel(1);
     let mut watch = DrbdWatcher {
         board: board.clone(),
         names,
         rule: config.rule,
         runtime: runtime.to_owned(),
         conditions: conditions.clone(),
-        teller: teller.clone(),
+        logger: logger.clone(),
         defects: defects.clone(),
-        told,
+        ready,
     };
     thread::start("drbd", STACK, move || watch.run())?;
     if first {
@@ -119,9 +119,9 @@ struct DrbdWatcher {
     rule: Rule,
     runtime: PathBuf,
     conditions: Conditions,
-    teller: Logger,
+    logger: Logger,
     defects: Defects,
-    told: SyncSender<()>,
+    ready: SyncSender<()>,
 }
 
 /// `drbdsetup events2`, which prints the full state and then each change.
@@ -130,7 +130,7 @@ struct DrbdEvents {
     pipe: OwnedFd,
     /// An incomplete line.
     rest: Vec<u8>,
-    picture: DrbdState,
+    state: DrbdState,
 }
 
 impl DrbdEvents {
@@ -138,7 +138,7 @@ impl DrbdEvents {
         let mut command = Command::new("drbdsetup");
         command.args(["events2", "all"]);
         let (child, pipe) = spawn(command)?;
-        Ok(DrbdEvents { child, pipe, rest: Vec::new(), picture: DrbdState::default() })
+        Ok(DrbdEvents { child, pipe, rest: Vec::new(), state: DrbdState::default() })
     }
 
     /// Waits up to `limit` for events and reads them. `None`: no events; false: it has exited.
@@ -152,7 +152,7 @@ impl DrbdEvents {
                     self.rest.extend_from_slice(&part[..count]);
                     while let Some(end) = self.rest.iter().position(|byte| *byte == b'\n') {
                         let line: Vec<u8> = self.rest.drain(..=end).collect();
-                        self.picture.read(&String::from_utf8_lossy(&line));
+                        self.state.read(&String::from_utf8_lossy(&line));
                     }
                     // No valid line is this long.
                     self.rest.truncate(part.len());
@@ -172,9 +172,9 @@ impl DrbdWatcher {
         loop {
             let begun = Instant::now();
             if !drbd::is_loaded() {
-                self.judge(&DrbdState::default());
+                self.evaluate(&DrbdState::default());
             } else if let Err(why) = self.follow() {
-                self.teller.say(Level::Warning, format!("cannot monitor DRBD: {why}"));
+                self.logger.say(Level::Warning, format!("cannot monitor DRBD: {why}"));
                 for name in self.names.keys() {
                     // An unknown condition moves no group, and is shown in the status.
                     self.conditions.forget(&drbd_condition(name));
@@ -184,7 +184,7 @@ impl DrbdWatcher {
             pause =
                 if begun.elapsed() > PAUSES.longest { PAUSES.first } else { PAUSES.after(pause) };
             // Poll often enough to notice soon when the module is loaded.
-            std::thread::sleep(if drbd::is_loaded() { pause } else { LOOK });
+            std::thread::sleep(if drbd::is_loaded() { pause } else { POLL_INTERVAL });
         }
     }
 
@@ -197,7 +197,7 @@ impl DrbdWatcher {
             let limit = if fresh {
                 QUIET
             } else if apart {
-                LOOK
+                POLL_INTERVAL
             } else {
                 PAUSES.longest
             };
@@ -210,17 +210,17 @@ impl DrbdWatcher {
                 }
                 Some(false) => {
                     events.child.kill(Duration::ZERO);
-                    let told = events.picture.is_complete();
-                    return if told { Ok(()) } else { Err("drbdsetup events2 failed".to_owned()) };
+                    let ready = events.state.is_complete();
+                    return if ready { Ok(()) } else { Err("drbdsetup events2 failed".to_owned()) };
                 }
-                None if fresh && events.picture.is_complete() => {
+                None if fresh && events.state.is_complete() => {
                     fresh = false;
-                    self.judge(&events.picture);
+                    self.evaluate(&events.state);
                 }
                 None => {}
             }
             if apart && !fresh {
-                self.outdate(&events.picture);
+                self.outdate(&events.state);
             }
             if !fresh && self.rule != Rule::AssumeDead && Instant::now() >= next_check {
                 next_check = Instant::now() + PAUSES.longest;
@@ -239,10 +239,10 @@ impl DrbdWatcher {
     }
 
     /// Reports each resource whose state has changed.
-    fn judge(&mut self, picture: &DrbdState) {
+    fn evaluate(&mut self, state: &DrbdState) {
         let mut split = Vec::new();
         for (name, known) in &mut self.names {
-            let data = picture.of(name);
+            let data = state.of(name);
             let flaw = match &data {
                 Some(data) => data.flaw(),
                 None => Some(msg!(drbd_watch_down, name)),
@@ -256,30 +256,30 @@ impl DrbdWatcher {
             let why = flaw.clone().unwrap_or_default();
             if let Err(why) = self.conditions.set(&drbd_condition(name), flaw.is_some(), &why, None)
             {
-                self.teller.say(Level::Warning, format!("DRBD resource {name}: {why}"));
+                self.logger.say(Level::Warning, format!("DRBD resource {name}: {why}"));
             }
             match &flaw {
-                Some(why) => self.teller.say(Level::Notice, format!("DRBD resource {name}: {why}")),
+                Some(why) => self.logger.say(Level::Notice, format!("DRBD resource {name}: {why}")),
                 None if known.flaw.is_some() => {
                     let text = format!("DRBD resource {name}: the local data is good again");
-                    self.teller.say(Level::Notice, text);
+                    self.logger.say(Level::Notice, text);
                 }
                 None => {}
             }
             known.flaw = Some(flaw);
         }
         set_problems(&self.defects, "drbd", split);
-        let _ = self.told.try_send(());
+        let _ = self.ready.try_send(());
         self.board.wake.set();
     }
 
     /// Marks the local data as outdated if a remote owner keeps writing without this node.
-    fn outdate(&mut self, picture: &DrbdState) {
+    fn outdate(&mut self, state: &DrbdState) {
         for (name, known) in &mut self.names {
             let Some(since) = known.apart.filter(|since| since.elapsed() > AFTERWARDS) else {
                 continue;
             };
-            let Some(data) = picture.of(name).filter(is_cut_off) else { continue };
+            let Some(data) = state.of(name).filter(is_cut_off) else { continue };
             let Some(owner) = status(&self.runtime).and_then(|report| writer(&report, name, since))
             else {
                 continue;
@@ -297,7 +297,7 @@ impl DrbdWatcher {
                     format!("DRBD resource {name}: `drbdsetup outdate {minor}` failed")
                 }
             };
-            self.teller.say(Level::Warning, text);
+            self.logger.say(Level::Warning, text);
             known.apart = None;
         }
     }

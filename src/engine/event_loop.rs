@@ -75,7 +75,7 @@ pub(super) struct EngineParts {
     // Dropped before the threads that write to it, so that they cannot block on it at shutdown.
     pub(super) findings: Mailbox<GuardFinding>,
     pub(super) guards: Guards,
-    pub(super) inquest: Diagnoser,
+    pub(super) diagnoser: Diagnoser,
     pub(super) recorder: StatsRecorder,
     pub(super) control: EnginePort,
     /// The peers' configurations.
@@ -92,8 +92,8 @@ pub(super) struct EngineParts {
     /// Saves the administrative state.
     pub(super) wishes: super::admin_state::AdminStopWriter,
     pub(super) notify: SdNotify,
-    pub(super) tongue: NoticeSender,
-    pub(super) vouch: SharedDeadlines,
+    pub(super) notices: NoticeSender,
+    pub(super) deadlines: SharedDeadlines,
     pub(super) shared: Arc<[AtomicU64]>,
     pub(super) gate: LeaseGate,
     pub(super) fences: Fences,
@@ -224,7 +224,7 @@ impl Engine {
         self.take_opened(memory);
         self.feed(Input::Tick, memory);
         // The previous engine's deadlines expire soon.
-        self.vouch();
+        self.set_deadlines();
         self.parts.notify.ready();
         loop {
             self.arm();
@@ -256,13 +256,13 @@ impl Engine {
             for link in self.parts.ports.with_copies(read).iter() {
                 self.read_link(link, memory);
             }
-            self.vouch();
+            self.set_deadlines();
             self.publish();
             self.parts.cluster.keep();
             if self.exit.is_none() {
                 self.exit = self.leave.exit(self.now);
                 if self.exit.is_some() {
-                    self.vouch_for(self.parts.cluster.succession());
+                    self.extend_deadlines(self.parts.cluster.succession());
                 }
             }
             if let Some(code) = self.exit {
@@ -275,7 +275,7 @@ impl Engine {
     /// adopted, and there is no time for an orderly stop.
     fn inherit_leases(&self) {
         for group in group_ids(self.parts.groups).filter(|_| self.parts.leased) {
-            let end = Instant::from_micros(self.parts.vouch.get(group.index()));
+            let end = Instant::from_micros(self.parts.deadlines.get(group.index()));
             if end != Instant::from_micros(0) {
                 let end = self.parts.cluster.must_end(group, end);
                 self.parts.resources.set_lease(group, end);
@@ -302,7 +302,7 @@ impl Engine {
                     self.feed(Input::Command { id, command }, memory);
                 }
                 if self.parts.control.restarts() {
-                    self.leave.wish(self.now, self.parts.interval);
+                    self.leave.request(self.now, self.parts.interval);
                 }
             }
             FENCES => self.take_fenced(memory),
@@ -315,7 +315,7 @@ impl Engine {
             // Rearming clears the timerfd, so it need not be read.
             TIMER => self.armed = Instant::default(),
             GUARDIAN => {
-                self.parts.tongue.tell(self.now, Notice::SupervisorGone);
+                self.parts.notices.tell(self.now, Notice::SupervisorGone);
                 if let Some(guardian) = self.parts.guardian.take() {
                     self.parts.ports.forget(guardian.as_fd());
                 }
@@ -328,7 +328,7 @@ impl Engine {
         while let Some(number) = self.parts.signals.take() {
             match number {
                 signal::TERMINATE | signal::INTERRUPT => {
-                    self.parts.tongue.tell(self.now, Notice::AskedToEnd);
+                    self.parts.notices.tell(self.now, Notice::AskedToEnd);
                     self.parts.notify.stopping();
                     self.parts.control.begin_shutdown();
                     let command = Command::Shutdown;
@@ -424,12 +424,12 @@ impl Engine {
                 Output::Stop { group, job } => self.parts.resources.stop(group, job),
                 Output::Probe { group, job } => {
                     // Publish the deadline first, so that the worker renews what it finds running.
-                    self.vouch();
+                    self.set_deadlines();
                     self.parts.resources.probe(group, job);
                 }
                 Output::Start { group, job } => {
                     // The worker needs the deadline before it starts.
-                    self.vouch();
+                    self.set_deadlines();
                     self.parts.resources.start(group, job);
                 }
                 Output::Copy { group, to, job } => {
@@ -478,7 +478,7 @@ impl Engine {
                     {
                         self.parts.guards.held_back(group);
                     }
-                    self.parts.tongue.tell(self.now, Notice::Core(event));
+                    self.parts.notices.tell(self.now, Notice::Core(event));
                     self.parts.flight.tell(self.now, event);
                 }
                 Output::Restart => {
@@ -500,7 +500,7 @@ impl Engine {
         match event {
             Event::NodeAlive(node) => {
                 self.parts.resources.set_heard(true);
-                self.parts.inquest.close(node);
+                self.parts.diagnoser.close(node);
             }
             Event::NodeDead(..) | Event::NodeDeaf(_) | Event::NodeLeft(_) => {
                 self.parts.resources.set_heard(false);
@@ -526,25 +526,25 @@ impl Engine {
         let written = bytes.map_or(Err(io::ErrorKind::FileTooLarge.into()), |it| memory.write(it));
         if let Err(error) = written {
             let errno = error.raw_os_error().unwrap_or(rustix::io::Errno::FBIG.raw_os_error());
-            self.parts.tongue.tell(self.now, Notice::CannotRemember(errno));
+            self.parts.notices.tell(self.now, Notice::CannotRemember(errno));
             self.parts.cluster.handle(self.now, Input::NotRemembered);
         }
     }
 
     /// Publishes each group's deadline to the lease gate, the resource threads and the next engine.
-    fn vouch(&mut self) {
-        self.vouch_for(Duration::ZERO);
+    fn set_deadlines(&mut self) {
+        self.extend_deadlines(Duration::ZERO);
     }
 
-    /// Like `vouch`, with the deadlines extended by `longer`.
-    fn vouch_for(&mut self, longer: Duration) {
+    /// Like `set_deadlines`, with the deadlines extended by `longer`.
+    fn extend_deadlines(&mut self, longer: Duration) {
         for group in group_ids(self.parts.groups) {
             let until = self.parts.cluster.vouched_until(group).map(|until| until + longer);
-            self.parts.gate.vouch(group.index(), until);
+            self.parts.gate.set_deadlines(group.index(), until);
             if self.parts.leased && until.is_some() {
                 self.parts.resources.set_lease(group, self.parts.cluster.stopped_until(group));
             }
-            self.parts.vouch.set(group.index(), until.map_or(0, Instant::micros));
+            self.parts.deadlines.set(group.index(), until.map_or(0, Instant::micros));
             if let Some(word) = self.parts.shared.get(group.index()) {
                 let until = until.map(|until| self.parts.gate.renewed_until(until));
                 word.store(until.map_or(0, Instant::micros), Ordering::Release);

@@ -29,7 +29,7 @@ impl Startup<'_> {
     ///
     /// # Errors
     /// Cannot start a thread.
-    pub(super) fn told(
+    pub(super) fn forward_conditions(
         &self,
         facts: &Facts,
         sender: Sender<SensorEvent>,
@@ -43,7 +43,7 @@ impl Startup<'_> {
         }
         let first = !supervisor::is_started_again();
         super::tracking::start(facts, first)?;
-        let people = (self.teller, &self.defects);
+        let people = (self.logger, &self.defects);
         let disks = drbd::start((config, self.me), runtime, (conditions, &sender), people, first)?;
         if first {
             super::file_sync::recall(config, (&self.options.state_dir, self.me), conditions);
@@ -71,9 +71,9 @@ fn start(
     let needs: Vec<Vec<String>> = config.groups.iter().map(needs).collect();
     let (conditions, tracked) = (facts.conditions.clone(), facts.tracked.clone());
     let observations = facts.obstacles.clone();
-    let mut told = (vec![(true, Tracking::Passing); needs.len()], false);
+    let mut reported = (vec![(true, Tracking::Passing); needs.len()], false);
     // Before the first group is claimed.
-    pass_on(&conditions, (&needs, &tracked), &orders, (&sender, &observations), &mut told);
+    pass_on(&conditions, (&needs, &tracked), &orders, (&sender, &observations), &mut reported);
     thread::start("conditions", STACK, move || {
         let mut seen = 0;
         loop {
@@ -83,7 +83,7 @@ fn start(
                 (&needs, &tracked),
                 &orders,
                 (&sender, &observations),
-                &mut told,
+                &mut reported,
             ) {
                 return;
             }
@@ -114,12 +114,12 @@ fn pass_on(
             return false;
         }
     }
-    for ((id, needs), told) in GroupId::all().zip(needs).zip(suited) {
+    for ((id, needs), reported) in GroupId::all().zip(needs).zip(suited) {
         let suits = conditions.suit(needs);
         let (tracking, since) = super::tracking::of_group(id.index(), tracked, conditions);
         let warns = conditions.is_bad(HEALTH) == Some(true);
         observations.set_bare(id.index(), (Observation::Warning, Observer::Hardware), warns);
-        let before = std::mem::replace(told, (suits, tracking));
+        let before = std::mem::replace(reported, (suits, tracking));
         if before.0 != suits && !sender.put(SensorEvent::Suits(id, suits))
             || before.1 != tracking && !sender.put(SensorEvent::Tracked(id, tracking, since))
         {

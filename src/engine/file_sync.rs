@@ -22,7 +22,7 @@ use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
 
 /// Interval between checks for cancellation.
-const LOOK: Duration = Duration::from_millis(20);
+const POLL_INTERVAL: Duration = Duration::from_millis(20);
 /// A disk that hangs delays the daemon's start, or a group's, by no more than this.
 const DISK: Duration = Duration::from_secs(2);
 /// Upper limit for a switchover copy that keeps making progress.
@@ -197,14 +197,14 @@ impl LocalCopies {
     /// The thread cannot be started.
     pub(super) fn follow(
         self: &Arc<Self>,
-        told: &CompanionReports,
+        reports: &CompanionReports,
     ) -> io::Result<SyncSender<CopyOrder>> {
         let (orders, waiting) = sync_channel::<CopyOrder>(2 * self.groups.len());
         if self.groups.is_empty() {
             return Ok(orders);
         }
         let copies = self.clone();
-        told.on_record(move |group| copies.tell(group));
+        reports.on_record(move |group| copies.tell(group));
         let copies = self.clone();
         thread::start("switchover", STACK, move || {
             for order @ (group, _, job) in waiting {
@@ -263,12 +263,13 @@ impl LocalCopies {
         limit: Duration,
         given_up: &dyn Fn() -> bool,
     ) -> Result<Result<(), String>, String> {
-        let say = |error: io::Error| format!("the companion `sync` is not responding: {error}");
+        let describe =
+            |error: io::Error| format!("the companion `sync` is not responding: {error}");
         let end = Instant::now() + limit;
-        let mut stream = UnixStream::connect(self.runtime.join(SYNC_DOOR)).map_err(say)?;
-        stream.set_read_timeout(Some(LOOK)).map_err(say)?;
-        stream.set_write_timeout(Some(LOOK)).map_err(say)?;
-        writeln!(stream, "{line}").map_err(say)?;
+        let mut stream = UnixStream::connect(self.runtime.join(SYNC_DOOR)).map_err(describe)?;
+        stream.set_read_timeout(Some(POLL_INTERVAL)).map_err(describe)?;
+        stream.set_write_timeout(Some(POLL_INTERVAL)).map_err(describe)?;
+        writeln!(stream, "{line}").map_err(describe)?;
         let (mut answers, mut answer) = (BufReader::new(stream), String::new());
         loop {
             match answers.read_line(&mut answer) {
@@ -276,7 +277,7 @@ impl LocalCopies {
                 Ok(_) if answer.trim().is_empty() => return Ok(Ok(())),
                 Ok(_) => return Ok(Err(answer.trim().to_owned())),
                 Err(error) if error.kind() == io::ErrorKind::WouldBlock => {}
-                Err(error) => return Err(say(error)),
+                Err(error) => return Err(describe(error)),
             }
             if given_up() || Instant::now() >= end {
                 return Err("timed out before all files were copied".to_owned());

@@ -30,7 +30,7 @@ impl LeaseGate {
         config: &NodeConfig,
         runtime_dir: &Path,
         open: (latido_core::id::GroupSet, Instant),
-        teller: &Logger,
+        logger: &Logger,
         defects: &Defects,
     ) -> Self {
         let groups: Vec<Vec<IpAddr>> = config.groups.iter().map(addresses).collect();
@@ -43,24 +43,24 @@ impl LeaseGate {
                 Ok(gate) => {
                     let outside = outside(config);
                     for place in gate.ungated().places().iter().chain(&outside) {
-                        teller.say(Level::Warning, format!("lease gate: not active on {place}"));
+                        logger.say(Level::Warning, format!("lease gate: not active on {place}"));
                     }
                     let outside = messages.add_all(&outside);
                     let fact = GateFact::On { ungated: gate.ungated().clone(), outside };
-                    let (teller, defects) = (teller.clone(), defects.clone());
-                    gate.watch_others(move |others| tell_others(&others, &teller, &defects));
+                    let (logger, defects) = (logger.clone(), defects.clone());
+                    gate.watch_others(move |others| report_others(&others, &logger, &defects));
                     (Some(gate), fact)
                 }
                 Err(why) => {
                     let all: Vec<IpAddr> = groups.iter().flatten().copied().collect();
                     if let Ok(others) = look_after_others(tag, &all) {
-                        tell_others(&others, teller, defects);
+                        report_others(&others, logger, defects);
                     }
                     let text = format!(
                         "no lease gate: {why}. The addresses of a stopped daemon keep responding \
                          until they expire, after about a second"
                     );
-                    teller.say(Level::Warning, text);
+                    logger.say(Level::Warning, text);
                     (None, GateFact::Off(messages.add(why.message())))
                 }
             }
@@ -113,7 +113,7 @@ impl LeaseGate {
     }
 
     /// Allows traffic for a group's addresses up to `until`; `None` blocks it immediately.
-    pub(super) fn vouch(&self, group: usize, until: Option<Instant>) {
+    pub(super) fn set_deadlines(&self, group: usize, until: Option<Instant>) {
         match (&self.gate, until) {
             (Some(gate), Some(until)) => gate.vouch(group, until),
             (Some(gate), None) => gate.close(group),
@@ -123,17 +123,17 @@ impl LeaseGate {
 
     /// A clean shutdown removes the gate. After any other exit it remains for the next engine, and
     /// closes at its deadline.
-    pub(super) fn end(self, orderly: bool, teller: &Logger) {
+    pub(super) fn end(self, orderly: bool, logger: &Logger) {
         if let Some(gate) = self.gate.filter(|_| orderly)
             && let Err(error) = gate.remove()
         {
-            teller.say(Level::Warning, format!("cannot remove the lease gate: {error}"));
+            logger.say(Level::Warning, format!("cannot remove the lease gate: {error}"));
         }
     }
 }
 
 /// Reports other daemons' gates, both stale and in use.
-fn tell_others(others: &Others, teller: &Logger, defects: &Defects) {
+fn report_others(others: &Others, logger: &Logger, defects: &Defects) {
     const WHAT: &str = "another gate";
     if !others.removed.is_empty() {
         let places = others.removed.join(", ");
@@ -141,7 +141,7 @@ fn tell_others(others: &Others, teller: &Logger, defects: &Defects) {
             "removed a stale lease gate that another Latido daemon left on {places}: it blocked \
              that daemon's addresses"
         );
-        teller.say(Level::Notice, text);
+        logger.say(Level::Notice, text);
     }
     let Some(other) = others.in_the_way.first() else { return defects.remove(WHAT) };
     let who = other.pid.map_or(msg!(gate_other_hidden), |pid| msg!(gate_other_process, pid));
@@ -151,7 +151,7 @@ fn tell_others(others: &Others, teller: &Logger, defects: &Defects) {
     };
     let text = msg!(gate_other_daemon, who, address = other.address, fix);
     if defects.block(WHAT, text.clone()) {
-        teller.say(Level::Error, text);
+        logger.say(Level::Error, text);
     }
 }
 

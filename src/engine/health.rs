@@ -12,7 +12,7 @@ use std::path::Path;
 use std::time::{Duration, Instant};
 
 /// Polling interval.
-const LOOK: Duration = Duration::from_secs(2);
+const POLL_INTERVAL: Duration = Duration::from_secs(2);
 /// Degrees below the threshold at which an overheated machine has recovered.
 const COOL: i64 = 5;
 /// A file that an earlier version kept in the runtime directory during a health standby. If it
@@ -30,7 +30,7 @@ struct HealthAlarm {
 
 impl HealthAlarm {
     /// `bad`: the fault, if any; `well`: clearly healthy. In between, nothing changes.
-    fn look(&mut self, bad: Option<Message>, well: bool, settings: &HealthLimits, now: Instant) {
+    fn update(&mut self, bad: Option<Message>, well: bool, settings: &HealthLimits, now: Instant) {
         let lasted = |since: Instant, span| now.saturating_duration_since(since) >= span;
         if let Some(why) = bad {
             self.well = None;
@@ -64,53 +64,62 @@ struct HealthAlarms {
 
 impl HealthAlarms {
     /// The reasons why this machine is unhealthy.
-    fn look(&mut self, felt: &HealthSample, settings: &HealthLimits, now: Instant) -> Vec<Message> {
-        if let (Some(limit), Some(heat)) = (settings.temperature, felt.temperature) {
+    fn update(
+        &mut self,
+        sample: &HealthSample,
+        settings: &HealthLimits,
+        now: Instant,
+    ) -> Vec<Message> {
+        if let (Some(limit), Some(heat)) = (settings.temperature, sample.temperature) {
             let limit = i64::from(limit) * 1000;
             let why = msg!(unfit_hot, degrees = heat / 1000);
             let cool = heat <= limit - COOL * 1000;
-            self.heat.look((heat >= limit).then_some(why), cool, settings, now);
+            self.heat.update((heat >= limit).then_some(why), cool, settings, now);
         }
-        let weak = felt.under_voltage == Some(true) && settings.under_voltage;
+        let weak = sample.under_voltage == Some(true) && settings.under_voltage;
         let why = msg!(unfit_under_voltage);
-        self.voltage.look(weak.then_some(why), !weak, settings, now);
-        let slow = felt.throttled == Some(true) && settings.throttled;
+        self.voltage.update(weak.then_some(why), !weak, settings, now);
+        let slow = sample.throttled == Some(true) && settings.throttled;
         let why = msg!(unfit_throttled);
-        self.throttled.look(slow.then_some(why), !slow, settings, now);
-        let locked = felt.read_only.first().map(|path| msg!(unfit_read_only, path));
+        self.throttled.update(slow.then_some(why), !slow, settings, now);
+        let locked = sample.read_only.first().map(|path| msg!(unfit_read_only, path));
         let well = locked.is_none();
-        self.read_only.look(locked, well, settings, now);
-        if let (Some(limit), Some(errors)) = (settings.disk_errors, felt.disk_errors) {
+        self.read_only.update(locked, well, settings, now);
+        if let (Some(limit), Some(errors)) = (settings.disk_errors, sample.disk_errors) {
             let before = *self.errors.get_or_insert(errors);
             let new = errors.saturating_sub(before);
             // Only a restart of the daemon, after an inspection, clears disk errors.
             let bad = new >= u64::from(limit);
             let why = msg!(unfit_disk_errors, new);
-            self.disk.look(bad.then_some(why), !bad, settings, now);
+            self.disk.update(bad.then_some(why), !bad, settings, now);
         }
         let all = [&self.heat, &self.voltage, &self.throttled, &self.read_only, &self.disk];
-        all.into_iter().filter_map(|judge| judge.unfit.clone()).collect()
+        all.into_iter().filter_map(|evaluate| evaluate.unfit.clone()).collect()
     }
 }
 
 struct HealthWatcher {
     settings: HealthLimits,
-    judges: HealthAlarms,
-    told: Vec<Message>,
+    alarms: HealthAlarms,
+    reported: Vec<Message>,
 }
 
 impl HealthWatcher {
     /// Processes one sample. Returns why this machine is unhealthy, and the lines to log.
-    fn turn(&mut self, felt: &HealthSample, now: Instant) -> (Vec<Message>, Vec<(Level, String)>) {
-        let reasons = self.judges.look(felt, &self.settings, now);
+    fn turn(
+        &mut self,
+        sample: &HealthSample,
+        now: Instant,
+    ) -> (Vec<Message>, Vec<(Level, String)>) {
+        let reasons = self.alarms.update(sample, &self.settings, now);
         let mut lines = Vec::new();
-        for new in reasons.iter().filter(|why| !self.told.contains(why)) {
+        for new in reasons.iter().filter(|why| !self.reported.contains(why)) {
             lines.push((Level::Warning, format!("this machine is unhealthy: {new}")));
         }
-        if reasons.is_empty() && !self.told.is_empty() {
+        if reasons.is_empty() && !self.reported.is_empty() {
             lines.push((Level::Notice, "this machine is healthy again".to_owned()));
         }
-        self.told.clone_from(&reasons);
+        self.reported.clone_from(&reasons);
         (reasons, lines)
     }
 }
@@ -133,7 +142,7 @@ pub(super) fn start(
     settings: Option<&HealthLimits>,
     runtime: &Path,
     (unfit, conditions): (&Unfit, &Conditions),
-    teller: &Logger,
+    logger: &Logger,
 ) -> std::io::Result<()> {
     let (runtime, unfit, conditions) = (runtime.to_owned(), unfit.clone(), conditions.clone());
     let Some(settings) = settings else {
@@ -142,7 +151,7 @@ pub(super) fn start(
             let end = move || {
                 while runtime.join(NOTE).exists() {
                     end_standby(&runtime);
-                    std::thread::sleep(LOOK);
+                    std::thread::sleep(POLL_INTERVAL);
                 }
             };
             thread::start("health", STACK, end)?;
@@ -157,25 +166,26 @@ pub(super) fn start(
     if settings.throttled && senses.throttled().is_none() {
         let text = "[health] throttled: this machine does not report CPU throttling (a Raspberry \
              Pi does, through /dev/vcio)";
-        teller.say(Level::Warning, text.to_owned());
+        logger.say(Level::Warning, text.to_owned());
     }
     let writable = settings.writable.clone();
-    let mut watch = HealthWatcher { settings, judges: HealthAlarms::default(), told: Vec::new() };
-    let teller = teller.clone();
+    let mut watch =
+        HealthWatcher { settings, alarms: HealthAlarms::default(), reported: Vec::new() };
+    let logger = logger.clone();
     thread::start("health", STACK, move || {
-        let mut told = None;
+        let mut reported = None;
         loop {
             let (reasons, lines) = watch.turn(&senses.feel(&writable), Instant::now());
-            if told.as_ref() != Some(&reasons) {
+            if reported.as_ref() != Some(&reasons) {
                 // Cannot fail: there are few conditions.
                 let why = Message::join(&reasons, "; ");
                 let _ = conditions.set(HEALTH, !reasons.is_empty(), &why, None);
-                told = Some(reasons.clone());
+                reported = Some(reasons.clone());
             }
             unfit.note(reasons);
-            lines.into_iter().for_each(|(level, text)| teller.say(level, text));
+            lines.into_iter().for_each(|(level, text)| logger.say(level, text));
             end_standby(&runtime);
-            std::thread::sleep(LOOK);
+            std::thread::sleep(POLL_INTERVAL);
         }
     })?;
     Ok(())
@@ -186,8 +196,8 @@ mod tests {
     use super::*;
 
     fn watch() -> (HealthWatcher, Instant) {
-        let (settings, judges) = (HealthLimits::default(), HealthAlarms::default());
-        (HealthWatcher { settings, judges, told: Vec::new() }, Instant::now())
+        let (settings, alarms) = (HealthLimits::default(), HealthAlarms::default());
+        (HealthWatcher { settings, alarms, reported: Vec::new() }, Instant::now())
     }
 
     fn degrees(degrees: i64) -> HealthSample {
@@ -198,14 +208,14 @@ mod tests {
     fn feel(
         watch: &mut HealthWatcher,
         now: &mut Instant,
-        felt: &HealthSample,
+        sample: &HealthSample,
         s: u64,
     ) -> Vec<String> {
         let end = *now + Duration::from_secs(s);
         let mut reasons = Vec::new();
         while *now < end {
-            reasons = watch.turn(felt, *now).0;
-            *now += LOOK;
+            reasons = watch.turn(sample, *now).0;
+            *now += POLL_INTERVAL;
         }
         reasons.into_iter().map(String::from).collect()
     }
@@ -224,7 +234,7 @@ mod tests {
 
     #[test]
     fn every_sense_counts_by_itself() {
-        for (felt, part) in [
+        for (sample, part) in [
             (
                 HealthSample { under_voltage: Some(true), ..HealthSample::default() },
                 "under-voltage",
@@ -238,7 +248,7 @@ mod tests {
             let (mut watch, mut now) = watch();
             let before = HealthSample { disk_errors: Some(7), ..HealthSample::default() };
             assert!(feel(&mut watch, &mut now, &before, 30).is_empty(), "old errors");
-            let reasons = feel(&mut watch, &mut now, &felt, 30);
+            let reasons = feel(&mut watch, &mut now, &sample, 30);
             assert!(reasons.len() == 1 && reasons[0].contains(part), "{reasons:?}");
         }
         let (mut watch, mut now) = watch();

@@ -131,7 +131,7 @@ pub(super) fn watch(
     // our own addresses changes several times a second, and would wake this thread each time.
     let mut monitor =
         if watch.needs_routes() { NetlinkMonitor::open()? } else { NetlinkMonitor::links_only()? };
-    watch.look();
+    watch.update();
     thread::start("senses", 128 << 10, move || {
         loop {
             let mut fds = [PollFd::from_borrowed_fd(monitor.fd(), PollFlags::IN)];
@@ -152,7 +152,7 @@ pub(super) fn watch(
                     NetChange::Address { .. } => changed = true,
                 }
             }
-            if changed && !watch.look() {
+            if changed && !watch.update() {
                 return;
             }
         }
@@ -195,7 +195,7 @@ impl CarrierWatcher {
     }
 
     /// Lists the interfaces and reports changes. False: the engine has exited.
-    fn look(&mut self) -> bool {
+    fn update(&mut self) -> bool {
         let known = match self.netlink.links() {
             Ok(known) => known,
             Err(error) => {

@@ -18,7 +18,7 @@ use std::time::{Duration, Instant};
 /// Queue length for key changes.
 const LETTERS: usize = 2;
 /// Polling interval for the peers' key state.
-const LOOK: Duration = Duration::from_millis(10);
+const POLL_INTERVAL: Duration = Duration::from_millis(10);
 /// The value for an unknown key.
 const NONE: u32 = u32::MAX;
 
@@ -110,7 +110,7 @@ impl KeyHandle {
 
 /// A key change in progress.
 pub(super) struct KeyChange {
-    pub(super) clerk: KeyHandle,
+    pub(super) key_handle: KeyHandle,
     pub(super) place: Arc<RuntimeDir>,
     /// The other nodes and the witnesses.
     pub(super) peers: Vec<(NodeId, String)>,
@@ -124,7 +124,7 @@ impl KeyChange {
     /// that `new` lacks.
     pub(super) fn peers_have(&self, new: &ClusterKeys) -> Result<(), ControlReply> {
         let used = new.active;
-        let lacks = |node: NodeId| used != self.used && !self.clerk.accepts(node, used);
+        let lacks = |node: NodeId| used != self.used && !self.key_handle.accepts(node, used);
         let lack = self.peers.iter().filter(|(node, _)| lacks(*node));
         let lack: Vec<&str> = lack.map(|(_, name)| name.as_str()).collect();
         if !lack.is_empty() {
@@ -146,7 +146,7 @@ impl KeyChange {
         }
         let kept = |key: &u8| new.keys.iter().any(|known| known.0 == *key);
         for (node, name) in &self.peers {
-            if let Some(key) = self.clerk.key_of(*node).filter(|key| !kept(key)) {
+            if let Some(key) = self.key_handle.key_of(*node).filter(|key| !kept(key)) {
                 return Err(ControlReply::no(
                     format!(
                         "nothing was changed: {name} still uses key {key}, which is no longer in \
@@ -178,7 +178,7 @@ impl KeyChange {
             if known.is_ok() || started.elapsed() > self.interval * HEARD {
                 return known;
             }
-            std::thread::sleep(LOOK);
+            std::thread::sleep(POLL_INTERVAL);
         }
     }
 
@@ -190,7 +190,7 @@ impl KeyChange {
         if let Err(error) = last_good::keep(&new, &self.place) {
             log::warn!("cannot save a copy of the configuration: {error}");
         }
-        self.clerk.put(keys);
+        self.key_handle.put(keys);
         let numbers: Vec<String> = new.keys.keys.iter().map(|key| key.0.to_string()).collect();
         let note = format!(
             "keys applied: key {} is active; accepted: {}",

@@ -134,7 +134,7 @@ pub(super) fn forget(runtime: &RuntimeDir) {
 /// administrator who sees the engine restart might assume that the file was read.
 pub(super) fn compare(config: &NodeConfig, me: usize, runtime_dir: &Path) -> io::Result<()> {
     let (config, runtime_dir) = (config.clone(), runtime_dir.to_owned());
-    let look = move || {
+    let poll = move || {
         let path = config.source.path().display();
         match latido_import::load_as(&config.source, config.nodes.get(me).map(String::as_str))
             .config
@@ -149,7 +149,7 @@ pub(super) fn compare(config: &NodeConfig, me: usize, runtime_dir: &Path) -> io:
             Some(_) => keep_file(&config.source, &runtime_dir),
         }
     };
-    thread::start("file", STACK, look).map(drop)
+    thread::start("file", STACK, poll).map(drop)
 }
 
 /// A file of the runtime directory that only root may read.

@@ -75,12 +75,12 @@ impl LeaseNote {
             known: NotedLeases { digest: config.digest(), leases: BTreeMap::new() },
         };
         if note.matters {
-            note.look()?;
+            note.check()?;
         }
         Ok(note)
     }
 
-    fn look(&mut self) -> Result<(), String> {
+    fn check(&mut self) -> Result<(), String> {
         let path = self.file.path().display();
         let noted = self.file.read().map_err(|error| match error.kind() {
             io::ErrorKind::InvalidData => format!(
@@ -102,14 +102,14 @@ impl LeaseNote {
         mut self,
         cluster: &mut Cluster,
         waited: Duration,
-        teller: &Logger,
+        logger: &Logger,
         defects: Defects,
     ) -> io::Result<LeaseWriter> {
         if let Err(trouble) = self.recall(cluster, waited) {
-            teller.say(Level::Warning, trouble.clone());
+            logger.say(Level::Warning, trouble.clone());
             defects.add("leases", trouble);
         }
-        self.notary(teller.clone(), defects)
+        self.start_writer(logger.clone(), defects)
     }
 
     /// Passes the saved leases to the core, and saves longer ones before anything is granted.
@@ -147,14 +147,14 @@ impl LeaseNote {
     }
 
     /// Starts the writer thread, which publishes the number of the last completed write.
-    fn notary(mut self, teller: Logger, defects: Defects) -> io::Result<LeaseWriter> {
+    fn start_writer(mut self, logger: Logger, defects: Defects) -> io::Result<LeaseWriter> {
         let done: Arc<AtomicU32> = Arc::default();
         let tell = done.clone();
         let write = move |order: &LeaseWrite| {
             self.take(order);
             self.write().map(|()| tell.store(order.number.0, Ordering::Release))
         };
-        let sender = super::state_writer::start(("leases", Level::Error), teller, defects, write)?;
+        let sender = super::state_writer::start(("leases", Level::Error), logger, defects, write)?;
         Ok((sender, done))
     }
 
@@ -214,7 +214,7 @@ mod tests {
         let written = fs::read(first.file.path()).expect("there");
         assert_eq!(written, b"configuration 00000007\n61000000 db\n0 web\n");
         let mut next = note(8);
-        next.look().expect("read");
+        next.check().expect("read");
         assert_eq!((next.known.digest, next.known.leases["db"]), (7, 61_000_000));
         // The old digest stays while the old configuration may still be in use.
         next.take(&LeaseWrite { number: JobId(2), leases, settled: false });
@@ -226,6 +226,6 @@ mod tests {
         });
         assert_eq!((next.known.digest, next.known.leases["db"]), (8, 0));
         fs::write(next.file.path(), "configuration 00000007\nlong db\n").expect("written");
-        assert!(next.look().expect_err("no number").contains("remove it"));
+        assert!(next.check().expect_err("no number").contains("remove it"));
     }
 }

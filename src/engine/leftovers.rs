@@ -30,8 +30,8 @@ const STACK: usize = 256 << 10;
 /// first engine saves its own configuration.
 pub(super) fn inherit(new: &NodeConfig, runtime: &RuntimeDir) {
     let Some(old) = last_good::recall(&new.source, runtime) else { return };
-    let Ok(vouch) = runtime.vouch() else { return };
-    let ran = old.groups.iter().enumerate().filter(|(index, _)| vouch.get(*index) != 0);
+    let Ok(deadlines) = runtime.vouch() else { return };
+    let ran = old.groups.iter().enumerate().filter(|(index, _)| deadlines.get(*index) != 0);
     let mut left = read(runtime.path());
     for (_, group) in ran {
         let name = twin(group, &old, new).map_or(&group.name, |twin| &twin.name);
@@ -84,8 +84,8 @@ impl Orphans {
         leftovers: Arc<Leftovers>,
     ) -> io::Result<Orphans> {
         let (sender, reports) = channel();
-        let nobody_vouches: Arc<[AtomicU64]> = groups.iter().map(|_| AtomicU64::new(0)).collect();
-        let resources = Resources::new(&groups, who, nobody_vouches, move |report| {
+        let no_deadlines: Arc<[AtomicU64]> = groups.iter().map(|_| AtomicU64::new(0)).collect();
+        let resources = Resources::new(&groups, who, no_deadlines, move |report| {
             // The receiver lives until all groups have stopped.
             let _ = sender.send(report);
         })?;

@@ -77,7 +77,7 @@ use latido_node::logging::systemd::SdNotify;
 use latido_node::run_dir::{self, RuntimeDir};
 use latido_platform::signal::Signals;
 use latido_platform::{clock, sched, signal};
-use notes::{OwnedResources, note, tell_not_stopped};
+use notes::{OwnedResources, note, record_not_stopped};
 use programs::Programs;
 pub use programs::RUNTIME_DIR;
 use startup::Startup;
@@ -113,7 +113,7 @@ pub fn run(options: &EngineOptions) -> u8 {
     latido_import::remember_host_names(&options.state_dir);
     // Read the file before creating the directory, so that an invalid one leaves nothing behind.
     let read = if again { None } else { read_first(options) };
-    if read.is_none() && !again && !goes_on(options) {
+    if read.is_none() && !again && !can_resume(options) {
         return supervisor::EXIT_CONFIG;
     }
     let runtime = match RuntimeDir::open(&options.runtime_dir) {
@@ -185,7 +185,7 @@ pub fn run(options: &EngineOptions) -> u8 {
 
 /// Whether a first engine may start without a valid file: the previous daemon used the same file
 /// and was killed. Its resources keep running even if the file is being edited.
-fn goes_on(options: &EngineOptions) -> bool {
+fn can_resume(options: &EngineOptions) -> bool {
     let same = last_good::source(&options.runtime_dir).as_ref() == Some(&options.source);
     if same {
         eprintln!(
@@ -199,13 +199,13 @@ fn goes_on(options: &EngineOptions) -> bool {
 /// Reads the file for the first engine. DHCP or a cloud may set the host name late in the boot, so
 /// under a service manager it waits a while for this machine to become one of the nodes.
 fn read_first(options: &EngineOptions) -> Option<NodeConfig> {
-    const PATIENCE: std::time::Duration = std::time::Duration::from_secs(10);
-    const LOOK: std::time::Duration = std::time::Duration::from_millis(250);
+    const TIMEOUT: std::time::Duration = std::time::Duration::from_secs(10);
+    const POLL_INTERVAL: std::time::Duration = std::time::Duration::from_millis(250);
     let (before, begun) = (rustix::system::uname(), std::time::Instant::now());
     let config = read_file(options)?;
     let waits = options.node.is_none() && SdNotify::from_env().is_heard();
-    while waits && config.find_node(None).is_err() && begun.elapsed() < PATIENCE {
-        std::thread::sleep(LOOK);
+    while waits && config.find_node(None).is_err() && begun.elapsed() < TIMEOUT {
+        std::thread::sleep(POLL_INTERVAL);
     }
     // The host name selects the per-node values.
     let renamed = rustix::system::uname().nodename() != before.nodename();
@@ -249,76 +249,77 @@ fn serve(
     runtime: &RuntimeDir,
     started: Instant,
 ) -> Result<u8, String> {
-    let say = |what: &'static str| move |error: std::io::Error| format!("{what}: {error}");
+    let ctx = |what: &'static str| move |error: std::io::Error| format!("{what}: {error}");
     let wanted = [signal::TERMINATE, signal::INTERRUPT, signal::HANGUP];
-    let signals = Signals::install(&wanted).map_err(say("cannot handle signals"))?;
+    let signals = Signals::install(&wanted).map_err(ctx("cannot handle signals"))?;
     let voters = voters::VoterListFile::new(config, &options.state_dir, me);
-    let in_force = voters.look()? == voters::VoterListState::InForce;
+    let in_force = voters.check()? == voters::VoterListState::InForce;
     let leases = leases::LeaseNote::read(config, &options.state_dir, me)?;
     // Reject invalid settings before anything has started.
     latido_config::settings(config, me, in_force, Silencer::Lifetime)?;
     let (mut memory, remembered) = runtime.memory().map_err(|error| error.to_string())?;
     let remembered = last_good::rename(remembered, runtime);
     let adoption =
-        adoption::begin(config, runtime.path()).map_err(say("cannot record the initial state"))?;
+        adoption::begin(config, runtime.path()).map_err(ctx("cannot record the initial state"))?;
     // After an adoption the saved state is stale, because the old daemon has run since.
     let remembered = remembered.filter(|_| adoption.is_none());
     // The previous engine's list is stale.
     let _ = runtime.note_not_stopped(&[]);
     let warnings = note(runtime, &OwnedResources::of(config), supervisor::guardian_pid());
-    let teller_settings = logging::LogSettings::new(config.log.clone());
-    let (teller, tongue) =
-        logging::start(teller_settings, Names::of(config)).map_err(say("cannot start logging"))?;
-    teller.receive_log(config.log.debug);
-    introduce(config, me, &teller);
+    let log_settings = logging::LogSettings::new(config.log.clone());
+    let (logger, notices) =
+        logging::start(log_settings, Names::of(config)).map_err(ctx("cannot start logging"))?;
+    logger.receive_log(config.log.debug);
+    introduce(config, me, &logger);
     let defects = Defects::default();
-    keep_history(options, config, me, &teller, &defects).map_err(say("cannot open the history"))?;
-    let voters =
-        voters.notary(teller.clone(), defects.clone()).map_err(say("cannot start a thread"))?;
-    warnings.into_iter().for_each(|warning| teller.say(Level::Warning, warning));
+    keep_history(options, config, me, &logger, &defects).map_err(ctx("cannot open the history"))?;
+    let voters = voters
+        .start_writer(logger.clone(), defects.clone())
+        .map_err(ctx("cannot start a thread"))?;
+    warnings.into_iter().for_each(|warning| logger.say(Level::Warning, warning));
 
-    let place = (runtime.path(), &teller);
+    let place = (runtime.path(), &logger);
     let (mut programs, conditions) =
-        Programs::new(config, me, place, &defects).map_err(say("cannot open a descriptor"))?;
-    let ways = UplinkRouting::new(config, &config.nodes[me], runtime.path());
-    let ways = Arc::new(ways);
+        Programs::new(config, me, place, &defects).map_err(ctx("cannot open a descriptor"))?;
+    let routing = UplinkRouting::new(config, &config.nodes[me], runtime.path());
+    let routing = Arc::new(routing);
     let startup = Startup {
         options,
         config,
         me,
         runtime,
-        teller: &teller,
+        logger: &logger,
         defects,
         conditions,
-        ways,
+        routing,
         adoption,
     };
     let noted = (voters, leases);
     let (mut engine, server) =
-        startup.engine(in_force, remembered, noted, signals, tongue, started)?;
+        startup.engine(in_force, remembered, noted, signals, notices, started)?;
     if supervisor::is_started_again() {
-        last_good::compare(config, me, runtime.path()).map_err(say("cannot start a thread"))?;
-        removed_groups::watch(config, runtime.path()).map_err(say("cannot start a thread"))?;
+        last_good::compare(config, me, runtime.path()).map_err(ctx("cannot start a thread"))?;
+        removed_groups::watch(config, runtime.path()).map_err(ctx("cannot start a thread"))?;
     }
-    programs.start(config).map_err(say("cannot start a thread"))?;
+    programs.start(config).map_err(ctx("cannot start a thread"))?;
     sched::give_back_stack(sched::STACK_BYTES);
     let code = engine.run(&mut memory);
     if code == EXIT_AGAIN {
         engine.cut_off();
-        make_way(config, &teller);
+        exit_for_restart(config, &logger);
     }
     if code == 0 {
-        tell_not_stopped(runtime, config, engine.not_stopped());
+        record_not_stopped(runtime, config, engine.not_stopped());
     }
-    engine.dismiss(code == 0).end(code == 0, &teller);
-    programs.end(code == 0, &teller);
+    engine.dismiss(code == 0).end(code == 0, &logger);
+    programs.end(code == 0, &logger);
     drop(server);
     if code == 0 {
-        startup.ways.end();
+        startup.routing.end();
         balance::remove(runtime.path());
         own_network::restore_arp_settings(runtime.path());
     }
-    teller.finish();
+    logger.finish();
     Ok(code)
 }
 
@@ -327,55 +328,55 @@ fn keep_history(
     options: &EngineOptions,
     config: &NodeConfig,
     me: usize,
-    teller: &Logger,
+    logger: &Logger,
     defects: &Defects,
 ) -> std::io::Result<()> {
     let node = config.nodes.get(me).map_or("", String::as_str);
     let place = history::place(&options.state_dir, &config.cluster, node);
     let defects = defects.clone();
-    let tell = move |trouble: Option<&Message>| match trouble {
+    let notify = move |trouble: Option<&Message>| match trouble {
         Some(why) => _ = defects.add("history", why.clone()),
         None => defects.remove("history"),
     };
-    let journal = Journal::open(&place, node, tell)?;
+    let journal = Journal::open(&place, node, notify)?;
     downtime::note_start(&journal, &options.runtime_dir);
-    teller.keep_history(journal);
+    logger.keep_history(journal);
     Ok(())
 }
 
 /// Exits immediately, because the peers get no heartbeats until the next engine starts. The kernel
 /// cleans up as after a crash; only the log is flushed.
-fn make_way(config: &NodeConfig, teller: &Logger) -> ! {
+fn exit_for_restart(config: &NodeConfig, logger: &Logger) -> ! {
     if let Some(priority) = config.realtime {
         sched::hurry(std::process::id(), priority);
     }
-    teller.finish_within(config.timing.dead / 4);
+    logger.finish_within(config.timing.dead / 4);
     std::process::exit(i32::from(EXIT_AGAIN))
 }
 
 /// Logs the node, the quorum rule and its consequences.
-fn introduce(config: &NodeConfig, me: usize, teller: &Logger) {
+fn introduce(config: &NodeConfig, me: usize, logger: &Logger) {
     let name = config.nodes.get(me).map_or("?", String::as_str);
     let version = env!("CARGO_PKG_VERSION");
     let cluster = &config.cluster;
-    teller.say(Level::Info, format!("latido {version}: node {name} of cluster {cluster}"));
+    logger.say(Level::Info, format!("latido {version}: node {name} of cluster {cluster}"));
     match config.rule {
-        latido_config::Rule::AssumeDead => teller.say(
+        latido_config::Rule::AssumeDead => logger.say(
             Level::Warning,
             "rule assume-dead: a silent peer is assumed dead; if all links fail, both nodes run \
              every group",
         ),
-        latido_config::Rule::Fencing => teller.say(
+        latido_config::Rule::Fencing => logger.say(
             Level::Info,
             "rule fencing: no takeover from a silent peer until it is proven to be off",
         ),
-        latido_config::Rule::Majority => teller.say(
+        latido_config::Rule::Majority => logger.say(
             Level::Info,
             "rule majority: owning a group requires grants from more than half of the nodes",
         ),
     }
     if !config.keys.authenticated {
-        teller.say(
+        logger.say(
             Level::Warning,
             "unauthenticated: with method crc, anyone on the network can forge heartbeats; add a \
              sha1 key to authkeys",

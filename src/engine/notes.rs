@@ -5,7 +5,7 @@ use latido_core::id::{GroupId, GroupSet};
 use latido_node::run_dir::{self, RuntimeDir};
 
 /// Records for `latido stop` which groups may still run here.
-pub(super) fn tell_not_stopped(
+pub(super) fn record_not_stopped(
     runtime: &RuntimeDir,
     config: &NodeConfig,
     groups: (GroupSet, GroupSet),

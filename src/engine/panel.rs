@@ -13,7 +13,7 @@ use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
 /// Polling interval of the button: shorter than a press, longer than contact bounce.
-const LOOK: Duration = Duration::from_millis(20);
+const POLL_INTERVAL: Duration = Duration::from_millis(20);
 /// Polling interval of the status.
 const ASK: Duration = Duration::from_millis(500);
 /// Retry interval for an unavailable pin, whose driver may load late.
@@ -123,7 +123,7 @@ impl Button {
     }
 
     /// Whether it has just reached the hold time.
-    fn look(&mut self, now: Instant) -> bool {
+    fn update(&mut self, now: Instant) -> bool {
         let Ok(pushed) = self.pin.is_active() else { return false };
         self.other = if pushed == self.pushed { 0 } else { self.other + 1 };
         if self.other >= STEADY {
@@ -183,7 +183,7 @@ impl<S: PanelBackend> PanelDriver<S> {
                 }
             }
         }
-        let held = self.button.as_mut().is_some_and(|button| button.look(now));
+        let held = self.button.as_mut().is_some_and(|button| button.update(now));
         held.then(|| self.station.switch_over())
     }
 }
@@ -213,7 +213,7 @@ pub(super) fn start(
     settings: &latido_config::Panel,
     runtime: &Path,
     defects: Defects,
-    teller: &Logger,
+    logger: &Logger,
 ) -> std::io::Result<()> {
     if settings.is_empty() {
         return Ok(());
@@ -223,7 +223,7 @@ pub(super) fn start(
     let mut wanted = PendingPins { pins, tried: None };
     let station = DaemonBackend { runtime: runtime.to_owned(), client: None };
     let mut panel = PanelDriver::bare(station);
-    let teller = teller.clone();
+    let logger = logger.clone();
     thread::start("panel", STACK, move || {
         loop {
             let now = Instant::now();
@@ -236,7 +236,7 @@ pub(super) fn start(
                     Err(why) => {
                         let text = msg!(panel_pin_error, key, why);
                         if defects.add(key, text.clone()) {
-                            teller.say(Level::Warning, text);
+                            logger.say(Level::Warning, text);
                         }
                         true
                     }
@@ -244,17 +244,17 @@ pub(super) fn start(
             }
             match panel.turn(now) {
                 Some(Ok(what)) => {
-                    teller.say(Level::Notice, format!("button held: {what}"));
+                    logger.say(Level::Notice, format!("button held: {what}"));
                 }
                 Some(Err(why)) => {
-                    teller.say(
+                    logger.say(
                         Level::Warning,
                         format!("button held, but the switchover failed: {why}"),
                     );
                 }
                 None => {}
             }
-            std::thread::sleep(if panel.button.is_some() { LOOK } else { ASK });
+            std::thread::sleep(if panel.button.is_some() { POLL_INTERVAL } else { ASK });
         }
     })?;
     Ok(())
@@ -299,7 +299,7 @@ mod tests {
         let end = *now + span;
         while *now < end {
             let _ = panel.turn(*now);
-            *now += LOOK;
+            *now += POLL_INTERVAL;
         }
     }
 
@@ -325,7 +325,7 @@ mod tests {
         // Contact bounce: consecutive samples differ.
         for index in 0..200 {
             button.drive(index % 2 == 0);
-            play(&mut panel, &mut now, LOOK);
+            play(&mut panel, &mut now, POLL_INTERVAL);
         }
         button.drive(true);
         play(&mut panel, &mut now, HOLD / 2);

@@ -102,7 +102,7 @@ pub(super) fn start(
     config: &NodeConfig,
     (me, state_dir): (usize, &Path),
     node: &RecordedCluster,
-    teller: &Logger,
+    logger: &Logger,
 ) -> io::Result<DumpSender> {
     let (events, orders) = sync_channel(WAITING);
     let (end, ended) = sync_channel(1);
@@ -123,7 +123,7 @@ pub(super) fn start(
         text_len: node.text_len(),
         head,
         names,
-        teller: teller.clone(),
+        logger: logger.clone(),
         open: None,
         repeated: Vec::new(),
     };
@@ -156,7 +156,7 @@ struct DumpWriter {
     text_len: usize,
     head: DumpHeader,
     names: Names,
-    teller: Logger,
+    logger: Logger,
     open: Option<OpenDump>,
     /// The events of the last hour.
     repeated: Vec<RepeatedEvent>,
@@ -184,7 +184,7 @@ impl DumpWriter {
                      this event: free disk space or make it writable",
                     self.dir.display()
                 );
-                self.teller.say(Level::Warning, text);
+                self.logger.say(Level::Warning, text);
             }
         }
     }
@@ -268,14 +268,14 @@ mod tests {
 
     fn clerk(dir: PathBuf) -> DumpWriter {
         let settings = logging::LogSettings::new(latido_config::Log::default());
-        let (teller, _) = logging::start(settings, Names::default()).expect("a log");
+        let (logger, _) = logging::start(settings, Names::default()).expect("a log");
         DumpWriter {
             dir,
             tape: Tape::default(),
             text_len: 0,
             head: DumpHeader::default(),
             names: Names::default(),
-            teller,
+            logger,
             open: None,
             repeated: Vec::new(),
         }

@@ -25,7 +25,7 @@ pub(super) struct Reload {
     next: Arc<Mutex<Option<NodeConfig>>>,
     me: usize,
     facts: Facts,
-    clerk: KeyHandle,
+    key_handle: KeyHandle,
     /// Where the active configuration is saved.
     place: Arc<RuntimeDir>,
     /// Stops removed resources.
@@ -38,12 +38,12 @@ impl Reload {
     pub(super) fn new(
         (options, config, me): (&EngineOptions, &NodeConfig, usize),
         facts: Facts,
-        (clerk, place): (KeyHandle, RuntimeDir),
+        (key_handle, place): (KeyHandle, RuntimeDir),
         (parts, leftovers): (GroupChanger, Arc<Leftovers>),
     ) -> Reload {
         let (options, config, place) = (options.clone(), config.clone(), Arc::new(place));
         let next = Arc::default();
-        Reload { options, config, next, me, facts, clerk, place, parts, leftovers }
+        Reload { options, config, next, me, facts, key_handle, place, parts, leftovers }
     }
 
     #[allow(clippy::type_complexity)]
@@ -94,7 +94,7 @@ impl Reload {
             return Err(self.refuse_other_voters(&new));
         }
         // A node that has not heard any other has no connection that the new file could cut.
-        let wary = self.peers().any(|(node, _)| self.clerk.key_of(node).is_some());
+        let wary = self.peers().any(|(node, _)| self.key_handle.key_of(node).is_some());
         if wary {
             self.peers_are_reached(&new)?;
             self.keys_reach_the_peer(&new)?;
@@ -184,7 +184,7 @@ impl Reload {
         }
         // Older releases ignore the timing that we announce.
         let older = |node: NodeId| {
-            self.clerk.key_of(node).is_some() && !self.clerk.waits_by_our_times(node)
+            self.key_handle.key_of(node).is_some() && !self.key_handle.waits_by_our_times(node)
         };
         if new.timing.interval * 2 > old.timing.dead && self.peers().any(|(node, _)| older(node)) {
             return Err(ControlReply::no(
@@ -227,7 +227,7 @@ impl Reload {
 
     fn keys(&self) -> KeyChange {
         KeyChange {
-            clerk: self.clerk.clone(),
+            key_handle: self.key_handle.clone(),
             place: self.place.clone(),
             peers: self.peers().collect(),
             used: self.config.keys.active,

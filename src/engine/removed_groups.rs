@@ -73,14 +73,14 @@ impl DismissedGroups {
             // This engine may not answer yet.
             let ask = || -> Result<Report, ClientError> { Client::connect(place)?.status() };
             let Ok(status) = ask() else { continue };
-            let done = self.look(&status, place);
+            let done = self.update(&status, place);
             self.left.retain(|name| !done.contains(name));
             forget(&done, place);
         }
     }
 
     /// Returns the groups that need no further action.
-    fn look(&mut self, status: &Report, place: &Path) -> Vec<String> {
+    fn update(&mut self, status: &Report, place: &Path) -> Vec<String> {
         let there = status.nodes.iter().all(|node| node.me || node.state == NodeState::Alive);
         let returned = there && self.whole.is_none();
         self.whole = there.then(|| self.whole.unwrap_or_else(Instant::now));

@@ -17,10 +17,10 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 /// Polling interval while a group is stopping.
-const LOOK: Duration = Duration::from_millis(10);
+const POLL_INTERVAL: Duration = Duration::from_millis(10);
 
 /// Every script has reported its status or timed out within this time.
-const LOOKED: Duration = Duration::from_secs(120);
+const PROBE_TIMEOUT: Duration = Duration::from_secs(120);
 
 /// When another node has read a new file, this node notices it within this time plus so many
 /// heartbeat intervals.
@@ -42,7 +42,7 @@ impl ConfigChange {
     /// Changes what runs, and leaves the new configuration for the next engine. May take as long as
     /// scripts do.
     pub(super) fn carry_out(&self) -> ControlReply {
-        if let Some(refusal) = self.looking().or_else(|| self.taken()) {
+        if let Some(refusal) = self.wait_for_probes().or_else(|| self.taken()) {
             return refusal;
         }
         let steps: Vec<GroupChange> =
@@ -59,8 +59,8 @@ impl ConfigChange {
             );
         }
         if let Err(error) = self.leftovers.begin(begun) {
-            let (why, cure) = self.no_room(&error);
-            return ControlReply::no(why, cure);
+            let (why, fix) = self.no_room(&error);
+            return ControlReply::no(why, fix);
         }
         let dismissed = match self.dismiss() {
             Ok(dismissed) => dismissed,
@@ -77,13 +77,13 @@ impl ConfigChange {
             Ok(stopped) => stopped,
             Err(failed) => {
                 let why = format!("nothing was changed: {failed}");
-                let cure = "fix it (`latido check`), then reload again";
-                return self.take_back(&dismissed, &why, cure);
+                let fix = "fix it (`latido check`), then reload again";
+                return self.take_back(&dismissed, &why, fix);
             }
         };
         if let Err(error) = last_good::replace(&self.new, &self.renamed(), &self.place) {
-            let (why, cure) = self.no_room(&error);
-            return self.take_back(&dismissed, &why, cure);
+            let (why, fix) = self.no_room(&error);
+            return self.take_back(&dismissed, &why, fix);
         }
         self.leftovers.settle();
         stopped.extend(dismissed.iter().map(|name| format!("group {name}")));
@@ -103,21 +103,21 @@ impl ConfigChange {
 
     /// Waits until the engine has probed its resources, so that the workers know what to stop.
     /// Returns a refusal on timeout.
-    fn looking(&self) -> Option<ControlReply> {
+    fn wait_for_probes(&self) -> Option<ControlReply> {
         let asked = Instant::now();
         loop {
             // An unresponsive engine is exiting; the next steps detect that too.
             let status =
                 Client::connect(self.place.path()).and_then(|mut one| one.status()).ok()?;
             let group = status.groups.iter().find(|group| group.local == Phase::Unknown)?;
-            if asked.elapsed() > LOOKED {
+            if asked.elapsed() > PROBE_TIMEOUT {
                 let name = &group.name;
                 return Some(ControlReply::no(
                     format!("nothing was changed: the state of {name} is still unknown"),
                     format!("the status action of a script in {name} hangs: see the log"),
                 ));
             }
-            std::thread::sleep(LOOK);
+            std::thread::sleep(POLL_INTERVAL);
         }
     }
 
@@ -158,7 +158,7 @@ impl ConfigChange {
             if asked.elapsed() > least + self.old.timing.interval * beats {
                 return Some(refusal);
             }
-            std::thread::sleep(LOOK);
+            std::thread::sleep(POLL_INTERVAL);
         }
     }
 
@@ -171,7 +171,7 @@ impl ConfigChange {
             let (what, name) = (identity(resource), &twin.name);
             let together = format!("run `latido takeover --group {other}`, then reload again");
             let known = self.old.groups.iter().find(|known| known.name == other);
-            let cure = match known.map(|known| self.gets_ours(known, status)) {
+            let fix = match known.map(|known| self.gets_ours(known, status)) {
                 // The peer would refuse this file too, because it would gain a resource that runs
                 // here.
                 Some(true) => together,
@@ -179,7 +179,7 @@ impl ConfigChange {
                 None => format!("reload {node} with the same file first"),
             };
             let why = format!("{name} would get {what}, which {node} runs in {other}");
-            Some(ControlReply::no(format!("nothing was changed: {why}"), cure))
+            Some(ControlReply::no(format!("nothing was changed: {why}"), fix))
         })
     }
 
@@ -197,17 +197,17 @@ impl ConfigChange {
     /// Stops removed groups as `latido stop --group` does, because a node with the old file would
     /// start them once they are released. Returns their names.
     fn dismiss(&self) -> Result<Vec<String>, String> {
-        let say = |error: ClientError| error.to_string();
-        let mut client = Client::connect(self.place.path()).map_err(say)?;
-        let status = client.status().map_err(say)?;
-        let goes = |group: &&GroupConfig| {
+        let describe = |error: ClientError| error.to_string();
+        let mut client = Client::connect(self.place.path()).map_err(describe)?;
+        let status = client.status().map_err(describe)?;
+        let is_removed = |group: &&GroupConfig| {
             let here = status.groups.iter().find(|known| known.name == group.name);
             let runs =
                 here.is_some_and(|known| known.local != Phase::Stopped && !known.stopped_by_hand);
             runs && twin(group, &self.old, &self.new).is_none()
         };
         let gone: Vec<String> =
-            self.old.groups.iter().filter(goes).map(|group| group.name.clone()).collect();
+            self.old.groups.iter().filter(is_removed).map(|group| group.name.clone()).collect();
         if gone.is_empty() {
             return Ok(Vec::new());
         }
@@ -217,7 +217,7 @@ impl ConfigChange {
             return Ok(Vec::new());
         }
         loop {
-            let status = client.status().map_err(say)?;
+            let status = client.status().map_err(describe)?;
             let known = || status.groups.iter().filter(|group| gone.contains(&group.name));
             let stuck = |group: &&GroupReport| {
                 group.local == Phase::Blocked || group.may_still_run_on.contains(&status.node)
@@ -235,12 +235,12 @@ impl ConfigChange {
             if known().all(|group| group.local == Phase::Stopped) {
                 return Ok(gone);
             }
-            std::thread::sleep(LOOK);
+            std::thread::sleep(POLL_INTERVAL);
         }
     }
 
     /// Rolls the change back. The reply names anything that could not be restored.
-    fn take_back(&self, dismissed: &[String], why: &str, cure: &str) -> ControlReply {
+    fn take_back(&self, dismissed: &[String], why: &str, fix: &str) -> ControlReply {
         if !dismissed.is_empty() {
             let client = Client::connect(self.place.path());
             // An unresponsive engine is exiting; the next one restarts them.
@@ -251,14 +251,14 @@ impl ConfigChange {
         match self.parts.take_back() {
             Ok(()) => {
                 self.leftovers.settle();
-                ControlReply::no(why, cure)
+                ControlReply::no(why, fix)
             }
             // The next engine retries, and releases the groups that it cannot start.
             Err(failed) => ControlReply {
                 restarts: true,
                 ..ControlReply::no(
                     format!("{why}; the rollback also failed: {failed}"),
-                    format!("see `latido status`; {cure}"),
+                    format!("see `latido status`; {fix}"),
                 )
             },
         }
@@ -295,9 +295,9 @@ pub(super) fn twin<'a>(
     if let Some(named) = new.groups.iter().find(|twin| twin.name == group.name) {
         return Some(named);
     }
-    let heir = closest(group, &new.groups, &old.groups)?;
-    let origin = closest(heir, &old.groups, &new.groups)?;
-    (origin.name == group.name).then_some(heir)
+    let successor = closest(group, &new.groups, &old.groups)?;
+    let origin = closest(successor, &old.groups, &new.groups)?;
+    (origin.name == group.name).then_some(successor)
 }
 
 /// The first of those `groups` that shares the most resources with `group` and whose name is not

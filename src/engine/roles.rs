@@ -14,10 +14,10 @@ use std::path::Path;
 use std::time::{Duration, Instant};
 
 /// Polling interval.
-const LOOK: Duration = Duration::from_secs(1);
+const POLL_INTERVAL: Duration = Duration::from_secs(1);
 /// If a group has no owner for this long, its agents start anyway. Any earlier, and the node that
 /// claims it would find them half started.
-const PATIENCE: Duration = Duration::from_secs(5);
+const OWNER_WAIT: Duration = Duration::from_secs(5);
 const STACK: usize = 256 << 10;
 
 /// Polls for as long as the engine runs.
@@ -37,10 +37,10 @@ pub(super) fn watch(config: &NodeConfig, runtime: &Path, orders: Orders) -> io::
         return Ok(());
     }
     let runtime = runtime.to_owned();
-    let look = move || {
+    let poll = move || {
         let mut written = None;
         loop {
-            std::thread::sleep(LOOK);
+            std::thread::sleep(POLL_INTERVAL);
             // This engine may not answer yet.
             let status = Client::connect(&runtime).and_then(|mut client| client.status());
             let Ok(status) = status else { continue };
@@ -60,7 +60,7 @@ pub(super) fn watch(config: &NodeConfig, runtime: &Path, orders: Orders) -> io::
             }
         }
     };
-    thread::start("roles", STACK, look).map(drop)
+    thread::start("roles", STACK, poll).map(drop)
 }
 
 fn seen(status: &Report) -> CrmView {
@@ -101,7 +101,7 @@ impl GroupRoles {
         let others = others.filter(|name| group.prefer.contains(name)).collect();
         let wanted = !group.stopped_by_hand && group.prefer.contains(&status.node);
         let fresh = wanted && self.last.as_ref().is_none_or(|last| !last.wanted);
-        if fresh && self.alone.is_some_and(|since| since.elapsed() < PATIENCE) {
+        if fresh && self.alone.is_some_and(|since| since.elapsed() < OWNER_WAIT) {
             return None;
         }
         let roles = Roles { wanted, promoted, others };

@@ -53,10 +53,10 @@ pub(super) struct Startup<'a> {
     pub(super) config: &'a NodeConfig,
     pub(super) me: usize,
     pub(super) runtime: &'a RuntimeDir,
-    pub(super) teller: &'a Logger,
+    pub(super) logger: &'a Logger,
     pub(super) defects: Defects,
     pub(super) conditions: Conditions,
-    pub(super) ways: Arc<UplinkRouting>,
+    pub(super) routing: Arc<UplinkRouting>,
     pub(super) adoption: Option<Adoption>,
 }
 
@@ -70,10 +70,10 @@ impl Startup<'_> {
         remembered: Option<Vec<u8>>,
         noted: (std::sync::mpsc::SyncSender<()>, leases::LeaseNote),
         signals: Signals,
-        tongue: logging::NoticeSender,
+        notices: logging::NoticeSender,
         started: Instant,
     ) -> Result<(Box<Engine>, Server), String> {
-        let (parts, server) = self.parts(in_force, remembered, noted, signals, tongue, started)?;
+        let (parts, server) = self.parts(in_force, remembered, noted, signals, notices, started)?;
         let engine = Engine::new(parts);
         let engine = engine.map_err(|error| format!("cannot start the event loop: {error}"))?;
         Ok((Box::new(engine), server))
@@ -87,35 +87,35 @@ impl Startup<'_> {
         remembered: Option<Vec<u8>>,
         (voters, leases): (std::sync::mpsc::SyncSender<()>, leases::LeaseNote),
         signals: Signals,
-        tongue: logging::NoticeSender,
+        notices: logging::NoticeSender,
         started: Instant,
     ) -> Result<(EngineParts, Server), String> {
-        let Startup { options, config, me, runtime, teller, .. } = *self;
-        let (reports, report_sender) = mailbox(LETTERS).map_err(say("cannot create a queue"))?;
-        let (senses, inputs) = mailbox(LETTERS).map_err(say("cannot create a queue"))?;
+        let Startup { options, config, me, runtime, logger, .. } = *self;
+        let (reports, report_sender) = mailbox(LETTERS).map_err(ctx("cannot create a queue"))?;
+        let (senses, inputs) = mailbox(LETTERS).map_err(ctx("cannot create a queue"))?;
         let shared: Arc<[AtomicU64]> = (0..GROUPS_MAX).map(|_| AtomicU64::new(0)).collect();
         let (resources, running) = self.resources(shared.clone(), report_sender, &inputs)?;
-        let ports = opener(config).and_then(Ports::new).map_err(say("cannot open links"))?;
-        let (fences, fenced) = fences(config, me).map_err(say("cannot prepare fencing"))?;
-        let own = own(config, me).map_err(say("cannot prepare self_fence"))?;
+        let ports = opener(config).and_then(Ports::new).map_err(ctx("cannot open links"))?;
+        let (fences, fenced) = fences(config, me).map_err(ctx("cannot prepare fencing"))?;
+        let own = own(config, me).map_err(ctx("cannot prepare self_fence"))?;
         let (guards, findings) = self.guards(&resources)?;
-        let inquest = inquest(config, &guards, teller).map_err(say("cannot start a thread"))?;
+        let diagnoser = diagnoser(config, &guards, logger).map_err(ctx("cannot start a thread"))?;
         let stats = StatsRecorder::open(runtime, config, me, started).map_err(|e| e.to_string())?;
         let gate = self.gate(&resources);
         let (told, copier) = self.copies(&resources, inputs.clone())?;
         let (watchdog, settings) = self.watched(in_force, &gate)?;
         let mut facts = Facts { told, ..self.facts((&gate, &watchdog), &resources, started) };
         (facts.fences, facts.references) = (fences.board().clone(), guards.board());
-        (facts.inquests, facts.gaps) = (inquest.board(), stats.board());
+        (facts.inquests, facts.gaps) = (diagnoser.board(), stats.board());
         let disks = self.companions(&facts, inputs.clone())?;
         self.observers(&facts, &resources, inputs.clone())?;
         facts.balancer = self.balancer(&resources, inputs.clone())?;
         let Facts { files, copy, balancer, link_witnesses, obstacles: seen, .. } = facts.clone();
-        let (ring, clerk) = keys::connect().map_err(say("cannot create a queue"))?;
-        let control = control((options, config, me), runtime, teller, facts, clerk, running);
-        let (server, control, troubles) = control.map_err(say("cannot open the control socket"))?;
-        let vouch = runtime.vouch().map_err(|error| error.to_string())?;
-        let (cluster, leases) = self.born(settings, remembered.as_deref(), &vouch, leases)?;
+        let (ring, clerk) = keys::connect().map_err(ctx("cannot create a queue"))?;
+        let control = control((options, config, me), runtime, logger, facts, clerk, running);
+        let (server, control, troubles) = control.map_err(ctx("cannot open the control socket"))?;
+        let deadlines = runtime.vouch().map_err(|error| error.to_string())?;
+        let (cluster, leases) = self.born(settings, remembered.as_deref(), &deadlines, leases)?;
         let (cluster, wishes, flight) = self.take_charge(cluster, &resources, &inputs, seen)?;
         let parts = EngineParts {
             cluster,
@@ -130,7 +130,7 @@ impl Startup<'_> {
             reports,
             senses,
             guards,
-            inquest,
+            diagnoser,
             recorder: stats,
             findings,
             control,
@@ -143,8 +143,8 @@ impl Startup<'_> {
             leases,
             wishes,
             notify: SdNotify::from_env(),
-            tongue,
-            vouch,
+            notices,
+            deadlines,
             shared,
             gate,
             fences,
@@ -168,7 +168,7 @@ impl Startup<'_> {
     fn gate(&self, resources: &latido_resource::Resources) -> LeaseGate {
         let open = self.adoption.unwrap_or_default().open_until();
         let gate =
-            LeaseGate::open(self.config, self.runtime.path(), open, self.teller, &self.defects);
+            LeaseGate::open(self.config, self.runtime.path(), open, self.logger, &self.defects);
         gate.guard(resources);
         gate
     }
@@ -182,15 +182,16 @@ impl Startup<'_> {
     ) -> Result<(Resources, RunningParts), String> {
         let Startup { config, me, runtime, .. } = *self;
         let report = move |report| _ = reports.put(report);
-        let say = |error| format!("cannot start the resource threads: {error}");
+        let describe = |error| format!("cannot start the resource threads: {error}");
         let (who, priority) = (who(config, me), config.realtime);
-        let resources =
-            Resources::with_priority(&config.groups, who, shared, report, priority).map_err(say)?;
+        let resources = Resources::with_priority(&config.groups, who, shared, report, priority)
+            .map_err(describe)?;
         tell_troubles(&resources, senses.clone());
         resources.keep_output(&runtime.path().join("output"));
         resources.tell_scripts(&programs::for_scripts(config, runtime.path()));
         let place = (runtime, who);
-        let left = leftovers::clear_up(config, place, &resources, &self.defects).map_err(say)?;
+        let left =
+            leftovers::clear_up(config, place, &resources, &self.defects).map_err(describe)?;
         let parts = resources.parts();
         Ok((resources, (parts, left)))
     }
@@ -206,14 +207,14 @@ impl Startup<'_> {
         let (first, hearers) = (!supervisor::is_started_again(), (senses, self.conditions.clone()));
         let copies = file_sync::LocalCopies::load((self.config, self.me), places, hearers, first);
         copies.join(resources);
-        let told = CompanionReports::default();
+        let reports = CompanionReports::default();
         let copier =
-            copies.follow(&told).map_err(|error| format!("cannot start a thread: {error}"));
-        Ok((told, copier?))
+            copies.follow(&reports).map_err(|error| format!("cannot start a thread: {error}"));
+        Ok((reports, copier?))
     }
 
     fn wires(&self, senses: Sender<SensorEvent>) -> Result<wires::Wires, String> {
-        let wires = wires::start(self.config, self.me, senses, self.teller);
+        let wires = wires::start(self.config, self.me, senses, self.logger);
         wires.map_err(|error| format!("cannot start a thread: {error}"))
     }
 
@@ -224,7 +225,7 @@ impl Startup<'_> {
         resources: &Resources,
         started: Instant,
     ) -> Facts {
-        let mut facts = facts(self.config, self.teller, gate, started);
+        let mut facts = facts(self.config, self.logger, gate, started);
         facts.node = self.config.nodes[self.me].clone();
         (facts.defects, facts.conditions) = (self.defects.clone(), self.conditions.clone());
         (facts.resource_board, facts.orders) = (resources.board(), Some(resources.orders()));
@@ -248,9 +249,9 @@ impl Startup<'_> {
         in_force: bool,
         gate: &LeaseGate,
     ) -> Result<(watchdog::WatchdogFeeder, latido_core::Config), String> {
-        let Startup { config, me, runtime, teller, .. } = *self;
+        let Startup { config, me, runtime, logger, .. } = *self;
         let places = (runtime.path(), self.options.state_dir.as_path());
-        let watchdog = watchdog::WatchdogFeeder::choose(config, places, teller);
+        let watchdog = watchdog::WatchdogFeeder::choose(config, places, logger);
         let counted = watchdog.counted(config);
         let mut settings = latido_config::settings(&counted, me, in_force, gate.silencer())?;
         if adoption::awaits_peer(places.1) {
@@ -264,11 +265,11 @@ impl Startup<'_> {
         &self,
         settings: latido_core::Config,
         memory: Option<&[u8]>,
-        vouch: &SharedDeadlines,
+        deadlines: &SharedDeadlines,
         leases: leases::LeaseNote,
     ) -> Result<(Cluster, leases::LeaseWriter), String> {
         let waited = settings.blackout;
-        let mut held_until = held_until(vouch);
+        let mut held_until = held_until(deadlines);
         let carried =
             memory.and_then(|it| super::voters::carry_over(self.config, it, &mut held_until));
         let memory = carried.as_deref().or(memory);
@@ -277,19 +278,19 @@ impl Startup<'_> {
         if supervisor::is_started_again() {
             cluster.goes_on(memory.unwrap_or_default());
         }
-        let notary = leases.begin(&mut cluster, waited, self.teller, self.defects.clone());
-        let notary = notary.map_err(|error| format!("cannot start a thread: {error}"))?;
-        Ok((cluster, notary))
+        let writer = leases.begin(&mut cluster, waited, self.logger, self.defects.clone());
+        let writer = writer.map_err(|error| format!("cannot start a thread: {error}"))?;
+        Ok((cluster, writer))
     }
 
     /// Restores the administrative state in the core, and starts its writer.
     fn wishes(&self, cluster: &mut Cluster) -> io::Result<admin_state::AdminStopWriter> {
-        let Startup { options, config, me, runtime, teller, .. } = *self;
+        let Startup { options, config, me, runtime, logger, .. } = *self;
         let note =
             admin_state::AdminStopFile::new(config, (&options.state_dir, runtime.path()), me);
-        let noted = note.read(teller);
+        let noted = note.read(logger);
         cluster.recall_wishes(&noted);
-        note.clerk(noted, teller.clone(), self.defects.clone())
+        note.start_writer(noted, logger.clone(), self.defects.clone())
     }
 
     /// Takes over the administrative state and an old daemon's groups. Returns the core with its
@@ -301,8 +302,8 @@ impl Startup<'_> {
         sender: &Sender<SensorEvent>,
         observations: Observations,
     ) -> Result<(RecordedCluster, AdminStopWriter, DumpSender), String> {
-        let say = |error: io::Error| format!("cannot start a thread: {error}");
-        let wishes = self.wishes(&mut cluster).map_err(say)?;
+        let describe = |error: io::Error| format!("cannot start a thread: {error}");
+        let wishes = self.wishes(&mut cluster).map_err(describe)?;
         if let Some(adoption) = self.adoption {
             adoption.accept(self.config, self.runtime.path(), &mut cluster)?;
         }
@@ -313,20 +314,20 @@ impl Startup<'_> {
         let cluster = RecordedCluster::new(cluster);
         let place = (self.me, self.options.state_dir.as_path());
         let flight =
-            recorder_dumps::start(self.config, place, &cluster, self.teller).map_err(say)?;
+            recorder_dumps::start(self.config, place, &cluster, self.logger).map_err(describe)?;
         Ok((cluster, wishes, flight))
     }
 
     /// The probes of the LAN and the reference hosts, and the mailbox for their results.
     fn guards(&self, resources: &Resources) -> Result<(Guards, Mailbox<GuardFinding>), String> {
         let Startup { config, me, options, .. } = *self;
-        let say = |error: io::Error| format!("cannot probe reference hosts and LAN: {error}");
-        let (findings, sender) = mailbox(LETTERS).map_err(say)?;
+        let describe = |error: io::Error| format!("cannot probe reference hosts and LAN: {error}");
+        let (findings, sender) = mailbox(LETTERS).map_err(describe)?;
         let node = config.nodes.get(me).map_or("", String::as_str);
         let notes = options.state_dir.join(format!("peer-{}-{node}", config.cluster));
         let referee = sender.clone();
         let guards = Guards::start_noting(config, Some(notes), move |one| _ = sender.put(one));
-        let guards = guards.map_err(say)?;
+        let guards = guards.map_err(describe)?;
         let board = guards.board();
         // The old daemon never gives way. The core ignores this once the peer has been heard.
         let yields = adoption::awaits_peer(&options.state_dir);
@@ -354,7 +355,7 @@ impl Startup<'_> {
         let waits = resources.expected_addresses();
         super::own_network::watch((config, me, first), places, (facts, waits), senses)
             .and_then(|()| super::inspection::start((config, me), places, facts))
-            .map_err(say("cannot inspect this node"))
+            .map_err(ctx("cannot inspect this node"))
     }
 
     /// Starts the threads that forward external inputs, and those that use the control socket.
@@ -363,26 +364,26 @@ impl Startup<'_> {
         facts: &Facts,
         senses: Sender<SensorEvent>,
     ) -> Result<drbd::SharedDisks, String> {
-        let Startup { config, runtime, teller, .. } = *self;
+        let Startup { config, runtime, logger, .. } = *self;
         let (found, runtime) = ((&facts.unfit, &facts.conditions), runtime.path());
-        let say = |error| format!("cannot start a thread: {error}");
-        let disks = self.told(facts, senses).map_err(say)?;
-        health::start(config.health.as_ref(), runtime, found, teller)
-            .and_then(|()| panel::start(&config.panel, runtime, self.defects.clone(), teller))
+        let describe = |error| format!("cannot start a thread: {error}");
+        let disks = self.forward_conditions(facts, senses).map_err(describe)?;
+        health::start(config.health.as_ref(), runtime, found, logger)
+            .and_then(|()| panel::start(&config.panel, runtime, self.defects.clone(), logger))
             .and_then(|()| systemd_status::start(runtime))
             .and_then(|()| {
                 let desk = super::web::place(&self.options.state_dir, config, self.me);
                 let node = &config.nodes[self.me];
                 let said = (self.defects.clone(), facts.told.clone());
-                companions::start(config, (runtime, desk), node, said, self.ways.clone())
+                companions::start(config, (runtime, desk), node, said, self.routing.clone())
             })
             .map(|()| disks)
-            .map_err(say)
+            .map_err(describe)
     }
 }
 
 /// Prefixes an error with the step that failed.
-fn say(what: &'static str) -> impl Fn(io::Error) -> String {
+fn ctx(what: &'static str) -> impl Fn(io::Error) -> String {
     move |error| format!("{what}: {error}")
 }
 
@@ -408,8 +409,8 @@ fn identity(
 }
 
 /// The previous engine's deadline for each group, read before it is overwritten.
-fn held_until(vouch: &SharedDeadlines) -> [Instant; GROUPS_MAX] {
-    std::array::from_fn(|index| Instant::from_micros(vouch.get(index)))
+fn held_until(deadlines: &SharedDeadlines) -> [Instant; GROUPS_MAX] {
+    std::array::from_fn(|index| Instant::from_micros(deadlines.get(index)))
 }
 
 /// The link opener. The kernel filters out frames that do not belong to the cluster.
@@ -426,11 +427,11 @@ fn fences(config: &NodeConfig, me: usize) -> io::Result<(Fences, Mailbox<FenceRe
 }
 
 /// Starts the thread that diagnoses a silent peer and logs the cause.
-fn inquest(config: &NodeConfig, guards: &Guards, teller: &Logger) -> io::Result<Diagnoser> {
-    let (teller, names) = (teller.clone(), latido_api::Names::of(config));
+fn diagnoser(config: &NodeConfig, guards: &Guards, logger: &Logger) -> io::Result<Diagnoser> {
+    let (logger, names) = (logger.clone(), latido_api::Names::of(config));
     Diagnoser::start(config, guards.board(), move |found| {
         let node = Some(names.node(found.node).to_owned());
-        teller.explain_silence(Level::Error, found.message.clone(), node, found.cause.word());
+        logger.explain_silence(Level::Error, found.message.clone(), node, found.cause.word());
     })
 }
 
@@ -444,7 +445,7 @@ fn own(config: &NodeConfig, me: usize) -> io::Result<Option<SelfFencer>> {
 fn control(
     started_with: (&EngineOptions, &NodeConfig, usize),
     runtime: &RuntimeDir,
-    teller: &Logger,
+    logger: &Logger,
     facts: Facts,
     clerk: keys::KeyHandle,
     running: RunningParts,
@@ -463,20 +464,20 @@ fn control(
     let (options, _, me) = started_with;
     let known = (options.source.clone(), options.state_dir.clone());
     let uplink = uplinks::settings_hook(known.clone(), me, runtime.share()?);
-    let use_uplink = uplinks::wish_hook(known.clone(), me, runtime.share()?);
+    let use_uplink = uplinks::selection_hook(known.clone(), me, runtime.share()?);
     let sync = file_sync::sync_hook(known.clone(), me, runtime.share()?);
     let monitor = super::mon::hook(known.clone(), me, runtime.share()?);
     let desk = super::web::hook(known, me, runtime.share()?);
     let (reload, restore) = (reload.hook(), Box::new(restore));
     let hooks = ServerHooks { reload, restore, desk, sync, uplink, monitor, use_uplink };
     let troubles = facts.troubles.clone();
-    let (server, port) = Server::start(&runtime.socket(), facts, teller.clone(), hooks)?;
+    let (server, port) = Server::start(&runtime.socket(), facts, logger.clone(), hooks)?;
     Ok((server, port, troubles))
 }
 
-fn facts(config: &NodeConfig, teller: &Logger, gate: &LeaseGate, started: Instant) -> Facts {
+fn facts(config: &NodeConfig, logger: &Logger, gate: &LeaseGate, started: Instant) -> Facts {
     let mut messages = gate.messages();
-    let realtime = become_real_time(config, teller, &mut messages);
+    let realtime = become_real_time(config, logger, &mut messages);
     let mut facts = Facts::of(config, gate.silencer(), realtime, started);
     facts.supervisor = supervisor::guardian_pid();
     (facts.gate, facts.messages) = (gate.fact(), messages);
@@ -484,7 +485,7 @@ fn facts(config: &NodeConfig, teller: &Logger, gate: &LeaseGate, started: Instan
 }
 
 /// Real-time priority and locked memory, as far as they are permitted.
-fn become_real_time(config: &NodeConfig, teller: &Logger, messages: &mut MessageTable) -> Realtime {
+fn become_real_time(config: &NodeConfig, logger: &Logger, messages: &mut MessageTable) -> Realtime {
     let mut realtime = Realtime::default();
     let lend = |priority| supervisor::guardian_pid().map(|pid| sched::lend(pid, priority));
     let Some(priority) = config.realtime else {
@@ -507,7 +508,7 @@ fn become_real_time(config: &NodeConfig, teller: &Logger, messages: &mut Message
         Err(error) => realtime.warnings.push(messages.add(error.message())),
     }
     for warning in &realtime.warnings {
-        teller.say(Level::Warning, warning.clone());
+        logger.say(Level::Warning, warning.clone());
     }
     realtime
 }

@@ -30,7 +30,7 @@ pub(super) fn start(facts: &Facts, first: bool) -> std::io::Result<()> {
         while !checks.is_empty() {
             std::thread::sleep(Duration::from_secs(1));
             checks.retain(|it| conditions.is_bad(&it.condition).is_none());
-            for check in checks.iter().filter(|it| begun.elapsed() > patience(it)) {
+            for check in checks.iter().filter(|it| begun.elapsed() > first_result_timeout(it)) {
                 record(check, Some(0), &msg!(tracking_no_result), &conditions);
             }
         }
@@ -39,7 +39,7 @@ pub(super) fn start(facts: &Facts, first: bool) -> std::io::Result<()> {
 }
 
 /// How long a group waits for a check's first result.
-fn patience(check: &TrackedCheck) -> Duration {
+fn first_result_timeout(check: &TrackedCheck) -> Duration {
     COMPANION_START + if check.is_required() { check.track.check.timeout } else { Duration::ZERO }
 }
 

@@ -17,14 +17,15 @@ const NOTE: &str = "ways";
 /// How long to wait for the killed companion to exit.
 const GONE: Duration = Duration::from_secs(2);
 /// Polling interval during that wait.
-const LOOK: Duration = Duration::from_millis(1);
+const POLL_INTERVAL: Duration = Duration::from_millis(1);
 
 /// The uplinks of a node.
-pub(super) fn ways_of<'a>(
+pub(super) fn uplinks_of<'a>(
     config: &'a NodeConfig,
     node: &'a str,
 ) -> impl Iterator<Item = &'a Uplink> {
-    let has = move |way: &&Uplink| way.nodes.is_empty() || way.nodes.iter().any(|it| it == node);
+    let has =
+        move |uplink: &&Uplink| uplink.nodes.is_empty() || uplink.nodes.iter().any(|it| it == node);
     config.uplinks.iter().filter(has)
 }
 
@@ -40,7 +41,7 @@ pub(super) struct UplinkRouting {
 impl UplinkRouting {
     /// Removes what an earlier engine with another configuration has left.
     pub(super) fn new(config: &NodeConfig, node: &str, runtime: &Path) -> UplinkRouting {
-        let has = ways_of(config, node).next().is_some();
+        let has = uplinks_of(config, node).next().is_some();
         let (companion, over) = (ProcessGroup::default(), AtomicBool::new(false));
         let ways = UplinkRouting { has, note: runtime.join(NOTE), companion, over };
         match has {
@@ -75,7 +76,7 @@ impl UplinkRouting {
         self.companion.cut_off();
         let end = Instant::now() + GONE;
         while self.companion.is_set() && Instant::now() < end {
-            std::thread::sleep(LOOK);
+            std::thread::sleep(POLL_INTERVAL);
         }
         self.remove();
     }
@@ -122,7 +123,7 @@ pub(super) fn settings_hook(
     Box::new(move || {
         let config = in_force(&source, &runtime)?;
         let node = config.nodes.get(me).cloned().unwrap_or_default();
-        let uplinks: Vec<Uplink> = ways_of(&config, &node).cloned().collect();
+        let uplinks: Vec<Uplink> = uplinks_of(&config, &node).cloned().collect();
         let place = place(&config, &state_dir, &node);
         let wanted = place.load().map(|name| name.trim().to_owned());
         let is_there = |name: &String| uplinks.iter().any(|known| known.name == *name);
@@ -137,7 +138,7 @@ pub(super) fn settings_hook(
 
 /// The hook that selects an uplink, or (`None`) the best working one.
 #[allow(clippy::type_complexity)]
-pub(super) fn wish_hook(
+pub(super) fn selection_hook(
     (source, state_dir): (ConfigSource, PathBuf),
     me: usize,
     runtime: RuntimeDir,
@@ -145,14 +146,14 @@ pub(super) fn wish_hook(
     Box::new(move |wanted| {
         let config = in_force(&source, &runtime)?;
         let node = config.nodes.get(me).cloned().unwrap_or_default();
-        let known: Vec<&str> = ways_of(&config, &node).map(|way| &*way.name).collect();
+        let known: Vec<&str> = uplinks_of(&config, &node).map(|uplink| &*uplink.name).collect();
         if known.is_empty() {
-            let cure = "add [[uplink]] tables: see docs/uplink.md";
-            return Err(ControlReply::no(format!("{node} has no uplinks to choose from"), cure));
+            let fix = "add [[uplink]] tables: see docs/uplink.md";
+            return Err(ControlReply::no(format!("{node} has no uplinks to choose from"), fix));
         }
         if let Some(name) = wanted.filter(|name| !known.contains(name)) {
-            let cure = format!("the uplinks of {node} are: {}", known.join(", "));
-            return Err(ControlReply::no(format!("there is no uplink called {name}"), cure));
+            let fix = format!("the uplinks of {node} are: {}", known.join(", "));
+            return Err(ControlReply::no(format!("there is no uplink called {name}"), fix));
         }
         let place = place(&config, &state_dir, &node);
         let noted = wanted.map_or_else(|| place.remove(), |name| place.write(&format!("{name}\n")));

@@ -48,7 +48,7 @@ impl VoterListFile {
     ///
     /// # Errors
     /// They differ by more than one voter, or the file cannot be read.
-    pub(super) fn look(&self) -> Result<VoterListState, String> {
+    pub(super) fn check(&self) -> Result<VoterListState, String> {
         if !self.matters {
             return Ok(VoterListState::InForce);
         }
@@ -76,9 +76,13 @@ impl VoterListFile {
     }
 
     /// Starts a writer thread, so that the engine never waits for the disk.
-    pub(super) fn notary(self, teller: Logger, defects: Defects) -> io::Result<SyncSender<()>> {
+    pub(super) fn start_writer(
+        self,
+        logger: Logger,
+        defects: Defects,
+    ) -> io::Result<SyncSender<()>> {
         let write = move |(): &()| self.note().map_err(|error| self.trouble(&error));
-        super::state_writer::start(("voters", Level::Warning), teller, defects, write)
+        super::state_writer::start(("voters", Level::Warning), logger, defects, write)
     }
 
     fn trouble(&self, error: &io::Error) -> Message {
@@ -146,10 +150,10 @@ mod tests {
         let dir = temp.path("state");
         fs::write(&dir, "in the way").expect("a file");
         let settings = latido_node::logging::LogSettings::new(latido_config::Log::default());
-        let (teller, _) = latido_node::logging::start(settings, Default::default()).expect("a log");
+        let (logger, _) = latido_node::logging::start(settings, Default::default()).expect("a log");
         let defects = Defects::default();
         let list = list_of(&dir, &["a", "b"]);
-        let orders = list.clone().notary(teller, defects.clone()).expect("a thread");
+        let orders = list.clone().start_writer(logger, defects.clone()).expect("a thread");
         orders.send(()).expect("it lives");
         let wait = |wanted: &dyn Fn(&[String]) -> bool| {
             let begun = std::time::Instant::now();
@@ -161,7 +165,7 @@ mod tests {
         wait(&|list| list.len() == 1 && list[0].contains("--state-dir"));
         fs::remove_file(&dir).expect("removed");
         wait(&|list| list.is_empty());
-        assert_eq!(list.look(), Ok(VoterListState::InForce));
+        assert_eq!(list.check(), Ok(VoterListState::InForce));
     }
 
     #[test]
@@ -169,14 +173,14 @@ mod tests {
         let temp = TempDir::new();
         let dir = temp.path("state");
         let three = list_of(&dir, &["a", "b", "c"]);
-        assert_eq!(three.look(), Ok(VoterListState::New));
+        assert_eq!(three.check(), Ok(VoterListState::New));
         three.note().expect("noted");
-        assert_eq!(three.look(), Ok(VoterListState::InForce));
-        assert_eq!(list_of(&dir, &["a", "b", "c", "d"]).look(), Ok(VoterListState::New));
-        assert_eq!(list_of(&dir, &["a", "b"]).look(), Ok(VoterListState::New));
-        let error = list_of(&dir, &["a", "b", "c", "d", "e"]).look().expect_err("two more");
+        assert_eq!(three.check(), Ok(VoterListState::InForce));
+        assert_eq!(list_of(&dir, &["a", "b", "c", "d"]).check(), Ok(VoterListState::New));
+        assert_eq!(list_of(&dir, &["a", "b"]).check(), Ok(VoterListState::New));
+        let error = list_of(&dir, &["a", "b", "c", "d", "e"]).check().expect_err("two more");
         assert!(error.contains("one at a time") && error.contains("remove"), "{error}");
         // A replacement is two changes.
-        assert!(list_of(&dir, &["a", "b", "d"]).look().is_err());
+        assert!(list_of(&dir, &["a", "b", "d"]).check().is_err());
     }
 }

@@ -50,7 +50,7 @@ impl WatchdogFeeder {
     pub(super) fn choose(
         config: &NodeConfig,
         (runtime, state): (&Path, &Path),
-        teller: &Logger,
+        logger: &Logger,
     ) -> WatchdogFeeder {
         let note = runtime.join(NOTE);
         let wanted = config.watchdog.as_ref().filter(|one| one.gpio.is_none()).map(wanted);
@@ -60,7 +60,7 @@ impl WatchdogFeeder {
             // It is no longer configured, and nothing else would feed it.
             match stop(&left) {
                 Ok(()) => drop(std::fs::remove_file(&note)),
-                Err(error) => teller.say(Level::Error, format!("watchdog: {error}")),
+                Err(error) => logger.say(Level::Error, format!("watchdog: {error}")),
             }
         }
         let (resetter, mut fact) = match &config.watchdog {
@@ -73,10 +73,10 @@ impl WatchdogFeeder {
         if let (WatchdogBackend::Device(_), Applies::Device(info)) = (&resetter, &fact.applies)
             && let Err(error) = std::fs::write(&note, info.device.display().to_string())
         {
-            teller.say(Level::Warning, format!("cannot record the watchdog device: {error}"));
+            logger.say(Level::Warning, format!("cannot record the watchdog device: {error}"));
         }
-        for (level, text) in told(&fact) {
-            teller.say(level, text);
+        for (level, text) in log_lines(&fact) {
+            logger.say(level, text);
         }
         let board = WatchdogStatus::default();
         let every = latido_config::span(fact.bound.unwrap_or_default()).ratio(1, 16);
@@ -295,7 +295,7 @@ fn take_chip(
 }
 
 /// The log lines that describe the choice.
-fn told(fact: &Fact) -> Vec<(Level, String)> {
+fn log_lines(fact: &Fact) -> Vec<(Level, String)> {
     let mut lines: Vec<_> =
         fact.passed_over.iter().map(|why| (Level::Warning, format!("watchdog: {why}"))).collect();
     match &fact.applies {

@@ -14,7 +14,7 @@ use std::time::{Duration, Instant};
 
 const STACK: usize = 64 << 10;
 /// Minimum and maximum polling interval.
-const LOOKS: [Duration; 2] = [Duration::from_millis(1), Duration::from_millis(20)];
+const POLL_INTERVALS: [Duration; 2] = [Duration::from_millis(1), Duration::from_millis(20)];
 
 /// The pins that this node drives, and their levels.
 #[derive(Default)]
@@ -46,7 +46,7 @@ impl WatchedWire {
     }
 
     /// Whether its level has changed, and whether pulses have started or stopped.
-    fn look(&mut self, dead: Duration, now: Instant) -> (bool, Option<bool>) {
+    fn update(&mut self, dead: Duration, now: Instant) -> (bool, Option<bool>) {
         let changed = self.pin.is_active().is_ok_and(|level| level != self.level);
         if changed {
             (self.level, self.changed) = (!self.level, now);
@@ -65,7 +65,7 @@ pub(super) fn start(
     config: &NodeConfig,
     me: usize,
     senses: Sender<SensorEvent>,
-    teller: &Logger,
+    logger: &Logger,
 ) -> std::io::Result<Wires> {
     let mut wires = Wires::default();
     let Some(peer) = (0..config.nodes.len()).find(|node| *node != me).and_then(NodeId::new) else {
@@ -78,31 +78,31 @@ pub(super) fn start(
                 wires.0.push((drives, false));
                 watched.push(WatchedWire::new(wire.watch.clone(), watches, Instant::now()));
             }
-            Err(why) => teller.say(Level::Warning, format!("heartbeat wire: {why}")),
+            Err(why) => logger.say(Level::Warning, format!("heartbeat wire: {why}")),
         }
     }
     if watched.is_empty() {
         return Ok(wires);
     }
-    let (dead, teller) = (config.timing.dead, teller.clone());
-    let pause = (config.timing.interval / 4).clamp(LOOKS[0], LOOKS[1]);
+    let (dead, logger) = (config.timing.dead, logger.clone());
+    let pause = (config.timing.interval / 4).clamp(POLL_INTERVALS[0], POLL_INTERVALS[1]);
     thread::start("wires", STACK, move || {
         loop {
             for wire in &mut watched {
-                let (changed, told) = wire.look(dead, Instant::now());
+                let (changed, told) = wire.update(dead, Instant::now());
                 if changed && !senses.put(SensorEvent::Beat(peer)) {
                     return;
                 }
                 let name = &wire.name;
                 match told {
                     Some(true) => {
-                        teller
+                        logger
                             .say(Level::Notice, format!("heartbeat wire {name}: receiving pulses"));
                     }
                     Some(false) => {
                         let text = "no pulses: the peer is off, its engine hangs or has exited, \
                              or the wire is broken";
-                        teller.say(Level::Warning, format!("heartbeat wire {name}: {text}"));
+                        logger.say(Level::Warning, format!("heartbeat wire {name}: {text}"));
                     }
                     None => {}
                 }
@@ -135,20 +135,20 @@ mod tests {
         let mut theirs = WatchedWire::new("17".into(), Box::new(wire.clone()), start);
         let dead = Duration::from_millis(100);
         let at = |ms| start + Duration::from_millis(ms);
-        assert_eq!(theirs.look(dead, at(0)), (false, None), "nothing yet");
+        assert_eq!(theirs.update(dead, at(0)), (false, None), "nothing yet");
         ours.beat();
-        assert_eq!(theirs.look(dead, at(10)), (true, Some(true)));
-        assert_eq!(theirs.look(dead, at(20)), (false, None));
+        assert_eq!(theirs.update(dead, at(10)), (true, Some(true)));
+        assert_eq!(theirs.update(dead, at(20)), (false, None));
         ours.beat();
-        assert_eq!(theirs.look(dead, at(60)), (true, None));
-        assert_eq!(theirs.look(dead, at(159)), (false, None));
-        assert_eq!(theirs.look(dead, at(161)), (false, Some(false)), "whatever its level is");
+        assert_eq!(theirs.update(dead, at(60)), (true, None));
+        assert_eq!(theirs.update(dead, at(159)), (false, None));
+        assert_eq!(theirs.update(dead, at(161)), (false, Some(false)), "whatever its level is");
         wire.refuse(true);
         ours.beat();
-        assert_eq!(theirs.look(dead, at(200)), (false, None), "a broken one says nothing");
+        assert_eq!(theirs.update(dead, at(200)), (false, None), "a broken one says nothing");
         wire.refuse(false);
         ours.beat();
         ours.beat();
-        assert!(theirs.look(dead, at(210)).0);
+        assert!(theirs.update(dead, at(210)).0);
     }
 }

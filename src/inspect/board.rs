@@ -219,8 +219,8 @@ mod tests {
             ("Banana Pi\0", None),
         ] {
             fs::write(dir.join("proc/device-tree/model"), model).expect("written");
-            let (said, found) = detect(&dir);
-            assert_eq!(said.as_deref(), Some(model.trim_end_matches('\0')));
+            let (text, found) = detect(&dir);
+            assert_eq!(text.as_deref(), Some(model.trim_end_matches('\0')));
             assert_eq!(found.map(|profile| profile.name).as_deref(), board, "{model}");
         }
     }

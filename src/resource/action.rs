@@ -331,14 +331,14 @@ impl Worker {
         let (slots, starts) = (self.slots.clone(), matches!(action, "start" | "promote"));
         // Scripts and agents may start units, too.
         let may_queue = action == "start" && !matches!(program, ScriptKind::Native(_));
-        let mut look_at = may_queue.then(|| Instant::now() + QUEUED_START);
+        let mut check_at = may_queue.then(|| Instant::now() + QUEUED_START);
         let end = child.supervise(&mut output, Some(slots.wake.as_fd()), |_, now| {
             slots.wake.clear();
             self.pump();
-            if look_at.is_some_and(|at| now >= at) {
+            if check_at.is_some_and(|at| now >= at) {
                 let unit = if let ScriptKind::Unit(unit) = program { Some(&**unit) } else { None };
                 end_waits(unit).iter().for_each(|warning| log_warning(label, warning));
-                look_at = Some(Instant::now() + 4 * QUEUED_START);
+                check_at = Some(Instant::now() + 4 * QUEUED_START);
             }
             let poll = (!servers.is_empty()).then(|| now + NOTIFY_POLL);
             let has_died = poll.is_some() && servers.iter().all(WatchedProcess::has_ended);
@@ -346,7 +346,7 @@ impl Worker {
                 _ if has_died || abort.is_due(&slots) => Err(ActionError::Aborted),
                 Some(at) if now >= at => Err(ActionError::LeaseOver),
                 kill => {
-                    Ok([kill, look_at, poll].into_iter().flatten().fold(deadline, Instant::min))
+                    Ok([kill, check_at, poll].into_iter().flatten().fold(deadline, Instant::min))
                 }
             }
         });

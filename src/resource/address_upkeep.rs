@@ -389,7 +389,7 @@ impl AddressKeeper {
         let (Some(check), Some(packets)) = (&mut held.check, &self.shared.packets) else { return };
         for learnt in check.turn(packets, heard, now) {
             let address = held.plan.address.address;
-            match learnt.told(address) {
+            match learnt.log_message(address) {
                 (true, text) => log_warning(&format!("{group}/{address}"), &text),
                 (false, text) => info!(target: "resource", "{group}/{address}: {text}"),
             }
@@ -431,5 +431,5 @@ fn log_restored(group: &str, held: &mut HeldAddress, now: u64) {
         }
         Missing::SwitchedOff | Missing::Taken(_) => {}
     }
-    held.announce_anew(now);
+    held.announce_again(now);
 }

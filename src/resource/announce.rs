@@ -198,7 +198,7 @@ mod tests {
     const NEIGHBOUR: Ipv4Addr = Ipv4Addr::new(192, 168, 0, 1);
     const NEIGHBOURS_MAC: [u8; 6] = [2, 0, 0, 0, 0, 1];
 
-    fn asker() -> ArpSender {
+    fn arp_sender() -> ArpSender {
         ArpSender { index: 2, mac: [2, 0, 0, 0, 0, 20], address: Ipv4Addr::new(192, 168, 0, 20) }
     }
 
@@ -206,25 +206,25 @@ mod tests {
     fn reply(to: [u8; 6]) -> Vec<u8> {
         let theirs = ArpSender { index: 2, mac: NEIGHBOURS_MAC, address: NEIGHBOUR };
         let mut buffer = [0; FRAME_MAX];
-        let mut frame = theirs.echo(&mut buffer, (asker().address, to), (7, 3)).to_vec();
+        let mut frame = theirs.echo(&mut buffer, (arp_sender().address, to), (7, 3)).to_vec();
         frame[ETHERNET_HEADER + 20] = 0;
         frame
     }
 
     #[test]
     fn an_answer_counts_only_if_it_came_to_where_the_asker_lives() {
-        let ours = reply(asker().mac);
-        assert_eq!(asker().answer(&ours, 7), Some((NEIGHBOUR, 3)));
-        assert_eq!(asker().answer(&ours, 8), None, "of another question");
+        let ours = reply(arp_sender().mac);
+        assert_eq!(arp_sender().answer(&ours, 7), Some((NEIGHBOUR, 3)));
+        assert_eq!(arp_sender().answer(&ours, 8), None, "of another question");
         let elsewhere = reply([2, 0, 0, 0, 0, 21]);
-        assert_eq!(asker().answer(&elsewhere, 7), None, "to the former owner");
-        let other = ArpSender { address: Ipv4Addr::new(192, 168, 0, 22), ..asker() };
+        assert_eq!(arp_sender().answer(&elsewhere, 7), None, "to the former owner");
+        let other = ArpSender { address: Ipv4Addr::new(192, 168, 0, 22), ..arp_sender() };
         assert_eq!(other.answer(&ours, 7), None, "of another address");
         let mut buffer = [0; FRAME_MAX];
-        let question = asker().echo(&mut buffer, (NEIGHBOUR, NEIGHBOURS_MAC), (7, 3)).to_vec();
-        assert_eq!(asker().answer(&question, 7), None, "a question is none");
+        let question = arp_sender().echo(&mut buffer, (NEIGHBOUR, NEIGHBOURS_MAC), (7, 3)).to_vec();
+        assert_eq!(arp_sender().answer(&question, 7), None, "a question is none");
         for length in 0..ours.len() - 6 {
-            assert_eq!(asker().answer(&ours[..length], 7), None, "{length} bytes");
+            assert_eq!(arp_sender().answer(&ours[..length], 7), None, "{length} bytes");
         }
     }
 
@@ -243,10 +243,10 @@ mod tests {
     proptest! {
         #[test]
         fn no_frame_makes_it_panic(at in 0usize..48, byte: u8, cut in 0usize..60) {
-            let mut frame = reply(asker().mac);
+            let mut frame = reply(arp_sender().mac);
             frame[at] = byte;
             frame.truncate(cut);
-            let _ = asker().answer(&frame, 7);
+            let _ = arp_sender().answer(&frame, 7);
         }
     }
 }

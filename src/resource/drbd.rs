@@ -33,7 +33,7 @@ const MAJOR: u32 = 147;
 const PAUSE: Duration = Duration::from_millis(250);
 /// How long a start waits for a connection or the end of a resync. By default, DRBD tries to
 /// connect every 10 s.
-const PATIENCE: Duration = Duration::from_secs(15);
+const TIMEOUT: Duration = Duration::from_secs(15);
 /// How long a stop waits for the device to be closed.
 const BUSY: Duration = Duration::from_secs(2);
 /// Part of an action's timeout reserved for reporting the error.
@@ -42,10 +42,10 @@ const RESERVE: Duration = Duration::from_secs(1);
 const YOUNG: u64 = 120_000_000;
 
 pub(super) fn start(name: &str, limit: ActionDeadline) -> NativeResult {
-    let was_down = look(name)?.is_none();
+    let was_down = current_state(name)?.is_none();
     if was_down && let Err(why) = run("drbdadm", &["up", name]) {
         // Another process may have brought it up meanwhile.
-        look(name)?.ok_or_else(|| msg!(drbd_not_up, name, why))?;
+        current_state(name)?.ok_or_else(|| msg!(drbd_not_up, name, why))?;
     }
     let settings = std::cell::LazyCell::new(|| DrbdSettings::read(name));
     let young = (was_down || clock::now().micros() < YOUNG)
@@ -53,12 +53,12 @@ pub(super) fn start(name: &str, limit: ActionDeadline) -> NativeResult {
     let asks_voters = || settings.as_ref().is_some_and(|it| it.flaw(Rule::Majority).is_none());
     let begun = Instant::now();
     loop {
-        let data = look(name)?.ok_or_else(|| msg!(drbd_taken_down, name))?;
+        let data = current_state(name)?.ok_or_else(|| msg!(drbd_taken_down, name))?;
         let obstacle = data.obstacle();
         if data.primary && obstacle.is_none() {
             return Ok(());
         }
-        let waited = begun.elapsed() >= PATIENCE;
+        let waited = begun.elapsed() >= TIMEOUT;
         let (why, lasts) = match data.ready(young && !waited) {
             // The advice for old data does not apply.
             _ if obstacle.is_some() && (data.primary || data.is_up_to_date()) => {
@@ -109,7 +109,7 @@ fn refusal(name: &str, why: &Message) -> Message {
 pub(super) fn stop(name: &str, limit: ActionDeadline) -> NativeResult {
     let begun = Instant::now();
     loop {
-        let Some(data) = look(name)?.filter(|data| data.primary) else { return Ok(()) };
+        let Some(data) = current_state(name)?.filter(|data| data.primary) else { return Ok(()) };
         let Err(why) = run("drbdadm", &["secondary", name]) else { return Ok(()) };
         if begun.elapsed() >= BUSY || limit.left() <= RESERVE {
             let users: Vec<Message> =
@@ -127,19 +127,19 @@ fn unwritable(name: &str, why: &Message) -> Message {
 
 pub(super) fn status(name: &str, limit: ActionDeadline) -> Result<NativeState, Message> {
     loop {
-        let Some(data) = look(name)?.filter(|data| data.primary) else {
+        let Some(data) = current_state(name)?.filter(|data| data.primary) else {
             return Ok(NativeState::Stopped);
         };
         // With `fencing resource-and-stonith`, I/O is suspended until the fence-peer handler exits.
         if data.suspended.as_deref() != Some("fencing") || limit.left() <= RESERVE {
-            return judge(&data);
+            return evaluate(&data);
         }
         std::thread::sleep(PAUSE);
     }
 }
 
 /// Whether a primary works.
-fn judge(data: &DrbdResource) -> Result<NativeState, Message> {
+fn evaluate(data: &DrbdResource) -> Result<NativeState, Message> {
     let name = &data.name;
     if !data.is_usable() {
         return Err(msg!(drbd_disk_lost, name));
@@ -148,18 +148,18 @@ fn judge(data: &DrbdResource) -> Result<NativeState, Message> {
 }
 
 /// The current state of a resource; `None`: it is down.
-fn look(name: &str) -> Result<Option<DrbdResource>, Message> {
+fn current_state(name: &str) -> Result<Option<DrbdResource>, Message> {
     Ok(picture()?.of(name))
 }
 
 /// The state of all resources that are up.
 pub fn picture() -> Result<DrbdState, Message> {
-    let mut picture = DrbdState::default();
+    let mut state = DrbdState::default();
     if is_loaded() {
         let text = run("drbdsetup", &["events2", "--now", "--statistics"])?;
-        text.lines().for_each(|line| picture.read(line));
+        text.lines().for_each(|line| state.read(line));
     }
-    Ok(picture)
+    Ok(state)
 }
 
 /// Whether the DRBD module is loaded. Running DRBD's tools to find out would load it.
@@ -235,8 +235,8 @@ mod tests {
     fn a_failure_is_told_without_the_commands_behind_it() {
         let printed = "0: State change failed: (-12) Device is held open by someone\n\
                        Command 'drbdsetup-84 secondary 0' terminated with exit code 11\n";
-        let said = "0: State change failed: (-12) Device is held open by someone";
-        assert_eq!(reason(printed).as_deref(), Some(said));
+        let text = "0: State change failed: (-12) Device is held open by someone";
+        assert_eq!(reason(printed).as_deref(), Some(text));
         assert_eq!(reason("Command 'drbdsetup-84 down r0' terminated with exit code 10\n"), None);
     }
 }

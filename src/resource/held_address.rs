@@ -111,14 +111,14 @@ impl HeldAddress {
     }
 
     /// Announces it at once and again a few times, as after a takeover.
-    pub(super) fn announce_anew(&mut self, now: u64) {
+    pub(super) fn announce_again(&mut self, now: u64) {
         (self.announce_from, self.announce_at, self.step) = (now, now, 0);
     }
 
     /// Announces it and checks that the neighbours have learnt it, because another machine may have
     /// announced it too.
     pub(super) fn announce_and_verify(&mut self, now: u64) {
-        self.announce_anew(now);
+        self.announce_again(now);
         self.check_wanted = true;
     }
 

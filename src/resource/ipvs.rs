@@ -53,7 +53,7 @@ impl Worker {
     }
 
     /// Makes the resource fail while a service has no server. A restart would not help.
-    pub(super) fn judge_table(&mut self) {
+    pub(super) fn check_table(&mut self) {
         let is_table = |it: &Resource| it.kind == ResourceSpec::Ipvs(IpvsPart::Table);
         let Some(balancer) = self.shared.balancer.get().filter(|_| self.up) else { return };
         let Some(index) = self.group.resources.iter().position(is_table) else { return };

@@ -19,13 +19,13 @@ use std::time::{Duration, Instant};
 /// Time allowed for killed processes to exit.
 const GONE: Duration = Duration::from_secs(1);
 /// Polling interval.
-const LOOK: Duration = Duration::from_millis(2);
+const POLL_INTERVAL: Duration = Duration::from_millis(2);
 /// Time allowed for processes to exit after a script's stop.
 const ENDING: Duration = Duration::from_secs(10);
 /// Remaining processes are signalled again after this time.
 const ASK: Duration = Duration::from_secs(1);
 /// Timeout for a script's status; short, because the lease is about to expire.
-const SAID: Duration = Duration::from_millis(300);
+const STATUS_TIMEOUT: Duration = Duration::from_millis(300);
 
 impl Worker {
     /// When the group must be killed unless its lease is renewed: early enough for the kernel to
@@ -107,7 +107,7 @@ impl Worker {
             return false;
         }
         let runs = matches!(
-            self.status(label, program, Instant::now() + SAID, ScriptAbort::Never),
+            self.status(label, program, Instant::now() + STATUS_TIMEOUT, ScriptAbort::Never),
             Ok(ScriptStatus::Running | ScriptStatus::Unpromoted)
         );
         if runs {
@@ -132,7 +132,7 @@ impl Worker {
             if begun.elapsed() >= limit {
                 return false;
             }
-            std::thread::sleep((begun.elapsed() / 4).clamp(LOOK, GONE / 4));
+            std::thread::sleep((begun.elapsed() / 4).clamp(POLL_INTERVAL, GONE / 4));
         }
         true
     }
@@ -174,7 +174,7 @@ impl Worker {
             if now - begun >= ASK && !std::mem::replace(&mut asked, true) {
                 family.terminate();
             }
-            std::thread::sleep(LOOK);
+            std::thread::sleep(POLL_INTERVAL);
         }
         true
     }

@@ -5,7 +5,7 @@
 //! Each group has a worker thread that runs its jobs in sequence. A stop aborts a running start or
 //! probe, and cannot be aborted itself. Another thread, the keeper, renews and announces the
 //! addresses. The engine keeps extending an ownership deadline for each group that it runs
-//! (`vouch`); if the deadline passes, the keeper withdraws the group's addresses.
+//! (`deadlines`); if the deadline passes, the keeper withdraws the group's addresses.
 mod action;
 mod address;
 mod address_events;
@@ -207,10 +207,10 @@ impl Resources {
     pub fn new(
         groups: &[latido_config::GroupConfig],
         who: NodeContext<'_>,
-        vouch: Arc<[AtomicU64]>,
+        deadlines: Arc<[AtomicU64]>,
         report: impl Fn(JobResult) + Send + Sync + Clone + 'static,
     ) -> io::Result<Self> {
-        Self::with_priority(groups, who, vouch, report, None)
+        Self::with_priority(groups, who, deadlines, report, None)
     }
 
     /// As [`new`](Self::new), with real-time priority (SCHED_RR, 1 to 99) for the threads; the
@@ -221,17 +221,17 @@ impl Resources {
     pub fn with_priority(
         groups: &[latido_config::GroupConfig],
         who: NodeContext<'_>,
-        vouch: Arc<[AtomicU64]>,
+        deadlines: Arc<[AtomicU64]>,
         report: impl Fn(JobResult) + Send + Sync + Clone + 'static,
         priority: Option<u8>,
     ) -> io::Result<Self> {
-        if vouch.len() < groups.len() {
+        if deadlines.len() < groups.len() {
             return Err(io::Error::new(
                 io::ErrorKind::InvalidInput,
-                format!("{} groups, but only {} vouchers", groups.len(), vouch.len()),
+                format!("{} groups, but only {} vouchers", groups.len(), deadlines.len()),
             ));
         }
-        let shared = Arc::new(shared::ResourcesShared::new(groups, who.rule, vouch)?);
+        let shared = Arc::new(shared::ResourcesShared::new(groups, who.rule, deadlines)?);
         let mut all =
             Resources { slots: Vec::new(), shared: Arc::clone(&shared), threads: Vec::new() };
         let mut keeper = address_upkeep::AddressKeeper::new(shared)?;

@@ -76,7 +76,7 @@ pub(super) enum Liveness {
 
 /// Decides whether a resource has failed. For a unit, `has_processes` means that all processes of
 /// its last good status still exist; for a script, that it has any process.
-pub(super) fn judge(
+pub(super) fn evaluate(
     source: StatusSource,
     status: LastStatus,
     record: StatusRecord,
@@ -144,7 +144,7 @@ mod tests {
             (DaemonScript, Missing, Never, 50, false, Unknown),
             (Agent, Down, SinceStart, 0, true, Failed),
         ] {
-            let found = judge(source, status, StatusRecord { seen, bad }, has_processes);
+            let found = evaluate(source, status, StatusRecord { seen, bad }, has_processes);
             assert_eq!(found, expected, "{source:?} {status:?} {seen:?} {bad} {has_processes}");
         }
     }

@@ -25,7 +25,7 @@ const APPEARS: Duration = Duration::from_secs(5);
 const SHOWS: Duration = Duration::from_secs(2);
 /// Part of an action's timeout reserved for reporting the error.
 const RESERVE: Duration = Duration::from_millis(500);
-const LOOK: Duration = Duration::from_millis(50);
+const POLL_INTERVAL: Duration = Duration::from_millis(50);
 /// Read-only file systems.
 const ONLY_READ: [&str; 4] = ["squashfs", "erofs", "iso9660", "cramfs"];
 /// Errors from a file system that has failed or lost its server.
@@ -203,13 +203,13 @@ impl<'a> MountTarget<'a> {
             return Err(msg!(mount_read_only, source, there));
         }
         let directory = self.directory.clone();
-        let look = move || {
+        let check = move || {
             // `read_dir` alone is not enough: a network file system answers it from its cache.
             rustix::fs::statfs(&directory)?;
             std::fs::read_dir(&directory)?.next().transpose().map(drop)
         };
         let left = limit.left();
-        match within(left - RESERVE.min(left / 4), look) {
+        match within(left - RESERVE.min(left / 4), check) {
             None => Err(msg!(mount_silent, source, there)),
             Some(Err(error))
                 if BROKEN.iter().any(|no| error.raw_os_error() == Some(no.raw_os_error())) =>
@@ -224,12 +224,12 @@ impl<'a> MountTarget<'a> {
 /// Runs work that may hang on a disk or server. `None`: it timed out, and continues until this
 /// process exits.
 fn within<T: Send + 'static>(
-    patience: Duration,
+    timeout: Duration,
     work: impl FnOnce() -> T + Send + 'static,
 ) -> Option<T> {
     let (done, result) = std::sync::mpsc::channel();
     std::thread::Builder::new().spawn(move || done.send(work())).ok()?;
-    result.recv_timeout(patience).ok()
+    result.recv_timeout(timeout).ok()
 }
 
 /// The device that a mount names as its source.
@@ -266,7 +266,7 @@ fn wait_for(it: &Mount, limit: ActionDeadline) -> Result<MountSource, Message> {
         if Instant::now() >= end {
             return Err(msg!(mount_no_device, name = it.device));
         }
-        std::thread::sleep(LOOK);
+        std::thread::sleep(POLL_INTERVAL);
     }
 }
 
@@ -359,7 +359,7 @@ fn is_mounted_soon(directory: &Path) -> Result<bool, Message> {
         if mounted || Instant::now() >= end {
             return Ok(mounted);
         }
-        std::thread::sleep(LOOK);
+        std::thread::sleep(POLL_INTERVAL);
     }
 }
 

@@ -80,8 +80,8 @@ impl Native {
     pub(super) fn command(&self, action: &str) -> Command {
         // Not the path: a package upgrade may have replaced the file.
         let mut command = Command::new("/proc/self/exe");
-        let told = serde_json::to_string(self).unwrap_or_default();
-        command.args(["resource-action", action]).env(VARIABLE, told).env(RECORDS, "1");
+        let json = serde_json::to_string(self).unwrap_or_default();
+        command.args(["resource-action", action]).env(VARIABLE, json).env(RECORDS, "1");
         command
     }
 

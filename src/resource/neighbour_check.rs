@@ -20,7 +20,7 @@ const ELSEWHERE: IpAddr = IpAddr::V4(Ipv4Addr::new(192, 0, 2, 1));
 
 /// The verification after one takeover.
 pub(super) struct NeighbourCheck {
-    asker: ArpSender,
+    arp_sender: ArpSender,
     targets: Vec<CheckedNeighbour>,
     ident: u16,
     begun: u64,
@@ -62,7 +62,7 @@ impl NeighbourCheck {
         }
         let target = |address| CheckedNeighbour { address, mac: None, tries: 0, next: now };
         Some(NeighbourCheck {
-            asker: ArpSender { index: plan.address.index, mac, address },
+            arp_sender: ArpSender { index: plan.address.index, mac, address },
             targets: targets.into_iter().map(target).collect(),
             ident: (now & 0xffff) as u16, // any value that varies
             begun: now,
@@ -71,7 +71,7 @@ impl NeighbourCheck {
 
     /// The frames that it needs to receive.
     pub(super) fn wanted(&self) -> impl Iterator<Item = Subscription> {
-        let index = self.asker.index;
+        let index = self.arp_sender.index;
         self.targets.iter().flat_map(move |target| {
             [
                 Subscription::holder(index, target.address.into()),
@@ -99,16 +99,16 @@ impl NeighbourCheck {
         let mut results = Vec::new();
         for heard in heard {
             match heard {
-                HeardFrame::Holder(index, holder) if *index == self.asker.index => {
+                HeardFrame::Holder(index, holder) if *index == self.arp_sender.index => {
                     self.hear_arp(packets, *holder);
                 }
-                HeardFrame::Echo(index, frame) if *index == self.asker.index => {
+                HeardFrame::Echo(index, frame) if *index == self.arp_sender.index => {
                     results.extend(self.hear_echo(frame, now));
                 }
                 HeardFrame::Holder(..) | HeardFrame::Echo(..) => {}
             }
         }
-        let (asker, ident) = (self.asker, self.ident);
+        let (arp_sender, ident) = (self.arp_sender, self.ident);
         self.targets.retain_mut(|target| {
             if now < target.next {
                 return true;
@@ -123,8 +123,8 @@ impl NeighbourCheck {
             target.tries += 1;
             target.next = now + wait;
             // A failed send is retried like a lost packet.
-            let _ = asker.ask(packets, target.address, target.mac);
-            target.ping(asker, packets, ident);
+            let _ = arp_sender.ask(packets, target.address, target.mac);
+            target.ping(arp_sender, packets, ident);
             true
         });
         results
@@ -134,12 +134,12 @@ impl NeighbourCheck {
         let wanted = |target: &&mut CheckedNeighbour| IpAddr::V4(target.address) == holder.address;
         let Some(target) = self.targets.iter_mut().find(wanted) else { return };
         if target.mac.replace(holder.mac) != Some(holder.mac) && target.tries > 0 {
-            target.ping(self.asker, packets, self.ident);
+            target.ping(self.arp_sender, packets, self.ident);
         }
     }
 
     fn hear_echo(&mut self, frame: &[u8], now: u64) -> Option<Learnt> {
-        let (from, _) = self.asker.answer(frame, self.ident)?;
+        let (from, _) = self.arp_sender.answer(frame, self.ident)?;
         let at = self.targets.iter().position(|target| target.address == from)?;
         let target = self.targets.swap_remove(at);
         Some(Learnt::Yes(from, now.saturating_sub(self.begun), target.tries))
@@ -147,10 +147,10 @@ impl NeighbourCheck {
 }
 
 impl CheckedNeighbour {
-    fn ping(&self, asker: ArpSender, packets: &packet::PacketSocket, ident: u16) {
+    fn ping(&self, arp_sender: ArpSender, packets: &packet::PacketSocket, ident: u16) {
         if let Some(mac) = self.mac {
             let number = self.tries as u16; // at most as many as there are waits
-            let _ = asker.ping(packets, (self.address, mac), (ident, number));
+            let _ = arp_sender.ping(packets, (self.address, mac), (ident, number));
         }
     }
 }
@@ -175,14 +175,15 @@ fn targets(netlink: &mut NetlinkSocket, plan: &AddressPlan) -> Vec<Ipv4Addr> {
 
 impl Learnt {
     /// The log message, and whether it needs attention.
-    pub(super) fn told(self, address: IpAddr) -> (bool, Message) {
+    pub(super) fn log_message(self, address: IpAddr) -> (bool, Message) {
         match self {
             Learnt::Yes(neighbour, micros, tries) => {
                 let (ms, times) = (micros as f64 / 1000.0, if tries == 1 { "" } else { "s" });
-                let told = format!("{ms:.1} ms and {tries} probe{times}");
+                let summary = format!("{ms:.1} ms and {tries} probe{times}");
                 (
                     false,
-                    format!("{neighbour} updated its ARP entry for {address} after {told}").into(),
+                    format!("{neighbour} updated its ARP entry for {address} after {summary}")
+                        .into(),
                 )
             }
             Learnt::Unknown(neighbour) => {

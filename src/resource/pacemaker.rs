@@ -249,7 +249,7 @@ impl CrmCall {
             "crm_mon" => Ok(self.status()),
             // Agents pass this output to crm_mon, whose emulation ignores it.
             "cibadmin" if self.given.has('Q') || self.given.has('G') => Ok("<cib/>\n".to_owned()),
-            "crm_resource" if self.given.has('W') => Ok(self.whereabouts()),
+            "crm_resource" if self.given.has('W') => Ok(self.locate_output()),
             _ => Err((USAGE, "not supported by Latido: see docs/agents.md".to_owned())),
         }
     }
@@ -342,7 +342,7 @@ impl CrmCall {
     }
 
     /// The output of `crm_resource --locate`. DRBD's agent searches it for "Master".
-    fn whereabouts(&self) -> String {
+    fn locate_output(&self) -> String {
         let name = self.given.value('r').unwrap_or(&self.instance);
         match self.seen.owner(&self.group) {
             Some(owner) => format!("resource {name} is running on: {owner} Master\n"),

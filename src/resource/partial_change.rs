@@ -224,15 +224,18 @@ impl Worker {
         // A stop of the whole group has its own timeout, and aborts this one.
         let stopped =
             self.stop_resource(&label, Some(index), &resource, started, ScriptAbort::OnStop);
-        stopped.map_err(|why| self.tell(&label, msg!(resource_not_stopped, resource = label, why)))
+        stopped.map_err(|why| {
+            self.log_failure(&label, msg!(resource_not_stopped, resource = label, why))
+        })
     }
 
     fn start_one(&mut self, index: usize) -> Result<(), String> {
         let Some(resource) = self.group.resources.get(index).cloned() else { return Ok(()) };
         let label = self.label(&resource);
         let started = self.start_resource(&label, index, &resource);
-        started
-            .map_err(|why| self.tell(&label, msg!(resource_not_started, resource = label, why)))?;
+        started.map_err(|why| {
+            self.log_failure(&label, msg!(resource_not_started, resource = label, why))
+        })?;
         if let Some(watched) = self.watched.get_mut(index) {
             watched.begin(&resource);
             self.board(index, ResourceHealth::Runs);
@@ -241,7 +244,7 @@ impl Worker {
     }
 
     /// Logs a failure whose text names the resource, and returns it for the reply.
-    fn tell(&self, label: &str, failure: Message) -> String {
+    fn log_failure(&self, label: &str, failure: Message) -> String {
         latido_api::event_log::log_about(latido_api::Level::Error, label, failure.clone());
         failure.into()
     }

@@ -140,27 +140,27 @@ impl Worker {
         let promoted = roles.and_then(|roles| roles.promoted.as_deref()).unwrap_or_default();
         let others = roles.map(|roles| roles.others.join(" ")).unwrap_or_default();
         let notice = self.unpromoted.notice.as_deref();
-        let mut tell = |name: &str, value: &str| {
+        let mut set_variable = |name: &str, value: &str| {
             command.env(format!("OCF_RESKEY_CRM_meta_{name}"), value);
         };
         for name in ["master_max", "master_node_max", "promoted_max", "promoted_node_max"] {
-            tell(name, "1");
+            set_variable(name, "1");
         }
-        tell("promotable", "true");
-        tell("clone", "0");
-        tell("clone_max", &count);
-        tell("clone_node_max", "1");
-        tell("globally_unique", "false");
-        tell("notify", "true");
+        set_variable("promotable", "true");
+        set_variable("clone", "0");
+        set_variable("clone_max", &count);
+        set_variable("clone_node_max", "1");
+        set_variable("globally_unique", "false");
+        set_variable("notify", "true");
         for name in ["start", "stop", "demote", "active", "inactive"] {
-            tell(&format!("notify_{name}_uname"), "");
+            set_variable(&format!("notify_{name}_uname"), "");
         }
-        tell("notify_master_uname", promoted);
-        tell("notify_slave_uname", &others);
-        tell("notify_promote_uname", notice.unwrap_or_default());
+        set_variable("notify_master_uname", promoted);
+        set_variable("notify_slave_uname", &others);
+        set_variable("notify_promote_uname", notice.unwrap_or_default());
         if notice.is_some() {
-            tell("notify_type", "post");
-            tell("notify_operation", "promote");
+            set_variable("notify_type", "post");
+            set_variable("notify_operation", "promote");
         }
     }
 

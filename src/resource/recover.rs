@@ -39,7 +39,7 @@ pub(super) struct Restarts {
     /// When the next restart is due.
     again: Option<Instant>,
     /// Consecutive unsuccessful restarts.
-    vain: u32,
+    failed_restarts: u32,
 }
 
 impl Restarts {
@@ -64,18 +64,18 @@ impl Restarts {
         if left {
             self.lately.push_back(now);
         }
-        let pause = match self.vain {
+        let pause = match self.failed_restarts {
             0 if left && self.lately.len() == 1 => Duration::ZERO,
-            vain => PAUSES.nth(vain),
+            failed_restarts => PAUSES.nth(failed_restarts),
         };
-        self.vain = self.vain.saturating_add(1);
+        self.failed_restarts = self.failed_restarts.saturating_add(1);
         self.again = Some(now + pause);
         left
     }
 
     /// The group was stopped here. Recent failures still count when it returns.
     pub(super) fn rest(&mut self) {
-        (self.again, self.vain) = (None, 0);
+        (self.again, self.failed_restarts) = (None, 0);
     }
 
     /// An administrator has fixed it: a pending restart runs immediately.
@@ -100,7 +100,7 @@ impl Restarts {
     /// Resets the back-off once the resource has run long enough.
     pub(super) fn settle(&mut self) {
         if self.lately.back().is_none_or(|last| last.elapsed() >= PAUSES.longest) {
-            self.vain = 0;
+            self.failed_restarts = 0;
         }
     }
 }
@@ -149,8 +149,8 @@ impl Worker {
             watched.restarts.delay(rest.max(PAUSES.first));
         }
         self.board(index, ResourceHealth::Runs);
-        self.judge_serving();
-        self.tell_failure(index, &why, (left, unanswered));
+        self.update_serving();
+        self.report_failure(index, &why, (left, unanswered));
         if self.watched[index].restarts.is_due() {
             self.try_again(index);
         }
@@ -163,7 +163,7 @@ impl Worker {
     }
 
     /// Logs the consequence of a failure, and notifies the engine if no restart is `left`.
-    fn tell_failure(&mut self, index: usize, why: &Message, (left, unanswered): (bool, bool)) {
+    fn report_failure(&mut self, index: usize, why: &Message, (left, unanswered): (bool, bool)) {
         let Monitoring { restarts: most, window, failure_timeout, .. } =
             self.group.resources[index].monitoring;
         let (count, window) = (self.watched[index].restarts.count(), format_duration(window));
@@ -175,7 +175,8 @@ impl Worker {
                 false => msg!(resource_restarts_used, why, count, window),
             };
             self.log(Level::Error, index, &message);
-            self.shared.tell(RepeatedFailure { group: self.id, failing: Some(failure_timeout) });
+            self.shared
+                .report_trouble(RepeatedFailure { group: self.id, failing: Some(failure_timeout) });
         }
     }
 
@@ -210,7 +211,7 @@ impl Worker {
         let serving = &mut self.watched[index].serving;
         if serving.failure().is_none() {
             serving.state = ServingState::Restarting(clock::now());
-            self.judge_serving();
+            self.update_serving();
         }
         let Err((place, why)) = self.stop_from(index, false) else {
             return self.start_from(index, index);

@@ -191,7 +191,7 @@ impl ScriptKind {
     /// `Running` or `OK` is running, and anything else is stopped. For other scripts the LSB exit
     /// code counts too: 3 is always stopped, because some print a journal with arbitrary words, and
     /// 0 is running unless they print `stopped`. The status is unknown if a script prints none of
-    /// these words and has itself failed ([`cannot_tell`]).
+    /// these words and has itself failed ([`status_failed`]).
     pub(super) fn state(&self, end: ChildExit, printed: &[u8]) -> ScriptStatus {
         let has = |word: &str| printed.windows(word.len()).any(|part| part == word.as_bytes());
         match self {
@@ -222,7 +222,7 @@ impl ScriptKind {
                     ScriptStatus::Running
                 } else if has("stopped") || has("Stopped") {
                     ScriptStatus::Stopped
-                } else if cannot_tell(end, *heartbeat && has("ERROR:")) {
+                } else if status_failed(end, *heartbeat && has("ERROR:")) {
                     ScriptStatus::Unknown
                 } else if *heartbeat || end != ChildExit::Exited(0) {
                     ScriptStatus::Stopped
@@ -278,7 +278,7 @@ pub(super) fn text_of(path: &Path) -> Option<String> {
 /// Whether the status action itself has failed. In LSB, 1 to 3 mean "not running" and 4 "unknown";
 /// the shell exits with 126 or 127 if it cannot run a command. Heartbeat's scripts pass on OCF
 /// codes, where 7 is "not running", and print `ERROR:` (`error`) with the others.
-fn cannot_tell(end: ChildExit, error: bool) -> bool {
+fn status_failed(end: ChildExit, error: bool) -> bool {
     match end {
         ChildExit::Exited(0 | 7) => false,
         ChildExit::Exited(1..=3) => error,

@@ -191,8 +191,8 @@ impl ServingRecord {
 impl Worker {
     /// Updates which resources serve, and reports the group's health to the engine. Returns when to
     /// do so again.
-    pub(super) fn judge_serving(&mut self) -> Option<Instant> {
-        self.judge_table();
+    pub(super) fn update_serving(&mut self) -> Option<Instant> {
+        self.check_table();
         let mut next: Option<Instant> = None;
         for index in (0..self.watched.len()).filter(|_| self.up).collect::<Vec<_>>() {
             let (watched, resource) = (&self.watched[index], &self.group.resources[index]);
@@ -224,7 +224,7 @@ impl Worker {
         }
         let fails = self.watched.iter().any(|watched| watched.serving.failure().is_some());
         if !fails && std::mem::take(&mut self.failing) {
-            self.shared.tell(RepeatedFailure { group: self.id, failing: None });
+            self.shared.report_trouble(RepeatedFailure { group: self.id, failing: None });
         }
     }
 

@@ -49,7 +49,7 @@ pub(super) struct ResourcesShared {
     pub(super) groups: Vec<Mutex<Vec<HeldAddress>>>,
     pub(super) names: Vec<String>,
     pub(super) rule: Rule,
-    vouch: Arc<[AtomicU64]>,
+    deadlines: Arc<[AtomicU64]>,
     /// When the lease of each group ends, in µs of CLOCK_BOOTTIME; [`NEVER`]: there is none.
     leases: Vec<AtomicU64>,
     /// The published status of each resource.
@@ -102,7 +102,7 @@ impl ResourcesShared {
     pub(super) fn new(
         groups: &[latido_config::GroupConfig],
         rule: Rule,
-        vouch: Arc<[AtomicU64]>,
+        deadlines: Arc<[AtomicU64]>,
     ) -> io::Result<Self> {
         let packets = packet::PacketSocket::sender()
             .inspect_err(|error| {
@@ -117,7 +117,7 @@ impl ResourcesShared {
             groups: groups.iter().map(|g| Vec::with_capacity(g.resources.len()).into()).collect(),
             names: groups.iter().map(|group| group.name.clone()).collect(),
             rule,
-            vouch,
+            deadlines,
             leases: groups.iter().map(|_| AtomicU64::new(NEVER)).collect(),
             board: ResourceTable::new(groups.iter().map(|group| group.resources.len())),
             maintained: AtomicBool::new(false),
@@ -147,12 +147,12 @@ impl ResourcesShared {
     }
 
     /// Whether the engine's ownership deadline for the group is still in the future.
-    pub(super) fn vouched(&self, group: usize) -> bool {
+    pub(super) fn is_within_deadline(&self, group: usize) -> bool {
         clock::now().micros() < self.vouched_until(group)
     }
 
     pub(super) fn vouched_until(&self, group: usize) -> u64 {
-        self.vouch.get(group).map_or(0, |until| until.load(Ordering::Relaxed))
+        self.deadlines.get(group).map_or(0, |until| until.load(Ordering::Relaxed))
     }
 
     /// When the lease of a group ends, if there is one.
@@ -176,7 +176,7 @@ impl ResourcesShared {
     }
 
     /// Reports the beginning or the end of repeated failures.
-    pub(super) fn tell(&self, trouble: RepeatedFailure) {
+    pub(super) fn report_trouble(&self, trouble: RepeatedFailure) {
         if let Some(listener) = self.listener.get() {
             listener(trouble);
         }

@@ -4,7 +4,7 @@
 //! Nothing here blocks. The worker sleeps until a process exits, a query finishes or a timer
 //! expires, and the engine's jobs always come first.
 use super::liveness::{
-    CONFIRM, LastStatus, Liveness, SeenRunning, StatusRecord, StatusSource, judge,
+    CONFIRM, LastStatus, Liveness, SeenRunning, StatusRecord, StatusSource, evaluate,
 };
 use super::output_reader::OutputReader;
 use super::preflight::family_name;
@@ -277,7 +277,7 @@ impl Worker {
                 break;
             }
         }
-        let proof = self.judge_serving().map(|at| at.since(clock::now()).micros());
+        let proof = self.update_serving().map(|at| at.since(clock::now()).micros());
         let proof = proof.map(|micros| Instant::now() + Duration::from_micros(micros));
         let others = [self.kill_due().filter(|_| self.up), proof].into_iter().flatten();
         let due = self.watched.iter().filter_map(WatchedResource::due).chain(others).min()?;
@@ -353,7 +353,7 @@ impl Worker {
             StatusSource::DaemonScript => watched.has_processes(),
             _ => !watched.heads.is_empty() || watched.headless,
         };
-        match judge(source, status, record, has_processes) {
+        match evaluate(source, status, record, has_processes) {
             Liveness::Running => self.says_it_runs(index),
             Liveness::Starting(pause) => {
                 watched.next = Some(Instant::now() + pause);
@@ -491,7 +491,7 @@ impl Worker {
             self.watched[index].begin(&self.group.resources[index]);
             self.board(index, ResourceHealth::Runs);
         }
-        self.judge_serving();
+        self.update_serving();
     }
 
     /// Ends monitoring the group.

@@ -502,7 +502,7 @@ impl Worker {
             }
             return Ok(ScriptStatus::Stopped);
         }
-        if self.shared.vouched(self.id.index()) {
+        if self.shared.is_within_deadline(self.id.index()) {
             match resolve(&mut self.socket, wanted, &there) {
                 Ok(plan) => {
                     let mut held = lock(&self.shared.groups[self.id.index()]);

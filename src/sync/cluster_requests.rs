@@ -21,7 +21,7 @@ use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
 /// Polling interval and timeout while a node saves its files.
-const LOOK: Duration = Duration::from_millis(200);
+const POLL_INTERVAL: Duration = Duration::from_millis(200);
 const SAVING: Duration = Duration::from_secs(3600);
 
 /// One group's files in the whole cluster.
@@ -235,7 +235,7 @@ impl GroupFiles<'_> {
         self.ask(node, QueryKind::Confirm, &mut |_| {})?;
         let end = Instant::now() + SAVING;
         loop {
-            std::thread::sleep(LOOK);
+            std::thread::sleep(POLL_INTERVAL);
             let (mut stuck, mut busy) = (None, false);
             self.ask(node, QueryKind::Held, &mut |answer| {
                 if let QueryReply::Held { held, comparing } = answer {

@@ -111,8 +111,8 @@ pub(super) fn fingerprint(settings: &SyncSettings, node: &str) -> String {
     };
     let mut command = Command::new("ssh-keygen");
     command.arg("-l").arg("-f").arg(&file);
-    let said = programs::ask(command).unwrap_or_default();
-    said.split_ascii_whitespace().nth(1).unwrap_or("(no fingerprint)").to_owned()
+    let text = programs::ask(command).unwrap_or_default();
+    text.split_ascii_whitespace().nth(1).unwrap_or("(no fingerprint)").to_owned()
 }
 
 /// Writes the files that sshd and ssh read, unless they are up to date.

@@ -71,7 +71,7 @@ use std::time::{Duration, Instant};
 const EVENT_MAX: usize = 600;
 const STACK: usize = 256 << 10;
 /// Polling interval for ownership, in the absence of events.
-const LOOK: Duration = Duration::from_secs(5);
+const POLL_INTERVAL: Duration = Duration::from_secs(5);
 /// Polling interval for sync progress.
 const TICK: Duration = Duration::from_secs(1);
 /// Unchanged reports are repeated at this interval: the engine expires them after 30 s.
@@ -86,16 +86,16 @@ pub fn run() -> u8 {
 
 fn work(client: Client, settings: SyncSettings) -> CompanionExit {
     let groups = Arc::new(SyncGroups::new(settings.clone()));
-    let door = settings.runtime.join(SYNC_DOOR);
-    let opened = socket::open(&door, groups.clone())
-        .map_err(|error| format!("{}: {error}", door.display()))
+    let socket = settings.runtime.join(SYNC_DOOR);
+    let opened = socket::open(&socket, groups.clone())
+        .map_err(|error| format!("{}: {error}", socket.display()))
         .and_then(|()| {
             let none = |error| format!("cannot start a thread: {error}");
             Ok((follow(&settings.runtime).map_err(none)?, SyncPort::open(settings).map_err(none)?))
         });
     match opened {
         Ok((news, port)) => {
-            SyncLoop { client, groups, port, told: Vec::new(), looked: None }.run(&news)
+            SyncLoop { client, groups, port, reported: Vec::new(), last_poll: None }.run(&news)
         }
         Err(why) => CompanionExit::Failed(why),
     }
@@ -125,9 +125,9 @@ struct SyncLoop {
     groups: Arc<SyncGroups>,
     port: SyncPort,
     /// The last report sent for each group, and when.
-    told: Vec<(ControlRequest, Instant)>,
+    reported: Vec<(ControlRequest, Instant)>,
     /// When ownership was last polled.
-    looked: Option<Instant>,
+    last_poll: Option<Instant>,
 }
 
 impl SyncLoop {
@@ -146,23 +146,23 @@ impl SyncLoop {
     }
 
     fn turn(&mut self, fresh: bool) -> Result<(), ClientError> {
-        let soon = if self.groups.is_waiting() { TICK } else { LOOK };
-        if fresh || self.looked.is_none_or(|at| at.elapsed() >= soon) {
+        let soon = if self.groups.is_waiting() { TICK } else { POLL_INTERVAL };
+        if fresh || self.last_poll.is_none_or(|at| at.elapsed() >= soon) {
             let report = self.client.status()?;
             self.groups.follow(&report);
-            self.looked = Some(Instant::now());
+            self.last_poll = Some(Instant::now());
         }
-        self.groups.look_after();
+        self.groups.update_records();
         for (place, report) in self.groups.reports(&self.port.troubles()).into_iter().enumerate() {
-            let known = self.told.get(place);
+            let known = self.reported.get(place);
             if known.is_some_and(|(known, at)| *known == report && at.elapsed() < REMIND) {
                 continue;
             }
             self.client.send(&report)?;
             let now = (report, Instant::now());
-            match self.told.get_mut(place) {
+            match self.reported.get_mut(place) {
                 Some(known) => *known = now,
-                None => self.told.push(now),
+                None => self.reported.push(now),
             }
         }
         for SyncNotice { group, cause, text } in self.groups.notes() {

@@ -24,9 +24,9 @@ const PAUSES: (Duration, Duration) = (Duration::from_millis(50), Duration::from_
 /// How long the first comparison waits for the watch. One that begins earlier proves nothing.
 const READY: Duration = Duration::from_secs(5);
 /// How long a takeover waits for a read of that queue.
-const LAST_LOOK: Duration = Duration::from_millis(200);
+const LAST_READ_TIMEOUT: Duration = Duration::from_millis(200);
 /// The polling interval while waiting for the watcher thread.
-const LOOK: Duration = Duration::from_millis(2);
+const POLL_INTERVAL: Duration = Duration::from_millis(2);
 /// More changed paths than this are repaired by a comparison of everything.
 const PATHS_MAX: usize = 1000;
 
@@ -86,7 +86,7 @@ impl LocalWatcher {
         state.count += 1;
         while !halt.is_requested() {
             self.busy.clear();
-            self.look(&mut state);
+            self.process_events(&mut state);
             let is_idle = state.own.is_empty();
             drop(state);
             match is_idle {
@@ -102,7 +102,7 @@ impl LocalWatcher {
         let mut state = lock(&self.state);
         if state.own.is_empty() {
             // All events so far come from other programs.
-            self.look(&mut state);
+            self.process_events(&mut state);
             self.busy.set();
         }
         for path in path.ancestors() {
@@ -128,7 +128,7 @@ impl LocalWatcher {
     /// The receiver has done all that was expected.
     pub(super) fn done(&self) {
         let mut state = lock(&self.state);
-        self.look(&mut state);
+        self.process_events(&mut state);
         let mut gone = std::mem::take(&mut state.arrived);
         gone.retain(|path| std::fs::symlink_metadata(path).is_err());
         if !gone.is_empty() {
@@ -179,7 +179,7 @@ impl LocalWatcher {
     pub(super) fn comparing(&self, halt: &Halt) -> u64 {
         let end = Instant::now() + READY;
         while !lock(&self.state).tried && !halt.is_requested() && Instant::now() < end {
-            halt.wait(None, LOOK);
+            halt.wait(None, POLL_INTERVAL);
         }
         self.done();
         lock(&self.state).count
@@ -193,24 +193,24 @@ impl LocalWatcher {
     /// Stops watching, after the receiver has stopped. Returns whether the files are known to be
     /// untouched, and the watcher for reuse as owner: kernel limits may not allow a second one.
     pub(super) fn end(&self) -> (bool, Option<FsWatcher>) {
-        let end = Instant::now() + LAST_LOOK;
+        let end = Instant::now() + LAST_READ_TIMEOUT;
         while Instant::now() < end {
             if let Ok(mut state) = self.state.try_lock() {
                 // This makes it check for replaced directories too.
                 state.changes.iter().for_each(|changes| changes.waker().set());
-                self.look(&mut state);
+                self.process_events(&mut state);
                 return (
                     state.repaired == Some(state.count) && !state.paused,
                     state.changes.take(),
                 );
             }
-            std::thread::sleep(LOOK);
+            std::thread::sleep(POLL_INTERVAL);
         }
         (false, None)
     }
 
     /// Processes pending file system events.
-    fn look(&self, state: &mut LocalWatchState) {
+    fn process_events(&self, state: &mut LocalWatchState) {
         if state.paused {
             return;
         }

@@ -24,14 +24,14 @@ use std::time::{Duration, Instant};
 
 const STACK: usize = 256 << 10;
 /// The most concurrent unauthenticated connections, in total and per address.
-const STRANGERS_MAX: usize = 64;
+const UNAUTHENTICATED_MAX: usize = 64;
 const SAME_MAX: usize = 8;
 /// The listen(2) backlog.
 const BACKLOG: i32 = 32;
 /// Between two tries to open the port.
 const PAUSE: Duration = Duration::from_secs(2);
 /// The interval between checks for missing programs and keys.
-const LOOK: Duration = Duration::from_secs(5);
+const POLL_INTERVAL: Duration = Duration::from_secs(5);
 /// The timeout for a client's first byte. After that, sshd's timeouts apply.
 const GREETING: Duration = Duration::from_secs(5);
 /// The timeout for unacknowledged data. sshd's ClientAliveInterval does not cover a connection that
@@ -57,7 +57,7 @@ struct PortShared {
     /// Why sshd refuses all logins.
     refuses: Mutex<Option<Message>>,
     /// The connections that have not authenticated yet.
-    strangers: ConnLimiter,
+    unauthenticated: ConnLimiter,
 }
 
 impl SyncPort {
@@ -72,7 +72,7 @@ impl SyncPort {
             closed: Mutex::default(),
             unfit: Mutex::default(),
             refuses: Mutex::default(),
-            strangers: ConnLimiter::new(STRANGERS_MAX, SAME_MAX),
+            unauthenticated: ConnLimiter::new(UNAUTHENTICATED_MAX, SAME_MAX),
         }));
         let listening = port.clone();
         thread::start("port", STACK, move || listening.listen())?;
@@ -125,7 +125,7 @@ impl SyncPort {
     /// Accepts connections, and periodically checks again for what was missing.
     fn accept(&self, listener: &TcpListener) {
         loop {
-            wait_readable(&[Some(listener.as_fd())], Some(LOOK));
+            wait_readable(&[Some(listener.as_fd())], Some(POLL_INTERVAL));
             match listener.accept() {
                 Ok((stream, from)) => self.admit(stream, from.ip()),
                 Err(error) if error.kind() == io::ErrorKind::WouldBlock => {
@@ -150,7 +150,7 @@ impl SyncPort {
     }
 
     fn admit(&self, stream: TcpStream, from: IpAddr) {
-        let Some(pass) = self.0.strangers.admit(Some(network(from)), None) else { return };
+        let Some(pass) = self.0.unauthenticated.admit(Some(network(from)), None) else { return };
         let port = self.clone();
         // Without a thread for it the connection ends, and the other node tries again.
         let _ = thread::start("caller", STACK, move || match first(&stream) {

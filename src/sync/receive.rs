@@ -240,7 +240,7 @@ impl ReceiverShared {
             let renewed = self.renewed();
             let why = match renewed {
                 Err(why) => why,
-                Ok(()) => self.converse().unwrap_or_else(|error| match error.kind() {
+                Ok(()) => self.run_session().unwrap_or_else(|error| match error.kind() {
                     io::ErrorKind::NotFound => {
                         msg!(sync_ssh_missing)
                     }
@@ -267,7 +267,7 @@ impl ReceiverShared {
     }
 
     /// Connects, and listens as long as it lasts. Returns why it has ended.
-    fn converse(&self) -> io::Result<Message> {
+    fn run_session(&self) -> io::Result<Message> {
         let ssh = lock(&self.ssh).clone();
         let Some((program, words)) = ssh.split_first() else {
             return Ok(msg!(sync_unreachable));

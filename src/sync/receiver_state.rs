@@ -13,7 +13,7 @@ use std::time::{Duration, Instant};
 /// The owner sends a batch every 2 s. Its last one is outdated after this time.
 const FRESH: Duration = Duration::from_secs(8);
 /// The grace period before a failed connection is reported, since the group may be moving.
-const PATIENCE: Duration = Duration::from_secs(10);
+const GRACE_PERIOD: Duration = Duration::from_secs(10);
 /// After a failure everything is compared again, after these pauses.
 const AGAIN: Backoff = Backoff::millis(1000, 300_000);
 /// If only some files have failed, the pause is at most this multiple of a comparison's duration,
@@ -94,7 +94,7 @@ pub(super) struct ReceiverState {
     taken: u64,
     arrived: u64,
     /// Changes were skipped, so a comparison is required.
-    owes: bool,
+    needs_comparison: bool,
     /// Nothing can be fetched before the next comparison.
     blocked: bool,
     compare_at: Instant,
@@ -142,7 +142,7 @@ impl ReceiverState {
             entries: 0,
             taken: 0,
             arrived: 0,
-            owes: false,
+            needs_comparison: false,
             blocked: false,
             compare_at: now,
             by_content: false,
@@ -161,7 +161,7 @@ impl ReceiverState {
         self.unreached = None;
         (self.taken, self.arrived) = (0, 0);
         self.forget_waiting();
-        (self.owes, self.blocked) = (false, false);
+        (self.needs_comparison, self.blocked) = (false, false);
         (self.reaches, self.reported) = (None, None);
         self.needs_comparison(now);
     }
@@ -239,7 +239,7 @@ impl ReceiverState {
         if self.entries > WAITING_MAX {
             self.taken = self.waiting.back().map_or(self.taken, |last| last.number);
             self.forget_waiting();
-            self.owes = true;
+            self.needs_comparison = true;
             self.needs_comparison(now);
         }
     }
@@ -271,7 +271,7 @@ impl ReceiverState {
             self.taken = self.waiting.back().map_or(self.taken, |last| last.number);
             self.forget_waiting();
         }
-        if !self.waiting.is_empty() || self.is_due && !self.owes {
+        if !self.waiting.is_empty() || self.is_due && !self.needs_comparison {
             return ReceiverTask::Follow;
         }
         let repairs = self.local.is_some() && !self.blocked;
@@ -321,7 +321,7 @@ impl ReceiverState {
 
     /// What this copy is now, if it has all that was announced.
     pub(super) fn reached(&self) -> Option<Replica> {
-        let sound = self.covered == self.needs && !self.owes && self.trouble.is_none();
+        let sound = self.covered == self.needs && !self.needs_comparison && self.trouble.is_none();
         let has_all = self.waiting.is_empty() && self.deferred().files == 0;
         self.reaches.filter(|_| has_all && sound && !self.needs_repair())
     }
@@ -350,7 +350,7 @@ impl ReceiverState {
     pub(super) fn comparing(&mut self, now: Instant) {
         (self.comparing, self.covers) = (now, self.needs);
         self.cut = CutProgress::Pending;
-        (self.owes, self.blocked) = (false, false);
+        (self.needs_comparison, self.blocked) = (false, false);
         // Unless another one is requested meanwhile.
         self.compare_at = now + Duration::from_secs(366 * 86_400);
     }
@@ -359,7 +359,7 @@ impl ReceiverState {
     pub(super) fn progressed(&mut self, left: Amount) -> ReceiverReport {
         self.left = left;
         // The connection works again, and the comparison may take hours.
-        let ended = self.trouble.take_if(|_| self.lost && !self.owes);
+        let ended = self.trouble.take_if(|_| self.lost && !self.needs_comparison);
         ReceiverReport { left, trouble: ended.map(|_| String::new()), ..ReceiverReport::default() }
     }
 
@@ -370,7 +370,7 @@ impl ReceiverState {
 
     /// The batches that were taken are committed.
     pub(super) fn committed(&mut self) -> ReceiverReport {
-        if !self.owes && self.trouble.is_none() {
+        if !self.needs_comparison && self.trouble.is_none() {
             self.arrived = self.taken;
             if self.last && self.waiting.is_empty() && self.deferred().files == 0 {
                 // A takeover reports this backlog, and the owner may die before it confirms it.
@@ -383,7 +383,8 @@ impl ReceiverState {
     /// Records a successful comparison: the files match the owner's as of its start.
     pub(super) fn compared(&mut self, now: Instant, full: Duration) -> ReceiverReport {
         self.left = Amount::default();
-        if self.owes || self.is_connected && matches!(self.cut, CutProgress::Overtaken) {
+        if self.needs_comparison || self.is_connected && matches!(self.cut, CutProgress::Overtaken)
+        {
             // The owner would mistake this comparison for the one that it is waiting for.
             self.compare_at = self.compare_at.min(now + self.pause);
             return ReceiverReport { done: self.arrived, ..ReceiverReport::default() };
@@ -407,7 +408,7 @@ impl ReceiverState {
             RsyncError::All(text) | RsyncError::Lost(text) => (text, true),
             RsyncError::Some(text) => (text, false),
         };
-        (self.owes, self.needs) = (true, self.needs + 1);
+        (self.needs_comparison, self.needs) = (true, self.needs + 1);
         self.blocked |= blocked;
         if !blocked {
             self.pause = self.pause.min(self.compared * SHARE.0 + SHARE.1);
@@ -449,7 +450,7 @@ impl ReceiverState {
     }
 
     pub(super) fn troubles(&self, now: Instant) -> Vec<Message> {
-        let unreached = self.unreached.as_ref().filter(|(since, _)| now - *since >= PATIENCE);
+        let unreached = self.unreached.as_ref().filter(|(since, _)| now - *since >= GRACE_PERIOD);
         let owner = &self.owner;
         let unreached = unreached.map(|(_, why)| msg!(sync_not_receiving, owner, why));
         // The connection's own error is the better explanation.

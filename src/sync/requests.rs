@@ -15,7 +15,7 @@ use std::process::Command;
 use std::time::Duration;
 
 /// The other node may be restoring many files.
-const PATIENCE: Duration = Duration::from_secs(86_400);
+const TIMEOUT: Duration = Duration::from_secs(86_400);
 
 /// A query about one group's files.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
@@ -140,9 +140,9 @@ fn ask_here(
     line: &[u8],
     hear: &mut dyn FnMut(&[u8]),
 ) -> std::io::Result<()> {
-    let mut door = UnixStream::connect(runtime.join(SYNC_DOOR))?;
-    door.write_all(&[format!("ask {node}\n").as_bytes(), line].concat())?;
-    BufReader::new(door).split(b'\n').try_for_each(|line| line.map(|line| hear(&line)))
+    let mut socket = UnixStream::connect(runtime.join(SYNC_DOOR))?;
+    socket.write_all(&[format!("ask {node}\n").as_bytes(), line].concat())?;
+    BufReader::new(socket).split(b'\n').try_for_each(|line| line.map(|line| hear(&line)))
 }
 
 /// Returns ssh's last error message.
@@ -161,7 +161,7 @@ fn ask_there(
         let flags = rustix::fs::MemfdFlags::CLOEXEC;
         let mut input = std::fs::File::from(rustix::fs::memfd_create("question", flags)?);
         input.write_all(line).and_then(|()| input.rewind())?;
-        read_lines(command, Some(input.into()), &Halt::new()?, PATIENCE, &mut |line| {
+        read_lines(command, Some(input.into()), &Halt::new()?, TIMEOUT, &mut |line| {
             match line {
                 OutputLine::Stdout(line) => hear(line),
                 OutputLine::Stderr(line) => last = String::from_utf8_lossy(line).trim().to_owned(),

@@ -22,7 +22,7 @@ use std::process::Command;
 use std::time::Duration;
 
 /// Timeout for the companion's access decision.
-const PATIENCE: Duration = Duration::from_secs(10);
+const TIMEOUT: Duration = Duration::from_secs(10);
 /// The options of one letter that a receiver's rsync sends. Not among them: those that follow
 /// links out of the directory (`L`, `k`, `K`), and `s`, which hides the rest.
 const LETTERS: &str = "ACDEHIJNORSUWXbcdglmnopqrtuvxyz@B";
@@ -78,12 +78,12 @@ pub fn serve(node: &str, runtime: &Path, place: &Path) -> u8 {
 /// Relays between the peer and the companion until one of them disconnects.
 fn relay(word: &str, node: &str, runtime: &Path) -> Result<(), String> {
     let lost = |error: io::Error| format!("connection lost: {error}");
-    let mut door = connect(runtime, &format!("{word} {node}"))?;
+    let mut socket = connect(runtime, &format!("{word} {node}"))?;
     let own = |fd: io::Result<std::os::fd::OwnedFd>| fd.map(File::from).map_err(lost);
     // Unbuffered, so that each line is sent immediately.
     let mut input = own(io::stdin().as_fd().try_clone_to_owned())?;
     let mut output = own(io::stdout().as_fd().try_clone_to_owned())?;
-    let mut back = door.try_clone().map_err(lost)?;
+    let mut back = socket.try_clone().map_err(lost)?;
     // A query's input closes before its reply begins.
     let how = if word == "ask" { Shutdown::Write } else { Shutdown::Both };
     let sender = std::thread::Builder::new().name("sender".to_owned()).spawn(move || {
@@ -91,7 +91,7 @@ fn relay(word: &str, node: &str, runtime: &Path) -> Result<(), String> {
         let _ = back.shutdown(how);
     });
     sender.map_err(lost)?;
-    let _ = pass_on(&mut door, &mut output);
+    let _ = pass_on(&mut socket, &mut output);
     Ok(())
 }
 
@@ -152,10 +152,10 @@ fn confine(path: &Path) -> Result<(), String> {
 /// Whether this node owns the files and the peer may read them.
 fn may(node: &str, path: &Path, runtime: &Path) -> Result<(), String> {
     let name = serde_json::to_string(&WirePath::from(path)).unwrap_or_default();
-    let door = connect(runtime, &format!("may {node} {}", name.trim_matches('"')))?;
+    let socket = connect(runtime, &format!("may {node} {}", name.trim_matches('"')))?;
     let mut answer = String::new();
-    let read = door.set_read_timeout(Some(PATIENCE));
-    let read = read.and_then(|()| BufReader::new(door).read_line(&mut answer));
+    let read = socket.set_read_timeout(Some(TIMEOUT));
+    let read = read.and_then(|()| BufReader::new(socket).read_line(&mut answer));
     match (read, answer.trim()) {
         (Ok(_), "yes") => Ok(()),
         (Ok(_), "" | "no") => Err(format!("this node is not currently sending {}", path.display())),
@@ -166,11 +166,11 @@ fn may(node: &str, path: &Path, runtime: &Path) -> Result<(), String> {
 
 /// Connects to the companion and sends this line.
 fn connect(runtime: &Path, line: &str) -> Result<UnixStream, String> {
-    let mut door = UnixStream::connect(runtime.join(SYNC_DOOR))
+    let mut socket = UnixStream::connect(runtime.join(SYNC_DOOR))
         .map_err(|error| format!("the companion `sync` is not running: {error}"))?;
-    let said = door.write_all(format!("{line}\n").as_bytes());
-    said.map_err(|error| format!("cannot write to the companion `sync`: {error}"))?;
-    Ok(door)
+    let written = socket.write_all(format!("{line}\n").as_bytes());
+    written.map_err(|error| format!("cannot write to the companion `sync`: {error}"))?;
+    Ok(socket)
 }
 
 /// Parses `rsync --server --sender …` into its options and its single path.

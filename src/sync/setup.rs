@@ -37,7 +37,7 @@ const REPLY: &[u8] = b"latido sync setup: reply v1";
 /// Longest line, in bytes.
 const LINE_MAX: usize = 16 << 10;
 /// Timeout for the whole exchange.
-const PATIENCE: Duration = Duration::from_secs(5);
+const TIMEOUT: Duration = Duration::from_secs(5);
 /// How long a node accepts new keys after the command was run.
 const OPEN_FOR: Duration = Duration::from_secs(600);
 /// The file with that deadline: the boot id and the seconds since boot.
@@ -81,7 +81,7 @@ pub(super) fn answer(
     stream: &TcpStream,
     settings: impl FnOnce() -> Arc<SyncSettings>,
 ) -> Option<String> {
-    let end = Instant::now() + PATIENCE;
+    let end = Instant::now() + TIMEOUT;
     if read_line(stream, end).ok()? != GREETING {
         return None;
     }
@@ -94,13 +94,13 @@ pub(super) fn answer(
     if ask.word != word {
         return None;
     }
-    let (reply, learned) = judge(&ask, &settings);
+    let (reply, learned) = evaluate(&ask, &settings);
     send(stream, &sealed(&settings, REPLY, &reply)).ok()?;
     learned.then_some(ask.from)
 }
 
 /// The reply, and whether the requester's key is new.
-fn judge(ask: &SetupRequest, settings: &SyncSettings) -> (SetupReply, bool) {
+fn evaluate(ask: &SetupRequest, settings: &SyncSettings) -> (SetupReply, bool) {
     let reply = SetupReply {
         question: ask.question.clone(),
         missing: programs::missing().into_iter().map(String::from).collect(),
@@ -129,21 +129,21 @@ fn judge(ask: &SetupRequest, settings: &SyncSettings) -> (SetupReply, bool) {
     }
 }
 
-/// Exchanges keys with all peers, waiting until the command has been run there too. `say` prints a
-/// progress line.
+/// Exchanges keys with all peers, waiting until the command has been run there too. `print_line`
+/// prints a progress line.
 ///
 /// # Errors
 /// The reason for the failure, with the remedy.
 pub fn set_up(
     client: &mut Client,
     wait: Duration,
-    say: &mut dyn FnMut(&str),
+    print_line: &mut dyn FnMut(&str),
 ) -> Result<Result<String, String>, ClientError> {
     let settings = client.sync_settings()?;
     if let Err(why) = begin(&settings) {
         return Ok(Err(why));
     }
-    say(&format!(
+    print_line(&format!(
         "{} has the key {}",
         settings.node,
         identity::fingerprint(&settings, &settings.node)
@@ -155,12 +155,15 @@ pub fn set_up(
         let report = client.status()?;
         waiting.retain(|node, told| match introduce(&settings, &report, node) {
             Ok(()) => {
-                say(&format!("{node} has the key {}", identity::fingerprint(&settings, node)));
+                print_line(&format!(
+                    "{node} has the key {}",
+                    identity::fingerprint(&settings, node)
+                ));
                 false
             }
             Err(why) => {
                 if *told != why {
-                    say(&format!("{node}: {why}"));
+                    print_line(&format!("{node}: {why}"));
                 }
                 *told = why;
                 true
@@ -228,11 +231,11 @@ fn is_open(settings: &SyncSettings) -> bool {
 fn introduce(settings: &SyncSettings, report: &Report, node: &str) -> Result<(), String> {
     let alive = report.nodes.iter().any(|known| known.name == node && known.is_heard());
     let addresses = addresses(settings, report, node);
-    let mut last = ConnectError::Nowhere.say(node, alive).to_string();
+    let mut last = ConnectError::Nowhere.message(node, alive).to_string();
     // Several addresses may respond, but only one may be the right node.
     for address in &addresses {
         let outcome = connect(std::slice::from_ref(address))
-            .map_err(|why| why.say(node, alive).to_string())
+            .map_err(|why| why.message(node, alive).to_string())
             .and_then(|stream| exchange(&stream, settings, node, address));
         match outcome {
             Ok(()) => return Ok(()),
@@ -248,7 +251,7 @@ fn exchange(
     node: &str,
     address: &str,
 ) -> Result<(), String> {
-    let end = Instant::now() + PATIENCE;
+    let end = Instant::now() + TIMEOUT;
     let lost = |error: io::Error| match error.kind() {
         ErrorKind::WouldBlock | ErrorKind::TimedOut => {
             format!("{address} accepted the connection but timed out: try again")
@@ -296,7 +299,7 @@ fn unseal<T: DeserializeOwned>(settings: &SyncSettings, purpose: &[u8], line: &s
 }
 
 fn send(mut stream: &TcpStream, line: &str) -> io::Result<()> {
-    stream.set_write_timeout(Some(PATIENCE))?;
+    stream.set_write_timeout(Some(TIMEOUT))?;
     stream.write_all(format!("{line}\n").as_bytes())
 }
 
@@ -361,8 +364,8 @@ mod tests {
                 let (stream, _) = listener.accept().expect("a caller");
                 answer(&stream, || Arc::new(settings.clone()))
             });
-            let said = ask(&TcpStream::connect(address).expect("it listens"));
-            (said, answering.join().expect("no panic"))
+            let reply = ask(&TcpStream::connect(address).expect("it listens"));
+            (reply, answering.join().expect("no panic"))
         })
     }
 
@@ -377,8 +380,8 @@ mod tests {
         let dir = TempDir::new();
         let (pi, laptop) = (node(&dir, "pi", 'a'), node(&dir, "laptop", 'b'));
         let ask = |stream: &TcpStream| exchange(stream, &laptop, "pi", "127.0.0.1");
-        let (said, learned) = meet(&pi, ask);
-        assert_eq!(said, Err("run `latido sync setup` there, too".to_owned()));
+        let (reply, learned) = meet(&pi, ask);
+        assert_eq!(reply, Err("run `latido sync setup` there, too".to_owned()));
         assert_eq!((learned, identity::key_of(&laptop, "pi")), (None, None));
         // Deadlines from another boot, in the past, and implausibly far ahead.
         std::fs::write(pi.place.join(OPEN), "other 99999999999\n").expect("written");
@@ -399,8 +402,8 @@ mod tests {
         assert!(identity::key_of(&laptop, "pi").is_some());
         // A reinstalled node has a different key.
         let anew = node(&dir, "laptop", 'c');
-        let (said, _) = meet(&pi, |stream| exchange(stream, &anew, "pi", "127.0.0.1"));
-        assert!(said.is_err_and(|why| why.contains("this node has a new key")));
+        let (reply, _) = meet(&pi, |stream| exchange(stream, &anew, "pi", "127.0.0.1"));
+        assert!(reply.is_err_and(|why| why.contains("this node has a new key")));
     }
 
     #[test]
@@ -429,7 +432,7 @@ mod tests {
         assert!(said.is_err_and(|why| why.contains("the key files differ")));
         assert_eq!(learned, None);
 
-        let end = Instant::now() + PATIENCE;
+        let end = Instant::now() + TIMEOUT;
         let sends = |line: Option<&str>, stream: &TcpStream| {
             send(stream, GREETING).expect("sent");
             let word = read_line(stream, end).expect("a word");

@@ -18,7 +18,7 @@ use std::time::Duration;
 const CLIENTS: usize = 64;
 const STACK: usize = 256 << 10;
 /// A client that sends nothing for this long after connecting is dropped.
-const PATIENCE: Duration = Duration::from_secs(10);
+const TIMEOUT: Duration = Duration::from_secs(10);
 
 /// Opens it, and serves it on threads of its own.
 ///
@@ -68,7 +68,7 @@ fn line(stream: &mut UnixStream, longest: u64) -> io::Result<String> {
 }
 
 fn serve(mut stream: UnixStream, groups: &Arc<SyncGroups>) -> io::Result<()> {
-    stream.set_read_timeout(Some(PATIENCE))?;
+    stream.set_read_timeout(Some(TIMEOUT))?;
     let asked = line(&mut stream, LINE_MAX)?;
     let (word, rest) = asked.split_once(' ').unwrap_or((&asked, ""));
     let answer = match word {
@@ -109,13 +109,13 @@ fn answer(stream: UnixStream, node: &str, groups: &SyncGroups) -> io::Result<()>
     BufReader::new(&stream).take(LINE_MAX).read_until(b'\n', &mut line)?;
     let mut output = BufWriter::new(&stream);
     // Finish the work even if the client has disconnected.
-    let mut say = |answer: QueryReply| {
+    let mut send_reply = |answer: QueryReply| {
         let _ = serde_json::to_writer(&mut output, &answer).map(|()| output.write_all(b"\n"));
     };
     let done = serde_json::from_slice(&line)
         .map_err(|error| format!("this release does not support that request: {error}"))
-        .and_then(|question| groups.answer(node, &question, &mut say));
-    say(done.map_or_else(QueryReply::Failed, |()| QueryReply::Done));
+        .and_then(|question| groups.answer(node, &question, &mut send_reply));
+    send_reply(done.map_or_else(QueryReply::Failed, |()| QueryReply::Done));
     output.flush()
 }
 
@@ -132,7 +132,7 @@ fn session(mut stream: UnixStream, node: &str, groups: &Arc<SyncGroups>) -> io::
     let refused = match groups.outbox(&hello, node) {
         Ok((outbox, term)) => {
             stream.set_read_timeout(None)?;
-            outbox.attend(hello, term, stream);
+            outbox.serve_receiver(hello, term, stream);
             return Ok(());
         }
         Err(why) => Welcome::refusing(&why),

@@ -11,7 +11,7 @@ use std::os::unix::net::UnixStream;
 use std::time::Duration;
 
 /// The connection timeout for each address, which allows for one retransmission.
-const PATIENCE: Duration = Duration::from_millis(2500);
+const CONNECT_TIMEOUT: Duration = Duration::from_millis(2500);
 
 /// A node's candidate addresses, best first: the source of its heartbeats, then the configured
 /// hosts. Wrong ones are harmless, because the server must have the node's key.
@@ -36,7 +36,7 @@ pub(super) enum ConnectError {
 
 impl ConnectError {
     /// The message for the user. `alive`: the node's heartbeats are arriving.
-    pub(super) fn say(&self, node: &str, alive: bool) -> Message {
+    pub(super) fn message(&self, node: &str, alive: bool) -> Message {
         match self {
             ConnectError::Nowhere => msg!(sync_no_address, node),
             ConnectError::Closed(address) if alive => {
@@ -65,7 +65,7 @@ pub(super) fn connect(addresses: &[String]) -> Result<TcpStream, ConnectError> {
             }
         };
         for place in found {
-            match TcpStream::connect_timeout(&place, PATIENCE) {
+            match TcpStream::connect_timeout(&place, CONNECT_TIMEOUT) {
                 Ok(stream) => return Ok(stream),
                 Err(error) => last = unreached(address, &error),
             }
@@ -138,7 +138,7 @@ fn command(settings: &SyncSettings, node: &str) -> Result<Vec<String>, Message> 
 
 /// The option that names the first of these addresses that answers.
 fn host_option(node: &str, addresses: &[String]) -> Result<[String; 2], Message> {
-    let stream = connect(addresses).map_err(|why| why.say(node, true))?;
+    let stream = connect(addresses).map_err(|why| why.message(node, true))?;
     let peer = stream.peer_addr().map_err(|why| msg!(sync_peer_gone, node, why))?;
     Ok(["-o".to_owned(), format!("HostName={}", host(peer))])
 }

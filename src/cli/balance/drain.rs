@@ -9,9 +9,9 @@ use std::net::SocketAddr;
 use std::time::{Duration, Instant};
 
 /// Interval between reports.
-const LOOK: Duration = Duration::from_millis(100);
+const POLL_INTERVAL: Duration = Duration::from_millis(100);
 /// How long the other nodes may take to confirm a command, and the engine to restart.
-const PATIENCE: Duration = Duration::from_secs(20);
+const TIMEOUT: Duration = Duration::from_secs(20);
 /// The count must stay 0 for this long: it is up to a second old.
 const SETTLE: Duration = Duration::from_millis(1500);
 
@@ -60,10 +60,10 @@ impl ServerArgs {
     fn report(&self) -> Result<BalanceReport, ClientError> {
         let began = Instant::now();
         loop {
-            std::thread::sleep(LOOK);
+            std::thread::sleep(POLL_INTERVAL);
             match Client::connect(&self.place.runtime_dir).and_then(|mut it| it.balance()) {
                 Err(ClientError::Lost(..) | ClientError::NotRunning(_))
-                    if began.elapsed() < PATIENCE => {}
+                    if began.elapsed() < TIMEOUT => {}
                 outcome => return outcome,
             }
         }
@@ -88,7 +88,7 @@ impl ServerArgs {
             if report.unconfirmed.is_empty() {
                 return Ok(report);
             }
-            if began.elapsed() >= PATIENCE {
+            if began.elapsed() >= TIMEOUT {
                 let nodes = report.unconfirmed.join(", ");
                 let why = format!("recorded, but not confirmed by {nodes}: see `latido status`");
                 return Err(CommandError::Failed(why));

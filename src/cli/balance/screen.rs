@@ -16,8 +16,9 @@ pub(in crate::cli) fn status_lines(report: &Report, language: Language) -> Strin
 }
 
 pub(super) fn screen(report: &BalanceReport, language: Language) -> String {
-    let say = |field: &str| report.messages.get(field).render(language);
-    let mut text: String = report.problems.iter().map(|it| wrapped("! ", "  ", &say(it))).collect();
+    let render = |field: &str| report.messages.get(field).render(language);
+    let mut text: String =
+        report.problems.iter().map(|it| wrapped("! ", "  ", &render(it))).collect();
     if !text.is_empty() {
         text.push('\n');
     }
@@ -40,7 +41,7 @@ pub(super) fn screen(report: &BalanceReport, language: Language) -> String {
                 (it.weight.to_string(), count(it.active), count(it.inactive));
             text += &row([&it.address, &state, &it.method, &weight, &active, &inactive]);
             if it.state != RealServerState::Up && !it.why.is_empty() {
-                text += &wrapped("    ", "    ", &say(&it.why));
+                text += &wrapped("    ", "    ", &render(&it.why));
             }
         }
         text.push('\n');

@@ -29,13 +29,13 @@ fn text(asked: &[TimedCheck]) -> String {
     }
     let mut text = String::new();
     for TimedCheck { name, check, answer, took } in asked {
-        let (word, said) = match answer {
-            Ok(said) => ("OK", said.as_str()),
+        let (word, message) = match answer {
+            Ok(message) => ("OK", message.as_str()),
             Err(CheckError::Bad(why)) => ("BAD", why.as_str()),
             Err(CheckError::NotAsked(why)) => ("NOT RUN", why.as_str()),
         };
         let took = format_duration(Duration::from_millis(took.as_millis().max(1) as u64));
-        let _ = writeln!(text, "{word:<9} {name}  {}  {took}  {said}", check.question.text());
+        let _ = writeln!(text, "{word:<9} {name}  {}  {took}  {message}", check.question.text());
     }
     text
 }
@@ -51,7 +51,7 @@ fn in_json(asked: &[TimedCheck]) -> String {
             "resource": name,
             "check": check.question.text(),
             "state": state,
-            "answer": answer.as_ref().map_or_else(CheckError::text, |said| said.as_str()),
+            "answer": answer.as_ref().map_or_else(CheckError::text, |text| text.as_str()),
             "took_us": u64::try_from(took.as_micros()).unwrap_or(u64::MAX),
         })
     };

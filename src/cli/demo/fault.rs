@@ -69,12 +69,13 @@ pub(super) fn run(
     fault: DemoFault,
     pair: &Pair,
     measure: FaultParams,
-    tell: AnnounceFn<'_>,
+    announce: AnnounceFn<'_>,
     report: &mut dyn FnMut(StepResult),
 ) -> LabResult<()> {
     let owner = pair.owner().ok_or_else(|| LabError::new("no node owns the address"))?;
     let peer = pair.peer_of(&owner);
-    let mut scene = Scenario { pair, owner: pair.lab.node(&owner), peer, measure, tell, report };
+    let mut scene =
+        Scenario { pair, owner: pair.lab.node(&owner), peer, measure, announce, report };
     match fault {
         DemoFault::Switchover => scene.switchover(),
         DemoFault::PowerCut => scene.power_cut(),
@@ -108,7 +109,7 @@ struct Scenario<'a> {
     owner: &'a Node,
     peer: String,
     measure: FaultParams,
-    tell: AnnounceFn<'a>,
+    announce: AnnounceFn<'a>,
     report: &'a mut dyn FnMut(StepResult),
 }
 
@@ -117,9 +118,9 @@ impl Scenario<'_> {
         &mut self,
         name: &str,
         expect: &Expect,
-        deed: impl FnOnce(&Pair) -> LabResult<()>,
+        action: impl FnOnce(&Pair) -> LabResult<()>,
     ) -> LabResult<()> {
-        let step = self.pair.step(name, expect, deed)?;
+        let step = self.pair.step(name, expect, action)?;
         (self.report)(step);
         Ok(())
     }
@@ -139,9 +140,9 @@ impl Scenario<'_> {
 
     fn switchover(&mut self) -> LabResult<()> {
         let (owner, peer) = (self.owner.name().to_owned(), self.peer.clone());
-        (self.tell)(&format!("Planned switchover: the address moves from {owner} to {peer}."));
+        (self.announce)(&format!("Planned switchover: the address moves from {owner} to {peer}."));
         self.step("switchover", &self.to_peer(), |pair| pair.command(&owner, "standby").map(drop))?;
-        (self.tell)(&format!("The address moves back to {owner}."));
+        (self.announce)(&format!("The address moves back to {owner}."));
         self.step("switch back", &self.to_owner(), |pair| {
             pair.command(&owner, "takeover").map(drop)
         })
@@ -149,17 +150,17 @@ impl Scenario<'_> {
 
     fn power_cut(&mut self) -> LabResult<()> {
         let (owner, peer) = (self.owner.name().to_owned(), self.peer.clone());
-        (self.tell)(&format!("Now {owner} loses power, without warning."));
+        (self.announce)(&format!("Now {owner} loses power, without warning."));
         self.step("power cut", &self.to_peer(), |pair| {
             pair.lab.node(&owner).power_cut().map(drop)
         })?;
-        (self.tell)(&format!("{owner} is switched on again."));
+        (self.announce)(&format!("{owner} is switched on again."));
         self.give_back("return", |pair| pair.power_on(pair.peer_of(&peer).as_str()))
     }
 
     fn stop(&mut self) -> LabResult<()> {
         let owner = self.owner.name().to_owned();
-        (self.tell)(&format!("The daemon on {owner} is stopped; it moves the address first."));
+        (self.announce)(&format!("The daemon on {owner} is stopped; it moves the address first."));
         let node = self.owner;
         self.step("stop", &self.to_peer(), |_| {
             let daemon = node.daemon().ok_or_else(|| LabError::new("no daemon is running"))?;
@@ -168,13 +169,13 @@ impl Scenario<'_> {
         wait::until(Duration::from_secs(20), "the daemon to exit", || {
             node.daemon().is_none().then_some(())
         })?;
-        (self.tell)(&format!("It is restarted on {owner}."));
+        (self.announce)(&format!("It is restarted on {owner}."));
         self.give_back("start again", |pair| pair.start_daemon(node.name()).map(drop))
     }
 
     fn kill_engine(&mut self) -> LabResult<()> {
         let node = self.owner;
-        (self.tell)(&format!(
+        (self.announce)(&format!(
             "The engine on {} is killed; its supervisor restarts it.",
             node.name()
         ));
@@ -186,7 +187,7 @@ impl Scenario<'_> {
 
     fn kill_all(&mut self) -> LabResult<()> {
         let node = self.owner;
-        (self.tell)(&format!("All daemon processes on {} are killed.", node.name()));
+        (self.announce)(&format!("All daemon processes on {} are killed.", node.name()));
         self.step("all killed", &self.to_peer(), |_| {
             let daemon = node.daemon().ok_or_else(|| LabError::new("no daemon is running"))?;
             // Stopped first, so that none of them can start another.
@@ -194,13 +195,13 @@ impl Scenario<'_> {
             node.signal_family(daemon.pid, Signal::KILL);
             Ok(())
         })?;
-        (self.tell)("The daemon is restarted.");
+        (self.announce)("The daemon is restarted.");
         self.give_back("start again", |pair| pair.start_daemon(node.name()).map(drop))
     }
 
     fn freeze(&mut self) -> LabResult<()> {
         let node = self.owner;
-        (self.tell)(&format!("The daemon on {} is frozen.", node.name()));
+        (self.announce)(&format!("The daemon on {} is frozen.", node.name()));
         let daemon = node.daemon().ok_or_else(|| LabError::new("no daemon is running"))?.pid;
         let frozen = std::time::Instant::now();
         self.step("frozen", &self.to_peer(), |_| {
@@ -208,7 +209,7 @@ impl Scenario<'_> {
             Ok(())
         })?;
         wait::pass((self.measure.dead * 3).saturating_sub(frozen.elapsed()))?;
-        (self.tell)("It resumes, and must detect that its state is stale.");
+        (self.announce)("It resumes, and must detect that its state is stale.");
         self.give_back("thawed", |_| {
             node.signal_family(daemon, Signal::CONT);
             Ok(())
@@ -221,9 +222,9 @@ impl Scenario<'_> {
             Some(PairLink::Lan) => "heartbeats are lost too",
             _ => "heartbeats still arrive",
         };
-        (self.tell)(&format!("The LAN cable of {} is pulled; {heartbeats}.", node.name()));
+        (self.announce)(&format!("The LAN cable of {} is pulled; {heartbeats}.", node.name()));
         self.step("LAN cable pulled", &self.to_peer(), |_| node.set_cable(LAN, false))?;
-        (self.tell)("It is plugged in again.");
+        (self.announce)("It is plugged in again.");
         self.give_back("plugged in", |_| node.set_cable(LAN, true))
     }
 
@@ -234,14 +235,14 @@ impl Scenario<'_> {
         set: impl Fn(&Pair, bool) -> LabResult<()>,
     ) -> LabResult<()> {
         if self.measure.only == Some(link) {
-            (self.tell)(&format!(
+            (self.announce)(&format!(
                 "{name}: it was the only path, so the nodes are up but lose contact."
             ));
             return self.cut(name, "plugged in", set);
         }
-        (self.tell)(&format!("{name}: the other paths are up, so nothing should move."));
+        (self.announce)(&format!("{name}: the other paths are up, so nothing should move."));
         self.step(name, &self.calm(), |pair| set(pair, false))?;
-        (self.tell)("It is plugged in again.");
+        (self.announce)("It is plugged in again.");
         self.step("plugged in", &self.calm(), |pair| set(pair, true))
     }
 
@@ -255,14 +256,14 @@ impl Scenario<'_> {
         } else {
             ("the other paths are up, so nothing should move", self.calm())
         };
-        (self.tell)(&format!(
+        (self.announce)(&format!(
             "On the LAN, {peer} can send to {owner} but not receive from it: {outcome}."
         ));
         self.step("one way", &expect, |pair| {
             pair.lab.relay(LAN)?.set(&owner, &peer, Impairment::LOST);
             Ok(())
         })?;
-        (self.tell)("The LAN works in both directions again.");
+        (self.announce)("The LAN works in both directions again.");
         let heal = |pair: &Pair| {
             pair.lab.relay(LAN)?.heal();
             Ok(())
@@ -274,7 +275,7 @@ impl Scenario<'_> {
     }
 
     fn partition(&mut self) -> LabResult<()> {
-        (self.tell)(
+        (self.announce)(
             "Every path between the nodes is cut. Both are up, and the client reaches both.",
         );
         self.cut("split", "healed", set_paths)
@@ -293,7 +294,7 @@ impl Scenario<'_> {
             set(pair, false)?;
             wait::pass(period)
         })?;
-        (self.tell)("The paths are restored: one of the two owners must release the address.");
+        (self.announce)("The paths are restored: one of the two owners must release the address.");
         let limit = self.measure.dead * 10 + Duration::from_secs(20);
         self.free_step(healed, |pair| {
             set(pair, true)?;
@@ -309,13 +310,13 @@ impl Scenario<'_> {
     fn free_step(
         &mut self,
         name: &str,
-        deed: impl FnOnce(&Pair) -> LabResult<()>,
+        action: impl FnOnce(&Pair) -> LabResult<()>,
     ) -> LabResult<()> {
-        self.step(name, &Expect::Nothing(Duration::ZERO), deed)
+        self.step(name, &Expect::Nothing(Duration::ZERO), action)
     }
 
     fn loss(&mut self) -> LabResult<()> {
-        (self.tell)(&format!(
+        (self.announce)(&format!(
             "Every network loses 20 % of all frames, for {} s.",
             self.measure.seconds.as_secs()
         ));
@@ -328,7 +329,7 @@ impl Scenario<'_> {
     }
 
     fn steady(&mut self) -> LabResult<()> {
-        (self.tell)(&format!("Nothing happens for {} s.", self.measure.seconds.as_secs()));
+        (self.announce)(&format!("Nothing happens for {} s.", self.measure.seconds.as_secs()));
         self.step("steady", &Expect::Nothing(self.measure.seconds), |_| Ok(()))
     }
 
@@ -336,15 +337,15 @@ impl Scenario<'_> {
     fn give_back(
         &mut self,
         name: &str,
-        deed: impl FnOnce(&Pair) -> LabResult<()>,
+        action: impl FnOnce(&Pair) -> LabResult<()>,
     ) -> LabResult<()> {
         if self.measure.failback {
-            return self.step(name, &self.to_owner(), deed);
+            return self.step(name, &self.to_owner(), action);
         }
         let (owner, peer) = (self.owner.name().to_owned(), self.peer.clone());
-        self.step(name, &Expect::Owner(peer), deed)?;
+        self.step(name, &Expect::Owner(peer), action)?;
         let limit = self.measure.dead * 10 + Duration::from_secs(20);
-        (self.tell)(&format!(
+        (self.announce)(&format!(
             "auto_failback is off: the address is moved back to {owner} manually."
         ));
         // Refused until the nodes have exchanged heartbeats.

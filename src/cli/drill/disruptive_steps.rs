@@ -24,7 +24,7 @@ pub(super) fn switchover(drill: &Drill, report: &Report) -> DrillOutcome {
     }
     let there_and_back = |group: &GroupReport| there_and_back(drill, group, report);
     match report.groups.iter().map(there_and_back).collect::<Result<Vec<_>, _>>() {
-        Ok(told) => DrillOutcome::Passed(told.join("; ")),
+        Ok(details) => DrillOutcome::Passed(details.join("; ")),
         Err(why) => DrillOutcome::failed(why, "see `latido status`, and the log of both nodes"),
     }
 }
@@ -153,7 +153,7 @@ pub(super) fn power(drill: &Drill, report: &Report) -> DrillOutcome {
         ));
     }
     match nodes.iter().map(|node| cut(drill, node, report)).collect::<Result<Vec<_>, _>>() {
-        Ok(told) => DrillOutcome::Passed(told.join("; ")),
+        Ok(details) => DrillOutcome::Passed(details.join("; ")),
         Err(why) => DrillOutcome::failed(
             why,
             "check that Latido is enabled on that node; see docs/fencing.md",

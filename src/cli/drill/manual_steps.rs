@@ -43,15 +43,15 @@ fn cable(drill: &Drill, link: &str, before: &Report) -> Result<Report, String> {
     let alone =
         |now: &Report| now.nodes.iter().any(|node| !node.me && node.state == NodeState::Dead);
     drill.ask(&format!("{link} is down. Plug it in again"));
-    let mut parted = false;
+    let mut partitioned = false;
     drill
         .until(|now| {
-            parted |= alone(now);
+            partitioned |= alone(now);
             carries(now, link).then_some(())
         })
         .ok_or_else(|| format!("{link} has not come back after {wait} s"))?;
     drill.ask(&format!("{link} is back"));
-    if parted {
+    if partitioned {
         return Err(format!("without {link} the nodes lost contact: the other links do not work"));
     }
     let after = drill.settled()?;

@@ -64,9 +64,9 @@ pub(super) fn links(_: &Drill, report: &Report) -> DrillOutcome {
     for link in &report.links {
         let Some(verdict) = asked(report, |name| name == link.name) else { continue };
         if !verdict.ok {
-            let cure = verdict.hints.first().cloned();
-            let cure = cure.unwrap_or_else(|| "check the cable and the peer's end".into());
-            return DrillOutcome::failed(format!("{}: {}", link.name, verdict.text), cure);
+            let fix = verdict.hints.first().cloned();
+            let fix = fix.unwrap_or_else(|| "check the cable and the peer's end".into());
+            return DrillOutcome::failed(format!("{}: {}", link.name, verdict.text), fix);
         }
         let trips = verdict.heard_by.iter().filter_map(|(_, trip)| *trip);
         let trip = trips.max().map(|trip| format!(" {}", span(Duration::from_micros(trip))));
@@ -117,8 +117,8 @@ pub(super) fn watchdog(_: &Drill, report: &Report) -> DrillOutcome {
         );
     }
     if watchdog.kind == WatchdogKind::Reboot {
-        let cure = watchdog.remarks.first().cloned();
-        return DrillOutcome::failed(line, cure.unwrap_or_else(|| "latido watchdog setup".into()));
+        let fix = watchdog.remarks.first().cloned();
+        return DrillOutcome::failed(line, fix.unwrap_or_else(|| "latido watchdog setup".into()));
     }
     let proven = if watchdog.bitten { "; it caused the last reset" } else { "" };
     DrillOutcome::Passed(line + proven)
@@ -138,11 +138,11 @@ pub(super) fn fence(_: &Drill, report: &Report) -> DrillOutcome {
         let why = device.error.as_deref().unwrap_or("its self-test has not finished");
         return DrillOutcome::failed(format!("{} ({node}): {why}", device.name), "docs/fencing.md");
     }
-    let told = all.iter().map(|(node, device)| {
+    let details = all.iter().map(|(node, device)| {
         let power = device.power.as_ref().map(|power| format!(", power {power}"));
         format!("{}: ready for {node}{}", device.name, power.unwrap_or_default())
     });
-    DrillOutcome::Passed(told.collect::<Vec<_>>().join("; "))
+    DrillOutcome::Passed(details.collect::<Vec<_>>().join("; "))
 }
 
 #[cfg(test)]

@@ -62,7 +62,7 @@ pub(super) fn cited(known: &StateAtEvent) -> Vec<String> {
 
 /// The reasoning behind the decision, as sentences.
 pub(super) fn because(
-    story: &Timeline,
+    timeline: &Timeline,
     known: &StateAtEvent,
     times: RecordClock<'_>,
 ) -> Vec<String> {
@@ -70,16 +70,16 @@ pub(super) fn because(
     match *event {
         Event::Claim(group, _, Reason::OwnerDead(node)) => {
             let mut text = match settings.rule {
-                Rule::AssumeDead => presumed_dead(story, known, (group, node), times),
-                Rule::Fencing => vec![proven(story, known, node)],
+                Rule::AssumeDead => presumed_dead(timeline, known, (group, node), times),
+                Rule::Fencing => vec![proven(timeline, known, node)],
                 Rule::Majority => vec![format!(
                     "The votes held by {} become free when its lease expires. This node then \
                      needs {} of the other voters.",
-                    story.names.node(node),
+                    timeline.names.node(node),
                     (settings.nodes + settings.witnesses.len()) / 2
                 )],
             };
-            text.push(started(story, known, group, times));
+            text.push(started(timeline, known, group, times));
             text
         }
         Event::Stopping(_, StopReason::LeaseOver) => vec![
@@ -88,7 +88,7 @@ pub(super) fn because(
                 .to_owned(),
         ],
         Event::HeldBack(group, node, doubt) => {
-            let name = story.names.node(node);
+            let name = timeline.names.node(node);
             let so = match doubt {
                 Doubt::Answers | Doubt::Beats => {
                     format!("So {name} may still be up, with only its heartbeats being lost.")
@@ -99,9 +99,9 @@ pub(super) fn because(
                     )
                 }
             };
-            asked(story, known, group, times).into_iter().chain([so]).collect()
+            asked(timeline, known, group, times).into_iter().chain([so]).collect()
         }
-        Event::Health(group, _) | Event::NobodyAble(group) => ranking(story, known, group),
+        Event::Health(group, _) | Event::NobodyAble(group) => ranking(timeline, known, group),
         Event::Rival(..) => {
             vec![
                 "With two owners, the one with the higher term continues and the other stops."
@@ -113,8 +113,8 @@ pub(super) fn because(
 }
 
 /// Describes each node's handicaps.
-fn ranking(story: &Timeline, known: &StateAtEvent, group: GroupId) -> Vec<String> {
-    let places = story.names.nodes.iter().zip(known.status.groups[group.index()].health.nodes);
+fn ranking(timeline: &Timeline, known: &StateAtEvent, group: GroupId) -> Vec<String> {
+    let places = timeline.names.nodes.iter().zip(known.status.groups[group.index()].health.nodes);
     let line = |(node, place): (&String, NodePlacement)| {
         let reasons = place.handicaps.iter().map(|it| describe(handicap_word(it), node));
         match Message::join(reasons, "; ") {
@@ -127,12 +127,12 @@ fn ranking(story: &Timeline, known: &StateAtEvent, group: GroupId) -> Vec<String
 
 /// Under `assume-dead`: the missing heartbeats, and any evidence that the node was still up.
 fn presumed_dead(
-    story: &Timeline,
+    timeline: &Timeline,
     known: &StateAtEvent,
     (group, node): (GroupId, NodeId),
     times: RecordClock<'_>,
 ) -> Vec<String> {
-    let (settings, name) = (&known.settings, story.names.node(node));
+    let (settings, name) = (&known.settings, timeline.names.node(node));
     let Some(silence) = known.silence(node) else {
         return vec![format!(
             "No heartbeat from {name} is in this record, and `initial_dead` ({}) had expired.",
@@ -151,7 +151,7 @@ fn presumed_dead(
             span(settings.warn)
         )
     }];
-    text.extend(asked(story, known, group, times));
+    text.extend(asked(timeline, known, group, times));
     if settings.references > 0 {
         let (ours, theirs) = (known.status.references, known.status.nodes[node.index()].references);
         text.push(format!(
@@ -164,7 +164,7 @@ fn presumed_dead(
 
 /// Describes the address probes on the LAN and their result.
 fn asked(
-    story: &Timeline,
+    timeline: &Timeline,
     known: &StateAtEvent,
     group: GroupId,
     times: RecordClock<'_>,
@@ -174,13 +174,13 @@ fn asked(
         Some(at) => format!("a reply arrived at {}", times.clock(at)),
         None => "no reply".to_owned(),
     };
-    let (group, since) = (story.names.group(group), times.clock(asked.since));
+    let (group, since) = (timeline.names.group(group), times.clock(asked.since));
     Some(format!("The LAN was probed for the addresses of {group} from {since}: {answer}."))
 }
 
 /// Under `fencing`: the proof that the node was down.
-fn proven(story: &Timeline, known: &StateAtEvent, node: NodeId) -> String {
-    let name = story.names.node(node);
+fn proven(timeline: &Timeline, known: &StateAtEvent, node: NodeId) -> String {
+    let name = timeline.names.node(node);
     let how = match known.status.nodes[node.index()].proof {
         Some(Proof::Fence) => "its power was switched off",
         Some(Proof::Goodbye) => "it had announced its shutdown",
@@ -192,13 +192,13 @@ fn proven(story: &Timeline, known: &StateAtEvent, node: NodeId) -> String {
 
 /// Describes how long the group took to start after the claim.
 fn started(
-    story: &Timeline,
+    timeline: &Timeline,
     known: &StateAtEvent,
     group: GroupId,
     times: RecordClock<'_>,
 ) -> String {
     let after = |wanted: fn(Event) -> Option<GroupId>| {
-        let events = story.events.iter().filter(|(at, _)| *at >= known.at);
+        let events = timeline.events.iter().filter(|(at, _)| *at >= known.at);
         let mut events = events.filter(|(_, event)| wanted(*event) == Some(group));
         events.next().map(|(at, _)| *at)
     };
@@ -214,7 +214,7 @@ fn started(
         Duration::ZERO => "at once".to_owned(),
         time => format!("{} later", span(time)),
     };
-    let name = story.names.group(group);
+    let name = timeline.names.group(group);
     match (begun, runs) {
         (None, _) => format!("{name} had not been started by the end of this record."),
         (Some(begun), None) => format!(

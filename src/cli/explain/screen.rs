@@ -24,18 +24,18 @@ pub(super) fn known(record: &Dump) -> String {
 }
 
 /// The default, one-screen explanation.
-pub(super) fn screen(record: &Dump, number: Option<u32>, story: &Timeline) -> String {
+pub(super) fn screen(record: &Dump, number: Option<u32>, timeline: &Timeline) -> String {
     let (head, times) = (&record.head, RecordClock::of(&record.head));
     let mut text = String::new();
-    if let Some(first) = head.reasons.get(story.about) {
+    if let Some(first) = head.reasons.get(timeline.about) {
         let number = number.map_or(String::new(), |number| format!(" (record {number})"));
         let _ = writeln!(text, "{}, node {}{number}", times.full(first.at), head.node);
         text.push_str(&wrapped("  ", "  ", &first.text));
     }
-    if let Some(known) = &story.known {
+    if let Some(known) = &timeline.known {
         text.push_str("\nWHY\n");
-        text.push_str(&last_heard(story, known, times));
-        for sentence in rules::because(story, known, times) {
+        text.push_str(&last_heard(timeline, known, times));
+        for sentence in rules::because(timeline, known, times) {
             text.push_str(&wrapped("  ", "  ", &sentence));
         }
         for rule in rules::cited(known) {
@@ -43,35 +43,35 @@ pub(super) fn screen(record: &Dump, number: Option<u32>, story: &Timeline) -> St
         }
     }
     text.push_str("\nWHAT HAPPENED\n");
-    let middle = story.known.as_ref().map_or(head.at, |known| known.at);
-    let before = story.events.iter().filter(|(at, _)| *at < middle).count();
+    let middle = timeline.known.as_ref().map_or(head.at, |known| known.at);
+    let before = timeline.events.iter().filter(|(at, _)| *at < middle).count();
     let from = before.saturating_sub(SHOWN.0);
-    let shown = story.events.iter().skip(from).take(before - from + SHOWN.1);
+    let shown = timeline.events.iter().skip(from).take(before - from + SHOWN.1);
     for (at, event) in shown {
         let head = format!("  {}  ", times.clock(*at));
         let indent = " ".repeat(head.chars().count());
-        text.push_str(&wrapped(&head, &indent, &logging::event(*event, &story.names).text));
+        text.push_str(&wrapped(&head, &indent, &logging::event(*event, &timeline.names).text));
     }
-    let hidden = story.events.len().saturating_sub(before - from + SHOWN.1);
+    let hidden = timeline.events.len().saturating_sub(before - from + SHOWN.1);
     if hidden > 0 {
         let _ = writeln!(text, "  {hidden} more: `latido explain --all`");
     }
     text.push('\n');
-    text + &verdict(record, story)
+    text + &verdict(record, timeline)
 }
 
 /// The last heartbeat received from each peer, per link.
-fn last_heard(story: &Timeline, known: &StateAtEvent, times: RecordClock<'_>) -> String {
+fn last_heard(timeline: &Timeline, known: &StateAtEvent, times: RecordClock<'_>) -> String {
     let about = rules::whom(known.event);
     let nodes = NodeId::all().filter(|node| *node != known.settings.me);
     let nodes = nodes.filter(|node| about.is_none_or(|about| about == *node));
     let mut text = String::new();
     for node in nodes {
         let Some(silence) = known.silence(node) else { continue };
-        let name = story.names.node(node);
+        let name = timeline.names.node(node);
         let last = times.clock(known.at - silence);
         let _ = writeln!(text, "  {name} was last heard at {last}, {} earlier:", span(silence));
-        let links = paths(known, node).map(|(link, heard)| (story.names.link(link), heard));
+        let links = paths(known, node).map(|(link, heard)| (timeline.names.link(link), heard));
         let width = links.clone().map(|(link, _)| link.chars().count()).max().unwrap_or_default();
         for (link, heard) in links {
             let count = match heard.count {
@@ -95,8 +95,8 @@ fn paths(
 }
 
 /// States whether the replay made the same decisions.
-pub(super) fn verdict(record: &Dump, story: &Timeline) -> String {
-    let done = &story.replayed;
+pub(super) fn verdict(record: &Dump, timeline: &Timeline) -> String {
+    let done = &timeline.replayed;
     let span = span(record.span());
     match done.difference {
         None => format!(
@@ -111,13 +111,13 @@ pub(super) fn verdict(record: &Dump, story: &Timeline) -> String {
                  report it with `latido explain --export FILE`",
                 done.inputs,
                 done.outputs,
-                parted(difference, RecordClock::of(&record.head))
+                describe_mismatch(difference, RecordClock::of(&record.head))
             ),
         ),
     }
 }
 
-fn parted(difference: ReplayMismatch, times: RecordClock<'_>) -> String {
+fn describe_mismatch(difference: ReplayMismatch, times: RecordClock<'_>) -> String {
     match difference {
         ReplayMismatch::Said { at, recorded, replayed } => format!(
             "the node produced {recorded:?} at {}, but the replay produced {replayed:?}",
@@ -176,7 +176,7 @@ struct ReplaySummary {
 }
 
 /// One line of JSON.
-pub(super) fn json(record: &Dump, number: Option<u32>, story: &Timeline) -> String {
+pub(super) fn json(record: &Dump, number: Option<u32>, timeline: &Timeline) -> String {
     let head = &record.head;
     let line = |at: Instant, level: Option<&'static str>, text: String| EventLine {
         at_us: at.micros(),
@@ -185,23 +185,23 @@ pub(super) fn json(record: &Dump, number: Option<u32>, story: &Timeline) -> Stri
         text,
     };
     let reasons = head.reasons.iter().map(|reason| line(reason.at, None, reason.text.clone()));
-    let events = story.events.iter().map(|(at, event)| {
-        let sentence = logging::event(*event, &story.names);
+    let events = timeline.events.iter().map(|(at, event)| {
+        let sentence = logging::event(*event, &timeline.names);
         line(*at, Some(sentence.level.word()), sentence.text)
     });
     let mut heard = Vec::new();
-    if let Some(known) = &story.known {
+    if let Some(known) = &timeline.known {
         for node in NodeId::all() {
             heard.extend(paths(known, node).map(|(link, heard)| HeardLine {
-                node: story.names.node(node),
-                link: story.names.link(link),
+                node: timeline.names.node(node),
+                link: timeline.names.link(link),
                 last_us: heard.last().micros(),
                 silence_us: known.at.since(heard.last()).micros(),
                 frames: heard.count,
             }));
         }
     }
-    let done = &story.replayed;
+    let done = &timeline.replayed;
     let explained = Explanation {
         schema: 1,
         record: number,
@@ -211,14 +211,16 @@ pub(super) fn json(record: &Dump, number: Option<u32>, story: &Timeline) -> Stri
         boot: &head.boot,
         reasons: reasons.collect(),
         heard,
-        rules: story.known.as_ref().map(rules::cited).unwrap_or_default(),
+        rules: timeline.known.as_ref().map(rules::cited).unwrap_or_default(),
         events: events.collect(),
         replay: ReplaySummary {
             same: done.difference.is_none(),
             inputs: done.inputs,
             outputs: done.outputs,
             span_us: record.span().micros(),
-            difference: done.difference.map(|difference| parted(difference, RecordClock::of(head))),
+            difference: done
+                .difference
+                .map(|difference| describe_mismatch(difference, RecordClock::of(head))),
         },
     };
     format!("{}\n", serde_json::to_string(&explained).unwrap_or_default())

@@ -12,30 +12,34 @@ use std::fmt::Write as _;
 
 /// Prints all steps and returns the resulting timeline.
 pub(super) fn show(record: &Dump) -> Result<Timeline, Unreadable> {
-    let mut story = Timeline::begin(record);
+    let mut timeline = Timeline::begin(record);
     let mut lines =
         StepLines { times: RecordClock::of(&record.head), text: String::new(), last: None };
     let mut usual = RoutineTraffic::default();
     let replayed = record.replay(|step, node| {
-        if let Some((node, link)) = story.take(record, step, node) {
+        if let Some((node, link)) = timeline.take(record, step, node) {
             let key = (node.into(), link.into());
             usual.heard.entry(key).or_default().note(step.at);
         } else if !usual.takes(step) {
-            usual.end(&mut lines, &story.names);
+            usual.end(&mut lines, &timeline.names);
             lines.push(
                 step.at,
                 &match step.what {
-                    StepKind::Told(input) => format!("<- {}", told(input, &story.names)),
-                    StepKind::Said(output) => format!("-> {}", said(output, &story.names)),
+                    StepKind::Told(input) => {
+                        format!("<- {}", describe_input(input, &timeline.names))
+                    }
+                    StepKind::Said(output) => {
+                        format!("-> {}", describe_output(output, &timeline.names))
+                    }
                 },
             );
         }
     })?;
-    usual.end(&mut lines, &story.names);
+    usual.end(&mut lines, &timeline.names);
     lines.end();
     crate::cli::show(&lines.text);
-    story.replayed = replayed;
-    Ok(story)
+    timeline.replayed = replayed;
+    Ok(timeline)
 }
 
 /// Timestamped lines. Repeated lines are collapsed into a count.
@@ -122,7 +126,7 @@ fn groups(set: GroupSet, names: &Names) -> String {
 }
 
 /// Describes an input.
-fn told(input: Input<'_>, names: &Names) -> String {
+fn describe_input(input: Input<'_>, names: &Names) -> String {
     let (node, link, group) =
         (|id| names.node(id), |id| names.link(id), |id: GroupId| names.group(id));
     let yes = |on: bool, yes: &'static str, no: &'static str| if on { yes } else { no };
@@ -209,7 +213,7 @@ fn asked(command: Command, names: &Names) -> String {
 }
 
 /// Describes a decision.
-fn said(output: Output, names: &Names) -> String {
+fn describe_output(output: Output, names: &Names) -> String {
     let group = |id: GroupId| names.group(id);
     match output {
         Output::Remember => "save the state".into(),

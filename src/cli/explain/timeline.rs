@@ -96,10 +96,10 @@ pub(super) struct Timeline {
 impl Timeline {
     /// `about`: which of the record's reasons is explained.
     pub(super) fn of(record: &Dump, about: usize) -> Result<Timeline, Unreadable> {
-        let mut story = Timeline { about, ..Timeline::begin(record) };
-        let replayed = record.replay(|step, node| _ = story.take(record, step, node))?;
-        story.replayed = replayed;
-        Ok(story)
+        let mut timeline = Timeline { about, ..Timeline::begin(record) };
+        let replayed = record.replay(|step, node| _ = timeline.take(record, step, node))?;
+        timeline.replayed = replayed;
+        Ok(timeline)
     }
 
     /// An empty timeline, before the replay.

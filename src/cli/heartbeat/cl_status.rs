@@ -65,7 +65,7 @@ impl<'a> ClStatusArgs<'a> {
     }
 
     /// The bare value, or a sentence with `-m`.
-    fn say(&self, code: u8, bare: &str, sentence: &str) -> CommandOutput {
+    fn output(&self, code: u8, bare: &str, sentence: &str) -> CommandOutput {
         CommandOutput::out(code, format!("{}\n", if self.has('m') { sentence } else { bare }))
     }
 }
@@ -110,7 +110,7 @@ fn answer(report: &Report, command: &str, words: &ClStatusArgs<'_>) -> CommandOu
         "listnodes" => list(report, words),
         "rscstatus" => {
             let held = held(report);
-            words.say(0, held, &format!("This node is holding {held} resources."))
+            words.output(0, held, &format!("This node is holding {held} resources."))
         }
         "hbparameter" => parameter(report, words),
         _ => match words.rest.first() {
@@ -209,16 +209,16 @@ fn about(name: &str, report: &Report, command: &str, words: &ClStatusArgs<'_>) -
     match command {
         "nodestatus" => {
             let code = u8::from(!matches!(node.state, "up" | "active" | "ping"));
-            words.say(code, node.state, &format!("The cluster node {name} is {}", node.state))
+            words.output(code, node.state, &format!("The cluster node {name} is {}", node.state))
         }
         "nodetype" => {
             let kind = node.kind();
-            words.say(0, kind, &format!("The node {name}'s type: {kind}"))
+            words.output(0, kind, &format!("The node {name}'s type: {kind}"))
         }
         "nodeweight" => {
-            words.say(0, "100", &format!("The weight of the cluster node {name} is 100"))
+            words.output(0, "100", &format!("The weight of the cluster node {name} is 100"))
         }
-        "nodesite" => words.say(0, "", &format!("The site of the cluster node {name} is ")),
+        "nodesite" => words.output(0, "", &format!("The site of the cluster node {name} is ")),
         "listhblinks" => CommandOutput::out(0, node.links(words.has('v'))),
         "hblinkstatus" => {
             let Some(wanted) = words.rest.get(1) else {
@@ -229,7 +229,7 @@ fn about(name: &str, report: &Report, command: &str, words: &ClStatusArgs<'_>) -
             };
             let state = if *up { "up" } else { "dead" };
             let sentence = format!("The node {name}'s heartbeat link {link} is {state}");
-            words.say(u8::from(!up), state, &sentence)
+            words.output(u8::from(!up), state, &sentence)
         }
         // No clients sign on: the functions of ipfail and the others are built in.
         _ if words.rest.len() < 2 => CommandOutput::err(WRONG, "No enough parameter.\n"),
@@ -274,7 +274,7 @@ fn parameter(report: &Report, words: &ClStatusArgs<'_>) -> CommandOutput {
     let loaded = || latido_import::load_without_keys(&source).config;
     match written.or_else(|| in_force(&loaded()?, name)) {
         Some(value) => {
-            words.say(0, &value, &format!("Heartbeat parameter {name}'s value: {value}"))
+            words.output(0, &value, &format!("Heartbeat parameter {name}'s value: {value}"))
         }
         None => error(1, &format!("Cannot get parameter {name}'s value")),
     }

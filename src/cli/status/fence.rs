@@ -10,25 +10,25 @@ use latido_messages::{Language, msg};
 pub(super) fn lines(report: &Report, language: Language) -> String {
     let mut text = String::new();
     let time = |ms: u64| span_message(Duration::from_millis(ms));
-    let said = |field: &str| report.messages.get(field);
+    let message = |field: &str| report.messages.get(field);
     for node in &report.nodes {
         let devices = node.fence.devices.iter().map(|device| {
             let ago = device.tested_ago_ms.map(time);
             let state = match (device.test.known(), &device.error) {
                 (Some(SelfTest::Passed), _) => msg!(status_fence_ready, ago),
                 (Some(SelfTest::Failed), Some(why)) => {
-                    msg!(status_fence_failed_test, ago, why = said(why))
+                    msg!(status_fence_failed_test, ago, why = message(why))
                 }
                 _ => msg!(status_fence_testing),
             };
-            msg!(labelled, label = said(&device.name), text = state)
+            msg!(labelled, label = message(&device.name), text = state)
         });
         let last = node.fence.last.as_ref().map(|last| {
             let ago = time(last.ago_ms);
             if last.confirmed {
-                msg!(status_fenced, ago, device = said(&last.text))
+                msg!(status_fenced, ago, device = message(&last.text))
             } else {
-                msg!(status_fence_failed, ago, why = said(&last.text))
+                msg!(status_fence_failed, ago, why = message(&last.text))
             }
         });
         let (head, indent) = (format!("{:<16} ", node.name), " ".repeat(17));

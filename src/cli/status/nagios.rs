@@ -15,7 +15,7 @@ enum PluginState {
 /// The exit code and the line.
 pub(super) fn output(status: &Result<Report, ClientError>) -> (u8, String) {
     let (state, text) = match status {
-        Ok(report) => judge(report),
+        Ok(report) => evaluate(report),
         Err(error @ ClientError::NotRunning(_)) => (PluginState::Critical, error.to_string()),
         Err(error) => (PluginState::Unknown, error.to_string()),
     };
@@ -24,7 +24,7 @@ pub(super) fn output(status: &Result<Report, ClientError>) -> (u8, String) {
     (state as u8, format!("LATIDO {word} - {}\n", text.replace(['|', '\n'], " ")))
 }
 
-fn judge(report: &Report) -> (PluginState, String) {
+fn evaluate(report: &Report) -> (PluginState, String) {
     let health = || report.groups.iter().map(|group| &group.health);
     let mut texts = report.problems.clone();
     let paused = report.nodes.iter().filter(|node| node.maintenance);

@@ -10,8 +10,8 @@ use latido_messages::{Language, Message, msg};
 use std::fmt::Write;
 
 pub(super) fn screen(report: &Report, colour: bool, language: Language) -> String {
-    let say = |message: Message| message.render(language);
-    let paragraph = |message: Message| wrapped("", "  ", &say(message));
+    let render = |message: Message| message.render(language);
+    let paragraph = |message: Message| wrapped("", "  ", &render(message));
     // Shown first, because failures are not handled during maintenance.
     let mut text: String = maintenance(report).map(paragraph).collect();
     if !text.is_empty() {
@@ -20,35 +20,36 @@ pub(super) fn screen(report: &Report, colour: bool, language: Language) -> Strin
     let problems = problem_messages(report);
     if !problems.is_empty() {
         let (on, off) = if colour { ("\x1b[1;31m", "\x1b[0m") } else { ("", "") };
-        let _ = writeln!(text, "{on}{}{off}", say(msg!(status_problems)));
-        text.extend(problems.into_iter().map(|problem| wrapped("  ! ", "    ", &say(problem))));
+        let _ = writeln!(text, "{on}{}{off}", render(msg!(status_problems)));
+        text.extend(problems.into_iter().map(|problem| wrapped("  ! ", "    ", &render(problem))));
         text.push('\n');
     }
     text.push_str(&daemon_lines(report, language));
-    let state = say(msg!(status_column_state));
-    let (node, links) = (say(msg!(status_column_node)), say(msg!(status_column_links)));
+    let state = render(msg!(status_column_state));
+    let (node, links) = (render(msg!(status_column_node)), render(msg!(status_column_links)));
     let _ = writeln!(text, "\n{node:<16} {state:<10} {links}");
     text.extend(report.nodes.iter().map(|node| node_lines(node, report, language)));
     text.extend(report.witnesses.iter().map(|witness| witness_line(witness, report, language)));
     for link in &report.links {
         if let Some(modem) = &link.modem {
-            text.push_str(&wrapped("  ", "    ", &say(modem.message(&link.name))));
+            text.push_str(&wrapped("  ", "    ", &render(modem.message(&link.name))));
         }
     }
     text.push_str(&fence::lines(report, language));
     if !report.references.is_empty() {
-        let _ = writeln!(text, "\n{:<16} {state}", say(msg!(status_column_reference)));
+        let _ = writeln!(text, "\n{:<16} {state}", render(msg!(status_column_reference)));
         for reference in &report.references {
             let head = format!("{:<16} ", reference.name);
             let line = guards::line(reference);
-            text.push_str(&wrapped(&head, &" ".repeat(17), &say(line)));
+            text.push_str(&wrapped(&head, &" ".repeat(17), &render(line)));
         }
     }
     text.push_str(&uplink::line(report));
     text.push_str(&balance::status_lines(report, language));
     text.push_str(&mon::line(report));
     let [group, owner, term] =
-        [msg!(status_column_group), msg!(status_column_owner), msg!(status_column_term)].map(say);
+        [msg!(status_column_group), msg!(status_column_owner), msg!(status_column_term)]
+            .map(render);
     let _ = writeln!(text, "\n{group:<16} {state:<10} {owner:<16} {term}");
     text.extend(report.groups.iter().map(|group| group_lines(group, report, language)));
     text.push_str(&sync::lines(report));
@@ -182,8 +183,8 @@ fn witness_line(witness: &NodeReport, report: &Report, language: Language) -> St
     }
     if let Some(board) = &witness.board {
         let (up, cause) = (seconds(board.uptime_s.into()), report.messages.get(&board.cause));
-        let said = msg!(status_board, version = board.firmware, up, starts = board.starts, cause);
-        let _ = write!(line, "; {}", said.render(language));
+        let text = msg!(status_board, version = board.firmware, up, starts = board.starts, cause);
+        let _ = write!(line, "; {}", text.render(language));
         if let Some(volts) = board.millivolts {
             let _ = write!(line, ", {}.{:02} V", volts / 1000, volts % 1000 / 10);
         }
@@ -192,7 +193,7 @@ fn witness_line(witness: &NodeReport, report: &Report, language: Language) -> St
 }
 
 fn group_lines(group: &GroupReport, report: &Report, language: Language) -> String {
-    let say = |message: Message| message.render(language);
+    let render = |message: Message| message.render(language);
     let GroupReport { name, health, term, pinned, .. } = group;
     // "running" promises that clients are served.
     let is_unserved = !health.is_unsaid() && health.state != HealthState::Serving;
@@ -201,21 +202,21 @@ fn group_lines(group: &GroupReport, report: &Report, language: Language) -> Stri
     } else {
         group.state.as_str()
     };
-    let state = say(msg!(status_group_state, state));
-    let owner = group.owner.clone().unwrap_or_else(|| say(msg!(status_no_owner)));
+    let state = render(msg!(status_group_state, state));
+    let owner = group.owner.clone().unwrap_or_else(|| render(msg!(status_no_owner)));
     let mut text = wrapped(
         &format!("{name:<16} {state:<10} {owner:<16} "),
         &" ".repeat(45),
-        &say(msg!(status_term, count = term.count, node = term.node, pinned)),
+        &render(msg!(status_term, count = term.count, node = term.node, pinned)),
     );
     let names: Vec<&str> = group.resources.iter().map(|resource| resource.name.as_str()).collect();
     text.push_str(&wrapped("  ", "  ", &names.join(", ")));
     if !health.is_unsaid() {
-        text.push_str(&wrapped("  ", "    ", &say(health_line(health, report))));
+        text.push_str(&wrapped("  ", "    ", &render(health_line(health, report))));
     }
-    text.extend(placement::explanations(group).map(|why| wrapped("  ", "    ", &say(why))));
+    text.extend(placement::explanations(group).map(|why| wrapped("  ", "    ", &render(why))));
     for warning in &health.warnings {
-        text.push_str(&wrapped("  ", "    ", &say(report.messages.get(warning))));
+        text.push_str(&wrapped("  ", "    ", &render(report.messages.get(warning))));
     }
     let tracked =
         report.conditions.iter().filter(|it| it.required.is_some() && it.needed_by.contains(name));
@@ -224,10 +225,10 @@ fn group_lines(group: &GroupReport, report: &Report, language: Language) -> Stri
         ", ",
     );
     if !checks.is_empty() {
-        text.push_str(&wrapped("  ", "    ", &say(msg!(status_tracking, checks))));
+        text.push_str(&wrapped("  ", "    ", &render(msg!(status_tracking, checks))));
     }
     if group.stopped_by_hand {
-        text.push_str(&wrapped("  ", "  ", &say(msg!(status_stopped_by_hand, group = name))));
+        text.push_str(&wrapped("  ", "  ", &render(msg!(status_stopped_by_hand, group = name))));
     }
     text
 }

@@ -253,7 +253,7 @@ fn frames_under_another_key_and_another_configuration_are_the_first_suspects() {
 }
 
 /// The output, joined into one line.
-fn told(report: &Report) -> String {
+fn one_line(report: &Report) -> String {
     let text = screen(report, false);
     text.split_whitespace().collect::<Vec<_>>().join(" ")
 }
@@ -269,10 +269,10 @@ fn another_machine_with_our_address_is_told_to_its_owner() {
         last_ms: 9_000,
         gateway: false,
     });
-    let text = told(&report);
+    let text = one_line(&report);
     assert!(text.contains("another machine is also using 192.168.0.20 of ftp: 02:be:ef"), "{text}");
     report.rivals[0].gateway = true;
-    let text = told(&report);
+    let text = one_line(&report);
     assert!(text.contains("192.168.0.20 of ftp is the address of this network's router"), "{text}");
     assert!(text.contains("leave the router unchanged, configure an unused address"), "{text}");
     // A node that does not run the group has no address to defend.
@@ -289,7 +289,7 @@ fn a_node_whose_own_links_are_down_blames_nobody_else() {
     for link in &mut report.links {
         (link.up, link.error) = (false, Some("eth0 has no carrier".into()));
     }
-    let text = told(&report);
+    let text = one_line(&report);
     assert!(text.contains("no link of this node works, so it cannot reach debian"), "{text}");
     assert!(!text.contains("debian is dead"), "{text}");
     // The cable may go straight to a machine that is off.
@@ -299,7 +299,7 @@ fn a_node_whose_own_links_are_down_blames_nobody_else() {
     );
     // With a working local link, the silence is the peer's fault.
     report.links[1].up = true;
-    let text = told(&report);
+    let text = one_line(&report);
     assert!(text.contains("debian is dead") && text.contains("is down here"), "{text}");
 }
 
@@ -317,7 +317,7 @@ fn a_node_whose_frames_come_is_neither_dead_nor_stopped() {
             report.nodes[0].state = state.into();
             report.nodes[0].refused = Some(why.into());
             report.namesake = (why == "name").then(|| "12:00".into());
-            let text = told(&report);
+            let text = one_line(&report);
             assert!(text.contains(words), "{why}, {state}: {text}");
             assert!(
                 !text.contains("debian is dead") && !text.contains("stopped cleanly"),
@@ -333,10 +333,10 @@ fn a_node_whose_frames_come_is_neither_dead_nor_stopped() {
 fn an_owner_without_a_node_to_follow_says_so() {
     let mut report = well();
     report.groups[0].candidates = vec!["pi".into()];
-    let text = told(&report);
+    let text = one_line(&report);
     assert!(text.contains("No other node could take over ftp: it cannot run on debian"), "{text}");
     report.nodes[0].standby = true;
-    assert!(!told(&report).contains("No other node could"), "its standby is said");
+    assert!(!one_line(&report).contains("No other node could"), "its standby is said");
 }
 
 #[test]
@@ -344,7 +344,7 @@ fn what_a_node_has_left_running_is_stopped_before_it_is_started_again() {
     let mut report = well();
     report.nodes[0].state = "left".into();
     report.groups[0].may_still_run_on = vec!["debian".into()];
-    let text = told(&report);
+    let text = one_line(&report);
     assert!(text.contains("ftp may be running on both debian and pi"), "{text}");
     assert!(text.contains("Stop the resource manually, then start Latido there again"), "{text}");
     assert!(!text.contains("latido failback"), "nobody answers there: {text}");
@@ -355,7 +355,7 @@ fn a_group_reads_running_only_while_it_serves() {
     let mut report = well();
     let serving = HealthReport { state: "serving".into(), since_s: 42, ..HealthReport::default() };
     report.groups[0].health = serving.clone();
-    let text = told(&report);
+    let text = one_line(&report);
     assert!(text.contains("ftp running pi") && text.contains("health: serving for 42 s"), "{text}");
 
     let why = report.messages.add(&msg!(health_check, resource = "vsftpd", node = "pi"));
@@ -382,14 +382,14 @@ ftp              fallando   pi               3/pi
 fn a_node_that_is_cut_off_calls_no_other_dead() {
     let mut report = well();
     report.nodes[0].state = "dead".into();
-    assert!(told(&report).contains("debian dead eth0"));
+    assert!(one_line(&report).contains("debian dead eth0"));
     report.cut_off = true;
-    assert!(told(&report).contains("debian no contact eth0"));
+    assert!(one_line(&report).contains("debian no contact eth0"));
 }
 
 #[test]
 fn the_maintenance_of_another_node_stands_first() {
     let mut report = well();
     report.nodes[0].maintenance = true;
-    assert!(told(&report).starts_with("MAINTENANCE on debian: "), "{}", told(&report));
+    assert!(one_line(&report).starts_with("MAINTENANCE on debian: "), "{}", one_line(&report));
 }

@@ -2,7 +2,7 @@
 use super::inspection::NodeReadiness;
 use super::plan::{AdoptPlan, AdoptedNode};
 use super::{AdoptRequest, BothNodes};
-use crate::remote::{AgentSession, BeaconPlan, Scrutiny, progress};
+use crate::remote::{AgentSession, BeaconPlan, InspectionOptions, progress};
 use latido_config::{Failback, link_table};
 use latido_core::id::GroupId;
 use latido_inspect::old_daemons::OldProgram;
@@ -13,7 +13,7 @@ const PROBE_SECONDS: u32 = 2;
 pub(super) fn run(nodes: &BothNodes, plan: &mut AdoptPlan) -> Result<usize, String> {
     let (mut problems, mut found) = (0, Vec::new());
     for (node, AdoptedNode { draft, config, old, .. }) in nodes.iter().zip(&plan.nodes) {
-        let how = Scrutiny { doctor: true, owned: Vec::new(), adopting: true };
+        let how = InspectionOptions { doctor: true, owned: Vec::new(), adopting: true };
         problems += node.examine(draft, None, &how)?;
         let mut ready: NodeReadiness =
             node.adopt(AdoptRequest::Readiness(plan.program, draft.clone(), true))?;

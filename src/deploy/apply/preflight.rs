@@ -1,6 +1,6 @@
 //! The checks of `latido apply` before it changes anything.
 use super::{ApplyOptions, ApplyTarget};
-use crate::remote::{ConfigSummary, FileContents, Scrutiny, progress};
+use crate::remote::{ConfigSummary, FileContents, InspectionOptions, progress};
 
 /// Prints each distinct diff once.
 pub(super) fn show_changes(targets: &[ApplyTarget<'_>], new: &FileContents) -> Result<(), String> {
@@ -107,7 +107,7 @@ pub(super) fn check(
     owned: Vec<String>,
     force: bool,
 ) -> Result<(), String> {
-    let (how, mut problems) = (Scrutiny { adopting: false, doctor: false, owned }, 0);
+    let (how, mut problems) = (InspectionOptions { adopting: false, doctor: false, owned }, 0);
     for target in targets {
         let old =
             Some(target.old_file()).filter(|old| target.loaded.is_some() || old.bytes != new.bytes);

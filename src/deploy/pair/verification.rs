@@ -1,6 +1,6 @@
 //! The tests of `latido pair`: of the machines before the start, and of the running pair after it.
 use super::plan::PairPlan;
-use crate::remote::{ConfigSummary, Scrutiny, progress, test_ports, wait_until};
+use crate::remote::{ConfigSummary, InspectionOptions, progress, test_ports, wait_until};
 use latido_api::health::HealthState;
 use latido_api::health::health_line;
 use latido_api::report::NodeReport;
@@ -13,7 +13,7 @@ const SERVE_SECONDS: u32 = 90;
 pub(super) fn examine(plan: &PairPlan<'_>, force: bool) -> Result<(), String> {
     let ConfigSummary { nodes, addresses, .. } = &plan.summaries[0];
     let may_serve = nodes.len() > 2 || plan.machines[..2].iter().any(|node| node.running);
-    let how = Scrutiny {
+    let how = InspectionOptions {
         adopting: false,
         doctor: true,
         owned: if may_serve { addresses.clone() } else { Vec::new() },

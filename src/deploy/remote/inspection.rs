@@ -57,7 +57,7 @@ pub(crate) struct LinkEnd {
 
 /// The options for checking a configuration against a machine.
 #[derive(Clone, Serialize, Deserialize)]
-pub(crate) struct Scrutiny {
+pub(crate) struct InspectionOptions {
     /// Whether to add the tests of `latido doctor` to those of `latido check`.
     pub(crate) doctor: bool,
     /// The floating addresses that a node may own now. All others must be unused.
@@ -168,7 +168,7 @@ fn link_end(link: &latido_config::Link) -> LinkEnd {
     end
 }
 
-pub(super) fn examine(draft: &ConfigDraft, how: Scrutiny) -> Result<Vec<Concern>, String> {
+pub(super) fn examine(draft: &ConfigDraft, how: InspectionOptions) -> Result<Vec<Concern>, String> {
     let LoadedDraft { config, node, warnings } = load(draft)?;
     let mut concerns: Vec<Concern> = Vec::new();
     let mut add = |what, fix, serious| {

@@ -19,7 +19,7 @@ mod transaction;
 pub(super) use firewalls::{opening_command, test_ports};
 pub(super) use hosts::KnownHosts;
 pub use hosts::SshTarget;
-pub(super) use inspection::{ConfigDraft, ConfigSummary, LinkEnd, Scrutiny};
+pub(super) use inspection::{ConfigDraft, ConfigSummary, InspectionOptions, LinkEnd};
 pub(super) use latido_inspect::PROGRAM;
 pub(super) use link_probe::{BeaconPlan, ProbeOutcome};
 pub(super) use protocol::{FileContents, encode};

@@ -1,6 +1,6 @@
 //! The requests to `latido agent`. Each message is its length (32 bits, little endian) and postcard
 //! data. An empty message is a keepalive.
-use super::{BeaconPlan, ConfigDraft, Scrutiny};
+use super::{BeaconPlan, ConfigDraft, InspectionOptions};
 use serde::{Deserialize, Serialize};
 use std::io::{self, Read};
 use std::time::Duration;
@@ -33,7 +33,7 @@ pub(super) enum AgentRequest {
     /// `ConfigSummary`
     Summarise(ConfigDraft),
     /// `Vec<Concern>`
-    Examine(ConfigDraft, Scrutiny),
+    Examine(ConfigDraft, InspectionOptions),
     /// `RemoteOutput` of a command with this input and this timeout in seconds. The program
     /// `latido` is the agent's own.
     Run(Vec<String>, Vec<u8>, u32),

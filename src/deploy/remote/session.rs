@@ -4,8 +4,8 @@ use super::protocol::{self, AgentRequest, RemoteOutput, TimedReader};
 use super::shell::RemoteShell;
 use super::transaction::UNDO_SECONDS;
 use super::{
-    BeaconPlan, ConfigDraft, ConfigSummary, FileContents, ProbeOutcome, Scrutiny, SshTarget,
-    Survey, progress,
+    BeaconPlan, ConfigDraft, ConfigSummary, FileContents, InspectionOptions, ProbeOutcome,
+    SshTarget, Survey, progress,
 };
 use crate::adopt::AdoptRequest;
 use latido_api::report::Report;
@@ -246,7 +246,7 @@ impl AgentSession {
         &self,
         draft: &ConfigDraft,
         old: Option<&FileContents>,
-        how: &Scrutiny,
+        how: &InspectionOptions,
     ) -> Result<usize, String> {
         let examine = |draft| self.call::<Vec<Concern>>(&AgentRequest::Examine(draft, how.clone()));
         let old = old.map(|old| ConfigDraft { file: old.clone(), ..draft.clone() });

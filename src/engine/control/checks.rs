@@ -28,9 +28,9 @@ pub(super) fn placed(config: &NodeConfig) -> Vec<PlacedCheck> {
 pub(super) fn current(checks: &[PlacedCheck], board: &ResourceTable) -> Vec<PlacedCheck> {
     let one = |check: &PlacedCheck| {
         let known = board.of(check.place.0).into_iter().nth(check.place.1).unwrap_or_default();
-        let patience = known.checks_patience.map(|it| Duration::from_micros(it.micros()));
-        let (active, patience) = (patience.is_some(), patience.unwrap_or(check.patience));
-        PlacedCheck { active, patience, run: known.run, ..check.clone() }
+        let timeout = known.checks_patience.map(|it| Duration::from_micros(it.micros()));
+        let (active, timeout) = (timeout.is_some(), timeout.unwrap_or(check.patience));
+        PlacedCheck { active, patience: timeout, run: known.run, ..check.clone() }
     };
     checks.iter().map(one).collect()
 }

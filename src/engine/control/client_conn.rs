@@ -48,7 +48,7 @@ impl ClientConn {
 
     pub(super) fn reply(&mut self, reply: &impl Serialize) {
         self.waiting = ClientWait::Nothing;
-        self.say(reply);
+        self.send_line(reply);
     }
 
     pub(super) fn reply_with(&mut self, reply: Result<impl Serialize, ControlReply>) {
@@ -72,7 +72,7 @@ impl ClientConn {
     }
 
     /// Sends a line without changing what the client waits for.
-    pub(super) fn say(&mut self, reply: &impl Serialize) {
+    pub(super) fn send_line(&mut self, reply: &impl Serialize) {
         self.output = serde_json::to_vec(reply).unwrap_or_default();
         self.output.push(b'\n');
         self.push();

@@ -117,19 +117,19 @@ impl CompanionReports {
 }
 
 /// Stores a companion's report and sets the resulting condition.
-pub(super) fn tell(
+pub(super) fn store_report(
     request: &ControlRequest,
     journal: Option<&Journal>,
     facts: &Facts,
 ) -> ControlReply {
     if let Some(watches) = &request.watches {
-        let mut told = facts.told.lock();
-        told.watches = Some((watches.clone(), Instant::now()));
+        let mut reports = facts.told.lock();
+        reports.watches = Some((watches.clone(), Instant::now()));
         // These counters show it when to fetch the status and when to reread its files.
         return ControlReply::done(Some(format!(
             "{} {}",
             journal.map_or(0, Journal::last),
-            told.reloads
+            reports.reloads
         )));
     }
     let group = request.sync.as_ref().map(|sync| &sync.group).or(request.name.as_ref());
@@ -147,8 +147,8 @@ pub(super) fn tell(
             );
         }
         conditions.push((FileSync::condition(&sync.group), sync.behind.clone()));
-        let told = (sync.clone(), request.messages.clone(), Instant::now());
-        facts.told.lock().syncs.insert(sync.group.clone(), told);
+        let reports = (sync.clone(), request.messages.clone(), Instant::now());
+        facts.told.lock().syncs.insert(sync.group.clone(), reports);
     }
     let mut wanted = None;
     if let Some(uplinks) = &request.uplinks {
@@ -157,10 +157,10 @@ pub(super) fn tell(
             // The failure reason follows `none` with some delay.
             conditions.push((UPLINK_CONDITION.to_owned(), request.why.clone()));
         }
-        let mut told = facts.told.lock();
-        told.uplinks = Some((uplinks.clone(), request.messages.clone(), Instant::now()));
-        told.uplinks_ended = false;
-        wanted = told.wanted.clone();
+        let mut reports = facts.told.lock();
+        reports.uplinks = Some((uplinks.clone(), request.messages.clone(), Instant::now()));
+        reports.uplinks_ended = false;
+        wanted = reports.wanted.clone();
     }
     for (name, bad) in conditions {
         let why = request.messages.get(bad.as_deref().unwrap_or_default());
@@ -178,13 +178,13 @@ mod tests {
 
     #[test]
     fn a_report_ends_with_its_companion_and_its_condition_stays_reserved() {
-        let (told, now) = (CompanionReports::default(), Instant::now());
-        told.lock().uplinks = Some((UplinksReport::default(), MessageTable::default(), now));
-        told.lock().watches = Some((WatchesReport::default(), now));
-        assert!(told.uplinks().is_some() && told.watches().is_some());
-        told.forget_uplinks();
-        told.forget_watches();
-        assert!(told.uplinks().is_none() && told.watches().is_none());
-        assert!(told.has(UPLINK_CONDITION));
+        let (reports, now) = (CompanionReports::default(), Instant::now());
+        reports.lock().uplinks = Some((UplinksReport::default(), MessageTable::default(), now));
+        reports.lock().watches = Some((WatchesReport::default(), now));
+        assert!(reports.uplinks().is_some() && reports.watches().is_some());
+        reports.forget_uplinks();
+        reports.forget_watches();
+        assert!(reports.uplinks().is_none() && reports.watches().is_none());
+        assert!(reports.has(UPLINK_CONDITION));
     }
 }

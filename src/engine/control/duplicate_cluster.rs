@@ -13,7 +13,7 @@ use std::sync::{Arc, Mutex, PoisonError};
 
 /// How long a foreign cluster is reported after its last frame. The core records only a few of its
 /// frames, so this is much longer than the heartbeat interval.
-const STRANGER: Duration = Duration::from_millis(600_000);
+const FOREIGN_CLUSTER_KEPT: Duration = Duration::from_millis(600_000);
 
 /// The message about another cluster recently seen using our key, and possibly our name.
 pub(super) fn stranger(snapshot: &Snapshot, facts: &Facts) -> Option<Message> {
@@ -79,7 +79,10 @@ pub(super) fn refused(node: NodeId, snapshot: &Snapshot, facts: &Facts) -> Optio
 }
 
 fn lately(snapshot: &Snapshot) -> Option<Stranger> {
-    snapshot.status.stranger.filter(|stranger| snapshot.at.since(stranger.at) < STRANGER)
+    snapshot
+        .status
+        .stranger
+        .filter(|stranger| snapshot.at.since(stranger.at) < FOREIGN_CLUSTER_KEPT)
 }
 
 /// The latest sender. Written by the engine, read when a report is built.
@@ -119,7 +122,7 @@ mod tests {
         let tag = latido_config::tag_of("shop");
         let mut stranger = Stranger { node: beta, tag, ..Stranger::default() };
         snapshot.status.stranger = Some(stranger);
-        let text = |snapshot: &Snapshot| stranger_text(snapshot, &facts);
+        let text = |snapshot: &Snapshot| foreign_cluster_text(snapshot, &facts);
         let told = text(&snapshot);
         assert!(told.contains("most likely beta") && told.contains("alfa, beta"), "{told}");
         snapshot.status.nodes[1].state = NodeState::Alive;
@@ -140,7 +143,7 @@ mod tests {
         assert_eq!(refused(beta, &snapshot, &facts), Some(Mismatch::Nodes));
     }
 
-    fn stranger_text(snapshot: &Snapshot, facts: &Facts) -> Message {
+    fn foreign_cluster_text(snapshot: &Snapshot, facts: &Facts) -> Message {
         stranger(snapshot, facts).expect("it is told")
     }
 

@@ -55,13 +55,13 @@ pub(super) struct Wakeups {
     pub(super) end: AtomicBool,
 }
 
-pub(super) fn ring(bell: &OwnedFd) {
+pub(super) fn ring(wakeup: &OwnedFd) {
     // The write fails only if the counter is full, in which case the other side wakes anyway.
-    let _ = rustix::io::write(bell, &1u64.to_ne_bytes());
+    let _ = rustix::io::write(wakeup, &1u64.to_ne_bytes());
 }
 
-pub(super) fn hush(bell: &OwnedFd) {
-    let _ = rustix::io::read(bell, &mut [0u8; 8]);
+pub(super) fn hush(wakeup: &OwnedFd) {
+    let _ = rustix::io::read(wakeup, &mut [0u8; 8]);
 }
 
 /// The engine's end. Every call returns at once.
@@ -70,7 +70,7 @@ pub struct EnginePort {
     replies: Producer<'static, (u32, Reply)>,
     snapshots: Producer<'static, Snapshot>,
     orders: Producer<'static, ClusterOrder>,
-    bells: Arc<Wakeups>,
+    wakeups: Arc<Wakeups>,
 }
 
 /// The server's end of the queues.
@@ -79,12 +79,12 @@ pub(super) struct ServerPort {
     pub(super) replies: Consumer<'static, (u32, Reply)>,
     pub(super) snapshots: Consumer<'static, Snapshot>,
     pub(super) orders: Consumer<'static, ClusterOrder>,
-    pub(super) bells: Arc<Wakeups>,
+    pub(super) wakeups: Arc<Wakeups>,
 }
 
 pub(super) fn connect() -> io::Result<(EnginePort, ServerPort)> {
     let flags = EventfdFlags::NONBLOCK | EventfdFlags::CLOEXEC;
-    let bells = Arc::new(Wakeups {
+    let wakeups = Arc::new(Wakeups {
         engine: eventfd(0, flags)?,
         server: eventfd(0, flags)?,
         wanted: AtomicBool::new(false),
@@ -106,14 +106,14 @@ pub(super) fn connect() -> io::Result<(EnginePort, ServerPort)> {
         replies: replies_in,
         snapshots: snapshots_in,
         orders: orders_in,
-        bells: bells.clone(),
+        wakeups: wakeups.clone(),
     };
     let peer = ServerPort {
         commands: commands_in,
         replies: replies_out,
         snapshots: snapshots_out,
         orders,
-        bells,
+        wakeups,
     };
     Ok((port, peer))
 }
@@ -121,14 +121,14 @@ pub(super) fn connect() -> io::Result<(EnginePort, ServerPort)> {
 impl AsFd for EnginePort {
     /// Readable when a command waits or a snapshot is wanted; see [`EnginePort::hush`].
     fn as_fd(&self) -> BorrowedFd<'_> {
-        self.bells.engine.as_fd()
+        self.wakeups.engine.as_fd()
     }
 }
 
 impl EnginePort {
     /// Clears the wake-up signal. Call it before [`EnginePort::take`].
     pub fn hush(&self) {
-        hush(&self.bells.engine);
+        hush(&self.wakeups.engine);
     }
 
     /// The next command with its id. `None`: none waits.
@@ -142,46 +142,46 @@ impl EnginePort {
 
     /// Makes the server log how a shutdown would now affect clients.
     pub(crate) fn begin_shutdown(&self) {
-        self.bells.wanted.store(true, Ordering::Release);
+        self.wakeups.wanted.store(true, Ordering::Release);
     }
 
     /// Hands the core's reply to whoever gave the command.
     pub fn answer(&mut self, id: u32, reply: Reply) {
         // Cannot overflow: each client has at most one pending command.
         let _ = self.replies.enqueue((id, reply));
-        ring(&self.bells.server);
+        ring(&self.wakeups.server);
     }
 
     /// Passes a cluster-wide order to the server.
     pub fn obey(&mut self, order: ClusterOrder) {
         // These orders come from administrators, too rarely to fill the queue.
         let _ = self.orders.enqueue(order);
-        ring(&self.bells.server);
+        ring(&self.wakeups.server);
     }
 
     /// Whether the engine must restart to apply a new configuration.
     pub fn restarts(&self) -> bool {
-        self.bells.restart.load(Ordering::Acquire)
+        self.wakeups.restart.load(Ordering::Acquire)
     }
 
     /// Whether a snapshot has been requested.
     pub fn wanted(&self) -> bool {
-        self.bells.wanted.load(Ordering::Acquire)
+        self.wakeups.wanted.load(Ordering::Acquire)
     }
 
     /// Publishes a snapshot, if one is wanted.
     pub fn publish(&mut self, snapshot: &Snapshot) {
-        if self.bells.wanted.swap(false, Ordering::AcqRel) {
+        if self.wakeups.wanted.swap(false, Ordering::AcqRel) {
             // The queue is full only if the server has not taken the last snapshots yet; those are
             // recent enough.
             let _ = self.snapshots.enqueue(*snapshot);
-            ring(&self.bells.server);
+            ring(&self.wakeups.server);
         }
     }
 
     /// Asks the server's thread to reload the configuration, after SIGHUP.
     pub fn ask_reload(&self) {
-        self.bells.reload.store(true, Ordering::Release);
-        ring(&self.bells.server);
+        self.wakeups.reload.store(true, Ordering::Release);
+        ring(&self.wakeups.server);
     }
 }

@@ -63,7 +63,7 @@ pub(super) fn note(
 }
 
 /// Whether the command changes state and therefore belongs in the history.
-fn is_told(order: Order) -> bool {
+fn belongs_in_history(order: Order) -> bool {
     use Order::{
         ClearResource, ConfirmDead, Failback, Fence, Maintenance, RestartResource, Standby,
         StartGroup, Stop, StopGroup, Takeover, UseUplink,
@@ -78,7 +78,7 @@ fn is_told(order: Order) -> bool {
 /// Records a command and its user: the status page login, or the original login on this machine,
 /// even after a change of user.
 pub(super) fn command(request: &ControlRequest, client: &impl AsFd, journal: Option<&Journal>) {
-    let Some(journal) = journal.filter(|_| is_told(request.command)) else { return };
+    let Some(journal) = journal.filter(|_| belongs_in_history(request.command)) else { return };
     let by = request.by.clone().or_else(|| user::behind(client));
     let mut what = match (request.command, &request.name) {
         (Order::UseUplink, None) => "uplink auto".to_owned(),

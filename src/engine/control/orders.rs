@@ -145,7 +145,12 @@ impl OpenOrders {
     }
 
     /// Advances all orders, using a report taken at `at`.
-    pub(super) fn look(&mut self, report: &Report, at: Instant, facts: &Facts) -> Vec<OrderAction> {
+    pub(super) fn advance(
+        &mut self,
+        report: &Report,
+        at: Instant,
+        facts: &Facts,
+    ) -> Vec<OrderAction> {
         let (mut actions, forced) = (Vec::new(), &mut self.forced);
         self.open.retain_mut(|OpenOrder { id, request, stage }| match stage {
             OrderStage::Unchecked(command) => {

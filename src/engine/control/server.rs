@@ -37,7 +37,7 @@ const ENGINE: Duration = Duration::from_secs(2);
 /// Time allowed for writing the last events before the engine restarts.
 const NOTED: Duration = Duration::from_secs(5);
 /// Interval between checks that the socket file exists.
-const LOOK: Duration = Duration::from_secs(3);
+const SOCKET_CHECK_INTERVAL: Duration = Duration::from_secs(3);
 /// Keep-alive interval for clients that follow events.
 const ALIVE: Duration = Duration::from_secs(10);
 /// Enough for reading a whole configuration.
@@ -80,7 +80,7 @@ pub struct ServerHooks {
 /// The running server. Its socket is removed when it is dropped.
 pub struct Server {
     thread: Option<std::thread::JoinHandle<()>>,
-    bells: Arc<Wakeups>,
+    wakeups: Arc<Wakeups>,
     path: PathBuf,
 }
 
@@ -93,7 +93,7 @@ impl Server {
     pub fn start(
         path: &Path,
         facts: Facts,
-        teller: Logger,
+        logger: Logger,
         hooks: impl Into<ServerHooks>,
     ) -> io::Result<(Server, EnginePort)> {
         match std::fs::remove_file(path) {
@@ -102,33 +102,33 @@ impl Server {
         }
         let (listener, place) = bind_private(path)?;
         let (port, peer) = connect()?;
-        let bells = peer.bells.clone();
-        let news = teller.journal().map(Journal::listen).transpose()?;
+        let wakeups = peer.wakeups.clone();
+        let news = logger.journal().map(Journal::listen).transpose()?;
         let service = ServerLoop {
             peer,
             facts,
-            teller,
+            logger,
             hooks: hooks.into(),
             news,
             clients: Vec::new(),
             next: 0,
             path: path.to_owned(),
             place,
-            looked: Instant::now(),
+            socket_checked: Instant::now(),
             lost: false,
             changing: None,
             orders: OpenOrders::default(),
             is_ending: false,
         };
         let thread = thread::start("control", STACK, move || service.serve(listener))?;
-        Ok((Server { thread: Some(thread), bells, path: path.to_owned() }, port))
+        Ok((Server { thread: Some(thread), wakeups, path: path.to_owned() }, port))
     }
 }
 
 impl Drop for Server {
     fn drop(&mut self) {
-        self.bells.end.store(true, Ordering::Release);
-        ring(&self.bells.server);
+        self.wakeups.end.store(true, Ordering::Release);
+        ring(&self.wakeups.server);
         if let Some(thread) = self.thread.take() {
             let _ = thread.join();
         }
@@ -161,7 +161,7 @@ fn place(path: &Path) -> io::Result<SocketInode> {
 struct ServerLoop {
     peer: ServerPort,
     facts: Facts,
-    teller: Logger,
+    logger: Logger,
     hooks: ServerHooks,
     /// Set when there is a new event.
     news: Option<Arc<Wake>>,
@@ -170,7 +170,7 @@ struct ServerLoop {
     path: PathBuf,
     place: SocketInode,
     /// When the socket file was last checked.
-    looked: Instant,
+    socket_checked: Instant,
     /// Recreating the socket has failed, and this was logged.
     lost: bool,
     /// Receives the outcome of the resource change in progress.
@@ -182,20 +182,20 @@ struct ServerLoop {
 
 impl ServerLoop {
     fn serve(mut self, mut listener: UnixListener) {
-        while !self.peer.bells.end.load(Ordering::Acquire) {
+        while !self.peer.wakeups.end.load(Ordering::Acquire) {
             self.wait(&listener);
-            hush(&self.peer.bells.server);
-            if let Some(anew) = self.look_for_socket() {
+            hush(&self.peer.wakeups.server);
+            if let Some(anew) = self.restore_socket() {
                 listener = anew;
             }
             self.admit(&listener);
-            if self.peer.bells.reload.swap(false, Ordering::AcqRel) {
+            if self.peer.wakeups.reload.swap(false, Ordering::AcqRel) {
                 self.reload(false, None);
             }
             self.changed();
             self.answers();
             for index in 0..self.clients.len() {
-                self.attend(index);
+                self.serve_client(index);
             }
             self.clients.retain(|client| !client.gone);
             if self.orders.take_poll() {
@@ -209,7 +209,7 @@ impl ServerLoop {
 
     fn wait(&mut self, listener: &UnixListener) {
         let mut fds = vec![
-            PollFd::new(&self.peer.bells.server, PollFlags::IN),
+            PollFd::new(&self.peer.wakeups.server, PollFlags::IN),
             PollFd::new(listener, PollFlags::IN),
         ];
         // Needed only for clients that follow events.
@@ -221,15 +221,15 @@ impl ServerLoop {
             fds.push(PollFd::from_borrowed_fd(client.stream.as_fd(), client.events()));
         }
         // Without clients the thread wakes only to see whether the socket's file is still there.
-        let patience = match self.clients.is_empty() {
-            true => LOOK,
+        let timeout = match self.clients.is_empty() {
+            true => SOCKET_CHECK_INTERVAL,
             // More events are pending than fit into one reply.
             false if self.clients.iter().any(|client| self.is_behind(client)) => Duration::ZERO,
             false => Duration::from_millis(500),
         };
-        let patience = self.orders.next_poll().map_or(patience, |next| next.min(patience));
-        let patience = Timespec::try_from(patience).ok();
-        let _ = poll(&mut fds, patience.as_ref());
+        let timeout = self.orders.next_poll().map_or(timeout, |next| next.min(timeout));
+        let timeout = Timespec::try_from(timeout).ok();
+        let _ = poll(&mut fds, timeout.as_ref());
         let ended = PollFlags::HUP | PollFlags::ERR;
         let ended: Vec<bool> =
             fds.iter().skip(own).map(|fd| fd.revents().intersects(ended)).collect();
@@ -242,11 +242,11 @@ impl ServerLoop {
     }
 
     /// Recreates the socket if its file was removed: without it no command reaches the daemon.
-    fn look_for_socket(&mut self) -> Option<UnixListener> {
-        if self.looked.elapsed() < LOOK {
+    fn restore_socket(&mut self) -> Option<UnixListener> {
+        if self.socket_checked.elapsed() < SOCKET_CHECK_INTERVAL {
             return None;
         }
-        self.looked = Instant::now();
+        self.socket_checked = Instant::now();
         if place(&self.path).is_ok_and(|place| place == self.place) {
             return None;
         }
@@ -255,7 +255,7 @@ impl ServerLoop {
         let path = self.path.display();
         match restored {
             Ok((listener, place)) => {
-                self.teller.say(
+                self.logger.say(
                     Level::Error,
                     format!(
                         "{path} was removed while the daemon was running; it was recreated, but \
@@ -268,7 +268,7 @@ impl ServerLoop {
             }
             Err(error) => {
                 if !std::mem::replace(&mut self.lost, true) {
-                    self.teller.say(
+                    self.logger.say(
                         Level::Error,
                         format!(
                             "{path} was removed while the daemon was running and cannot be \
@@ -300,7 +300,7 @@ impl ServerLoop {
         }
     }
 
-    fn attend(&mut self, index: usize) {
+    fn serve_client(&mut self, index: usize) {
         let now = Instant::now();
         let client = &mut self.clients[index];
         client.push();
@@ -327,7 +327,7 @@ impl ServerLoop {
                 Err(answer) => self.clients[index].reply(&answer),
             }
         }
-        self.tell_events(index, now);
+        self.send_events(index, now);
         let client = &mut self.clients[index];
         if client.waiting == ClientWait::Change {
             client.active = now;
@@ -350,7 +350,7 @@ impl ServerLoop {
             client.may = Some(crate::companions::allowed_requests(request.name.as_deref()));
             return client.reply(&ControlReply::done(None));
         }
-        let journal = self.teller.journal();
+        let journal = self.logger.journal();
         match request.command {
             Order::Events => return client.reply_events(request, journal, now),
             Order::Note => return client.reply(&history::note(request, journal, &self.facts)),
@@ -362,14 +362,16 @@ impl ServerLoop {
                 return client.reply(&direct_requests::list(request.command, &self.facts));
             }
             Order::Balance => return client.reply_with(crate::balance::report(&self.facts)),
-            Order::Told => return client.reply(&companions::tell(request, journal, &self.facts)),
+            Order::Told => {
+                return client.reply(&companions::store_report(request, journal, &self.facts));
+            }
             _ => history::command(request, &client.stream, journal),
         }
         if let Some(answer) = direct_requests::answer(request, &self.facts) {
             let (answer, order) = answer.unwrap_or_else(|refusal| (refusal, None));
             if let Some(order) = order {
                 let _ = self.peer.commands.enqueue((super::NOBODY, Command::Everywhere(order)));
-                ring(&self.peer.bells.engine);
+                ring(&self.peer.wakeups.engine);
             }
             return client.reply(&answer);
         }
@@ -406,8 +408,8 @@ impl ServerLoop {
     }
 
     fn request_snapshot(&self) {
-        self.peer.bells.wanted.store(true, Ordering::Release);
-        ring(&self.peer.bells.engine);
+        self.peer.wakeups.wanted.store(true, Ordering::Release);
+        ring(&self.peer.wakeups.engine);
     }
 
     fn act(&mut self, action: OrderAction) {
@@ -419,7 +421,7 @@ impl ServerLoop {
                     let (why, fix) = (msg!(refusal_engine_busy), msg!(refusal_engine_busy_fix));
                     self.act(OrderAction::Answer(id, ControlReply::refused(why, fix)));
                 }
-                ring(&self.peer.bells.engine);
+                ring(&self.peer.wakeups.engine);
             }
             OrderAction::Answer(id, reply) => {
                 let waits = |client: &&mut ClientConn| match client.waiting {
@@ -429,28 +431,28 @@ impl ServerLoop {
                 self.clients.iter_mut().filter(waits).for_each(|client| client.reply(&reply));
             }
             OrderAction::Log(text) => {
-                if let Some(journal) = self.teller.journal() {
+                if let Some(journal) = self.logger.journal() {
                     journal.note(Record::saying("command", "warning", &text));
                 }
-                self.teller.say(Level::Warning, text);
+                self.logger.say(Level::Warning, text);
             }
         }
     }
 
     /// Sends the companion `uplink` its settings, or saves a manual uplink selection.
     fn uplink(&mut self, index: usize, request: &ControlRequest) {
-        let (client, told) = (&mut self.clients[index], &self.facts.told);
+        let (client, reports) = (&mut self.clients[index], &self.facts.told);
         if request.command == Order::Uplink {
             let settings = (self.hooks.uplink)();
             if let Ok(settings) = &settings {
-                told.want_uplink(settings.by_hand.clone());
+                reports.want_uplink(settings.by_hand.clone());
             }
             return client.reply_with(settings);
         }
         let noted = (self.hooks.use_uplink)(request.name.as_deref());
         client.reply_with(noted.map(|()| {
-            history::command(request, &client.stream, self.teller.journal());
-            told.want_uplink(request.name.clone());
+            history::command(request, &client.stream, self.logger.journal());
+            reports.want_uplink(request.name.clone());
             ControlReply::done(None)
         }));
     }
@@ -458,29 +460,29 @@ impl ServerLoop {
     /// Whether a following client has pending events and can receive them now.
     fn is_behind(&self, client: &ClientConn) -> bool {
         let idle = client.waiting == ClientWait::Nothing && client.output.is_empty();
-        let last = self.teller.journal().map_or(0, Journal::last);
-        idle && client.follows.is_some_and(|(told, _)| told < last)
+        let last = self.logger.journal().map_or(0, Journal::last);
+        idle && client.follows.is_some_and(|(reports, _)| reports < last)
     }
 
     /// Sends new events to a following client, or an empty list as a keep-alive.
-    fn tell_events(&mut self, index: usize, now: Instant) {
+    fn send_events(&mut self, index: usize, now: Instant) {
         let behind = self.is_behind(&self.clients[index]);
         let client = &mut self.clients[index];
-        let Some((last, told)) = client.follows else { return };
+        let Some((last, reports)) = client.follows else { return };
         let idle = client.waiting == ClientWait::Nothing && client.output.is_empty();
-        let Some(journal) = self.teller.journal().filter(|_| idle) else { return };
-        if behind || now.saturating_duration_since(told) >= ALIVE {
+        let Some(journal) = self.logger.journal().filter(|_| idle) else { return };
+        if behind || now.saturating_duration_since(reports) >= ALIVE {
             let report = history::events(Some(journal), last);
             let last = report.events.last().map_or(last, |event| event.number);
             client.follows = Some((last, now));
-            client.say(&report);
+            client.send_line(&report);
         }
     }
 
     /// Reads the configuration again; `None`: the answer comes later, from [`ServerLoop::changed`].
     fn reload(&mut self, sure: bool, mode: Option<&str>) -> Option<ControlReply> {
         if self.changing.is_some() {
-            return Some(self.tell_reload(ControlReply::no(
+            return Some(self.report_reload(ControlReply::no(
                 "an earlier reload is still stopping removed resources or waiting for a start",
                 "see `latido status`; reload again when that is done",
             )));
@@ -488,7 +490,7 @@ impl ServerLoop {
         self.facts.obstacles.force_reload(mode == Some("force"));
         let answer = match (self.hooks.reload)(sure) {
             Ok(Reloaded::Done(facts, answer)) => {
-                self.teller.rename(facts.names.clone());
+                self.logger.rename(facts.names.clone());
                 self.facts = *facts;
                 answer
             }
@@ -501,14 +503,14 @@ impl ServerLoop {
             },
             Err(answer) => answer,
         };
-        Some(self.tell_reload(answer))
+        Some(self.report_reload(answer))
     }
 
     /// Carries out the slow part of a reload on a thread of its own, which may wait for scripts.
     fn change(&mut self, rest: Box<dyn FnOnce() -> ControlReply + Send>) -> io::Result<()> {
         let (done, outcome) = sync_channel(1);
-        let bells = self.peer.bells.clone();
-        let journal = self.teller.journal().cloned();
+        let wakeups = self.peer.wakeups.clone();
+        let journal = self.logger.journal().cloned();
         let work = move || {
             let answer = rest();
             // The engine then exits immediately, and unwritten events would be lost.
@@ -516,7 +518,7 @@ impl ServerLoop {
                 journal.finish(NOTED);
             }
             let _ = done.send(answer);
-            ring(&bells.server);
+            ring(&wakeups.server);
         };
         thread::start("change", STACK, work)?;
         self.changing = Some(outcome);
@@ -532,22 +534,22 @@ impl ServerLoop {
         };
         self.changing = None;
         let restarts = answer.restarts;
-        let answer = self.tell_reload(answer);
+        let answer = self.report_reload(answer);
         for client in self.clients.iter_mut().filter(|asker| asker.waiting == ClientWait::Change) {
             client.reply(&answer);
         }
-        self.peer.bells.restart.fetch_or(restarts, Ordering::AcqRel);
-        ring(&self.peer.bells.engine);
+        self.peer.wakeups.restart.fetch_or(restarts, Ordering::AcqRel);
+        ring(&self.peer.wakeups.engine);
     }
 
-    fn tell_reload(&self, answer: ControlReply) -> ControlReply {
+    fn report_reload(&self, answer: ControlReply) -> ControlReply {
         self.facts.told.count_reload();
-        self.teller.reopen();
+        self.logger.reopen();
         if answer.ok {
             let note = answer.note.as_deref().unwrap_or("applied");
-            self.teller.say(Level::Notice, format!("configuration reloaded: {note}"));
+            self.logger.say(Level::Notice, format!("configuration reloaded: {note}"));
         } else {
-            self.teller.say(
+            self.logger.say(
                 Level::Error,
                 format!(
                     "configuration not changed: {}; {}",
@@ -578,8 +580,8 @@ impl ServerLoop {
         if !self.clients.iter().any(waits) && self.orders.is_empty() && !begins_to_end {
             return;
         }
-        let events = self.teller.history().last(HISTORY);
-        let reply = report::build(&snapshot, &self.facts, events, self.teller.file_problem());
+        let events = self.logger.history().last(HISTORY);
+        let reply = report::build(&snapshot, &self.facts, events, self.logger.file_problem());
         for client in &mut self.clients {
             match client.waiting {
                 ClientWait::Snapshot(_) => client.reply(&reply),
@@ -591,10 +593,13 @@ impl ServerLoop {
                 _ => {}
             }
         }
-        self.orders.look(&reply, snapshot.at, &self.facts).into_iter().for_each(|it| self.act(it));
+        self.orders
+            .advance(&reply, snapshot.at, &self.facts)
+            .into_iter()
+            .for_each(|it| self.act(it));
         if begins_to_end {
             for loss in forecast::of_stop(&reply) {
-                self.teller.say(Level::Warning, format!("stopping Latido here: {loss}"));
+                self.logger.say(Level::Warning, format!("stopping Latido here: {loss}"));
             }
         }
     }

@@ -83,16 +83,16 @@ mod tests {
     use latido_resource::drbd::DrbdState;
 
     fn data(role: &str, disk: &str, connection: &str, peer_disk: &str) -> DrbdResource {
-        let mut picture = DrbdState::default();
+        let mut state = DrbdState::default();
         for line in [
             format!("exists resource name:r0 role:{role}"),
             format!("exists connection name:r0 peer-node-id:0 connection:{connection}"),
             format!("exists device name:r0 volume:0 minor:0 disk:{disk}"),
             format!("exists peer-device name:r0 peer-node-id:0 volume:0 peer-disk:{peer_disk}"),
         ] {
-            picture.read(&line);
+            state.read(&line);
         }
-        picture.of("r0").expect("it is up")
+        state.of("r0").expect("it is up")
     }
 
     #[test]

@@ -61,7 +61,7 @@ impl HandlerCall {
     }
 
     /// The result of the call; `None` if it must keep waiting.
-    pub(super) fn judge(
+    pub(super) fn evaluate(
         &mut self,
         data: &DrbdResource,
         (reply, votes): (DiskReply, CopyVotes),
@@ -222,7 +222,7 @@ mod tests {
         let report = Report { nodes: vec![node], groups: vec![group], ..report };
         let (now, votes) = (Instant::now(), CopyVotes { granted, ..CopyVotes::default() });
         let mut call = HandlerCall::new("pi", rule, now, Duration::from_secs(30));
-        call.judge(data, (DiskReply::None, votes), Some(&report), now + 2 * VOTING)
+        call.evaluate(data, (DiskReply::None, votes), Some(&report), now + 2 * VOTING)
             .map(|verdict| verdict.code)
     }
 
@@ -278,9 +278,9 @@ mod tests {
         let after = |reply, seconds| {
             let mut call = HandlerCall::new("pi", Rule::AssumeDead, now, Duration::from_secs(30));
             let reply = (reply, CopyVotes::default());
-            let first = call.judge(&data, reply, None, now);
+            let first = call.evaluate(&data, reply, None, now);
             let later = now + Duration::from_secs(seconds);
-            first.or_else(|| call.judge(&data, reply, None, later)).map(|verdict| verdict.code)
+            first.or_else(|| call.evaluate(&data, reply, None, later)).map(|verdict| verdict.code)
         };
         assert_eq!(after(DiskReply::Given(Answer::Inconsistent), 0), Some(3));
         assert_eq!(after(DiskReply::Given(Answer::Outdated), 0), Some(4));

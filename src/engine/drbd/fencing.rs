@@ -56,28 +56,28 @@ struct DrbdFencing {
     me: NodeId,
     voters: Vec<(NodeId, String)>,
     /// The default timeout of a call.
-    patience: Duration,
+    timeout: Duration,
     /// The number of the last request.
     number: u32,
     board: Arc<DiskRequests>,
-    door: HandlerSocket,
+    socket: HandlerSocket,
     runtime: PathBuf,
     sender: Sender<SensorEvent>,
-    teller: Logger,
+    logger: Logger,
     defects: Defects,
 }
 
-/// Starts the thread; `told` is signalled once the core has the initial requests.
+/// Starts the thread; `ready` is signalled once the core has the initial requests.
 ///
 /// # Errors
 /// The system refuses a thread, a descriptor or random numbers.
 pub(super) fn start(
     (config, me): (&NodeConfig, usize),
     runtime: &Path,
-    (sender, teller, defects): (&Sender<SensorEvent>, &Logger, &Defects),
-    told: SyncSender<()>,
+    (sender, logger, defects): (&Sender<SensorEvent>, &Logger, &Defects),
+    ready: SyncSender<()>,
 ) -> io::Result<Arc<DiskRequests>> {
-    let (disks, mut pairs) = disks(config, me, teller);
+    let (disks, mut pairs) = disks(config, me, logger);
     pairs.iter_mut().for_each(|pair| pair.freeze = FreezeState::recall(runtime, &pair.resource));
     let keys = pairs.iter().map(|pair| (hash(&pair.resource), pair.node.0));
     let board = Arc::new(DiskRequests::new(keys.collect())?);
@@ -88,23 +88,23 @@ pub(super) fn start(
         me: NodeId::new(me).ok_or(io::ErrorKind::InvalidInput)?,
         voters: NodeId::all().zip(config.nodes.clone()).chain(witnesses).collect(),
         defects: defects.clone(),
-        patience: NOTICES + config.timing.dead,
+        timeout: NOTICES + config.timing.dead,
         // cast: any 32 random bits will do.
         number: latido_node::run_dir::draw_incarnation()?.0 as u32,
         board: board.clone(),
-        door: HandlerSocket::new(runtime),
+        socket: HandlerSocket::new(runtime),
         runtime: runtime.to_owned(),
         sender: sender.clone(),
-        teller: teller.clone(),
+        logger: logger.clone(),
     };
     thread::start("drbd-fencing", super::STACK, move || {
         for (name, groups) in disks {
-            fencing.tell(Step::Disk(hash(&name), groups));
+            fencing.report_step(Step::Disk(hash(&name), groups));
             fencing.send_promise(&name);
         }
         fencing.turn(true);
-        let _ = told.try_send(());
-        drop(told);
+        let _ = ready.try_send(());
+        drop(ready);
         loop {
             let news = fencing.wait();
             fencing.turn(news);
@@ -117,7 +117,7 @@ pub(super) fn start(
 fn disks(
     config: &NodeConfig,
     me: usize,
-    teller: &Logger,
+    logger: &Logger,
 ) -> (Vec<(String, GroupSet)>, Vec<DrbdPair>) {
     let (mut disks, mut pairs) = (Vec::<(String, GroupSet)>::new(), Vec::new());
     for (id, group) in GroupId::all().zip(&config.groups) {
@@ -127,7 +127,7 @@ fn disks(
                 groups.set(id, true);
             } else if disks.len() == DISKS_MAX {
                 let why = format!("the fence-peer handler supports at most {DISKS_MAX} resources");
-                teller.say(Level::Warning, format!("DRBD resource {name}: {why}"));
+                logger.say(Level::Warning, format!("DRBD resource {name}: {why}"));
             } else {
                 disks.push((name.clone(), GroupSet::EMPTY.with(id)));
                 let others = group.prefer.iter().filter(|node| **node != me);
@@ -173,7 +173,7 @@ impl DrbdFencing {
     /// Waits for an event or a timeout. Returns whether DRBD's state must be read in any case.
     fn wait(&self) -> bool {
         let waits = self.pairs.iter().any(|pair| !pair.calls.is_empty() || pair.freeze.is_recent());
-        let fds = [Some(self.board.wake.as_fd()), self.door.fd()];
+        let fds = [Some(self.board.wake.as_fd()), self.socket.fd()];
         let begun = Instant::now();
         wait_readable(&fds, Some(if waits { SOON } else { LATER }));
         self.board.wake.clear();
@@ -182,35 +182,36 @@ impl DrbdFencing {
 
     fn turn(&mut self, news: bool) {
         // Accept calls first: DRBD changes its state before it calls the handler.
-        let visitors = self.door.visitors(&self.teller);
+        let conns = self.socket.accept_pending(&self.logger);
         let states = self.board.states();
         let is_open = |(one, _): &PairState| {
             one.ours.is_some() || one.theirs.is_some() && !one.answer.is_final()
         };
         let is_frozen = self.pairs.iter().any(|pair| pair.freeze != FreezeState::Normal);
-        if !news && !is_frozen && visitors.is_empty() && !states.iter().any(is_open) {
+        if !news && !is_frozen && conns.is_empty() && !states.iter().any(is_open) {
             return;
         }
-        let picture = drbd::picture().map_err(String::from);
-        for visitor in visitors {
-            match picture.as_ref().map(|picture| self.place(&visitor, picture)) {
+        let drbd_state = drbd::picture().map_err(String::from);
+        for conn in conns {
+            match drbd_state.as_ref().map(|drbd_state| self.place(&conn, drbd_state)) {
                 // A request would make the peer mark its own data, which may be newer.
                 Ok(Ok((index, data))) if !may_ask(&data, &states[index]) => {
                     let why = "the local data is not known to be up to date".to_owned();
-                    self.end(visitor, &HandlerResult::new(UNFENCED, why));
+                    self.end(conn, &HandlerResult::new(UNFENCED, why));
                 }
-                Ok(Ok((index, data))) => self.begin(index, &data, visitor),
-                Ok(Err(verdict)) => self.end(visitor, &verdict),
-                Err(why) => self.end(visitor, &HandlerResult::new(UNFENCED, why.clone())),
+                Ok(Ok((index, data))) => self.begin(index, &data, conn),
+                Ok(Err(verdict)) => self.end(conn, &verdict),
+                Err(why) => self.end(conn, &HandlerResult::new(UNFENCED, why.clone())),
             }
         }
         for (index, state) in states.iter().enumerate() {
             let resource = &self.pairs[index].resource;
-            let data = picture.as_ref().map(|picture| picture.of(resource)).map_err(Clone::clone);
+            let data =
+                drbd_state.as_ref().map(|drbd_state| drbd_state.of(resource)).map_err(Clone::clone);
             if let Ok(data) = &data {
                 self.follow(index, data.as_ref());
             }
-            self.judge(index, data.clone().ok().flatten().as_ref(), state);
+            self.evaluate(index, data.clone().ok().flatten().as_ref(), state);
             if let Ok(Some(data)) = &data {
                 self.release_if_due(index, data);
             }
@@ -218,7 +219,7 @@ impl DrbdFencing {
                 self.serve(index, data, request);
             }
         }
-        self.report_problems(&states, &picture.unwrap_or_default());
+        self.report_problems(&states, &drbd_state.unwrap_or_default());
     }
 
     fn release_if_due(&mut self, index: usize, data: &DrbdResource) {
@@ -226,10 +227,10 @@ impl DrbdFencing {
         if self.rule == Rule::AssumeDead || self.pairs.iter().any(is_asking) {
             return;
         }
-        self.pairs[index].freeze.advance(data, &self.runtime, &self.teller);
+        self.pairs[index].freeze.advance(data, &self.runtime, &self.logger);
     }
 
-    fn report_problems(&self, states: &[PairState], picture: &DrbdState) {
+    fn report_problems(&self, states: &[PairState], state: &DrbdState) {
         let Some((_, votes)) = states.first().filter(|_| self.rule != Rule::AssumeDead) else {
             return;
         };
@@ -237,7 +238,7 @@ impl DrbdFencing {
         let mut problems: Vec<_> =
             too_old.map(|(_, voter)| msg!(drbd_voter_too_old, voter)).collect();
         for (pair, (_, votes)) in self.pairs.iter().zip(states) {
-            if picture.of(&pair.resource).is_some_and(|data| staleness::is_doubted(&data, *votes)) {
+            if state.of(&pair.resource).is_some_and(|data| staleness::is_doubted(&data, *votes)) {
                 problems.push(msg!(drbd_maybe_stale, name = pair.resource, peer = pair.node.1));
             }
         }
@@ -255,18 +256,17 @@ impl DrbdFencing {
     /// The pair that a call is about, and its resource; or the verdict, if that is clear at once.
     fn place(
         &self,
-        visitor: &HandlerConn,
-        picture: &DrbdState,
+        conn: &HandlerConn,
+        state: &DrbdState,
     ) -> Result<(usize, DrbdResource), HandlerResult> {
         let no = |why: String| HandlerResult::new(UNFENCED, why);
-        let (name, host) = (&visitor.resource, &visitor.peer);
+        let (name, host) = (&conn.resource, &conn.peer);
         let all = || (0..self.pairs.len()).filter(|index| self.pairs[*index].resource == *name);
         if all().count() == 0 {
             return Err(no("no group on this node shares it with another node".to_owned()));
         }
-        let data = picture
-            .of(name)
-            .ok_or_else(|| no(format!("{name} is down here: drbdadm up {name}")))?;
+        let data =
+            state.of(name).ok_or_else(|| no(format!("{name} is down here: drbdadm up {name}")))?;
         let named = all().find(|index| is_named(host, &self.pairs[*index].node.1));
         let only = all().next().filter(|_| all().count() == 1 && data.peers.len() <= 1);
         if let Some(index) = named.or(only) {
@@ -285,14 +285,13 @@ impl DrbdFencing {
     }
 
     /// Each call creates a new request, because an earlier answer may be stale.
-    fn begin(&mut self, index: usize, data: &DrbdResource, visitor: HandlerConn) {
+    fn begin(&mut self, index: usize, data: &DrbdResource, conn: HandlerConn) {
         let written = data.primary || self.pairs[index].request.is_some_and(|it| it.written);
         self.number = self.number.wrapping_add(1);
         self.request(index, Some(Request { number: self.number, written }));
-        let limit = visitor.limit.unwrap_or(self.patience);
+        let limit = conn.limit.unwrap_or(self.timeout);
         let pair = &mut self.pairs[index];
-        pair.calls
-            .push((HandlerCall::new(&pair.node.1, self.rule, Instant::now(), limit), visitor));
+        pair.calls.push((HandlerCall::new(&pair.node.1, self.rule, Instant::now(), limit), conn));
         if pair.freeze != FreezeState::Released {
             pair.freeze = FreezeState::Normal;
         }
@@ -318,23 +317,28 @@ impl DrbdFencing {
     }
 
     /// Completes the calls of a pair that have a result.
-    fn judge(&mut self, index: usize, data: Option<&DrbdResource>, (exchange, votes): &PairState) {
+    fn evaluate(
+        &mut self,
+        index: usize,
+        data: Option<&DrbdResource>,
+        (exchange, votes): &PairState,
+    ) {
         let calls = std::mem::take(&mut self.pairs[index].calls);
         if calls.is_empty() {
             return;
         }
         let report = super::status(&self.runtime);
-        for (mut call, visitor) in calls {
+        for (mut call, conn) in calls {
             let (Some(data), Some(request)) = (data, self.pairs[index].request) else {
                 let why = "its state changed during the call".to_owned();
-                self.end(visitor, &HandlerResult::new(UNFENCED, why));
+                self.end(conn, &HandlerResult::new(UNFENCED, why));
                 continue;
             };
             // The core may still show the reply to an earlier request.
             let present = exchange.ours.is_some_and(|ours| ours.number == request.number);
             let reply = if present { (exchange.reply, *votes) } else { Default::default() };
-            let Some(verdict) = call.judge(data, reply, report.as_ref(), Instant::now()) else {
-                self.pairs[index].calls.push((call, visitor));
+            let Some(verdict) = call.evaluate(data, reply, report.as_ref(), Instant::now()) else {
+                self.pairs[index].calls.push((call, conn));
                 continue;
             };
             if verdict.lets_write() {
@@ -344,17 +348,17 @@ impl DrbdFencing {
             }
             let written = verdict.lets_write() || request.written && !verdict.yields;
             self.request(index, written.then_some(Request { written, ..request }));
-            self.end(visitor, &verdict);
+            self.end(conn, &verdict);
         }
     }
 
-    fn end(&self, visitor: HandlerConn, verdict: &HandlerResult) {
+    fn end(&self, conn: HandlerConn, verdict: &HandlerResult) {
         let HandlerResult { code, why, .. } = verdict;
         let level = if verdict.lets_write() { Level::Notice } else { Level::Warning };
         let why = format!("the fence-peer handler exits with {code}: {why}");
-        let text = format!("DRBD resource {}: {why}", visitor.resource);
-        self.teller.say(level, text.clone());
-        visitor.answer(*code, &text);
+        let text = format!("DRBD resource {}: {why}", conn.resource);
+        self.logger.say(level, text.clone());
+        conn.answer(*code, &text);
     }
 
     /// Carries out the request of a pair's node, unless that is done.
@@ -391,9 +395,9 @@ impl DrbdFencing {
                 "DRBD resource {name}: cannot mark it as outdated as {node} requested: {why}"
             )),
         };
-        text.into_iter().for_each(|text| self.teller.say(Level::Warning, text));
+        text.into_iter().for_each(|text| self.logger.say(Level::Warning, text));
         // Even if unchanged: the core may have dropped the request and received it again.
-        self.tell(Step::Answer(hash(name), pair.node.0, request.number, answer));
+        self.report_step(Step::Answer(hash(name), pair.node.0, request.number, answer));
         self.pairs[index].served = Some((request.number, since, answer));
     }
 
@@ -416,7 +420,7 @@ impl DrbdFencing {
     fn request(&mut self, index: usize, request: Option<Request>) {
         if std::mem::replace(&mut self.pairs[index].request, request) != request {
             let DrbdPair { resource, node: (node, _), .. } = &self.pairs[index];
-            self.tell(Step::Ask(hash(resource), *node, request));
+            self.report_step(Step::Ask(hash(resource), *node, request));
         }
     }
 
@@ -429,11 +433,11 @@ impl DrbdFencing {
     fn send_promise(&self, resource: &str) {
         if self.rule != Rule::AssumeDead {
             let in_sync = self.pairs.iter().all(|pair| pair.resource != resource || pair.in_sync);
-            self.tell(Step::in_sync(hash(resource), self.me, in_sync));
+            self.report_step(Step::in_sync(hash(resource), self.me, in_sync));
         }
     }
 
-    fn tell(&self, step: Step) {
+    fn report_step(&self, step: Step) {
         // False: the engine is exiting, and this thread with it.
         let _ = self.sender.put(SensorEvent::Disk(step));
     }

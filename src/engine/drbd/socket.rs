@@ -48,7 +48,7 @@ impl HandlerSocket {
     }
 
     /// Accepts the pending calls. Creates the socket on first use, or if it was removed.
-    pub(super) fn visitors(&mut self, teller: &Logger) -> Vec<HandlerConn> {
+    pub(super) fn accept_pending(&mut self, logger: &Logger) -> Vec<HandlerConn> {
         if self.listener.is_none() || !self.path.exists() {
             let opened = self.open();
             if let Err(error) = &opened
@@ -57,7 +57,7 @@ impl HandlerSocket {
                 let path = self.path.display();
                 let why =
                     format!("DRBD's fence-peer handler cannot reach the daemon at {path}: {error}");
-                teller.say(Level::Error, why);
+                logger.say(Level::Error, why);
             }
             (self.failed, self.listener) = (opened.is_err(), opened.ok());
         }

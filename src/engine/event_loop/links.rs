@@ -57,7 +57,7 @@ impl Engine {
         }
         if self.parts.cluster.is_copy() {
             self.parts.copy.note(origin);
-            self.parts.tongue.tell(self.now, Notice::CopyFrom(link, origin));
+            self.parts.notices.tell(self.now, Notice::CopyFrom(link, origin));
         }
         if let Some((node, piece)) = self.parts.cluster.piece() {
             self.parts.files.put(node, piece);
@@ -74,8 +74,8 @@ impl Engine {
                     let up = self.carrier.contains(link);
                     self.feed(Input::Link { link, up }, memory);
                 }
-                Err(OpenError { why, cure, message, .. }) => {
-                    let trouble = LinkProblem { why, cure, message };
+                Err(OpenError { why, cure: fix, message, .. }) => {
+                    let trouble = LinkProblem { why, cure: fix, message };
                     self.parts.troubles.note(link, Some(trouble));
                 }
             }
@@ -105,7 +105,7 @@ impl Engine {
         while let Some((link, loss)) = self.parts.ports.drop_lost() {
             if let Some(loss) = loss {
                 self.link_errno[link.index()] = errno(loss);
-                self.parts.tongue.tell(self.now, Notice::LinkTrouble(link, errno(loss)));
+                self.parts.notices.tell(self.now, Notice::LinkTrouble(link, errno(loss)));
             }
             self.feed(Input::Link { link, up: false }, memory);
         }

@@ -38,7 +38,7 @@ impl Engine {
             };
             let links = || (0..LINKS_MAX).filter_map(LinkId::new);
             let dark = links().filter(|link| !self.carrier.contains(*link));
-            self.parts.inquest.open(SilentPeer {
+            self.parts.diagnoser.open(SilentPeer {
                 node,
                 sources: self.sources[node.index()],
                 no_carrier: dark.fold(LinkSet::EMPTY, LinkSet::with),

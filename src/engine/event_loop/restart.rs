@@ -16,7 +16,7 @@ pub(super) struct ExitTimer {
 
 impl ExitTimer {
     /// Requests a restart.
-    pub(super) fn wish(&mut self, now: Instant, interval: Duration) {
+    pub(super) fn request(&mut self, now: Instant, interval: Duration) {
         self.latest.get_or_insert(now + interval.min(HEARTBEAT_WAIT));
     }
 

@@ -7,7 +7,7 @@ impl Engine {
     pub(super) fn report_roles(&mut self) {
         for (group, reported) in &mut self.parts.roles {
             if let Some(role) = self.parts.cluster.role(*group).filter(|it| Some(*it) != *reported)
-                && self.parts.tongue.offer(self.now, Notice::Role(*group, role))
+                && self.parts.notices.offer(self.now, Notice::Role(*group, role))
             {
                 *reported = Some(role);
             }

@@ -132,7 +132,7 @@ pub(super) fn watch(
     let mut watcher = NetworkWatcher {
         floating,
         has_programs: config.groups.iter().map(has_programs).collect(),
-        has_uplinks: crate::uplinks::ways_of(config, node).next().is_some(),
+        has_uplinks: crate::uplinks::uplinks_of(config, node).next().is_some(),
         expectations: Expectations::load(file),
         losses: BTreeMap::new(),
         other_cards: OtherCards::new(runtime),
@@ -147,7 +147,7 @@ pub(super) fn watch(
     let mut is_excluded = watcher.floating.iter().all(|it| it.config.virtual_mac.is_none());
     // Only the first engine waits for NetworkManager: after a reload, addresses are in use.
     is_excluded = is_excluded || first && network_manager::exclude_virtual_macs();
-    watcher.look(first);
+    watcher.update(first);
     let run = move || {
         loop {
             is_excluded = is_excluded || network_manager::exclude_virtual_macs();
@@ -156,7 +156,7 @@ pub(super) fn watch(
             // Debounce, because a takeover may add hundreds of addresses.
             std::thread::sleep(std::time::Duration::from_millis(20));
             while monitor.next().is_some() {}
-            watcher.look(false);
+            watcher.update(false);
         }
     };
     thread::start("network", STACK, run).map(drop)
@@ -179,7 +179,7 @@ impl NetworkWatcher {
     }
 
     /// `is_idle`: nothing of a group can be running yet.
-    fn look(&mut self, is_idle: bool) {
+    fn update(&mut self, is_idle: bool) {
         let Some(state) = self.read() else { return };
         let now = clock::now();
         self.find_homes(&state);

@@ -16,7 +16,7 @@ use std::process::{Child, Command, Stdio};
 use std::time::Duration;
 
 /// A new engine has recorded its services within this time.
-const FIRST_LOOK: Duration = Duration::from_secs(2);
+const FIRST_CHECK_DELAY: Duration = Duration::from_secs(2);
 /// Polling interval without leases, which a reload may introduce.
 const NO_LEASE: Duration = Duration::from_secs(60);
 
@@ -24,7 +24,7 @@ const NO_LEASE: Duration = Duration::from_secs(60);
 #[derive(Debug)]
 pub struct LeaseGuard {
     release: Release,
-    vouch: Option<SharedDeadlines>,
+    deadlines: Option<SharedDeadlines>,
     /// For each group, the lease deadline that was already handled.
     done: [u64; SharedDeadlines::WORDS],
     /// Service manager commands running in the background.
@@ -35,7 +35,12 @@ impl LeaseGuard {
     /// For the engine on this runtime directory.
     pub fn new(runtime_dir: PathBuf) -> LeaseGuard {
         let release = Release { runtime_dir };
-        LeaseGuard { release, vouch: None, done: [0; SharedDeadlines::WORDS], asked: Vec::new() }
+        LeaseGuard {
+            release,
+            deadlines: None,
+            done: [0; SharedDeadlines::WORDS],
+            asked: Vec::new(),
+        }
     }
 
     fn kill(&mut self, service: &NotedService) {
@@ -100,8 +105,8 @@ impl SupervisorHooks for LeaseGuard {
     }
 
     fn begin(&mut self) -> Option<Duration> {
-        self.vouch = None;
-        Some(FIRST_LOOK)
+        self.deadlines = None;
+        Some(FIRST_CHECK_DELAY)
     }
 
     fn look(&mut self) -> Option<Duration> {
@@ -110,13 +115,13 @@ impl SupervisorHooks for LeaseGuard {
         if services.is_empty() {
             return Some(NO_LEASE);
         }
-        if self.vouch.is_none() {
-            self.vouch = SharedDeadlines::of(&self.release.runtime_dir);
+        if self.deadlines.is_none() {
+            self.deadlines = SharedDeadlines::of(&self.release.runtime_dir);
         }
         let now = clock::now().micros();
         let (mut next, mut late) = (NO_LEASE, Vec::new());
         for service in services {
-            let until = self.vouch.as_ref().map_or(0, |vouch| vouch.get(service.group));
+            let until = self.deadlines.as_ref().map_or(0, |deadlines| deadlines.get(service.group));
             let ahead = u64::try_from(service.ahead.as_micros()).unwrap_or(u64::MAX);
             let left = match until {
                 0 => 0,
@@ -157,7 +162,7 @@ mod tests {
         let (lease, ahead) = (Duration::from_secs(3), Duration::from_millis(250));
         let whose = ProcessOwner::Family("web.nothing".into());
         runtime.note_services(&[NotedService { group: 0, lease, ahead, whose }]).expect("noted");
-        let vouch = runtime.vouch().expect("words");
+        let deadlines = runtime.vouch().expect("words");
         let mut guard = LeaseGuard::new(dir.clone());
         guard.begin();
         let now = clock::now().micros();
@@ -168,7 +173,7 @@ mod tests {
             (now, lease - ahead),
             (now + 1_000_000, Duration::from_secs(1) - ahead),
         ] {
-            vouch.set(0, until);
+            deadlines.set(0, until);
             let next = guard.look().expect("another look");
             assert!(next <= longest && next > Duration::ZERO, "{until}: {next:?}");
         }

@@ -147,9 +147,16 @@ pub fn is_started_again() -> bool {
 /// Supervises the engine until its final exit. Returns 0 after a clean shutdown,
 /// [`SupervisorPlan::refused`], or 1.
 pub fn run(plan: &SupervisorPlan, signals: &Signals, hands: &mut dyn SupervisorHooks) -> u8 {
-    let drawer = FdStore::new().ok();
-    let mut watch =
-        Supervisor { plan, signals, hands, drawer, quick_deaths: 0, stopping: false, again: false };
+    let fd_store = FdStore::new().ok();
+    let mut watch = Supervisor {
+        plan,
+        signals,
+        hands,
+        fd_store,
+        quick_deaths: 0,
+        stopping: false,
+        again: false,
+    };
     // Parsing the command line needed more memory than waiting does.
     sched::give_back_stack(32 << 10);
     loop {
@@ -158,14 +165,14 @@ pub fn run(plan: &SupervisorPlan, signals: &Signals, hands: &mut dyn SupervisorH
             Ok(child) => {
                 watch.again = true;
                 watch.announce(started);
-                (watch.attend(child), started.elapsed())
+                (watch.wait_for_exit(child), started.elapsed())
             }
             Err(error) => match watch.cannot_start(&error) {
                 Some(code) => return code,
                 None => continue,
             },
         };
-        if let Some(code) = watch.judge(status, lived) {
+        if let Some(code) = watch.handle_exit(status, lived) {
             return code;
         }
     }
@@ -176,7 +183,7 @@ struct Supervisor<'a> {
     signals: &'a Signals,
     hands: &'a mut dyn SupervisorHooks,
     /// Holds the watchdog descriptor across engine restarts.
-    drawer: Option<FdStore>,
+    fd_store: Option<FdStore>,
     quick_deaths: u32,
     stopping: bool,
     again: bool,
@@ -187,8 +194,8 @@ impl Supervisor<'_> {
         let mut command = Command::new(&self.plan.program);
         command.arg0("latido").args(&self.plan.args);
         command.env(ENV, std::process::id().to_string());
-        if let Some(drawer) = &self.drawer {
-            let (name, value) = drawer.variable();
+        if let Some(fd_store) = &self.fd_store {
+            let (name, value) = fd_store.variable();
             command.env(name, value);
         }
         if self.again {
@@ -213,7 +220,7 @@ impl Supervisor<'_> {
     }
 
     /// Forwards signals until the engine exits.
-    fn attend(&mut self, mut child: Child) -> ExitStatus {
+    fn wait_for_exit(&mut self, mut child: Child) -> ExitStatus {
         let pid = Pid::from_child(&child);
         let pidfd = rustix::process::pidfd_open(pid, PidfdFlags::empty()).ok();
         // Also watch the main thread (Linux 6.9 and later), which exits long before the others when
@@ -269,7 +276,7 @@ impl Supervisor<'_> {
     }
 
     /// Handles the engine's exit; `Some`: the supervisor exits with this code.
-    fn judge(&mut self, status: ExitStatus, lived: Duration) -> Option<u8> {
+    fn handle_exit(&mut self, status: ExitStatus, lived: Duration) -> Option<u8> {
         match status.code().and_then(|code| u8::try_from(code).ok()) {
             Some(0) => return Some(0),
             Some(EXIT_BUSY) => return Some(1),
@@ -316,11 +323,10 @@ impl Supervisor<'_> {
 
     /// Waits before the next start, longer after each consecutive early crash.
     fn back_off(&mut self) -> Option<u8> {
-        let patience = self.plan.patience;
-        let excess = self.quick_deaths.checked_sub(patience.free + 1)?;
-        let wait =
-            Backoff { first: patience.first_wait, longest: patience.longest_wait }.nth(excess);
-        if wait >= patience.release_from {
+        let policy = self.plan.patience;
+        let excess = self.quick_deaths.checked_sub(policy.free + 1)?;
+        let wait = Backoff { first: policy.first_wait, longest: policy.longest_wait }.nth(excess);
+        if wait >= policy.release_from {
             let count = self.quick_deaths;
             self.release(&format!(
                 "the engine died {count} times in a row; retrying in {} s",
@@ -330,8 +336,8 @@ impl Supervisor<'_> {
         let until = Instant::now() + wait;
         while let Some(left) = until.checked_duration_since(Instant::now()) {
             // Leases expire even while no engine is running.
-            let look = self.hands.look().unwrap_or(left);
-            self.wait(&[], Some(left.min(look)));
+            let next_check = self.hands.look().unwrap_or(left);
+            self.wait(&[], Some(left.min(next_check)));
             while let Some(number) = self.signals.take() {
                 match number {
                     signal::TERMINATE | signal::INTERRUPT => {

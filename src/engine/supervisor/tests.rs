@@ -20,11 +20,11 @@ impl SupervisorHooks for Recorder {
 struct Scene {
     dir: TempDir,
     writer: OwnedFd,
-    said: Receiver<String>,
+    logged: Receiver<String>,
     thread: Option<std::thread::JoinHandle<u8>>,
 }
 
-const PATIENCE: RestartPolicy = RestartPolicy {
+const POLICY: RestartPolicy = RestartPolicy {
     quick: Duration::from_secs(600),
     free: 3,
     first_wait: Duration::from_millis(20),
@@ -43,16 +43,16 @@ fn scene(script: &str) -> Scene {
 
 fn start(dir: TempDir, program: &Path, args: Vec<OsString>) -> Scene {
     let (signals, writer) = Signals::from_pipe().expect("pipe");
-    let (sender, said) = channel();
+    let (sender, logged) = channel();
     let plan = SupervisorPlan {
         program: program.into(),
         args,
         hold_back: false,
         refused: 1,
-        patience: PATIENCE,
+        patience: POLICY,
     };
     let thread = std::thread::spawn(move || run(&plan, &signals, &mut Recorder(sender)));
-    Scene { dir, writer, said, thread: Some(thread) }
+    Scene { dir, writer, logged, thread: Some(thread) }
 }
 
 impl Scene {
@@ -76,7 +76,7 @@ impl Scene {
 
     fn end(mut self) -> (u8, Vec<String>) {
         let code = self.thread.take().expect("thread").join().expect("supervisor");
-        (code, self.said.try_iter().collect())
+        (code, self.logged.try_iter().collect())
     }
 }
 
@@ -85,8 +85,8 @@ const TRAPS: &str = "trap 'echo term >>$DIR/got; exit 0' TERM; trap 'echo hup >>
 
 #[test]
 fn an_orderly_end_is_not_repeated() {
-    let (code, said) = scene("exit 0").end();
-    assert_eq!((code, said), (0, vec![]));
+    let (code, logged) = scene("exit 0").end();
+    assert_eq!((code, logged), (0, vec![]));
 }
 
 #[test]
@@ -97,8 +97,8 @@ fn signals_are_passed_on_and_the_engine_ends_in_order() {
     assert_eq!(scene.lines("got", 1), ["hup"]);
     scene.signal(signal::INTERRUPT);
     assert_eq!(scene.lines("got", 2), ["hup", "term"]);
-    let (code, said) = scene.end();
-    assert_eq!((code, said), (0, vec![]));
+    let (code, logged) = scene.end();
+    assert_eq!((code, logged), (0, vec![]));
 }
 
 #[test]
@@ -115,10 +115,10 @@ fn a_killed_engine_is_back_at_once_with_its_guardian() {
     scene.lines("ready", 4);
     assert_eq!(scene.lines("guardian", 4)[3], std::process::id().to_string());
     scene.signal(signal::TERMINATE);
-    let (code, said) = scene.end();
+    let (code, logged) = scene.end();
     assert_eq!(code, 0);
-    let killed = said.iter().filter(|text| text.contains("killed by signal 9")).count();
-    assert_eq!((killed, said.contains(&"RELEASE".to_owned())), (3, false), "{said:?}");
+    let killed = logged.iter().filter(|text| text.contains("killed by signal 9")).count();
+    assert_eq!((killed, logged.contains(&"RELEASE".to_owned())), (3, false), "{logged:?}");
 }
 
 #[test]
@@ -126,46 +126,46 @@ fn an_engine_that_keeps_dying_is_started_ever_more_rarely_and_its_addresses_remo
     let scene = scene("exit 101");
     scene.lines("pids", 7);
     scene.signal(signal::TERMINATE);
-    let (code, said) = scene.end();
+    let (code, logged) = scene.end();
     assert_eq!(code, 1);
-    let first_release = said.iter().position(|text| text == "RELEASE").expect("released");
-    let deaths = said[..first_release].iter().filter(|text| text.contains("code 101")).count();
+    let first_release = logged.iter().position(|text| text == "RELEASE").expect("released");
+    let deaths = logged[..first_release].iter().filter(|text| text.contains("code 101")).count();
     // Three immediate restarts, one after 20 ms; the addresses are removed before the 40 ms delay.
-    assert_eq!(deaths, 5, "{said:?}");
-    assert!(said.iter().any(|text| text.contains("addresses removed: 192.0.2.1")), "{said:?}");
+    assert_eq!(deaths, 5, "{logged:?}");
+    assert!(logged.iter().any(|text| text.contains("addresses removed: 192.0.2.1")), "{logged:?}");
 }
 
 #[test]
 fn a_wrong_configuration_is_not_tried_again() {
-    let (code, said) = scene("echo x >>$DIR/tries; exit 78").end();
-    assert_eq!((code, said[0].as_str(), said.len()), (1, "RELEASE", 2), "{said:?}");
-    assert!(said[1].contains("cannot start"), "{said:?}");
+    let (code, logged) = scene("echo x >>$DIR/tries; exit 78").end();
+    assert_eq!((code, logged[0].as_str(), logged.len()), (1, "RELEASE", 2), "{logged:?}");
+    assert!(logged[1].contains("cannot start"), "{logged:?}");
 }
 
 #[test]
 fn an_engine_that_wants_to_start_anew_is_started_anew_and_nothing_is_said() {
     let script = "if [ -e $DIR/once ]; then exit 0; fi; echo x >$DIR/once; sleep 1.1; exit 76";
-    let (code, said) = scene(script).end();
-    assert_eq!((code, said), (0, vec![]));
+    let (code, logged) = scene(script).end();
+    assert_eq!((code, logged), (0, vec![]));
     let scene = scene("exit 76");
     scene.lines("pids", 5);
     scene.signal(signal::TERMINATE);
-    let (code, said) = scene.end();
-    assert_eq!((code, said.contains(&"RELEASE".to_owned())), (1, true), "{said:?}");
+    let (code, logged) = scene.end();
+    assert_eq!((code, logged.contains(&"RELEASE".to_owned())), (1, true), "{logged:?}");
 }
 
 #[test]
 fn a_second_daemon_ends_and_touches_nothing() {
-    let (code, said) = scene("exit 75").end();
-    assert_eq!((code, said), (1, vec![]));
+    let (code, logged) = scene("exit 75").end();
+    assert_eq!((code, logged), (1, vec![]));
 }
 
 #[test]
 fn a_program_that_cannot_be_started_is_told() {
     let dir = TempDir::new();
-    let (code, said) = start(dir, Path::new("/nonexistent/latido"), vec![]).end();
-    assert_eq!((code, said[0].as_str()), (1, "RELEASE"), "{said:?}");
-    assert!(said[1].contains("cannot start /nonexistent/latido"), "{said:?}");
+    let (code, logged) = start(dir, Path::new("/nonexistent/latido"), vec![]).end();
+    assert_eq!((code, logged[0].as_str()), (1, "RELEASE"), "{logged:?}");
+    assert!(logged[1].contains("cannot start /nonexistent/latido"), "{logged:?}");
 }
 
 #[test]
@@ -176,9 +176,9 @@ fn an_engine_that_dies_while_ending_is_not_started_again() {
     );
     scene.lines("ready", 1);
     scene.signal(signal::TERMINATE);
-    let (code, said) = scene.end();
-    assert_eq!((code, said[0].as_str()), (1, "RELEASE"), "{said:?}");
-    assert!(said[1].contains("services may still be running"), "{said:?}");
+    let (code, logged) = scene.end();
+    assert_eq!((code, logged[0].as_str()), (1, "RELEASE"), "{logged:?}");
+    assert!(logged[1].contains("services may still be running"), "{logged:?}");
 }
 
 #[test]

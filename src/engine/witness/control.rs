@@ -209,9 +209,9 @@ impl WitnessControl {
         let asked = new.clone();
         let number = self.in_loop(move |fleet, _| fleet.needed_key(&asked))?;
         let message = format!("a node is using key {number}, which is missing or different here");
-        let cure = "install the right file, or change the nodes first and reload 10 s later; to \
+        let fix = "install the right file, or change the nodes first and reload 10 s later; to \
                     revoke the key, remove the cluster and add it again";
-        let why = Diagnostic::whole(Severity::Error, &new.file, &message, cure);
+        let why = Diagnostic::whole(Severity::Error, &new.file, &message, fix);
         Some(RefusedCluster { cluster: new.cluster.clone(), why })
     }
 

@@ -19,8 +19,8 @@ use std::sync::Arc;
 /// Maximum number of timers handled before frames are read again.
 const TIMERS_PER_TURN: usize = 64;
 /// Senders of unknown clusters that are remembered, and for how long.
-const STRANGERS_MAX: usize = 8;
-const STRANGERS_KEPT: Duration = Duration::from_millis(30_000);
+const UNKNOWN_SENDERS_MAX: usize = 8;
+const UNKNOWN_SENDERS_KEPT: Duration = Duration::from_millis(30_000);
 
 pub(super) struct Fleet {
     name: NameHash,
@@ -30,7 +30,7 @@ pub(super) struct Fleet {
     sites: Vec<(u32, Box<Site>)>,
     /// May contain entries that their site no longer needs.
     timers: BinaryHeap<Reverse<(Instant, u32)>>,
-    strangers: Vec<(FrameOrigin, Instant)>,
+    unknown_senders: Vec<(FrameOrigin, Instant)>,
     log: WitnessLog,
 }
 
@@ -42,7 +42,7 @@ impl Fleet {
             gate: config.etcd.as_ref().map(|_| SeatGate::default()),
             sites: Vec::new(),
             timers: BinaryHeap::new(),
-            strangers: Vec::new(),
+            unknown_senders: Vec::new(),
             log: WitnessLog::new(config, logger, verbose),
         }
     }
@@ -134,7 +134,7 @@ impl Fleet {
         let Ok(header) = Header::decode(frame) else { return Ok(FrameWorth::Wasted) };
         let places = self.with_tag(header.tag);
         if places.is_empty() {
-            self.note_stranger(now, origin, network);
+            self.note_unknown_sender(now, origin, network);
         }
         let opens = |place: &usize| places.len() > 1 && self.sites[*place].1.opens(&header, frame);
         // If no key fits, any of the clusters with this tag may have the wrong one.
@@ -189,15 +189,20 @@ impl Fleet {
 
     /// Senders that are still unknown are noted again at their next frame.
     pub(super) fn forget_unknown_senders(&mut self) {
-        self.strangers.clear();
+        self.unknown_senders.clear();
     }
 
-    fn note_stranger(&mut self, now: Instant, origin: &FrameOrigin, network: &WitnessNetwork) {
-        self.strangers.retain(|(_, at)| now.since(*at) < STRANGERS_KEPT);
-        if let Some((_, at)) = self.strangers.iter_mut().find(|known| known.0 == *origin) {
+    fn note_unknown_sender(
+        &mut self,
+        now: Instant,
+        origin: &FrameOrigin,
+        network: &WitnessNetwork,
+    ) {
+        self.unknown_senders.retain(|(_, at)| now.since(*at) < UNKNOWN_SENDERS_KEPT);
+        if let Some((_, at)) = self.unknown_senders.iter_mut().find(|known| known.0 == *origin) {
             *at = now;
-        } else if self.strangers.len() < STRANGERS_MAX {
-            self.strangers.push((*origin, now));
+        } else if self.unknown_senders.len() < UNKNOWN_SENDERS_MAX {
+            self.unknown_senders.push((*origin, now));
             log::warn!(
                 "{} sends frames from a cluster for which this witness has no keys; to serve it, \
                  add its key file and check the cluster name",
@@ -209,7 +214,8 @@ impl Fleet {
     /// The status without the clusters.
     pub(super) fn report(&self, network: &WitnessNetwork) -> WitnessReport {
         let now = clock::now();
-        let recent = self.strangers.iter().filter(|(_, at)| now.since(*at) < STRANGERS_KEPT);
+        let recent =
+            self.unknown_senders.iter().filter(|(_, at)| now.since(*at) < UNKNOWN_SENDERS_KEPT);
         WitnessReport {
             active: self.active_since(now).is_some(),
             clusters_heard: self.heard(),

@@ -67,20 +67,20 @@ pub fn serve(
     runtime_dir: Option<PathBuf>,
     debug: u8,
 ) -> Result<u8, String> {
-    let say = |what: &'static str| move |error: io::Error| format!("{what}: {error}");
+    let describe = |what: &'static str| move |error: io::Error| format!("{what}: {error}");
     let wanted = [signal::TERMINATE, signal::INTERRUPT, signal::HANGUP];
-    let signals = Signals::install(&wanted).map_err(say("cannot handle signals"))?;
+    let signals = Signals::install(&wanted).map_err(describe("cannot handle signals"))?;
     let settings = logging::LogSettings::new(Log { debug, ..Log::default() });
     let (logger, _) =
-        logging::start(settings, Names::default()).map_err(say("cannot start logging"))?;
+        logging::start(settings, Names::default()).map_err(describe("cannot start logging"))?;
     logger.receive_log(debug);
     let network = WitnessNetwork::open(&config)?;
     let restart = runtime_dir.as_deref().and_then(|dir| RestartFile::new(dir, &config));
     let legacy = restart.as_ref().and_then(RestartFile::take);
     introduce(&config, legacy.is_some());
     let mut fleet = Fleet::new(&config, logger.clone(), debug > 0);
-    let (jobs, sender) = mailbox(8).map_err(say("cannot create a queue"))?;
-    let reload = Arc::new(Wake::new().map_err(say("cannot create a queue"))?);
+    let (jobs, sender) = mailbox(8).map_err(describe("cannot create a queue"))?;
+    let reload = Arc::new(Wake::new().map_err(describe("cannot create a queue"))?);
     let control = Arc::new(WitnessControl::new(config, load, sender, &mut fleet));
     match legacy {
         Some((WitnessLegacy::Votes(votes), _)) => fleet.inherit(votes, clock::now()),
@@ -90,10 +90,10 @@ pub fn serve(
     // Other threads start before the priority is raised, so that they do not inherit it.
     socket::start(control.clone(), runtime_dir.as_deref(), reload.clone())
         .and_then(|()| companions::start(&control))
-        .map_err(say("cannot start a thread"))?;
+        .map_err(describe("cannot start a thread"))?;
     become_real_time();
     let engine = WitnessLoop { fleet, network, signals, jobs, reload };
-    let ended = event_loop::run(engine).map_err(say("the event loop failed"));
+    let ended = event_loop::run(engine).map_err(describe("the event loop failed"));
     logger.say(latido_api::Level::Notice, "shutting down: this witness no longer votes");
     let ended = ended.map(|fleet| hand_over(fleet, &control, restart.as_ref()));
     logger.finish();

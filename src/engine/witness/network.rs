@@ -62,7 +62,7 @@ impl WitnessNetwork {
             .map_err(|error| format!("cannot open links: {error}"))?;
         let mut servers = Vec::new();
         for (address, token) in config.listen.iter().zip(FIRST_SERVER..) {
-            let say = |error: io::Error| {
+            let describe = |error: io::Error| {
                 let fix = match error.kind() {
                     io::ErrorKind::AddrInUse => "stop the program that has it (`ss -ulpn`)",
                     io::ErrorKind::PermissionDenied => "run the witness as root",
@@ -70,8 +70,8 @@ impl WitnessNetwork {
                 };
                 format!("cannot listen on UDP {address}: {error}; {fix}, or change `listen`")
             };
-            let server = UdpServer::bind(*address, &filter).map_err(say)?;
-            ports.watch(token, server.fd()).map_err(say)?;
+            let server = UdpServer::bind(*address, &filter).map_err(describe)?;
+            ports.watch(token, server.fd()).map_err(describe)?;
             servers.push(server);
         }
         let link_names = config.links.iter().map(|link| link.name.clone()).collect();

@@ -1,6 +1,6 @@
 //! The reader for incrontab(5): each line has a path, an event mask and a command.
 use super::rsync::{self, RsyncCommand, RsyncTarget};
-use super::{At, CopiedDir, Diagnostics, Dropped, full_path, say_deletes, say_moved};
+use super::{At, CopiedDir, Diagnostics, Dropped, full_path, warn_deletes, warn_moved};
 use latido_config::did_you_mean;
 use std::path::Path;
 
@@ -55,15 +55,15 @@ pub(super) fn read(text: &str, file: usize, report: &mut Diagnostics) -> Vec<Cop
         let at = At::span(file, from, from + content.len());
         let words = words(content);
         let [path, events, command @ ..] = &words[..] else {
-            say_short(at, report);
+            warn_short(at, report);
             continue;
         };
         if command.is_empty() {
-            say_short(at, report);
+            warn_short(at, report);
             continue;
         }
         let mut dropped = Dropped::new(report);
-        say_events(events, at, &mut dropped);
+        warn_events(events, at, &mut dropped);
         match full_path(path) {
             Some(path) => sources.extend(copied(&path, command, at, &mut dropped)),
             None => {
@@ -75,9 +75,9 @@ pub(super) fn read(text: &str, file: usize, report: &mut Diagnostics) -> Vec<Cop
     sources
 }
 
-fn say_short(at: At, report: &mut Diagnostics) {
-    let cure = "for example `/var/www IN_MODIFY rsync -a $@/ host:/var/www/`";
-    report.error(at, "a line needs three fields: path, events and command", cure);
+fn warn_short(at: At, report: &mut Diagnostics) {
+    let fix = "for example `/var/www IN_MODIFY rsync -a $@/ host:/var/www/`";
+    report.error(at, "a line needs three fields: path, events and command", fix);
 }
 
 /// Splits a line at whitespace. Handles backslash escapes, and also quotes, which incron itself
@@ -109,7 +109,7 @@ fn words(line: &str) -> Vec<String> {
     words
 }
 
-fn say_events(events: &str, at: At, dropped: &mut Dropped) {
+fn warn_events(events: &str, at: At, dropped: &mut Dropped) {
     const ALWAYS: &str = "Latido copies on every change and ignores other events";
     for event in events.split(',').filter(|event| !HONOURED.contains(event)) {
         if let Ok(mask) = event.parse::<u32>() {
@@ -122,8 +122,8 @@ fn say_events(events: &str, at: At, dropped: &mut Dropped) {
         } else if event.contains('=') || OTHERS.iter().any(|(name, _)| *name == event) {
             dropped.name(event, ALWAYS, at);
         } else {
-            let cure = did_you_mean(event, &HONOURED, "see incrontab(5)");
-            dropped.report.warning(at, format!("unknown event {event}"), cure);
+            let fix = did_you_mean(event, &HONOURED, "see incrontab(5)");
+            dropped.report.warning(at, format!("unknown event {event}"), fix);
         }
     }
 }
@@ -133,12 +133,12 @@ fn copied(path: &Path, command: &[String], at: At, dropped: &mut Dropped) -> Vec
     let program = command[0].rsplit('/').next().unwrap_or_default();
     if !["rsync", "scp"].contains(&program) {
         let message = format!("cannot determine what {} does", command[0]);
-        let cure = format!(
+        let fix = format!(
             "if it copies files to the other node, add `paths = [\"{}\"]` to a [[sync]]; keep \
              anything else in incron",
             path.display()
         );
-        dropped.report.warning(at, message, cure);
+        dropped.report.warning(at, message, fix);
         return Vec::new();
     }
     let (mut read, words) = (RsyncCommand::default(), first_command(command, at, dropped));
@@ -147,7 +147,7 @@ fn copied(path: &Path, command: &[String], at: At, dropped: &mut Dropped) -> Vec
     let watched = path.to_string_lossy();
     let target = read.places.pop().unwrap_or_default().replace("$@", &watched);
     let to = rsync::target(target.strip_suffix("$#").unwrap_or(&target));
-    rsync::say_elsewhere(&to, at, report);
+    rsync::warn_target(&to, at, report);
     if to == RsyncTarget::Here {
         return Vec::new();
     }
@@ -180,7 +180,7 @@ fn copied(path: &Path, command: &[String], at: At, dropped: &mut Dropped) -> Vec
         if let RsyncTarget::Machine(there) = to
             && !path.is_file()
         {
-            say_moved(&path, &format!("{}{above}", there.trim_end_matches('/')), at, report);
+            warn_moved(&path, &format!("{}{above}", there.trim_end_matches('/')), at, report);
         }
         let within = |pattern: &String| {
             let rest = pattern.strip_prefix(&above).filter(|rest| rest.starts_with('/'));
@@ -196,7 +196,7 @@ fn copied(path: &Path, command: &[String], at: At, dropped: &mut Dropped) -> Vec
         report.warning(at, message, "Latido copies each file as soon as it changes");
     }
     if !read.deletes {
-        say_deletes("without `--delete`", at, report);
+        warn_deletes("without `--delete`", at, report);
     }
     sources
 }

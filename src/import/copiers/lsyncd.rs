@@ -3,11 +3,11 @@
 //! Every field, even an unknown one, is either converted or reported.
 use super::lua::{self, LuaCall, LuaField, LuaValue};
 use super::rsync::{self, RsyncCommand, RsyncTarget};
-use super::{At, CopiedDir, Diagnostics, Dropped, full_path, say_deletes, say_moved};
+use super::{At, CopiedDir, Diagnostics, Dropped, full_path, warn_deletes, warn_moved};
 use std::path::PathBuf;
 
 /// lsyncd's built-in sync modes.
-const WAYS: [&str; 3] = ["default.rsync", "default.rsyncssh", "default.direct"];
+const MODES: [&str; 3] = ["default.rsync", "default.rsyncssh", "default.direct"];
 /// Settings that affect only lsyncd's own process, connection and timing.
 const OWN: &str = "logfile pidfile nodaemon statusFile statusInterval logfacility logident insist \
     inotifyMode maxProcesses maxDelays delay batchSizeLimit exitcodes rsyncExitCodes sshExitCodes \
@@ -49,20 +49,20 @@ fn drop_field(field: &LuaField, dropped: &mut Dropped) {
         (Some(name), _) | (None, LuaValue::Name(name) | LuaValue::Text(name)) => name.as_str(),
         _ => "{…}",
     };
-    let cure = match name {
+    let fix = match name {
         _ if OWN.split(' ').any(|own| own == name) => return dropped.needless(name, field.at),
         "excludeFrom" => "copy the patterns from that file to `exclude`",
         "filter" | "filterFrom" => "Latido copies everything not listed in `exclude`",
         "init" | "crontab" | "full" => {
             "Latido compares all files at startup and at every `full` interval"
         }
-        _ => Dropped::CURE,
+        _ => Dropped::DEFAULT_FIX,
     };
-    dropped.name(name, cure, field.at);
+    dropped.name(name, fix, field.at);
 }
 
 /// Warns that the value of a field is computed.
-fn say_computed(key: &str, at: At, dropped: &mut Dropped) {
+fn warn_computed(key: &str, at: At, dropped: &mut Dropped) {
     let message = format!("`{key}` is computed at run time");
     dropped.report.warning(at, message, "compare it with the [[sync]] manually");
 }
@@ -82,62 +82,62 @@ fn texts(field: &LuaField, key: &str, report: &mut Diagnostics) -> Vec<String> {
 
 fn copied(call: &LuaCall, dropped: &mut Dropped) -> Option<CopiedDir> {
     let LuaCall { fields, at, .. } = call;
-    let way = fields.iter().find(|field| field.key.is_none());
-    let path = source(call, way, dropped.report)?;
+    let mode = fields.iter().find(|field| field.key.is_none());
+    let path = source(call, mode, dropped.report)?;
     let mut command = RsyncCommand::default();
     let mut host = None;
-    for one in fields.iter().filter(|one| !way.is_some_and(|way| std::ptr::eq(way, *one))) {
+    for one in fields.iter().filter(|one| !mode.is_some_and(|mode| std::ptr::eq(mode, *one))) {
         let key = one.key.as_deref().unwrap_or_default();
         match (key, &one.value) {
             _ if !counts(one, fields, dropped) => {}
             ("source", _) | ("delete", LuaValue::Bool(_)) => {}
             ("target", LuaValue::Text(target)) => {
                 let to = rsync::target(target);
-                rsync::say_elsewhere(&to, *at, dropped.report);
+                rsync::warn_target(&to, *at, dropped.report);
                 match to {
-                    RsyncTarget::Machine(there) => say_moved(&path, there, *at, dropped.report),
+                    RsyncTarget::Machine(there) => warn_moved(&path, there, *at, dropped.report),
                     RsyncTarget::Module(_) => {}
                     RsyncTarget::Here => return None,
                 }
                 host = rsync::host(target);
             }
-            ("targetdir", LuaValue::Text(there)) => say_moved(&path, there, *at, dropped.report),
+            ("targetdir", LuaValue::Text(there)) => warn_moved(&path, there, *at, dropped.report),
             ("host", LuaValue::Text(name)) => host = rsync::host(name),
             ("delete", LuaValue::Text(when)) => {
-                let cure = "Latido deletes files that the owner does not have from the other \
+                let fix = "Latido deletes files that the owner does not have from the other \
                             nodes, both at startup and while running";
-                dropped.name(&format!("delete = '{when}'"), cure, one.at);
+                dropped.name(&format!("delete = '{when}'"), fix, one.at);
             }
             ("exclude", _) => command.leave_out(texts(one, key, dropped.report), one.at, dropped),
             // The lsyncd 2.0 syntax.
             ("rsyncOpts" | "rsyncOps", _) => arguments(one, &mut command, dropped),
             ("rsync", LuaValue::Table(options)) => rsync_table(options, &mut command, dropped),
             ("target" | "targetdir" | "host" | "delete" | "rsync", _) => {
-                say_computed(key, one.at, dropped);
+                warn_computed(key, one.at, dropped);
             }
             _ => drop_field(one, dropped),
         }
     }
     if field(fields, "delete").is_some_and(|field| field.value == LuaValue::Bool(false)) {
-        say_deletes("with `delete = false`", *at, dropped.report);
+        warn_deletes("with `delete = false`", *at, dropped.report);
     }
     let RsyncCommand { exclude, bwlimit, .. } = command;
     Some(CopiedDir { path, exclude, bwlimit, host: host.map(str::to_owned), at: *at })
 }
 
 /// The directory that a `sync` copies to another machine; for `None`, the reason is reported.
-fn source(call: &LuaCall, way: Option<&LuaField>, report: &mut Diagnostics) -> Option<PathBuf> {
+fn source(call: &LuaCall, mode: Option<&LuaField>, report: &mut Diagnostics) -> Option<PathBuf> {
     let at = call.at;
-    match way.map(|field| &field.value) {
+    match mode.map(|field| &field.value) {
         Some(LuaValue::Name(name)) if name == "default.direct" => {
-            rsync::say_elsewhere(&RsyncTarget::Here, at, report);
+            rsync::warn_target(&RsyncTarget::Here, at, report);
             return None;
         }
-        Some(LuaValue::Name(name)) if !WAYS.contains(&name.as_str()) => {
+        Some(LuaValue::Name(name)) if !MODES.contains(&name.as_str()) => {
             let message = format!("`{name}` is a custom sync mode");
-            let cure = "if it copies the files unchanged, write the [[sync]] manually; keep \
+            let fix = "if it copies the files unchanged, write the [[sync]] manually; keep \
                         anything else in lsyncd";
-            report.warning(at, message, cure);
+            report.warning(at, message, fix);
             return None;
         }
         Some(LuaValue::Name(_)) | None => {}
@@ -180,7 +180,7 @@ fn rsync_table(options: &[LuaField], command: &mut RsyncCommand, dropped: &mut D
             LuaValue::Text(value) | LuaValue::Number(value) => {
                 command.take((&name, Some(value)), key, one.at, dropped);
             }
-            _ => say_computed(key, one.at, dropped),
+            _ => warn_computed(key, one.at, dropped),
         }
     }
 }
@@ -192,6 +192,6 @@ fn arguments(list: &LuaField, command: &mut RsyncCommand, dropped: &mut Dropped)
     // lsyncd supplies the source and the target itself.
     let relative = std::mem::take(&mut command.relative).then(|| "--relative".to_owned());
     for word in command.places.drain(..).chain(relative) {
-        dropped.name(&word, Dropped::CURE, list.at);
+        dropped.name(&word, Dropped::DEFAULT_FIX, list.at);
     }
 }

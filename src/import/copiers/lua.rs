@@ -92,8 +92,8 @@ pub(super) fn calls(
     }
     if let Some(at) = program {
         let message = "this Lua code is not executed";
-        let cure = "each `sync` in it is read once, literally; add computed values manually";
-        report.warning(at, message, cure);
+        let fix = "each `sync` in it is read once, literally; add computed values manually";
+        report.warning(at, message, fix);
     }
     calls
 }
@@ -287,8 +287,8 @@ fn tokens(text: &str, file: usize, report: &mut Diagnostics) -> Vec<(LuaToken, A
         } else if first == '"' || first == '\'' {
             let (inner, length, closed) = quoted(rest, first);
             if !closed {
-                let cure = format!("close it with {first}");
-                report.error(at(length), "unterminated string", cure);
+                let fix = format!("close it with {first}");
+                report.error(at(length), "unterminated string", fix);
             }
             tokens.push((LuaToken::Text(inner), at(length)));
             length

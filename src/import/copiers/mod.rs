@@ -61,14 +61,14 @@ struct Dropped<'a> {
 
 impl<'a> Dropped<'a> {
     /// The fix for an option that has no specific advice.
-    const CURE: &'static str = "if you need it, keep the existing tool for this directory";
+    const DEFAULT_FIX: &'static str = "if you need it, keep the existing tool for this directory";
 
     fn new(report: &'a mut Diagnostics) -> Dropped<'a> {
         Dropped { report, needless: None }
     }
 
-    fn name(&mut self, option: &str, cure: &str, at: At) {
-        self.report.warning(at, format!("`{option}` has no equivalent"), cure);
+    fn name(&mut self, option: &str, fix: &str, at: At) {
+        self.report.warning(at, format!("`{option}` has no equivalent"), fix);
     }
 
     fn needless(&mut self, option: &str, at: At) {
@@ -79,8 +79,8 @@ impl<'a> Dropped<'a> {
 impl Drop for Dropped<'_> {
     fn drop(&mut self) {
         if let Some((options, at)) = self.needless.take() {
-            let cure = "nothing to do: Latido has its own connection, timing and log";
-            self.report.warning(at, format!("not carried over: {}", options.join(", ")), cure);
+            let fix = "nothing to do: Latido has its own connection, timing and log";
+            self.report.warning(at, format!("not carried over: {}", options.join(", ")), fix);
         }
     }
 }
@@ -88,11 +88,11 @@ impl Drop for Dropped<'_> {
 /// Reads and converts an incron or lsyncd configuration.
 pub fn read_copier(copier: Copier, path: &Path) -> Copied {
     let mut report = Diagnostics::default();
-    let cure = match copier {
+    let fix = match copier {
         Copier::Incron => "export your table with `incrontab -l > FILE`",
         Copier::Lsyncd => "it is usually /etc/lsyncd/lsyncd.conf.lua or /etc/lsyncd.conf",
     };
-    let Some((file, text)) = files::text(&mut report, path, Syntax::Toml, cure) else {
+    let Some((file, text)) = files::text(&mut report, path, Syntax::Toml, fix) else {
         return Copied { syncs: Vec::new(), diagnostics: report.finish() };
     };
     let sources = match copier {
@@ -103,13 +103,13 @@ pub fn read_copier(copier: Copier, path: &Path) -> Copied {
     let syncs = gather(sources, &mut report);
     if !syncs.is_empty() && !hosts.is_empty() {
         let message = format!("the files were copied to {}", Vec::from_iter(hosts).join(", "));
-        let cure = "Latido copies them only to the other nodes of the group";
-        report.warning(At::file(file), message, cure);
+        let fix = "Latido copies them only to the other nodes of the group";
+        report.warning(At::file(file), message, fix);
     }
     if !syncs.is_empty() {
         let message = "two programs that copy the same files undo each other's work";
-        let cure = "stop the other program on all nodes before you add these tables";
-        report.warning(At::file(file), message, cure);
+        let fix = "stop the other program on all nodes before you add these tables";
+        report.warning(At::file(file), message, fix);
     }
     Copied { syncs, diagnostics: report.finish() }
 }
@@ -129,14 +129,14 @@ fn gather(sources: Vec<CopiedDir>, report: &mut Diagnostics) -> Vec<FileSync> {
             let message = format!("cannot replicate {shown}: {own} is specific to each node");
             report.warning(source.at, message, "list the directories that your services write to");
         } else if source.path.is_file() {
-            let cure = "use its parent directory, if all of that should be replicated";
-            report.warning(source.at, format!("{shown} is not a directory"), cure);
+            let fix = "use its parent directory, if all of that should be replicated";
+            report.warning(source.at, format!("{shown} is not a directory"), fix);
         } else if let Some(outer) = kept.iter().find(|it| source.path.starts_with(&it.path)) {
             // Other tools watch each directory separately; Latido is recursive.
-            say_within(&source, outer, report);
+            warn_nested(&source, outer, report);
         } else {
             for inner in kept.extract_if(.., |other| other.path.starts_with(&source.path)) {
-                say_within(&inner, &source, report);
+                warn_nested(&inner, &source, report);
             }
             kept.push(source);
         }
@@ -161,21 +161,21 @@ fn united_excludes(dirs: &[CopiedDir], report: &mut Diagnostics) -> Vec<String> 
         if !new.is_empty() {
             let (new, path) = (new.join(", "), dir.path.display());
             let message = format!("{new} will no longer be copied in {path}");
-            let cure = "`exclude` applies to all `paths`: remove or narrow patterns that match \
+            let fix = "`exclude` applies to all `paths`: remove or narrow patterns that match \
                         needed files";
-            report.warning(dir.at, message, cure);
+            report.warning(dir.at, message, fix);
         }
     }
     all
 }
 
 /// Warns if a directory is merged into a parent that has different exclusions.
-fn say_within(inner: &CopiedDir, outer: &CopiedDir, report: &mut Diagnostics) {
+fn warn_nested(inner: &CopiedDir, outer: &CopiedDir, report: &mut Diagnostics) {
     if inner.exclude != outer.exclude {
         let (path, above) = (inner.path.display(), outer.path.display());
         let message = format!("{path} is covered by {above}, which has different exclusions");
-        let cure = "review `exclude`: it may exclude this directory, or too little of it";
-        report.warning(inner.at, message, cure);
+        let fix = "review `exclude`: it may exclude this directory, or too little of it";
+        report.warning(inner.at, message, fix);
     }
 }
 
@@ -188,20 +188,20 @@ fn full_path(text: &str) -> Option<PathBuf> {
 }
 
 /// Warns if the target path differs from the source path.
-fn say_moved(path: &Path, went: &str, at: At, report: &mut Diagnostics) {
+fn warn_moved(path: &Path, went: &str, at: At, report: &mut Diagnostics) {
     let went = went.trim_end_matches('/');
     if full_path(went).as_deref() != Some(path) {
         let message = format!("{} was copied to {went} on the other machine", path.display());
-        let cure = "Latido uses the same path on all nodes: move the files there once";
-        report.warning(at, message, cure);
+        let fix = "Latido uses the same path on all nodes: move the files there once";
+        report.warning(at, message, fix);
     }
 }
 
 /// Warns that Latido replicates deletions.
-fn say_deletes(why: &str, at: At, report: &mut Diagnostics) {
+fn warn_deletes(why: &str, at: At, report: &mut Diagnostics) {
     let message = format!("deletions were not replicated {why}");
-    let cure = "Latido replicates deletions and keeps no copy: if you need one, make backups";
-    report.warning(at, message, cure);
+    let fix = "Latido replicates deletions and keeps no copy: if you need one, make backups";
+    report.warning(at, message, fix);
 }
 
 #[cfg(test)]
@@ -215,15 +215,15 @@ mod tests {
         let path = temp.path("copier.conf");
         std::fs::write(&path, text).expect("written");
         let copied = read_copier(copier, &path);
-        let said = copied.diagnostics.iter().filter(|one| one.line > 0);
-        let said = said.map(|one| format!("{}: {}; {}", one.line, one.message, one.cure));
-        (copied.tables(None), said.collect())
+        let warnings = copied.diagnostics.iter().filter(|one| one.line > 0);
+        let warnings = warnings.map(|one| format!("{}: {}; {}", one.line, one.message, one.cure));
+        (copied.tables(None), warnings.collect())
     }
 
     #[track_caller]
-    fn says(said: &[String], words: &[&str]) {
-        assert_eq!(said.len(), words.len(), "{said:#?}");
-        for (line, word) in said.iter().zip(words) {
+    fn assert_mentions(warnings: &[String], words: &[&str]) {
+        assert_eq!(warnings.len(), words.len(), "{warnings:#?}");
+        for (line, word) in warnings.iter().zip(words) {
             assert!(line.contains(word), "{word}: {line}");
         }
     }
@@ -236,7 +236,7 @@ mod tests {
             /var/www/img IN_ALL_EVENTS,loopable=true rsync -az --delete --exclude=*.tmp $@/ \
               host:/var/www/img\r\n\
             /srv/my\\ files IN_CLOSE_WRITE,recursive=false scp $@/$# host:'/srv/my files/'\r\n";
-        let (tables, said) = read(Copier::Incron, text);
+        let (tables, warnings) = read(Copier::Incron, text);
         assert_eq!(
             tables,
             "\n[[sync]]\npaths = [\"/var/www\", \"/srv/my files\"]\nexclude = [\"*.tmp\"]\n"
@@ -244,7 +244,7 @@ mod tests {
         let other = "4: `*.tmp` will no longer be copied in /srv/my files";
         let idle = ["2: not carried over: `-v`, `-z`", "3: not carried over: `-z`"];
         let last = ["4: subdirectories were not copied", "4: deletions were not replicated", other];
-        says(&said, &[&idle[..], &last].concat());
+        assert_mentions(&warnings, &[&idle[..], &last].concat());
     }
 
     #[test]
@@ -256,13 +256,13 @@ mod tests {
             /srv/d IN_MODFIY rsync -a --delete $@/ host:/srv/d\n\
             /etc/latido IN_MODIFY rsync -a --delete $@/ host:/etc/latido\n\
             /srv/e 2 rsync -a --delete --bwlimit=100 -e 'ssh -p 22' $@/ host::module/e\n";
-        let (tables, said) = read(Copier::Incron, text);
+        let (tables, warnings) = read(Copier::Incron, text);
         assert_eq!(
             tables,
             "\n[[sync]]\npaths = [\"/var/www\", \"/srv/d\", \"/srv/e\"]\nbwlimit = 100\n"
         );
-        says(
-            &said,
+        assert_mentions(
+            &warnings,
             &[
                 "4: a line needs three fields",
                 "1: /var/www was copied to /var/www/www on the other machine",
@@ -306,13 +306,13 @@ mod tests {
             ("--include=*.php --exclude=* $@/ b:$@", www.into(), &["--include", "everything"]),
         ] {
             let line = format!("/srv/www IN_MODIFY rsync -a --delete {command}\n");
-            let (tables, said) = read(Copier::Incron, &line);
+            let (tables, warnings) = read(Copier::Incron, &line);
             assert_eq!(tables, format!("\n[[sync]]\n{table}"), "{command}");
-            says(&said, words);
+            assert_mentions(&warnings, words);
         }
-        let (tables, said) = read(Copier::Incron, "/etc/passwd 2 rsync --delete $@ b:/etc/\n");
+        let (tables, warnings) = read(Copier::Incron, "/etc/passwd 2 rsync --delete $@ b:/etc/\n");
         assert_eq!(tables, "");
-        says(&said, &["/etc/passwd is not a directory"]);
+        assert_mentions(&warnings, &["/etc/passwd is not a directory"]);
     }
 
     #[test]
@@ -320,10 +320,13 @@ mod tests {
         let text = "local secret = { \"wp-config.php\", \"uploads\" }\n\
             sync { default.rsync, source = \"/srv/www\", exclude = secret }\n\
             sync { default.rsync, source = \"/srv/www/uploads\", exclude = { site .. \"/x\" } }\n";
-        let (tables, said) = read(Copier::Lsyncd, text);
+        let (tables, warnings) = read(Copier::Lsyncd, text);
         let table = "paths = [\"/srv/www\"]\nexclude = [\"wp-config.php\", \"uploads\"]\n";
         assert_eq!(tables, format!("\n[[sync]]\n{table}"));
-        says(&said, &["3: /srv/www/uploads is covered by", "3: these exclusions are computed"]);
+        assert_mentions(
+            &warnings,
+            &["3: /srv/www/uploads is covered by", "3: these exclusions are computed"],
+        );
     }
 
     #[test]
@@ -339,7 +342,7 @@ mod tests {
             sync(default.rsyncssh, { source=[[/srv/db]], host=\"other\", \
               targetdir=\"/srv/db/\", delete=true });\n\
             sync { default.rsyncssh, source = \"/home\", host = \"h\", targetdir = \"/home\" }\n";
-        let (tables, said) = read(Copier::Lsyncd, text);
+        let (tables, warnings) = read(Copier::Lsyncd, text);
         assert_eq!(
             tables,
             "\n[[sync]]\npaths = [\"/srv/www\", \"/srv/db\", \"/home\"]\n\
@@ -350,7 +353,7 @@ mod tests {
             "13: `*.tmp`, `.git`, `cache/` will no longer be copied in /home",
         ];
         let idle = ["2: not carried over: `logfile`, `statusFile`", "9: not carried over: `delay`"];
-        says(&said, &[idle, other].concat());
+        assert_mentions(&warnings, &[idle, other].concat());
     }
 
     #[test]
@@ -365,10 +368,10 @@ mod tests {
             sync { default.rsync, source = \"/srv/d\", target = \"h:/srv/e\", delete = false,\n\
               filter = { \"- x\" } }\n\
             sync { default.rsync, target = \"h:/x\" }\n";
-        let (tables, said) = read(Copier::Lsyncd, text);
+        let (tables, warnings) = read(Copier::Lsyncd, text);
         assert_eq!(tables, "\n[[sync]]\npaths = [\"/srv/a\", \"/srv/d\"]\n");
-        says(
-            &said,
+        assert_mentions(
+            &warnings,
             &[
                 "11: this `sync` has no source",
                 "2: this Lua code is not executed",

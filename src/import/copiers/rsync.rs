@@ -33,7 +33,7 @@ const TRANSPORT: &str = "verbose quiet info debug stderr no-motd whole-file bloc
     address port sockopts blocking-io outbuf stats 8-bit-output human-readable progress \
     itemize-changes out-format log-file log-file-format password-file ipv4 ipv6";
 /// Options without an equivalent, and what Latido does instead.
-const CURES: [(&str, &str); 9] = [
+const FIXES: [(&str, &str); 9] = [
     (
         "copy-links copy-unsafe-links safe-links munge-links copy-dirlinks keep-dirlinks",
         "Latido copies symbolic links as links: add their target directories to `paths`",
@@ -160,8 +160,8 @@ impl RsyncCommand {
             _ if has(TRANSPORT, name) => dropped.needless(shown, at),
             _ => {
                 self.deletes |= name == "delete-excluded";
-                let cure = CURES.iter().find(|(names, _)| has(names, name)).map(|it| it.1);
-                dropped.name(shown, cure.unwrap_or(Dropped::CURE), at);
+                let fix = FIXES.iter().find(|(names, _)| has(names, name)).map(|it| it.1);
+                dropped.name(shown, fix.unwrap_or(Dropped::DEFAULT_FIX), at);
             }
         }
     }
@@ -216,16 +216,16 @@ pub(super) fn target(text: &str) -> RsyncTarget<'_> {
 }
 
 /// Warns about a target that is local, or whose path is unknown.
-pub(super) fn say_elsewhere(target: &RsyncTarget<'_>, at: At, report: &mut Diagnostics) {
+pub(super) fn warn_target(target: &RsyncTarget<'_>, at: At, report: &mut Diagnostics) {
     match target {
         RsyncTarget::Here => {
-            let cure = "keep the existing tool for this: Latido copies to the other nodes";
-            report.warning(at, "the target is on this machine", cure);
+            let fix = "keep the existing tool for this: Latido copies to the other nodes";
+            report.warning(at, "the target is on this machine", fix);
         }
         RsyncTarget::Module(module) => {
             let message = format!("the path of {module} is set in the remote rsyncd.conf");
-            let cure = "Latido uses the same path on all nodes: check that it matches";
-            report.warning(at, message, cure);
+            let fix = "Latido uses the same path on all nodes: check that it matches";
+            report.warning(at, message, fix);
         }
         RsyncTarget::Machine(_) => {}
     }

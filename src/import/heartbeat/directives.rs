@@ -89,8 +89,8 @@ pub(super) fn spelt<'a>(name: ConfigWord<'a>, report: &mut Diagnostics) -> Confi
     let known = |text: &str| HONOURED.iter().find(|known| known.eq_ignore_ascii_case(text));
     let Some(meant) = known(name.text).filter(|meant| **meant != name.text) else { return name };
     let message = format!("unknown directive `{}`", name.text);
-    let cure = format!("directives are lower case: `{meant}`");
-    report.error(name.at, message, cure);
+    let fix = format!("directives are lower case: `{meant}`");
+    report.error(name.at, message, fix);
     ConfigWord { text: meant, at: name.at }
 }
 
@@ -180,8 +180,8 @@ pub(super) fn environment(
         }
         if name == "STOPRETRYMAX" {
             let message = "STOPRETRYMAX has no effect: a stop is retried until it times out";
-            let cure = "set `stop_timeout` in a latido.toml instead";
-            report.warning(word.at, message, cure);
+            let fix = "set `stop_timeout` in a latido.toml instead";
+            report.warning(word.at, message, fix);
         }
         let name = format!("HA_{name}");
         known.retain(|(before, _)| *before != name);
@@ -199,8 +199,8 @@ fn pacemaker(name: ConfigWord, words: &[ConfigWord], report: &mut Diagnostics) {
     let Some(word) = last(name, words, report) else { return };
     if !matches!(word.text.to_ascii_lowercase().as_str(), "off" | "no" | "n" | "0" | "false") {
         let message = format!("`{} {}`: this is a Pacemaker cluster", name.text, word.text);
-        let cure = "remove it to run haresources with Latido, which does not replace Pacemaker";
-        report.error(name.at, message, cure);
+        let fix = "remove it to run haresources with Latido, which does not replace Pacemaker";
+        report.error(name.at, message, fix);
     }
 }
 
@@ -247,12 +247,12 @@ fn without_meaning(name: ConfigWord, words: &[ConfigWord], report: &mut Diagnost
         report.error(name.at, message, format!("write `{directive} {}`", value.trim()));
         return;
     }
-    let cure = match suggest(name.text, known) {
+    let fix = match suggest(name.text, known) {
         Some(meant) if meant.eq_ignore_ascii_case(name.text) => {
             format!("directives are lower case: `{meant}`")
         }
         Some(meant) => format!("did you mean `{meant}`?"),
         None => "docs/from-heartbeat.md lists the directives".to_string(),
     };
-    report.error(name.at, format!("unknown directive `{}`", name.text), cure);
+    report.error(name.at, format!("unknown directive `{}`", name.text), fix);
 }

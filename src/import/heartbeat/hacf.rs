@@ -213,8 +213,8 @@ impl HaCf {
     fn nodes(&mut self, words: &[ConfigWord], report: &mut Diagnostics) {
         for word in words {
             let name = word.text.to_ascii_lowercase();
-            if let Err(cure) = values::node_name(&name) {
-                report.error(word.at, format!("invalid node name `{}`", word.text), cure);
+            if let Err(fix) = values::node_name(&name) {
+                report.error(word.at, format!("invalid node name `{}`", word.text), fix);
             } else if self.nodes.iter().any(|node| node.value == name) {
                 report.warning(word.at, format!("node {name} is listed twice"), "list it once");
             } else {
@@ -246,8 +246,8 @@ impl HaCf {
             Ok(baud) if (50..=4_000_000).contains(&baud) => self.baud = baud,
             _ => {
                 let message = format!("invalid baud rate `{}`", word.text);
-                let cure = "from 50 to 4000000, such as 9600, 19200, 38400, 57600 or 115200";
-                report.error(word.at, message, cure);
+                let fix = "from 50 to 4000000, such as 9600, 19200, 38400, 57600 or 115200";
+                report.error(word.at, message, fix);
             }
         }
         if self.media.iter().any(|link| matches!(link.value, Medium::Serial { .. })) {
@@ -321,9 +321,9 @@ fn facility(word: ConfigWord, report: &mut Diagnostics) -> Option<String> {
         return Some(name);
     }
     let others = format!("one of {} or none", values::FACILITIES.join(", "));
-    let cure = did_you_mean(&name, &values::FACILITIES, &others);
+    let fix = did_you_mean(&name, &values::FACILITIES, &others);
     let message = format!("unknown syslog facility `{}`: nothing is sent to syslog", word.text);
-    report.warning(word.at, message, cure);
+    report.warning(word.at, message, fix);
     None
 }
 
@@ -343,8 +343,8 @@ pub(super) fn time(
         && unit.text.starts_with(|c: char| c.is_ascii_alphabetic())
         && values::duration(&format!("{}{}", number.text, unit.text), true).is_ok()
     {
-        let cure = format!("write `{} {}{}`", name.text, number.text, unit.text);
-        report.error(unit.at, "unexpected space before the unit", cure);
+        let fix = format!("write `{} {}{}`", name.text, number.text, unit.text);
+        report.error(unit.at, "unexpected space before the unit", fix);
         return None;
     }
     let word = last(name, words, report)?;
@@ -354,11 +354,11 @@ pub(super) fn time(
             None
         }
         Ok(span) => Some(Located::new(span, word.at)),
-        Err(cure) => {
+        Err(fix) => {
             report.error(
                 word.at,
                 format!("invalid duration in `{} {}`", name.text, word.text),
-                cure,
+                fix,
             );
             None
         }

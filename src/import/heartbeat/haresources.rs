@@ -69,7 +69,7 @@ pub(super) fn parse(
         // A name followed by an address is meant as a node, even if indented.
         let indented = indented && above.is_some() && !words.iter().any(is_address);
         if is_rest(&words, indented, hacf, scripts) {
-            say_rest(&words, above, hacf, scripts, report);
+            report_rest(&words, above, hacf, scripts, report);
         } else {
             groups.extend(read_group(&words, hacf, scripts, report));
         }
@@ -106,7 +106,7 @@ fn is_rest(words: &[ConfigWord], indented: bool, hacf: &HaCf, scripts: &Scripts)
     known && suggest(&name, &mut nodes).is_none()
 }
 
-fn say_rest(
+fn report_rest(
     words: &[ConfigWord],
     above: Option<usize>,
     hacf: &HaCf,
@@ -116,7 +116,7 @@ fn say_rest(
     let Some(first) = words.first() else { return };
     let node = hacf.nodes.first().map_or("NODE", |node| &node.value);
     let message = format!("`{}` is a resource, but a line must start with a node", first.text);
-    let cure = match above {
+    let fix = match above {
         Some(line) => format!(
             "if it continues the line above, end line {line} with ` \\`; otherwise put its node \
              first: `{node} {}`",
@@ -124,7 +124,7 @@ fn say_rest(
         ),
         None => format!("put its node first: `{node} {}`", first.text),
     };
-    report.error(first.at, message, cure);
+    report.error(first.at, message, fix);
     // Report any other errors in the line too.
     read_resources(words, node, scripts, report);
 }
@@ -147,11 +147,11 @@ fn logical_lines(text: &str, file: usize, report: &mut Diagnostics) -> Vec<Resou
         if continued && end.len() < content.len() {
             let message = "a `\\` continues a line only as its very last character";
             let at = At::span(file, start + end.len() - 1, start + end.len());
-            let cure = "remove any spaces or comment after it";
+            let fix = "remove any spaces or comment after it";
             // Directly after a word it is valid as part of that word, so only warn.
             match end.strip_suffix('\\').is_some_and(|rest| rest.trim_end() == rest) {
-                true => report.warning(at, message, cure),
-                false => report.error(at, message, cure),
+                true => report.warning(at, message, fix),
+                false => report.error(at, message, fix),
             }
         }
         let content = if continued { &end[..end.len() - 1] } else { content };
@@ -306,14 +306,14 @@ fn read_resource(
     let odd = agent.is_empty() || agent.starts_with('-');
     if odd || (agent.contains('/') && !agent.starts_with('/')) {
         let message = format!("`{}` is neither a script nor an address", word.text);
-        let cure = if odd {
+        let fix = if odd {
             "give a script name".to_string()
         } else if agent.split('/').any(values::looks_numeric) {
             FOUR_NUMBERS.to_string()
         } else {
             format!("separate resources with a space: `{}`", agent.replace('/', " "))
         };
-        report.error(word.at, message, cure);
+        report.error(word.at, message, fix);
         return None;
     }
     check_agent(word, agent, rest.is_some(), node, scripts, report)?;
@@ -362,22 +362,22 @@ fn read_address(
     let (text, at) = parts[0];
     let Ok(address) = text.parse::<IpAddr>() else {
         // The report adds its own hint if leading zeros are the only error.
-        let cure = match values::explain_zeros(text) {
+        let fix = match values::explain_zeros(text) {
             Some(_) => "",
             None => "such as 192.168.0.20 or 192.168.0.20/24/eth0",
         };
-        report.error(at, format!("invalid address `{text}`"), cure);
+        report.error(at, format!("invalid address `{text}`"), fix);
         return None;
     };
     let mut found = AddressConfig::new(address);
     if let Some((bits, at)) = parts.get(1).filter(|part| !part.0.is_empty()) {
         match values::prefix(bits, address) {
             Ok(bits) => found.prefix = Some(bits),
-            Err(cure) => {
+            Err(fix) => {
                 report.error(
                     *at,
                     format!("invalid prefix length `{bits}`"),
-                    glued(&parts, 1, word, node).unwrap_or(cure),
+                    glued(&parts, 1, word, node).unwrap_or(fix),
                 );
             }
         }
@@ -389,8 +389,8 @@ fn read_address(
         rest = 3;
         let interface = device.split(':').next().unwrap_or("");
         if device.is_empty() {
-        } else if let Err(cure) = values::interface(interface) {
-            report.error(*at, format!("invalid interface name `{device}`"), cure);
+        } else if let Err(fix) = values::interface(interface) {
+            report.error(*at, format!("invalid interface name `{device}`"), fix);
         } else {
             found.interface = Some(interface.to_string());
             found.label = (interface != *device).then(|| device.to_string());
@@ -401,15 +401,15 @@ fn read_address(
             Ok(address) => found.broadcast = Some(IpAddr::V4(address)),
             Err(_) => {
                 let message = format!("expected a broadcast address, found `{broadcast}`");
-                let cure = glued(&parts, rest, word, node)
+                let fix = glued(&parts, rest, word, node)
                     .unwrap_or_else(|| "write one such as 192.168.0.255, or remove it".to_owned());
-                report.error(*at, message, cure);
+                report.error(*at, message, fix);
             }
         }
     }
     if let Some((extra, at)) = parts.get(rest + 1) {
-        let cure = glued(&parts, rest + 1, word, node).unwrap_or_else(|| "remove it".to_owned());
-        report.error(*at, format!("unexpected extra part `{extra}`"), cure);
+        let fix = glued(&parts, rest + 1, word, node).unwrap_or_else(|| "remove it".to_owned());
+        report.error(*at, format!("unexpected extra part `{extra}`"), fix);
     }
     Some(found)
 }
@@ -481,16 +481,16 @@ fn check_agent(
     let kind = if has_args || agent.starts_with('/') { "script" } else { "service" };
     let message = format!("the {kind} `{agent}` is not on this machine");
     // A word that cannot be a service stops the group; a real service may just be missing here.
-    if let Some(cure) = spelling::service(agent) {
-        report.stops_group(at, message, cure);
+    if let Some(fix) = spelling::service(agent) {
+        report.stops_group(at, message, fix);
         return Some(());
     }
-    let cure = match meant {
+    let fix = match meant {
         Some(meant) => format!("did you mean `{meant}`?"),
         None => {
             "install it or check its name; the group cannot start on a node without it".to_string()
         }
     };
-    report.warning(at, message, cure);
+    report.warning(at, message, fix);
     Some(())
 }

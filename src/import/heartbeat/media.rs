@@ -36,12 +36,12 @@ fn add(
     if let Some(first) = hacf.media.iter().find(same) {
         let line = report.line(first.at);
         let message = format!("duplicate of the link on line {line}; it is used once");
-        let cure = if name.text == "udp" {
+        let fix = if name.text == "udp" {
             "`udp` is an old name for `bcast`: remove this line"
         } else {
             "remove one of them"
         };
-        report.warning(word.at, message, cure);
+        report.warning(word.at, message, fix);
     } else {
         if name.text == "udp" {
             report.warning(name.at, "`udp` is an old name for `bcast`", "write `bcast`");
@@ -53,8 +53,8 @@ fn add(
 /// Whether `word` is an interface name; reports it if not.
 fn is_interface(word: ConfigWord, report: &mut Diagnostics) -> bool {
     let checked = values::interface(word.text);
-    if let Err(cure) = &checked {
-        report.error(word.at, format!("invalid interface name `{}`", word.text), cure.as_str());
+    if let Err(fix) = &checked {
+        report.error(word.at, format!("invalid interface name `{}`", word.text), fix.as_str());
     }
     checked.is_ok()
 }
@@ -100,8 +100,8 @@ fn ucast(hacf: &mut HaCf, name: ConfigWord, words: &[ConfigWord], report: &mut D
         let message = format!("the scope of `{}` is not {}", peer.text, interface.text);
         report.error(peer.at, message, format!("write `{target}%{}`", interface.text));
     }
-    if let Err(cure) = values::peer(target) {
-        report.error(peer.at, format!("invalid peer `{}`", peer.text), cure);
+    if let Err(fix) = values::peer(target) {
+        report.error(peer.at, format!("invalid peer `{}`", peer.text), fix);
         target = "";
     }
     if name.text == "ucast6" && target.parse::<Ipv4Addr>().is_ok() {
@@ -138,12 +138,12 @@ fn ucast(hacf: &mut HaCf, name: ConfigWord, words: &[ConfigWord], report: &mut D
 fn mcast(hacf: &mut HaCf, name: ConfigWord, words: &[ConfigWord], report: &mut Diagnostics) {
     let [interface, group, port, ttl, repeat] = words else {
         let message = format!("{} takes five values: interface, group, port, ttl, loop", name.text);
-        let cure = if name.text == "mcast" {
+        let fix = if name.text == "mcast" {
             "`mcast eth0 225.0.0.1 694 1 0`"
         } else {
             "`mcast6 eth0 ff02::694 694 1 0`"
         };
-        report.error(name.at, message, cure);
+        report.error(name.at, message, fix);
         return;
     };
     let errors = report.errors();
@@ -154,8 +154,8 @@ fn mcast(hacf: &mut HaCf, name: ConfigWord, words: &[ConfigWord], report: &mut D
         group.text.parse::<Ipv6Addr>().map(IpAddr::V6)
     };
     if !address.as_ref().is_ok_and(IpAddr::is_multicast) {
-        let cure = if name.text == "mcast" { "such as 225.0.0.1" } else { "such as ff02::694" };
-        report.error(group.at, format!("`{}` is not a multicast address", group.text), cure);
+        let fix = if name.text == "mcast" { "such as 225.0.0.1" } else { "such as ff02::694" };
+        report.error(group.at, format!("`{}` is not a multicast address", group.text), fix);
     }
     let number = port.text.parse::<u16>().ok().filter(|port| *port > 0);
     if number.is_none() {
@@ -165,8 +165,8 @@ fn mcast(hacf: &mut HaCf, name: ConfigWord, words: &[ConfigWord], report: &mut D
     let hops = ttl.text.parse::<u8>().ok();
     match hops {
         None => {
-            let cure = "from 1 to 255; 1 is enough within one network";
-            report.error(ttl.at, format!("invalid ttl `{}`", ttl.text), cure);
+            let fix = "from 1 to 255; 1 is enough within one network";
+            report.error(ttl.at, format!("invalid ttl `{}`", ttl.text), fix);
         }
         Some(0) => {
             report.warning(ttl.at, "with ttl 0 nothing leaves this machine; 1 is used", "write 1");

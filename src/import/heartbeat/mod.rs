@@ -41,12 +41,11 @@ pub(super) fn read(
     report: &mut Diagnostics,
 ) -> Option<Raw> {
     let dir = source.path();
-    let cure = "pass the directory with ha.cf, haresources and authkeys to --ha-dir";
-    let (file, text) = files::text(report, &dir.join("ha.cf"), Syntax::Words, cure)?;
+    let fix = "pass the directory with ha.cf, haresources and authkeys to --ha-dir";
+    let (file, text) = files::text(report, &dir.join("ha.cf"), Syntax::Words, fix)?;
     let hacf = hacf::parse(&text, file, report);
-    let cure =
-        "write the same file on both nodes: `node address service…`, one line for each group";
-    let resources = files::text(report, &dir.join("haresources"), Syntax::Words, cure);
+    let fix = "write the same file on both nodes: `node address service…`, one line for each group";
+    let resources = files::text(report, &dir.join("haresources"), Syntax::Words, fix);
     let scripts = Scripts::of(dir, source.prefers_scripts());
     let mut groups = match &resources {
         Some((file, text)) => haresources::parse(text, *file, &hacf, &scripts, report),
@@ -139,8 +138,8 @@ fn timing(hacf: &HaCf, file: At, report: &mut Diagnostics) -> RawTiming {
         let middle = if half > interval.value { half } else { (interval.value + dead.value) / 2 };
         if hacf.warntime.is_some() {
             let message = "warntime is not between keepalive and deadtime";
-            let cure = format!("{} is used", latido_config::format_duration(middle));
-            report.warning(warn.at, message, cure);
+            let fix = format!("{} is used", latido_config::format_duration(middle));
+            report.warning(warn.at, message, fix);
         }
         warn.value = middle;
     }

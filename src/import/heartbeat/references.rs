@@ -32,8 +32,8 @@ impl HaCfReferences {
         let words = if group { words.get(1..).unwrap_or(&[]) } else { words };
         if words.is_empty() {
             let message = format!("{} has no address", name.text);
-            let cure = "add one that both nodes should reach, such as the router";
-            report.error(name.at, message, cure);
+            let fix = "add one that both nodes should reach, such as the router";
+            report.error(name.at, message, fix);
             return;
         }
         let mut hosts = Vec::new();

@@ -82,16 +82,16 @@ pub(super) fn replace(resource: &mut RawResource, scripts: &Scripts, report: &mu
                 if next.agent == "LVM-activate" {
                     let message = "the LVM agent is missing, so its successor LVM-activate is \
                                    used, which requires a volume group with a system ID";
-                    let cure = "set `system_id_source = \"uname\"` in lvm.conf on both nodes, \
+                    let fix = "set `system_id_source = \"uname\"` in lvm.conf on both nodes, \
                                 then run on the owner: `vgchange --systemid $(uname -n) VG`";
-                    report.warning(resource.at, message, cure);
+                    report.warning(resource.at, message, fix);
                 }
                 kind = ResourceSpec::Ocf(next);
             }
             None => {
                 let message = format!("neither the agent nor the script {name} is on this machine");
-                let cure = "install resource-agents; the group cannot start on a node without it";
-                report.warning(resource.at, message, cure);
+                let fix = "install resource-agents; the group cannot start on a node without it";
+                report.warning(resource.at, message, fix);
             }
         }
     }
@@ -229,8 +229,8 @@ mod tests {
         };
         let mut report = Diagnostics::default();
         replace(&mut resource, &scripts, &mut report);
-        let said: Vec<String> = report.finish().iter().map(ToString::to_string).collect();
-        (resource, said.join("\n"))
+        let warnings: Vec<String> = report.finish().iter().map(ToString::to_string).collect();
+        (resource, warnings.join("\n"))
     }
 
     #[test]
@@ -243,7 +243,7 @@ mod tests {
             ("MailTo::a@b::down", "MailTo", "email=a@b subject=down"),
             ("SendArp::10.0.0.1/eth1", "SendArp", "ip=10.0.0.1 nic=eth1"),
         ] {
-            let (resource, said) = become_of(word, &[agent], &[]);
+            let (resource, warnings) = become_of(word, &[agent], &[]);
             let ResourceSpec::Ocf(ocf) = &resource.kind else {
                 panic!("{word}: {:?}", resource.kind)
             };
@@ -251,17 +251,24 @@ mod tests {
                 ocf.params.iter().map(|(name, value)| format!("{name}={value}")).collect();
             assert_eq!((ocf.agent.as_str(), found.join(" ").as_str()), (agent, params), "{word}");
             assert_eq!(resource.name(), word);
-            assert_eq!(said.contains("vgchange --systemid"), agent == "LVM-activate", "{said}");
+            assert_eq!(
+                warnings.contains("vgchange --systemid"),
+                agent == "LVM-activate",
+                "{warnings}"
+            );
         }
     }
 
     #[test]
     fn without_its_agent_a_script_is_run_and_without_both_it_is_said() {
-        let (resource, said) = become_of("MailTo::root", &[], &["MailTo"]);
-        assert!(matches!(resource.kind, ResourceSpec::Script { .. }) && said.is_empty(), "{said}");
-        let (resource, said) = become_of("MailTo::root", &[], &[]);
+        let (resource, warnings) = become_of("MailTo::root", &[], &["MailTo"]);
+        assert!(
+            matches!(resource.kind, ResourceSpec::Script { .. }) && warnings.is_empty(),
+            "{warnings}"
+        );
+        let (resource, warnings) = become_of("MailTo::root", &[], &[]);
         assert!(matches!(resource.kind, ResourceSpec::Ocf(_)), "{:?}", resource.kind);
-        assert!(said.contains("install resource-agents"), "{said}");
+        assert!(warnings.contains("install resource-agents"), "{warnings}");
     }
 
     #[test]
@@ -278,7 +285,7 @@ mod tests {
             ("Filesystem::-Ldata::/data", "LABEL=data", None, "", true),
             ("Filesystem::nas:/share::/data::nfs", "nas:/share", Some("nfs"), "", false),
         ] {
-            let (resource, said) = become_of(word, &[], &[]);
+            let (resource, warnings) = become_of(word, &[], &[]);
             let mount = Mount {
                 directory: "/data".into(),
                 device: device.into(),
@@ -286,10 +293,14 @@ mod tests {
                 options: options.into(),
                 fsck,
             };
-            assert_eq!((resource.kind, said.as_str()), (ResourceSpec::Mount(mount), ""), "{word}");
+            assert_eq!(
+                (resource.kind, warnings.as_str()),
+                (ResourceSpec::Mount(mount), ""),
+                "{word}"
+            );
         }
-        let (resource, said) = become_of("Filesystem::/dev/sdb1", &[], &[]);
+        let (resource, warnings) = become_of("Filesystem::/dev/sdb1", &[], &[]);
         assert!(matches!(resource.kind, ResourceSpec::Script { .. }), "{:?}", resource.kind);
-        assert!(said.contains("write `Filesystem::/dev/DEVICE::/DIRECTORY"), "{said}");
+        assert!(warnings.contains("write `Filesystem::/dev/DEVICE::/DIRECTORY"), "{warnings}");
     }
 }

@@ -15,7 +15,7 @@ pub(super) struct Misspelt {
 /// Detects a mistake that starts at the first word.
 pub(super) fn misspelt(words: &[ConfigWord]) -> Option<Misspelt> {
     let first = words.first()?.text;
-    let say = |words: usize, message: String, meant: &str| {
+    let warning = |words: usize, message: String, meant: &str| {
         Some(Misspelt { words, message, cure: format!("write `{meant}`") })
     };
     let (agent, rest) = first.split_once(':').unwrap_or((first, ""));
@@ -26,10 +26,10 @@ pub(super) fn misspelt(words: &[ConfigWord]) -> Option<Misspelt> {
         let parts = parts(words);
         if parts > 1 {
             let whole: String = words[..parts].iter().map(|word| word.text).collect();
-            return say(parts, "an address cannot contain spaces".into(), &whole);
+            return warning(parts, "an address cannot contain spaces".into(), &whole);
         }
         if let Some((count, meant)) = in_words(words).filter(|_| apart(first).is_none()) {
-            return say(count, "an address cannot contain spaces".into(), &meant);
+            return warning(count, "an address cannot contain spaces".into(), &meant);
         }
     }
     let end = first.find(|c: char| !c.is_ascii_alphanumeric()).unwrap_or(first.len());
@@ -38,31 +38,31 @@ pub(super) fn misspelt(words: &[ConfigWord]) -> Option<Misspelt> {
     if ADDRESS_AGENTS.contains(&name) && !first[end..].starts_with(':') && looks_like_address(after)
     {
         let message = format!("expected `::` between {name} and its arguments");
-        return say(1, message, &format!("{name}::{after}"));
+        return warning(1, message, &format!("{name}::{after}"));
     }
     // Script arguments and paths may contain commas.
     let whole = !first.contains("::") && !first.starts_with('/');
     let whole = whole || is_address || values::looks_numeric(address);
     if let Some(meant) = apart(first).filter(|_| whole) {
         let message = "resources must be separated by spaces only".to_owned();
-        let cure = match meant.is_empty() {
+        let fix = match meant.is_empty() {
             true => format!("remove the `{first}`"),
             false => format!("write `{meant}`"),
         };
-        return Some(Misspelt { words: 1, message, cure });
+        return Some(Misspelt { words: 1, message, cure: fix });
     }
     // The four colons in IPv6addr::::1 are valid.
     let colons = rest.chars().take_while(|c| *c == ':').count() + 1;
     let one = colons == 1 && !rest.is_empty() && AGENTS.contains(&agent);
     if one || (is_address && colons > 2 && !address.contains(':')) {
         let meant = format!("{agent}::{}", rest.trim_start_matches(':'));
-        return say(1, format!("expected `::` between {agent} and its arguments"), &meant);
+        return warning(1, format!("expected `::` between {agent} and its arguments"), &meant);
     }
     if let Some(next) = words.get(1).filter(|next| looks_like_address(next.text))
         && ADDRESS_AGENTS.contains(&first)
     {
         let message = format!("{first} has no address: join them with `::`, not a space");
-        return say(2, message, &format!("{first}::{}", next.text));
+        return warning(2, message, &format!("{first}::{}", next.text));
     }
     if first == "Filesystem" && words.get(1).is_some_and(|next| next.text.starts_with("/dev/")) {
         let types = ["ext2", "ext3", "ext4", "xfs", "btrfs", "reiserfs", "jfs", "ocfs2", "gfs2"];
@@ -70,12 +70,12 @@ pub(super) fn misspelt(words: &[ConfigWord]) -> Option<Misspelt> {
         let count = 1 + words[1..].iter().take(3).take_while(own).count();
         let whole: Vec<&str> = words[..count].iter().map(|word| word.text).collect();
         let message = "separate the arguments of Filesystem with `::`, not spaces".into();
-        return say(count, message, &whole.join("::"));
+        return warning(count, message, &whole.join("::"));
     }
     if matches!(agent, "ocf" | "OCF") && rest.contains("heartbeat:") {
         let agent = rest.rsplit(':').next().unwrap_or_default();
         let message = format!("`{first}` is Pacemaker syntax");
-        return say(1, message, &format!("{agent}::ARGUMENT::ARGUMENT"));
+        return warning(1, message, &format!("{agent}::ARGUMENT::ARGUMENT"));
     }
     None
 }
@@ -117,14 +117,14 @@ fn is_card(name: &str) -> bool {
 /// How many words an address was written in: `10.0.0.1 / 24`, `10.0.0.1 /24`, `10.0.0.1/ 24`.
 fn parts(words: &[ConfigWord]) -> usize {
     let digit = |text: &str| text.starts_with(|c: char| c.is_ascii_digit());
-    let goes_on = |pair: &&[ConfigWord]| {
+    let continues = |pair: &&[ConfigWord]| {
         let (one, next) = (pair[0].text, pair[1].text);
         let mask = next == "/" || next.strip_prefix('/').is_some_and(digit);
         // A trailing slash is allowed.
         let cut = one.ends_with('/') && digit(next) && !looks_like_address(next);
         one == "/" || mask || cut
     };
-    1 + words.windows(2).take_while(goes_on).count()
+    1 + words.windows(2).take_while(continues).count()
 }
 
 /// Suggests a fix for a word that cannot be a service name.

@@ -37,12 +37,12 @@ pub(super) fn read(
         report.hide(word.at);
     }
     let Some((plugin, parameters)) = rest.split_first() else {
-        let cure = if host {
+        let fix = if host {
             "`stonith_host * TYPE parameters…`: which node has the device, its type, its parameters"
         } else {
             "`stonith TYPE /path/to/file`: the device's type, and a file with its parameters"
         };
-        report.error(name.at, format!("{} requires a device type", name.text), cure);
+        report.error(name.at, format!("{} requires a device type", name.text), fix);
         return;
     };
     let parameters = if host {
@@ -50,8 +50,8 @@ pub(super) fn read(
         Parameters::Line(words.join(" "))
     } else {
         let Some(file) = parameters.first() else {
-            let cure = "`stonith TYPE /path/to/file`: a file with the device's parameters";
-            report.error(name.at, "stonith requires a file", cure);
+            let fix = "`stonith TYPE /path/to/file`: a file with the device's parameters";
+            report.error(name.at, "stonith requires a file", fix);
             return;
         };
         if !file.text.starts_with('/') {
@@ -87,9 +87,9 @@ pub(super) fn devices(hacf: &HaCf, report: &mut Diagnostics) -> Vec<RawDevice> {
         }
         if !used.contains(&Some(index)) {
             let message = "not used: as in Heartbeat, a node uses only its last device";
-            let cure =
+            let fix =
                 "run `latido migrate` and add a [[fence]] table for each; they are tried in order";
-            report.warning(line.at, message, cure);
+            report.warning(line.at, message, fix);
             continue;
         }
         // A node uses its device on its peer: a device that only `a` uses fences `b`.
@@ -121,11 +121,11 @@ pub(super) fn devices(hacf: &HaCf, report: &mut Diagnostics) -> Vec<RawDevice> {
             if used.is_none() {
                 let node = &node.value;
                 let message = format!("{node} has no fence device: it cannot fence its peer");
-                let cure = format!(
+                let fix = format!(
                     "add `stonith_host {node} TYPE parameters…`, or remove these lines from both \
                      nodes: a silent peer is then assumed dead"
                 );
-                report.error(first.at, message, cure);
+                report.error(first.at, message, fix);
             }
         }
     }

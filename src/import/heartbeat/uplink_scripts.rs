@@ -7,7 +7,7 @@ use latido_config::{AddressConfig, ResourceSpec};
 use std::net::{IpAddr, Ipv4Addr};
 
 /// Scripts that manage the uplink.
-const WAYS: [&str; 4] = ["pingcheck", "checkoldping", "failcase", "backnormal"];
+const UPLINK_SCRIPTS: [&str; 4] = ["pingcheck", "checkoldping", "failcase", "backnormal"];
 /// The script that updates dynamic DNS.
 const NAMES: &str = "newdns";
 
@@ -27,19 +27,19 @@ pub(super) fn name(
                     format!("`{script}` may no longer be needed: Latido updates dynamic DNS");
                 let table = "ddns = [{ provider = \"noip\", names = [\"www.example.org\"], user = \
                              \"…\", password_file = \"/etc/latido/noip\" }]";
-                let cure = "in the latido.toml that `latido migrate` prints, write at the top";
-                report.warning(resource.at, message, format!("{cure}: `{table}`"));
-            } else if WAYS.contains(&script) {
+                let fix = "in the latido.toml that `latido migrate` prints, write at the top";
+                report.warning(resource.at, message, format!("{fix}: `{table}`"));
+            } else if UPLINK_SCRIPTS.contains(&script) {
                 let message = format!(
                     "`{script}` may no longer be needed: Latido checks the uplinks and uses the \
                      best working one"
                 );
-                let cure = format!(
+                let fix = format!(
                     "in the latido.toml that `latido migrate` prints, leave out {script}, and \
                      write at the top, best first: `uplink = [{}]`",
-                    ways(group, hosts, interface).join(", ")
+                    uplink_tables(group, hosts, interface).join(", ")
                 );
-                report.warning(resource.at, message, cure);
+                report.warning(resource.at, message, fix);
             }
         }
     }
@@ -55,7 +55,11 @@ fn script(resource: &RawResource) -> Option<&str> {
 }
 
 /// One uplink per known router, plus one for an address outside all their networks.
-fn ways(group: &RawGroup, hosts: &[Vec<Located<String>>], interface: Option<&str>) -> Vec<String> {
+fn uplink_tables(
+    group: &RawGroup,
+    hosts: &[Vec<Located<String>>],
+    interface: Option<&str>,
+) -> Vec<String> {
     let address = group.resources.iter().find_map(|resource| match &resource.kind {
         ResourceSpec::Address(address) => v4(address),
         _ => None,
@@ -65,7 +69,7 @@ fn ways(group: &RawGroup, hosts: &[Vec<Located<String>>], interface: Option<&str
     let routers = hosts.iter().flatten().filter_map(|host| host.value.parse::<Ipv4Addr>().ok());
     let mut address = address.map(|(address, bits, _)| (address, bits));
     let mut ways: Vec<String> = Vec::new();
-    let way = |number: usize, rest: String| {
+    let uplink = |number: usize, rest: String| {
         let name = ["first", "second", "third"].get(number).unwrap_or(&"other");
         format!("{{ name = \"{name}\", interface = \"{interface}\"{rest} }}")
     };
@@ -74,7 +78,7 @@ fn ways(group: &RawGroup, hosts: &[Vec<Located<String>>], interface: Option<&str
         let near =
             address.take_if(|(address, bits)| network(*address, *bits) == network(router, *bits));
         let rest = format!(", gateway = \"{router}\"{}", near.map(said).unwrap_or_default());
-        ways.push(way(ways.len(), rest));
+        ways.push(uplink(ways.len(), rest));
     }
     // The router is usually the first host in the network.
     let usual = |(address, bits): (Ipv4Addr, u8)| {
@@ -83,7 +87,7 @@ fn ways(group: &RawGroup, hosts: &[Vec<Located<String>>], interface: Option<&str
     };
     let odd = |bits: u8| !(8..=30).contains(&bits);
     let last = address.map(|own| if odd(own.1) { said(own) } else { usual(own) });
-    ways.extend(last.map(|rest| way(ways.len(), rest)));
+    ways.extend(last.map(|rest| uplink(ways.len(), rest)));
     ways
 }
 

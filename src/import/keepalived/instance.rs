@@ -133,7 +133,7 @@ impl<'a> VrrpInstance<'a> {
 
     /// Scores how likely both are the same virtual router, from 0 (different) to 4. The ID alone is
     /// not enough, because it can be reused on another interface.
-    fn likeness(&self, other: &Self) -> u8 {
+    fn similarity(&self, other: &Self) -> u8 {
         if self.addresses.iter().any(|address| other.addresses.contains(address)) {
             3 + u8::from(self.id == other.id)
         } else if self.id == other.id && self.is_ipv6() == other.is_ipv6() {
@@ -182,7 +182,8 @@ pub(super) fn routers<'a>(hosts: &'a [KeepalivedHost]) -> Vec<VirtualRouter<'a>>
         for likeness in (1..5).rev() {
             for router in &mut routers {
                 if router.iter().all(|known| known.host.name != host.name)
-                    && let Some(it) = rest.iter().position(|it| it.likeness(&router[0]) == likeness)
+                    && let Some(it) =
+                        rest.iter().position(|it| it.similarity(&router[0]) == likeness)
                 {
                     router.push(rest.remove(it));
                 }

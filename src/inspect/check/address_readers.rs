@@ -94,7 +94,7 @@ fn radvd_derives_prefix(interface: &str) -> bool {
     lines.iter().any(names_it) && lines.iter().any(|line| line.contains("prefix ::/64"))
 }
 
-pub(super) fn look(config: &NodeConfig, here: &LocalNetwork) -> Vec<HostFinding> {
+pub(super) fn check(config: &NodeConfig, here: &LocalNetwork) -> Vec<HostFinding> {
     let (dnsmasqs, mut found) = (DnsmasqOptions::all(config), Vec::new());
     for group in &config.groups {
         for floating in group.resources.iter().filter_map(Resource::address) {

@@ -4,7 +4,7 @@ use latido_config::NodeConfig;
 use latido_platform::netlink::NetlinkSocket;
 use latido_resource::balance::{forwarding_problem, obstacle, real_server_problem};
 
-pub(super) fn look(config: &NodeConfig, node: usize) -> Vec<HostFinding> {
+pub(super) fn check(config: &NodeConfig, node: usize) -> Vec<HostFinding> {
     let (balance, name, mut found) = (&config.balance, &config.nodes[node], Vec::new());
     let word = if config.source.is_heartbeat() { "ldirectord" } else { "[[balance]]" };
     for group in config.groups.iter().filter(|it| it.prefer.contains(&node)).map(|it| &it.name) {

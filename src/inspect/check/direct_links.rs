@@ -11,7 +11,7 @@ const ON_ANOTHER: [&str; 5] = ["vlan", "macvlan", "macvtap", "ipvlan", "macsec"]
 const SEVERAL_CABLES: [&str; 2] = ["bond", "team"];
 
 /// Warns about interfaces whose carrier does not show whether the peer is up.
-pub(super) fn look(config: &NodeConfig, here: &LocalNetwork) -> Vec<HostFinding> {
+pub(super) fn check(config: &NodeConfig, here: &LocalNetwork) -> Vec<HostFinding> {
     let direct = config.links.iter().filter(|link| link.direct);
     direct.filter_map(|link| doubt(link.medium.interface()?, here)).collect()
 }
@@ -29,8 +29,8 @@ fn doubt(name: &str, here: &LocalNetwork) -> Option<HostFinding> {
                      has no effect",
                     card.name
                 );
-                let cure = format!("`ip link set {} type bond miimon 100`", card.name);
-                return Some(HostFinding::warning(name, message, cure));
+                let fix = format!("`ip link set {} type bond miimon 100`", card.name);
+                return Some(HostFinding::warning(name, message, fix));
             }
         }
         Some(kind) => {
@@ -39,8 +39,8 @@ fn doubt(name: &str, here: &LocalNetwork) -> Option<HostFinding> {
                  `direct = true` has no effect",
                 card.name
             );
-            let cure = "use the network card itself for this link, or remove `direct = true`";
-            return Some(HostFinding::warning(name, message, cure));
+            let fix = "use the network card itself for this link, or remove `direct = true`";
+            return Some(HostFinding::warning(name, message, fix));
         }
     }
     // Skip IPv6 link-local routers: that network exists on every interface.

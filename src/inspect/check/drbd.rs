@@ -4,7 +4,7 @@ use latido_config::{NodeConfig, ResourceSpec};
 use latido_resource::drbd::DrbdSettings;
 
 /// A warning for each DRBD resource of this machine whose settings can lose writes.
-pub(super) fn look(config: &NodeConfig) -> Vec<HostFinding> {
+pub(super) fn check(config: &NodeConfig) -> Vec<HostFinding> {
     let program = std::env::current_exe().ok().filter(|path| path.exists());
     let program = program.unwrap_or_else(|| crate::PROGRAM.into());
     let resources = config.groups.iter().flat_map(|group| &group.resources);

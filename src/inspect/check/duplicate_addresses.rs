@@ -12,7 +12,7 @@ use std::time::{Duration, Instant};
 
 /// Probes per address, and the timeout of each. Hosts on a LAN reply within milliseconds.
 const QUESTIONS: u32 = 3;
-const PATIENCE: Duration = Duration::from_millis(200);
+const TIMEOUT: Duration = Duration::from_millis(200);
 const FRAME_MAX: usize = 128;
 
 /// Floating addresses that another machine uses. Probing needs permission to open a packet socket.
@@ -64,16 +64,16 @@ pub(super) fn taken(
         let strange = answers
             .iter()
             .filter(|(address, mac)| addresses.contains(address) && !node(mac) && !here.has(*mac));
-        found.extend(strange.map(|(address, mac)| say(*address, *mac)));
+        found.extend(strange.map(|(address, mac)| finding(*address, *mac)));
     }
     found
 }
 
-fn say(address: Ipv4Addr, mac: [u8; 6]) -> HostFinding {
+fn finding(address: Ipv4Addr, mac: [u8; 6]) -> HostFinding {
     let mac = neighbour::show(mac);
     let message = format!("{address} is already in use by {mac}");
-    let cure = "choose an unused address (ignore this if another node is running the group)";
-    HostFinding::warning(&address.to_string(), message, cure)
+    let fix = "choose an unused address (ignore this if another node is running the group)";
+    HostFinding::warning(&address.to_string(), message, fix)
 }
 
 /// Where to probe for an IPv4 address: an Ethernet interface that is up and in its network.
@@ -121,7 +121,7 @@ fn ask(index: u32, addresses: &[(Ipv4Addr, Vec<u8>)]) -> std::io::Result<Vec<(Ip
         }
         let begun = Instant::now();
         while answers.len() < addresses.len()
-            && let Some(left) = PATIENCE.checked_sub(begun.elapsed())
+            && let Some(left) = TIMEOUT.checked_sub(begun.elapsed())
         {
             process::wait_readable(&[Some(socket.as_fd())], Some(left));
             let mut buffer = [0; FRAME_MAX];

@@ -49,7 +49,7 @@ enum UnitNeed {
 struct UnitSettings(String);
 
 /// A warning for each feature that the unit breaks, with the unit settings that fix it.
-pub(super) fn look(config: &NodeConfig) -> Vec<HostFinding> {
+pub(super) fn check(config: &NodeConfig) -> Vec<HostFinding> {
     let shown = systemd::is_running().then(|| systemd::run(&["show", "latido.service"], LIMIT));
     let unit = UnitSettings(shown.flatten().unwrap_or_default());
     if !unit.values("LoadState").eq(["loaded"]) {

@@ -26,7 +26,7 @@ pub struct LocalNetwork {
 
 impl LocalNetwork {
     /// Reads the current state; `None` if the netlink query fails.
-    pub(super) fn look(config: &NodeConfig) -> Option<LocalNetwork> {
+    pub(super) fn current(config: &NodeConfig) -> Option<LocalNetwork> {
         LocalNetwork::read(&named(config))
     }
 
@@ -139,7 +139,7 @@ fn named(config: &NodeConfig) -> Vec<&str> {
 }
 
 /// All mismatches.
-pub(super) fn look(config: &NodeConfig, here: &LocalNetwork) -> Vec<HostFinding> {
+pub(super) fn check(config: &NodeConfig, here: &LocalNetwork) -> Vec<HostFinding> {
     let mut found: Vec<HostFinding> =
         named(config).into_iter().filter_map(|name| interface(name, config, here)).collect();
     found.extend(config.links.iter().filter_map(|link| own_peers(link, here)));
@@ -171,8 +171,8 @@ fn interface(name: &str, config: &NodeConfig, here: &LocalNetwork) -> Option<Hos
         ));
     }
     (!link.up).then(|| {
-        let cure = format!("run `ip link set {name} up`, and make sure it comes up at boot");
-        HostFinding::warning(name, format!("interface {name} is down"), cure)
+        let fix = format!("run `ip link set {name} up`, and make sure it comes up at boot");
+        HostFinding::warning(name, format!("interface {name} is down"), fix)
     })
 }
 
@@ -215,8 +215,8 @@ fn own_peers(link: &latido_config::Link, here: &LocalNetwork) -> Option<HostFind
         let message = format!(
             "{first} is this machine's own address: no heartbeats go to a peer over {interface}"
         );
-        let cure = "add the other node's address; the same file then works on both nodes";
-        HostFinding::warning(first, message, cure)
+        let fix = "add the other node's address; the same file then works on both nodes";
+        HostFinding::warning(first, message, fix)
     })
 }
 
@@ -234,15 +234,15 @@ fn own_references(config: &NodeConfig, here: &LocalNetwork) -> Vec<HostFinding> 
         here.addresses.iter().any(|own| Some(own.address) == address) && !named(host)
     };
     let hosts = config.references.hosts.iter().flatten().filter(own);
-    let say = |host: &String| {
+    let warning = |host: &String| {
         let message = format!(
             "reference host {host} is this machine's own address: it replies even with the cable \
              unplugged"
         );
-        let cure = "use a router or switch on the client network that both nodes should reach";
-        HostFinding::warning(host, message, cure)
+        let fix = "use a router or switch on the client network that both nodes should reach";
+        HostFinding::warning(host, message, fix)
     };
-    hosts.map(say).collect()
+    hosts.map(warning).collect()
 }
 
 fn gateway(wanted: &AddressConfig, here: &LocalNetwork) -> Option<HostFinding> {
@@ -250,8 +250,8 @@ fn gateway(wanted: &AddressConfig, here: &LocalNetwork) -> Option<HostFinding> {
     here.gateways.contains(&address).then(|| {
         let message =
             format!("{address} is this machine's default gateway: the router already uses it");
-        let cure = "choose an unused address, or correct the gateway if this cluster is the router";
-        HostFinding::warning(&address.to_string(), message, cure)
+        let fix = "choose an unused address, or correct the gateway if this cluster is the router";
+        HostFinding::warning(&address.to_string(), message, fix)
     })
 }
 
@@ -261,7 +261,7 @@ pub(super) fn on_loopback(config: &NodeConfig, here: &LocalNetwork) -> Vec<Strin
         one.interface.as_deref() != Some("lo")
             && here.addresses.iter().any(|own| own.address == one.address && own.index == LOOPBACK)
     };
-    let say = |one: &AddressConfig| {
+    let warning = |one: &AddressConfig| {
         let exposed = if here.answers_for_all && one.address.is_ipv4() {
             "; but this machine may answer ARP for it: sysctl net.ipv4.conf.all.arp_ignore=1 and \
              arp_announce=2"
@@ -274,7 +274,7 @@ pub(super) fn on_loopback(config: &NodeConfig, here: &LocalNetwork) -> Vec<Strin
             one.address
         )
     };
-    addresses(config).filter(there).map(say).collect()
+    addresses(config).filter(there).map(warning).collect()
 }
 
 /// Warns if the prefix length differs from the interface's. A shorter prefix makes remote hosts
@@ -357,9 +357,9 @@ fn outside(wanted: &AddressConfig, link: &Interface, here: &LocalNetwork) -> Opt
         "{address} is outside the network of {}, which has {}/{}: clients cannot reach it",
         link.name, own.address, own.prefix
     );
-    let cure =
+    let fix =
         format!("correct the address; if it is routed here, write {address}/{}", bits(address));
-    Some(HostFinding::warning(&address.to_string(), message, cure))
+    Some(HostFinding::warning(&address.to_string(), message, fix))
 }
 
 /// An address outside all local networks, with no interface configured.
@@ -369,11 +369,11 @@ fn nowhere(address: IpAddr, here: &LocalNetwork) -> Option<HostFinding> {
     (!known).then(|| {
         let message =
             format!("no interface of this machine has an address in the network of {address}");
-        let cure = format!(
+        let fix = format!(
             "correct the address, or set its interface; available: {}",
             here.usable().join(", ")
         );
-        HostFinding::warning(&address.to_string(), message, cure)
+        HostFinding::warning(&address.to_string(), message, fix)
     })
 }
 
@@ -414,7 +414,7 @@ mod tests {
     }
 
     /// The warnings for a configuration with this address and reference host.
-    fn said(address: &str, reference: &str) -> Vec<String> {
+    fn warnings_for(address: &str, reference: &str) -> Vec<String> {
         let text = format!(
             "[cluster]\nname = \"test\"\nnodes = [\"alfa\", \"beta\"]\n\n\
              [quorum]\nrule = \"assume-dead\"\n\n[keys]\nauthenticated = false\n\n\
@@ -427,23 +427,27 @@ mod tests {
         std::fs::write(&file, text).expect("written");
         let loaded = latido_import::load(&latido_config::ConfigSource::Latido(file.clone()));
         let config = loaded.config.unwrap_or_else(|| panic!("{:?}", loaded.diagnostics));
-        let found = look(&config, &here()).into_iter();
+        let found = check(&config, &here()).into_iter();
         found.map(|one| format!("{}; {}", one.message, one.cure)).collect()
     }
 
     #[test]
     fn an_address_in_a_network_that_the_interface_does_not_have() {
-        assert_eq!(said("10.0.0.20/24", "10.0.0.254"), [""; 0]);
-        let found = said("10.9.0.20/24", "10.0.0.254");
+        assert_eq!(warnings_for("10.0.0.20/24", "10.0.0.254"), [""; 0]);
+        let found = warnings_for("10.9.0.20/24", "10.0.0.254");
         assert_eq!(found.len(), 1, "{found:?}");
         assert!(found[0].contains("outside the network of eth0, which has 10.0.0.1/24"));
         assert!(found[0].ends_with("if it is routed here, write 10.9.0.20/32"), "{found:?}");
-        assert_eq!(said("10.9.0.20/32", "10.0.0.254"), [""; 0], "a host prefix is intentional");
+        assert_eq!(
+            warnings_for("10.9.0.20/32", "10.0.0.254"),
+            [""; 0],
+            "a host prefix is intentional"
+        );
     }
 
     #[test]
     fn a_reference_that_is_this_machine() {
-        let found = said("10.0.0.20/24", "10.0.0.1");
+        let found = warnings_for("10.0.0.20/24", "10.0.0.1");
         assert_eq!(found.len(), 1, "{found:?}");
         assert!(found[0].contains("reference host 10.0.0.1 is this machine's own address"));
     }

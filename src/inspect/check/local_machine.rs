@@ -31,13 +31,13 @@ pub enum DuplicateSearch<'a> {
 }
 
 impl HostFinding {
-    pub(super) fn warning(word: &str, message: impl Into<String>, cure: impl Into<String>) -> Self {
-        let (message, cure) = (message.into(), cure.into());
-        HostFinding { severity: Severity::Warning, word: word.to_owned(), message, cure }
+    pub(super) fn warning(word: &str, message: impl Into<String>, fix: impl Into<String>) -> Self {
+        let (message, fix) = (message.into(), fix.into());
+        HostFinding { severity: Severity::Warning, word: word.to_owned(), message, cure: fix }
     }
 
     /// Converts it to a diagnostic with a file position.
-    pub(super) fn say(self, config: &NodeConfig) -> Diagnostic {
+    pub(super) fn into_diagnostic(self, config: &NodeConfig) -> Diagnostic {
         about(&config.source, &self.word, self.severity, &self.message, &self.cure)
     }
 }
@@ -86,10 +86,10 @@ fn obstacles(config: &NodeConfig, node: usize) -> Vec<HostFinding> {
 
 /// Warnings about this machine that do not keep a node from working.
 pub fn advice(config: &NodeConfig) -> Vec<Diagnostic> {
-    let Some(here) = interfaces::LocalNetwork::look(config) else { return Vec::new() };
+    let Some(here) = interfaces::LocalNetwork::current(config) else { return Vec::new() };
     let found =
-        super::address_readers::look(config, &here).into_iter().chain(leases(config, &here));
-    found.map(|one| one.say(config)).collect()
+        super::address_readers::check(config, &here).into_iter().chain(leases(config, &here));
+    found.map(|one| one.into_diagnostic(config)).collect()
 }
 
 /// Warns about unicast `peers` that are dynamic (DHCP or autoconfigured) addresses of this machine.
@@ -135,16 +135,16 @@ pub fn look(
         .map(|(what, fix)| HostFinding::warning("", what, fix));
     let own = own.map(|finding| HostFinding { severity: Severity::Error, ..finding });
     found.extend(old.or(own).filter(|_| !matches!(probe, DuplicateSearch::Adopting)));
-    if let Some(here) = interfaces::LocalNetwork::look(config) {
+    if let Some(here) = interfaces::LocalNetwork::current(config) {
         // Do not warn about addresses that are already in service under the old daemon.
         let is_proven = |it: &HostFinding| {
             matches!(probe, DuplicateSearch::Adopting)
                 && config.addresses().any(|one| one.address.to_string() == it.word)
         };
-        found.extend(interfaces::look(config, &here).into_iter().filter(|it| !is_proven(it)));
-        found.extend(direct_links::look(config, &here));
+        found.extend(interfaces::check(config, &here).into_iter().filter(|it| !is_proven(it)));
+        found.extend(direct_links::check(config, &here));
         found.extend(duplicate_addresses::taken(config, node, &here, probe));
-        found.extend(uplink::look(config, node, &here));
+        found.extend(uplink::check(config, node, &here));
         notes.extend(interfaces::on_loopback(config, &here));
     }
     found.extend(serial::missing(config));
@@ -152,21 +152,21 @@ pub fn look(
     found.extend(programs::of_real_servers(config));
     found.extend(programs::of_groups(config, node));
     found.extend(programs::untrusted(config));
-    found.extend(super::hardening::look(config));
-    found.extend(sync::look(config));
-    found.extend(super::balance::look(config, node));
-    found.extend(page::look(config));
-    found.extend(drbd::look(config));
-    found.extend(notify::look(config));
+    found.extend(super::hardening::check(config));
+    found.extend(sync::check(config));
+    found.extend(super::balance::check(config, node));
+    found.extend(page::check(config));
+    found.extend(drbd::check(config));
+    found.extend(notify::check(config));
     found.extend(obstacles(config, node));
     if !config.source.is_heartbeat() {
-        found.extend(ocf::look(config));
+        found.extend(ocf::check(config));
     }
     for (group, name) in latido_resource::started_at_boot(config) {
         let message =
             format!("{name} of group {group} is also enabled at boot: it would run on two nodes");
-        let cure = format!("run `systemctl disable {name}` on every node: Latido starts it");
-        found.push(HostFinding::warning(&name, message, cure));
+        let remedy = format!("run `systemctl disable {name}` on every node: Latido starts it");
+        found.push(HostFinding::warning(&name, message, remedy));
     }
     for link in &config.links {
         let named = |one: &HostFinding| Some(one.word.as_str()) == link.medium.interface();
@@ -185,5 +185,5 @@ pub fn look(
     for (name, why) in fence::rejected(config) {
         found.push(HostFinding::warning(name, why, "it cannot fence until this is fixed"));
     }
-    (found.into_iter().map(|one| one.say(config)).collect(), notes)
+    (found.into_iter().map(|one| one.into_diagnostic(config)).collect(), notes)
 }

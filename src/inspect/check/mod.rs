@@ -86,13 +86,13 @@ impl CheckedConfigs {
                 None => format!("this machine is called {who} and is not in the list of nodes"),
             };
             let nodes = preferred_order(config).join(", ");
-            let cure = match name {
+            let fix = match name {
                 Some(_) => format!("the nodes are {nodes}"),
                 None => format!(
                     "the nodes are {nodes}: if this is one of them, correct the list or use --node"
                 ),
             };
-            let found = Diagnostic::whole(severity, source.path(), &message, &cure);
+            let found = Diagnostic::whole(severity, source.path(), &message, &fix);
             let place = if found.is_error() { 0 } else { loaded.diagnostics.len() };
             loaded.diagnostics.insert(place, found);
         }
@@ -102,7 +102,7 @@ impl CheckedConfigs {
     pub fn look_here(&mut self, name: Option<&str>) {
         for (_, loaded) in &mut self.checked {
             let Some(config) = &loaded.config else { continue };
-            let slow = takeover::slow(config).into_iter().map(|one| one.say(config));
+            let slow = takeover::slow(config).into_iter().map(|one| one.into_diagnostic(config));
             loaded.diagnostics.extend(slow);
             if let Ok(node) = config.find_node(name) {
                 let (found, notes) =
@@ -146,9 +146,9 @@ impl CheckedConfigs {
         }
         let place = self.checked.first().map(|(source, _)| source.path().to_path_buf());
         let place = place.unwrap_or_default();
-        for (what, cure) in self.differences.iter().zip(&self.cures) {
+        for (what, fix) in self.differences.iter().zip(&self.cures) {
             let message = format!("the nodes differ in {what}");
-            let found = Diagnostic::whole(Severity::Error, &place, &message, cure);
+            let found = Diagnostic::whole(Severity::Error, &place, &message, fix);
             let _ = writeln!(text, "{}\n", found.render(styled));
         }
         text
@@ -188,8 +188,8 @@ pub fn check_as(sources: Vec<ConfigSource>, node: Option<&str>) -> CheckedConfig
             }
         }
     }
-    let (differences, cures) = differing.into_iter().map(|one| (one.what, one.cure)).unzip();
-    CheckedConfigs { checked, differences, cures, gate: Tried::default(), notes: Vec::new() }
+    let (differences, fixes) = differing.into_iter().map(|one| (one.what, one.cure)).unzip();
+    CheckedConfigs { checked, differences, cures: fixes, gate: Tried::default(), notes: Vec::new() }
 }
 
 /// The last line of the output for one configuration.

@@ -26,8 +26,8 @@ pub(super) fn look_here(config: &NodeConfig) -> Vec<Diagnostic> {
     }
     let (plan, _, mut found) = complete(config);
     found.iter_mut().for_each(|found| found.severity = Severity::Warning);
-    let mut warn = |message: &str, cure: &str| {
-        found.push(Diagnostic::whole(Severity::Warning, config.source.path(), message, cure));
+    let mut warn = |message: &str, fix: &str| {
+        found.push(Diagnostic::whole(Severity::Warning, config.source.path(), message, fix));
     };
     if cfg!(not(feature = "monitor")) {
         warn("this program was built without watches", "install the full build");
@@ -47,8 +47,8 @@ pub(super) fn look_here(config: &NodeConfig) -> Vec<Diagnostic> {
             && !names.is_empty()
             && !names.iter().any(|name| has_resource(config, name))
         {
-            let cure = "use a name from `latido resource list`";
-            warn(&format!("`{line}` matches no resource in any group"), cure);
+            let fix = "use a name from `latido resource list`";
+            warn(&format!("`{line}` matches no resource in any group"), fix);
         }
     }
     found

@@ -7,7 +7,7 @@ use std::os::unix::fs::MetadataExt;
 use std::path::Path;
 
 /// Warnings about the `[[notify]]` and `[[ddns]]` tables.
-pub(super) fn look(config: &NodeConfig) -> Vec<HostFinding> {
+pub(super) fn check(config: &NodeConfig) -> Vec<HostFinding> {
     let mut found = Vec::new();
     for ddns in &config.desk.ddns {
         found.extend(secret_file(&ddns.login.password_file));
@@ -39,8 +39,8 @@ pub(super) fn look(config: &NodeConfig) -> Vec<HostFinding> {
 fn sendmail() -> Option<HostFinding> {
     let there = Mail::SENDMAIL.iter().any(|path| Path::new(path).exists());
     let message = "this machine has no `sendmail`: this mail cannot be sent";
-    let cure = "install a mail server (such as nullmailer), or set `server = \"smtp.…\"`";
-    (!there).then(|| HostFinding::warning("mail", message, cure))
+    let fix = "install a mail server (such as nullmailer), or set `server = \"smtp.…\"`";
+    (!there).then(|| HostFinding::warning("mail", message, fix))
 }
 
 /// The web companion is unprivileged, so the program must be world-executable.
@@ -58,10 +58,10 @@ fn runnable(program: &str) -> Option<HostFinding> {
 }
 
 /// Warns if a file does not exist.
-pub(super) fn missing(path: &Path, cure: &str) -> Option<HostFinding> {
+pub(super) fn missing(path: &Path, fix: &str) -> Option<HostFinding> {
     let error = std::fs::metadata(path).err().filter(|why| why.kind() == ErrorKind::NotFound)?;
     let path = path.display().to_string();
-    Some(HostFinding::warning(&path, format!("{path}: {error}"), cure))
+    Some(HostFinding::warning(&path, format!("{path}: {error}"), fix))
 }
 
 /// Warns if a secret file is missing, empty or accessible to all users.

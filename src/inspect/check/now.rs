@@ -36,11 +36,11 @@ pub fn ask_tracked(config: &NodeConfig, me: usize) -> Vec<(TrackedCheck, TimedCh
     let tracked = config.tracked_checks(me);
     let asked =
         ask_all(tracked.iter().map(|it| (it.condition.clone(), it.track.check.clone())).collect());
-    let judge = |(check, asked): (TrackedCheck, TimedCheck)| {
+    let evaluate = |(check, asked): (TrackedCheck, TimedCheck)| {
         let answer = tracked_result(asked.answer, check.track.invert);
         (check, TimedCheck { answer, ..asked })
     };
-    tracked.into_iter().zip(asked).map(judge).collect()
+    tracked.into_iter().zip(asked).map(evaluate).collect()
 }
 
 /// Checks the servers. Returns the first failure if all of them fail, otherwise `None`.

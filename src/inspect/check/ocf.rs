@@ -17,7 +17,7 @@ struct AgentMetadata {
 }
 
 /// Warnings about the OCF agents of a configuration.
-pub(super) fn look(config: &NodeConfig) -> Vec<HostFinding> {
+pub(super) fn check(config: &NodeConfig) -> Vec<HostFinding> {
     let mut found = Vec::new();
     for resource in config.groups.iter().flat_map(|group| &group.resources) {
         if let ResourceSpec::Ocf(ocf) = &resource.kind
@@ -39,11 +39,11 @@ fn compare(resource: &Resource, ocf: &Ocf, agent: &AgentMetadata) -> Vec<HostFin
         if known().any(|one| one == name) || COMMON.contains(&name.as_str()) {
             continue;
         }
-        let cure = match suggest(name, known()) {
+        let fix = match suggest(name, known()) {
             Some(meant) => format!("did you mean `{meant}`?"),
             None => format!("its parameters are {}", known().collect::<Vec<_>>().join(", ")),
         };
-        found.push(HostFinding::warning(name, format!("{title} has no parameter `{name}`"), cure));
+        found.push(HostFinding::warning(name, format!("{title} has no parameter `{name}`"), fix));
     }
     for (name, _) in agent.params.iter().filter(|(_, needed)| *needed) {
         if !ocf.params.iter().any(|(given, value)| given == name && !value.is_empty()) {
@@ -80,8 +80,8 @@ fn short(resource: &Resource, title: &str, agent: &AgentMetadata) -> Option<Host
     let longer: Vec<String> = longer.collect();
     (!longer.is_empty()).then(|| {
         let message = format!("the timeouts of {title} may be too short");
-        let cure = format!("the agent recommends `{}`", longer.join(", "));
-        HostFinding::warning(title, message, cure)
+        let fix = format!("the agent recommends `{}`", longer.join(", "));
+        HostFinding::warning(title, message, fix)
     })
 }
 
@@ -224,9 +224,9 @@ mod tests {
     fn parameters_and_time_limits_are_compared() {
         let found = disk(&[("device", "/dev/sdb1"), ("OCF_CHECK_LEVEL", "10")], false);
         assert_eq!(found.len(), 1, "{found:?}");
-        let cure = &found[0].1;
-        assert!(cure.contains("start_timeout = \"2m\"") && !cure.contains("stop_"), "{cure}");
-        assert!(cure.contains("monitor_timeout = \"2m\""), "{cure}");
+        let fix = &found[0].1;
+        assert!(fix.contains("start_timeout = \"2m\"") && !fix.contains("stop_"), "{fix}");
+        assert!(fix.contains("monitor_timeout = \"2m\""), "{fix}");
         let found = disk(&[("devize", "/dev/sdb1")], true);
         assert!(found[0].1.contains("did you mean `device`?"), "{found:?}");
         assert!(found[1].0.contains("needs the parameter `device`"), "{found:?}");

@@ -11,13 +11,13 @@ use std::net::{SocketAddr, TcpListener};
 use std::path::{Path, PathBuf};
 
 /// Warnings about `[page]`, and about features that need the web companion if it is not built in.
-pub(super) fn look(config: &NodeConfig) -> Vec<HostFinding> {
+pub(super) fn check(config: &NodeConfig) -> Vec<HostFinding> {
     let mut found = Vec::new();
     if cfg!(not(feature = "desk")) && config.desk.is_wanted() {
         let message = "this build has no status page, metrics, notifications or dynamic DNS";
-        let cure =
+        let fix =
             "build with the default features, or remove [page], [metrics], [[notify]] and [[ddns]]";
-        found.push(HostFinding::warning("desk", message, cure));
+        found.push(HostFinding::warning("desk", message, fix));
     }
     let Some(page) = &config.desk.page else { return found };
     let users = page.users.display().to_string();
@@ -25,12 +25,12 @@ pub(super) fn look(config: &NodeConfig) -> Vec<HostFinding> {
         found.extend(secret_file(&page.users));
     } else if page.login {
         let message = format!("the status page requires a login, but {users} does not exist");
-        let cure = "run `latido page user add NAME` and copy that file to the other nodes";
-        found.push(HostFinding::warning("login", message, cure));
+        let fix = "run `latido page user add NAME` and copy that file to the other nodes";
+        found.push(HostFinding::warning("login", message, fix));
     }
     if let Some(Tls::Given { certificate, key }) = &page.tls {
-        let cure = "give the path of the page's certificate, or set `tls = true` to generate one";
-        found.extend(missing(certificate, cure));
+        let fix = "give the path of the page's certificate, or set `tls = true` to generate one";
+        found.extend(missing(certificate, fix));
         found.extend(secret_file(key));
     }
     found.extend(obstacles(config));
@@ -45,8 +45,8 @@ fn obstacles(config: &NodeConfig) -> Vec<HostFinding> {
     let addresses: BTreeSet<&SocketAddr> = addresses.collect();
     let ports = addresses.into_iter().filter(|at| is_taken(**at)).map(|at| {
         let message = format!("cannot listen on {at}: in use by another program");
-        let cure = "find it with `ss -ltnp` and stop it, or change the port in `listen`";
-        HostFinding::warning(&at.to_string(), message, cure)
+        let fix = "find it with `ss -ltnp` and stop it, or change the port in `listen`";
+        HostFinding::warning(&at.to_string(), message, fix)
     });
     ports.chain(page.and_then(|page| bad_certificate(page.tls.as_ref()?))).collect()
 }
@@ -112,8 +112,8 @@ pub(super) fn summary(config: &NodeConfig) -> String {
         let _ = writeln!(text, "page      {}", places.join(", "));
     }
     #[cfg(feature = "desk")]
-    for way in latido_web::way_labels(&config.desk.notify) {
-        let _ = writeln!(text, "notify    {way}");
+    for channel in latido_web::way_labels(&config.desk.notify) {
+        let _ = writeln!(text, "notify    {channel}");
     }
     for ddns in &config.desk.ddns {
         let (names, provider) = (ddns.names.join(", "), ddns.provider.word());

@@ -45,8 +45,8 @@ pub(super) fn missing(config: &NodeConfig) -> Vec<HostFinding> {
         let user = program.user.as_ref().map(|user| (user, User::find(user, None)));
         if let Some((user, Err(why))) = user {
             let path = program.command.first().map_or("", String::as_str);
-            let cure = "create the user or choose another, or the program cannot start";
-            found.push(HostFinding::warning(user, format!("{path}: {why}"), cure));
+            let fix = "create the user or choose another, or the program cannot start";
+            found.push(HostFinding::warning(user, format!("{path}: {why}"), fix));
         }
     }
     found

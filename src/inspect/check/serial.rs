@@ -17,7 +17,7 @@ pub(super) fn missing(config: &NodeConfig) -> Vec<HostFinding> {
         Medium::Serial { device, .. } => Some(device),
         _ => None,
     });
-    let say = |device: &Path| {
+    let warning = |device: &Path| {
         let shown = device.display().to_string();
         let message = match device.canonicalize() {
             Err(_) => format!("serial port {shown} does not exist on this machine"),
@@ -27,13 +27,13 @@ pub(super) fn missing(config: &NodeConfig) -> Vec<HostFinding> {
             Ok(_) => return None,
         };
         let there = ports();
-        let cure = match there.is_empty() {
+        let fix = match there.is_empty() {
             true => "no serial ports found: plug in the adapter, or remove the link".to_owned(),
             false => format!("plug it in, or use another port; available: {}", there.join(", ")),
         };
-        Some(HostFinding::warning(&shown, message, cure))
+        Some(HostFinding::warning(&shown, message, fix))
     };
-    devices.filter_map(|device| say(device)).collect()
+    devices.filter_map(|device| warning(device)).collect()
 }
 
 /// Whether a device such as `/dev/ttyS3` is only a placeholder, with no hardware behind it.

@@ -5,7 +5,7 @@ use latido_messages::Message;
 use latido_sync::{is_account_file, missing_programs};
 
 /// Warns about missing sync programs, and account files in `paths`.
-pub(super) fn look(config: &NodeConfig) -> Vec<HostFinding> {
+pub(super) fn check(config: &NodeConfig) -> Vec<HostFinding> {
     let missing = if config.syncs.is_empty() { Vec::new() } else { missing_programs() };
     let found = |missing: Message| {
         let [name, package] = ["name", "package"].map(|it| missing.part(it).unwrap_or_default());

@@ -29,10 +29,10 @@ pub(super) fn slow(config: &NodeConfig) -> Vec<HostFinding> {
             format_duration(takes)
         );
         let Some((key, name)) = written(&longest.kind) else { continue };
-        let cure = format!(
+        let fix = format!(
             "set the time it really needs: `{{ {key} = \"{name}\", kill_timeout = \"2s\" }}`"
         );
-        found.push(HostFinding::warning(&longest.name, message, cure));
+        found.push(HostFinding::warning(&longest.name, message, fix));
     }
     found
 }
@@ -57,9 +57,9 @@ mod tests {
         std::fs::write(&file, text).expect("written");
         let loaded = latido_import::load(&latido_config::ConfigSource::Latido(file.clone()));
         let config = loaded.config.unwrap_or_else(|| panic!("{:?}", loaded.diagnostics));
-        let cures: Vec<String> = slow(&config).into_iter().map(|one| one.cure).collect();
-        assert_eq!(cures.len(), 2, "{cures:?}");
-        assert!(cures[0].contains("{ service = \"nginx\", kill_timeout"), "{cures:?}");
-        assert!(cures[1].contains("{ script = \"/srv/Filesystem\", kill_timeout"), "{cures:?}");
+        let fixes: Vec<String> = slow(&config).into_iter().map(|one| one.cure).collect();
+        assert_eq!(fixes.len(), 2, "{fixes:?}");
+        assert!(fixes[0].contains("{ service = \"nginx\", kill_timeout"), "{fixes:?}");
+        assert!(fixes[1].contains("{ script = \"/srv/Filesystem\", kill_timeout"), "{fixes:?}");
     }
 }

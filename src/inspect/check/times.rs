@@ -91,7 +91,7 @@ pub(super) fn text(config: &NodeConfig, tried: &Tried) -> String {
             if services { ", plus service start-up time" } else { "" }
         );
         text.push_str(&parts(&takeover));
-        text.push_str(&other_way(config, group, silencer));
+        text.push_str(&with_opposite_gate(config, group, silencer));
     }
     if config.rule == Rule::Majority && has_address(config) {
         text.push_str(&assumed(tried));
@@ -109,7 +109,7 @@ fn parts(account: &Account) -> String {
 }
 
 /// The times on a node with the opposite gate support, if they differ.
-fn other_way(config: &NodeConfig, group: &GroupConfig, silencer: Silencer) -> String {
+fn with_opposite_gate(config: &NodeConfig, group: &GroupConfig, silencer: Silencer) -> String {
     let (other, how) = match silencer {
         Silencer::Gate => (Silencer::Lifetime, "on a node without the lease gate"),
         Silencer::Lifetime => (Silencer::Gate, "on a node with the lease gate"),
@@ -135,13 +135,13 @@ fn assumed(tried: &Tried) -> String {
 }
 
 /// Whether the quorum rule is safe with this configuration, assuming that everything works.
-pub(super) fn judge(config: &NodeConfig, tried: &Tried) -> Judgement {
+pub(super) fn evaluate(config: &NodeConfig, tried: &Tried) -> Judgement {
     Basis::of(config, tried.silencer()).as_configured(config, tried.gate())
 }
 
 /// The safety verdict as text.
 pub(super) fn verdict(config: &NodeConfig, tried: &Tried) -> String {
-    let judged = judge(config, tried);
+    let judged = evaluate(config, tried);
     if judged.safe {
         return
             "safety    safe as configured, while all voters reach each other and clock drift is \
@@ -191,7 +191,7 @@ pub(super) fn json(config: &NodeConfig, group: &GroupConfig, tried: &Tried) -> s
 
 /// The safety verdict as JSON.
 pub(super) fn json_quorum(config: &NodeConfig, tried: &Tried) -> serde_json::Value {
-    let judged = judge(config, tried);
+    let judged = evaluate(config, tried);
     serde_json::json!({
         "rule": latido_config::rule_name(config.rule),
         "safe": judged.safe,

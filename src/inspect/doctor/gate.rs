@@ -17,8 +17,8 @@ pub fn left_by(tag: Tag) -> Vec<String> {
     places(tag).unwrap_or_default()
 }
 
-pub(super) fn look(patient: &mut Diagnosis<'_>) {
-    if !patient.running() {
+pub(super) fn check(diagnosis: &mut Diagnosis<'_>) {
+    if !diagnosis.running() {
         return;
     }
     let places = left_by(Tag::of_directory(Path::new(DEFAULT_DIR)));
@@ -28,6 +28,6 @@ pub(super) fn look(patient: &mut Diagnosis<'_>) {
              blocked on this machine",
             places.join(", ")
         );
-        patient.say("gate", FindingLevel::Warning, what, CURE);
+        diagnosis.report("gate", FindingLevel::Warning, what, CURE);
     }
 }

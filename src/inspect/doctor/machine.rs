@@ -13,21 +13,21 @@ const THROTTLED: [(u32, &str, &str); 4] = [
     (3, "it", "near its temperature limit"),
 ];
 
-pub(super) fn look(patient: &mut Diagnosis<'_>) {
-    watchdog(patient);
-    clock(patient);
-    scheduling(patient);
-    power(patient);
-    sleep(patient);
-    kernel(patient);
+pub(super) fn check(diagnosis: &mut Diagnosis<'_>) {
+    watchdog(diagnosis);
+    clock(diagnosis);
+    scheduling(diagnosis);
+    power(diagnosis);
+    sleep(diagnosis);
+    kernel(diagnosis);
 }
 
-fn watchdog(patient: &mut Diagnosis<'_>) {
-    let devices = patient.names("sys/class/watchdog");
-    let driver = patient.profile.map(|profile| profile.watchdog.driver.clone());
+fn watchdog(diagnosis: &mut Diagnosis<'_>) {
+    let devices = diagnosis.names("sys/class/watchdog");
+    let driver = diagnosis.profile.map(|profile| profile.watchdog.driver.clone());
     if devices.is_empty() {
         let driver = driver.unwrap_or_else(|| "softdog".into());
-        patient.say(
+        diagnosis.report(
             "watchdog",
             FindingLevel::Warning,
             "no watchdog: a hung kernel keeps its resources until reset manually",
@@ -40,27 +40,27 @@ fn watchdog(patient: &mut Diagnosis<'_>) {
     for name in devices {
         let at = format!("sys/class/watchdog/{name}");
         let identity =
-            patient.word(&format!("{at}/identity")).unwrap_or_else(|| "a watchdog".into());
+            diagnosis.word(&format!("{at}/identity")).unwrap_or_else(|| "a watchdog".into());
         let device = format!("/dev/{name}");
-        let holders = patient.holders(&device);
+        let holders = diagnosis.holders(&device);
         let holder = holders.iter().find(|(_, name)| !name.starts_with("latido"));
         match holder {
-            Some((1, _)) => patient.say(
+            Some((1, _)) => diagnosis.report(
                 "watchdog",
                 FindingLevel::Warning,
                 format!("{device} ({identity}) is held by init (RuntimeWatchdogSec)"),
                 "`latido watchdog setup` prints a drop-in that releases it",
             ),
-            Some((pid, program)) => patient.say(
+            Some((pid, program)) => diagnosis.report(
                 "watchdog",
                 FindingLevel::Warning,
                 format!("{device} ({identity}) is held by {program}, process {pid}"),
                 format!("stop and disable {program}: only one program can use a watchdog"),
             ),
-            None => patient.good("watchdog", format!("{device}: {identity}")),
+            None => diagnosis.good("watchdog", format!("{device}: {identity}")),
         }
-        if patient.word(&format!("{at}/nowayout")).as_deref() == Some("1") {
-            patient.say(
+        if diagnosis.word(&format!("{at}/nowayout")).as_deref() == Some("1") {
+            diagnosis.report(
                 "watchdog",
                 FindingLevel::Note,
                 format!("{device} cannot be stopped once started (nowayout)"),
@@ -70,13 +70,13 @@ fn watchdog(patient: &mut Diagnosis<'_>) {
     }
 }
 
-fn clock(patient: &mut Diagnosis<'_>) {
+fn clock(diagnosis: &mut Diagnosis<'_>) {
     let at = "sys/devices/system/clocksource/clocksource0/current_clocksource";
-    match patient.word(at) {
+    match diagnosis.word(at) {
         Some(clock) if GOOD_CLOCKS.contains(&clock.as_str()) => {
-            patient.good("clock", format!("{clock} is stable"));
+            diagnosis.good("clock", format!("{clock} is stable"));
         }
-        Some(clock) => patient.say(
+        Some(clock) => diagnosis.report(
             "clock",
             FindingLevel::Note,
             format!("the clock source is {clock}"),
@@ -84,17 +84,17 @@ fn clock(patient: &mut Diagnosis<'_>) {
         ),
         None => {}
     }
-    if patient.names("sys/class/rtc").is_empty() {
-        patient.say(
+    if diagnosis.names("sys/class/rtc").is_empty() {
+        diagnosis.report(
             "clock",
             FindingLevel::Note,
             "no real-time clock: after boot the time is wrong until NTP syncs",
             "nothing to do: no decision depends on it; early log lines show the uptime",
         );
     }
-    if patient.running() {
+    if diagnosis.running() {
         match slew::look() {
-            Ok(slew) if slew.ppm > 10_000 => patient.say(
+            Ok(slew) if slew.ppm > 10_000 => diagnosis.report(
                 "clock",
                 FindingLevel::Fault,
                 format!("the clock is being slewed by {} ppm; leases allow 10000", slew.ppm),
@@ -105,9 +105,9 @@ fn clock(patient: &mut Diagnosis<'_>) {
     }
 }
 
-fn scheduling(patient: &mut Diagnosis<'_>) {
-    if patient.word("proc/sys/kernel/sched_rt_runtime_us").as_deref() == Some("0") {
-        patient.say(
+fn scheduling(diagnosis: &mut Diagnosis<'_>) {
+    if diagnosis.word("proc/sys/kernel/sched_rt_runtime_us").as_deref() == Some("0") {
+        diagnosis.report(
             "realtime",
             FindingLevel::Fault,
             "realtime threads get no CPU time (sched_rt_runtime_us is 0)",
@@ -115,68 +115,69 @@ fn scheduling(patient: &mut Diagnosis<'_>) {
         );
         return;
     }
-    if !patient.running() {
+    if !diagnosis.running() {
         return;
     }
     // Use a temporary thread, so that the priority does not persist.
     let asked = std::thread::spawn(|| sched::realtime(1)).join();
     match asked {
-        Ok(Ok(())) => patient.good("realtime", "realtime scheduling is permitted"),
+        Ok(Ok(())) => diagnosis.good("realtime", "realtime scheduling is permitted"),
         Ok(Err(refused)) => {
             let what = format!("{}: {}", refused.what, refused.why);
-            patient.say("realtime", FindingLevel::Warning, what, refused.cure);
+            diagnosis.report("realtime", FindingLevel::Warning, what, refused.cure);
         }
         Err(_) => {}
     }
 }
 
-fn power(patient: &mut Diagnosis<'_>) {
-    if let Some(bits) = HealthSensors::at(patient.root).throttled() {
-        let told = |shift: u32, verb: &str| -> Vec<String> {
+fn power(diagnosis: &mut Diagnosis<'_>) {
+    if let Some(bits) = HealthSensors::at(diagnosis.root).throttled() {
+        let describe = |shift: u32, verb: &str| -> Vec<String> {
             let set = THROTTLED.iter().filter(|(bit, ..)| bits >> (bit + shift) & 1 == 1);
             set.map(|(_, what, how)| format!("{what} {verb} {how}")).collect()
         };
-        let (now, once) = (told(0, "is"), told(16, "was"));
-        let cure = "use a stronger power supply, a shorter and thicker cable, or a heat sink";
+        let (now, once) = (describe(0, "is"), describe(16, "was"));
+        let fix = "use a stronger power supply, a shorter and thicker cable, or a heat sink";
         if !now.is_empty() {
-            patient.say("power", FindingLevel::Fault, format!("now {}", now.join(", ")), cure);
+            diagnosis.report("power", FindingLevel::Fault, format!("now {}", now.join(", ")), fix);
         } else if !once.is_empty() {
             let what = format!("since boot {}", once.join(", "));
-            patient.say("power", FindingLevel::Warning, what, cure);
+            diagnosis.report("power", FindingLevel::Warning, what, fix);
         } else {
-            patient.good("power", "no under-voltage or throttling since boot");
+            diagnosis.good("power", "no under-voltage or throttling since boot");
         }
     }
-    for name in patient.names("sys/class/power_supply") {
+    for name in diagnosis.names("sys/class/power_supply") {
         let at = format!("sys/class/power_supply/{name}");
-        if patient.word(&format!("{at}/type")).as_deref() == Some("Battery") {
-            let state = patient.word(&format!("{at}/status")).unwrap_or_default();
+        if diagnosis.word(&format!("{at}/type")).as_deref() == Some("Battery") {
+            let state = diagnosis.word(&format!("{at}/status")).unwrap_or_default();
             if state == "Discharging" {
                 let what = format!("{name} is discharging: this machine is on battery power");
-                patient.say("power", FindingLevel::Warning, what, "plug it in");
+                diagnosis.report("power", FindingLevel::Warning, what, "plug it in");
             } else {
-                patient.good("power", format!("{name} ({}): a built-in UPS", state.to_lowercase()));
+                diagnosis
+                    .good("power", format!("{name} ({}): a built-in UPS", state.to_lowercase()));
             }
         }
     }
 }
 
-fn sleep(patient: &mut Diagnosis<'_>) {
-    let lids = patient.names("proc/acpi/button/lid");
+fn sleep(diagnosis: &mut Diagnosis<'_>) {
+    let lids = diagnosis.names("proc/acpi/button/lid");
     if lids.is_empty() {
         return;
     }
-    let mut text = patient.read("etc/systemd/logind.conf").unwrap_or_default();
-    for name in patient.names("etc/systemd/logind.conf.d") {
-        text += &patient.read(&format!("etc/systemd/logind.conf.d/{name}")).unwrap_or_default();
+    let mut text = diagnosis.read("etc/systemd/logind.conf").unwrap_or_default();
+    for name in diagnosis.names("etc/systemd/logind.conf.d") {
+        text += &diagnosis.read(&format!("etc/systemd/logind.conf.d/{name}")).unwrap_or_default();
     }
     let says = |key: &str| text.lines().any(|line| line.trim() == format!("{key}=ignore"));
-    let masked = patient.root.join("etc/systemd/system/suspend.target").read_link();
+    let masked = diagnosis.root.join("etc/systemd/system/suspend.target").read_link();
     let masked = masked.is_ok_and(|target| target.ends_with("dev/null"));
     if masked || says("HandleLidSwitch") {
-        patient.good("sleep", "closing the lid has no effect");
+        diagnosis.good("sleep", "closing the lid has no effect");
     } else {
-        patient.say(
+        diagnosis.report(
             "sleep",
             FindingLevel::Fault,
             "closing the lid suspends this machine: its peer considers it dead",
@@ -186,13 +187,13 @@ fn sleep(patient: &mut Diagnosis<'_>) {
     }
 }
 
-fn kernel(patient: &mut Diagnosis<'_>) {
-    if !patient.running() {
+fn kernel(diagnosis: &mut Diagnosis<'_>) {
+    if !diagnosis.running() {
         return;
     }
     match gate::try_out() {
-        Ok(()) => patient.good("gate", "the kernel can block addresses whose lease has expired"),
-        Err(why) => patient.say(
+        Ok(()) => diagnosis.good("gate", "the kernel can block addresses whose lease has expired"),
+        Err(why) => diagnosis.report(
             "gate",
             FindingLevel::Warning,
             format!("no lease gate: {why}"),

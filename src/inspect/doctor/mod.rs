@@ -78,40 +78,40 @@ pub fn diagnose(
     config: Option<&NodeConfig>,
     adopting: bool,
 ) -> Vec<Finding> {
-    let mut patient = Diagnosis { root, profile, config, adopting, found: Vec::new() };
-    if patient.names("proc").is_empty() && patient.names("sys").is_empty() {
+    let mut diagnosis = Diagnosis { root, profile, config, adopting, found: Vec::new() };
+    if diagnosis.names("proc").is_empty() && diagnosis.names("sys").is_empty() {
         // A mounted card: only its files can be checked.
-        if patient.profile.is_none() {
+        if diagnosis.profile.is_none() {
             let what = "cannot detect the board from a mounted card";
-            patient.say("board", FindingLevel::Note, what, "pass --board NAME");
+            diagnosis.report("board", FindingLevel::Note, what, "pass --board NAME");
         }
-        serial::card(&mut patient);
-        return patient.found;
+        serial::card(&mut diagnosis);
+        return diagnosis.found;
     }
-    patient.board();
-    serial::look(&mut patient);
-    machine::look(&mut patient);
-    network::look(&mut patient);
-    firewall::look(&mut patient);
-    gate::look(&mut patient);
-    patient.old_daemons();
-    storage::look(&mut patient);
-    patient.found
+    diagnosis.board();
+    serial::check(&mut diagnosis);
+    machine::check(&mut diagnosis);
+    network::check(&mut diagnosis);
+    firewall::check(&mut diagnosis);
+    gate::check(&mut diagnosis);
+    diagnosis.old_daemons();
+    storage::check(&mut diagnosis);
+    diagnosis.found
 }
 
 impl Diagnosis<'_> {
-    fn say(
+    fn report(
         &mut self,
         topic: &'static str,
         level: FindingLevel,
         what: impl Into<String>,
-        cure: impl Into<String>,
+        fix: impl Into<String>,
     ) {
-        self.found.push(Finding { topic, level, what: what.into(), cure: cure.into() });
+        self.found.push(Finding { topic, level, what: what.into(), cure: fix.into() });
     }
 
     fn good(&mut self, topic: &'static str, what: impl Into<String>) {
-        self.say(topic, FindingLevel::Good, what, "");
+        self.report(topic, FindingLevel::Good, what, "");
     }
 
     fn read(&self, path: &str) -> Option<String> {
@@ -144,25 +144,25 @@ impl Diagnosis<'_> {
     fn old_daemons(&mut self) {
         let config = self.config.filter(|_| self.running() && !self.adopting);
         if let Some((what, fix)) = config.and_then(|config| conflict(&OldDaemon::all(), config)) {
-            self.say("cluster", FindingLevel::Fault, what, fix);
+            self.report("cluster", FindingLevel::Fault, what, fix);
         }
     }
 
     fn board(&mut self) {
         let (model, found) = detect(self.root);
-        let said = model.unwrap_or_else(|| "unknown model".into());
+        let text = model.unwrap_or_else(|| "unknown model".into());
         match (self.profile, found) {
-            (Some(wanted), Some(found)) if wanted.name != found.name => self.say(
+            (Some(wanted), Some(found)) if wanted.name != found.name => self.report(
                 "board",
                 FindingLevel::Warning,
-                format!("{said}: detected as {}, not {}", found.name, wanted.name),
+                format!("{text}: detected as {}, not {}", found.name, wanted.name),
                 "omit or correct --board",
             ),
-            (Some(profile), _) => self.good("board", format!("{said}: {}", profile.title)),
-            (None, _) => self.say(
+            (Some(profile), _) => self.good("board", format!("{text}: {}", profile.title)),
+            (None, _) => self.report(
                 "board",
                 FindingLevel::Note,
-                format!("{said}: no profile"),
+                format!("{text}: no profile"),
                 "only generic checks are run; select a similar board with --board NAME",
             ),
         }

@@ -4,28 +4,28 @@ use super::{Diagnosis, FindingLevel};
 /// Default host names of fresh installations.
 const DEFAULT_NAMES: [&str; 3] = ["raspberrypi", "localhost", "debian"];
 
-pub(super) fn look(patient: &mut Diagnosis<'_>) {
-    name(patient);
-    interfaces(patient);
-    manager(patient);
+pub(super) fn check(diagnosis: &mut Diagnosis<'_>) {
+    name(diagnosis);
+    interfaces(diagnosis);
+    manager(diagnosis);
 }
 
-fn name(patient: &mut Diagnosis<'_>) {
-    let Some(name) = patient.word("proc/sys/kernel/hostname") else { return };
+fn name(diagnosis: &mut Diagnosis<'_>) {
+    let Some(name) = diagnosis.word("proc/sys/kernel/hostname") else { return };
     let bare = name.split('.').next().unwrap_or(&name).to_ascii_lowercase();
-    if let Some(config) = patient.config {
+    if let Some(config) = diagnosis.config {
         if config.find_node(Some(&name)).is_ok() {
-            patient.good("name", format!("this node is {name}"));
+            diagnosis.good("name", format!("this node is {name}"));
         } else {
             let what = format!("{name} is not a configured node");
-            let cure = format!(
+            let fix = format!(
                 "the nodes are {}; set the host name with hostnamectl",
                 config.nodes.join(", ")
             );
-            patient.say("name", FindingLevel::Fault, what, cure);
+            diagnosis.report("name", FindingLevel::Fault, what, fix);
         }
     } else if DEFAULT_NAMES.contains(&bare.as_str()) {
-        patient.say(
+        diagnosis.report(
             "name",
             FindingLevel::Warning,
             format!("{name} is a default host name: each node needs a unique one"),
@@ -34,26 +34,26 @@ fn name(patient: &mut Diagnosis<'_>) {
     }
 }
 
-fn interfaces(patient: &mut Diagnosis<'_>) {
-    let wanted: Vec<String> = match patient.config {
+fn interfaces(diagnosis: &mut Diagnosis<'_>) {
+    let wanted: Vec<String> = match diagnosis.config {
         Some(config) => {
             let used = config.links.iter().filter_map(|link| link.medium.interface());
             used.map(str::to_owned).collect()
         }
         None => Vec::new(),
     };
-    let there = patient.names("sys/class/net");
+    let there = diagnosis.names("sys/class/net");
     for name in &wanted {
         if !there.contains(name) {
             let what = format!("interface {name} does not exist");
-            let cure = format!("available: {}", there.join(", "));
-            patient.say("network", FindingLevel::Fault, what, cure);
+            let fix = format!("available: {}", there.join(", "));
+            diagnosis.report("network", FindingLevel::Fault, what, fix);
         }
     }
     for name in there {
         let used = wanted.is_empty() || wanted.contains(&name);
-        if used && patient.exists(&format!("sys/class/net/{name}/wireless")) {
-            patient.say(
+        if used && diagnosis.exists(&format!("sys/class/net/{name}/wireless")) {
+            diagnosis.report(
                 "network",
                 FindingLevel::Warning,
                 format!("{name} is Wi-Fi: it sleeps between frames and loses broadcasts"),
@@ -64,22 +64,27 @@ fn interfaces(patient: &mut Diagnosis<'_>) {
             );
         }
         if wanted.contains(&name)
-            && patient.word(&format!("sys/class/net/{name}/carrier")).as_deref() == Some("0")
+            && diagnosis.word(&format!("sys/class/net/{name}/carrier")).as_deref() == Some("0")
         {
             let what = format!("{name} has no carrier");
-            patient.say("network", FindingLevel::Fault, what, "plug in both ends of the cable");
+            diagnosis.report(
+                "network",
+                FindingLevel::Fault,
+                what,
+                "plug in both ends of the cable",
+            );
         }
     }
 }
 
-fn manager(patient: &mut Diagnosis<'_>) {
+fn manager(diagnosis: &mut Diagnosis<'_>) {
     for (file, program) in [
         ("run/NetworkManager", "NetworkManager"),
         ("run/dhcpcd", "dhcpcd"),
         ("run/systemd/netif/links", "systemd-networkd"),
     ] {
-        if patient.exists(file) {
-            patient.say(
+        if diagnosis.exists(file) {
+            diagnosis.report(
                 "network",
                 FindingLevel::Note,
                 format!("{program} manages interfaces here"),

@@ -5,10 +5,10 @@ use crate::board::holds_for_all;
 /// Locations of the boot loader's configuration, newest first.
 const BOOT_FILES: [&str; 2] = ["boot/firmware/config.txt", "boot/config.txt"];
 
-pub(super) fn look(patient: &mut Diagnosis<'_>) {
-    let devices = patient.serial_devices();
+pub(super) fn check(diagnosis: &mut Diagnosis<'_>) {
+    let devices = diagnosis.serial_devices();
     if devices.is_empty() {
-        patient.say(
+        diagnosis.report(
             "serial",
             FindingLevel::Note,
             "no serial link is configured",
@@ -16,71 +16,77 @@ pub(super) fn look(patient: &mut Diagnosis<'_>) {
         );
     }
     for device in &devices {
-        one(patient, device);
+        one(diagnosis, device);
     }
-    boot(patient, &devices);
-    services(patient, &devices);
+    boot(diagnosis, &devices);
+    services(diagnosis, &devices);
 }
 
 /// The same checks for a mounted card.
-pub(super) fn card(patient: &mut Diagnosis<'_>) {
-    let devices = patient.serial_devices();
-    let taken = devices.iter().filter(|device| console(patient, device)).count();
+pub(super) fn card(diagnosis: &mut Diagnosis<'_>) {
+    let devices = diagnosis.serial_devices();
+    let taken = devices.iter().filter(|device| console(diagnosis, device)).count();
     if taken == 0 && !devices.is_empty() {
-        patient.good("serial", format!("no console on {}", devices.join(", ")));
+        diagnosis.good("serial", format!("no console on {}", devices.join(", ")));
     }
-    boot(patient, &devices);
-    services(patient, &devices);
+    boot(diagnosis, &devices);
+    services(diagnosis, &devices);
 }
 
-fn one(patient: &mut Diagnosis<'_>, device: &str) {
-    if !patient.exists(device) {
-        let cure = match patient.profile.filter(|profile| profile.uart.device == device) {
+fn one(diagnosis: &mut Diagnosis<'_>, device: &str) {
+    if !diagnosis.exists(device) {
+        let fix = match diagnosis.profile.filter(|profile| profile.uart.device == device) {
             Some(profile) if !profile.uart.boot.is_empty() => {
                 format!("set {} in config.txt, then reboot", profile.uart.boot.join(" and "))
             }
             _ => "plug in the adapter; `ls /dev/serial/by-id` shows stable names".into(),
         };
         // A fault only if the configuration uses the device.
-        let level = if patient.config.is_some() { FindingLevel::Fault } else { FindingLevel::Note };
-        patient.say("serial", level, format!("{device} does not exist"), cure);
+        let level =
+            if diagnosis.config.is_some() { FindingLevel::Fault } else { FindingLevel::Note };
+        diagnosis.report("serial", level, format!("{device} does not exist"), fix);
         return;
     }
-    if console(patient, device) {
+    if console(diagnosis, device) {
         return;
     }
-    let holders = patient.holders(device);
+    let holders = diagnosis.holders(device);
     let others: Vec<String> = holders
         .iter()
         .filter(|(_, name)| !name.starts_with("latido"))
         .map(|(pid, name)| format!("{name} (process {pid})"))
         .collect();
     if others.is_empty() {
-        patient.good("serial", format!("{device} is free for heartbeats"));
+        diagnosis.good("serial", format!("{device} is free for heartbeats"));
     } else {
         let what = format!("{device} is held by {}", others.join(", "));
-        patient.say("serial", FindingLevel::Fault, what, "stop and disable that program");
+        diagnosis.report("serial", FindingLevel::Fault, what, "stop and disable that program");
     }
     if device.starts_with("/dev/ttyUSB") || device.starts_with("/dev/ttyACM") {
         let what = format!("the name {device} can change when the adapter is reconnected");
-        patient.say("serial", FindingLevel::Warning, what, "use its name under /dev/serial/by-id");
+        diagnosis.report(
+            "serial",
+            FindingLevel::Warning,
+            what,
+            "use its name under /dev/serial/by-id",
+        );
     }
-    asleep(patient, device);
+    asleep(diagnosis, device);
 }
 
 /// Reports a console or a getty on the port.
-fn console(patient: &mut Diagnosis<'_>, device: &str) -> bool {
+fn console(diagnosis: &mut Diagnosis<'_>, device: &str) -> bool {
     let name = device.rsplit('/').next().unwrap_or(device).to_owned();
     let mut names = vec![name.clone()];
-    if let Some(profile) = patient.profile.filter(|profile| profile.uart.device == device) {
+    if let Some(profile) = diagnosis.profile.filter(|profile| profile.uart.device == device) {
         names.extend(profile.uart.console.iter().cloned());
     }
     let files = ["proc/cmdline", "boot/firmware/cmdline.txt", "boot/cmdline.txt"];
-    let line = files.into_iter().find_map(|file| patient.word(file)).unwrap_or_default();
+    let line = files.into_iter().find_map(|file| diagnosis.word(file)).unwrap_or_default();
     let consoles = line.split_ascii_whitespace().filter_map(|word| word.strip_prefix("console="));
     let consoles = consoles.map(|word| word.split(',').next().unwrap_or(word).to_owned());
     if let Some(console) = consoles.into_iter().find(|console| names.contains(console)) {
-        patient.say(
+        diagnosis.report(
             "serial",
             FindingLevel::Fault,
             format!("{device} is the kernel's console ({console}): its messages go to the peer"),
@@ -88,14 +94,14 @@ fn console(patient: &mut Diagnosis<'_>, device: &str) -> bool {
         );
         return true;
     }
-    let logins = patient.names("run/systemd/generator/getty.target.wants");
-    let wanted = patient.names("etc/systemd/system/getty.target.wants");
+    let logins = diagnosis.names("run/systemd/generator/getty.target.wants");
+    let wanted = diagnosis.names("etc/systemd/system/getty.target.wants");
     let login = logins
         .into_iter()
         .chain(wanted)
         .find(|unit| names.iter().any(|name| *unit == format!("serial-getty@{name}.service")));
     if let Some(unit) = login {
-        patient.say(
+        diagnosis.report(
             "serial",
             FindingLevel::Fault,
             format!("a getty runs on {device} ({unit}): it answers heartbeats with a login prompt"),
@@ -107,20 +113,20 @@ fn console(patient: &mut Diagnosis<'_>, device: &str) -> bool {
 }
 
 /// Suspended USB adapters lose the first bytes when they resume.
-fn asleep(patient: &mut Diagnosis<'_>, device: &str) {
-    let path = patient.root.join(device.trim_start_matches('/'));
+fn asleep(diagnosis: &mut Diagnosis<'_>, device: &str) {
+    let path = diagnosis.root.join(device.trim_start_matches('/'));
     let Some(name) = path.canonicalize().ok().and_then(|path| Some(path.file_name()?.to_owned()))
     else {
         return;
     };
     let name = name.to_string_lossy().into_owned();
     // …/usb1/1-1/1-1:1.0/ttyUSB0: the USB device is two levels above the port.
-    let link = patient.root.join(format!("sys/class/tty/{name}/device"));
+    let link = diagnosis.root.join(format!("sys/class/tty/{name}/device"));
     let Ok(at) = link.canonicalize() else { return };
     for above in at.ancestors().take(4) {
         let control = std::fs::read_to_string(above.join("power/control")).unwrap_or_default();
         if above.join("idVendor").exists() && control.trim() == "auto" {
-            patient.say(
+            diagnosis.report(
                 "serial",
                 FindingLevel::Warning,
                 format!("{device}: USB autosuspend is enabled"),
@@ -132,16 +138,16 @@ fn asleep(patient: &mut Diagnosis<'_>, device: &str) {
 }
 
 /// Checks the boot loader's configuration.
-fn boot(patient: &mut Diagnosis<'_>, devices: &[String]) {
-    let Some(profile) = patient.profile else { return };
+fn boot(diagnosis: &mut Diagnosis<'_>, devices: &[String]) {
+    let Some(profile) = diagnosis.profile else { return };
     let uart = profile.uart.clone();
     if uart.boot.is_empty() || !devices.contains(&uart.device) {
         return;
     }
-    let file = BOOT_FILES.into_iter().find(|file| patient.exists(file));
+    let file = BOOT_FILES.into_iter().find(|file| diagnosis.exists(file));
     let Some(file) = file else {
         let what = "the boot loader's config.txt was not found";
-        patient.say(
+        diagnosis.report(
             "boot",
             FindingLevel::Note,
             what,
@@ -149,27 +155,27 @@ fn boot(patient: &mut Diagnosis<'_>, devices: &[String]) {
         );
         return;
     };
-    let text = patient.read(file).unwrap_or_default();
+    let text = diagnosis.read(file).unwrap_or_default();
     let has = |wanted: &str| holds_for_all(&text, wanted);
     let missing: Vec<&str> =
         uart.boot.iter().map(String::as_str).filter(|line| !has(line)).collect();
     if missing.is_empty() {
-        patient.good("boot", format!("/{file} routes the full UART to the pins"));
+        diagnosis.good("boot", format!("/{file} routes the full UART to the pins"));
     } else {
         let what = format!("/{file} is missing: {}", missing.join(", "));
-        patient.say("boot", FindingLevel::Warning, what, "add the lines and reboot");
+        diagnosis.report("boot", FindingLevel::Warning, what, "add the lines and reboot");
     }
 }
 
-fn services(patient: &mut Diagnosis<'_>, devices: &[String]) {
-    let Some(profile) = patient.profile else { return };
+fn services(diagnosis: &mut Diagnosis<'_>, devices: &[String]) {
+    let Some(profile) = diagnosis.profile else { return };
     if devices.is_empty() {
         return;
     }
     for unit in profile.uart.services.clone() {
-        let wanted = patient.names("etc/systemd/system/multi-user.target.wants");
+        let wanted = diagnosis.names("etc/systemd/system/multi-user.target.wants");
         if wanted.contains(&unit) {
-            patient.say(
+            diagnosis.report(
                 "serial",
                 FindingLevel::Warning,
                 format!("{unit} interferes with serial ports"),

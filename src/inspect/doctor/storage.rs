@@ -1,16 +1,16 @@
 //! Diagnosis of cards and disks: read-only, worn, failing.
 use super::{Diagnosis, FindingLevel};
 
-pub(super) fn look(patient: &mut Diagnosis<'_>) {
-    root(patient);
-    errors(patient);
-    wear(patient);
-    journal(patient);
+pub(super) fn check(diagnosis: &mut Diagnosis<'_>) {
+    root(diagnosis);
+    errors(diagnosis);
+    wear(diagnosis);
+    journal(diagnosis);
 }
 
 /// Checks the mount options of `/`.
-fn root(patient: &mut Diagnosis<'_>) {
-    let Some(mounts) = patient.read("proc/mounts") else { return };
+fn root(diagnosis: &mut Diagnosis<'_>) {
+    let Some(mounts) = diagnosis.read("proc/mounts") else { return };
     let last = mounts.lines().rev().find(|line| line.split(' ').nth(1) == Some("/"));
     let Some(line) = last else { return };
     let mut words = line.split(' ');
@@ -19,18 +19,18 @@ fn root(patient: &mut Diagnosis<'_>) {
     let has = |wanted: &str| options.split(',').any(|option| option == wanted);
     let remounted = has("ro") && options.contains("errors=remount-ro");
     if remounted {
-        patient.say(
+        diagnosis.report(
             "storage",
             FindingLevel::Fault,
             format!("{device} is mounted read-only, after errors or as a precaution"),
             "check dmesg and replace the card; an intentional overlay is fine",
         );
     } else {
-        patient.good("storage", format!("/ is on {device}"));
+        diagnosis.good("storage", format!("/ is on {device}"));
     }
     let card = device.starts_with("/dev/mmcblk");
     if card && !has("ro") && !has("noatime") {
-        patient.say(
+        diagnosis.report(
             "storage",
             FindingLevel::Note,
             "the card is mounted without noatime, so reads cause writes",
@@ -39,47 +39,47 @@ fn root(patient: &mut Diagnosis<'_>) {
     }
 }
 
-fn errors(patient: &mut Diagnosis<'_>) {
-    for name in patient.names("sys/fs/ext4") {
-        let count = patient.word(&format!("sys/fs/ext4/{name}/errors_count"));
+fn errors(diagnosis: &mut Diagnosis<'_>) {
+    for name in diagnosis.names("sys/fs/ext4") {
+        let count = diagnosis.word(&format!("sys/fs/ext4/{name}/errors_count"));
         if let Some(count) = count.filter(|count| count != "0") {
             let what = format!("{name}: the file system has recorded {count} errors");
-            patient.say("storage", FindingLevel::Fault, what, "run fsck and replace the card");
+            diagnosis.report("storage", FindingLevel::Fault, what, "run fsck and replace the card");
         }
     }
 }
 
 /// Checks the wear that cards and eMMC report: lifetime used, in tenths, and spare blocks.
-fn wear(patient: &mut Diagnosis<'_>) {
-    for name in patient.names("sys/block").iter().filter(|name| name.starts_with("mmcblk")) {
+fn wear(diagnosis: &mut Diagnosis<'_>) {
+    for name in diagnosis.names("sys/block").iter().filter(|name| name.starts_with("mmcblk")) {
         let at = format!("sys/block/{name}/device");
-        if let Some(text) = patient.word(&format!("{at}/life_time")) {
+        if let Some(text) = diagnosis.word(&format!("{at}/life_time")) {
             let parts = text.split_ascii_whitespace();
             let tenths = parts
                 .filter_map(|part| u32::from_str_radix(part.trim_start_matches("0x"), 16).ok());
             match tenths.max() {
                 Some(tenths @ 8..) => {
                     let what = format!("{name} has used {} % of its life", (tenths * 10).min(100));
-                    patient.say("storage", FindingLevel::Warning, what, "replace it soon");
+                    diagnosis.report("storage", FindingLevel::Warning, what, "replace it soon");
                 }
                 Some(tenths) if tenths > 0 => {
-                    patient
+                    diagnosis
                         .good("storage", format!("{name} has used {} % of its life", tenths * 10));
                 }
                 _ => {}
             }
         }
-        if let Some("0x02" | "0x03") = patient.word(&format!("{at}/pre_eol_info")).as_deref() {
+        if let Some("0x02" | "0x03") = diagnosis.word(&format!("{at}/pre_eol_info")).as_deref() {
             let what = format!("{name} has almost no spare blocks left");
-            patient.say("storage", FindingLevel::Fault, what, "replace it now");
+            diagnosis.report("storage", FindingLevel::Fault, what, "replace it now");
         }
     }
 }
 
-fn journal(patient: &mut Diagnosis<'_>) {
-    let card = patient.names("sys/block").iter().any(|name| name.starts_with("mmcblk"));
-    if card && patient.exists("var/log/journal") {
-        patient.say(
+fn journal(diagnosis: &mut Diagnosis<'_>) {
+    let card = diagnosis.names("sys/block").iter().any(|name| name.starts_with("mmcblk"));
+    if card && diagnosis.exists("var/log/journal") {
+        diagnosis.report(
             "storage",
             FindingLevel::Note,
             "the journal is written to the card",

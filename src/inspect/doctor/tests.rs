@@ -18,7 +18,7 @@ impl Machine {
     }
 
     /// The findings on a topic: their highest severity and their texts.
-    fn said(&self, board: &str, topic: &str) -> (FindingLevel, String) {
+    fn findings_on(&self, board: &str, topic: &str) -> (FindingLevel, String) {
         let profile = named(board).expect("known");
         let found = look(&self.0, Some(&profile), None);
         let about = found.iter().filter(|finding| finding.topic == topic);
@@ -33,16 +33,20 @@ impl Machine {
 fn a_pi_as_it_comes_has_a_console_on_its_line_and_init_on_its_watchdog() {
     let pi = Machine::new();
     pi.file("proc/device-tree/model", "Raspberry Pi 4 Model B Rev 1.4\0");
-    assert_eq!(pi.said("pi-4", "serial").0, FindingLevel::Note, "no line without enable_uart");
+    assert_eq!(
+        pi.findings_on("pi-4", "serial").0,
+        FindingLevel::Note,
+        "no line without enable_uart"
+    );
     pi.file("dev/serial0", "");
     pi.file("proc/cmdline", "console=serial0,115200 console=tty1 root=/dev/mmcblk0p2\n");
     pi.file("boot/firmware/config.txt", "enable_uart=1\n");
-    let (level, said) = pi.said("pi-4", "serial");
-    assert!(level == FindingLevel::Fault && said.contains("kernel's console (serial0)"), "{said}");
-    let (level, said) = pi.said("pi-4", "boot");
+    let (level, text) = pi.findings_on("pi-4", "serial");
+    assert!(level == FindingLevel::Fault && text.contains("kernel's console (serial0)"), "{text}");
+    let (level, text) = pi.findings_on("pi-4", "boot");
     assert!(
-        level == FindingLevel::Warning && said.ends_with("is missing: dtoverlay=disable-bt"),
-        "{said}"
+        level == FindingLevel::Warning && text.ends_with("is missing: dtoverlay=disable-bt"),
+        "{text}"
     );
 
     pi.file("sys/class/watchdog/watchdog0/identity", "Broadcom BCM2835 Watchdog timer\n");
@@ -51,8 +55,8 @@ fn a_pi_as_it_comes_has_a_console_on_its_line_and_init_on_its_watchdog() {
     fs::create_dir_all(pi.0.join("proc/1/fd")).expect("a directory");
     let watchdog = fs::canonicalize(pi.0.join("dev/watchdog0")).expect("there");
     std::os::unix::fs::symlink(watchdog, pi.0.join("proc/1/fd/9")).expect("a link");
-    let (level, said) = pi.said("pi-4", "watchdog");
-    assert!(level == FindingLevel::Warning && said.contains("held by init"), "{said}");
+    let (level, text) = pi.findings_on("pi-4", "watchdog");
+    assert!(level == FindingLevel::Warning && text.contains("held by init"), "{text}");
 }
 
 #[test]
@@ -67,8 +71,8 @@ fn a_prepared_pi_is_good() {
     pi.file("sys/devices/platform/soc/soc:firmware/get_throttled", "0\n");
     pi.file("proc/mounts", "/dev/mmcblk0p2 / ext4 rw,noatime 0 0\n");
     for topic in ["board", "serial", "boot", "watchdog", "power", "storage"] {
-        let (level, said) = pi.said("pi-4", topic);
-        assert_eq!(level, FindingLevel::Good, "{topic}: {said}");
+        let (level, text) = pi.findings_on("pi-4", topic);
+        assert_eq!(level, FindingLevel::Good, "{topic}: {text}");
     }
 }
 
@@ -77,33 +81,33 @@ fn logins_weak_supplies_and_worn_cards_are_found() {
     let pi = Machine::new();
     pi.file("dev/serial0", "");
     pi.file("etc/systemd/system/getty.target.wants/serial-getty@ttyAMA0.service", "");
-    let (level, said) = pi.said("pi-4", "serial");
-    assert!(level == FindingLevel::Fault && said.contains("serial-getty@ttyAMA0"), "{said}");
+    let (level, text) = pi.findings_on("pi-4", "serial");
+    assert!(level == FindingLevel::Fault && text.contains("serial-getty@ttyAMA0"), "{text}");
 
     pi.file("sys/devices/platform/soc/soc:firmware/get_throttled", "50005\n");
-    let (level, said) = pi.said("pi-4", "power");
-    assert!(level == FindingLevel::Fault && said == "now the voltage is too low, it is throttled");
+    let (level, text) = pi.findings_on("pi-4", "power");
+    assert!(level == FindingLevel::Fault && text == "now the voltage is too low, it is throttled");
     pi.file("sys/devices/platform/soc/soc:firmware/get_throttled", "50000\n");
-    let (level, said) = pi.said("pi-4", "power");
-    assert!(level == FindingLevel::Warning && said.starts_with("since boot"), "{said}");
+    let (level, text) = pi.findings_on("pi-4", "power");
+    assert!(level == FindingLevel::Warning && text.starts_with("since boot"), "{text}");
 
     pi.file("sys/block/mmcblk0/device/life_time", "0x09 0x01\n");
     pi.file("proc/mounts", "/dev/mmcblk0p2 / ext4 ro,noatime,errors=remount-ro 0 0\n");
-    let (level, said) = pi.said("pi-4", "storage");
-    assert!(level == FindingLevel::Fault && said.contains("read-only"), "{said}");
-    assert!(said.contains("used 90 % of its life"), "{said}");
+    let (level, text) = pi.findings_on("pi-4", "storage");
+    assert!(level == FindingLevel::Fault && text.contains("read-only"), "{text}");
+    assert!(text.contains("used 90 % of its life"), "{text}");
 }
 
 #[test]
 fn a_laptop_that_sleeps_when_it_is_closed_is_no_node() {
     let laptop = Machine::new();
     laptop.file("proc/acpi/button/lid/LID0/state", "state: open\n");
-    assert_eq!(laptop.said("x86-laptop", "sleep").0, FindingLevel::Fault);
+    assert_eq!(laptop.findings_on("x86-laptop", "sleep").0, FindingLevel::Fault);
     laptop.file("etc/systemd/logind.conf", "[Login]\nHandleLidSwitch=ignore\n");
-    assert_eq!(laptop.said("x86-laptop", "sleep").0, FindingLevel::Good);
+    assert_eq!(laptop.findings_on("x86-laptop", "sleep").0, FindingLevel::Good);
     laptop.file("sys/class/net/wlan0/wireless/link", "");
-    let (level, said) = laptop.said("x86-laptop", "network");
-    assert!(level == FindingLevel::Warning && said.contains("wlan0 is Wi-Fi"), "{said}");
+    let (level, text) = laptop.findings_on("x86-laptop", "network");
+    assert!(level == FindingLevel::Warning && text.contains("wlan0 is Wi-Fi"), "{text}");
 }
 
 #[test]

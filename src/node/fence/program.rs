@@ -146,17 +146,17 @@ impl FenceProgram {
     /// Whether `off` must be confirmed by `status`. Agents may exit with 0 as soon as the device
     /// has accepted the command.
     pub(super) fn needs_status(&self) -> bool {
-        let told = match &self.device.kind {
+        let input = match &self.device.kind {
             DeviceKind::Agent { .. } => true,
             DeviceKind::Gpio(relay) => relay.sense.is_some(),
             DeviceKind::Command(_) | DeviceKind::Stonith { .. } | DeviceKind::Witness(_) => false,
         };
-        told && self.fencing_action() == FenceAction::Off
+        input && self.fencing_action() == FenceAction::Off
     }
 
     /// The command for an action, and its standard input.
     pub(super) fn command(&self, action: FenceAction, limit: Duration) -> (Command, Vec<u8>) {
-        let (mut command, told) = match &self.device.kind {
+        let (mut command, input) = match &self.device.kind {
             DeviceKind::Command(words) => {
                 let mut command = located(words.first().map_or("", String::as_str));
                 command.args(words.iter().skip(1)).args([action.word(), &self.node]);
@@ -165,11 +165,11 @@ impl FenceProgram {
             DeviceKind::Agent { agent, options } => {
                 // Some agents accept only this name for a reset.
                 let word = if action == FenceAction::Reset { "reboot" } else { action.word() };
-                let mut told = format!("action={word}\n");
+                let mut input = format!("action={word}\n");
                 for (name, value) in &options.0 {
-                    told.push_str(&format!("{name}={}\n", value.replace("{node}", &self.node)));
+                    input.push_str(&format!("{name}={}\n", value.replace("{node}", &self.node)));
                 }
-                (located(agent), told.into_bytes())
+                (located(agent), input.into_bytes())
             }
             DeviceKind::Stonith { plugin, parameters } => self.stonith(plugin, parameters, action),
             // Relays are driven directly, so this command never runs.
@@ -181,14 +181,14 @@ impl FenceProgram {
             .env("LATIDO_NODE", &self.node)
             .env("LATIDO_FROM", &self.me)
             .env("LATIDO_TIMEOUT", limit.as_secs().max(1).to_string());
-        (command, told)
+        (command, input)
     }
 
     /// Parameters go through the environment or standard input: others may see a command line.
     fn stonith(&self, plugin: &str, from: &Parameters, action: FenceAction) -> (Command, Vec<u8>) {
         let mut command = located("stonith");
         command.args(["-t", plugin]);
-        let mut told = Vec::new();
+        let mut input = Vec::new();
         match from {
             Parameters::Options(DeviceOptions(options)) => {
                 command.arg("-E");
@@ -198,7 +198,7 @@ impl FenceProgram {
             }
             Parameters::Line(line) => {
                 command.args(["-F", "/dev/stdin"]);
-                told = format!("{line}\n").into_bytes();
+                input = format!("{line}\n").into_bytes();
             }
             Parameters::File(path) => {
                 command.arg("-F").arg(path);
@@ -210,7 +210,7 @@ impl FenceProgram {
                 command.args(["-T", action.word(), &self.node])
             }
         };
-        (command, told)
+        (command, input)
     }
 
     /// The power state from the exit code of an agent's `status`.

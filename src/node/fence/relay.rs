@@ -6,7 +6,7 @@ use latido_platform::gpio::{self, GpioInput, GpioOutput, Pin, Rest};
 use std::time::{Duration, Instant};
 
 /// Polling interval for the sense line.
-const LOOK: Duration = Duration::from_millis(10);
+const POLL_INTERVAL: Duration = Duration::from_millis(10);
 
 /// The result of an action.
 pub(super) enum ActionResult {
@@ -47,12 +47,13 @@ impl GpioRelay {
             return Ok(());
         }
         let pin = str::parse::<Pin>;
-        let say = |error: std::io::Error| Message::from(&error);
-        let coil = gpio::output(&pin(&self.settings.pin)?).map_err(say)?;
+        let describe = |error: std::io::Error| Message::from(&error);
+        let coil = gpio::output(&pin(&self.settings.pin)?).map_err(describe)?;
         // A broken wire proves nothing, so it must read as power on.
         let sense = self.settings.sense.as_deref();
-        let sense =
-            sense.map(|text| gpio::input(&pin(text)?, Rest::Active).map_err(say)).transpose()?;
+        let sense = sense
+            .map(|text| gpio::input(&pin(text)?, Rest::Active).map_err(describe))
+            .transpose()?;
         self.pins = Some((coil, sense));
         Ok(())
     }
@@ -117,7 +118,7 @@ impl GpioRelay {
                     _ => msg!(fence_relay_settle),
                 });
             }
-            std::thread::sleep(LOOK);
+            std::thread::sleep(POLL_INTERVAL);
         }
     }
 }

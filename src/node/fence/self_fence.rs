@@ -14,7 +14,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
 
 /// Polling interval for the command's exit.
-const LOOK: Duration = Duration::from_millis(10);
+const POLL_INTERVAL: Duration = Duration::from_millis(10);
 /// Minimum time between attempts.
 const PAUSE: Duration = Duration::from_secs(1);
 
@@ -100,7 +100,7 @@ fn end_machine(prepared: &Prepared, takes: Duration) {
         Ok(running) => {
             let mut end = None;
             while begun.elapsed() < takes && end.is_none() {
-                std::thread::sleep(LOOK.min(takes));
+                std::thread::sleep(POLL_INTERVAL.min(takes));
                 end = running.ended();
             }
             let how = match end {

@@ -305,24 +305,24 @@ fn program(device: &str) -> FenceProgram {
 #[test]
 fn stonith_is_called_as_its_manual_says_and_shows_no_password() {
     let words = |program: &FenceProgram, action| {
-        let (command, told) = program.command(action, Duration::from_secs(20));
+        let (command, input) = program.command(action, Duration::from_secs(20));
         let words: Vec<String> =
             command.get_args().map(|word| word.to_string_lossy().into_owned()).collect();
         let passwd = command
             .get_envs()
             .find(|(name, _)| *name == "passwd")
             .and_then(|(_, value)| Some(value?.to_string_lossy().into_owned()));
-        (words.join(" "), passwd, String::from_utf8_lossy(&told).into_owned())
+        (words.join(" "), passwd, String::from_utf8_lossy(&input).into_owned())
     };
     let ipmi = program("stonith = \"external/ipmi\"\noptions = { passwd = \"x\" }");
-    let (line, passwd, told) = words(&ipmi, FenceAction::Off);
+    let (line, passwd, input) = words(&ipmi, FenceAction::Off);
     assert_eq!(line, "-t external/ipmi -E -T off b");
-    assert_eq!((passwd.as_deref(), told.as_str()), (Some("x"), ""));
+    assert_eq!((passwd.as_deref(), input.as_str()), (Some("x"), ""));
     assert_eq!(words(&ipmi, FenceAction::Monitor).0, "-t external/ipmi -E -lS");
     let baytech = program("stonith = \"baytech\"\nparams = \"10.0.0.3 u s\"\nmethod = \"reset\"");
-    let (line, _, told) = words(&baytech, baytech.fencing_action());
+    let (line, _, input) = words(&baytech, baytech.fencing_action());
     assert_eq!(line, "-t baytech -F /dev/stdin -T reset b");
-    assert_eq!(told, "10.0.0.3 u s\n");
+    assert_eq!(input, "10.0.0.3 u s\n");
     let listed = baytech.unknown(b"a c\n").expect("it does not know b");
     assert!(listed.contains("does not control b") && listed.contains("a, c"), "{listed}");
     assert_eq!(baytech.unknown(b"a\nB\n"), None);

@@ -9,7 +9,7 @@ use std::sync::{Arc, Mutex, PoisonError};
 use std::time::{Duration, Instant};
 
 /// Polling interval for the reply.
-const LOOK: Duration = Duration::from_millis(10);
+const POLL_INTERVAL: Duration = Duration::from_millis(10);
 
 /// Marks a request as pending.
 const ASKED: u64 = 1 << 63;
@@ -87,7 +87,7 @@ impl WitnessRelay {
         let turn = self.post.turn.lock().unwrap_or_else(PoisonError::into_inner);
         let number = self.post.ask(self.witness, self.node, test);
         let mut latest = None;
-        let deed = loop {
+        let operation = loop {
             latest = self.post.answer(number).or(latest);
             match latest {
                 Some(SwitchOutcome::Ready | SwitchOutcome::Off | SwitchOutcome::On) => {
@@ -99,12 +99,12 @@ impl WitnessRelay {
                 // The other outcomes may be temporary.
                 _ if aborts() => break ActionResult::Aborted,
                 _ if Instant::now() >= deadline => break ActionResult::Failed(why(latest)),
-                _ => std::thread::sleep(LOOK),
+                _ => std::thread::sleep(POLL_INTERVAL),
             }
         };
         self.post.request.store(0, Ordering::Release);
         drop(turn);
-        deed
+        operation
     }
 }
 
@@ -159,27 +159,27 @@ mod tests {
             // A reply to another request is ignored.
             post.answered(request.number.wrapping_sub(1), SwitchOutcome::Off);
             for outcome in answers {
-                std::thread::sleep(LOOK * 3);
+                std::thread::sleep(POLL_INTERVAL * 3);
                 post.answered(request.number, *outcome);
             }
             request
         });
         let deadline = Instant::now() + Duration::from_millis(limit);
-        let deed = remote.act(action, deadline, &|| false);
+        let operation = remote.act(action, deadline, &|| false);
         let request = engine.join().expect("joined");
         assert_eq!(remote.post.wanted(), None, "nothing is asked any more");
-        (deed, Some(request))
+        (operation, Some(request))
     }
 
     #[test]
     fn it_waits_until_the_witness_says_off() {
         let answers = &[SwitchOutcome::NotHolder, SwitchOutcome::Cutting, SwitchOutcome::Off];
-        let (deed, request) = played(FenceAction::Reset, 20_000, answers);
-        assert!(matches!(deed, ActionResult::Done(None)));
+        let (action, request) = played(FenceAction::Reset, 20_000, answers);
+        assert!(matches!(action, ActionResult::Done(None)));
         let asked = request.map(|request| (request.witness, request.node, request.test));
         assert_eq!(asked, Some((node(7), node(1), false)));
-        let (deed, request) = played(FenceAction::Monitor, 20_000, &[SwitchOutcome::Ready]);
-        assert!(matches!(deed, ActionResult::Done(None)));
+        let (action, request) = played(FenceAction::Monitor, 20_000, &[SwitchOutcome::Ready]);
+        assert!(matches!(action, ActionResult::Done(None)));
         assert_eq!(request.map(|request| request.test), Some(true));
     }
 
@@ -191,9 +191,9 @@ mod tests {
             (&[SwitchOutcome::Cutting, SwitchOutcome::StillOn], "still detects power"),
             (&[SwitchOutcome::NoRelay], "no relay for this node"),
         ] {
-            let (deed, _) = played(FenceAction::Reset, 300, answers);
-            let ActionResult::Failed(told) = deed else { panic!("{why}: not failed") };
-            assert!(told.contains(why), "{told}");
+            let (action, _) = played(FenceAction::Reset, 300, answers);
+            let ActionResult::Failed(input) = action else { panic!("{why}: not failed") };
+            assert!(input.contains(why), "{input}");
         }
     }
 }

@@ -335,8 +335,8 @@ impl<R: Fn(FenceResult)> FenceWorker<R> {
         }
         let grace = GRACE.min(program.device.timeout / 4);
         let left = deadline.saturating_duration_since(Instant::now());
-        let (command, told) = program.command(action, left);
-        let started = if told.is_empty() { spawn(command) } else { spawn_told(command, &told) };
+        let (command, input) = program.command(action, left);
+        let started = if input.is_empty() { spawn(command) } else { spawn_told(command, &input) };
         let (mut child, pipe) = started.map_err(|error| {
             AgentError::Because(msg!(fence_action_cannot_run, action = action.word(), error))
         })?;
@@ -360,9 +360,9 @@ impl<R: Fn(FenceResult)> FenceWorker<R> {
             Some(end) => Ok(AgentOutput { end, head: output.head().to_vec(), last }),
             None => {
                 let limit = latido_config::format_duration(program.device.timeout);
-                let said = if last.is_empty() { msg!(fence_action_no_output) } else { last.into() };
+                let text = if last.is_empty() { msg!(fence_action_no_output) } else { last.into() };
                 let word = action.word();
-                Err(AgentError::Because(msg!(fence_action_timeout, word, limit, said)))
+                Err(AgentError::Because(msg!(fence_action_timeout, word, limit, said = text)))
             }
         }
     }

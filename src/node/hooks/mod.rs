@@ -264,8 +264,8 @@ impl HookSender {
         }
     }
 
-    /// Closes the queue and waits a while for it to drain. Runner output goes to `say`.
-    pub(super) fn finish(mut self, say: impl Fn(&str)) {
+    /// Closes the queue and waits a while for it to drain. Runner output goes to `log`.
+    pub(super) fn finish(mut self, log: impl Fn(&str)) {
         let limit = if self.calls.notify.is_empty() { LAST_HOOKS } else { LAST_NOTIFY_CALLS };
         if let Some(caller) = &mut self.caller {
             caller.events = None;
@@ -274,11 +274,11 @@ impl HookSender {
         while let Some(words) = self.words() {
             let left = until.saturating_duration_since(Instant::now());
             if left.is_zero() {
-                say("hooks: timed out waiting for the last hooks; exiting anyway");
+                log("hooks: timed out waiting for the last hooks; exiting anyway");
                 return;
             }
             wait_readable(&[Some(words.as_fd())], Some(left));
-            self.hear().iter().for_each(|line| say(line));
+            self.hear().iter().for_each(|line| log(line));
         }
     }
 }
@@ -382,7 +382,7 @@ mod tests {
         }
     }
 
-    fn as_told(one: Event) -> HookEvent {
+    fn hook_event_of(one: Event) -> HookEvent {
         told(one, &names(), "alice", &event(one, &names())).expect("somebody is called for it")
     }
 
@@ -390,7 +390,7 @@ mod tests {
     fn an_event_names_what_it_is_about() {
         let (bob, web, term) =
             (NodeId::new(1).expect("in range"), GroupId::default(), Term::default());
-        let told = as_told(Event::Claim(web, term, Reason::OwnerDead(bob)));
+        let told = hook_event_of(Event::Claim(web, term, Reason::OwnerDead(bob)));
         assert_eq!(told.event, "takeover");
         assert_eq!((told.group.as_deref(), told.peer.as_deref()), (Some("web"), Some("bob")));
         assert!(told.text.contains("its owner bob is dead") && told.level == "notice");
@@ -403,11 +403,11 @@ mod tests {
     #[test]
     fn programs_for_heartbeat_find_its_variables() {
         let bob = NodeId::new(1).expect("in range");
-        let all = as_told(Event::NodeDead(bob, Default::default())).variables();
+        let all = hook_event_of(Event::NodeDead(bob, Default::default())).variables();
         for (name, value) in [("HA_t", "status"), ("HA_src", "bob"), ("HA_st", "dead")] {
             assert!(all.contains(&(name, value.to_owned())), "{name}: {all:?}");
         }
-        let all = as_told(Event::Running(GroupId::default(), Term::default())).variables();
+        let all = hook_event_of(Event::Running(GroupId::default(), Term::default())).variables();
         for (name, value) in [("HA_ipaddr", "web"), ("HA_src", "alice"), ("LATIDO_GROUP", "web")] {
             assert!(all.contains(&(name, value.to_owned())), "{name}: {all:?}");
         }
@@ -429,7 +429,7 @@ mod tests {
             ..HookSettings::default()
         };
         let (path, told) =
-            (script.display().to_string(), as_told(Event::Released(GroupId::default())));
+            (script.display().to_string(), hook_event_of(Event::Released(GroupId::default())));
         let long = Duration::from_secs(30);
         assert_eq!(call_once(&calls(&[&path, "0"], long), &told), Ok(()));
         assert_eq!(std::fs::read(dir.join("told")).expect("there"), told.line());

@@ -193,9 +193,9 @@ fn errno(error: &io::Error) -> Option<Errno> {
 
 /// The index of an interface that can carry our frames.
 pub(super) fn suitable(interface: &str) -> Result<u32, OpenFailure> {
-    let look = |error: String| OpenFailure::new(error.into(), msg!(link_retrying));
-    let mut netlink = netlink::NetlinkSocket::open().map_err(|error| look(error.to_string()))?;
-    let Some(link) = netlink.link(interface).map_err(|error| look(error.to_string()))? else {
+    let failure = |error: String| OpenFailure::new(error.into(), msg!(link_retrying));
+    let mut netlink = netlink::NetlinkSocket::open().map_err(|error| failure(error.to_string()))?;
+    let Some(link) = netlink.link(interface).map_err(|error| failure(error.to_string()))? else {
         return Err(OpenFailure::new(
             msg!(link_no_interface, interface),
             msg!(link_no_interface_fix),
@@ -370,13 +370,13 @@ mod tests {
         #[test]
         fn any_bytes_are_a_frame_as_long_as_they_say_or_none(bytes in bytes()) {
             if let Some(frame) = parse(&bytes, ETHERTYPE) {
-                let said = usize::from(u16::from_be_bytes([bytes[16], bytes[17]]));
+                let declared = usize::from(u16::from_be_bytes([bytes[16], bytes[17]]));
                 prop_assert_eq!(&bytes[12..16], &[0x88, 0xB5, b'L', 1]);
-                prop_assert!((1..=FRAME_MAX).contains(&said));
-                prop_assert_eq!(frame, &bytes[18..18 + said]);
+                prop_assert!((1..=FRAME_MAX).contains(&declared));
+                prop_assert_eq!(frame, &bytes[18..18 + declared]);
             } else if bytes.len() >= 18 && bytes[12..16] == [0x88, 0xB5, b'L', 1] {
-                let said = usize::from(u16::from_be_bytes([bytes[16], bytes[17]]));
-                prop_assert!(said == 0 || said > FRAME_MAX || bytes.len() < 18 + said);
+                let declared = usize::from(u16::from_be_bytes([bytes[16], bytes[17]]));
+                prop_assert!(declared == 0 || declared > FRAME_MAX || bytes.len() < 18 + declared);
             }
         }
 

@@ -147,8 +147,8 @@ struct OpenFailure {
 }
 
 impl OpenFailure {
-    fn new(why: Message, cure: Message) -> Self {
-        OpenFailure { why, cure }
+    fn new(why: Message, fix: Message) -> Self {
+        OpenFailure { why, cure: fix }
     }
 
     fn of(self, link: &latido_config::Link) -> OpenError {

@@ -60,7 +60,7 @@ struct LineTracker {
 }
 
 impl LineTracker {
-    fn look(&mut self, raw: Lines) -> LinesSeen {
+    fn update(&mut self, raw: Lines) -> LinesSeen {
         self.samples += 1;
         if self.samples >= WINDOW {
             self.samples = 0;
@@ -102,7 +102,7 @@ pub(super) struct LineWatcher {
 
 #[derive(Debug)]
 struct LinesShared {
-    bell: OwnedFd,
+    wakeup: OwnedFd,
     seen: AtomicU32,
 }
 
@@ -111,8 +111,8 @@ impl LineWatcher {
     pub(super) fn start(
         read: impl FnMut() -> Option<io::Result<Lines>> + Send + 'static,
     ) -> io::Result<LineWatcher> {
-        let bell = eventfd(0, EventfdFlags::CLOEXEC | EventfdFlags::NONBLOCK)?;
-        let shared = Arc::new(LinesShared { bell, seen: AtomicU32::new(0) });
+        let wakeup = eventfd(0, EventfdFlags::CLOEXEC | EventfdFlags::NONBLOCK)?;
+        let shared = Arc::new(LinesShared { wakeup, seen: AtomicU32::new(0) });
         let weak = Arc::downgrade(&shared);
         thread::start("modem-lines", STACK, move || watch(read, &weak))?;
         Ok(LineWatcher { shared, reported_up: true })
@@ -120,7 +120,7 @@ impl LineWatcher {
 
     /// Becomes readable when [`LineWatcher::news`] has something.
     pub(super) fn fd(&self) -> BorrowedFd<'_> {
-        self.shared.bell.as_fd()
+        self.shared.wakeup.as_fd()
     }
 
     pub(super) fn seen(&self) -> LinesSeen {
@@ -129,7 +129,7 @@ impl LineWatcher {
 
     /// Whether all lines are up, if that has changed since the last call.
     pub(super) fn news(&mut self) -> Option<bool> {
-        let _ = rustix::io::read(&self.shared.bell, &mut [0u8; 8]);
+        let _ = rustix::io::read(&self.shared.wakeup, &mut [0u8; 8]);
         let up = self.seen().dropped().is_empty();
         (std::mem::replace(&mut self.reported_up, up) != up).then_some(up)
     }
@@ -141,12 +141,12 @@ fn watch(mut read: impl FnMut() -> Option<io::Result<Lines>>, shared: &Weak<Line
     let mut before = LinesSeen::default();
     while let Some(Ok(raw)) = read() {
         let Some(shared) = shared.upgrade() else { return };
-        let seen = watched.look(raw);
+        let seen = watched.update(raw);
         if seen != before {
             before = seen;
             shared.seen.store(seen.pack(), Ordering::Release);
             // If the counter is full, the descriptor is already readable.
-            let _ = rustix::io::write(&shared.bell, &1u64.to_ne_bytes());
+            let _ = rustix::io::write(&shared.wakeup, &1u64.to_ne_bytes());
         }
         drop(shared);
         std::thread::sleep(EVERY);
@@ -165,7 +165,7 @@ mod tests {
     use super::*;
 
     fn samples(watched: &mut LineTracker, raw: Lines, count: usize) -> LinesSeen {
-        (0..count).map(|_| watched.look(raw)).last().expect("at least one")
+        (0..count).map(|_| watched.update(raw)).last().expect("at least one")
     }
 
     #[test]

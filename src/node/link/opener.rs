@@ -174,7 +174,7 @@ impl OpenJob {
     }
 
     /// Opens the link or resolves its names again. Returns the result if it is new.
-    fn attend(
+    fn open_or_resolve(
         &mut self,
         filter: &HeaderFilter,
         priority: Option<u8>,
@@ -243,7 +243,7 @@ impl OpenWorker {
                 if job.due.is_none_or(|due| due > Instant::now()) {
                     continue;
                 }
-                if let Some(result) = job.attend(&self.filter, self.priority) {
+                if let Some(result) = job.open_or_resolve(&self.filter, self.priority) {
                     if self.send.send((job.id, result)).is_err() {
                         return;
                     }
@@ -294,7 +294,7 @@ mod tests {
         let mut waits = Vec::new();
         for attempt in 0..6 {
             let before = Instant::now();
-            let news = job.attend(&FILTER, None);
+            let news = job.open_or_resolve(&FILTER, None);
             assert_eq!(news.is_some(), attempt == 0, "attempt {attempt}");
             let wait = job.due.expect("tries again") - before;
             waits.push(wait.as_millis() / 200 * 200);
@@ -303,9 +303,10 @@ mod tests {
 
         let line = latido_config::SerialLine::default();
         job.link.medium = Medium::Serial { device: "/etc/passwd".into(), baud: 9600, line };
-        let other = job.attend(&FILTER, None).expect("another reason").expect_err("still none");
+        let other =
+            job.open_or_resolve(&FILTER, None).expect("another reason").expect_err("still none");
         assert!(other.to_string().starts_with("link serial: /etc/passwd is not"), "{other}");
-        assert!(job.attend(&FILTER, None).is_none(), "the same again");
+        assert!(job.open_or_resolve(&FILTER, None).is_none(), "the same again");
     }
 
     #[test]

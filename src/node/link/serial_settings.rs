@@ -49,7 +49,7 @@ impl SerialSettings {
         let had_discipline = tty::set_discipline(port, tty::N_TTY).unwrap_or(false);
         // Always resume output, because there is no way to query whether it is suspended.
         tcflow(port, Action::OOn)?;
-        if !had_discipline && essence(&tcgetattr(port)?) == essence(&self.wanted) {
+        if !had_discipline && raw_settings(&tcgetattr(port)?) == raw_settings(&self.wanted) {
             return Ok(());
         }
         if self.warned.is_none_or(|at| at.elapsed() >= WARNING_PAUSE) {
@@ -70,7 +70,7 @@ pub(super) fn release(port: BorrowedFd<'_>, device: &str) {
 }
 
 /// The settings that affect a raw line.
-fn essence(all: &Termios) -> impl Eq + use<> {
+fn raw_settings(all: &Termios) -> impl Eq + use<> {
     let modes = (all.input_modes, all.output_modes, all.control_modes, all.local_modes);
     (modes, all.input_speed(), all.output_speed(), all.special_codes[SpecialCodeIndex::VMIN])
 }

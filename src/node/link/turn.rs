@@ -101,8 +101,8 @@ impl BusArbiter {
         }
         let BusTiming { stations, frame, slot, .. } = self.pace;
         if let Some((first, latest)) = self.noise {
-            let patience = self.pace.turn().as_micros().try_into().unwrap_or(u64::MAX);
-            if now.saturating_sub(first) > patience {
+            let timeout = self.pace.turn().as_micros().try_into().unwrap_or(u64::MAX);
+            if now.saturating_sub(first) > timeout {
                 self.ignores_noise = true;
                 (self.last, self.since, self.noise) = (BusActivity::Ours, now, None);
             } else if now < latest.saturating_add(slot) {

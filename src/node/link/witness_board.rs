@@ -13,7 +13,7 @@ use std::time::{Duration, Instant};
 /// Retry interval for unanswered requests.
 const AGAIN: Duration = Duration::from_millis(300);
 /// Timeout for a board to boot and reply. An old vote does not delay this.
-const PATIENCE: Duration = Duration::from_secs(10);
+const TIMEOUT: Duration = Duration::from_secs(10);
 const PIECE: usize = 256;
 
 /// A cable to a board.
@@ -29,11 +29,11 @@ impl BoardCable {
     /// # Errors
     /// The cause and its fix.
     pub fn open(device: &Path, baud: u32) -> Result<BoardCable, String> {
-        check_device(device).map_err(|why| said(&why))?;
+        check_device(device).map_err(|why| describe_failure(&why))?;
         let path = device.to_str().ok_or("the device's path is not UTF-8")?;
         let builder = serialport::new(path, baud).timeout(Duration::from_millis(50));
-        let port =
-            open_tty(builder, Flow::None).map_err(|error| said(&explain(device, baud, &error)))?;
+        let port = open_tty(builder, Flow::None)
+            .map_err(|error| describe_failure(&explain(device, baud, &error)))?;
         Ok(BoardCable { port, deframer: Box::new(Deframer::new()), question: std::process::id() })
     }
 
@@ -45,7 +45,7 @@ impl BoardCable {
         &mut self,
         known: impl Fn(&BoardIdentity) -> bool,
     ) -> Result<BoardIdentity, String> {
-        let end = Instant::now() + PATIENCE;
+        let end = Instant::now() + TIMEOUT;
         let mut other = None;
         while Instant::now() < end {
             self.question = self.question.wrapping_add(1);
@@ -116,6 +116,6 @@ impl BoardCable {
     }
 }
 
-fn said(obstacle: &OpenFailure) -> String {
+fn describe_failure(obstacle: &OpenFailure) -> String {
     format!("{}; {}", obstacle.why, obstacle.cure)
 }

@@ -185,32 +185,32 @@ impl HeartbeatLog {
     fn runs(&mut self, id: GroupId, names: &Names) -> Vec<HeartbeatLine> {
         let (from, handed) = (self.taken[id.index()], self.handed.contains(id));
         self.forget(id);
-        let mut told = Vec::new();
+        let mut lines = Vec::new();
         let mut how = "T_RESOURCES(us)";
         if let Some(node) = from.filter(|node| !self.taken.contains(&Some(*node))) {
             let text = format!("mach_down takeover complete for node {}.", names.node(node));
-            told.push(HeartbeatLine::by("mach_down", "info", text));
-            told.push(HeartbeatLine::new("info", "mach_down takeover complete.".to_owned()));
+            lines.push(HeartbeatLine::by("mach_down", "info", text));
+            lines.push(HeartbeatLine::new("info", "mach_down takeover complete.".to_owned()));
             how = "mach_down";
         }
         if handed {
             let text = format!("Standby resource acquisition done [{}].", names.group(id));
-            told.push(HeartbeatLine::new("info", text));
+            lines.push(HeartbeatLine::new("info", text));
         }
         if self.begun.is_empty() {
-            told.extend(self.acquired(how));
+            lines.extend(self.acquired(how));
         }
-        told
+        lines
     }
 
     fn stopping(&mut self, id: GroupId, reason: StopReason, names: &Names) -> Vec<HeartbeatLine> {
         self.forget(id);
-        let mut told = Vec::new();
+        let mut lines = Vec::new();
         if reason == StopReason::Shutdown {
-            told.extend(self.shutdown());
+            lines.extend(self.shutdown());
         }
-        told.extend(resources(format!("Releasing resource group: {}", names.group(id))));
-        told
+        lines.extend(resources(format!("Releasing resource group: {}", names.group(id))));
+        lines
     }
 
     fn forget(&mut self, id: GroupId) {
@@ -233,9 +233,9 @@ impl HeartbeatLog {
 
     /// The last lines of a clean shutdown.
     pub(super) fn end(&mut self) -> Vec<HeartbeatLine> {
-        let mut told = self.shutdown();
-        told.push(HeartbeatLine::new("info", format!("{} Heartbeat shutdown complete.", host())));
-        told
+        let mut lines = self.shutdown();
+        lines.push(HeartbeatLine::new("info", format!("{} Heartbeat shutdown complete.", host())));
+        lines
     }
 
     /// Whether [`quiet`](Self::quiet) must be called soon.
@@ -278,8 +278,8 @@ mod tests {
         }
     }
 
-    fn told(chronicle: &mut HeartbeatLog, event: Event) -> Vec<String> {
-        let phrases = chronicle.of(event, &names(), Instant::default());
+    fn log_lines(log: &mut HeartbeatLog, event: Event) -> Vec<String> {
+        let phrases = log.of(event, &names(), Instant::default());
         phrases.into_iter().map(|one| format!("{}: {}", one.level, one.text)).collect()
     }
 
@@ -301,7 +301,7 @@ mod tests {
             Event::Running(web, term),
             Event::Running(mail, term),
         ] {
-            all.extend(told(&mut log, event));
+            all.extend(log_lines(&mut log, event));
         }
         assert_eq!(
             all,
@@ -324,17 +324,17 @@ mod tests {
         let later = |ms| Instant::default() + Duration::from_millis(ms);
         let mut idle = HeartbeatLog::default();
         assert!(!idle.waits() && idle.quiet(later(9000)).is_none(), "not before it is ready");
-        told(&mut idle, Event::Ready);
+        log_lines(&mut idle, Event::Ready);
         assert!(idle.waits() && idle.quiet(later(10)).is_none());
         assert_eq!(idle.quiet(later(1000)).map(|one| one.text).as_deref(), Some(text));
         assert!(!idle.waits() && idle.quiet(later(2000)).is_none());
 
         let (web, term) = (GroupId::default(), Term::default());
         let mut busy = HeartbeatLog::default();
-        told(&mut busy, Event::Ready);
-        told(&mut busy, Event::Claim(web, term, Reason::Free));
+        log_lines(&mut busy, Event::Ready);
+        log_lines(&mut busy, Event::Claim(web, term, Reason::Free));
         assert!(busy.quiet(later(9000)).is_none(), "it starts still");
-        assert_eq!(told(&mut busy, Event::Running(web, term)), [format!("info: {text}")]);
+        assert_eq!(log_lines(&mut busy, Event::Running(web, term)), [format!("info: {text}")]);
     }
 
     #[test]

@@ -12,7 +12,7 @@ const BURST_BYTES: f64 = 32_768.0;
 /// The sustained rate of all sources together.
 const BYTES_PER_S: f64 = 800.0;
 /// Maximum delay before the number of suppressed lines is reported.
-const CONFESS_AFTER: Duration = Duration::from_secs(10);
+const REPORT_SUPPRESSED_AFTER: Duration = Duration::from_secs(10);
 
 #[derive(Debug)]
 struct TokenBucket {
@@ -55,7 +55,7 @@ impl RateLimiter {
     }
 
     /// Decides whether to write a line of `bytes` bytes from the source `key`.
-    pub(super) fn judge(&mut self, now: Instant, key: u64, bytes: usize) -> RateDecision {
+    pub(super) fn evaluate(&mut self, now: Instant, key: u64, bytes: usize) -> RateDecision {
         let gained = now.duration_since(self.last).as_secs_f64() * BYTES_PER_S * self.factor;
         self.tokens = (self.tokens + gained).min(BURST_BYTES * self.factor);
         self.last = now;
@@ -79,10 +79,11 @@ impl RateLimiter {
     }
 
     /// Takes the number of suppressed lines that are due to be reported.
-    pub(super) fn confess(&mut self, now: Instant) -> u32 {
+    pub(super) fn report_suppressed(&mut self, now: Instant) -> u32 {
         let mut sum = std::mem::take(&mut self.suppressed);
         for source in &mut self.sources {
-            if source.suppressed > 0 && now.duration_since(source.since) >= CONFESS_AFTER {
+            if source.suppressed > 0 && now.duration_since(source.since) >= REPORT_SUPPRESSED_AFTER
+            {
                 sum = sum.saturating_add(std::mem::take(&mut source.suppressed));
             }
         }
@@ -122,26 +123,26 @@ mod tests {
     fn written(keys: impl Fn(u64) -> u64, seconds: u64) -> (usize, u32) {
         let start = Instant::now();
         let mut limit = RateLimiter::new(start, 1.0);
-        let (mut bytes, mut confessed) = (0, 0);
+        let (mut bytes, mut reported) = (0, 0);
         for line in 0..seconds * 1000 {
             let now = start + Duration::from_millis(line);
-            match limit.judge(now, keys(line), 100) {
+            match limit.evaluate(now, keys(line), 100) {
                 RateDecision::Write(before) => {
                     bytes += 100;
-                    confessed += before;
+                    reported += before;
                 }
                 RateDecision::Suppress => {}
             }
-            confessed += limit.confess(now);
+            reported += limit.report_suppressed(now);
         }
-        (bytes, confessed)
+        (bytes, reported)
     }
 
     #[test]
     fn one_noisy_source_stays_below_a_kilobyte_per_second() {
-        let (bytes, confessed) = written(|_| 1, 20);
+        let (bytes, reported) = written(|_| 1, 20);
         assert!((2000..=2600).contains(&bytes), "{bytes} bytes in 20 s");
-        assert!(confessed > 5_000, "{confessed} confessed");
+        assert!(reported > 5_000, "{reported} confessed");
     }
 
     #[test]
@@ -155,10 +156,10 @@ mod tests {
         let start = Instant::now();
         let mut limit = RateLimiter::new(start, 1.0);
         for _ in 0..500 {
-            limit.judge(start, 1, 100);
+            limit.evaluate(start, 1, 100);
         }
-        assert_eq!(limit.judge(start, 1, 100), RateDecision::Suppress);
-        assert_eq!(limit.judge(start, 2, 100), RateDecision::Write(0));
+        assert_eq!(limit.evaluate(start, 1, 100), RateDecision::Suppress);
+        assert_eq!(limit.evaluate(start, 2, 100), RateDecision::Write(0));
     }
 
     #[test]
@@ -167,11 +168,11 @@ mod tests {
         let mut limit = RateLimiter::new(start, 1.0);
         let mut lines = 0;
         for _ in 0..100 {
-            lines += u32::from(limit.judge(start, 1, 10) == RateDecision::Suppress);
+            lines += u32::from(limit.evaluate(start, 1, 10) == RateDecision::Suppress);
         }
         assert_eq!(lines, 80);
-        assert_eq!(limit.confess(start + Duration::from_secs(1)), 0);
-        assert_eq!(limit.confess(start + CONFESS_AFTER), 80);
-        assert_eq!(limit.confess(start + CONFESS_AFTER * 2), 0);
+        assert_eq!(limit.report_suppressed(start + Duration::from_secs(1)), 0);
+        assert_eq!(limit.report_suppressed(start + REPORT_SUPPRESSED_AFTER), 80);
+        assert_eq!(limit.report_suppressed(start + REPORT_SUPPRESSED_AFTER * 2), 0);
     }
 }

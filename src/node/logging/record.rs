@@ -104,7 +104,7 @@ impl RecordBuilder {
             Notice::AskedToEnd => return Some(Record::saying("ending", level, &sentence.says())),
             _ => return None,
         };
-        let (kind, mut details) = self.judge(event, at)?;
+        let (kind, mut details) = self.evaluate(event, at)?;
         let EventNames { group, mut peer, link } = EventNames::of(event, names);
         let mut message = sentence.says();
         if let Event::Claim(id, _, Reason::HandedOver) = event
@@ -132,7 +132,7 @@ impl RecordBuilder {
         })
     }
 
-    fn judge(&mut self, event: Event, at: Instant) -> Option<(&'static str, Details)> {
+    fn evaluate(&mut self, event: Event, at: Instant) -> Option<(&'static str, Details)> {
         let because = |cause| Details { cause: Some(cause), ..Details::default() };
         let plain = Details::default();
         Some(match event {
@@ -287,7 +287,7 @@ mod tests {
         }
     }
 
-    fn told(recorder: &mut RecordBuilder, event: Event, ms: u64) -> Option<Record> {
+    fn recorded(recorder: &mut RecordBuilder, event: Event, ms: u64) -> Option<Record> {
         let at = Instant::from_micros(ms * 1000);
         let sentence = crate::logging::event(event, &names());
         recorder.of(Notice::Core(event), at, &names(), &sentence)
@@ -299,23 +299,24 @@ mod tests {
         let (debian, group) = (NodeId::default(), GroupId::default());
         let term = Term { count: 4, node: NodeId::new(1).expect("in range") };
         let silence = Duration::from_millis(1000);
-        let dead = told(&mut recorder, Event::NodeDead(debian, silence), 5000).expect("a record");
+        let dead =
+            recorded(&mut recorder, Event::NodeDead(debian, silence), 5000).expect("a record");
         assert_eq!((dead.peer.as_deref(), dead.took_ms), (Some("debian"), Some(1000.0)));
         let claim = Event::Claim(group, term, Reason::OwnerDead(debian));
-        let taken = told(&mut recorder, claim, 5001).expect("a record");
+        let taken = recorded(&mut recorder, claim, 5001).expect("a record");
         assert_eq!((taken.event.as_str(), taken.peer.as_deref()), ("takeover", Some("debian")));
         assert!(taken.says().is(latido_messages::ids::event_claimed_takeover));
         assert_eq!(taken.term.expect("a term").to_string(), "4/pi");
-        let runs = told(&mut recorder, Event::Running(group, term), 5250).expect("a record");
+        let runs = recorded(&mut recorder, Event::Running(group, term), 5250).expect("a record");
         assert_eq!((runs.event.as_str(), runs.lost_ms), ("group-running", Some(1250.0)));
         assert_eq!(
             (runs.cause.as_deref(), runs.group.as_deref()),
             (Some("owner-dead"), Some("ftp"))
         );
 
-        let stop = told(&mut recorder, Event::Stopping(group, StopReason::HandOver), 9000);
+        let stop = recorded(&mut recorder, Event::Stopping(group, StopReason::HandOver), 9000);
         assert_eq!(stop.expect("a record").cause.as_deref(), Some("hand-over"));
-        let stopped = told(&mut recorder, Event::Released(group), 9400).expect("a record");
+        let stopped = recorded(&mut recorder, Event::Released(group), 9400).expect("a record");
         assert_eq!((stopped.took_ms, stopped.cause.as_deref()), (Some(400.0), Some("hand-over")));
     }
 
@@ -323,7 +324,7 @@ mod tests {
     fn every_kind_of_record_is_one_that_is_documented() {
         let mut recorder = RecordBuilder::default();
         for event in samples() {
-            if let Some(record) = told(&mut recorder, event, 1) {
+            if let Some(record) = recorded(&mut recorder, event, 1) {
                 assert!(EVENTS.iter().any(|(name, _)| *name == record.event), "{}", record.event);
             }
         }

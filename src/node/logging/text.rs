@@ -329,7 +329,7 @@ mod tests {
     #[test]
     fn what_needs_a_human_says_what_to_do() {
         let group = GroupId::default();
-        for (input, cure) in [
+        for (input, fix) in [
             (Event::StopFailed(group, false), "latido failback --group ftp"),
             (Event::StopFailed(group, true), "stop it manually"),
             (Event::StartFailed(group), "latido failback --group ftp"),
@@ -338,7 +338,7 @@ mod tests {
         ] {
             let sentence = event(input, &names());
             assert_eq!(sentence.level, Level::Error);
-            assert!(sentence.text.contains(cure), "{}", sentence.text);
+            assert!(sentence.text.contains(fix), "{}", sentence.text);
         }
     }
 

@@ -216,8 +216,8 @@ impl Logger {
     pub fn finish_within(&self, limit: std::time::Duration) {
         self.shared.end.store(true, Ordering::Release);
         self.shared.ring();
-        let patience = std::time::Instant::now() + limit;
-        while !self.shared.ended.load(Ordering::Acquire) && std::time::Instant::now() < patience {
+        let timeout = std::time::Instant::now() + limit;
+        while !self.shared.ended.load(Ordering::Acquire) && std::time::Instant::now() < timeout {
             std::thread::sleep(std::time::Duration::from_micros(100));
         }
     }
@@ -264,13 +264,13 @@ struct LogRecord {
 
 impl LogRecord {
     fn new(level: Level, message: Message) -> LogRecord {
-        let (source, message) = (kin(&message), message.one_line(TEXT_MAX));
+        let (source, message) = (source_key(&message), message.one_line(TEXT_MAX));
         LogRecord { level, source, message, keep: false, cause: None, subject: None }
     }
 }
 
 struct LoggerShared {
-    bell: OwnedFd,
+    wakeup: OwnedFd,
     lost: AtomicU32,
     reopen: AtomicBool,
     end: AtomicBool,
@@ -288,7 +288,7 @@ struct LoggerShared {
 impl LoggerShared {
     fn ring(&self) {
         // Non-blocking: a full counter means that the thread has already been woken.
-        let _ = rustix::io::write(&self.bell, &1u64.to_ne_bytes());
+        let _ = rustix::io::write(&self.wakeup, &1u64.to_ne_bytes());
     }
 
     fn hooks(&self) -> MutexGuard<'_, Vec<HookSender>> {
@@ -304,13 +304,13 @@ const STACK: usize = 192 << 10;
 /// # Errors
 /// The thread or its eventfd cannot be created.
 pub fn start(settings: LogSettings, names: Names) -> std::io::Result<(Logger, NoticeSender)> {
-    let bell = eventfd(0, EventfdFlags::NONBLOCK | EventfdFlags::CLOEXEC)?;
+    let wakeup = eventfd(0, EventfdFlags::NONBLOCK | EventfdFlags::CLOEXEC)?;
     // Leaked on purpose, once for each process: both ends live as long as it does.
     let queue: &'static mut Queue<(Instant, Notice), NOTICES> = Box::leak(Box::default());
     let (producer, notices) = queue.split();
     let (sender, records) = sync_channel(RECORDS);
     let shared = Arc::new(LoggerShared {
-        bell,
+        wakeup,
         lost: AtomicU32::new(0),
         reopen: AtomicBool::new(false),
         end: AtomicBool::new(false),
@@ -373,20 +373,20 @@ impl LogWriter {
             }
             // Wake up to report suppressed lines even if nothing else happens.
             let waits = self.heartbeat_log.as_ref().is_some_and(HeartbeatLog::waits);
-            let patience = Timespec { tv_sec: if waits { 1 } else { 5 }, tv_nsec: 0 };
+            let timeout = Timespec { tv_sec: if waits { 1 } else { 5 }, tv_nsec: 0 };
             let words: Vec<_> = self.shared.hooks().iter().filter_map(HookSender::words).collect();
-            let fds = words.iter().map(|words| words.as_fd()).chain([self.shared.bell.as_fd()]);
+            let fds = words.iter().map(|words| words.as_fd()).chain([self.shared.wakeup.as_fd()]);
             let mut fds: Vec<_> =
                 fds.map(|fd| PollFd::from_borrowed_fd(fd, PollFlags::IN)).collect();
-            let _ = poll(&mut fds, Some(&patience));
-            let _ = rustix::io::read(&self.shared.bell, &mut [0u8; 8]);
+            let _ = poll(&mut fds, Some(&timeout));
+            let _ = rustix::io::read(&self.shared.wakeup, &mut [0u8; 8]);
         }
     }
 
     fn drain(&mut self) {
         if self.shared.reopen.swap(false, Ordering::AcqRel) {
             for complaint in self.sinks.reopen() {
-                self.put(Level::Warning, kin(&complaint), &complaint, uptime());
+                self.put(Level::Warning, source_key(&complaint), &complaint, uptime());
             }
         }
         while let Some((at, notice)) = self.notices.dequeue() {
@@ -422,21 +422,21 @@ impl LogWriter {
                 self.keep(level, text, cause);
             }
         }
-        self.look_at_files();
+        self.check_files();
         let lost = self.shared.lost.swap(0, Ordering::Relaxed);
         if lost > 0 {
             let text = format!("{lost} lines were lost: too many at once");
-            self.put(Level::Warning, kin("lost"), &text, uptime());
+            self.put(Level::Warning, source_key("lost"), &text, uptime());
         }
-        let suppressed = self.limit.confess(std::time::Instant::now());
+        let suppressed = self.limit.report_suppressed(std::time::Instant::now());
         if suppressed > 0 {
-            self.confess(suppressed, uptime());
+            self.report_suppressed(suppressed, uptime());
         }
     }
 
     /// Writes Heartbeat-style lines to the files.
-    fn repeat(&mut self, say: impl FnOnce(&mut HeartbeatLog) -> Vec<HeartbeatLine>) {
-        let phrases = self.heartbeat_log.as_mut().map(say).unwrap_or_default();
+    fn repeat(&mut self, describe: impl FnOnce(&mut HeartbeatLog) -> Vec<HeartbeatLine>) {
+        let phrases = self.heartbeat_log.as_mut().map(describe).unwrap_or_default();
         phrases.iter().for_each(|phrase| self.sinks.repeat(phrase, SystemTime::now()));
     }
 
@@ -445,7 +445,7 @@ impl LogWriter {
         let mut complaints = Vec::new();
         self.shared.hooks().iter_mut().for_each(|hooks| complaints.extend(work(hooks)));
         for complaint in complaints {
-            if self.put(Level::Warning, kin(&complaint), &complaint, uptime()) {
+            if self.put(Level::Warning, source_key(&complaint), &complaint, uptime()) {
                 let (level, text) = (Level::Warning, Message::from(complaint));
                 self.note(Some(latido_api::history::Record::saying("resource", "warning", &text)));
                 self.keep(level, text, None);
@@ -467,7 +467,7 @@ impl LogWriter {
     }
 
     /// Reports an unwritable log file to the other sinks, once an hour.
-    fn look_at_files(&mut self) {
+    fn check_files(&mut self) {
         self.sinks.follow();
         let trouble = self.sinks.trouble();
         let mut shown = self.shared.trouble.lock().unwrap_or_else(PoisonError::into_inner);
@@ -482,17 +482,17 @@ impl LogWriter {
             return;
         }
         self.warned_at = Some(now);
-        self.put(Level::Warning, kin(&text), &text, uptime());
+        self.put(Level::Warning, source_key(&text), &text, uptime());
         self.keep(Level::Warning, text, None);
     }
 
     /// Whether the line was written.
     fn put(&mut self, level: Level, source: u64, text: &str, uptime: Duration) -> bool {
-        match self.limit.judge(std::time::Instant::now(), source, text.len() + 40) {
+        match self.limit.evaluate(std::time::Instant::now(), source, text.len() + 40) {
             RateDecision::Suppress => false,
             RateDecision::Write(before) => {
                 if before > 0 {
-                    self.confess(before, uptime);
+                    self.report_suppressed(before, uptime);
                 }
                 self.sinks.write(LogLine { level, wall: SystemTime::now(), uptime, text });
                 true
@@ -500,7 +500,7 @@ impl LogWriter {
         }
     }
 
-    fn confess(&mut self, count: u32, uptime: Duration) {
+    fn report_suppressed(&mut self, count: u32, uptime: Duration) {
         let text = format!("{count} repeated lines suppressed: the log is limited to 1 kB/s");
         let wall = SystemTime::now();
         self.sinks.write(LogLine { level: Level::Notice, wall, uptime, text: &text });
@@ -508,7 +508,7 @@ impl LogWriter {
 }
 
 /// Lines with the same prefix count as one source; digits and what follows are ignored.
-fn kin(text: &str) -> u64 {
+fn source_key(text: &str) -> u64 {
     let mut hasher = DefaultHasher::new();
     let head = text.chars().take(40).filter(|c| !c.is_ascii_digit());
     head.for_each(|c| c.hash(&mut hasher));

@@ -113,11 +113,11 @@ mod tests {
     #[test]
     fn the_loser_of_a_split_brain_is_not_taken_for_another_machine() {
         const PEER: u8 = 1;
-        const STRANGER: u8 = 2;
+        const OTHER_HOST: u8 = 2;
         let rivals = Rivals::default();
         let second = |second: u64| Instant::from_micros(second * 1_000_000);
         let claim = |at: u64| {
-            for last in [PEER, STRANGER] {
+            for last in [PEER, OTHER_HOST] {
                 let mac = [2, 0, 0, 0, 0, last];
                 let holder = AddressHolder { address: [10, 0, 0, 20].into(), mac, sender: mac };
                 rivals.note(Rival::new(GroupId::default(), 2, holder, second(at), true));
@@ -130,9 +130,9 @@ mod tests {
         claim(100);
         rivals.note_reunion(second(101));
         claim(110);
-        assert_eq!(blamed(111), [STRANGER]);
-        assert_eq!(blamed(255), [STRANGER], "nor later, for what it claimed then");
+        assert_eq!(blamed(111), [OTHER_HOST]);
+        assert_eq!(blamed(255), [OTHER_HOST], "nor later, for what it claimed then");
         claim(256);
-        assert_eq!(blamed(257), [PEER, STRANGER], "it has kept the address");
+        assert_eq!(blamed(257), [PEER, OTHER_HOST], "it has kept the address");
     }
 }

@@ -5,7 +5,7 @@
 //! reference hosts, and combines the replies with the engine's link state.
 use super::peer_identity::PeerAddresses;
 use super::status::ReferenceStatus;
-use super::symptoms::{Symptoms, judge};
+use super::symptoms::{Symptoms, evaluate};
 use latido_api::{Names, SilenceCause};
 use latido_config::{Link, Medium, ToNodeConfig};
 use latido_core::id::{LinkId, LinkSet, NodeId};
@@ -25,7 +25,7 @@ use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
 /// Reply timeout, in microseconds.
-const PATIENCE: u64 = 600_000;
+const REPLY_TIMEOUT: u64 = 600_000;
 /// Probe interval, in microseconds.
 const AGAIN: u64 = 150_000;
 /// A peer whose machine responds is probed again after this time.
@@ -93,7 +93,7 @@ pub struct Diagnoser {
 }
 
 impl Diagnoser {
-    /// Starts the thread in the caller's network namespace. It calls `tell` with each result, and
+    /// Starts the thread in the caller's network namespace. It calls `notify` with each result, and
     /// exits when this handle is dropped.
     ///
     /// # Errors
@@ -101,7 +101,7 @@ impl Diagnoser {
     pub fn start(
         config: &impl ToNodeConfig,
         references: ReferenceStatus,
-        tell: impl Fn(&PeerDiagnosis) + Send + 'static,
+        notify: impl Fn(&PeerDiagnosis) + Send + 'static,
     ) -> io::Result<Diagnoser> {
         let config = &*config.to_node_config();
         let (cases, received) = sync_channel(CASES);
@@ -116,7 +116,7 @@ impl Diagnoser {
             moving: config.addresses().map(|it| (it.address, it.interface.clone())).collect(),
             references,
         };
-        thread::start("inquest", super::STACK, move || examiner.run(tell))?;
+        thread::start("inquest", super::STACK, move || examiner.run(notify))?;
         Ok(Diagnoser { cases, board, back })
     }
 
@@ -150,7 +150,7 @@ struct DiagnosisWorker {
 }
 
 impl DiagnosisWorker {
-    fn run(self, tell: impl Fn(&PeerDiagnosis)) {
+    fn run(self, notify: impl Fn(&PeerDiagnosis)) {
         // Peers whose machines responded. They are probed again, because that can change.
         let mut hung: Vec<SilentPeer> = Vec::new();
         loop {
@@ -176,13 +176,13 @@ impl DiagnosisWorker {
             }
             if before.is_none_or(|before| before.cause != found.cause) {
                 self.board.note(case.node, Some(found.clone()));
-                tell(&found);
+                notify(&found);
             }
         }
     }
 
     fn diagnose(&self, case: &SilentPeer) -> PeerDiagnosis {
-        let (cause, why) = judge(&self.examine(case));
+        let (cause, why) = evaluate(&self.examine(case));
         let message = msg!(silence_why, voter = self.names.voter_message(case.node), why);
         PeerDiagnosis { node: case.node, cause, text: message.to_string(), message }
     }
@@ -406,7 +406,7 @@ impl<'a> PeerProbes<'a> {
 
     fn ask(&mut self) -> ProbeReplies {
         let began = clock::now();
-        let end = began.micros() + PATIENCE;
+        let end = began.micros() + REPLY_TIMEOUT;
         let (mut next, mut sequence) = (began.micros(), 0);
         loop {
             let now = clock::now().micros();

@@ -152,16 +152,16 @@ impl Guards {
         })
     }
 
-    /// Starts the configured probes in the caller's network namespace. `tell` runs on the probe
+    /// Starts the configured probes in the caller's network namespace. `notify` runs on the probe
     /// threads, never on the thread that calls [`Guards::ask`].
     ///
     /// # Errors
     /// Sockets (which need CAP_NET_RAW), descriptors or threads cannot be created.
     pub fn start(
         config: &impl ToNodeConfig,
-        tell: impl Fn(GuardFinding) + Send + Clone + 'static,
+        notify: impl Fn(GuardFinding) + Send + Clone + 'static,
     ) -> io::Result<Guards> {
-        Guards::start_noting(config, None, tell)
+        Guards::start_noting(config, None, notify)
     }
 
     /// Like `start`, but also saves the peer's addresses in a file for the next boot.
@@ -171,7 +171,7 @@ impl Guards {
     pub fn start_noting(
         config: &impl ToNodeConfig,
         notes: Option<PathBuf>,
-        tell: impl Fn(GuardFinding) + Send + Clone + 'static,
+        notify: impl Fn(GuardFinding) + Send + Clone + 'static,
     ) -> io::Result<Guards> {
         let config = &*config.to_node_config();
         let notes = ReferenceNotes::read(notes);
@@ -184,7 +184,7 @@ impl Guards {
         if !config.references.hosts.is_empty() {
             let references = &config.references;
             let known = (board.clone(), notes);
-            let mut pinger = Pinger::new(references, shared.clone(), known, tell.clone())?;
+            let mut pinger = Pinger::new(references, shared.clone(), known, notify.clone())?;
             pinger.lan = lan_sender::LanSender::of(config);
             if config.rule == Rule::AssumeDead {
                 pinger.router = lan_router::LanRouter::of(config);
@@ -192,7 +192,7 @@ impl Guards {
             guards.spawn("references", config.realtime, move || pinger.run())?;
         }
         if config.probe && config.addresses().next().is_some() {
-            let mut prober = Prober::new(ProbeSettings::of(config), shared, board, tell)?;
+            let mut prober = Prober::new(ProbeSettings::of(config), shared, board, notify)?;
             guards.spawn("probes", config.realtime, move || prober.run())?;
         }
         Ok(guards)

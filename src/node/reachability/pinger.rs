@@ -53,11 +53,11 @@ pub(super) struct Pinger<T> {
     /// The current probe round, its start time, and how many references it has confirmed.
     asked: Option<(ProbeId, u64, u8)>,
     next: u64,
-    told: Option<u8>,
-    told_apart: Option<(u8, u8)>,
+    reported: Option<u8>,
+    reported_without_nodes: Option<(u8, u8)>,
     board: ReferenceStatus,
     notes: ReferenceNotes,
-    tell: T,
+    notify: T,
 }
 
 /// A pinged host.
@@ -95,7 +95,7 @@ impl<T: Fn(GuardFinding)> Pinger<T> {
         references: &References,
         shared: Arc<GuardsShared>,
         (board, notes): (ReferenceStatus, ReferenceNotes),
-        tell: T,
+        notify: T,
     ) -> io::Result<Self> {
         let mut random = [0; 10];
         rustix::rand::getrandom(&mut random, rustix::rand::GetRandomFlags::empty())?;
@@ -135,11 +135,11 @@ impl<T: Fn(GuardFinding)> Pinger<T> {
             apart: 0,
             asked: None,
             next: now,
-            told: None,
-            told_apart: None,
+            reported: None,
+            reported_without_nodes: None,
             board,
             notes,
-            tell,
+            notify,
         })
     }
 
@@ -147,15 +147,15 @@ impl<T: Fn(GuardFinding)> Pinger<T> {
         while !self.shared.quits() {
             self.shared.pinger.clear();
             self.look_up();
-            self.tell_apart();
+            self.identify_nodes();
             self.receive();
             let now = clock::now().micros();
-            self.heed(now);
+            self.apply_requests(now);
             if now >= self.next {
                 self.send(now);
                 self.next = now + self.pause(now);
             }
-            self.judge(now);
+            self.evaluate(now);
             let until = self.due(now).saturating_sub(clock::now().micros());
             let [v4, v6] = &self.sockets;
             let fds = [
@@ -188,7 +188,7 @@ impl<T: Fn(GuardFinding)> Pinger<T> {
     }
 
     /// Determines which hosts are nodes, after the peer's known addresses have changed.
-    fn tell_apart(&mut self) {
+    fn identify_nodes(&mut self) {
         let version = self.board.peer_addresses.version();
         if self.version.replace(version) == Some(version) {
             return;
@@ -225,7 +225,7 @@ impl<T: Fn(GuardFinding)> Pinger<T> {
     }
 
     /// Starts or ends the probe round that the engine requests while a peer is late.
-    fn heed(&mut self, now: u64) {
+    fn apply_requests(&mut self, now: u64) {
         let asked = self.shared.asked();
         match self.asked {
             _ if !asked.on => self.asked = None,
@@ -325,7 +325,7 @@ impl<T: Fn(GuardFinding)> Pinger<T> {
     }
 
     /// Determines which references are reachable, and reports changes.
-    fn judge(&mut self, now: u64) {
+    fn evaluate(&mut self, now: u64) {
         for host in &mut self.hosts {
             host.lost |= now >= host.answered.unwrap_or(self.began) + self.dead;
         }
@@ -345,16 +345,16 @@ impl<T: Fn(GuardFinding)> Pinger<T> {
         let reached = self.references.iter().filter(|one| one.reached == Some(true)).count();
         let known = self.references.iter().all(|one| one.reached.is_some());
         let reached = u8::try_from(reached).unwrap_or(u8::MAX);
-        if known && self.told != Some(reached) {
-            self.told = Some(reached);
-            (self.tell)(GuardFinding::Reached(reached));
+        if known && self.reported != Some(reached) {
+            self.reported = Some(reached);
+            (self.notify)(GuardFinding::Reached(reached));
         }
-        self.judge_apart(known, now);
+        self.evaluate_without_nodes(known, now);
         self.confirm();
     }
 
-    /// Like `judge`, excluding the two nodes. `known`: every reference has a result.
-    fn judge_apart(&mut self, known: bool, now: u64) {
+    /// Like `evaluate`, excluding the two nodes. `known`: every reference has a result.
+    fn evaluate_without_nodes(&mut self, known: bool, now: u64) {
         let (mut reached, mut apart) = (0, 0);
         for (index, reference) in self.references.iter_mut().enumerate() {
             let before = reference.apart;
@@ -385,14 +385,15 @@ impl<T: Fn(GuardFinding)> Pinger<T> {
         {
             reached = self.substitutes(now.saturating_sub(self.dead)).max(reached);
         }
-        if known && self.told_apart.replace((reached, apart)) != Some((reached, apart)) {
-            (self.tell)(GuardFinding::Apart(reached, apart));
+        if known && self.reported_without_nodes.replace((reached, apart)) != Some((reached, apart))
+        {
+            (self.notify)(GuardFinding::Apart(reached, apart));
         }
     }
 
     /// Reports how many references have replied in this probe round.
     fn confirm(&mut self) {
-        let Some((asking, since, told)) = self.asked else { return };
+        let Some((asking, since, reported)) = self.asked else { return };
         let confirmed = |index: &usize| {
             let mut hosts = self.hosts.iter().filter(|host| host.reference == *index && !host.node);
             let apart = self.references[*index].apart;
@@ -404,9 +405,9 @@ impl<T: Fn(GuardFinding)> Pinger<T> {
         if self.board.peer_addresses.heard_at() == 0 {
             count = count.max(self.substitutes(since));
         }
-        if told != count {
+        if reported != count {
             self.asked = Some((asking, since, count));
-            (self.tell)(GuardFinding::Confirmed(asking, count));
+            (self.notify)(GuardFinding::Confirmed(asking, count));
         }
     }
 

@@ -1,7 +1,7 @@
 //! The prober's sockets: which addresses are probed on which interface.
 use super::ReferenceStatus;
 use super::peer_identity::{AddressRole, MacBytes, SeenClaim};
-use latido_config::{AddressConfig, Link as Way, NodeConfig, Resource, Rule, micros};
+use latido_config::{AddressConfig, Link as ConfiguredLink, NodeConfig, Resource, Rule, micros};
 use latido_core::id::{GroupId, LinkId};
 use latido_platform::neighbour::{
     self, ADVERTISEMENT, ARP_SENDER_AT, AddressHolder, ETHERTYPE_ARP, ETHERTYPE_IPV6, TARGET_END_AT,
@@ -90,7 +90,7 @@ impl ProbeSocket {
 pub(super) struct ProbeSettings {
     /// Floating addresses, each with its group.
     pub(super) addresses: Vec<(GroupId, AddressConfig)>,
-    pub(super) links: Vec<Way>,
+    pub(super) links: Vec<ConfiguredLink>,
     /// Silence after which the peer is late, in microseconds.
     pub(super) warn: u64,
     /// Whether the prober learns which machine is the peer. This is needed only if silence triggers
@@ -117,14 +117,14 @@ impl ProbeSettings {
 /// Chooses the probes and opens the sockets for all interfaces.
 pub(super) struct Planner {
     addresses: Vec<ProbedAddress>,
-    links: Vec<Way>,
+    links: Vec<ConfiguredLink>,
     netlink: NetlinkSocket,
     references: ReferenceStatus,
     learns: bool,
     /// This machine's MAC addresses, which identify replies from its own kernel.
     pub(super) macs: Vec<MacBytes>,
     /// The addresses that cannot be probed have been logged.
-    said: bool,
+    logged: bool,
 }
 
 /// An address of a group.
@@ -158,7 +158,7 @@ impl Planner {
             references,
             learns: settings.learns,
             macs: Vec::new(),
-            said: false,
+            logged: false,
         })
     }
 
@@ -211,7 +211,7 @@ impl Planner {
             }
         }
         // A missing interface is reported elsewhere, and a new one needs no report.
-        if !missing.is_empty() && !std::mem::replace(&mut self.said, true) {
+        if !missing.is_empty() && !std::mem::replace(&mut self.logged, true) {
             let missing = missing.join(", ");
             warn!(
                 target: "reference",

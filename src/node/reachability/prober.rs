@@ -51,7 +51,7 @@ pub(super) struct Prober<T> {
     version: u64,
     /// The time without heartbeats after which the peer is overdue, in microseconds.
     warn: u64,
-    tell: T,
+    notify: T,
 }
 
 /// The state of the periodic survey during normal operation.
@@ -70,7 +70,7 @@ impl<T: Fn(GuardFinding)> Prober<T> {
         settings: ProbeSettings,
         shared: Arc<GuardsShared>,
         board: ReferenceStatus,
-        tell: T,
+        notify: T,
     ) -> io::Result<Self> {
         let mut prober = Prober {
             shared,
@@ -85,7 +85,7 @@ impl<T: Fn(GuardFinding)> Prober<T> {
             round: 0,
             survey: SurveyState::At(clock::now().micros() + SURVEY_SOON),
             version: 0,
-            tell,
+            notify,
         };
         // Fail early: a packet socket that is denied at startup will always be denied.
         drop(packet::PacketSocket::sender()?);
@@ -98,7 +98,7 @@ impl<T: Fn(GuardFinding)> Prober<T> {
         while !self.shared.quits() {
             self.shared.prober.clear();
             let now = clock::now().micros();
-            if self.heed() {
+            if self.apply_requests() {
                 next = now;
             }
             let asking = self.asked != 0;
@@ -111,7 +111,7 @@ impl<T: Fn(GuardFinding)> Prober<T> {
             if asking {
                 self.receive();
             } else {
-                self.look_round(now);
+                self.run_survey(now);
             }
             if self.changed() {
                 self.plan();
@@ -127,7 +127,7 @@ impl<T: Fn(GuardFinding)> Prober<T> {
     }
 
     /// Reads which groups to probe. Returns true if a group was added.
-    fn heed(&mut self) -> bool {
+    fn apply_requests(&mut self) -> bool {
         let asked = self.shared.asked();
         let asked = if asked.on { asked.groups } else { 0 };
         let before = std::mem::replace(&mut self.asked, asked);
@@ -193,12 +193,12 @@ impl<T: Fn(GuardFinding)> Prober<T> {
                 let bit = 1 << group.index();
                 answered |= bit;
                 if self.shared.held_back.fetch_and(!bit, Ordering::AcqRel) & bit != 0 {
-                    tell_of(holder);
+                    report_holder(holder);
                 }
             }
         }
         for group in GroupId::all().filter(|group| answered >> group.index() & 1 != 0) {
-            (self.tell)(GuardFinding::Answered(group));
+            (self.notify)(GuardFinding::Answered(group));
         }
     }
 
@@ -231,7 +231,7 @@ impl<T: Fn(GuardFinding)> Prober<T> {
     }
 
     /// Runs the survey that identifies the peer and proxies while no node is overdue.
-    fn look_round(&mut self, now: u64) {
+    fn run_survey(&mut self, now: u64) {
         match self.survey {
             SurveyState::At(at) if now < at => {
                 if self.version != self.peer_addresses.version() {
@@ -244,7 +244,7 @@ impl<T: Fn(GuardFinding)> Prober<T> {
                 }
                 self.forget();
                 self.survey = SurveyState::Since(now, now);
-                self.look_round(now);
+                self.run_survey(now);
             }
             SurveyState::Since(began, next) if now < began + SURVEY_LASTS => {
                 if now >= next {
@@ -356,7 +356,7 @@ fn second_holder(place: &ProbeSocket, mac: [u8; 6]) -> Message {
     }
 }
 
-fn tell_of(holder: AddressHolder) {
+fn report_holder(holder: AddressHolder) {
     let AddressHolder { address, mac, .. } = holder;
     warn!(
         target: "reference",

@@ -55,7 +55,7 @@ fn list<T: ToArgument>(all: &[T]) -> Option<Message> {
 }
 
 /// Infers the cause from the symptoms.
-pub(super) fn judge(seen: &Symptoms) -> (SilenceCause, Message) {
+pub(super) fn evaluate(seen: &Symptoms) -> (SilenceCause, Message) {
     let (count, reached) = (seen.references, seen.reached);
     let (carrier, lines) = (list(&seen.no_carrier), list(&seen.lines_down));
     if let Some(link) = &seen.unsealed {
@@ -90,7 +90,7 @@ mod tests {
     use super::*;
 
     fn cause(seen: &Symptoms) -> (SilenceCause, String) {
-        let (cause, why) = judge(seen);
+        let (cause, why) = evaluate(seen);
         (cause, why.into())
     }
 

@@ -50,7 +50,7 @@ pub const DEFAULT_DIR: &str = "/run/latido";
 pub const STATE_DIR: &str = "/var/lib/latido";
 
 /// How long to wait for an exiting engine to release the lock.
-const LOCK_PATIENCE: Duration = Duration::from_millis(300);
+const LOCK_TIMEOUT: Duration = Duration::from_millis(300);
 
 /// The identifier of a boot: [`clock::boot`], as a number.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -85,20 +85,20 @@ impl BootId {
 pub struct RunDirError {
     path: PathBuf,
     error: io::Error,
-    cure: String,
+    fix: String,
 }
 
 impl RunDirError {
-    fn new(path: &Path, error: io::Error, cure: impl Into<String>) -> RunDirError {
-        let cure = match error.kind() {
+    fn new(path: &Path, error: io::Error, fix: impl Into<String>) -> RunDirError {
+        let fix = match error.kind() {
             io::ErrorKind::StorageFull | io::ErrorKind::QuotaExceeded => {
                 "the file system is full: free some space (`df`), or choose another directory \
                  with --runtime-dir"
                     .to_owned()
             }
-            _ => cure.into(),
+            _ => fix.into(),
         };
-        RunDirError { path: path.to_owned(), error, cure }
+        RunDirError { path: path.to_owned(), error, fix }
     }
 
     /// Whether another daemon runs on this directory.
@@ -111,9 +111,9 @@ impl fmt::Display for RunDirError {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         if self.busy() {
             let path = self.path.parent().unwrap_or(&self.path).display();
-            return write!(f, "another latido is using {path}: {}", self.cure);
+            return write!(f, "another latido is using {path}: {}", self.fix);
         }
-        write!(f, "{}: {}: {}", self.path.display(), self.error, self.cure)
+        write!(f, "{}: {}: {}", self.path.display(), self.error, self.fix)
     }
 }
 
@@ -134,17 +134,17 @@ impl RuntimeDir {
     /// # Errors
     /// It cannot be created or written, or another daemon holds it ([`RunDirError::busy`]).
     pub fn open(path: &Path) -> Result<RuntimeDir, RunDirError> {
-        let cure = "run as root, or choose a writable directory with --runtime-dir";
+        let fix = "run as root, or choose a writable directory with --runtime-dir";
         std::fs::DirBuilder::new()
             .recursive(true)
             .mode(0o755)
             .create(path)
-            .map_err(|error| RunDirError::new(path, error, cure))?;
+            .map_err(|error| RunDirError::new(path, error, fix))?;
         let lock_path = path.join("lock");
-        let lock = create(&lock_path).map_err(|error| RunDirError::new(&lock_path, error, cure))?;
-        lock_within(&lock, LOCK_PATIENCE).map_err(|error| {
-            let cure = "stop it first (`latido stop`), or give this one its own --runtime-dir";
-            RunDirError::new(&lock_path, error, cure)
+        let lock = create(&lock_path).map_err(|error| RunDirError::new(&lock_path, error, fix))?;
+        lock_within(&lock, LOCK_TIMEOUT).map_err(|error| {
+            let fix = "stop it first (`latido stop`), or give this one its own --runtime-dir";
+            RunDirError::new(&lock_path, error, fix)
         })?;
         Ok(RuntimeDir { path: path.to_owned(), boot: BootId::current()?, _lock: lock })
     }
@@ -327,8 +327,8 @@ fn create(path: &Path) -> io::Result<rustix::fd::OwnedFd> {
     Ok(rustix::fs::open(path, flags, Mode::RUSR | Mode::WUSR)?)
 }
 
-fn lock_within(file: &rustix::fd::OwnedFd, patience: Duration) -> io::Result<()> {
-    let until = Instant::now() + patience;
+fn lock_within(file: &rustix::fd::OwnedFd, timeout: Duration) -> io::Result<()> {
+    let until = Instant::now() + timeout;
     loop {
         match rustix::fs::flock(file, FlockOperation::NonBlockingLockExclusive) {
             Ok(()) => return Ok(()),

@@ -1,6 +1,6 @@
 //! Detection of other daemons on this machine, before a daemon starts.
 use super::notes::start_time;
-use super::{LOCK_PATIENCE, NotedAddress, is_locked, noted_addresses, supervisor};
+use super::{LOCK_TIMEOUT, NotedAddress, is_locked, noted_addresses, supervisor};
 use latido_platform::gate::Tag;
 use latido_platform::{clock, other_daemons};
 use std::fmt;
@@ -10,7 +10,7 @@ use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
 /// How long a killed daemon may take to exit.
-const BURIAL: Duration = Duration::from_secs(2);
+const EXIT_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// Microseconds per clock tick in /proc (`USER_HZ` is 100 on all supported platforms).
 const TICK: u64 = 10_000;
@@ -53,7 +53,7 @@ pub fn running(dir: &Path) -> Option<RunningDaemon> {
 
 /// Like `running`, but first waits briefly for an exiting daemon.
 pub fn occupied(dir: &Path) -> Option<RunningDaemon> {
-    let until = Instant::now() + LOCK_PATIENCE;
+    let until = Instant::now() + LOCK_TIMEOUT;
     loop {
         let found = running(dir)?;
         if Instant::now() >= until {
@@ -79,7 +79,7 @@ pub fn others(dir: &Path) -> Vec<(RunningDaemon, Vec<NotedAddress>)> {
 /// the kernel may still be closing its sockets, and refusing to start would leave the address
 /// unserved.
 pub fn rival(dir: &Path, addresses: &[NotedAddress]) -> Option<(RunningDaemon, IpAddr)> {
-    let until = Instant::now() + BURIAL;
+    let until = Instant::now() + EXIT_TIMEOUT;
     loop {
         let found = others(dir).into_iter().find_map(|(other, theirs)| {
             let same = |wanted: &&NotedAddress| {

@@ -103,12 +103,12 @@ fn vouch_words_outlive_the_mapping_but_not_the_boot() {
     let scratch = TempDir::new();
     let open =
         |boot| SharedDeadlines::open(&create(&scratch.join("vouch")).expect("file"), boot).unwrap();
-    let vouch = open(BOOT);
-    vouch.set(0, 41);
-    vouch.set(31, u64::MAX);
-    vouch.set(32, 5);
-    assert_eq!(vouch.get(32), 0);
-    drop(vouch);
+    let deadlines = open(BOOT);
+    deadlines.set(0, 41);
+    deadlines.set(31, u64::MAX);
+    deadlines.set(32, 5);
+    assert_eq!(deadlines.get(32), 0);
+    drop(deadlines);
     let again = open(BOOT);
     assert_eq!((again.get(0), again.get(1), again.get(31)), (41, 0, u64::MAX));
     drop(again);

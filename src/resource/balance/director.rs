@@ -248,7 +248,7 @@ impl Director {
         drop(state);
         self.update_kernel(&roles);
         let mut state = lock(&shared.state);
-        let events = self.judge(&mut state);
+        let events = self.evaluate(&mut state);
         let (changes, drains) = (report::changes(&shared, &mut state), state.drains.clone());
         drop(state);
         shared.applied.notify_all();
@@ -453,7 +453,7 @@ impl Director {
     }
 
     /// Publishes each group's health. Returns the events for the engine.
-    fn judge(&mut self, state: &mut BalanceState) -> Vec<BalanceEvent> {
+    fn evaluate(&mut self, state: &mut BalanceState) -> Vec<BalanceEvent> {
         let (mut events, mut note) =
             (Vec::new(), BalanceNote { rules: self.note.rules, ..BalanceNote::default() });
         let has_peer = self.peers.gone + 1 < self.shared.nodes.len();

@@ -52,7 +52,7 @@ impl Isolation {
         let is_behind = is_worse && (failing || unchecked);
         self.is_proven |= !unchecked && (!failing || elsewhere.is_some() && !is_worse);
         self.since = is_behind.then(|| self.since.unwrap_or(now));
-        let patience = match is_standby && !self.is_proven {
+        let timeout = match is_standby && !self.is_proven {
             // A change of role must not clear it, or the group would start and stop endlessly.
             _ if was_isolated => Duration::ZERO,
             // No delay, or the group would fail back to a node that has just started.
@@ -60,7 +60,7 @@ impl Isolation {
             true => FIRST_RESULTS,
             false => spread,
         };
-        let isolated = self.since.is_some_and(|since| now - since >= patience);
+        let isolated = self.since.is_some_and(|since| now - since >= timeout);
         (self.reported.replace(isolated) != Some(isolated)).then_some(isolated)
     }
 }

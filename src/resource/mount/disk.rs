@@ -9,7 +9,7 @@ use std::process::Command;
 use std::time::Duration;
 
 /// Timeout of `findfs`.
-const LOOK_UP: Duration = Duration::from_secs(5);
+const LOOKUP_TIMEOUT: Duration = Duration::from_secs(5);
 /// The `KEY=` prefixes of device names, each with udev's directory for such names.
 const NAMES: [(&str, &str); 4] = [
     ("UUID=", "by-uuid"),
@@ -66,7 +66,7 @@ fn by_name(name: &str, value: &str, list: &str) -> Option<PathBuf> {
         // Fall back to `findfs`: udev may be missing, or may not have seen the disk yet.
         let mut command = Command::new("findfs");
         command.arg(name);
-        let found = printed_by(command, LOOK_UP)?;
+        let found = printed_by(command, LOOKUP_TIMEOUT)?;
         Some(found.trim()).filter(|path| path.starts_with('/')).map(PathBuf::from)
     })
 }

@@ -14,7 +14,7 @@ use std::path::Path;
 use std::time::{Duration, Instant};
 
 /// Time allowed for processes to exit after SIGTERM.
-const PATIENCE: Duration = Duration::from_secs(5);
+const GRACE_PERIOD: Duration = Duration::from_secs(5);
 /// Back-off between attempts.
 const PAUSES: Backoff = Backoff::millis(5, 250);
 
@@ -37,7 +37,7 @@ impl<'a> Removal<'a> {
         limit: ActionDeadline,
     ) -> Removal<'a> {
         let (now, left) = (Instant::now(), limit.left());
-        let (kill, end) = (now + PATIENCE.min(left / 2), now + left - RESERVE.min(left / 4));
+        let (kill, end) = (now + GRACE_PERIOD.min(left / 2), now + left - RESERVE.min(left / 4));
         Removal { place, disk, kill, end, asked: BTreeSet::new(), killed: BTreeSet::new() }
     }
 
@@ -82,8 +82,8 @@ impl<'a> Removal<'a> {
         let Some(one) = self.place.find(&table).filter(|one| share::is_share(one)) else {
             return Ok(false);
         };
-        let patience = self.kill.saturating_duration_since(Instant::now());
-        let is_silent = !share::answers(&one.directory, patience);
+        let timeout = self.kill.saturating_duration_since(Instant::now());
+        let is_silent = !share::answers(&one.directory, timeout);
         if is_silent {
             println!("{} is not responding: discarding unwritten data", one.source);
         }

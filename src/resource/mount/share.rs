@@ -20,17 +20,17 @@ pub(super) fn is_share(one: &Mounted) -> bool {
 
 /// Whether the server responds in time. The test runs in a child process, which can be killed; a
 /// blocked thread would keep the mount busy.
-pub(super) fn answers(directory: &Path, patience: Duration) -> bool {
+pub(super) fn answers(directory: &Path, timeout: Duration) -> bool {
     let mut command = Command::new("stat");
     command.args(["-f", "--"]).arg(directory);
-    !fails(command, patience)
+    !fails(command, timeout)
 }
 
 /// A program that cannot be started says nothing about the server, and is no reason to discard
 /// writes.
-fn fails(command: Command, patience: Duration) -> bool {
+fn fails(command: Command, timeout: Duration) -> bool {
     let Ok((mut child, _output)) = spawn(command) else { return false };
-    let end = child.run_until(Instant::now() + patience, Duration::ZERO, &mut ());
+    let end = child.run_until(Instant::now() + timeout, Duration::ZERO, &mut ());
     end != Some(ChildExit::Exited(0))
 }
 
@@ -48,8 +48,8 @@ mod tests {
 
     #[test]
     fn only_a_program_that_has_run_shows_that_a_server_is_gone() {
-        let patience = Duration::from_secs(30);
-        assert!(answers(Path::new("/"), patience) && !answers(Path::new("/no/share"), patience));
-        assert!(!fails(Command::new("/no/stat"), patience));
+        let timeout = Duration::from_secs(30);
+        assert!(answers(Path::new("/"), timeout) && !answers(Path::new("/no/share"), timeout));
+        assert!(!fails(Command::new("/no/stat"), timeout));
     }
 }

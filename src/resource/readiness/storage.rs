@@ -14,7 +14,7 @@ use std::time::Duration;
 
 /// Command directories that are not in an ordinary user's `PATH`.
 pub(super) const SYSTEM_DIRS: [&str; 3] = ["/usr/local/sbin", "/usr/sbin", "/sbin"];
-const LOOK_UP: Duration = Duration::from_secs(5);
+const LOOKUP_TIMEOUT: Duration = Duration::from_secs(5);
 /// Network file systems that need a `mount.TYPE` helper, each with its Debian package.
 const HELPERS: [(&str, &str); 7] = [
     ("nfs", "nfs-common"),
@@ -134,5 +134,5 @@ fn module(name: &str, prefix: &str) -> Readiness {
     };
     let mut command = Command::new(program);
     command.args(["--dry-run", "--quiet", "--", &format!("{prefix}{name}")]);
-    printed_by(command, LOOK_UP).map(drop).ok_or_else(|| msg!(standby_no_module, name))
+    printed_by(command, LOOKUP_TIMEOUT).map(drop).ok_or_else(|| msg!(standby_no_module, name))
 }

@@ -14,8 +14,8 @@ fn found(kinds: Vec<ResourceSpec>) -> Vec<String> {
         notify: Vec::new(),
         objective: None,
     };
-    let look = |how| obstacles(&group, std::slice::from_ref(&group), how);
-    let all = look(Inspection::Files).into_iter().chain(look(Inspection::Programs));
+    let check = |how| obstacles(&group, std::slice::from_ref(&group), how);
+    let all = check(Inspection::Files).into_iter().chain(check(Inspection::Programs));
     all.map(|one| one.why.to_string()).collect()
 }
 
@@ -95,8 +95,8 @@ fn what_an_earlier_resource_brings_is_not_missing() {
 
 #[test]
 fn a_unit_is_judged_by_what_systemd_shows() {
-    let judge = |shown: &str| {
-        unit::judge_unit(
+    let evaluate = |shown: &str| {
+        unit::evaluate_unit(
             "web",
             &latido_platform::systemd::UnitProperties::of(shown),
             &EarlierResources::default(),
@@ -110,7 +110,7 @@ fn a_unit_is_judged_by_what_systemd_shows() {
     let image = format!("{}RootImage=/web.raw\n", start("/no/web"));
     let bound = format!("{}BindReadOnlyPaths=/opt/web:/no\n", start("/no/web"));
     for shown in ["", &bound, &well, dynamic, optional, made, &image, &start("sh")] {
-        assert_eq!(judge(shown), Ok(()), "{shown}");
+        assert_eq!(evaluate(shown), Ok(()), "{shown}");
     }
     for (shown, words) in [
         ("Id=web.service\nLoadState=not-found\n", "no unit web.service"),
@@ -126,6 +126,6 @@ fn a_unit_is_judged_by_what_systemd_shows() {
         ("Group=no-such-group\n", "no-such-group"),
         ("User=no-such-user\nDynamicUser=no\n", "no-such-user"),
     ] {
-        assert!(judge(shown).is_err_and(|why| why.contains(words)), "{shown}");
+        assert!(evaluate(shown).is_err_and(|why| why.contains(words)), "{shown}");
     }
 }

@@ -16,7 +16,7 @@ const PROPERTIES: &str = "Id,LoadState,Requires,ExecStartPre,ExecStart,ExecStart
 pub(super) fn unit(name: &str, earlier: &EarlierResources) -> Readiness {
     // If systemd does not respond, no obstacle is reported.
     let shown = show(PROPERTIES, &[name]).pop().unwrap_or_default();
-    judge_unit(name, &shown, earlier)?;
+    evaluate_unit(name, &shown, earlier)?;
     let required: Vec<&str> = shown.words("Requires").collect();
     if required.is_empty() {
         return Ok(());
@@ -24,10 +24,10 @@ pub(super) fn unit(name: &str, earlier: &EarlierResources) -> Readiness {
     // A masked mount or target that is active satisfies the requirement.
     let units = show("Id,LoadState,ActiveState", &required);
     let mut inactive = units.iter().filter(|shown| shown.value("ActiveState") == "inactive");
-    inactive.try_for_each(|shown| judge_unit(name, shown, earlier))
+    inactive.try_for_each(|shown| evaluate_unit(name, shown, earlier))
 }
 
-pub(super) fn judge_unit(
+pub(super) fn evaluate_unit(
     name: &str,
     shown: &UnitProperties,
     earlier: &EarlierResources,

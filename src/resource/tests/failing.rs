@@ -33,7 +33,7 @@ impl Lab {
         kill(self.pid(file));
     }
 
-    fn mend(&self, file: &str) {
+    fn repair(&self, file: &str) {
         std::fs::remove_file(self.dir.join(format!("{file}.broken"))).expect("removed");
     }
 }
@@ -67,7 +67,7 @@ fn what_stands_behind_a_failed_one_waits_for_it() {
     lab.break_down("disk");
     wait_for(RESTARTS, "it was tried three times", || (lab.tries("disk") >= 4).then_some(()));
     assert!(!runs(server) && lab.tries("server") == 1, "nothing serves without its disk");
-    lab.mend("disk");
+    lab.repair("disk");
     wait_for(RESTARTS, "both run again", || (lab.tries("server") == 2).then_some(()));
     assert!(runs(lab.pid("disk")));
 }
@@ -88,7 +88,7 @@ fn what_is_being_mended_is_not_started_in_between() {
     // Longer than the longest pause so far.
     std::thread::sleep(Duration::from_secs(3));
     assert_eq!(lab.tries("server"), tries, "nothing is touched");
-    lab.mend("server");
+    lab.repair("server");
     orders.maintain(false);
     wait_for(RESTARTS, "it runs again", || (lab.tries("server") == tries + 1).then_some(()));
 }

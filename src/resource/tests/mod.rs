@@ -22,7 +22,7 @@ struct Lab {
     socket: NetlinkSocket,
     veth: u32,
     peer: u32,
-    vouch: Arc<[AtomicU64]>,
+    deadlines: Arc<[AtomicU64]>,
     reports: Receiver<JobResult>,
     jobs: u32,
 }
@@ -62,8 +62,17 @@ impl Lab {
     /// index 0.
     fn without_cable() -> Self {
         let (dir, socket) = (TempDir::new(), NetlinkSocket::open().expect("netlink"));
-        let vouch = Arc::from([AtomicU64::new(FOREVER), AtomicU64::new(FOREVER)]);
-        Lab { dir, socket, veth: 0, peer: 0, vouch, resources: None, reports: channel().1, jobs: 0 }
+        let deadlines = Arc::from([AtomicU64::new(FOREVER), AtomicU64::new(FOREVER)]);
+        Lab {
+            dir,
+            socket,
+            veth: 0,
+            peer: 0,
+            deadlines,
+            resources: None,
+            reports: channel().1,
+            jobs: 0,
+        }
     }
 
     /// An empty namespace with 192.168.7.1/24 and fd00:7::1/64 on `veth0`.
@@ -105,8 +114,8 @@ impl Lab {
         };
         let dir = Some(&*self.dir);
         let who = NodeContext { node: "pi", ha_dir: dir, rule: latido_config::Rule::Majority };
-        let vouch = Arc::clone(&self.vouch);
-        self.resources = Some(Resources::new(&groups, who, vouch, report).expect("threads"));
+        let deadlines = Arc::clone(&self.deadlines);
+        self.resources = Some(Resources::new(&groups, who, deadlines, report).expect("threads"));
         self.reports = reports;
     }
 

@@ -29,7 +29,7 @@ impl SyncGroups {
         &self,
         node: &str,
         question: &SyncQuery,
-        say: &mut dyn FnMut(QueryReply),
+        send_reply: &mut dyn FnMut(QueryReply),
     ) -> Result<(), String> {
         let (me, group) = (&self.settings.node, &question.group);
         let may = |part: &&SyncGroup| node == me || part.others.iter().any(|other| other == node);
@@ -37,8 +37,8 @@ impl SyncGroups {
             return Err(format!("{me} is not configured to send the files of {group} to {node}"));
         };
         match &question.what {
-            QueryKind::Conflicts => part.list(say),
-            QueryKind::Held => say(part.held()),
+            QueryKind::Conflicts => part.list(send_reply),
+            QueryKind::Held => send_reply(part.held()),
             QueryKind::Review => part.review()?,
             QueryKind::Confirm => part.confirm(),
             QueryKind::Choose(decisions) => self.choose(part, *decisions),
@@ -46,7 +46,7 @@ impl SyncGroups {
             QueryKind::Pending => {
                 let outbox = part.outbox().ok_or_else(|| self.not_owner(part))?;
                 for (node, path, bytes, age) in outbox.pending(PENDING_MAX) {
-                    say(QueryReply::Pending {
+                    send_reply(QueryReply::Pending {
                         node,
                         path: WirePath(path),
                         bytes,
@@ -55,7 +55,7 @@ impl SyncGroups {
                 }
             }
             QueryKind::Restore { from, which, dry } => {
-                self.restore(part, (from, which), *dry, say)?
+                self.restore(part, (from, which), *dry, send_reply)?
             }
         }
         part.count_conflicts();
@@ -72,7 +72,7 @@ impl SyncGroups {
         part: &SyncGroup,
         (from, which): (&str, &RestoreScope),
         dry: bool,
-        say: &mut dyn FnMut(QueryReply),
+        send_reply: &mut dyn FnMut(QueryReply),
     ) -> Result<(), String> {
         let _alone = lock(&part.restoring);
         let (runtime, sync) = (&self.settings.runtime, &part.sync);
@@ -84,10 +84,10 @@ impl SyncGroups {
         let owns = || if outbox.is_closed() { Err(self.not_owner(part)) } else { Ok(()) };
         let job = RestoreJob { cluster: (&self.settings, &report), sync, from, owns: &owns };
         if dry || !job.changes_files(which)? {
-            return job.run(which, true, say);
+            return job.run(which, true, send_reply);
         }
         while_stopped(&self.settings, &sync.group, || {
-            let done = job.run(which, false, say);
+            let done = job.run(which, false, send_reply);
             // Without the changes in its record, this copy would not count as the newest one.
             outbox.flush(SENDING, &|| false);
             done
@@ -121,7 +121,7 @@ impl SyncGroup {
         }
     }
 
-    fn list(&self, say: &mut dyn FnMut(QueryReply)) {
+    fn list(&self, send_reply: &mut dyn FnMut(QueryReply)) {
         let differences = Differences::of(&self.place, &self.sync);
         let conflicts = ConflictStore::of(&self.place, &self.sync);
         let partial = differences.is_partial();
@@ -132,7 +132,7 @@ impl SyncGroup {
                     let (at, why, reviewed) = (note.at, note.why.clone(), note.reviewed.is_some());
                     let (path, batch, bytes) =
                         (WirePath(path), batch.as_path().into(), room_of(meta));
-                    say(QueryReply::Saved(SavedFile {
+                    send_reply(QueryReply::Saved(SavedFile {
                         path,
                         batch,
                         at,
@@ -145,8 +145,8 @@ impl SyncGroup {
                 });
             }
         }
-        differences.read().into_iter().for_each(|one| say(QueryReply::Difference(one)));
-        say(self.held());
+        differences.read().into_iter().for_each(|one| send_reply(QueryReply::Difference(one)));
+        send_reply(self.held());
     }
 
     fn review(&self) -> Result<(), String> {

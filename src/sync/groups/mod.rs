@@ -78,7 +78,7 @@ struct SyncGroupState {
     sends_since: Option<Instant>,
     owns: bool,
     /// Files awaiting a decision have been reported.
-    told_held: bool,
+    held_reported: bool,
     troubles: Vec<Message>,
 }
 
@@ -434,18 +434,22 @@ impl SyncGroups {
         });
         noted.map_err(|error| msg!(sync_make_writable, place = part.place, error))?;
         let (name, groups) = (part.sync.group.clone(), self.clone());
-        let tell = Box::new(move |text: &Message| groups.note(&name, Some(CONFLICT), text.clone()));
+        let notify =
+            Box::new(move |text: &Message| groups.note(&name, Some(CONFLICT), text.clone()));
         let (sync, me) = (part.sync.clone(), self.settings.node.clone());
         let receiver =
-            Receiver::start(sync, me, link, (part.place.clone(), part.recorder.clone()), tell)
+            Receiver::start(sync, me, link, (part.place.clone(), part.recorder.clone()), notify)
                 .map_err(|error| msg!(sync_no_thread, error))?;
         // Resolve the owner in the receiver, even the first time, because it may be slow.
-        receiver.renew(self.way_to(owner.to_owned()));
+        receiver.renew(self.ssh_command_for(owner.to_owned()));
         Ok(receiver)
     }
 
     /// Returns a function that builds the ssh command for a node from the engine's current status.
-    fn way_to(self: &Arc<Self>, node: String) -> impl Fn() -> Result<Vec<String>, Message> + use<> {
+    fn ssh_command_for(
+        self: &Arc<Self>,
+        node: String,
+    ) -> impl Fn() -> Result<Vec<String>, Message> + use<> {
         let groups = self.clone();
         move || {
             let settings = &groups.settings;

@@ -12,7 +12,7 @@ use latido_platform::thread::lock;
 
 impl SyncGroups {
     /// Keeps the records up to date.
-    pub(crate) fn look_after(&self) {
+    pub(crate) fn update_records(&self) {
         for part in &self.parts {
             part.count_conflicts();
             let mut state = part.lock();
@@ -31,11 +31,11 @@ impl SyncGroups {
                 SyncMode::Receives(.., receiver) if held => receiver.troubles().pop(),
                 _ => None,
             };
-            state.told_held &= !follows;
-            if let Some(trouble) = trouble.filter(|_| !state.told_held) {
+            state.held_reported &= !follows;
+            if let Some(trouble) = trouble.filter(|_| !state.held_reported) {
                 let group = &part.sync.group;
                 self.note(group, Some(CONFLICT), msg!(labelled, label = group, text = trouble));
-                state.told_held = true;
+                state.held_reported = true;
             }
         }
     }

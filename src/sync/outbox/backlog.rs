@@ -582,7 +582,7 @@ impl Backlog {
     }
 
     /// Whether all pending changes have been announced to the receiver.
-    pub(super) fn is_all_told(&self) -> bool {
+    pub(super) fn is_all_announced(&self) -> bool {
         self.whole.is_none() && self.paths.is_empty() && self.moves.is_empty()
     }
 

@@ -1,6 +1,6 @@
 //! The cuts for one receiver: `latido_replication::cut` on the real files.
 use super::backlog::{Backlog, InFlightPath};
-use super::{LOOK, SyncOutbox};
+use super::{POLL_INTERVAL, SyncOutbox};
 use crate::conflict_store::{copy_parents, place_in};
 use crate::duplicate::{LinkedCopies, copy_metadata, copy_version};
 use crate::known_versions::version;
@@ -168,7 +168,7 @@ impl OwnerFiles for Cutter<'_> {
             if state.closed || Instant::now() >= end {
                 return None;
             }
-            state = self.outbox.wait(state, LOOK);
+            state = self.outbox.wait(state, POLL_INTERVAL);
         }
         drop(state);
         self.backlog(|it, _| it.changes())?

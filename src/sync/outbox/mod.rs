@@ -52,7 +52,7 @@ const IDLE: Duration = Duration::from_secs(5);
 /// Delay before retrying a watch that failed.
 const AGAIN: Duration = Duration::from_secs(10);
 /// How often a waiting thread checks whether to give up.
-const LOOK: Duration = Duration::from_millis(20);
+const POLL_INTERVAL: Duration = Duration::from_millis(20);
 /// Maximum number of entries counted in a new directory; the rest are counted as they are sent.
 const COUNTED_MAX: u64 = 10_000;
 /// Minimum interval between recounts of new directories that are waiting to be sent.
@@ -229,11 +229,11 @@ impl SyncOutbox {
             let state = self.lock();
             let Some(waker) = &state.waker else { break };
             waker.set();
-            drop(self.wait(state, LOOK));
+            drop(self.wait(state, POLL_INTERVAL));
         }
         let mut state = self.lock();
         while state.filling && !state.closed {
-            state = self.wait(state, LOOK);
+            state = self.wait(state, POLL_INTERVAL);
         }
         drop(state);
         self.known_unfit()
@@ -310,10 +310,10 @@ impl SyncOutbox {
         if let Some(coverage) = state.coverage.filter(|coverage| coverage.unwatched > 0) {
             troubles.push(self.unwatched(coverage));
         }
-        let told = |(node, peer): (&String, &OutboxPeer)| {
+        let describe = |(node, peer): (&String, &OutboxPeer)| {
             Some(msg!(labelled, label = node, text = peer.trouble.as_ref()?))
         };
-        troubles.extend(state.peers.iter().filter_map(told));
+        troubles.extend(state.peers.iter().filter_map(describe));
         troubles.extend_from_slice(&state.hazards.warnings);
         troubles
     }
@@ -402,7 +402,7 @@ impl SyncOutbox {
                 changes.waker().set();
             }
             let waits = state.marks.is_due() || state.suspect_since.is_some();
-            let limit = if waits || !unrecorded.is_empty() { writes::LOOK } else { IDLE };
+            let limit = if waits || !unrecorded.is_empty() { writes::POLL_INTERVAL } else { IDLE };
             drop(state);
             let watched = FileTime::now();
             let seen = changes.read(twins.wait().unwrap_or(limit).min(limit))?;

@@ -58,8 +58,8 @@ struct SentSoFar {
 impl SyncOutbox {
     /// Tells one receiver what it lacks, until the connection or the outbox ends. Its `Hello` has
     /// been read; `term`: the ownership under which this node sends.
-    pub(crate) fn attend(self: &Arc<Self>, hello: Hello, term: u32, stream: UnixStream) {
-        let _ = self.converse(&hello, term, &stream);
+    pub(crate) fn serve_receiver(self: &Arc<Self>, hello: Hello, term: u32, stream: UnixStream) {
+        let _ = self.run_session(&hello, term, &stream);
         let _ = stream.shutdown(std::net::Shutdown::Both);
     }
 
@@ -85,12 +85,17 @@ impl SyncOutbox {
         self.recorder.with(|it| it.unseen_by.iter().any(|by| by == node).then(|| it.log.clone()))
     }
 
-    fn converse(self: &Arc<Self>, hello: &Hello, term: u32, stream: &UnixStream) -> io::Result<()> {
+    fn run_session(
+        self: &Arc<Self>,
+        hello: &Hello,
+        term: u32,
+        stream: &UnixStream,
+    ) -> io::Result<()> {
         let node = hello.node.as_str();
         stream.set_read_timeout(None)?;
         stream.set_write_timeout(Some(STUCK))?;
         if let Some(why) = self.refusal(hello) {
-            return say(stream, &Welcome { term, ..Welcome::refusing(&why) });
+            return send_line(stream, &Welcome { term, ..Welcome::refusing(&why) });
         }
         let end = Instant::now() + READY;
         let mut state = self.lock();
@@ -111,7 +116,7 @@ impl SyncOutbox {
             single_files: single.map(|it| it.as_path().into()).collect(),
             file_systems: self.sources.file_systems(),
         });
-        say(
+        send_line(
             stream,
             &Welcome { term, layout, paths, exclude, unseen, log, replica, ..Welcome::default() },
         )?;
@@ -214,7 +219,7 @@ impl SyncOutbox {
             let Some(peer) = state.current(node, session) else { break };
             peer.add_status(&mut batch, self.unseen_by(node));
             drop(state);
-            say(stream, &batch)?;
+            send_line(stream, &batch)?;
             (sent.at, sent.lacked, sent.promised) = (Instant::now(), batch.behind_ms > 0, reaches);
         }
         Ok(())
@@ -405,7 +410,7 @@ impl super::OutboxPeer {
         if batch.signal.is_some() || !batch.entries.is_empty() {
             batch.number = self.backlog.number;
         }
-        batch.last = self.backlog.is_all_told();
+        batch.last = self.backlog.is_all_announced();
         batch.by_content = std::mem::take(&mut self.by_content);
         (batch.unseen, batch.log) = (unseen.is_some(), unseen.filter(|_| batch.whole));
         batch.behind_ms = u64::try_from(behind).unwrap_or(u64::MAX);
@@ -458,7 +463,7 @@ fn entry(handed: &InFlightPath) -> ChangeEntry {
 }
 
 /// Writes one line.
-fn say(mut stream: &UnixStream, words: &impl Serialize) -> io::Result<()> {
+fn send_line(mut stream: &UnixStream, words: &impl Serialize) -> io::Result<()> {
     let mut line = serde_json::to_vec(words)?;
     line.push(b'\n');
     stream.write_all(&line)

@@ -1,6 +1,6 @@
 //! The wait until receivers have the owner's files: before a switchover, and after the group's
 //! stop.
-use super::{LOOK, OutboxPeer, OutboxState, SyncOutbox};
+use super::{OutboxPeer, OutboxState, POLL_INTERVAL, SyncOutbox};
 use crate::protocol::Amount;
 use latido_core::generation::Generation;
 use std::time::{Duration, Instant};
@@ -53,7 +53,7 @@ impl SyncOutbox {
                 if upto.is_none() || state.closed || connected.elapsed() >= ARRIVES {
                     return Err(state.lack_of(node));
                 }
-                state = self.wait(state, LOOK);
+                state = self.wait(state, POLL_INTERVAL);
             }
             if began.elapsed() < QUICK {
                 break;
@@ -87,7 +87,7 @@ impl SyncOutbox {
         while state.peers.values().any(|peer| helps(peer) && !has_all(peer))
             && !(given_up() || state.closed || Instant::now() >= end)
         {
-            state = self.wait(state, LOOK);
+            state = self.wait(state, POLL_INTERVAL);
         }
         state.handed_until = state.handed_until.map(|_| Instant::now() + HANDED);
         let lacks = |peer: &OutboxPeer| !has_all(peer) && (peer.complete || peer.sum().1.files > 0);
@@ -102,7 +102,7 @@ impl SyncOutbox {
         let was_stopped = std::mem::take(&mut state.is_stopped);
         drop(state);
         // The missing files were not restored while the group was stopped.
-        if was_stopped && self.lock().suspect_since.is_some() && self.judge_files(true).0 {
+        if was_stopped && self.lock().suspect_since.is_some() && self.check_files(true).0 {
             self.recorder.update(|record| record.live.damaged = true);
         }
     }
@@ -117,7 +117,7 @@ impl SyncOutbox {
             if given_up() || state.closed || Instant::now() >= end + ARRIVES {
                 return None;
             }
-            state = self.wait(state, LOOK);
+            state = self.wait(state, POLL_INTERVAL);
         }
         state.asked += 1;
         let asked = state.asked;
@@ -127,7 +127,7 @@ impl SyncOutbox {
             if given_up() || state.closed || Instant::now() >= end + QUICK {
                 return None;
             }
-            state = self.wait(state, LOOK);
+            state = self.wait(state, POLL_INTERVAL);
         }
         state.urgent = state.sequence;
         self.changed.notify_all();

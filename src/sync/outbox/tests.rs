@@ -87,7 +87,7 @@ impl Receiver {
         ours.set_read_timeout(Some(SOON)).expect("set");
         let hello = Hello { group: "www".into(), node: node.into(), ..Hello::default() };
         let outbox = outbox.0.clone();
-        let thread = std::thread::spawn(move || outbox.attend(hello, 7, theirs));
+        let thread = std::thread::spawn(move || outbox.serve_receiver(hello, 7, theirs));
         let mut receiver = Receiver { input: BufReader::new(ours), thread: Some(thread) };
         let welcome = receiver.read().expect("a welcome");
         (receiver, welcome)
@@ -97,7 +97,7 @@ impl Receiver {
     fn new(outbox: &Open, node: &str) -> Receiver {
         let (mut receiver, welcome) = Receiver::connect(outbox, node);
         assert_eq!(welcome.refused, None);
-        receiver.say(&ReceiverReport { compared: true, ..ReceiverReport::default() });
+        receiver.send_line(&ReceiverReport { compared: true, ..ReceiverReport::default() });
         until(|| outbox.peers().iter().any(|peer| peer.node == node && peer.complete));
         receiver
     }
@@ -108,7 +108,7 @@ impl Receiver {
         (read > 0).then(|| serde_json::from_str(&line).expect("known words"))
     }
 
-    fn say(&mut self, words: &impl Serialize) {
+    fn send_line(&mut self, words: &impl Serialize) {
         let line = serde_json::to_string(words).expect("written");
         writeln!(self.input.get_mut(), "{line}").expect("sent");
     }
@@ -126,7 +126,7 @@ impl Receiver {
     }
 
     fn done(&mut self, news: &ChangeBatch) {
-        self.say(&ReceiverReport { done: news.number, ..ReceiverReport::default() });
+        self.send_line(&ReceiverReport { done: news.number, ..ReceiverReport::default() });
     }
 
     /// Reads and acknowledges batches until one contains this path.
@@ -171,7 +171,7 @@ fn a_receiver_hears_what_it_lacks_and_what_it_has_is_known() {
         assert_eq!(welcome.paths[0].0, ground.path("www"));
         assert_eq!(welcome.exclude, ["*.tmp", "/cache/"]);
         assert!(!outbox.peers()[0].complete);
-        pi.say(&ReceiverReport { compared: true, ..ReceiverReport::default() });
+        pi.send_line(&ReceiverReport { compared: true, ..ReceiverReport::default() });
         until(|| outbox.peers()[0].complete);
         let known = || {
             KnownVersions::open(&known_versions::place_of(
@@ -237,7 +237,7 @@ fn what_is_missing_grows_while_a_receiver_is_away_and_shrinks_as_it_catches_up()
         fs::write(ground.www("beside"), "1").expect("written");
         lacks(5, 3001);
         let (mut pi, _) = Receiver::connect(&outbox, "pi");
-        pi.say(&ReceiverReport {
+        pi.send_line(&ReceiverReport {
             left: Amount { files: 2, bytes: 2000 },
             ..ReceiverReport::default()
         });
@@ -245,7 +245,7 @@ fn what_is_missing_grows_while_a_receiver_is_away_and_shrinks_as_it_catches_up()
         fs::write(ground.www("meanwhile"), "22").expect("written");
         lacks(3, 2002);
         pi.entry(&ground.www("meanwhile"));
-        pi.say(&ReceiverReport { compared: true, ..ReceiverReport::default() });
+        pi.send_line(&ReceiverReport { compared: true, ..ReceiverReport::default() });
         lacks(0, 0);
     });
 }
@@ -300,7 +300,7 @@ fn a_flush_waits_for_all_who_are_connected_and_names_who_is_late() {
             assert_eq!(late, "nas is missing one file (2930 KiB)");
         });
         assert!(outbox.flush(SOON, &|| true).is_err(), "given up");
-        nas.say(&ReceiverReport {
+        nas.send_line(&ReceiverReport {
             trouble: Some("its disk is full".into()),
             ..ReceiverReport::default()
         });
@@ -598,7 +598,7 @@ mod as_root {
                 rustix::mount::mount("none", &place, "tmpfs", flags, None).expect("an empty disk");
                 let news = pi.news();
                 assert!(news.whole && news.unseen && news.entries.is_empty(), "{news:?}");
-                pi.say(&ReceiverReport { compared: true, ..ReceiverReport::default() });
+                pi.send_line(&ReceiverReport { compared: true, ..ReceiverReport::default() });
                 while pi.read::<ChangeBatch>().expect("news").unseen {}
             }
         });

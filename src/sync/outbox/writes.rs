@@ -24,7 +24,7 @@ const QUIET: Duration = Duration::from_millis(500);
 /// The longest that a busy service can delay that.
 const FILLING_MAX: Duration = Duration::from_secs(5);
 /// The polling interval while something is pending.
-pub(super) const LOOK: Duration = Duration::from_millis(250);
+pub(super) const POLL_INTERVAL: Duration = Duration::from_millis(250);
 /// The maximum lag of the kernel's clock for file timestamps.
 const TICK: Duration = Duration::from_millis(10);
 /// The most changed paths, and files of new directories, that one record update examines.
@@ -122,7 +122,7 @@ impl SyncOutbox {
         }
         let (paths, more) = (std::mem::take(&mut changes.paths), std::mem::take(&mut changes.more));
         // The first change of a burst is mostly a file that is still empty.
-        let pause = if raise { LOOK } else { LATER };
+        let pause = if raise { POLL_INTERVAL } else { LATER };
         (changes.urgent, changes.record_at) = (false, Instant::now() + pause);
         let (sample, logged, files) = self.examine(&paths);
         let has_roots =
@@ -271,7 +271,7 @@ impl SyncOutbox {
             self.recorder.update(|record| record.sample.merge(&self.sync.paths, written));
         }
         let is_stopped = self.lock().is_stopped;
-        let (lost, lacks_files) = self.judge_files(is_stopped);
+        let (lost, lacks_files) = self.check_files(is_stopped);
         if replaced || changed && since.is_some() {
             changes.filled_at = Some(now);
         }
@@ -320,7 +320,7 @@ impl SyncOutbox {
     }
 
     /// Whether the files have vanished, and whether some of them are missing or older.
-    pub(super) fn judge_files(&self, is_stopped: bool) -> (bool, bool) {
+    pub(super) fn check_files(&self, is_stopped: bool) -> (bool, bool) {
         let (sample, replica) = self.recorder.with(|it| (it.sample.clone(), it.replica()));
         let finding = sample.verify(&self.sync.paths, true);
         // What a service writes does not repair a damaged copy.

@@ -93,7 +93,7 @@ fn news_are_followed() {
     until("it is compared", || rig.reports().iter().filter(|report| report.compared).count() == 2);
     receiver.stop();
     assert_eq!(snapshot(&rig.here), snapshot(&rig.there));
-    assert_eq!((rig.kept(), rig.told()), (vec![], vec![]), "the owner has had everything");
+    assert_eq!((rig.kept(), rig.notices()), (vec![], vec![]), "the owner has had everything");
 }
 
 #[test]

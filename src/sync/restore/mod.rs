@@ -58,7 +58,7 @@ impl RestoreJob<'_> {
         &self,
         which: &RestoreScope,
         dry: bool,
-        say: &mut dyn FnMut(QueryReply),
+        send_reply: &mut dyn FnMut(QueryReply),
     ) -> Result<(), String> {
         let (mut saved, mut differences) = (Vec::new(), Vec::new());
         self.ask(QueryKind::Conflicts, &mut |answer| match answer {
@@ -86,7 +86,8 @@ impl RestoreJob<'_> {
             }
             self.restore(stage, files)?;
         }
-        plan.into_iter().for_each(|(path, (step, _))| say(QueryReply::Step(step, WirePath(path))));
+        plan.into_iter()
+            .for_each(|(path, (step, _))| send_reply(QueryReply::Step(step, WirePath(path))));
         Ok(())
     }
 

@@ -55,13 +55,13 @@ fn fenced(basis: &Basis) -> Evidence<'_> {
 }
 
 /// Asserts that this is the only reason for an unsafe verdict, and whether it is urgent.
-fn unsafe_because(evidence: &Evidence<'_>, what: &str, cure: &str, urgent: bool) {
+fn unsafe_because(evidence: &Evidence<'_>, what: &str, fix: &str, urgent: bool) {
     let judged = judge(evidence);
     assert!(!judged.safe, "{judged:?}");
     assert!(judged.why.contains(what), "{what}: {judged:?}");
     assert_eq!(judged.warnings.len(), 1, "{judged:?}");
     assert!(judged.warnings[0].starts_with(&judged.why), "{judged:?}");
-    assert!(judged.warnings[0].contains(cure), "{cure}: {judged:?}");
+    assert!(judged.warnings[0].contains(fix), "{fix}: {judged:?}");
     assert_eq!(!judged.urgent.is_empty(), urgent, "{judged:?}");
     for text in [&judged.why, &judged.warnings[0]] {
         assert!(judged.messages.get(text).source().is_some(), "{text}");
@@ -137,11 +137,11 @@ fn every_single_thing_that_is_not_well_counts() {
         (|it| it.slew = Ok(Slew { ppm: 83_300 }), "slewed by 8.3 %", "maxslewrate", true),
         (|it| it.slew = Err("EPERM".into()), "clock slew rate (EPERM)", "adjtimex", false),
     ];
-    for (change, what, cure, urgent) in changes {
+    for (change, what, fix, urgent) in changes {
         let basis = basis();
         let mut evidence = well(&basis);
         change(&mut evidence);
-        unsafe_because(&evidence, what, cure, urgent);
+        unsafe_because(&evidence, what, fix, urgent);
     }
     for ppm in [0, 10_000] {
         let basis = basis();

@@ -27,7 +27,7 @@ fn scene(decide: impl Fn(Command) -> Option<Reply> + Send + 'static) -> Scene {
         ..Names::default()
     };
     let settings = LogSettings { journal: true, ..LogSettings::default() };
-    let (teller, _notices) = latido_node::logging::start(settings, names.clone()).expect("teller");
+    let (logger, _notices) = latido_node::logging::start(settings, names.clone()).expect("teller");
     let facts = Facts { names, rule: "assume-dead".into(), ..Facts::default() };
     let again = dir.to_path_buf();
     let restore: Box<dyn FnMut() -> Result<(), String> + Send> =
@@ -53,7 +53,7 @@ fn scene(decide: impl Fn(Command) -> Option<Reply> + Send + 'static) -> Scene {
     let monitor = Box::new(|| Ok(Default::default()));
     let hooks = ServerHooks { reload, restore, desk, sync, uplink, monitor, use_uplink };
     let (server, port) =
-        Server::start(&latido_api::socket_path(&dir), facts, teller, hooks).expect("server");
+        Server::start(&latido_api::socket_path(&dir), facts, logger, hooks).expect("server");
     let end = Arc::new(std::sync::atomic::AtomicBool::new(false));
     let stop = end.clone();
     let engine = std::thread::spawn(move || engine(port, decide, &stop));
@@ -71,8 +71,8 @@ fn engine(
 ) -> Vec<Command> {
     let mut taken = Vec::new();
     while !end.load(Ordering::Acquire) {
-        let patience = Timespec { tv_sec: 0, tv_nsec: 20_000_000 };
-        let _ = poll(&mut [PollFd::new(&port, PollFlags::IN)], Some(&patience));
+        let timeout = Timespec { tv_sec: 0, tv_nsec: 20_000_000 };
+        let _ = poll(&mut [PollFd::new(&port, PollFlags::IN)], Some(&timeout));
         port.hush();
         while let Some((id, command)) = port.take() {
             taken.push(command);
@@ -231,7 +231,7 @@ fn the_last_answer_is_delivered_although_the_engine_ends_at_once() {
     let dir = TempDir::new();
     for _ in 0..20 {
         let settings = LogSettings { journal: true, ..LogSettings::default() };
-        let (teller, _notices) =
+        let (logger, _notices) =
             latido_node::logging::start(settings, Names::default()).expect("teller");
         let hooks = ServerHooks {
             monitor: Box::new(|| Ok(Default::default())),
@@ -244,7 +244,7 @@ fn the_last_answer_is_delivered_although_the_engine_ends_at_once() {
         };
         let path = latido_api::socket_path(&dir);
         let (server, mut port) =
-            Server::start(&path, Facts::default(), teller.clone(), hooks).expect("server");
+            Server::start(&path, Facts::default(), logger.clone(), hooks).expect("server");
         let client = std::thread::spawn({
             let dir = dir.to_path_buf();
             move || Client::connect(&dir).and_then(|mut client| client.order(Order::Stop, &[]))
@@ -263,7 +263,7 @@ fn the_last_answer_is_delivered_although_the_engine_ends_at_once() {
         drop(server);
         let answer = client.join().expect("client").expect("answered");
         assert!(answer.ok);
-        teller.finish();
+        logger.finish();
     }
 }
 

@@ -129,7 +129,7 @@ fn rule(mut words: impl Iterator<Item = String>) -> Option<FirewallRule> {
     Some(FirewallRule { conditions, verdict: verdict? })
 }
 
-fn target(name: &str, goes: bool) -> Option<RuleTarget> {
+fn target(name: &str, is_goto: bool) -> Option<RuleTarget> {
     Some(match name {
         // A packet queued to user space may be accepted.
         "ACCEPT" | "NFQUEUE" => RuleTarget::Accept,
@@ -142,7 +142,7 @@ fn target(name: &str, goes: bool) -> Option<RuleTarget> {
         | "TCPMSS" => {
             return None;
         }
-        name if goes => RuleTarget::Goto(name.to_owned()),
+        name if is_goto => RuleTarget::Goto(name.to_owned()),
         name => RuleTarget::Jump(name.to_owned()),
     })
 }

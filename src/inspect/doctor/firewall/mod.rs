@@ -26,39 +26,40 @@ enum FirewallManager {
     Iptables,
 }
 
-pub(super) fn look(patient: &mut Diagnosis<'_>) {
+pub(super) fn check(diagnosis: &mut Diagnosis<'_>) {
     // The running kernel does not have the rules of a mounted system.
-    if !patient.running() {
+    if !diagnosis.running() {
         return;
     }
     let tables = read();
     if tables.is_empty() {
-        let ufw = patient.read("etc/ufw/ufw.conf").is_some_and(|text| text.contains("ENABLED=yes"));
-        if ufw || patient.exists("run/firewalld") {
+        let ufw =
+            diagnosis.read("etc/ufw/ufw.conf").is_some_and(|text| text.contains("ENABLED=yes"));
+        if ufw || diagnosis.exists("run/firewalld") {
             let who = if ufw { "ufw is active" } else { "firewalld is active" };
-            let cure = "run as root to check whether it allows heartbeats";
-            patient.say("firewall", FindingLevel::Note, who, cure);
+            let fix = "run as root to check whether it allows heartbeats";
+            diagnosis.report("firewall", FindingLevel::Note, who, fix);
         }
         return;
     }
     let manager = manager(&tables);
-    let complaints = patient.config.map(|config| complaints(config, &tables, manager));
+    let complaints = diagnosis.config.map(|config| complaints(config, &tables, manager));
     let complaints = complaints.unwrap_or_default();
     let found = !complaints.is_empty();
-    for (what, cure) in complaints {
-        patient.say("firewall", FindingLevel::Warning, what, cure);
+    for (what, fix) in complaints {
+        diagnosis.report("firewall", FindingLevel::Warning, what, fix);
     }
     let who = match manager {
         Some(FirewallManager::Ufw) => "ufw is active",
         Some(FirewallManager::Firewalld) => "firewalld is active",
         _ => "rules are loaded",
     };
-    match patient.config {
-        Some(_) if !found => patient
+    match diagnosis.config {
+        Some(_) if !found => diagnosis
             .good("firewall", format!("{who}; no rule is known to drop heartbeats or clients")),
         None if manager.is_some() => {
-            let cure = "heartbeats need UDP port 694 between the nodes";
-            patient.say("firewall", FindingLevel::Note, who, cure);
+            let fix = "heartbeats need UDP port 694 between the nodes";
+            diagnosis.report("firewall", FindingLevel::Note, who, fix);
         }
         _ => {}
     }
@@ -119,13 +120,13 @@ fn complaints(
             tables.iter().find_map(|table| Some((table, table.dropped(&packet)?, packet.clone())))
         });
         if let Some((table, chain, packet)) = dropped {
-            let way = if packet.input { "incoming" } else { "outgoing" };
+            let direction = if packet.input { "incoming" } else { "outgoing" };
             let what = format!(
-                "{way} {traffic} on {} may be dropped: no rule allows UDP port {} (chain {} of \
-                 {})",
+                "{direction} {traffic} on {} may be dropped: no rule allows UDP port {} (chain {} \
+                 of {})",
                 link.name, packet.port, chain.name, table.name
             );
-            found.push((what, cure(manager, &table.name, &chain.name, &packet)));
+            found.push((what, fix_command(manager, &table.name, &chain.name, &packet)));
         }
     }
     if config.desk.is_wanted() {
@@ -155,7 +156,7 @@ fn complaints(
                      of {table}). If the port is internal, add `outside = false` to its check",
                     group.name
                 );
-                (what, cure(manager, table, chain, &packet))
+                (what, fix_command(manager, table, chain, &packet))
             }));
         }
     }
@@ -188,7 +189,7 @@ pub fn opening_command(
         (certainty == Certainty::Observed).then_some((table.name.as_str(), chain.name.as_str()))
     };
     let (table, chain) = dropping_chain(&tables, &packet).or_else(likely)?;
-    Some(cure(manager(&tables), table, chain, &packet))
+    Some(fix_command(manager(&tables), table, chain, &packet))
 }
 
 fn client_packet(port: ServicePort, (address, interface): (IpAddr, Option<&str>)) -> Packet {
@@ -226,7 +227,7 @@ fn connections(
     packets.find_map(|packet| {
         let (table, chain) = dropping_chain(tables, &packet)?;
         let what = format!("{follows}: no rule allows TCP port {port} (chain {chain} of {table})");
-        Some((what, cure(manager, table, chain, &packet)))
+        Some((what, fix_command(manager, table, chain, &packet)))
     })
 }
 
@@ -257,7 +258,12 @@ fn packets(link: &Link) -> Vec<Packet> {
 }
 
 /// The command that adds the missing rule, for the tool in use.
-fn cure(manager: Option<FirewallManager>, table: &str, chain: &str, packet: &Packet) -> String {
+fn fix_command(
+    manager: Option<FirewallManager>,
+    table: &str,
+    chain: &str,
+    packet: &Packet,
+) -> String {
     let Packet { interface, port, input, protocol, .. } = packet;
     let by = if table.starts_with("iptables") || table.starts_with("ip6tables") {
         FirewallManager::Iptables
@@ -274,9 +280,9 @@ fn cure(manager: Option<FirewallManager>, table: &str, chain: &str, packet: &Pac
     };
     match manager.filter(its_own).unwrap_or(by) {
         FirewallManager::Ufw => {
-            let way = if *input { "in" } else { "out" };
+            let direction = if *input { "in" } else { "out" };
             let on = if interface.is_empty() { String::new() } else { format!(" on {interface}") };
-            format!("ufw allow {way}{on} to any port {port} proto {protocol}")
+            format!("ufw allow {direction}{on} to any port {port} proto {protocol}")
         }
         FirewallManager::Firewalld => {
             // Without a zone of its own, the interface is in the default zone.

@@ -234,7 +234,7 @@ impl FirewallTable {
                 RuleTarget::Return if fits == RuleMatch::Yes => return ChainResult::Undecided,
                 RuleTarget::Return => gone = true,
                 RuleTarget::Jump(name) | RuleTarget::Goto(name) => {
-                    let goes = matches!(rule.verdict, RuleTarget::Goto(_));
+                    let is_goto = matches!(rule.verdict, RuleTarget::Goto(_));
                     let target = self.chains.iter().find(|chain| chain.name == *name);
                     let Some(target) = target.filter(|_| depth > 0) else {
                         return ChainResult::Accepted;
@@ -242,8 +242,8 @@ impl FirewallTable {
                     match self.walk(target, packet, depth - 1) {
                         ChainResult::Accepted => return ChainResult::Accepted,
                         ChainResult::Dropped if sure => return ChainResult::Dropped,
-                        _ if goes && fits == RuleMatch::Yes => return ChainResult::Undecided,
-                        _ => gone |= goes,
+                        _ if is_goto && fits == RuleMatch::Yes => return ChainResult::Undecided,
+                        _ => gone |= is_goto,
                     }
                 }
             }

@@ -136,7 +136,7 @@ fn ufw() {
     let packet =
         packets(&latido_config::link_of(&format!("[[link]]\n{BROADCAST}")).expect("a link"));
     assert_eq!(
-        cure(manager(&shut), &shut[0].name, "INPUT", &packet[0]),
+        fix_command(manager(&shut), &shut[0].name, "INPUT", &packet[0]),
         "ufw allow in on eth0 to any port 694 proto udp"
     );
 }
@@ -154,22 +154,22 @@ fn what_the_pages_tell_each_other() {
         let loaded = latido_import::load(&latido_config::ConfigSource::Latido(file.clone()));
         loaded.config.unwrap_or_else(|| panic!("{:?}", loaded.diagnostics))
     };
-    let cures = |config: &NodeConfig, tables: &[FirewallTable]| -> Vec<String> {
-        complaints(config, tables, manager(tables)).into_iter().map(|(_, cure)| cure).collect()
+    let fixes = |config: &NodeConfig, tables: &[FirewallTable]| -> Vec<String> {
+        complaints(config, tables, manager(tables)).into_iter().map(|(_, fix)| fix).collect()
     };
     let shut = iptables::read(UFW, false);
-    assert_eq!(cures(&config(""), &shut), [""; 0]);
+    assert_eq!(fixes(&config(""), &shut), [""; 0]);
     let allow = "ufw allow in on eth0 to any port 7694 proto tcp";
-    assert_eq!(cures(&config("[page]"), &shut), [allow]);
+    assert_eq!(fixes(&config("[page]"), &shut), [allow]);
     let sync = "[[group]]\nname = \"g\"\nresources = [{ service = \"x\" }]\n[[sync]]\npaths = \
                 [\"/srv/x\"]";
-    assert_eq!(cures(&config(sync), &shut), [allow.replace("7694", "7695")]);
-    let ipvs = cures(&config("[ipvs]\nsync = 'eth1'"), &shut);
+    assert_eq!(fixes(&config(sync), &shut), [allow.replace("7694", "7695")]);
+    let ipvs = fixes(&config("[ipvs]\nsync = 'eth1'"), &shut);
     assert_eq!(ipvs, ["ufw allow in on eth1 to any port 8848 proto udp"]);
     let (start, _) = UFW.rsplit_once("COMMIT\n").expect("its end");
     let rule = "-A ufw-user-input -i eth0 -p tcp -m tcp --dport 7694 -j ACCEPT\nCOMMIT\n";
     let open = iptables::read(&format!("{start}{rule}"), false);
-    assert_eq!(cures(&config("[page]"), &open), [""; 0]);
+    assert_eq!(fixes(&config("[page]"), &open), [""; 0]);
 }
 
 #[test]
@@ -235,21 +235,19 @@ fn every_chain_that_a_packet_meets_can_drop_it() {
     let raw = iptables::read(raw, false);
     assert_eq!(dropped(&raw, BROADCAST).as_deref(), Some("PREROUTING"));
     let link = latido_config::link_of(&format!("[[link]]\n{BROADCAST}")).expect("a link");
-    let cure = cure(Some(FirewallManager::Ufw), &raw[0].name, "PREROUTING", &packets(&link)[0]);
-    assert!(cure.starts_with("iptables -t raw -I PREROUTING -p udp"), "{cure}");
+    let fix =
+        fix_command(Some(FirewallManager::Ufw), &raw[0].name, "PREROUTING", &packets(&link)[0]);
+    assert!(fix.starts_with("iptables -t raw -I PREROUTING -p udp"), "{fix}");
 }
 
 #[test]
 fn the_line_for_the_file_is_no_command() {
     let link = latido_config::link_of(&format!("[[link]]\n{BROADCAST}")).expect("a link");
-    let cure = cure(None, "inet filter", "input", &packets(&link)[0]);
-    assert!(
-        cure.starts_with("`nft insert rule inet filter input udp dport 694 accept`; "),
-        "{cure}"
-    );
+    let fix = fix_command(None, "inet filter", "input", &packets(&link)[0]);
+    assert!(fix.starts_with("`nft insert rule inet filter input udp dport 694 accept`; "), "{fix}");
     let line = "add `udp dport 694 accept` to /etc/nftables.conf on its own line in `table inet \
          filter`, `chain input`";
-    assert!(cure.contains(line), "{cure}");
+    assert!(fix.contains(line), "{fix}");
 }
 
 /// Docker's published ports do not pass through INPUT, so ufw does not close them.

@@ -10,7 +10,7 @@ use rustix::event::{PollFd, PollFlags, Timespec, poll};
 use std::time::{Duration, Instant};
 
 /// Longer than anything here takes on a busy machine; reached only by a failing test.
-const PATIENCE: Duration = Duration::from_secs(20);
+const TIMEOUT: Duration = Duration::from_secs(20);
 
 const TAG: u32 = 0x8A5C_1F03;
 /// The filter of a link that two clusters share.
@@ -33,18 +33,18 @@ fn frame(mark: u64, len: usize) -> Vec<u8> {
 }
 
 /// Waits until `fd` is readable. Returns false on timeout.
-fn readable(fd: BorrowedFd<'_>, patience: Duration) -> bool {
+fn readable(fd: BorrowedFd<'_>, max_wait: Duration) -> bool {
     let mut polled = [PollFd::new(&fd, PollFlags::IN)];
     let timeout = Timespec {
-        tv_sec: patience.as_secs().try_into().expect("small"),
-        tv_nsec: patience.subsec_nanos().into(),
+        tv_sec: max_wait.as_secs().try_into().expect("small"),
+        tv_nsec: max_wait.subsec_nanos().into(),
     };
     poll(&mut polled, Some(&timeout)).expect("poll") > 0
 }
 
 /// Waits for the next frame, or for the loss of the link.
 fn await_frame(port: &mut Port) -> Result<Vec<u8>, LossCause> {
-    let end = Instant::now() + PATIENCE;
+    let end = Instant::now() + TIMEOUT;
     let mut buffer = [0; FRAME_MAX];
     loop {
         match port.receive(&mut buffer) {
@@ -72,7 +72,7 @@ fn drain(port: &mut Port) -> Vec<Vec<u8>> {
 
 /// Waits for the opener's next result.
 fn await_opened(opener: &mut Opener) -> (LinkId, Result<Port, OpenError>) {
-    let end = Instant::now() + PATIENCE;
+    let end = Instant::now() + TIMEOUT;
     loop {
         if let Some(opened) = opener.take() {
             return opened;

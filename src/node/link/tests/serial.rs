@@ -121,7 +121,7 @@ fn output_that_another_program_has_suspended_is_resumed() {
     rustix::termios::tcflow(&other, rustix::termios::Action::OOff).unwrap();
     drop(other);
     let mut port = open(&line, 115_200);
-    latido_testing::wait_for(PATIENCE, "output", || {
+    latido_testing::wait_for(TIMEOUT, "output", || {
         let _ = port.send(&frame(1, 64));
         line.read().pop()
     });
@@ -177,7 +177,7 @@ fn a_full_line_never_blocks_and_carries_the_newest_next() {
     let mut bytes = line.read();
     let mut buffer = [0; FRAME_MAX];
     while port.wants_write() {
-        assert!(readable(port.fd(), PATIENCE), "room wakes the port");
+        assert!(readable(port.fd(), TIMEOUT), "room wakes the port");
         assert_eq!(port.receive(&mut buffer), Received::Nothing);
         bytes.extend(line.read());
     }
@@ -199,7 +199,7 @@ fn the_terminal_is_read_before_the_engine_asks_for_a_frame() {
     let mut port = open(&line, 115_200);
     let sent = frame(1, 90);
     line.write(&encoded(&sent));
-    assert!(readable(port.fd(), PATIENCE));
+    assert!(readable(port.fd(), TIMEOUT));
     // A hang-up discards whatever is still in the terminal.
     drop(line);
     assert_eq!(await_frame(&mut port), Ok(sent));
@@ -353,7 +353,7 @@ fn on_a_bus_a_port_waits_for_its_turn_and_does_not_hear_itself() {
     let mut buffer = [0; FRAME_MAX];
     let mut sent = line.read();
     while sent.is_empty() {
-        assert!(readable(port.fd(), PATIENCE), "its turn wakes the port");
+        assert!(readable(port.fd(), TIMEOUT), "its turn wakes the port");
         assert_eq!(port.receive(&mut buffer), Received::Nothing);
         sent = line.read();
     }
@@ -381,7 +381,7 @@ fn lines_that_drop_and_rise_are_told_once_each() {
         loop {
             match port.receive(&mut buffer) {
                 Received::Lines(up) => return up,
-                Received::Nothing => assert!(readable(port.fd(), PATIENCE), "nothing is told"),
+                Received::Nothing => assert!(readable(port.fd(), TIMEOUT), "nothing is told"),
                 other => panic!("{other:?}"),
             }
         }

@@ -128,18 +128,18 @@ fn start(
     let settings = ProbeSettings { addresses, links: Vec::new(), warn: 0, learns: true };
     cable.here.run(move || {
         let (sender, receiver) = channel();
-        let tell = move |finding| _ = sender.send(finding);
+        let notify = move |finding| _ = sender.send(finding);
         let mut guards = Guards::idle(&references, PeerAddresses::default()).unwrap();
         let (shared, board) = (guards.shared.clone(), guards.board.clone());
         let pinger = Pinger::new(
             &references,
             shared.clone(),
             (board.clone(), ReferenceNotes::default()),
-            tell.clone(),
+            notify.clone(),
         );
         let mut pinger = pinger.unwrap();
         guards.spawn("references", None, move || pinger.run()).unwrap();
-        let mut prober = Prober::new(settings, shared, board, tell).unwrap();
+        let mut prober = Prober::new(settings, shared, board, notify).unwrap();
         guards.spawn("probes", None, move || prober.run()).unwrap();
         (guards, receiver)
     })

@@ -58,10 +58,10 @@ change connection name:r0 peer-node-id:0 conn-name:beta connection:Disconnecting
 change connection name:r0 peer-node-id:0 conn-name:beta connection:StandAlone";
 
 fn read(lines: &str) -> DrbdResource {
-    let mut picture = DrbdState::default();
-    lines.lines().for_each(|line| picture.read(line));
-    assert!(picture.is_complete());
-    picture.of("r0").expect("it is up")
+    let mut state = DrbdState::default();
+    lines.lines().for_each(|line| state.read(line));
+    assert!(state.is_complete());
+    state.of("r0").expect("it is up")
 }
 
 /// A disconnected resource with these local and peer disk states.
@@ -86,10 +86,10 @@ fn what_changes_is_added_to_what_is_known() {
     let taken = "change connection name:r0 peer-node-id:0 conn-name:peer role:Primary";
     let data = read(&format!("{COPIED}\n{done}\n{taken}"));
     assert_eq!(data.ready(false), Ready::Taken("peer".into()));
-    let mut picture = DrbdState::default();
-    COPIED.lines().for_each(|line| picture.read(line));
-    picture.read("destroy resource name:r0");
-    assert_eq!(picture.of("r0"), None);
+    let mut state = DrbdState::default();
+    COPIED.lines().for_each(|line| state.read(line));
+    state.read("destroy resource name:r0");
+    assert_eq!(state.of("r0"), None);
 }
 
 #[test]
@@ -146,8 +146,8 @@ fn a_disk_that_drbd_does_not_take_is_no_split_brain() {
 #[test]
 fn a_primary_whose_writes_hang_or_fail_does_not_work() {
     let (sound, _) = SPLIT_9.split_once("\nchange").expect("the state at the beginning");
-    let judge = crate::drbd::judge;
-    assert_eq!((read(sound).flaw(), judge(&read(sound)).is_ok()), (None, true));
+    let evaluate = crate::drbd::evaluate;
+    assert_eq!((read(sound).flaw(), evaluate(&read(sound)).is_ok()), (None, true));
     for (change, word) in [
         ("device name:r0 volume:0 minor:0 quorum:no", "no quorum"),
         ("resource name:r0 suspended:quorum", "suspended:quorum"),
@@ -156,7 +156,7 @@ fn a_primary_whose_writes_hang_or_fail_does_not_work() {
     ] {
         let data = read(&format!("{sound}\nchange {change}"));
         assert!(data.flaw().is_some_and(|why| why.contains(word)), "{change}");
-        assert!(judge(&data).is_err_and(|why| why.contains(word)), "{change}");
+        assert!(evaluate(&data).is_err_and(|why| why.contains(word)), "{change}");
         let other =
             read(&format!("{sound}\nchange {change}\nchange resource name:r0 role:Secondary"));
         assert!(matches!(other.ready(false), Ready::Soon(_)), "{change}");

@@ -73,7 +73,7 @@ fn the_machines_ipv6_route_keeps_its_lifetime_whenever_it_comes() {
 #[test]
 fn an_address_is_added_announced_renewed_and_removed() {
     let mut lab = Lab::new();
-    let ears = packet::PacketSocket::receiver(lab.peer, 0x0806).expect("a packet socket");
+    let receiver = packet::PacketSocket::receiver(lab.peer, 0x0806).expect("a packet socket");
     let mut wanted = address("192.168.7.20");
     if let ResourceSpec::Address(address) = &mut wanted.kind {
         address.label = Some("veth0:0".into());
@@ -83,7 +83,7 @@ fn an_address_is_added_announced_renewed_and_removed() {
     assert_eq!(lab.start(), Outcome::Running);
     let begin = Instant::now();
     // The announcement is sent before the start is reported.
-    let mut heard = heard_arp(&ears, "192.168.7.20");
+    let mut heard = heard_arp(&receiver, "192.168.7.20");
     assert!(heard.starts_with(&[ArpOperation::Request, ArpOperation::Reply]), "{heard:?}");
     let found = lab.find("192.168.7.20").expect("there");
     assert_eq!((found.index, found.prefix), (lab.veth, 24), "found from the routing table");
@@ -93,25 +93,25 @@ fn an_address_is_added_announced_renewed_and_removed() {
     assert_eq!(lab.probe(), Outcome::Running);
     wait_until("it has outlived its first lifetime, and was announced twice more", || {
         assert!(lab.find("192.168.7.20").is_some(), "renewed in time");
-        heard.extend(heard_arp(&ears, "192.168.7.20"));
+        heard.extend(heard_arp(&receiver, "192.168.7.20"));
         heard.len() >= 6 && begin.elapsed() > Duration::from_millis(1500)
     });
     assert_eq!(heard.len(), 6, "at once, after 0.1 s and after 1 s: {heard:?}");
     lab.ask(|resources, group, _| resources.announce(group));
-    wait_until("it is announced on demand", || !heard_arp(&ears, "192.168.7.20").is_empty());
+    wait_until("it is announced on demand", || !heard_arp(&receiver, "192.168.7.20").is_empty());
     assert_eq!(lab.stop(), Outcome::Stopped);
     assert!(lab.find("192.168.7.20").is_none());
     assert!(lab.find("192.168.7.1").is_some(), "the machine's own address stays");
-    heard_arp(&ears, "192.168.7.20");
+    heard_arp(&receiver, "192.168.7.20");
     std::thread::sleep(Duration::from_millis(300));
-    assert!(lab.find("192.168.7.20").is_none() && heard_arp(&ears, "192.168.7.20").is_empty());
+    assert!(lab.find("192.168.7.20").is_none() && heard_arp(&receiver, "192.168.7.20").is_empty());
     assert_eq!(lab.stop(), Outcome::Stopped, "a second stop is no error");
 }
 
 #[test]
 fn an_ipv6_address_is_usable_at_once_and_overrides_neighbours() {
     let mut lab = Lab::new();
-    let ears = packet::PacketSocket::receiver(lab.peer, 0x86dd).expect("a packet socket");
+    let receiver = packet::PacketSocket::receiver(lab.peer, 0x86dd).expect("a packet socket");
     lab.run(vec![address("fd00:7::20")]);
     assert_eq!(lab.start(), Outcome::Running);
     let found = lab.find("fd00:7::20").expect("there");
@@ -121,7 +121,7 @@ fn an_ipv6_address_is_usable_at_once_and_overrides_neighbours() {
     let mac = lab.socket.link("veth0").expect("asked").expect("there").mac.expect("Ethernet");
     let mut seen = false;
     let mut buffer = [0; 2048];
-    while let Some(bytes) = ears.receive(&mut buffer).expect("received") {
+    while let Some(bytes) = receiver.receive(&mut buffer).expect("received") {
         let frame = EthernetFrame::new_checked(bytes).expect("a frame");
         let ip_packet = Ipv6Packet::new_checked(frame.payload()).expect("IPv6");
         if IpAddr::V6(ip_packet.src_addr()) != ip("fd00:7::20") {
@@ -168,7 +168,7 @@ fn an_address_that_nobody_renews_vanishes_by_itself() {
 /// Ends the engine's lease of a running group; returns for how long its address outlives that.
 fn withdrawal_delay(lab: &mut Lab) -> Duration {
     let until = clock::now().micros() + 400_000;
-    lab.vouch[0].store(until, Ordering::Relaxed);
+    lab.deadlines[0].store(until, Ordering::Relaxed);
     wait_until("it is withdrawn", || lab.find("192.168.7.20").is_none());
     Duration::from_micros(clock::now().micros().checked_sub(until).expect("not before its time"))
 }
@@ -203,11 +203,11 @@ fn an_address_is_withdrawn_at_once_when_nobody_vouches_and_returns_with_the_vouc
     assert_eq!(lab.start(), Outcome::Running);
     // The address was renewed recently, so it cannot have expired within this time.
     assert!(withdrawal_delay(&mut lab) < Duration::from_millis(750), "it has only expired");
-    let ears = packet::PacketSocket::receiver(lab.peer, 0x0806).expect("a packet socket");
-    lab.vouch[0].store(FOREVER, Ordering::Relaxed);
+    let receiver = packet::PacketSocket::receiver(lab.peer, 0x0806).expect("a packet socket");
+    lab.deadlines[0].store(FOREVER, Ordering::Relaxed);
     wait_until("it is put back", || lab.find("192.168.7.20").is_some());
-    wait_until("it is announced", || !heard_arp(&ears, "192.168.7.20").is_empty());
-    lab.vouch[0].store(0, Ordering::Relaxed);
+    wait_until("it is announced", || !heard_arp(&receiver, "192.168.7.20").is_empty());
+    lab.deadlines[0].store(0, Ordering::Relaxed);
     wait_until("it is withdrawn", || lab.find("192.168.7.20").is_none());
     assert_eq!(lab.stop(), Outcome::Stopped);
 }
@@ -217,18 +217,18 @@ fn an_address_that_somebody_takes_away_is_put_back_and_announced() {
     let mut lab = Lab::new();
     lab.run(vec![address("192.168.7.20")]);
     assert_eq!(lab.start(), Outcome::Running);
-    let ears = packet::PacketSocket::receiver(lab.peer, 0x0806).expect("a packet socket");
+    let receiver = packet::PacketSocket::receiver(lab.peer, 0x0806).expect("a packet socket");
     let found = lab.find("192.168.7.20").expect("there");
     assert!(lab.socket.delete_address(&found).expect("removed"));
     wait_until("it is back", || lab.find("192.168.7.20").is_some());
-    wait_until("it is announced", || !heard_arp(&ears, "192.168.7.20").is_empty());
+    wait_until("it is announced", || !heard_arp(&receiver, "192.168.7.20").is_empty());
     // The carrier returns: the neighbours' ARP entries may have changed meanwhile.
     std::thread::sleep(Duration::from_millis(300));
     lab.socket.set_up(lab.peer, false).expect("the cable is pulled");
     std::thread::sleep(Duration::from_millis(50));
     lab.socket.set_up(lab.peer, true).expect("and plugged in again");
-    let ears = packet::PacketSocket::receiver(lab.peer, 0x0806).expect("a packet socket");
-    wait_until("it is announced", || !heard_arp(&ears, "192.168.7.20").is_empty());
+    let receiver = packet::PacketSocket::receiver(lab.peer, 0x0806).expect("a packet socket");
+    wait_until("it is announced", || !heard_arp(&receiver, "192.168.7.20").is_empty());
     assert_eq!(lab.stop(), Outcome::Stopped);
 }
 

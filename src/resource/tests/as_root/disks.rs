@@ -351,8 +351,8 @@ fn a_route_is_there_while_its_group_is() {
         route::start(&it).expect("added");
         route::start(&it).expect("twice is no error");
         assert_eq!(route::status(&it), Ok(NativeState::Running), "{text}");
-        let way = lab.socket.route_to(ip(towards), None).expect("asked").expect("there");
-        assert_eq!((way.index, way.gateway), (lab.veth, gateway.map(ip)), "{text}");
+        let route = lab.socket.route_to(ip(towards), None).expect("asked").expect("there");
+        assert_eq!((route.index, route.gateway), (lab.veth, gateway.map(ip)), "{text}");
         route::stop(&it).expect("removed");
         assert_eq!(route::status(&it), Ok(NativeState::Stopped), "{text}");
         assert_eq!(lab.socket.route_to(ip(towards), None).expect("asked"), None, "{text}");
@@ -370,8 +370,8 @@ fn a_route_is_there_while_its_group_is() {
     assert!(why.contains("via 192.168.7.254 dev veth0") && why.contains("metric"), "{why}");
     assert_eq!(route::status(&it), Ok(NativeState::Stopped));
     route::stop(&it).expect("not ours");
-    let way = lab.socket.route_to(ip("9.9.9.9"), None).expect("asked").expect("there");
-    assert_eq!(way.gateway, Some(ip("192.168.7.254")));
+    let route = lab.socket.route_to(ip("9.9.9.9"), None).expect("asked").expect("there");
+    assert_eq!(route.gateway, Some(ip("192.168.7.254")));
     let why = route::start(&to("10.8.0.0/24 via 172.16.0.1")).expect_err("not on a network");
     assert!(why.contains("must be on a local network"), "{why}");
 }

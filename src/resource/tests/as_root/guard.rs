@@ -6,10 +6,10 @@ use latido_platform::gate::{Gate, Tag, Ungated};
 use std::sync::atomic::AtomicBool;
 
 /// Removes an address as soon as it appears, until dropped.
-struct Vandal(Arc<AtomicBool>, Option<std::thread::JoinHandle<u32>>);
+struct AddressRemover(Arc<AtomicBool>, Option<std::thread::JoinHandle<u32>>);
 
-impl Vandal {
-    fn of(text: &'static str) -> Vandal {
+impl AddressRemover {
+    fn of(text: &'static str) -> AddressRemover {
         let end = Arc::new(AtomicBool::new(false));
         let seen = Arc::clone(&end);
         let thread = std::thread::spawn(move || {
@@ -24,7 +24,7 @@ impl Vandal {
             }
             times
         });
-        Vandal(end, Some(thread))
+        AddressRemover(end, Some(thread))
     }
 
     fn end(&mut self) -> u32 {
@@ -49,10 +49,10 @@ fn what_is_stopped_while_it_is_deleted_and_put_back_stays_away() {
     let mut times = 0;
     for _ in 0..5 {
         assert_eq!(lab.start(), Outcome::Running);
-        let mut vandal = Vandal::of("192.168.7.20");
+        let mut remover = AddressRemover::of("192.168.7.20");
         std::thread::sleep(Duration::from_millis(60));
         assert_eq!(lab.stop(), Outcome::Stopped);
-        times += vandal.end();
+        times += remover.end();
         stays_away(&mut lab, "192.168.7.20");
     }
     assert!(times > 5, "it was put back {times} times before the stops");
@@ -83,11 +83,11 @@ fn what_nobody_vouches_for_any_more_is_not_put_back() {
     let mut lab = Lab::new();
     lab.run(vec![address("192.168.7.20")]);
     assert_eq!(lab.start(), Outcome::Running);
-    let mut vandal = Vandal::of("192.168.7.20");
+    let mut remover = AddressRemover::of("192.168.7.20");
     std::thread::sleep(Duration::from_millis(60));
-    lab.vouch[0].store(clock::now().micros(), Ordering::Relaxed);
+    lab.deadlines[0].store(clock::now().micros(), Ordering::Relaxed);
     std::thread::sleep(Duration::from_millis(60)); // the iteration in progress
-    vandal.end();
+    remover.end();
     stays_away(&mut lab, "192.168.7.20");
     assert_eq!(lab.stop(), Outcome::Stopped);
 }
@@ -214,14 +214,14 @@ fn an_address_that_nobody_vouches_for_is_removed_with_the_gate_and_without() {
             lab.resources.as_ref().expect("running").trust_gate(&Ungated::default());
         }
         assert_eq!(lab.start(), Outcome::Running);
-        lab.vouch[0].store(clock::now().micros(), Ordering::Release);
+        lab.deadlines[0].store(clock::now().micros(), Ordering::Release);
         let begin = Instant::now();
         while lab.find("192.168.7.20").is_some() {
             assert!(begin.elapsed() < Duration::from_secs(2), "it stays");
             std::thread::sleep(Duration::from_millis(1));
         }
         stays_away(&mut lab, "192.168.7.20");
-        lab.vouch[0].store(FOREVER, Ordering::Release);
+        lab.deadlines[0].store(FOREVER, Ordering::Release);
         while lab.find("192.168.7.20").is_none() {
             assert!(begin.elapsed() < Duration::from_secs(9), "it does not come back");
             std::thread::sleep(Duration::from_millis(1));

@@ -140,7 +140,7 @@ fn the_gateway_and_the_named_are_asked_a_few_times_and_then_given_up() {
         assert!(questions.clone().all(|one| one.1), "to everybody, as nobody knows where it is");
     }
     assert_eq!(far.pings(), 0);
-    let (warning, text) = results[0].told(OURS.into());
+    let (warning, text) = results[0].log_message(OURS.into());
     assert!(warning && text.contains("answers neither ARP nor ping"), "{text}");
 }
 
@@ -153,7 +153,7 @@ fn who_answers_arp_but_no_ping_is_told_alone_and_remains_unknown() {
     assert_eq!(results, [Learnt::Unknown(NAMED)]);
     assert!(asked[0].1 && asked[1..].iter().all(|one| !one.1), "then to it alone: {asked:?}");
     assert!(far.pings() >= 4);
-    let (warning, text) = results[0].told(OURS.into());
+    let (warning, text) = results[0].log_message(OURS.into());
     assert!(warning && text.contains("announce_check = false"), "{text}");
 }
 

@@ -44,8 +44,11 @@ fn everything_is_compared_first() {
     let expected =
         [("link/in the way", "x"), ("mine/deep/work", "of a night"), ("tool", "my own tool")];
     assert_eq!(kept, expected);
-    let told = rig.told();
-    assert!(told.len() == 1 && told[0].contains("3 files that pi never received"), "{told:?}");
+    let notices = rig.notices();
+    assert!(
+        notices.len() == 1 && notices[0].contains("3 files that pi never received"),
+        "{notices:?}"
+    );
 }
 
 #[test]
@@ -58,8 +61,8 @@ fn nothing_is_written_below_a_disk_that_is_not_mounted() {
         fs::write(&table, line).expect("written");
         rustix::mount::mount_bind(&table, "/etc/fstab").expect("a table of disks");
         let receiver = rig.receive();
-        let cure = format!("`mount {}`", rig.here.display());
-        until("it says so", || receiver.troubles().iter().any(|trouble| trouble.contains(&cure)));
+        let fix = format!("`mount {}`", rig.here.display());
+        until("it says so", || receiver.troubles().iter().any(|trouble| trouble.contains(&fix)));
         assert!(receiver.behind(Duration::from_secs(60)).is_some(), "its files are not good");
         assert_eq!(fs::read_dir(&rig.here).expect("there").count(), 0);
         let at_once = rustix::mount::UnmountFlags::empty();
@@ -166,7 +169,7 @@ fn what_an_owner_lacks_after_a_restart_is_saved() {
     assert_eq!(snapshot(&rig.here), snapshot(&rig.there));
     let kept: Vec<(String, usize)> = rig.kept().into_iter().map(|it| (it.0, it.1.len())).collect();
     assert_eq!(kept, [("cut short".into(), 4), ("large".into(), 600 << 10), ("lost".into(), 4)]);
-    assert!(rig.told()[0].contains("3 files that pi may have lost"), "{:?}", rig.told());
+    assert!(rig.notices()[0].contains("3 files that pi may have lost"), "{:?}", rig.notices());
 }
 
 #[test]
@@ -215,9 +218,10 @@ fn what_is_left_out_does_not_keep_a_directory_from_becoming_a_link() {
     receiver.stop();
     assert_eq!(snapshot(&rig.here), snapshot(&rig.there));
     assert!(
-        rig.told().iter().all(|text| text.contains("conflict copies")) && rig.told().len() == 2
+        rig.notices().iter().all(|text| text.contains("conflict copies"))
+            && rig.notices().len() == 2
     );
-    assert!(rig.told()[0].contains("news/own.tmp/file"), "{:?}", rig.told());
+    assert!(rig.notices()[0].contains("news/own.tmp/file"), "{:?}", rig.notices());
 }
 
 #[test]
@@ -231,8 +235,8 @@ fn a_disk_in_a_directory_that_becomes_a_link_keeps_its_files() {
         rustix::mount::mount("none", &disk, "tmpfs", flags, None).expect("a disk");
         fs::write(disk.join("photo"), "mine").expect("written");
         let receiver = rig.receive();
-        let cure = format!("`umount {}`", disk.display());
-        until("it says so", || receiver.troubles().iter().any(|trouble| trouble.contains(&cure)));
+        let fix = format!("`umount {}`", disk.display());
+        until("it says so", || receiver.troubles().iter().any(|trouble| trouble.contains(&fix)));
         assert_eq!(fs::read(disk.join("photo")).expect("it stays"), b"mine");
         rustix::mount::unmount(&disk, rustix::mount::UnmountFlags::DETACH).expect("unmounted");
         until("it is a link", || rig.here.join("current").is_symlink());
@@ -293,8 +297,8 @@ fn a_disk_that_takes_nothing_is_told_and_made_up_for() {
     fs::write(rig.there.join("small"), "x").expect("written");
     fs::write(rig.there.join("large"), vec![b'x'; 6 << 20]).expect("written");
     let receiver = rig.receive();
-    let told = |part: &str| receiver.troubles().iter().any(|text| text.contains(part));
-    until("it is full", || told("is full (") && told("free up space there"));
+    let notices = |part: &str| receiver.troubles().iter().any(|text| text.contains(part));
+    until("it is full", || notices("is full (") && notices("free up space there"));
     assert!(!rig.here.join("large").exists(), "half a file is not seen");
     mount("remount,size=64m");
     until("it is made up for", || rig.reports().iter().any(|report| report.compared));
@@ -303,7 +307,7 @@ fn a_disk_that_takes_nothing_is_told_and_made_up_for() {
     fs::write(rig.there.join("small"), "y").expect("written");
     let small: &Path = &rig.here.join("small");
     rig.send(vec![ChangeEntry { path: small.into(), ..ChangeEntry::default() }]);
-    until("it is read-only", || told("is read-only"));
+    until("it is read-only", || notices("is read-only"));
     assert!(rig.reports().iter().all(|report| report.done == 0));
     mount("remount,rw");
     until("it has arrived", || rig.reports().iter().any(|report| report.done == 1));

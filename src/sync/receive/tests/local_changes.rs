@@ -73,7 +73,7 @@ fn what_a_receiver_does_itself_is_no_meddling() {
 
 #[test]
 fn whatever_somebody_else_does_is() {
-    let deeds: [fn(&Rig) -> std::io::Result<()>; 4] = [
+    let operations: [fn(&Rig) -> std::io::Result<()>; 4] = [
         |rig| fs::remove_file(rig.here.join("site/deep/page")),
         |rig| fs::write(rig.here.join("site/deep/page"), ""),
         |rig| fs::rename(rig.here.join("site"), rig.here.join("site.tmp")),
@@ -82,24 +82,24 @@ fn whatever_somebody_else_does_is() {
             fs::create_dir(&rig.here)
         },
     ];
-    for (number, deed) in deeds.into_iter().enumerate() {
+    for (number, action) in operations.into_iter().enumerate() {
         let name = format!("meddled-{number}");
-        assert!(!copy_after(|rig, _| deed(rig).expect("done")).hides_damage(), "{name}");
+        assert!(!copy_after(|rig, _| action(rig).expect("done")).hides_damage(), "{name}");
     }
 }
 
 #[test]
 fn news_of_other_files_hide_nothing_and_a_comparison_mends_it() {
-    let meddle = |rig: &Rig| {
+    let interfere = |rig: &Rig| {
         fs::remove_file(rig.here.join("site/deep/page")).expect("removed");
         fs::write(rig.there.join("site/deep/more"), "text").expect("written");
         let path = rig.here.join("site/deep/more").as_path().into();
         rig.send(vec![ChangeEntry { path, ..ChangeEntry::default() }]);
         until("it has arrived", || rig.reports().iter().any(|report| report.done == 1));
     };
-    assert!(!copy_after(|rig, _| meddle(rig)).hides_damage());
+    assert!(!copy_after(|rig, _| interfere(rig)).hides_damage());
     assert!(is_untouched_after(|rig, receiver| {
-        meddle(rig);
+        interfere(rig);
         receiver.compare_now();
         until("it is compared", || rig.reports().iter().filter(|it| it.compared).count() == 2);
         assert!(rig.here.join("site/deep/page").exists());

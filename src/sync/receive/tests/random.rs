@@ -12,7 +12,7 @@ use std::sync::atomic::{AtomicI64, Ordering};
 const NAMES: [&str; 8] = ["a", "b", "d", "d/a", "d/b", "d/e", "d/e/a", "d/e/b"];
 
 #[derive(Clone, Debug)]
-enum Deed {
+enum FileOperation {
     Write(usize),
     Remove(usize),
     Make(usize),
@@ -21,17 +21,17 @@ enum Deed {
     Mode(usize),
 }
 
-fn deeds(most: usize) -> impl Strategy<Value = Vec<Deed>> {
+fn operations(most: usize) -> impl Strategy<Value = Vec<FileOperation>> {
     let name = || 0..NAMES.len();
-    let deed = prop_oneof![
-        5 => name().prop_map(Deed::Write),
-        2 => name().prop_map(Deed::Remove),
-        1 => name().prop_map(Deed::Make),
-        3 => (name(), name()).prop_map(|(from, to)| Deed::Rename(from, to)),
-        1 => name().prop_map(Deed::Link),
-        1 => name().prop_map(Deed::Mode),
+    let action = prop_oneof![
+        5 => name().prop_map(FileOperation::Write),
+        2 => name().prop_map(FileOperation::Remove),
+        1 => name().prop_map(FileOperation::Make),
+        3 => (name(), name()).prop_map(|(from, to)| FileOperation::Rename(from, to)),
+        1 => name().prop_map(FileOperation::Link),
+        1 => name().prop_map(FileOperation::Mode),
     ];
-    prop::collection::vec(deed, 1..most)
+    prop::collection::vec(action, 1..most)
 }
 
 /// Removes whatever is there.
@@ -40,7 +40,7 @@ fn clear(path: &Path) {
 }
 
 /// Makes room for a file. Returns the highest directory that is new.
-fn make_way(root: &Path, name: &str) -> Option<PathBuf> {
+fn make_room(root: &Path, name: &str) -> Option<PathBuf> {
     let parents: Vec<&Path> = Path::new(name).ancestors().skip(1).collect();
     let mut first = None;
     for parent in parents.iter().rev().filter(|parent| !parent.as_os_str().is_empty()) {
@@ -55,15 +55,19 @@ fn make_way(root: &Path, name: &str) -> Option<PathBuf> {
 }
 
 /// Applies an action. Returns each changed path, whether it is a subtree, and its old name.
-fn act(root: &Path, deed: &Deed, text: &str) -> Vec<(PathBuf, bool, Option<PathBuf>)> {
-    let name = match deed {
-        Deed::Write(name) | Deed::Remove(name) | Deed::Make(name) => NAMES[*name],
-        Deed::Link(name) | Deed::Mode(name) | Deed::Rename(_, name) => NAMES[*name],
+fn act(root: &Path, action: &FileOperation, text: &str) -> Vec<(PathBuf, bool, Option<PathBuf>)> {
+    let name = match action {
+        FileOperation::Write(name) | FileOperation::Remove(name) | FileOperation::Make(name) => {
+            NAMES[*name]
+        }
+        FileOperation::Link(name) | FileOperation::Mode(name) | FileOperation::Rename(_, name) => {
+            NAMES[*name]
+        }
     };
     let path = root.join(name);
     let mut changed = Vec::new();
-    if let Deed::Remove(_) | Deed::Mode(_) = deed {
-        if matches!(deed, Deed::Remove(_)) {
+    if let FileOperation::Remove(_) | FileOperation::Mode(_) = action {
+        if matches!(action, FileOperation::Remove(_)) {
             clear(&path);
         } else if fs::symlink_metadata(&path).is_ok_and(|meta| !meta.is_symlink()) {
             let mode = std::os::unix::fs::PermissionsExt::from_mode(0o700);
@@ -71,8 +75,8 @@ fn act(root: &Path, deed: &Deed, text: &str) -> Vec<(PathBuf, bool, Option<PathB
         }
         return vec![(name.into(), false, None)];
     }
-    let from = match deed {
-        Deed::Rename(from, _) => Some(NAMES[*from]),
+    let from = match action {
+        FileOperation::Rename(from, _) => Some(NAMES[*from]),
         _ => None,
     };
     if let Some(from) = from {
@@ -82,19 +86,19 @@ fn act(root: &Path, deed: &Deed, text: &str) -> Vec<(PathBuf, bool, Option<PathB
             return changed;
         }
     }
-    changed.extend(make_way(root, name).map(|first| (first, true, None)));
+    changed.extend(make_room(root, name).map(|first| (first, true, None)));
     // Something above may have been in the way of it.
     let from = from.filter(|from| fs::symlink_metadata(root.join(from)).is_ok());
     clear(&path);
-    match (deed, from) {
-        (Deed::Rename(..), Some(from)) => {
+    match (action, from) {
+        (FileOperation::Rename(..), Some(from)) => {
             fs::rename(root.join(from), &path).expect("renamed");
             // As the owner tells it: what is in it may have changed on the way.
             let is_dir = fs::symlink_metadata(&path).is_ok_and(|meta| meta.is_dir());
             changed.push((name.into(), is_dir, Some(from.into())));
         }
-        (Deed::Make(_), _) => fs::create_dir(&path).expect("made"),
-        (Deed::Link(_), _) => std::os::unix::fs::symlink(text, &path).expect("linked"),
+        (FileOperation::Make(_), _) => fs::create_dir(&path).expect("made"),
+        (FileOperation::Link(_), _) => std::os::unix::fs::symlink(text, &path).expect("linked"),
         _ => fs::write(&path, text).expect("written"),
     }
     if from.is_none() {
@@ -139,16 +143,16 @@ proptest! {
     #![proptest_config(few_cases())]
 
     #[test]
-    fn news_alone_keep_both_the_same(all in deeds(30), together in 1usize..6) {
+    fn news_alone_keep_both_the_same(all in operations(30), together in 1usize..6) {
         let rig = Rig::new();
         fs::write(rig.there.join("anchor"), "0000").expect("written");
         let receiver = rig.receive();
         until("all is compared", || rig.reports().iter().any(|report| report.compared));
         let mut number = 0;
-        for (turn, deeds) in all.chunks(together).enumerate() {
+        for (turn, operations) in all.chunks(together).enumerate() {
             let mut entries = Vec::new();
-            for (index, deed) in deeds.iter().enumerate() {
-                for (name, tree, from) in act(&rig.there, deed, &format!("{turn:02}{index:02}")) {
+            for (index, action) in operations.iter().enumerate() {
+                for (name, tree, from) in act(&rig.there, action, &format!("{turn:02}{index:02}")) {
                     let full = |name: PathBuf| rig.here.join(name).as_path().into();
                     let (path, from) = (full(name), from.map(full));
                     entries.push(ChangeEntry { path, tree, from, ..ChangeEntry::default() });
@@ -176,15 +180,15 @@ mod as_root {
 
         #[test]
         fn after_a_partition_nothing_is_lost(
-            before in deeds(12),
-            theirs in deeds(12),
-            mine in deeds(12),
+            before in operations(12),
+            theirs in operations(12),
+            mine in operations(12),
         ) {
             let rig = Rig::new();
             // All texts are equally long.
             fs::write(rig.there.join("anchor"), "0000").expect("written");
-            for (number, deed) in before.iter().enumerate() {
-                act(&rig.there, deed, &format!("b{number:03}"));
+            for (number, action) in before.iter().enumerate() {
+                act(&rig.there, action, &format!("b{number:03}"));
             }
             let follow = || {
                 let receiver = rig.receive();
@@ -194,11 +198,11 @@ mod as_root {
             follow();
             prop_assert_eq!(snapshot(&rig.here), snapshot(&rig.there));
             prop_assert_eq!(rig.kept(), vec![]);
-            for (number, deed) in theirs.iter().enumerate() {
-                act(&rig.there, deed, &format!("t{number:03}"));
+            for (number, action) in theirs.iter().enumerate() {
+                act(&rig.there, action, &format!("t{number:03}"));
             }
-            for (number, deed) in mine.iter().enumerate() {
-                act(&rig.here, deed, &format!("m{number:03}"));
+            for (number, action) in mine.iter().enumerate() {
+                act(&rig.here, action, &format!("m{number:03}"));
             }
             let written: BTreeSet<String> =
                 contents(&rig.here).into_iter().filter(|text| text.starts_with('m')).collect();

@@ -87,7 +87,7 @@ pub(super) struct Rig {
     pub(super) sync: FileSync,
     /// That of the latest receiver, so that late reports of an earlier one do not count.
     owner: Arc<Mutex<Arc<Owner>>>,
-    told: Arc<Mutex<Vec<String>>>,
+    notices: Arc<Mutex<Vec<String>>>,
     number: Mutex<u64>,
 }
 
@@ -106,7 +106,7 @@ impl Rig {
         };
         let rig = Rig {
             owner: Arc::default(),
-            told: Arc::default(),
+            notices: Arc::default(),
             number: Mutex::new(0),
             dir,
             here,
@@ -151,13 +151,13 @@ impl Rig {
 
     pub(super) fn receive_from(&self, from: OwnerLink) -> Receiver {
         *self.owner.lock().expect("no panic") = Arc::default();
-        let told = Arc::clone(&self.told);
-        let told = Box::new(move |text: &latido_messages::Message| {
-            told.lock().expect("no panic").push(text.to_string())
+        let notices = Arc::clone(&self.notices);
+        let notices = Box::new(move |text: &latido_messages::Message| {
+            notices.lock().expect("no panic").push(text.to_string())
         });
         let place = self.dir.join("state");
         let recorder = Arc::new(RecordWriter::open(&self.sync, &place, &self.dir));
-        Receiver::start(self.sync.clone(), "debian".into(), from, (place, recorder), told)
+        Receiver::start(self.sync.clone(), "debian".into(), from, (place, recorder), notices)
             .expect("started")
     }
 
@@ -183,8 +183,8 @@ impl Rig {
         self.owner().reports.lock().expect("no panic").clone()
     }
 
-    pub(super) fn told(&self) -> Vec<String> {
-        self.told.lock().expect("no panic").clone()
+    pub(super) fn notices(&self) -> Vec<String> {
+        self.notices.lock().expect("no panic").clone()
     }
 
     /// From now on the owner says that nobody has watched its files for a while.

@@ -181,7 +181,7 @@ fn only_frames_of_this_cluster_arrive_and_junk_crowds_nobody_out() {
     let (mut lying, len) = (body(9, 100), 101u16.to_be_bytes());
     lying[2..4].copy_from_slice(&len);
     stranger.send(&[&ours, &lying]);
-    assert!(readable(port.fd(), PATIENCE));
+    assert!(readable(port.fd(), TIMEOUT));
     assert!(drain(&mut port).is_empty());
     assert_eq!(port.tally().damaged, 1);
 }
@@ -260,7 +260,7 @@ fn what_may_pass_is_no_loss() {
 
 /// Sends until a frame arrives, then drains the receiver.
 fn await_carrier(from: &mut Port, to: &mut Port) {
-    let end = Instant::now() + PATIENCE;
+    let end = Instant::now() + TIMEOUT;
     while !readable(to.fd(), Duration::from_millis(20)) {
         assert!(Instant::now() < end, "no carrier");
         let _ = from.send(&frame(99, 39));

@@ -88,7 +88,7 @@ fn wait_until_heard(from: &Node, to: &Node, address: &'static str) {
     let listener = to.run(move || UdpSocket::bind(address)).expect("binds");
     let sender = from.run(move || UdpSocket::bind(any)).expect("binds");
     listener.set_read_timeout(Some(Duration::from_millis(20))).expect("a timeout");
-    let end = Instant::now() + PATIENCE;
+    let end = Instant::now() + TIMEOUT;
     loop {
         // Without a carrier there may be no route yet.
         let _ = sender.send_to(b"?", address);
@@ -175,7 +175,7 @@ fn a_unicast_link_works_if_the_peer_has_learned_another_card() {
         let sender = one.run(|| UdpSocket::bind("10.77.0.1:0")).expect("a socket");
         one.ip("neigh replace 10.77.0.2 lladdr 02:00:00:00:01:02 dev eth0 nud reachable");
         let mut port = two.open(&unicast(&[peer]));
-        latido_testing::wait_for(PATIENCE, "a frame", || {
+        latido_testing::wait_for(TIMEOUT, "a frame", || {
             sender.send_to(&frame(1, 100), ("10.77.0.2", PORT)).expect("sent");
             drain(&mut port).pop()
         });
@@ -194,9 +194,9 @@ fn opening_a_unicast_link_does_not_learn_the_other_card_of_a_peer() {
     two.ip("neigh replace 10.77.0.1 lladdr 02:00:00:00:01:01 dev eth0 nud reachable");
     let there = two.run(|| UdpSocket::bind(("10.77.0.2", PORT))).expect("a socket");
     socket2::SockRef::from(&there).bind_device(Some(b"eth0")).expect("bound");
-    there.set_read_timeout(Some(PATIENCE)).expect("a timeout");
+    there.set_read_timeout(Some(TIMEOUT)).expect("a timeout");
     let mut here = one.open(&unicast(&["10.77.0.2"]));
-    latido_testing::wait_for(PATIENCE, "a frame", || {
+    latido_testing::wait_for(TIMEOUT, "a frame", || {
         there.send_to(&frame(1, 100), ("10.77.0.1", PORT)).expect("sent");
         drain(&mut here).pop()
     });
