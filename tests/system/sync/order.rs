@@ -104,5 +104,8 @@ fn a_bulk_change_arrives_while_another_file_keeps_changing() {
         "cd ftp; setsid -f sh -c 'while sleep .05; do date >t; mv t now; done' >/dev/null 2>&1
          chmod -R go= many; printf x >last",
     );
+    latido_testing::wait_for(4 * crate::world::SOON, "the file after the bulk change", || {
+        files.disk("laptop", "last").exists().then_some(())
+    });
     files.has("laptop", "last", Some("x"));
 }
