@@ -249,7 +249,7 @@ impl Scenario<'_> {
     fn one_way(&mut self) -> LabResult<()> {
         let (owner, peer) = (self.owner.name().to_owned(), self.peer.clone());
         let alone = self.measure.only == Some(PairLink::Lan);
-        // docs/rules.md: with a single path, the node that receives nothing takes over, and the
+        // docs/quorum-design.md: with one path, the node that receives nothing takes over, and the
         // owner releases the group.
         let (outcome, expect) = if alone {
             ("it takes over; the owner sees that and releases the address", self.to_peer())
