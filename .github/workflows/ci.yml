@@ -52,6 +52,11 @@ jobs:
           name: junit-${{ matrix.stage }}
           path: target/nextest/*/junit.xml
           if-no-files-found: ignore
+      - uses: actions/upload-artifact@v4
+        if: ${{ matrix.stage == 'docs' }}
+        with:
+          name: book
+          path: target/book
 
   # The static program must link and start with the oldest supported Rust, and with the next one.
   compiler:
