@@ -116,7 +116,7 @@ impl Cluster {
     pub fn not_stopped(&self) -> (GroupSet, GroupSet) {
         (
             self.groups.select(&self.config, Group::is_abandoned),
-            self.groups.select(&self.config, |group| group.phase == Phase::Blocked),
+            self.groups.select(&self.config, |group| group.phase() == Phase::Blocked),
         )
     }
 
@@ -183,7 +183,7 @@ impl Cluster {
 
     /// The number of the key with which `node` encrypts its frames.
     pub fn key_of(&self, node: NodeId) -> Option<u8> {
-        self.cx().peers.get(node).key
+        self.cx().peers.get(node).key()
     }
 
     /// The result of the latest key trial.
@@ -194,7 +194,7 @@ impl Cluster {
     /// A peer's state, and the last note that it sent.
     pub fn balance_of(&self, node: NodeId) -> (NodeState, Option<BalanceNote>) {
         (
-            self.cx().peers.get(node).reported,
+            self.cx().peers.get(node).reported_state(),
             self.balance.note_of(node).filter(|_| node != self.config.me),
         )
     }
@@ -278,17 +278,17 @@ impl Cluster {
         let owner = cx.owner(id);
         let theirs = owner.filter(|node| *node != self.config.me);
         let theirs = theirs.map(|node| cx.peers.get(node).group(id));
-        let own_term = group.claim.filter(|_| owner.is_some()).map(|claim| claim.term);
+        let own_term = group.claim().filter(|_| owner.is_some()).map(|claim| claim.term);
         let mut left = cx.peers.left_on(id);
         left.set(self.config.me, group.is_left_running());
         let is_wished = owner.is_some() && self.placement.wish(id).target == owner;
         GroupStatus {
             health: self.placement.health_status(&self.cx(), id),
             owner,
-            phase: theirs.map_or(group.phase, |theirs| theirs.phase),
-            local: group.phase,
-            term: theirs.map(|theirs| theirs.term).or(own_term).unwrap_or(group.term),
-            lease_left: group.claim.and_then(|_| self.quorum.lease_left(cx, id)),
+            phase: theirs.map_or(group.phase(), |theirs| theirs.phase),
+            local: group.phase(),
+            term: theirs.map(|theirs| theirs.term).or(own_term).unwrap_or(group.term()),
+            lease_left: group.claim().and_then(|_| self.quorum.lease_left(cx, id)),
             blind_left: self
                 .quorum
                 .blind_until(cx, id, Duration::ZERO)
@@ -333,8 +333,8 @@ impl Cluster {
     pub fn inspect(&self, group: GroupId) -> Inspected {
         let state = self.groups.get(group);
         Inspected {
-            phase: state.phase,
-            claim: state.claim.map(|claim| claim.term),
+            phase: state.phase(),
+            claim: state.claim().map(|claim| claim.term),
             grant: self
                 .quorum
                 .binding(group, self.now)
@@ -350,7 +350,7 @@ impl Cluster {
 
     #[cfg(test)]
     pub(crate) fn highest_term(&self, group: GroupId) -> Term {
-        self.groups.get(group).term
+        self.groups.get(group).term()
     }
 
     /// This node.
@@ -371,7 +371,7 @@ impl Cluster {
     /// Whether this node's claim counts the vote of `voter` at `at`.
     pub fn counts(&self, group: GroupId, voter: NodeId, at: Instant) -> bool {
         let state = self.groups.get(group);
-        state.claim.is_some()
+        state.claim().is_some()
             && self.quorum.votes(group)[voter.index()].is_some_and(|until| at < until)
     }
 

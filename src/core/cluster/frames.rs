@@ -110,7 +110,8 @@ impl Cluster {
     /// Routes the body, and the placement section, because a vote depends on the ranking.
     fn route_body(&mut self, frame: &PeerFrame, placement: Option<(&Places, &[u8])>) {
         let (header, node) = (&frame.header, frame.header.node);
-        let goodbyes = match (self.cx().peers.get(node).left, self.local.is_saying_goodbye()) {
+        let goodbyes = match (self.cx().peers.get(node).has_left(), self.local.is_saying_goodbye())
+        {
             (false, _) => GoodbyeState::NotPeer,
             (true, false) => GoodbyeState::OnlyPeer,
             (true, true) => GoodbyeState::Both,
@@ -138,7 +139,7 @@ impl Cluster {
                 self.quorum.count_votes(cx, header);
                 self.schedule.trial_echo(&base_context!(self), node, frame.echo);
                 if !self.local.is_saying_goodbye() {
-                    let is_key_trial = cx.peers.get(node).key != Some(header.key);
+                    let is_key_trial = cx.peers.get(node).key() != Some(header.key);
                     self.schedule.keep_step(&base_context!(self), is_key_trial);
                 }
             }
@@ -206,7 +207,7 @@ impl Cluster {
         // peer's simultaneous goodbye must already be removed from the saved state.
         let is_goodbye = self.local.is_saying_goodbye()
             && !self.fx.needs_save()
-            && self.config.group_ids().all(|id| self.groups.get(id).phase == Phase::Stopped);
+            && self.config.group_ids().all(|id| self.groups.get(id).phase() == Phase::Stopped);
         body.count = (self.fx.counters().sent & 0xffff) as u16; // cast: masked
         body.flags = NodeFlags::default()
             .with_standby(self.local.is_standby())
@@ -224,16 +225,22 @@ impl Cluster {
             let group = self.groups.get(id);
             let is_blind = self.quorum.is_blind(cx, id) || self.health.awaits_tracking(id);
             let flags =
-                self.placement.flags(cx, id).with_blind(is_blind).with_word(group.stops.count());
-            let claim = group.claim.map(|claim| ClaimPart {
+                self.placement.flags(cx, id).with_blind(is_blind).with_word(group.stops().count());
+            let claim = group.claim().map(|claim| ClaimPart {
                 behind: sequence.saturating_sub(claim.number.unwrap_or(sequence)),
                 lease: self.config.lease(id).micros(),
             });
-            let term = group.claim.map_or(group.term, |claim| claim.term);
+            let term = group.claim().map_or(group.term(), |claim| claim.term);
             let score = self.placement.score(cx, id);
             // Cannot fail: there is room for every group.
-            let _ =
-                body.groups.push(GroupPart { name, phase: group.phase, flags, claim, term, score });
+            let _ = body.groups.push(GroupPart {
+                name,
+                phase: group.phase(),
+                flags,
+                claim,
+                term,
+                score,
+            });
             let _ = body.grants.push(self.quorum.grant_part(cx, id, &body.heard));
         }
     }

@@ -247,7 +247,7 @@ impl Cluster {
                 return Err(Refusal::NoSuchNode(node));
             }
             Command::Fence(node) => {
-                let known = self.cx().peers.get(node).incarnation;
+                let known = self.cx().peers.get(node).incarnation();
                 self.fences.fence_by_hand(node, known, &mut self.fx)?;
             }
             Command::ConfirmDead(node) => self.confirm_dead(node)?,
@@ -260,7 +260,7 @@ impl Cluster {
     fn confirm_dead(&mut self, node: NodeId) -> Reply {
         self.quorum.may_confirm_dead(&self.cx(), node)?;
         if self.config.rule.takes_operators_word() {
-            let known = self.cx().peers.get(node).incarnation;
+            let known = self.cx().peers.get(node).incarnation();
             let off = self.fences.prove_by_hand(&base_context!(self), node, known, &mut self.fx);
             self.quorum.void_votes(&group_context!(self), off, &mut self.fx);
         } else {
@@ -328,7 +328,7 @@ impl Cluster {
         let cx = &self.cx();
         if self.quorum.must_fence(cx, node, |id| self.placement.is_able(cx, id)) {
             let (known, delay) =
-                (cx.peers.get(node).incarnation, self.quorum.fence_delay(cx, node));
+                (cx.peers.get(node).incarnation(), self.quorum.fence_delay(cx, node));
             self.fences.want_fence(&base_context!(self), node, known, delay, &mut self.fx);
         } else {
             self.fences.want_no_fence(node);
@@ -336,12 +336,12 @@ impl Cluster {
     }
 
     fn turn_shutdown(&mut self) {
-        let is_over = |id| matches!(self.groups.get(id).phase, Phase::Stopped | Phase::Blocked);
+        let is_over = |id| matches!(self.groups.get(id).phase(), Phase::Stopped | Phase::Blocked);
         if self.local.is_stopping_groups() && self.config.group_ids().all(is_over) {
             self.local.begin_goodbyes(&mut self.fx);
             self.schedule.set_next_beat(self.now);
             for node in NodeId::all() {
-                let heard_at = self.cx().peers.get(node).heard_at;
+                let heard_at = self.cx().peers.get(node).heard_at();
                 self.fences.forget_goodbye(&base_context!(self), node, heard_at, &mut self.fx);
             }
         }

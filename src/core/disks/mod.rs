@@ -188,7 +188,7 @@ impl DiskTable {
             let entry = entries(section).find(ours);
             let exchange = &mut disk.peers[header.node.index()];
             let before = exchange.outgoing();
-            exchange.hear(entry, peer.echoed, restarted);
+            exchange.hear(entry, peer.echoed(), restarted);
             fx.send_if(exchange.outgoing() != before);
         }
     }
@@ -225,7 +225,8 @@ impl DiskTable {
         has_restarted: bool,
     ) {
         let peer = cx.peers.get(sender);
-        let (echoed, has_same_voters) = (peer.echoed, peer.body.voters == cx.config.voters_digest);
+        let (echoed, has_same_voters) =
+            (peer.echoed(), peer.body().voters == cx.config.voters_digest);
         self.promises.receive(
             cx.config,
             PromiseFrame { sender, section, echoed, has_restarted, has_same_voters },
@@ -282,7 +283,7 @@ impl DiskTable {
         let mut disks = self.disks.iter().filter(|disk| disk.groups.contains(group));
         // A running group stays: its disk answers that it is in use.
         disks.any(|disk| NodeId::all().zip(&disk.peers).any(bars))
-            && matches!(cx.groups.get(group).phase, Phase::Stopped | Phase::Unknown)
+            && matches!(cx.groups.get(group).phase(), Phase::Stopped | Phase::Unknown)
     }
 }
 

@@ -79,7 +79,7 @@ impl GroupTable {
         node: NodeId,
         fx: &mut Effects,
     ) {
-        if !peers.get(node).body.flags.heeds() {
+        if !peers.get(node).body().flags.heeds() {
             return;
         }
         for id in cx.config.group_ids() {
@@ -94,7 +94,7 @@ impl GroupTable {
             }
             let agrees = |node| {
                 let peer = peers.get(node);
-                peer.body.flags.heeds() && peer.group(id).flags.word() == stops.count
+                peer.body().flags.heeds() && peer.group(id).flags.word() == stops.count
             };
             if stops.shared != stops.count && cx.config.others().all(agrees) {
                 stops.shared = stops.count;

@@ -35,7 +35,7 @@ impl GroupContext<'_> {
     /// The group's owner. Of several that are present, the one with the highest term.
     pub(crate) fn owner(&self, id: GroupId) -> Option<NodeId> {
         let group = self.groups.get(id);
-        let own = group.claim.filter(|_| group.phase != Phase::Stopped);
+        let own = group.claim().filter(|_| group.phase() != Phase::Stopped);
         let others = self.config.others().filter_map(|node| Some((self.owns(id, node)?.0, node)));
         others.chain(own.map(|claim| (claim.term, self.config.me))).max().map(|(_, node)| node)
     }
@@ -67,7 +67,7 @@ impl GroupContext<'_> {
     /// Under `majority`: an owner with a later term. It proves that our lease is over, even if our
     /// clock was stopped and disagrees.
     pub(crate) fn later_owner(&self, id: GroupId) -> Option<NodeId> {
-        let ours = self.groups.get(id).claim?.term;
+        let ours = self.groups.get(id).claim()?.term;
         let later = |node| self.owns(id, node).is_some_and(|(term, up)| up && term > ours);
         self.config.others().find(|node| self.config.rule.counts_majority() && later(*node))
     }
@@ -94,7 +94,7 @@ impl GroupContext<'_> {
         let claims = |node| {
             self.peers.get(node).group(id).claim.is_some() && !self.peers.counts_as_gone(node)
         };
-        self.groups.get(id).claim.is_some() || self.config.others().any(claims)
+        self.groups.get(id).claim().is_some() || self.config.others().any(claims)
     }
 
     pub(crate) fn is_blocked_elsewhere(&self, id: GroupId) -> bool {
@@ -107,7 +107,7 @@ impl GroupContext<'_> {
 
     /// How long this node and a rival have owned a group.
     pub(crate) fn held(&self, id: GroupId, rival: NodeId) -> Held {
-        let claim = self.groups.get(id).claim;
+        let claim = self.groups.get(id).claim();
         let theirs = self.peers.get(rival).group(id).claim;
         Held {
             ours: claim.map(|claim| self.now.since(claim.since)).unwrap_or_default(),
@@ -117,7 +117,7 @@ impl GroupContext<'_> {
 
     pub(crate) fn phase_at(&self, id: GroupId, node: NodeId) -> Phase {
         match node == self.config.me {
-            true => self.groups.get(id).phase,
+            true => self.groups.get(id).phase(),
             false => self.peers.get(node).group(id).phase,
         }
     }
@@ -136,7 +136,7 @@ impl GroupContext<'_> {
     /// The node that prevents a start here, because it may have a resource under another group
     /// name.
     pub(crate) fn waits_for(&self, group: GroupId) -> Option<NodeId> {
-        let idle = self.groups.get(group).phase == Phase::Stopped;
+        let idle = self.groups.get(group).phase() == Phase::Stopped;
         self.config.others().find(|node| idle && self.peers.may_hold_resource(group, *node))
     }
 

@@ -14,12 +14,14 @@
 //! ```
 pub(crate) mod admin_stop;
 pub(crate) mod context;
+mod reset;
 
-use crate::config::{Config, StopFailure};
+use crate::config::Config;
 use crate::context::Context;
 use crate::effects::Effects;
 use crate::effects::watched::Saved;
 use crate::groups::admin_stop::StopCounter;
+use crate::groups::reset::MachineReset;
 use crate::id::{GroupId, GroupSet, JobId, NodeId, Term};
 use crate::io::{Event, Output, Phase, StopReason};
 use crate::limits::GROUPS_MAX;
@@ -81,57 +83,34 @@ crate::snapshot::stored_as! {
     }
 }
 
-/// The progress of a machine reset for a group that was not stopped in time.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
-enum ResetStep {
-    #[default]
-    NotDue,
-    Due,
-    Issued,
-    /// The cause went away before the next poll. The reset is still output.
-    WasDue,
-}
-
-#[cfg(feature = "_record")]
-crate::snapshot::stored_as! {
-    ResetStep: (bool, bool) {
-        NotDue = (false, false),
-        Due = (true, true),
-        Issued = (true, false),
-        WasDue = (false, true),
-    }
-}
-
-/// One group. Other parts get only shared references.
+/// One group.
 #[derive(Clone, Copy, Debug, Default, Hash)]
 pub(crate) struct Group {
-    pub(crate) phase: Phase,
-    pub(crate) job: Option<Job>,
-    pub(crate) claim: Option<Claim>,
+    phase: Phase,
+    job: Option<Job>,
+    claim: Option<Claim>,
     /// The highest term known.
-    pub(crate) term: Term,
+    term: Term,
     unclean: UncleanRelease,
-    pub(crate) stops: Saved<StopCounter>,
+    stops: Saved<StopCounter>,
     /// Its addresses are to be announced again.
     announce: bool,
     /// The other owner, while there are two.
     rival: Option<NodeId>,
-    pub(crate) last_owner: Option<NodeId>,
+    last_owner: Option<NodeId>,
     /// Since when no node claims it.
-    pub(crate) free_since: Option<Instant>,
+    free_since: Option<Instant>,
     /// No new claim is made before this time.
-    pub(crate) back_off_until: Option<Instant>,
+    back_off_until: Option<Instant>,
     /// When a failed stop is retried.
-    pub(crate) retry_at: Option<Instant>,
+    retry_at: Option<Instant>,
     /// Until the first probe ends: the term and the lease end of the predecessor's ownership.
-    pub(crate) adoptable: Option<(Term, Instant)>,
+    adoptable: Option<(Term, Instant)>,
     /// The predecessor ended during a start, so the group cannot be adopted.
     half_started: bool,
     /// It was reported that no node can run it.
-    pub(crate) reported_no_node: bool,
-    /// Its stop has failed, and the configuration asks for a reset then.
-    pub(crate) reset_now: bool,
-    reset: ResetStep,
+    reported_no_node: bool,
+    reset: MachineReset,
 }
 
 #[cfg(feature = "_record")]
@@ -141,11 +120,59 @@ crate::snapshot::snapshot_fields! {
         Term: term;
         History: unclean, stops, announce, rival, last_owner, free_since, back_off_until;
         History: retry_at, adoptable, half_started, reported_no_node;
-        Reset: reset_now, reset;
+        Reset: reset;
     }
 }
 
 impl Group {
+    pub(crate) fn phase(&self) -> Phase {
+        self.phase
+    }
+
+    pub(crate) fn job(&self) -> Option<Job> {
+        self.job
+    }
+
+    pub(crate) fn claim(&self) -> Option<Claim> {
+        self.claim
+    }
+
+    pub(crate) fn term(&self) -> Term {
+        self.term
+    }
+
+    pub(crate) fn stops(&self) -> StopCounter {
+        self.stops.get()
+    }
+
+    pub(crate) fn last_owner(&self) -> Option<NodeId> {
+        self.last_owner
+    }
+
+    pub(crate) fn free_since(&self) -> Option<Instant> {
+        self.free_since
+    }
+
+    pub(crate) fn back_off_until(&self) -> Option<Instant> {
+        self.back_off_until
+    }
+
+    pub(crate) fn retry_at(&self) -> Option<Instant> {
+        self.retry_at
+    }
+
+    pub(crate) fn adoptable(&self) -> Option<(Term, Instant)> {
+        self.adoptable
+    }
+
+    pub(crate) fn has_reported_no_node(&self) -> bool {
+        self.reported_no_node
+    }
+
+    pub(crate) fn must_reset_now(&self) -> bool {
+        self.reset.is_immediate()
+    }
+
     /// Whether it is starting or running here.
     pub(crate) fn is_up(&self) -> bool {
         matches!(self.phase, Phase::Starting | Phase::Running)
@@ -298,7 +325,8 @@ impl GroupTable {
         let was_claimed = self.get(id).claim.is_some();
         self.transition(id, fx, |group| {
             (group.phase, group.claim, group.rival) = (Phase::Stopped, None, None);
-            (group.reset_now, group.free_since) = (false, Some(now));
+            group.free_since = Some(now);
+            group.reset.note_stopped();
         });
         was_claimed
     }
@@ -308,7 +336,7 @@ impl GroupTable {
         self.transition(id, fx, |group| {
             group.phase = Phase::Blocked;
             group.retry_at = Some(cx.now + BLOCKED_RETRY);
-            group.reset_now = cx.config.stop_failure == StopFailure::Reset;
+            group.reset.note_failed_stop(cx.config.stop_failure);
         });
     }
 
@@ -395,28 +423,13 @@ impl GroupTable {
 
     /// Requests one reset each time that it becomes due.
     pub(crate) fn watch_reset(&mut self, id: GroupId, is_due: bool, fx: &mut Effects) {
-        let step = &mut self.groups[id.index()].reset;
-        *step = match (*step, is_due) {
-            (ResetStep::NotDue | ResetStep::WasDue, true) => {
-                fx.emit(Event::Reset(id));
-                ResetStep::Due
-            }
-            (ResetStep::Due, false) => ResetStep::WasDue,
-            (ResetStep::Issued, false) => ResetStep::NotDue,
-            (unchanged, _) => unchanged,
-        };
+        if self.groups[id.index()].reset.watch(is_due) {
+            fx.emit(Event::Reset(id));
+        }
     }
 
     pub(crate) fn poll_reset(&mut self, cx: &Context<'_>) -> Option<GroupId> {
-        cx.config.group_ids().find(|id| {
-            let step = &mut self.groups[id.index()].reset;
-            *step = match *step {
-                ResetStep::Due => ResetStep::Issued,
-                ResetStep::WasDue => ResetStep::NotDue,
-                ResetStep::NotDue | ResetStep::Issued => return false,
-            };
-            true
-        })
+        cx.config.group_ids().find(|id| self.groups[id.index()].reset.poll())
     }
 
     /// Restores the term. `held`: the predecessor owned the group, with a lease until then.

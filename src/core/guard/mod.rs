@@ -77,7 +77,10 @@ pub(crate) fn expects_takeover(cx: &GroupContext<'_>, is_able: impl Fn(GroupId) 
     cx.config.rule.presumes_death()
         && !cx.local.is_shutting_down()
         && cx.config.others().any(|node| cx.peers.is_suspected(node))
-        && cx.config.group_ids().any(|id| cx.groups.get(id).phase == Phase::Stopped && is_able(id))
+        && cx
+            .config
+            .group_ids()
+            .any(|id| cx.groups.get(id).phase() == Phase::Stopped && is_able(id))
 }
 
 /// Whether this node stops a group whose address another machine has too. Two nodes that boot
@@ -104,7 +107,7 @@ impl Guard {
     pub(crate) fn watch_probes(&mut self, cx: &GroupContext<'_>, expects_takeover: bool) {
         for id in cx.config.group_ids() {
             let is_asked = expects_takeover
-                && cx.groups.get(id).phase == Phase::Stopped
+                && cx.groups.get(id).phase() == Phase::Stopped
                 && has_probes(cx.config, id);
             self.groups.set(id, is_asked);
             let probe = &mut self.probes[id.index()];
@@ -113,7 +116,7 @@ impl Guard {
         }
         let has_references = || {
             cx.config.references > 0
-                || cx.config.others().any(|node| cx.peers.get(node).body.references > 0)
+                || cx.config.others().any(|node| cx.peers.get(node).body().references > 0)
         };
         if !expects_takeover || self.groups.is_empty() && !has_references() {
             self.asking = None;
@@ -188,8 +191,8 @@ impl Guard {
     pub(crate) fn reference_counts(&self, cx: &GroupContext<'_>, node: NodeId) -> (u8, u8) {
         let (peer, all) = (cx.peers.get(node), cx.config.references);
         let (reached, of) = self.apart.unwrap_or((self.references(), all));
-        let theirs = match peer.incarnation {
-            Some(_) => peer.body.references.saturating_sub(all.saturating_sub(of)),
+        let theirs = match peer.incarnation() {
+            Some(_) => peer.body().references.saturating_sub(all.saturating_sub(of)),
             // A node that was never heard is assumed to reach one. If we reach none, we are cut
             // off.
             None => 1,
@@ -201,12 +204,12 @@ impl Guard {
     /// The reason not to take the group from a silent `node`, if there is one.
     pub(crate) fn doubt(&self, cx: &GroupContext<'_>, id: GroupId, node: NodeId) -> Option<Doubt> {
         let peer = cx.peers.get(node);
-        if !cx.config.rule.presumes_death() || peer.left || cx.peers.is_proven_off(node) {
+        if !cx.config.rule.presumes_death() || peer.has_left() || cx.peers.is_proven_off(node) {
             return None;
         }
         let (ours, theirs) = self.reference_counts(cx, node);
         if theirs > ours {
-            let shown = if peer.incarnation.is_some() { theirs } else { 0 };
+            let shown = if peer.incarnation().is_some() { theirs } else { 0 };
             return Some(Doubt::References(ours, shown));
         }
         if self.beats(cx, node) {
@@ -220,8 +223,8 @@ impl Guard {
     /// takeover, because a node without any link serves no clients.
     fn beats(&self, cx: &GroupContext<'_>, node: NodeId) -> bool {
         let (peer, dead) = (cx.peers.get(node), cx.peers.dead(node));
-        let silent = cx.now.since(peer.heard_at.max(cx.local.started()));
-        let turns = peer.beat.is_some_and(|at| cx.now < at + dead);
+        let silent = cx.now.since(peer.heard_at().max(cx.local.started()));
+        let turns = peer.wire_beat_at().is_some_and(|at| cx.now < at + dead);
         turns && silent < dead.ratio(WIRE_DELAY_MAX, 1)
     }
 
@@ -235,7 +238,7 @@ impl Guard {
     /// key or cluster name). Otherwise both would find the addresses silent at the same moment.
     fn tie_break_delay(&self, cx: &GroupContext<'_>) -> Duration {
         let first = |node: &NodeId| {
-            let never = cx.peers.get(*node).incarnation.is_none();
+            let never = cx.peers.get(*node).incarnation().is_none();
             never && node.index() < cx.config.me.index()
         };
         let there =
@@ -286,7 +289,8 @@ impl Guard {
             return;
         }
         let doubted = |node: &NodeId| {
-            let silent = cx.now >= cx.local.silence_counts_from() && !cx.peers.get(*node).left;
+            let silent =
+                cx.now >= cx.local.silence_counts_from() && !cx.peers.get(*node).has_left();
             silent && !cx.peers.is_sending(*node)
         };
         let mut others = cx.config.others().filter(doubted);

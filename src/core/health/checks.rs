@@ -89,7 +89,7 @@ impl HealthMonitor {
         let is_connected = self.has_network(id) && self.isolated_since(cx).is_none();
         let local = if is_connected { local } else { Some(HealthReason::Unreachable) };
         let failure = local.filter(|fault| fault.state() == HealthState::Failing);
-        match (group.phase, group.job.map(|job| job.kind)) {
+        match (group.phase(), group.job().map(|job| job.kind)) {
             (Phase::Unknown | Phase::Stopped, _) => None,
             (Phase::Starting, _) => Some(HealthReason::Starting),
             (Phase::Running, Some(JobKind::Adopt)) => Some(HealthReason::Unchecked),

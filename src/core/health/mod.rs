@@ -217,7 +217,7 @@ impl HealthMonitor {
     /// Whether a node is silent, and nothing proves that it runs nothing.
     fn is_missing(&self, cx: &GroupContext<'_>, node: NodeId) -> bool {
         !self.table.heard.contains(node)
-            && !cx.peers.get(node).left
+            && !cx.peers.get(node).has_left()
             && !cx.peers.is_proven_off(node)
     }
 
@@ -228,7 +228,7 @@ impl HealthMonitor {
         id: GroupId,
     ) -> Option<(NodeId, Option<HealthReason>)> {
         let group = cx.groups.get(id);
-        let own = group.claim.filter(|_| group.phase != Phase::Stopped);
+        let own = group.claim().filter(|_| group.phase() != Phase::Stopped);
         let own =
             own.map(|claim| (group.is_up(), claim.term, cx.config.me, self.own_fault(cx, id)));
         let other = |node: NodeId| {
@@ -270,7 +270,7 @@ impl HealthMonitor {
         } else if cx.groups.is_stopped_by_hand(id) {
             Some(HealthReason::ByHand)
         } else if !cx.local.is_ready()
-            || group.phase == Phase::Unknown
+            || group.phase() == Phase::Unknown
             || cx.config.others().any(probes)
         {
             Some(HealthReason::Unchecked)
@@ -286,7 +286,7 @@ impl HealthMonitor {
                 cause => cause.is_planned(),
             };
             let outage = self.table.groups[id.index()].outage();
-            (group.reported_no_node && outage.is_none_or(is_unexplained))
+            (group.has_reported_no_node() && outage.is_none_or(is_unexplained))
                 .then_some(HealthReason::NoNode)
         }
     }
@@ -298,7 +298,7 @@ impl HealthMonitor {
         }
         let heard = self.table.heard;
         let granted =
-            |voter: NodeId| cx.peers.get(voter).body.grant(id).is_some_and(|(to, ..)| to == node);
+            |voter: NodeId| cx.peers.get(voter).body().grant(id).is_some_and(|(to, ..)| to == node);
         let leased = cx.config.rule.counts_majority()
             && (heard.iter().count() < cx.config.others_needed() || heard.iter().any(granted));
         leased || !cx.peers.counts_as_gone(node) || guard.doubt(cx, id, node).is_some()

@@ -74,7 +74,7 @@ impl HealthMonitor {
     ) {
         self.observations.set_own(cx.config.me, id, what, holds, fx);
         if holds && Observation::OF_OWNER.contains(&what) {
-            self.observations.terms[id.index()] = Some(cx.groups.get(id).term);
+            self.observations.terms[id.index()] = Some(cx.groups.get(id).term());
         }
     }
 
@@ -95,13 +95,13 @@ impl HealthMonitor {
         let table = &mut self.observations;
         table.isolated_since = is_isolated.then(|| table.isolated_since.unwrap_or(now));
         for id in cx.config.group_ids() {
-            let term = cx.groups.get(id).term;
+            let term = cx.groups.get(id).term();
             if table.terms[id.index()].take_if(|observed| *observed != term).is_some() {
                 for what in Observation::OF_OWNER {
                     table.set_own(me, id, what, false, fx);
                 }
             }
-            if cx.groups.get(id).phase == Phase::Running {
+            if cx.groups.get(id).phase() == Phase::Running {
                 table.set_own(me, id, Observation::Replacement, false, fx);
             }
         }

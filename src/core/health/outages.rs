@@ -102,7 +102,7 @@ impl HealthMonitor {
     ) -> Downtime {
         let entry = &self.table.groups[id.index()];
         // A node that runs the group trusts its own view, unless its daemon has just started.
-        let knows = cx.groups.get(id).phase == Phase::Running && entry.served_by.is_some();
+        let knows = cx.groups.get(id).phase() == Phase::Running && entry.served_by.is_some();
         let heard = entry.heard.filter(|heard| heard.ended.is_none() && !knows);
         let mut outage =
             entry.outage().or(heard).unwrap_or_else(|| self.new_outage(cx, id, fault, owner));
@@ -129,7 +129,7 @@ impl HealthMonitor {
     /// node.
     fn knows_cause(&self, cx: &GroupContext<'_>, id: GroupId) -> NodeId {
         let there = self.table.heard.with(cx.config.me);
-        let last = Some(cx.groups.get(id).term.node).filter(|node| there.contains(*node));
+        let last = Some(cx.groups.get(id).term().node).filter(|node| there.contains(*node));
         last.or(there.iter().next()).unwrap_or(cx.config.me)
     }
 
@@ -143,7 +143,7 @@ impl HealthMonitor {
     ) -> Downtime {
         let HealthEntry { served_by, local, .. } = self.table.groups[id.index()];
         let dead = |node: &NodeId| {
-            let heard = self.table.heard.contains(*node) || cx.peers.get(*node).left;
+            let heard = self.table.heard.contains(*node) || cx.peers.get(*node).has_left();
             *node != cx.config.me && !heard
         };
         let served_since = cx.now - self.table.groups[id.index()].changed.until(cx.now);

@@ -177,15 +177,15 @@ impl MemoryWriter<'_> {
         let remembered = |(id, name)| {
             let (group, grant) = (self.groups.get(id), self.quorum.last_grant(id));
             // The group stays adoptable if this engine ends before its probe does.
-            let adoptable = group.adoptable.map(|(term, _)| term);
-            let own = group.claim.map(|claim| claim.term).or(adoptable);
+            let adoptable = group.adoptable().map(|(term, _)| term);
+            let own = group.claim().map(|claim| claim.term).or(adoptable);
             let wished = self.placement.wish(id).target;
             Remembered {
                 name,
                 grant: grant.map(|grant| (grant.node, grant.incarnation, grant.lease.micros())),
-                term: own.unwrap_or(group.term),
-                owned: own.is_some() && group.phase != Phase::Stopped,
-                held: group.adoptable.map(|(_, held)| held),
+                term: own.unwrap_or(group.term()),
+                owned: own.is_some() && group.phase() != Phase::Stopped,
+                held: group.adoptable().map(|(_, held)| held),
                 pinned: wished == Some(self.config.me) && own.is_some(),
                 declined: wished.is_some_and(|node| node != self.config.me),
                 forgotten: self.quorum.forgotten_since(id).is_some(),
@@ -208,10 +208,10 @@ impl MemoryWriter<'_> {
         // What follows is unknown to earlier versions: they ignore it.
         let len = len + postcard::to_slice(&self.wishes(), out.get_mut(len..)?).ok()?.len();
         let starting = self.config.group_ids().zip(self.config.names());
-        let starting = starting.filter(|(id, _)| self.groups.get(*id).phase == Phase::Starting);
+        let starting = starting.filter(|(id, _)| self.groups.get(*id).phase() == Phase::Starting);
         let starting: Starting = starting.map(|(_, name)| name).collect();
         let len = len + postcard::to_slice(&starting, out.get_mut(len..)?).ok()?.len();
-        let has_left = |node: &NodeId| self.peers.get(*node).reported == NodeState::Left;
+        let has_left = |node: &NodeId| self.peers.get(*node).reported_state() == NodeState::Left;
         let left = self.config.voters().filter(has_left).fold(NodeSet::EMPTY, NodeSet::with);
         let startup =
             self.local.startup_records(self.peers.longest_dead(), left, self.peers.has_heard());
@@ -274,7 +274,7 @@ impl MemoryReader<'_> {
         self.local.restore_startup(extension, known_predecessor, keeps_votes);
         self.recall_groups(&memory, &postcard::from_bytes(rest).unwrap_or_default(), held_until);
         // While no group ran here, a peer may have taken over with a proof that this node was off.
-        if GroupId::all().all(|id| self.groups.get(id).adoptable.is_none())
+        if GroupId::all().all(|id| self.groups.get(id).adoptable().is_none())
             && !on(Mutation::OldProofs)
         {
             self.fences.drop_proofs();
@@ -345,7 +345,7 @@ impl MemoryReader<'_> {
             self.groups.reset_stops(id);
             if owned.contains(id) {
                 let term =
-                    Term { count: self.groups.get(id).term.count.saturating_add(1), node: me };
+                    Term { count: self.groups.get(id).term().count.saturating_add(1), node: me };
                 self.groups.restore_ownership(id, term, Some(self.now));
             }
         }

@@ -21,7 +21,7 @@ fn an_owned_group_is_adoptable_only_while_its_lease_runs() {
             &mut TestParts::new(Rule::Fencing);
         MemoryReader { config, now: it.now, local, fences, groups, quorum, placement }
             .recall(&bytes[..len], &[held; GROUPS_MAX]);
-        assert_eq!(groups.get(GROUP).term, term);
-        assert_eq!(groups.get(GROUP).adoptable.is_some(), is_adoptable);
+        assert_eq!(groups.get(GROUP).term(), term);
+        assert_eq!(groups.get(GROUP).adoptable().is_some(), is_adoptable);
     }
 }

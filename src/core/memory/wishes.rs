@@ -61,7 +61,7 @@ impl MemoryWriter<'_> {
         for (id, settings) in self.config.group_ids().zip(&self.config.groups) {
             let target = self.placement.wish(id);
             let declined = target.target.is_some_and(|node| node != self.config.me);
-            let wish = StoredOrders { stops: self.groups.get(id).stops.get(), declined };
+            let wish = StoredOrders { stops: self.groups.get(id).stops(), declined };
             // Cannot fail: there are as many places as groups.
             if wish != StoredOrders::default() {
                 let _ = wishes.groups.push((settings.name, wish));

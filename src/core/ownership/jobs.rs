@@ -55,7 +55,7 @@ impl OwnershipRules<'_> {
     /// Continues the predecessor's ownership. Running resources also get a job, so that they are
     /// supervised.
     fn adopt(&mut self, id: GroupId, (term, held): (Term, Instant), kind: JobKind) {
-        let newest = self.groups.get(id).term;
+        let newest = self.groups.get(id).term();
         self.claim(id);
         self.quorum.inherit_lease(&group_context!(self), id, held);
         if term >= newest {
@@ -64,7 +64,7 @@ impl OwnershipRules<'_> {
         }
         self.groups.begin_job(&base_context!(self), id, kind, self.fx);
         let event = if kind == JobKind::Adopt { Event::Adopted } else { Event::Completing };
-        self.fx.emit(event(id, self.groups.get(id).term));
+        self.fx.emit(event(id, self.groups.get(id).term()));
     }
 
     fn release(&mut self, id: GroupId) {

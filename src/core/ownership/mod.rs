@@ -74,8 +74,8 @@ impl OwnershipRules<'_> {
     /// Takes the group's next step, if one is due.
     pub(crate) fn decide(&mut self, id: GroupId) {
         self.update_parts(id);
-        match self.groups.get(id).phase {
-            Phase::Unknown if self.groups.get(id).job.is_none() => {
+        match self.groups.get(id).phase() {
+            Phase::Unknown if self.groups.get(id).job().is_none() => {
                 self.groups.begin_job(&base_context!(self), id, JobKind::Probe, self.fx)
             }
             Phase::Unknown | Phase::Stopping => {}
@@ -102,7 +102,7 @@ impl OwnershipRules<'_> {
         self.groups.note_claimed(id, self.cx().is_claimed(id), self.now);
         self.placement.watch_placement(&placement_context!(self), id, self.fx);
         let is_candidate = self.guard.is_active(&self.cx())
-            && self.groups.get(id).claim.is_none()
+            && self.groups.get(id).claim().is_none()
             && self.local.is_ready()
             && self.placement.ranking(&self.cx(), id).may_start(self.config.me);
         self.guard.watch_doubt(&group_context!(self), id, is_candidate, self.fx);
@@ -118,12 +118,12 @@ impl OwnershipRules<'_> {
     }
 
     fn decide_stopped(&mut self, id: GroupId) {
-        if self.groups.get(id).claim.is_none() {
+        if self.groups.get(id).claim().is_none() {
             if self.should_claim(id) {
                 let reason = self.claim_reason(id);
                 self.placement.note_takeover(&placement_context!(self), id, self.fx);
                 self.claim(id);
-                self.fx.emit(Event::Claim(id, self.groups.get(id).term, reason));
+                self.fx.emit(Event::Claim(id, self.groups.get(id).term(), reason));
             } else {
                 self.check_candidates(id);
                 return;
@@ -158,7 +158,7 @@ impl OwnershipRules<'_> {
         if !self.survives_rival(id) {
             return;
         }
-        let running = self.groups.get(id).phase == Phase::Running;
+        let running = self.groups.get(id).phase() == Phase::Running;
         if self.local.is_shutting_down() {
             let heir = self.placement.planned_move(&self.cx(), id).filter(|_| running);
             if heir.is_none_or(|(next, _)| self.prepare_files(id, next.to, StopReason::Shutdown)) {
@@ -223,7 +223,7 @@ impl OwnershipRules<'_> {
 
     /// Gives our claim a term above `other` and all known ones.
     fn raise_term(&mut self, id: GroupId, other: Term) {
-        let count = other.max(self.groups.get(id).term).count.saturating_add(1);
+        let count = other.max(self.groups.get(id).term()).count.saturating_add(1);
         self.groups.set_term(id, Term { count, node: self.config.me }, self.fx);
     }
 
@@ -241,7 +241,7 @@ impl OwnershipRules<'_> {
     fn should_claim(&self, id: GroupId) -> bool {
         let cx = &self.cx();
         let state = self.groups.get(id);
-        let backing_off = state.back_off_until.is_some_and(|until| self.now < until);
+        let backing_off = state.back_off_until().is_some_and(|until| self.now < until);
         let unwanted = self.local.is_shutting_down() || self.groups.is_stopped_by_hand(id);
         if !self.local.is_ready() || unwanted || backing_off || self.health.awaits_tracking(id) {
             return false;
@@ -279,11 +279,11 @@ impl OwnershipRules<'_> {
     /// Since when the group is unclaimed, and this node could vote for it.
     fn free_since(&self, id: GroupId) -> Option<Instant> {
         let blind = self.quorum.blind_until(&self.cx(), id, Duration::ZERO);
-        self.groups.get(id).free_since.map(|since| blind.map_or(since, |end| since.max(end)))
+        self.groups.get(id).free_since().map(|since| blind.map_or(since, |end| since.max(end)))
     }
 
     fn claim_expired(&self, id: GroupId) -> bool {
-        let since = self.groups.get(id).claim.map(|claim| claim.waits_since);
+        let since = self.groups.get(id).claim().map(|claim| claim.waits_since);
         since.is_some_and(|since| self.now.since(since) >= self.quorum.claim_lasts(&self.cx(), id))
     }
 
@@ -296,7 +296,7 @@ impl OwnershipRules<'_> {
         let first = first && self.config.rule.presumes_death() && !self.cx().peers.has_met();
         let group = self.groups.get(id);
         let more = u32::from(!on(Mutation::TermReused)) + u32::from(first);
-        let term = Term { count: group.term.count.saturating_add(more), node: me };
+        let term = Term { count: group.term().count.saturating_add(more), node: me };
         self.groups.add_claim(id, term, now, self.fx);
         self.quorum.forget_votes(id);
         self.quorum.vote_for_self(&group_context!(self), id, self.fx);
@@ -306,9 +306,9 @@ impl OwnershipRules<'_> {
     }
 
     fn claim_reason(&self, id: GroupId) -> Reason {
-        match self.groups.get(id).last_owner {
+        match self.groups.get(id).last_owner() {
             None => Reason::Free,
-            Some(owner) if self.cx().peers.get(owner).reported == NodeState::Dead => {
+            Some(owner) if self.cx().peers.get(owner).reported_state() == NodeState::Dead => {
                 Reason::OwnerDead(owner)
             }
             Some(_) => Reason::HandedOver,
@@ -329,7 +329,7 @@ impl OwnershipRules<'_> {
             return;
         }
         let term = self.groups.get(id).own_term();
-        if self.config.rule.counts_majority() && self.groups.get(id).term > term {
+        if self.config.rule.counts_majority() && self.groups.get(id).term() > term {
             // The voters have shown a later term. No term may be used twice, so the start waits
             // until the new one is saved.
             self.raise_term(id, term);
@@ -358,7 +358,7 @@ impl OwnershipRules<'_> {
     fn check_candidates(&mut self, id: GroupId) {
         let cx = &self.cx();
         let group = self.groups.get(id);
-        let is_known = group.free_since.is_none() || group.reported_no_node;
+        let is_known = group.free_since().is_none() || group.has_reported_no_node();
         let unwanted = self.local.is_shutting_down() || self.groups.is_stopped_by_hand(id);
         if is_known || !self.local.is_ready() || unwanted || self.quorum.is_blind(cx, id) {
             return;
@@ -375,16 +375,16 @@ impl OwnershipRules<'_> {
         let cx = &self.cx();
         let group = self.groups.get(id);
         let placement = |at: Option<Instant>| at.map(|at| (at, Timer::Placement));
-        let turn = self.free_since(id).filter(|_| group.claim.is_none()).map(|since| {
+        let turn = self.free_since(id).filter(|_| group.claim().is_none()).map(|since| {
             let in_line = self.placement.place_in_line(cx, id).unwrap_or_default();
             since + cx.claim_turn().times(in_line)
         });
-        let claim = group.claim.filter(|_| group.phase == Phase::Stopped);
+        let claim = group.claim().filter(|_| group.phase() == Phase::Stopped);
         let lease = |at: Instant| (at, Timer::Lease);
         [
             placement(self.placement.deadline(cx, id)),
-            placement(group.back_off_until),
-            placement(group.retry_at),
+            placement(group.back_off_until()),
+            placement(group.retry_at()),
             placement(turn),
             placement(self.replicas.switchover_deadline(id)),
             claim.map(|claim| lease(claim.waits_since + self.quorum.claim_lasts(cx, id))),

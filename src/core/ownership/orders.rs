@@ -99,7 +99,7 @@ impl OwnershipRules<'_> {
         let alone = !self.config.others().any(|node| is_sending(&node));
         // A node of an older version would go on running the group, or take it once it is free.
         let older =
-            |node: &NodeId| is_sending(node) && !self.cx().peers.get(*node).body.flags.heeds();
+            |node: &NodeId| is_sending(node) && !self.cx().peers.get(*node).body().flags.heeds();
         if let Some(node) = self.config.others().find(older) {
             return Err(Refusal::OlderVersion(node));
         }
@@ -126,15 +126,15 @@ impl OwnershipRules<'_> {
     fn hand_over(&mut self, groups: GroupSet, stays: bool) -> Reply {
         for id in groups.iter() {
             let group = self.groups.get(id);
-            if group.phase == Phase::Blocked {
+            if group.phase() == Phase::Blocked {
                 return Err(Refusal::Blocked(id));
             }
-            if group.claim.is_some() && self.placement.best_target(&self.cx(), id).is_none() {
+            if group.claim().is_some() && self.placement.best_target(&self.cx(), id).is_none() {
                 return Err(Refusal::NobodyToTake(id));
             }
         }
         for id in groups.iter() {
-            let is_here = self.groups.get(id).claim.is_some();
+            let is_here = self.groups.get(id).claim().is_some();
             match if is_here {
                 self.placement.best_target(&self.cx(), id)
             } else {
@@ -152,7 +152,7 @@ impl OwnershipRules<'_> {
     /// Removes the groups that were stopped by hand, and refuses if none is left. A blocked group
     /// is not stopped yet.
     fn wanted_up(&self, groups: GroupSet) -> Result<GroupSet, Refusal> {
-        let blocked = |id: GroupId| self.groups.get(id).phase == Phase::Blocked;
+        let blocked = |id: GroupId| self.groups.get(id).phase() == Phase::Blocked;
         let left = groups.iter().filter(|id| !self.groups.is_stopped_by_hand(*id) || blocked(*id));
         let left = left.fold(GroupSet::EMPTY, GroupSet::with);
         match groups.iter().next() {
@@ -164,7 +164,7 @@ impl OwnershipRules<'_> {
     fn take_over(&mut self, groups: GroupSet) -> Reply {
         let (groups, me) = (self.wanted_up(groups)?, self.config.me);
         for id in groups.iter() {
-            if self.groups.get(id).phase == Phase::Blocked || self.cx().is_blocked_elsewhere(id) {
+            if self.groups.get(id).phase() == Phase::Blocked || self.cx().is_blocked_elsewhere(id) {
                 return Err(Refusal::Blocked(id));
             }
             if self.placement.objection(&self.cx(), id, me).is_some() {
@@ -185,7 +185,7 @@ impl OwnershipRules<'_> {
         let preferred = |id| config.prefer(id).first().copied();
         for id in groups.iter() {
             let group = self.groups.get(id);
-            let is_here = group.claim.is_some() && group.phase != Phase::Blocked;
+            let is_here = group.claim().is_some() && group.phase() != Phase::Blocked;
             let objection =
                 preferred(id).and_then(|it| self.placement.failback_objection(&self.cx(), id, it));
             let is_awaited = preferred(id) == Some(me);

@@ -10,14 +10,14 @@ use crate::test_parts::{GROUP, ME, PEER, TestParts};
 fn a_start_needs_a_proof_and_a_saved_vote_under_fencing() {
     let mut it = TestParts::new(Rule::Fencing);
     it.ownership().decide(GROUP);
-    assert!(it.groups.get(GROUP).claim.is_none());
+    assert!(it.groups.get(GROUP).claim().is_none());
     let off = it.fences.prove_by_hand(&base_context!(it), PEER, None, &mut it.fx);
     it.quorum.void_votes(&group_context!(it), off, &mut it.fx);
     it.ownership().decide(GROUP);
-    assert_eq!(it.groups.get(GROUP).phase, Phase::Stopped);
+    assert_eq!(it.groups.get(GROUP).phase(), Phase::Stopped);
     it.quorum.mark_saved();
     it.ownership().decide(GROUP);
-    assert_eq!(it.groups.get(GROUP).phase, Phase::Starting);
+    assert_eq!(it.groups.get(GROUP).phase(), Phase::Starting);
 }
 
 #[test]

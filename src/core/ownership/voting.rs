@@ -34,10 +34,10 @@ impl OwnershipRules<'_> {
     pub(super) fn give_freed_vote(&mut self, id: GroupId) {
         let group = self.groups.get(id);
         let bound = self.quorum.is_vote_bound(&self.cx(), id);
-        if bound && !(on(Mutation::OwnVoteTwice) && group.claim.is_some()) {
+        if bound && !(on(Mutation::OwnVoteTwice) && group.claim().is_some()) {
             return;
         }
-        if group.claim.is_some() {
+        if group.claim().is_some() {
             return self.quorum.vote_for_self(&group_context!(self), id, self.fx);
         }
         let claims = |node: NodeId| {
@@ -58,12 +58,12 @@ impl OwnershipRules<'_> {
     /// nothing, and `node` runs the group or ranks higher.
     fn make_way_for(&mut self, id: GroupId, node: NodeId, phase: Phase) -> bool {
         let group = self.groups.get(id);
-        if !self.config.rule.votes_expire() && group.phase != Phase::Stopped {
+        if !self.config.rule.votes_expire() && group.phase() != Phase::Stopped {
             // Without leases, nothing would stop the resources that may still run here.
             return false;
         }
-        if group.claim.is_some() {
-            if group.phase != Phase::Stopped || !self.yields_to(id, node, phase) {
+        if group.claim().is_some() {
+            if group.phase() != Phase::Stopped || !self.yields_to(id, node, phase) {
                 return false;
             }
             self.withdraw(id);

@@ -198,9 +198,9 @@ impl PeerTable {
     /// Caches whether the node's configuration differs, which is asked often. A witness has none.
     fn note_another(&mut self, cx: &PeerContext<'_>, node: NodeId) {
         let peer = &self.peers[node.index()];
-        let body = &peer.body;
+        let body = peer.body();
         let other = body.digest != cx.config.digest || body.voters != cx.config.voters_digest;
-        let another = other && peer.incarnation.is_some() && !body.flags.witness();
+        let another = other && peer.incarnation().is_some() && !body.flags.witness();
         self.configs.another.set(node, another);
     }
 
@@ -257,10 +257,10 @@ impl PeerPresence<'_> {
         let complete = theirs.dead > Duration::ZERO && theirs.groups.len() == theirs.count;
         // Early releases send no details. Later ones have sent all of them by then.
         let settled =
-            peer.renewed_at.is_none_or(|at| self.now.since(at) > self.dead(node).times(3));
+            peer.renewed_at().is_none_or(|at| self.now.since(at) > self.dead(node).times(3));
         let same = theirs.count == self.config.groups.len()
             && theirs.same == groups
-            && peer.body.voters == self.config.voters_digest
+            && peer.body().voters == self.config.voters_digest
             && (theirs.interval, theirs.dead) == (self.config.interval, self.config.dead)
             && theirs.rule == self.config.rule.number()
             && theirs.references == self.config.outline().references;
@@ -327,7 +327,7 @@ impl PeerPresence<'_> {
         !self.differs(node)
             || theirs.lists.contains(group)
                 && theirs.rule == self.config.rule.number()
-                && self.get(node).body.voters == self.config.voters_digest
+                && self.get(node).body().voters == self.config.voters_digest
     }
 
     /// Whether a peer has this group with other resources or another `prefer`.
@@ -359,7 +359,7 @@ impl PeerPresence<'_> {
 
     /// Whether the node is sending, and has another list of voters.
     pub(crate) fn has_other_voters(&self, node: NodeId) -> bool {
-        let other = self.get(node).body.voters != self.config.voters_digest;
+        let other = self.get(node).body().voters != self.config.voters_digest;
         other && self.differs(node)
     }
 

@@ -101,9 +101,9 @@ impl PeerTable {
             let state = peer.state(now, warn, dead, waiting);
             // A peer that was stopped on purpose before this engine started is not dead.
             let had_left =
-                peer.incarnation.is_none() && cx.local.left_before_start().contains(node);
+                peer.incarnation().is_none() && cx.local.left_before_start().contains(node);
             let state = if state == NodeState::Dead && had_left { NodeState::Left } else { state };
-            let before = core::mem::replace(&mut self.peers[node.index()].reported, state);
+            let before = self.peers[node.index()].note_reported(state);
             if before != state {
                 // The memory records whether a peer was met, and which ones have left.
                 fx.save_if(matches!(state, NodeState::Alive | NodeState::Left));
@@ -156,7 +156,7 @@ impl PeerTable {
 
     /// The node's heartbeat wire has changed its level.
     pub(crate) fn note_wire_beat(&mut self, node: NodeId, now: Instant) {
-        self.peers[node.index()].beat = Some(now);
+        self.peers[node.index()].note_wire_beat(now);
     }
 
     pub(crate) fn received(&mut self) -> Option<Reception> {

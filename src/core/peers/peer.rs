@@ -71,30 +71,30 @@ struct Echo {
     links: LinkSet,
 }
 
-/// One other voter. Other parts get only shared references.
+/// One other voter.
 #[derive(Clone, Debug, Default)]
 #[cfg_attr(feature = "_record", derive(serde::Serialize, serde::Deserialize))]
 pub(crate) struct Peer {
     /// The incarnation that proved itself last.
-    pub(crate) incarnation: Option<Incarnation>,
+    incarnation: Option<Incarnation>,
     /// The body of its last accepted frame.
-    pub(crate) body: Body,
+    body: Body,
     /// Its newest sequence number.
-    pub(crate) sequence: u64,
+    sequence: u64,
     /// When its heartbeat wire changed last.
-    pub(crate) beat: Option<Instant>,
+    beat: Option<Instant>,
     /// It said goodbye.
-    pub(crate) left: bool,
+    left: bool,
     /// The last reported state.
-    pub(crate) reported: NodeState,
+    reported: NodeState,
     /// When its last accepted frame arrived.
-    pub(crate) heard_at: Instant,
+    heard_at: Instant,
     /// When its last fresh frame came: it was there, and heard us.
     pub(super) fresh_at: Option<Instant>,
     /// When its last timely frame came: it was there, and perhaps did not hear us.
     pub(super) timely_at: Option<Instant>,
     /// The newest sequence number of ours that it has echoed.
-    pub(crate) echoed: u64,
+    echoed: u64,
     pub(super) paths: [Path; LINKS_MAX],
     pub(super) hears_us_on: LinkSet,
     pub(super) candidates: [Option<Candidate>; 2],
@@ -105,14 +105,14 @@ pub(crate) struct Peer {
     pub(super) reported_deaf: bool,
     pub(super) replaced: Deque<Replaced, REPLACED_MAX>,
     /// When its present incarnation proved itself.
-    pub(crate) renewed_at: Option<Instant>,
+    renewed_at: Option<Instant>,
     /// When a replaced incarnation last sent a timely frame.
     pub(super) twin_at: Option<Instant>,
     /// Set if it last echoed another incarnation under our name.
     pub(super) namesake: Option<Namesake>,
     /// The number of its active key. A change needs two consecutive frames, because a single one
     /// may be a key trial.
-    pub(crate) key: Option<u8>,
+    key: Option<u8>,
     /// The key of its last frame.
     pub(super) latest_key: u8,
     /// It has hung up, and has not answered since.
@@ -135,6 +135,55 @@ pub(super) struct FreshnessCheck {
 }
 
 impl Peer {
+    pub(crate) fn incarnation(&self) -> Option<Incarnation> {
+        self.incarnation
+    }
+
+    pub(crate) fn body(&self) -> &Body {
+        &self.body
+    }
+
+    pub(crate) fn sequence(&self) -> u64 {
+        self.sequence
+    }
+
+    pub(crate) fn wire_beat_at(&self) -> Option<Instant> {
+        self.beat
+    }
+
+    pub(crate) fn has_left(&self) -> bool {
+        self.left
+    }
+
+    pub(crate) fn reported_state(&self) -> NodeState {
+        self.reported
+    }
+
+    pub(crate) fn heard_at(&self) -> Instant {
+        self.heard_at
+    }
+
+    pub(crate) fn echoed(&self) -> u64 {
+        self.echoed
+    }
+
+    pub(crate) fn renewed_at(&self) -> Option<Instant> {
+        self.renewed_at
+    }
+
+    pub(crate) fn key(&self) -> Option<u8> {
+        self.key
+    }
+
+    /// Records the state that is being reported, and returns the previous one.
+    pub(super) fn note_reported(&mut self, state: NodeState) -> NodeState {
+        core::mem::replace(&mut self.reported, state)
+    }
+
+    pub(super) fn note_wire_beat(&mut self, now: Instant) {
+        self.beat = Some(now);
+    }
+
     /// Classifies an authentic frame, and stores it if it counts. `me` is its echo of this node.
     pub(super) fn take(
         &mut self,
@@ -504,9 +553,7 @@ impl Peer {
     pub(super) fn rtt(&self, link: LinkId) -> Option<Duration> {
         self.paths[link.index()].rtt
     }
-}
 
-impl Peer {
     pub(super) fn identify(&self, links: LinkSet, hasher: &mut impl Hasher) {
         let Peer {
             incarnation,

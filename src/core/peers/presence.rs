@@ -127,7 +127,7 @@ impl<'a> PeerPresence<'a> {
         let waiting = !self.local.is_ready()
             && self.now + self.config.ask_window() < self.local.ready_at(self.config);
         let peer = self.get(node);
-        if peer.unanswered.is_some() && !peer.left {
+        if peer.unanswered.is_some() && !peer.has_left() {
             return !self.is_proven_off(node);
         }
         match peer.state(self.now, self.warn(node), self.dead(node), waiting) {
@@ -163,7 +163,7 @@ impl<'a> PeerPresence<'a> {
         let (now, dead) = (self.now, self.dead(node));
         let hears = |voter: NodeId| {
             let peer = self.get(voter);
-            let new = peer.renewed_at.is_some_and(|at| now.since(at) <= dead.times(2));
+            let new = peer.renewed_at().is_some_and(|at| now.since(at) <= dead.times(2));
             let blind = |id: GroupId| peer.group(id).flags.blind();
             peer.hears(node, now, dead) || new || self.config.group_ids().any(blind)
         };
@@ -182,7 +182,7 @@ impl<'a> PeerPresence<'a> {
 
     /// Whether this engine has had two-way contact with another node.
     pub(crate) fn has_heard(&self) -> bool {
-        self.config.others().any(|node| self.get(node).incarnation.is_some())
+        self.config.others().any(|node| self.get(node).incarnation().is_some())
     }
 
     /// Whether any engine since boot has had two-way contact with another node.
@@ -218,13 +218,13 @@ impl<'a> PeerPresence<'a> {
                 PeerLink { state, fresh: self.is_link_unsettled(node, link), rtt };
         }
         NodeStatus {
-            state: peer.reported,
+            state: peer.reported_state(),
             silence: self.silence(node),
-            standby: peer.body.flags.standby(),
+            standby: peer.body().flags.standby(),
             differs: self.disagrees(node),
             other_voters: self.has_other_voters(node),
             besides: self.unknown_groups(node),
-            references: peer.body.references,
+            references: peer.body().references,
             proof: self.fences.proof(node),
             fencing: self.fences.is_fencing(node),
             lied: self.fences.has_lied(node),
@@ -233,7 +233,7 @@ impl<'a> PeerPresence<'a> {
             deaf: peer.reported_deaf,
             unsealed: self.table.foreign.unsealed(node),
             seen: self.fences.was_seen(node),
-            key: peer.key,
+            key: peer.key(),
             board: peer.board,
             links,
         }

@@ -129,9 +129,9 @@ impl PeerTable {
         let check = FreshnessCheck { me, now: cx.now, dead, incarnation, sent, listens };
 
         let peer = &mut self.peers[header.node.index()];
-        let (before, key, silence) = (peer.incarnation, peer.key, peer.silence(cx.now));
+        let (before, key, silence) = (peer.incarnation(), peer.key(), peer.silence(cx.now));
         let freshness = peer.take(&check, &header, body, echo, link);
-        let has_new_key = key.is_some() && peer.key != key;
+        let has_new_key = key.is_some() && peer.key() != key;
         self.read_config(cx, &header, &listed, tail.as_ref(), left, fx);
         self.reception =
             Reception::of(&check, &header, link, echo, (body.count, silence), freshness);

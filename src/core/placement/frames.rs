@@ -203,7 +203,7 @@ impl PlacementTable {
         let declines = ranking.above(me).any(|node| ranking.difference(me, node).is_some());
         GroupFlags::default()
             .with_wanted(order.is_some_and(|order| order.to == me))
-            .with_pinned(wish.target == Some(me) && group.claim.is_some())
+            .with_pinned(wish.target == Some(me) && group.claim().is_some())
             .with_declined(declines)
             .with_failed(
                 failure.is_remembered()

@@ -16,7 +16,7 @@ impl PlacementTable {
         let (placement, tracking) = (self.entry(id), cx.health.tracking(id));
         let is_failing = placement.failing.is_some();
         let is_dark =
-            group.phase == Phase::Running && cx.health.observed_fault(cx, id, me).is_some();
+            group.phase() == Phase::Running && cx.health.observed_fault(cx, id, me).is_some();
         let is_isolated = cx.config.settle.is_some() && cx.health.is_isolated();
         let has_warning = cx.health.has_observed(me, id, Observation::Warning);
         let not_ready = cx.health.has_observed(me, id, Observation::NotReady);
@@ -48,7 +48,7 @@ impl PlacementTable {
         if !cx.peers.lists(id, node) {
             return Handicaps::of(&[Handicap::NotListed]);
         }
-        let body = &cx.peers.get(node).body;
+        let body = cx.peers.get(node).body();
         let theirs = cx.peers.get(node).group(id);
         // Nothing starts while any node may still run one of the group's resources.
         let is_anywhere = |phase: Phase| {
@@ -121,7 +121,7 @@ impl PlacementTable {
         }
         let reached = |node: NodeId| match node == cx.config.me {
             true => cx.guard.references(),
-            false => cx.peers.get(node).body.references,
+            false => cx.peers.get(node).body().references,
         };
         let able = ranking.nodes.iter().filter(|(node, _)| ranking.may_start(*node));
         let most = able.map(|(node, _)| reached(*node)).max().unwrap_or_default();
@@ -137,7 +137,7 @@ impl PlacementTable {
             ranking.nodes.sort_unstable_by_key(|(node, _)| *node);
         }
         let is_spent = Handicaps::VETOES.with(Handicap::Failed, true);
-        let last = cx.groups.get(id).term.node;
+        let last = cx.groups.get(id).term().node;
         if ranking.nodes.iter().all(|(_, handicaps)| handicaps.has_any(is_spent))
             && let Some(place) = ranking.nodes.iter().position(|(node, _)| *node == last)
         {

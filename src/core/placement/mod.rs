@@ -167,7 +167,7 @@ impl PlacementTable {
                 self.entries[id.index()].damping.edit(fx).end();
             }
         }
-        let is_here = cx.groups.get(id).claim.is_some();
+        let is_here = cx.groups.get(id).claim().is_some();
         let next = if is_here { self.ranking(cx, id).next_move(me) } else { None };
         let pending = &mut self.entries[id.index()].pending;
         *pending = next.map(|next| pending.filter(|old| old.0 == next).unwrap_or((next, now)));
@@ -253,10 +253,10 @@ impl PlacementTable {
     ) {
         let has_failed = |node: &NodeId| {
             let handicaps = self.ranking(cx, id).handicaps(*node);
-            let has_left = cx.peers.get(*node).body.flags.leaving();
+            let has_left = cx.peers.get(*node).body().flags.leaving();
             handicaps.has_any(UNHEALTHY) && !has_left
         };
-        let last_owner = cx.groups.get(id).last_owner.filter(|node| *node != cx.config.me);
+        let last_owner = cx.groups.get(id).last_owner().filter(|node| *node != cx.config.me);
         // The target of a move may fail before it has claimed the group.
         let lost_by = last_owner.or(self.entry(id).damping.given_to()).filter(has_failed);
         let (now, failback) = (cx.now, cx.config.failback_delay);
@@ -352,8 +352,8 @@ impl PlacementTable {
     /// This node's role for a group; `None` while that is changing or not yet known.
     pub(crate) fn role(&self, cx: &PlacementContext<'_>, id: GroupId) -> Option<GroupRole> {
         let (group, tracking) = (cx.groups.get(id), cx.health.tracking(id));
-        let has_failed = self.has_failed(id) && group.claim.is_none();
-        Some(match group.phase {
+        let has_failed = self.has_failed(id) && group.claim().is_none();
+        Some(match group.phase() {
             Phase::Unknown | Phase::Starting | Phase::Stopping => return None,
             Phase::Running => GroupRole::Master,
             _ if cx.local.is_shutting_down() => GroupRole::Stop,

@@ -120,7 +120,7 @@ impl PlacementTable {
 
     /// Whether an administrator moves the group: then it may go to a node with other voters.
     pub(super) fn is_moved_by_hand(&self, cx: &PlacementContext<'_>, id: GroupId) -> bool {
-        let in_standby = |node: NodeId| cx.peers.get(node).body.flags.standby();
+        let in_standby = |node: NodeId| cx.peers.get(node).body().flags.standby();
         let any_standby = cx.local.is_standby() || cx.config.others().any(in_standby);
         any_standby || self.ordered_targets(cx, id).next().is_some()
     }
@@ -143,7 +143,7 @@ impl PlacementTable {
     /// Whether an order's target has since developed a fault for which the order would be refused.
     fn has_become_unfit(&self, cx: &PlacementContext<'_>, id: GroupId, target: NodeId) -> bool {
         // During the move there is no owner, and a fault that both nodes have must still not count.
-        let source = cx.owner(id).or(cx.groups.get(id).last_owner).unwrap_or(target);
+        let source = cx.owner(id).or(cx.groups.get(id).last_owner()).unwrap_or(target);
         let objection = self.ranking(cx, id).objection(Some(source), target);
         let is_fault = |it| Handicaps::FAULTS.has(it) && it != Handicap::NotReady;
         objection.is_some_and(|it| is_fault(it) || it == Handicap::RetryPause)
@@ -157,7 +157,7 @@ impl PlacementTable {
     /// lasts.
     pub(super) fn watch_wish(&mut self, cx: &PlacementContext<'_>, id: GroupId, fx: &mut Effects) {
         let wish = self.wish(id);
-        let is_new = |node: NodeId| cx.peers.get(node).renewed_at == Some(cx.now);
+        let is_new = |node: NodeId| cx.peers.get(node).renewed_at() == Some(cx.now);
         if wish != GroupWish::default()
             && cx.config.others().any(|it| !cx.peers.is_alive(it) || is_new(it))
         {
@@ -170,7 +170,7 @@ impl PlacementTable {
         if own.has(Handicap::Failed) {
             self.set_wish(cx, id, wish.ended(), fx);
         } else if wish.tolerated != Handicaps::NONE && cx.groups.get(id).is_up() {
-            let reached = |node: NodeId| cx.peers.get(node).body.references;
+            let reached = |node: NodeId| cx.peers.get(node).body().references;
             let has_fewer = cx.config.others().any(|node| reached(node) > cx.guard.references());
             let lasting = wish.tolerated.and(own.with(Handicap::FewerReferences, has_fewer));
             self.set_wish(cx, id, wish.changed(wish.target, lasting), fx);

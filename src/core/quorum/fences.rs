@@ -28,7 +28,7 @@ impl VoteTable {
     /// Under `majority`: whether this node, which must have a lease, fences a silent one. Either a
     /// group cannot start without that, or no voter hears the node.
     fn needs_power_cycle(&self, cx: &GroupContext<'_>, node: NodeId) -> bool {
-        let gone = cx.peers.counts_as_gone(node) && !cx.peers.get(node).left;
+        let gone = cx.peers.counts_as_gone(node) && !cx.peers.get(node).has_left();
         if !cx.config.switched.contains(node) || !gone || cx.peers.is_booting(node) {
             return false;
         }
@@ -39,7 +39,7 @@ impl VoteTable {
         let leased = |id: GroupId| self.keeps(cx, id);
         let waits = |id: GroupId| {
             let state = cx.groups.get(id);
-            state.phase == Phase::Stopped && cx.config.off_first.contains(id) && leased(id)
+            state.phase() == Phase::Stopped && cx.config.off_first.contains(id) && leased(id)
         };
         cx.config.group_ids().any(waits)
             || cx.config.group_ids().any(leased) && !cx.peers.is_heard_by_others(node)
@@ -66,7 +66,7 @@ impl VoteTable {
     fn owns_first_group(&self, cx: &GroupContext<'_>, node: NodeId) -> bool {
         for id in cx.config.group_ids() {
             let group = cx.groups.get(id);
-            if group.claim.is_some() && group.phase != Phase::Stopped {
+            if group.claim().is_some() && group.phase() != Phase::Stopped {
                 return true;
             }
             let part = cx.peers.get(node).group(id);
@@ -84,9 +84,9 @@ impl VoteTable {
             let peer = cx.peers.get(node);
             // A peer stays alive during our stall, but its report from before is outdated.
             let is_stopped = cx.peers.is_alive(node)
-                && cx.now.since(peer.heard_at) < cx.peers.dead(node)
+                && cx.now.since(peer.heard_at()) < cx.peers.dead(node)
                 && peer.group(id).phase == Phase::Stopped;
-            !is_stopped && !peer.left && !cx.peers.was_off(node)
+            !is_stopped && !peer.has_left() && !cx.peers.was_off(node)
         };
         let mut nodes = cx.config.prefer(id).iter().filter(|node| **node != cx.config.me);
         !on(Mutation::StartsBesideWhatHangs)

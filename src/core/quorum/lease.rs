@@ -40,7 +40,7 @@ impl VoteTable {
     /// When the votes of a majority, including our own, expire.
     fn majority_until(&self, cx: &GroupContext<'_>, group: GroupId) -> Option<Instant> {
         let state = &self.ballots[group.index()];
-        if cx.groups.get(group).claim.is_none() || !self.has_own_vote(cx, group) {
+        if cx.groups.get(group).claim().is_none() || !self.has_own_vote(cx, group) {
             return None;
         }
         let mut votes = state.votes;
@@ -65,7 +65,7 @@ impl VoteTable {
     /// Until when the group may run here without a renewal. `None`: it may not run.
     pub(crate) fn vouched_until(&self, cx: &GroupContext<'_>, group: GroupId) -> Option<Instant> {
         let state = cx.groups.get(group);
-        let runs = state.is_up() || state.phase == Phase::Stopping;
+        let runs = state.is_up() || state.phase() == Phase::Stopping;
         let own_vote = cx.now + cx.config.dead;
         match cx.config.rule {
             Rule::Majority => {
@@ -73,17 +73,17 @@ impl VoteTable {
                 let lease = self.lease_until(cx, group).filter(|_| runs);
                 let lease = lease.map(|end| end + more.unwrap_or_default());
                 // Until the probe ends, only the predecessor's lease counts.
-                state.adoptable.map(|(_, held)| held).or(lease)
+                state.adoptable().map(|(_, held)| held).or(lease)
             }
             // The node's own vote lasts until `dead` after the engine loop's last iteration.
-            Rule::AssumeDead | Rule::Fencing => match state.adoptable {
+            Rule::AssumeDead | Rule::Fencing => match state.adoptable() {
                 // The probe may outlast the predecessor's lease. The peer waits for it, so a group
                 // that will be adopted is kept.
                 Some((term, held)) => {
-                    let ours = term >= state.term && self.own_vote_is_free(cx, group);
+                    let ours = term >= state.term() && self.own_vote_is_free(cx, group);
                     Some(if ours { own_vote } else { held })
                 }
-                None => (state.claim.is_some() && runs).then_some(own_vote),
+                None => (state.claim().is_some() && runs).then_some(own_vote),
             },
         }
     }

@@ -134,7 +134,7 @@ impl VoteTable {
 
     /// Notes whether a frame shows our configuration.
     pub(crate) fn watch_agreement(&mut self, cx: &GroupContext<'_>, header: &Header) {
-        let agrees = cx.peers.get(header.node).body.digest == cx.config.digest;
+        let agrees = cx.peers.get(header.node).body().digest == cx.config.digest;
         self.leases.agreeing.set(header.node, agrees);
     }
 

@@ -150,7 +150,7 @@ impl VoteTable {
         match cx.config.rule {
             // A higher term means another owner, unless the group was renamed and runs nowhere.
             Rule::AssumeDead | Rule::Fencing => {
-                term >= cx.groups.get(id).term || cx.is_free_elsewhere(id)
+                term >= cx.groups.get(id).term() || cx.is_free_elsewhere(id)
             }
             // While the predecessor's lease runs, a higher term is only a claim.
             Rule::Majority => cx.now + cx.config.stop_budget(id) < held,
@@ -165,7 +165,7 @@ impl VoteTable {
             let peer = cx.peers.get(*node);
             let hears = |to: NodeId| cx.peers.is_heard_by(to, *node);
             let holds = |to: NodeId| to != cx.config.me && hears(to);
-            let bound = peer.body.grant(id).is_some_and(|(to, ..)| holds(to));
+            let bound = peer.body().grant(id).is_some_and(|(to, ..)| holds(to));
             let counts = !cx.peers.has_other_voters(*node);
             cx.peers.is_alive(*node) && !bound && counts
         };

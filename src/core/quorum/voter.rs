@@ -46,9 +46,9 @@ impl VoteTable {
         fx: &mut Effects,
     ) {
         let peer = cx.peers.get(node);
-        let Some(now) = peer.incarnation else { return };
+        let Some(now) = peer.incarnation() else { return };
         // If we have restarted too, the old incarnation may be known only from our saved state.
-        let predecessor = peer.body.predecessor;
+        let predecessor = peer.body().predecessor;
         let successor = |old: Incarnation| predecessor == Some(old) || on(Mutation::AnySuccessor);
         if before.is_some_and(successor) {
             fx.emit(Event::NodeRestarted(node));
@@ -69,7 +69,7 @@ impl VoteTable {
 
     /// Reads the grants for our claims from a peer's newest frame.
     pub(crate) fn count_votes(&mut self, cx: &GroupContext<'_>, header: &Header) {
-        let body = &cx.peers.get(header.node).body;
+        let body = cx.peers.get(header.node).body();
         if body.voters != cx.config.voters_digest {
             return;
         }
@@ -77,7 +77,7 @@ impl VoteTable {
             // We stop counting a grant before it expires at the voter, even with clock drift.
             let counted = cx.config.counted(id);
             let group = &mut self.ballots[id.index()];
-            let number = cx.groups.get(id).claim.and_then(|claim| claim.number);
+            let number = cx.groups.get(id).claim().and_then(|claim| claim.number);
             let to_us = |(node, incarnation, sequence): &(NodeId, Incarnation, u64)| {
                 *node == cx.config.me
                     && *incarnation == cx.local.incarnation()
@@ -150,7 +150,7 @@ impl VoteTable {
     /// `fencing` a takeover needs a proof.
     pub(crate) fn note_stall(&mut self, cx: &GroupContext<'_>, gap: Duration, fx: &mut Effects) {
         if cx.config.rule.presumes_death() && gap >= cx.config.dead {
-            for id in GroupId::all().filter(|id| cx.groups.get(*id).claim.is_some()) {
+            for id in GroupId::all().filter(|id| cx.groups.get(*id).claim().is_some()) {
                 *self.ballots[id.index()].grant.edit(fx) = None;
             }
         }
@@ -161,7 +161,7 @@ impl VoteTable {
     fn covers_predecessors(&self, cx: &GroupContext<'_>, id: GroupId, node: NodeId) -> bool {
         let settled = |at: Instant| cx.now.since(at) > cx.peers.dead(node).times(2);
         !cx.config.rule.votes_expire()
-            && cx.peers.get(node).renewed_at.is_some_and(settled)
+            && cx.peers.get(node).renewed_at().is_some_and(settled)
             && !cx.peers.is_disputed(node)
             && cx.peers.agrees_on(id, node)
     }
@@ -176,12 +176,12 @@ impl VoteTable {
         claim: ClaimPart,
     ) -> Option<Grant> {
         let peer = cx.peers.get(node);
-        let (incarnation, sequence) = (peer.incarnation?, peer.sequence);
+        let (incarnation, sequence) = (peer.incarnation()?, peer.sequence());
         let lease = Duration::from_micros(claim.lease);
-        let until = cx.config.rule.vote_ends(peer.heard_at, lease);
+        let until = cx.config.rule.vote_ends(peer.heard_at(), lease);
         let is_blind = self.blind_until(cx, id, lease).is_some_and(|end| cx.now < end);
         let is_recorded = self.record_lease(cx, id, lease);
-        let is_valid = peer.body.voters == cx.config.voters_digest
+        let is_valid = peer.body().voters == cx.config.voters_digest
             && until > cx.now
             && !is_blind
             && is_recorded
@@ -292,13 +292,13 @@ impl VoteTable {
         match cx.config.rule {
             Rule::AssumeDead => {
                 cx.peers.counts_as_gone(grant.node)
-                    || peer.incarnation.is_some_and(|i| i != grant.incarnation)
+                    || peer.incarnation().is_some_and(|i| i != grant.incarnation)
             }
             Rule::Fencing => cx.peers.is_proven_off(grant.node),
             // Only a goodbye from that same incarnation counts. A fence has already freed the vote.
             Rule::Majority => {
-                let that = peer.incarnation == Some(grant.incarnation);
-                peer.left && (that || on(Mutation::AnyGoodbye))
+                let that = peer.incarnation() == Some(grant.incarnation);
+                peer.has_left() && (that || on(Mutation::AnyGoodbye))
                     || on(Mutation::SilenceIsProof) && cx.peers.counts_as_gone(grant.node)
             }
         }

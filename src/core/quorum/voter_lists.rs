@@ -59,9 +59,9 @@ impl VoteTable {
     pub(super) fn consents(&self, cx: &GroupContext<'_>, group: GroupId, node: NodeId) -> bool {
         let peer = cx.peers.get(node);
         let lists = cx.peers.lists(group, node);
-        let votes = lists && peer.body.voters == cx.config.voters_digest;
-        let claim = cx.groups.get(group).claim.and_then(|claim| claim.number);
-        let heard = claim.is_some_and(|number| peer.echoed >= number);
+        let votes = lists && peer.body().voters == cx.config.voters_digest;
+        let claim = cx.groups.get(group).claim().and_then(|claim| claim.number);
+        let heard = claim.is_some_and(|number| peer.echoed() >= number);
         let part = peer.group(group);
         // It sees our claim, and waits for it to end.
         let waits = cx.config.rule.counts_majority()
@@ -78,7 +78,7 @@ impl VoteTable {
         group: GroupId,
         node: NodeId,
     ) -> bool {
-        let grant = cx.peers.get(node).body.grant(group);
+        let grant = cx.peers.get(node).body().grant(group);
         let another =
             grant.is_some_and(|(_, incarnation, _)| incarnation != cx.local.incarnation());
         another && cx.peers.counts_majority_there(node) && cx.peers.has_other_voters(node)
@@ -94,7 +94,7 @@ impl VoteTable {
     ) -> bool {
         let binding = self.binding(group, cx.now);
         let known = binding.is_some_and(|grant| {
-            grant.node == node && Some(grant.incarnation) == cx.peers.get(node).incarnation
+            grant.node == node && Some(grant.incarnation) == cx.peers.get(node).incarnation()
         });
         let has = |other: NodeId| {
             if other == node || !cx.peers.has_other_majority(other) {
@@ -110,7 +110,7 @@ impl VoteTable {
 
     /// Notes whether the node's newest frame shows our list.
     pub(crate) fn check_list(&mut self, cx: &GroupContext<'_>, node: NodeId, fx: &mut Effects) {
-        if !self.is_list_in_force() && cx.peers.get(node).body.voters == cx.config.voters_digest {
+        if !self.is_list_in_force() && cx.peers.get(node).body().voters == cx.config.voters_digest {
             self.accepts_list(cx, node, fx);
         }
     }

@@ -11,10 +11,10 @@ impl VoteTable {
     /// When this machine must be reset if the group is not stopped by then.
     pub(crate) fn reset_due(&self, cx: &GroupContext<'_>, group: GroupId) -> Option<Instant> {
         let state = cx.groups.get(group);
-        if state.phase == Phase::Stopped || state.phase == Phase::Unknown {
+        if state.phase() == Phase::Stopped || state.phase() == Phase::Unknown {
             return None;
         }
-        if state.reset_now {
+        if state.must_reset_now() {
             return Some(cx.now);
         }
         if !cx.config.resets(group) {
@@ -28,17 +28,17 @@ impl VoteTable {
     pub(crate) fn may_pet(&self, cx: &GroupContext<'_>) -> bool {
         let Some(timeout) = cx.config.watchdog else { return false };
         let timeout = if on(Mutation::PetsToTheEnd) { Duration::ZERO } else { timeout };
-        let stopped = |id: GroupId| cx.groups.get(id).phase == Phase::Stopped;
+        let stopped = |id: GroupId| cx.groups.get(id).phase() == Phase::Stopped;
         cx.config.group_ids().all(|id| stopped(id) || self.outlasts_watchdog(cx, id, timeout))
     }
 
     fn outlasts_watchdog(&self, cx: &GroupContext<'_>, id: GroupId, timeout: Duration) -> bool {
         let group = cx.groups.get(id);
         match cx.config.rule {
-            Rule::AssumeDead | Rule::Fencing => !group.reset_now,
+            Rule::AssumeDead | Rule::Fencing => !group.must_reset_now(),
             Rule::Majority => {
-                let adopted = || group.adoptable.map(|(_, held)| held);
-                let unknown = group.phase == Phase::Unknown;
+                let adopted = || group.adoptable().map(|(_, held)| held);
+                let unknown = group.phase() == Phase::Unknown;
                 let end = if unknown { adopted() } else { self.lease_until(cx, id) };
                 end.is_some_and(|end| cx.now + timeout <= end)
             }

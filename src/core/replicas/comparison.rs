@@ -94,7 +94,7 @@ impl Replicas {
         failing: NodeSet,
     ) -> bool {
         let is_starting = |node: NodeId| {
-            !cx.peers.get(node).body.flags.ready() || cx.phase_at(id, node) == Phase::Unknown
+            !cx.peers.get(node).body().flags.ready() || cx.phase_at(id, node) == Phase::Unknown
         };
         let bar = self.bar(cx, id, cx.config.me, failing);
         matches!(bar, Some(Bar::Better(node)) if is_starting(node))

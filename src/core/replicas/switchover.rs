@@ -141,7 +141,7 @@ impl Replicas {
         facts: PlacementFacts,
         fx: &mut Effects,
     ) {
-        let (now, phase) = (cx.now, cx.groups.get(id).phase);
+        let (now, phase) = (cx.now, cx.groups.get(id).phase());
         let PlacementFacts { is_ordered: asked, is_wanted, .. } = facts;
         let owner = cx.config.others().find(|node| cx.is_running_at(id, *node));
         let switchover = &mut self.copies_mut(id).switchover;
