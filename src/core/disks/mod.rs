@@ -79,6 +79,13 @@ struct DiskEntry {
 }
 
 impl Exchange {
+    /// Applies a change. A new request or answer of ours is sent at once.
+    fn update(&mut self, change: impl FnOnce(&mut Exchange), fx: &mut Effects) {
+        let before = (self.outgoing(), self.answer);
+        change(self);
+        fx.send_if((self.outgoing(), self.answer) != before);
+    }
+
     /// Whether the peer has written, and our disk is not marked yet. This remains if the peer dies.
     fn is_owed(&self) -> bool {
         let open = matches!(self.answer, Answer::Pending | Answer::Failed);
@@ -150,18 +157,16 @@ impl DiskTable {
                 if exchange.ours.map(|ours| ours.number) != request.map(|new| new.number) {
                     (exchange.reply, exchange.before) = (DiskReply::None, sent);
                 }
-                fx.send_if(core::mem::replace(&mut exchange.ours, request) != request);
+                exchange.update(|it| it.ours = request, fx);
             }
             (Step::Answer(_, node, _, in_sync), Some(disk)) if node == me => {
                 self.promises.enable(sent);
-                fx.send_if(
-                    core::mem::replace(&mut disk.peers[me.index()].answer, in_sync) != in_sync,
-                );
+                disk.peers[me.index()].update(|own| own.answer = in_sync, fx);
             }
             (Step::Answer(_, node, number, answer), Some(disk)) => {
                 let exchange = &mut disk.peers[node.index()];
                 if exchange.theirs.is_some_and(|request| request.number == number) {
-                    fx.send_if(core::mem::replace(&mut exchange.answer, answer) != answer);
+                    exchange.update(|it| it.answer = answer, fx);
                 }
             }
             (Step::Ask(..) | Step::Answer(..), None) => return false,
@@ -187,9 +192,7 @@ impl DiskTable {
             let ours = |entry: &DiskEntry| (entry.disk, entry.to) == (disk.name, cx.config.me);
             let entry = entries(section).find(ours);
             let exchange = &mut disk.peers[header.node.index()];
-            let before = exchange.outgoing();
-            exchange.hear(entry, peer.echoed(), restarted);
-            fx.send_if(exchange.outgoing() != before);
+            exchange.update(|it| it.hear(entry, peer.echoed(), restarted), fx);
         }
     }
 

@@ -17,6 +17,16 @@ fn a_field_requests_what_its_type_says_and_only_for_a_change() {
 }
 
 #[test]
+fn only_a_significant_update_has_an_effect() {
+    let mut it = TestParts::new(Rule::AssumeDead);
+    let mut field = SavedUrgent::new(1);
+    for (value, is_significant) in [(2, false), (0, true)] {
+        field.update(|count| *count > 0, |count| *count = value, &mut it.fx);
+        assert_eq!((field.get(), it.take_effects()), (value, (is_significant, is_significant)));
+    }
+}
+
+#[test]
 fn a_failed_save_is_retried_later_and_reported_once() {
     let mut it = TestParts::new(Rule::AssumeDead);
     it.fx.save_if(true);

@@ -35,6 +35,20 @@ impl<T: Copy, const SAVE: bool, const SEND: bool> Watched<T, SAVE, SEND> {
         has_changed
     }
 
+    /// Applies `change`, which has an effect only if the result of `significant` changes.
+    pub(crate) fn update<V: PartialEq>(
+        &mut self,
+        significant: impl Fn(&T) -> V,
+        change: impl FnOnce(&mut T),
+        fx: &mut Effects,
+    ) {
+        let before = significant(&self.0);
+        change(&mut self.0);
+        if significant(&self.0) != before {
+            self.edit(fx);
+        }
+    }
+
     /// Write access that always counts as a change.
     pub(crate) fn edit(&mut self, fx: &mut Effects) -> &mut T {
         fx.save_if(SAVE);

@@ -1,6 +1,7 @@
 //! Each node's observations about serving a group, and the frame section that shares them. There
 //! is no section while nothing is observed. Releases that do not know it skip it.
 use crate::effects::Effects;
+use crate::effects::watched::Urgent;
 use crate::groups::context::GroupContext;
 use crate::guard::Guard;
 use crate::health::HealthMonitor;
@@ -26,7 +27,7 @@ const VERDICT_TIME: Duration = Duration::from_millis(120_000);
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub(super) struct ObservationTable {
     /// For each node and observation, the groups that it applies to.
-    nodes: [[GroupSet; Observation::COUNT]; VOTERS_MAX],
+    nodes: [[Urgent<GroupSet>; Observation::COUNT]; VOTERS_MAX],
     /// The ownership that this node's observations about the owner refer to.
     terms: [Option<Term>; GROUPS_MAX],
     /// Since when this node reaches no reference host, while a peer does.
@@ -48,8 +49,7 @@ impl ObservationTable {
         fx: &mut Effects,
     ) {
         let groups = &mut self.nodes[me.index()][what.index()];
-        fx.send_if(groups.contains(id) != holds);
-        groups.set(id, holds);
+        groups.update(|groups| groups.contains(id), |groups| groups.set(id, holds), fx);
     }
 }
 
@@ -165,7 +165,7 @@ impl HealthMonitor {
 
     /// Writes the section into `out`, and returns its length.
     pub(crate) fn write_observations(&self, cx: &GroupContext<'_>, out: &mut [u8]) -> usize {
-        let own = self.observations.nodes[cx.config.me.index()];
+        let own = self.observations.nodes[cx.config.me.index()].map(|groups| groups.get());
         if own.iter().all(|groups| groups.is_empty()) {
             return 0;
         }
@@ -178,7 +178,7 @@ impl HealthMonitor {
     pub(crate) fn read_observations(&mut self, node: NodeId, section: Option<(&Places, &[u8])>) {
         let read = |(places, bytes): (&Places, &[u8])| {
             let theirs: [u32; Observation::COUNT] = postcard::from_bytes(bytes).ok()?;
-            Some(theirs.map(|set| own_groups(places, set)))
+            Some(theirs.map(|set| Urgent::new(own_groups(places, set))))
         };
         self.observations.nodes[node.index()] = section.and_then(read).unwrap_or_default();
     }
