@@ -111,7 +111,7 @@ impl Rule {
     }
 
     /// Whether an operator can vouch that a node is off.
-    pub(crate) const fn takes_operators_word(self) -> bool {
+    pub(crate) const fn accepts_confirm_dead(self) -> bool {
         match self {
             Rule::AssumeDead | Rule::Fencing => true,
             Rule::Majority => false,

@@ -60,19 +60,19 @@ fn drained(cluster: &mut Cluster) -> (Vec<Vec<u8>>, Vec<Event>, bool) {
 
 /// Runs both nodes until `until`, delivering each frame after 200 µs.
 fn run(pair: &mut [Cluster; 2], from: &mut u64, until: u64) -> Vec<(usize, Event)> {
-    let mut told = Vec::new();
+    let mut reported = Vec::new();
     let mut air: Vec<(u64, usize, Vec<u8>)> = Vec::new();
     loop {
         for (index, cluster) in pair.iter_mut().enumerate() {
             let (frames, events, _) = drained(cluster);
             air.extend(frames.into_iter().map(|frame| (*from + 200, 1 - index, frame)));
-            told.extend(events.into_iter().map(|event| (index, event)));
+            reported.extend(events.into_iter().map(|event| (index, event)));
         }
         let due = pair.iter().map(|cluster| cluster.deadline().at.micros());
         let next = due.chain(air.iter().map(|frame| frame.0)).min().unwrap().max(*from + 1);
         if next > until {
             *from = until;
-            return told;
+            return reported;
         }
         *from = next;
         let now = Instant::from_micros(next);
@@ -83,7 +83,7 @@ fn run(pair: &mut [Cluster; 2], from: &mut u64, until: u64) -> Vec<(usize, Event
             pair[to].handle(now, Input::Frame { link: LINK, bytes });
             let (frames, events, _) = drained(&mut pair[to]);
             air.extend(frames.into_iter().map(|frame| (next + 200, 1 - to, frame)));
-            told.extend(events.into_iter().map(|event| (to, event)));
+            reported.extend(events.into_iter().map(|event| (to, event)));
         }
         for cluster in pair.iter_mut() {
             cluster.handle(now, Input::Tick);
@@ -117,8 +117,8 @@ fn a_trial_finds_the_peers_with_the_same_key_without_losing_a_heartbeat() {
     for (second, opened) in [(keys(1, &[1, 2]), true), (keys(1, &[1]), false), (other, false)] {
         let (mut pair, mut now) = met(keys(1, &[1, 2]), second);
         assert_eq!(order(&mut pair[0], now, Command::TryKey(2)), Ok(()));
-        let told = run(&mut pair, &mut now, 4_000_000);
-        assert_eq!(told, [], "nobody is late");
+        let reported = run(&mut pair, &mut now, 4_000_000);
+        assert_eq!(reported, [], "nobody is late");
         let trial = pair[0].status().trial.unwrap();
         assert_eq!((trial.key, trial.over, trial.opened.contains(node(1))), (2, true, opened));
         let sent = pair[1].status().counters;
@@ -184,15 +184,15 @@ fn a_rotation_is_heard_and_loses_nothing() {
     let (mut pair, mut now) = met(keys(1, &[1]), keys(1, &[1]));
     let steps = [(0, 1, vec![1, 2]), (1, 1, vec![1, 2]), (0, 2, vec![1, 2])];
     let steps = steps.into_iter().chain([(1, 2, vec![1, 2]), (0, 2, vec![2]), (1, 2, vec![2])]);
-    let mut told = Vec::new();
+    let mut reported = Vec::new();
     for (who, sealing, numbers) in steps {
         let keys = keys(sealing, &numbers);
         pair[who].handle(Instant::from_micros(now), Input::Keys { keys: &keys });
         let until = now + 300_000;
-        told.extend(run(&mut pair, &mut now, until));
+        reported.extend(run(&mut pair, &mut now, until));
     }
     let changed = |index: usize| (1 - index, Event::PeerKey(node(index), 2));
-    assert_eq!(told, [changed(0), changed(1)], "and nothing else: nobody was late");
+    assert_eq!(reported, [changed(0), changed(1)], "and nothing else: nobody was late");
     for cluster in &pair {
         let status = cluster.status();
         assert_eq!((status.counters.unsealed, status.key), (0, 2));
@@ -211,8 +211,8 @@ fn another_cluster_name_is_reported_only_with_our_key() {
         }
         let mut pair = [ours, other];
         let mut now = 1_000_000;
-        let told = run(&mut pair, &mut now, 9_000_000);
-        let hints: Vec<Stranger> = told
+        let reported = run(&mut pair, &mut now, 9_000_000);
+        let hints: Vec<Stranger> = reported
             .iter()
             .filter_map(|(who, event)| match event {
                 Event::OtherCluster(_, stranger) if *who == 0 => Some(*stranger),

@@ -259,7 +259,7 @@ impl Cluster {
 
     fn confirm_dead(&mut self, node: NodeId) -> Reply {
         self.quorum.may_confirm_dead(&self.cx(), node)?;
-        if self.config.rule.takes_operators_word() {
+        if self.config.rule.accepts_confirm_dead() {
             let known = self.cx().peers.get(node).incarnation();
             let off = self.fences.prove_by_hand(&base_context!(self), node, known, &mut self.fx);
             self.quorum.void_votes(&group_context!(self), off, &mut self.fx);
@@ -316,7 +316,7 @@ impl Cluster {
         served.iter().for_each(|id| self.placement.note_served(id));
         self.turn_shutdown();
         self.due = self.next_due();
-        // A mutation must be caught by its effect on the cluster, not here.
+        // The simulator must catch a mutation by its effects, not by these assertions.
         if cfg!(debug_assertions) && !cfg!(feature = "_mutate") {
             for id in self.config.group_ids() {
                 self.groups.check_invariants(id, self.schedule.last_sequence());

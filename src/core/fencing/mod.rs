@@ -58,7 +58,7 @@ struct Fence {
     last_proof: Option<(Incarnation, Instant, Proof)>,
     /// The device has confirmed a fence that did not happen. It is not trusted until a manual fence
     /// succeeds.
-    lied: bool,
+    distrusted: bool,
     /// The peer was off and is booting: it is not fenced again before this time.
     spared_until: Option<Instant>,
     /// The peer was off, and has not yet shown that it hears us.
@@ -71,7 +71,7 @@ struct Fence {
 struct FenceRequest {
     id: JobId,
     /// The incarnation to be fenced, if it is known.
-    names: Option<Incarnation>,
+    target: Option<Incarnation>,
     /// Another incarnation was heard since, which may not have been switched off.
     outlived: bool,
     issued: bool,
@@ -110,8 +110,8 @@ impl FenceTable {
     }
 
     /// Whether the node's device has confirmed a fence that did not happen.
-    pub(crate) fn has_lied(&self, node: NodeId) -> bool {
-        self.fences[node.index()].lied
+    pub(crate) fn is_distrusted(&self, node: NodeId) -> bool {
+        self.fences[node.index()].distrusted
     }
 
     /// Whether the node was seen since this machine booted.
@@ -159,14 +159,14 @@ impl FenceTable {
             !matches!(freshness, Freshness::Unproven | Freshness::Twin | Freshness::HearsNamesake);
         let is_leaving = goodbye && proves;
         if let Some(request) = &mut fence.request {
-            request.outlived |= request.names != this;
+            request.outlived |= request.target != this;
         }
-        let ends = fence.proof.is_some_and(|(_, names)| names != this || !is_leaving);
+        let ends = fence.proof.is_some_and(|(_, target)| target != this || !is_leaving);
         if ends && !on(Mutation::KeepsProof) {
             // A new incarnation only seems silent, because its first frames echo none of ours. If
             // the incarnation is unchanged, the node was never off and gets no grace period for
             // booting.
-            if fence.proof.is_some_and(|(_, names)| names != this) {
+            if fence.proof.is_some_and(|(_, target)| target != this) {
                 fence.spared_until = Some(cx.now + cx.config.dead);
                 fence.rebooted = true;
             } else {
@@ -199,7 +199,7 @@ impl FenceTable {
         let since_then = echo.is_some_and(|echo| echo > since.micros());
         if proven && since_then && header.incarnation == incarnation {
             fence.last_proof = None;
-            fence.lied |= proof == Proof::Fence;
+            fence.distrusted |= proof == Proof::Fence;
             fx.emit(Event::Refuted(header.node, proof));
         }
     }
@@ -262,7 +262,7 @@ impl FenceTable {
     ) -> Option<Instant> {
         let fence = &self.fences[node.index()];
         // A device that gave a wrong answer may be switching the wrong machine.
-        let wanted = fence.wanted.filter(|_| fence.request.is_none() && !fence.lied)?;
+        let wanted = fence.wanted.filter(|_| fence.request.is_none() && !fence.distrusted)?;
         let at = wanted + delay().unwrap_or_default();
         Some(at.max(fence.retry_at.unwrap_or(at)))
     }
@@ -276,8 +276,8 @@ impl FenceTable {
     ) {
         let fence = &mut self.fences[node.index()];
         // After a restart the incarnation may be known only from the memory.
-        let (id, names) = (fx.next_job(), known.or(*fence.seen));
-        fence.request = Some(FenceRequest { id, names, outlived: false, issued: false, by_hand });
+        let (id, target) = (fx.next_job(), known.or(*fence.seen));
+        fence.request = Some(FenceRequest { id, target, outlived: false, issued: false, by_hand });
         fence.retry_at = None;
         fx.emit(Event::Fencing(node));
     }
@@ -320,11 +320,11 @@ impl FenceTable {
                 fx.emit(Event::FenceLate(node));
             }
             // The device was found to be wrong while this request was under way.
-            Fenced::Confirmed if fence.lied && !request.by_hand => {}
+            Fenced::Confirmed if fence.distrusted && !request.by_hand => {}
             Fenced::Confirmed => {
-                fence.lied = false;
+                fence.distrusted = false;
                 fence.wanted = None;
-                return Some(self.prove(cx, node, Proof::Fence, request.names, fx));
+                return Some(self.prove(cx, node, Proof::Fence, request.target, fx));
             }
         }
         None
@@ -377,7 +377,7 @@ impl FenceTable {
             Proof::Word => 2,
         };
         self.fences.each_ref().map(|fence| {
-            let proof = fence.proof.map(|(proof, names)| (number(proof), names));
+            let proof = fence.proof.map(|(proof, target)| (number(proof), target));
             let stored = StoredFence { incarnation: *fence.seen, proof };
             (fence.seen.is_some() || proof.is_some()).then_some(stored)
         })
@@ -387,10 +387,10 @@ impl FenceTable {
         for (fence, stored) in self.fences.iter_mut().zip(stored) {
             let Some(stored) = stored else { continue };
             fence.seen = Saved::new(stored.incarnation);
-            fence.proof = Saved::new(stored.proof.map(|(number, names)| match number {
-                0 => (Proof::Fence, names),
-                1 => (Proof::Goodbye, names),
-                _ => (Proof::Word, names),
+            fence.proof = Saved::new(stored.proof.map(|(number, target)| match number {
+                0 => (Proof::Fence, target),
+                1 => (Proof::Goodbye, target),
+                _ => (Proof::Word, target),
             }));
         }
     }

@@ -42,9 +42,9 @@ impl FenceTable {
 
     /// The outcome of the request, once for each change.
     pub(crate) fn poll_power(&mut self) -> Option<Output> {
-        let news = core::mem::take(&mut self.power_request.is_new);
+        let is_new = core::mem::take(&mut self.power_request.is_new);
         let PowerRequest { request, outcome, .. } = self.power_request;
-        let number = request.filter(|_| news)?.number;
+        let number = request.filter(|_| is_new)?.number;
         Some(Output::Power { number, outcome: outcome? })
     }
 }

@@ -26,7 +26,7 @@ pub enum Observation {
 
 impl Observation {
     pub(crate) const COUNT: usize = 8;
-    /// Those that are about the present owner.
+    /// The observations about the present owner.
     pub const OF_OWNER: [Observation; 3] =
         [Observation::FailsFromOutside, Observation::Unconfirmed, Observation::PassesFromOutside];
 

@@ -24,7 +24,7 @@ impl OwnershipRules<'_> {
 
     fn answer_claim(&mut self, id: GroupId, node: NodeId, claim: ClaimPart, phase: Phase) {
         if let Some(grant) = self.quorum.prepare_grant(&group_context!(self), id, node, claim)
-            && self.make_way_for(id, node, phase)
+            && self.yield_to(id, node, phase)
         {
             self.quorum.give_vote(&group_context!(self), id, grant, phase, self.fx);
         }
@@ -56,7 +56,7 @@ impl OwnershipRules<'_> {
 
     /// Whether this node leaves the group to `node`. It withdraws its own claim if it has started
     /// nothing, and `node` runs the group or ranks higher.
-    fn make_way_for(&mut self, id: GroupId, node: NodeId, phase: Phase) -> bool {
+    fn yield_to(&mut self, id: GroupId, node: NodeId, phase: Phase) -> bool {
         let group = self.groups.get(id);
         if !self.config.rule.votes_expire() && group.phase() != Phase::Stopped {
             // Without leases, nothing would stop the resources that may still run here.

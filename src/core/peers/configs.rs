@@ -16,7 +16,7 @@ use crate::mutation::{Mutation, on};
 use crate::peers::presence::PeerPresence;
 use crate::peers::{PeerContext, PeerTable};
 use crate::time::Duration;
-use crate::wire::outline::{File, GROUPS_TOLD, GroupOutline, Parts, Piece, Tail};
+use crate::wire::outline::{File, GROUPS_PER_FRAME, GroupOutline, Parts, Piece, Tail};
 use crate::wire::{Body, GroupPart, Header, NameHash};
 use heapless::Vec;
 
@@ -95,7 +95,7 @@ pub(super) struct PeerConfig {
     /// Like `holds`, but the peer has only claimed the other group so far.
     claims: GroupSet,
     /// Groups that we lack, and that are not stopped there.
-    besides: Vec<NameHash, GROUPS_MAX>,
+    unknown: Vec<NameHash, GROUPS_MAX>,
 }
 
 impl PeerConfig {
@@ -185,9 +185,9 @@ impl PeerTable {
         }
         theirs.count = shown.len();
         let ours = cx.config.names();
-        let besides = shown.iter().filter(|group| group.phase != Phase::Stopped);
-        let besides = besides.filter(|group| ours.clone().all(|name| name != group.name));
-        theirs.besides = besides.map(|group| group.name).collect();
+        let unknown = shown.iter().filter(|group| group.phase != Phase::Stopped);
+        let unknown = unknown.filter(|group| ours.clone().all(|name| name != group.name));
+        theirs.unknown = unknown.map(|group| group.name).collect();
         let nothing = GroupOutline::default();
         for (place, (id, name)) in cx.config.group_ids().zip(cx.config.names()).enumerate() {
             let ours = cx.config.outline().groups.get(place).unwrap_or(&nothing);
@@ -309,11 +309,11 @@ impl PeerPresence<'_> {
 
     /// The groups that we lack, and that are not stopped on the node.
     pub(super) fn unknown_groups(&self, node: NodeId) -> [NameHash; GROUPS_MAX] {
-        let known = &self.table.configs.theirs[node.index()].besides;
+        let known = &self.table.configs.theirs[node.index()].unknown;
         let known = known.iter().copied().filter(|_| self.differs(node));
-        let mut besides = [NameHash::default(); GROUPS_MAX];
-        besides.iter_mut().zip(known).for_each(|(place, name)| *place = name);
-        besides
+        let mut unknown = [NameHash::default(); GROUPS_MAX];
+        unknown.iter_mut().zip(known).for_each(|(place, name)| *place = name);
+        unknown
     }
 
     /// Whether the node has this group too, as far as is known.
@@ -411,7 +411,7 @@ impl PeerPresence<'_> {
             return Some(Tail { name, left, file: None });
         }
         let turn = sequence / self.config.interval.micros().max(1);
-        let first = place(turn, outline.groups.len(), GROUPS_TOLD);
+        let first = place(turn, outline.groups.len(), GROUPS_PER_FRAME);
         let file = File {
             interval: self.config.interval.micros(),
             dead: self.config.dead.micros(),
@@ -419,7 +419,7 @@ impl PeerPresence<'_> {
             rule: self.config.rule.number(),
             nodes: outline.nodes.clone(),
             first: u8::try_from(first).unwrap_or_default(),
-            groups: outline.groups.iter().skip(first).take(GROUPS_TOLD).cloned().collect(),
+            groups: outline.groups.iter().skip(first).take(GROUPS_PER_FRAME).cloned().collect(),
             text: self.next_piece(turn).unwrap_or_default(),
         };
         Some(Tail { name, left, file: Some(file) })

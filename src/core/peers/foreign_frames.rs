@@ -133,11 +133,11 @@ impl PeerTable {
     ) {
         if cx.now >= self.foreign.next {
             self.foreign.next = cx.now + INSPECT_EVERY;
-            self.report_stranger(cx, link, header, false, fx);
+            self.report_foreign_sender(cx, link, header, false, fx);
         }
     }
 
-    fn report_stranger(
+    fn report_foreign_sender(
         &mut self,
         cx: &PeerContext<'_>,
         link: LinkId,
@@ -154,7 +154,7 @@ impl PeerTable {
 
     /// While a peer is missing, checks now and then whether another cluster's frame is from that
     /// peer, with a wrong cluster name. This is only reported, because it may be a replay.
-    pub(super) fn inspect_stranger(
+    pub(super) fn inspect_foreign_frame(
         &mut self,
         cx: &PeerContext<'_>,
         link: LinkId,
@@ -175,7 +175,7 @@ impl PeerTable {
         let Ok(text) = cx.config.keys.open(header, bytes, &mut clear) else { return };
         show(text);
         let voters = Body::decode(text).map(|body| body.voters);
-        self.report_stranger(cx, link, header, voters == Ok(cx.config.voters_digest), fx);
+        self.report_foreign_sender(cx, link, header, voters == Ok(cx.config.voters_digest), fx);
     }
 }
 
@@ -204,8 +204,8 @@ impl PeerPresence<'_> {
     /// Whether the node sends with our key and voters, but another cluster name.
     pub(crate) fn is_renamed(&self, node: NodeId) -> bool {
         self.table.foreign.last.is_some_and(|stranger| {
-            let lately = self.now.since(stranger.at) < INSPECT_EVERY.times(3);
-            lately && stranger.node == node && stranger.same_voters
+            let recent = self.now.since(stranger.at) < INSPECT_EVERY.times(3);
+            recent && stranger.node == node && stranger.same_voters
         })
     }
 }

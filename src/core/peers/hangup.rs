@@ -181,7 +181,7 @@ impl Peer {
         self.unanswered = self.unanswered.filter(|asked| sequence < asked.at.micros());
     }
 
-    /// One of our links is gone: nothing is heard on it any more, and no answer comes there.
+    /// Stops expecting frames and answers on a link that this node has lost.
     pub(super) fn forget_link(&mut self, link: LinkId) {
         self.paths[link.index()] = Path::default();
         if let Some(asked) = &mut self.unanswered {
@@ -190,7 +190,7 @@ impl Peer {
         self.unanswered = self.unanswered.filter(|asked| !asked.on.is_empty());
     }
 
-    /// When it counts as dead although its silence has not lasted for `dead`.
+    /// When an unanswered hang-up makes it count as dead, which is sooner than `dead`.
     pub(super) fn given_up_at(&self) -> Option<Instant> {
         let asked = self.unanswered?;
         let heard = self.fresh_at.max(self.timely_at).max(self.unproven.heir_heard_at())?;

@@ -438,9 +438,9 @@ impl Peer {
             links: self.heard_on(now, dead),
         });
         self.turn ^= 1;
-        let lately = |slot: &Option<Candidate>| slot.filter(|known| now.since(known.at) <= dead);
+        let recent = |slot: &Option<Candidate>| slot.filter(|known| now.since(known.at) <= dead);
         let [first, second] = &self.candidates;
-        let (first, second) = (lately(first), lately(second));
+        let (first, second) = (recent(first), recent(second));
         let candidate = if self.turn == 0 { first.or(second) } else { second.or(first) };
         let unproven = candidate.map(|known| Heard {
             node,
@@ -454,10 +454,10 @@ impl Peer {
 
     /// The links on which it was heard less than `dead` ago.
     pub(super) fn heard_on(&self, now: Instant, dead: Duration) -> LinkSet {
-        let lately = |link: &LinkId| {
+        let recent = |link: &LinkId| {
             self.paths[link.index()].heard.is_some_and(|heard| now.since(heard) < dead)
         };
-        LinkId::all().filter(lately).fold(LinkSet::EMPTY, LinkSet::with)
+        LinkId::all().filter(recent).fold(LinkSet::EMPTY, LinkSet::with)
     }
 
     /// Whether its frames are fresh: both directions work.
@@ -480,8 +480,8 @@ impl Peer {
     /// Whether it said that it hears `node`, less than `dead` ago.
     pub(super) fn hears(&self, node: NodeId, now: Instant, dead: Duration) -> bool {
         let since = now.since(self.heard_at);
-        let lately = |heard: &Heard| Duration::from_micros(heard.age) + since < dead;
-        self.body.heard.iter().any(|heard| heard.node == node && lately(heard))
+        let recent = |heard: &Heard| Duration::from_micros(heard.age) + since < dead;
+        self.body.heard.iter().any(|heard| heard.node == node && recent(heard))
     }
 
     /// Silence since its last fresh frame.

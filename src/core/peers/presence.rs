@@ -227,7 +227,7 @@ impl<'a> PeerPresence<'a> {
             references: peer.body().references,
             proof: self.fences.proof(node),
             fencing: self.fences.is_fencing(node),
-            lied: self.fences.has_lied(node),
+            lied: self.fences.is_distrusted(node),
             elsewhere: peer.hears_namesake(self.now, self.dead(node)),
             twins: self.has_twin(node),
             deaf: peer.reported_deaf,

@@ -52,7 +52,7 @@ impl PeerTable {
         let header = match Header::decode(bytes) {
             Ok(header) if header.tag != cx.config.tag => {
                 fx.counters_mut().foreign += 1;
-                self.inspect_stranger(cx, link, &header, bytes, show, fx);
+                self.inspect_foreign_frame(cx, link, &header, bytes, show, fx);
                 return Err(self.note_unexpected(cx.now));
             }
             Ok(header) if cx.config.members().contains(header.node) => header,

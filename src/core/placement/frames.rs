@@ -65,11 +65,11 @@ impl PlacementTable {
         let others = cx.config.group_ids().flat_map(|id| {
             let (placement, place) = (self.entry(id), u8::from(id));
             let target = placement.order.map(|order| order.to).filter(|to| *to != cx.config.me);
-            let is_news = cx.now < placement.wish_sent_until;
+            let is_new = cx.now < placement.wish_sent_until;
             [
                 placement.damping.flapping().map(|node| PlacementItem::Flapping(place, node)),
                 target.map(|node| PlacementItem::SendsTo(place, node)),
-                is_news.then_some(PlacementItem::Wish(place, placement.wish.get())),
+                is_new.then_some(PlacementItem::Wish(place, placement.wish.get())),
             ]
         });
         appendix::write(Mark::Placement, out, |out| {

@@ -96,7 +96,7 @@ impl VoteTable {
 
     /// Checks whether `latido confirm-dead` is acceptable.
     pub(crate) fn may_confirm_dead(&self, cx: &GroupContext<'_>, node: NodeId) -> Reply {
-        if !cx.config.rule.takes_operators_word() && self.is_list_in_force() {
+        if !cx.config.rule.accepts_confirm_dead() && self.is_list_in_force() {
             return Err(Refusal::WordDoesNotCount);
         }
         if cx.peers.is_sending_within(node, cx.config.dead)

@@ -27,9 +27,9 @@ pub(super) struct LongestLeases {
     /// The longest one known.
     longest: [Duration; GROUPS_MAX],
     /// The longest one heard of or configured since this node's start, or since all agreed.
-    lately: [Duration; GROUPS_MAX],
+    recent: [Duration; GROUPS_MAX],
     /// The record on disk.
-    noted: [Duration; GROUPS_MAX],
+    on_disk: [Duration; GROUPS_MAX],
     /// The record is from the present configuration, and will not shrink.
     settled: bool,
     /// The nodes whose latest frame showed our configuration.
@@ -37,11 +37,11 @@ pub(super) struct LongestLeases {
     /// Since when all nodes have shown our configuration.
     agreed_since: Option<Instant>,
     /// The write under way: its job and its contents.
-    asked: Option<(JobId, [Duration; GROUPS_MAX])>,
+    writing: Option<(JobId, [Duration; GROUPS_MAX])>,
     /// The record must be written.
     due: bool,
     /// The first input has come, so any earlier record has been restored.
-    pub(super) awake: bool,
+    pub(super) is_restored: bool,
 }
 
 impl LongestLeases {
@@ -51,14 +51,14 @@ impl LongestLeases {
         LongestLeases {
             recalled: [Duration::ZERO; GROUPS_MAX],
             longest: own,
-            lately: own,
-            noted: own,
+            recent: own,
+            on_disk: own,
             settled: true,
             agreeing: NodeSet::EMPTY,
             agreed_since: None,
-            asked: None,
+            writing: None,
             due: false,
-            awake: false,
+            is_restored: false,
         }
     }
 }
@@ -68,7 +68,7 @@ impl VoteTable {
     pub(crate) fn recall_leases(
         &mut self,
         cx: &GroupContext<'_>,
-        noted: &[Duration; GROUPS_MAX],
+        on_disk: &[Duration; GROUPS_MAX],
         settled: bool,
     ) {
         if on(Mutation::ForgetsLeases) {
@@ -76,17 +76,17 @@ impl VoteTable {
         }
         self.leases.settled = settled;
         for id in cx.config.group_ids() {
-            let noted = noted.get(id.index()).copied().unwrap_or_default();
-            let longest = noted.max(cx.config.lease(id));
-            self.leases.recalled[id.index()] = noted;
+            let on_disk = on_disk.get(id.index()).copied().unwrap_or_default();
+            let longest = on_disk.max(cx.config.lease(id));
+            self.leases.recalled[id.index()] = on_disk;
             self.leases.longest[id.index()] = longest;
-            self.leases.noted[id.index()] = longest;
+            self.leases.on_disk[id.index()] = longest;
         }
     }
 
     /// Inputs have begun, so no record will be restored any more.
     pub(crate) fn end_recall(&mut self) {
-        self.leases.awake = true;
+        self.leases.is_restored = true;
     }
 
     pub(crate) fn longest_lease(&self, group: GroupId) -> Duration {
@@ -124,8 +124,8 @@ impl VoteTable {
         }
         let place = group.index();
         self.leases.longest[place] = self.leases.longest[place].max(lease);
-        self.leases.lately[place] = self.leases.lately[place].max(lease);
-        if lease <= self.leases.noted[place].max(cx.config.blackout) {
+        self.leases.recent[place] = self.leases.recent[place].max(lease);
+        if lease <= self.leases.on_disk[place].max(cx.config.blackout) {
             return true;
         }
         self.leases.due = true;
@@ -151,13 +151,13 @@ impl VoteTable {
         if self.leases.agreed_since.is_none() {
             self.leases.agreed_since = Some(cx.now);
             for id in cx.config.group_ids() {
-                self.leases.lately[id.index()] = cx.config.lease(id);
+                self.leases.recent[id.index()] = cx.config.lease(id);
             }
         }
         let blind = cx.config.group_ids().any(|id| self.is_blind(cx, id));
         if !blind && self.old_leases_end(cx).is_some_and(|end| cx.now >= end) {
             self.leases.settled = true;
-            self.leases.longest = self.leases.lately;
+            self.leases.longest = self.leases.recent;
             self.leases.due = true;
         }
     }
@@ -172,26 +172,26 @@ impl VoteTable {
 
     /// The job for a write of the record, if one is due.
     pub(crate) fn poll_record(&mut self, fx: &mut Effects) -> Option<JobId> {
-        if self.leases.asked.is_some() || !core::mem::take(&mut self.leases.due) {
+        if self.leases.writing.is_some() || !core::mem::take(&mut self.leases.due) {
             return None;
         }
         let number = fx.next_job();
         // A shorter record counts at once, because it may be on disk before the job is reported.
-        for (noted, longest) in self.leases.noted.iter_mut().zip(self.leases.longest) {
-            *noted = (*noted).min(longest);
+        for (on_disk, longest) in self.leases.on_disk.iter_mut().zip(self.leases.longest) {
+            *on_disk = (*on_disk).min(longest);
         }
-        self.leases.asked = Some((number, self.leases.longest));
+        self.leases.writing = Some((number, self.leases.longest));
         Some(number)
     }
 
     pub(crate) fn record_written(&mut self, number: JobId, fx: &mut Effects) {
-        let Some((_, noted)) = self.leases.asked.filter(|asked| asked.0 == number) else {
+        let Some((_, on_disk)) = self.leases.writing.filter(|writing| writing.0 == number) else {
             fx.counters_mut().outdated_reports += 1;
             return;
         };
-        self.leases.asked = None;
-        self.leases.noted = noted;
-        let longer = |(longest, noted): (&Duration, &Duration)| longest > noted;
-        self.leases.due |= self.leases.longest.iter().zip(&noted).any(longer);
+        self.leases.writing = None;
+        self.leases.on_disk = on_disk;
+        let longer = |(longest, on_disk): (&Duration, &Duration)| longest > on_disk;
+        self.leases.due |= self.leases.longest.iter().zip(&on_disk).any(longer);
     }
 }

@@ -350,7 +350,7 @@ impl VoteTable {
         id: GroupId,
         fx: &mut Effects,
     ) -> bool {
-        self.leases.awake
+        self.leases.is_restored
             && !self.is_blind(cx, id)
             && self.ballots[id.index()].forgotten.set(None, fx)
     }

@@ -54,8 +54,8 @@ impl VoteTable {
         self.list.state != ListAgreement::Pending
     }
 
-    /// Whether a node that cannot vote for the group, because it lacks it or has other voters, has
-    /// echoed our claim and does not object.
+    /// Whether the node has echoed our claim without objecting. This replaces the vote of a node
+    /// that lacks the group or has other voters.
     pub(super) fn consents(&self, cx: &GroupContext<'_>, group: GroupId, node: NodeId) -> bool {
         let peer = cx.peers.get(node);
         let lists = cx.peers.lists(group, node);

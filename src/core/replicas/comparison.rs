@@ -42,7 +42,7 @@ impl Replicas {
     ) {
         let me = cx.config.me;
         let Some(own) = self.replica(id, me).copied() else { return };
-        let others = self.members_besides(cx, id, me);
+        let others = self.members_except(cx, id, me);
         let known =
             |node: &NodeId| cx.peers.is_present(*node) && !self.copies(id).awaited.contains(*node);
         let is_sure = |node| known(&node) && self.replica(id, node).is_some_and(|it| it.sure);
@@ -110,7 +110,7 @@ impl Replicas {
         failing: NodeSet,
     ) -> Option<Bar> {
         let own = self.replica(id, node)?;
-        let others = self.members_besides(cx, id, node);
+        let others = self.members_except(cx, id, node);
         let bars = |other: &NodeId| {
             // The old owner cannot serve: that is a takeover, for which a copy may lag a little.
             let lags = || own.follows || self.has_same_files(id, node, *other);
@@ -148,7 +148,7 @@ impl Replicas {
         if !self.used.contains(id) || on(Mutation::StaysOnOlderFiles) {
             return None;
         }
-        self.members_besides(cx, id, me).iter().find(|node| {
+        self.members_except(cx, id, me).iter().find(|node| {
             let idle = cx.peers.get(*node).group(id).phase == Phase::Stopped;
             idle && self.outranks(cx, id, *node, me) && can_start(*node)
         })
@@ -248,7 +248,7 @@ impl Replicas {
     }
 
     /// The other nodes that may own the group.
-    fn members_besides(&self, cx: &GroupContext<'_>, id: GroupId, node: NodeId) -> NodeSet {
+    fn members_except(&self, cx: &GroupContext<'_>, id: GroupId, node: NodeId) -> NodeSet {
         let others = cx.config.prefer(id).iter().copied().filter(|other| *other != node);
         others.fold(NodeSet::EMPTY, NodeSet::with)
     }

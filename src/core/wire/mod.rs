@@ -247,17 +247,17 @@ flags!(GroupFlags {
 });
 
 impl GroupFlags {
-    const WORD: u8 = 0b0111_0000;
+    const STOP_COUNT: u8 = 0b0111_0000;
 
     /// The number of administrative stops and starts, modulo 8. An odd number means stopped.
     pub const fn word(self) -> u8 {
-        (self.0 & Self::WORD) >> 4
+        (self.0 & Self::STOP_COUNT) >> 4
     }
 
     /// Returns a copy with [`word`](Self::word) set to `count`.
     #[must_use]
     pub const fn with_word(self, count: u8) -> Self {
-        GroupFlags(self.0 & !Self::WORD | count << 4 & Self::WORD)
+        GroupFlags(self.0 & !Self::STOP_COUNT | count << 4 & Self::STOP_COUNT)
     }
 }
 

@@ -12,7 +12,7 @@ use serde::{Deserialize, Serialize};
 /// The first byte of a tail. It differs from that of a relay request, which is a voter number.
 const MARK: u8 = 0xd1;
 /// The maximum number of group outlines per frame. A longer list takes several frames.
-pub(crate) const GROUPS_TOLD: usize = 6;
+pub(crate) const GROUPS_PER_FRAME: usize = 6;
 /// The maximum number of a group's resources that are listed individually.
 const FEW: usize = 8;
 
@@ -116,7 +116,7 @@ pub struct File<'a> {
     /// The index in the body of the first entry of `groups`.
     pub first: u8,
     /// Some of its groups.
-    pub groups: Vec<GroupOutline, GROUPS_TOLD>,
+    pub groups: Vec<GroupOutline, GROUPS_PER_FRAME>,
     /// A chunk of [`Outline::text`].
     #[serde(borrow)]
     pub text: Piece<'a>,
