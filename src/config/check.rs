@@ -549,6 +549,7 @@ fn check_unique(
             // A group may mount several parts of its disk.
             a.directory == b.directory || other.1 != group && a.is_disk() && a.device == b.device
         }
+        (ResourceSpec::Compose(a), ResourceSpec::Compose(b)) => a.file == b.file,
         (ResourceSpec::Ipvs(_), _) => false,
         (a, b) => a == b,
     };
@@ -560,6 +561,10 @@ fn check_unique(
         ResourceSpec::Address(_) => {
             let message = format!("{name} already belongs to group {owner} (line {line})");
             report.error(resource.at, message, "an address can be in only one group");
+        }
+        ResourceSpec::Compose(_) => {
+            let message = format!("{name} already belongs to group {owner} (line {line})");
+            report.error(resource.at, message, "list a Compose file only once");
         }
         // Heartbeat configurations are exempt, for compatibility.
         ResourceSpec::Mount(_) | ResourceSpec::Drbd(_)
@@ -638,6 +643,7 @@ pub fn resource_name(kind: &ResourceSpec) -> String {
             }
             name
         }
+        ResourceSpec::Compose(compose) => compose.name(),
         ResourceSpec::Run(run) => run.name(),
         ResourceSpec::Ocf(ocf) => ocf.title(),
         ResourceSpec::Mount(mount) => mount.directory.display().to_string(),

@@ -85,6 +85,7 @@ pub fn describe(resource: &Resource) -> String {
         ResourceSpec::Address(address) => describe_address(address),
         ResourceSpec::Service { name, .. } => format!("service {name}"),
         ResourceSpec::Script { .. } => format!("script {}", resource.name),
+        ResourceSpec::Compose(compose) => compose.identity(),
         ResourceSpec::Run(run) => run.command.join(" "),
         ResourceSpec::Ocf(ocf) => format!("ocf {}", ocf.identity()),
         ResourceSpec::Mount(mount) => {

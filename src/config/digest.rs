@@ -237,6 +237,7 @@ fn what(resource: &Resource) -> (String, u64) {
             let words = std::iter::once(script.display().to_string()).chain(args.iter().cloned());
             (format!("script {}", words.collect::<Vec<_>>().join("::")), SERVICE_LIMIT)
         }
+        ResourceSpec::Compose(compose) => (compose.identity(), SERVICE_LIMIT),
         ResourceSpec::Run(run) => (format!("run {}", run.command.join(" ")), SERVICE_LIMIT),
         ResourceSpec::Ocf(ocf) => (format!("ocf {}", ocf.identity()), SERVICE_LIMIT),
         ResourceSpec::Mount(mount) => {

@@ -104,7 +104,7 @@ pub use references::References;
 pub use regex::PerlRegex;
 pub use replace::{Durability, NewFile, directory, replace_file};
 pub use resource_kinds::drbd_condition;
-pub use resource_kinds::{Mount, Ocf, Route, RunSpec};
+pub use resource_kinds::{Compose, ContainerEngine, Mount, Ocf, Route, RunSpec};
 pub use rotation::KeyFile;
 pub use rotation::source_of;
 pub use settings::core_config;
@@ -444,6 +444,14 @@ impl Resource {
         }
     }
 
+    /// Its Compose settings; `None` for other kinds of resources.
+    pub fn compose(&self) -> Option<&Compose> {
+        match &self.kind {
+            ResourceSpec::Compose(compose) => Some(compose),
+            _ => None,
+        }
+    }
+
     /// Whether it is an address.
     pub fn is_address(&self) -> bool {
         self.address().is_some()
@@ -464,7 +472,7 @@ impl Resource {
     /// scripts also have effects that outlast their processes.
     pub fn ends_by_kill(&self) -> bool {
         match &self.kind {
-            ResourceSpec::Service { .. } | ResourceSpec::Run(_) => true,
+            ResourceSpec::Service { .. } | ResourceSpec::Run(_) | ResourceSpec::Compose(_) => true,
             ResourceSpec::Script { script, .. } => {
                 check::ends_by_kill(&script.file_name().unwrap_or_default().to_string_lossy())
             }
@@ -533,6 +541,8 @@ pub enum ResourceSpec {
     Source(IpAddr),
     /// Load balancing. A group with a `[[balance]]` gets this resource automatically.
     Ipvs(IpvsPart),
+    /// The containers of a Compose file.
+    Compose(Compose),
 }
 
 /// A floating IP address.

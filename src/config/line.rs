@@ -145,9 +145,11 @@ impl NodeConfig {
     /// The encoded size of a typical frame, in bytes.
     pub fn frame_on_line(&self) -> u64 {
         let voters = self.nodes.len() + self.witnesses.len();
+        let mut resources = self.groups.iter().flat_map(|group| &group.resources);
         frame_on_line(voters, self.witnesses.len(), self.groups.len())
             + RECORD_ON_LINE * self.syncs.len() as u64
             + BALANCE_ON_LINE * u64::from(self.balance.is_used())
+            + IMAGE_ON_LINE * u64::from(resources.any(|it| it.compose().is_some()))
     }
 }
 
@@ -155,6 +157,8 @@ impl NodeConfig {
 const RECORD_ON_LINE: u64 = 40;
 /// The bytes that the load balancer's section adds to a frame, with a few drains pending.
 const BALANCE_ON_LINE: u64 = 48;
+/// The most bytes that the note about a container image adds to a frame.
+const IMAGE_ON_LINE: u64 = 28;
 
 /// The transmission time of `bytes`, in microseconds.
 pub fn bytes_us(bytes: u64, baud: u32) -> u64 {

@@ -145,6 +145,7 @@ fn resource_fields(resource: &Resource, names: (&str, &str)) -> TomlEntries {
         ResourceSpec::Script { script, args, script_dirs } => {
             entry("script", script).list("args", args).list("script_dirs", script_dirs)
         }
+        ResourceSpec::Compose(compose) => compose.fields(),
         ResourceSpec::Run(run) => run.fields(),
         ResourceSpec::Ocf(ocf) => ocf.fields(),
         ResourceSpec::Mount(mount) => mount.fields(),

@@ -133,6 +133,7 @@ pub fn identity(resource: &Resource) -> String {
             let name = script.file_name().unwrap_or(script.as_os_str()).to_string_lossy();
             format!("script {}", [&[name.into_owned()], &args[..]].concat().join(" "))
         }
+        ResourceSpec::Compose(compose) => compose.identity(),
         ResourceSpec::Run(run) => format!("run {}", run.command.join(" ")),
         ResourceSpec::Ocf(ocf) => format!("ocf {}", ocf.identity()),
         // The device's name may differ between nodes.

@@ -52,6 +52,60 @@ pub struct Mount {
     pub fsck: bool,
 }
 
+/// The containers of a Compose file.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Compose {
+    /// The absolute path of the file.
+    pub file: PathBuf,
+    /// `None`: the one that is installed, or Docker if both are.
+    pub engine: Option<ContainerEngine>,
+    /// The volumes and paths whose data need not move with the group.
+    pub no_warn: Vec<String>,
+}
+
+/// A program that runs containers.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum ContainerEngine {
+    /// Docker Engine.
+    Docker,
+    /// Podman, as root.
+    Podman,
+}
+
+impl ContainerEngine {
+    /// All of them.
+    pub const ALL: [ContainerEngine; 2] = [ContainerEngine::Docker, ContainerEngine::Podman];
+
+    /// Its command, and its value in `latido.toml`.
+    pub fn word(self) -> &'static str {
+        match self {
+            ContainerEngine::Docker => "docker",
+            ContainerEngine::Podman => "podman",
+        }
+    }
+}
+
+impl Compose {
+    /// The display name: the file's, or its directory's if the file has one of the default names.
+    pub(super) fn name(&self) -> String {
+        let is_default =
+            self.file.file_stem().is_some_and(|it| it == "compose" || it == "docker-compose");
+        let directory = self.file.parent().and_then(|it| it.file_name()).filter(|_| is_default);
+        directory.or(self.file.file_name()).unwrap_or_default().to_string_lossy().into_owned()
+    }
+
+    /// The text that identifies the resource. The engine may differ between nodes.
+    pub fn identity(&self) -> String {
+        format!("compose {}", self.file.display())
+    }
+
+    pub(super) fn fields(&self) -> TomlEntries {
+        entry("compose", &self.file)
+            .optional("engine", self.engine.map(ContainerEngine::word))
+            .put_if(!self.no_warn.is_empty(), "no_warn", &self.no_warn)
+    }
+}
+
 /// A route that is installed on the group's owner.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Route {

@@ -109,6 +109,7 @@ pub(super) struct EngineParts {
     /// Requests about DRBD disks, for their thread.
     pub(super) disks: super::drbd::SharedDisks,
     pub(super) balancer: Option<Arc<latido_resource::balance::Balancer>>,
+    pub(super) containers: Arc<crate::containers::ContainerFindings>,
     pub(super) roles: super::programs::NotifiedGroups,
 }
 

@@ -1,4 +1,5 @@
 //! The thread that polls this node every few seconds for changes that cause no event.
+use crate::containers;
 use crate::control::facts::Facts;
 use crate::observations::{Observations, Observer};
 use crate::standby::StandbyInspection;
@@ -11,7 +12,7 @@ use latido_node::hooks::NotifyCall;
 use latido_platform::thread;
 use latido_resource::ResourceStatus;
 use std::path::{Path, PathBuf};
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 const STACK: usize = 256 << 10;
 const INTERVAL: Duration = Duration::from_secs(3);
@@ -30,6 +31,8 @@ struct NodeInspection {
     replacement: StateFile<String>,
     /// The groups listed in `REPLACEMENT_FILE`.
     untried: Vec<String>,
+    /// When to look for stray containers again.
+    strays_at: Instant,
 }
 
 /// Starts the thread. A replacement node is reported as such before its first heartbeat.
@@ -51,7 +54,9 @@ pub(super) fn start(
         me,
         runtime: runtime.to_owned(),
         facts: facts.clone(),
+        strays_at: Instant::now(),
     };
+    containers::start(config, me, facts)?;
     inspection.follow_replacement();
     let run = move || {
         loop {
@@ -80,6 +85,10 @@ impl NodeInspection {
             (0..self.config.groups.len()).map(|it| self.runs_here(it)).collect();
         let may_act = self.facts.conditions.maintained(latido_platform::clock::now()).is_none();
         self.standby.turn(&self.config.groups, (&running, may_act), &self.facts.obstacles);
+        if Instant::now() >= self.strays_at {
+            containers::find_strays(&self.config, &self.facts);
+            self.strays_at = Instant::now() + containers::INTERVAL;
+        }
         if let Some(outside) = self.observations().outside() {
             outside.inspect(&running, &self.runtime, self.observations());
         }

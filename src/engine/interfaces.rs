@@ -42,6 +42,8 @@ pub(super) enum SensorEvent {
     OwnAddress(GroupId, bool),
     /// An observation about a group holds, or has ended.
     Observed(GroupId, Observation, bool),
+    /// The new end of the list of container images that run here.
+    Image(usize, Option<latido_core::images::ImageNote>),
     /// Whether the kernel can run a group's virtual services.
     Ipvs(GroupId, bool),
     /// What the load balancer shares with its peers.

@@ -1,5 +1,6 @@
 //! Observations about this node's groups. The status shows their reasons; the core learns only
 //! whether they hold.
+use crate::containers::ContainerFindings;
 use crate::interfaces::SensorEvent;
 use crate::outside::OutsideChecks;
 use latido_core::id::GroupId;
@@ -17,6 +18,8 @@ use std::sync::{Arc, Mutex, OnceLock};
 pub(crate) enum Observer {
     /// The inspection of the group's resources and programs.
     Resources,
+    /// The inspection of Compose files and their images.
+    Containers,
     /// The monitoring of this machine's own addresses and routes.
     Network,
     /// The monitoring of `[health]`.
@@ -34,6 +37,7 @@ struct ObservationsShared {
     reasons: Mutex<Reasons>,
     engine: OnceLock<Sender<SensorEvent>>,
     outside: OnceLock<OutsideChecks>,
+    containers: Arc<ContainerFindings>,
     /// An administrator has said that a failed notify program is fixed.
     notify_cleared: AtomicBool,
     /// An administrator has said that the lost addresses and routes are intended.
@@ -69,6 +73,16 @@ impl Observations {
     /// The state of the checks from outside.
     pub(crate) fn outside(&self) -> Option<&OutsideChecks> {
         self.0.outside.get()
+    }
+
+    /// What is known about containers.
+    pub(crate) fn containers(&self) -> &Arc<ContainerFindings> {
+        &self.0.containers
+    }
+
+    /// The mailbox of the engine, once it is connected.
+    pub(crate) fn engine(&self) -> Option<&Sender<SensorEvent>> {
+        self.0.engine.get()
     }
 
     /// Sets or ends an observation that needs no reason.

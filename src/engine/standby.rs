@@ -85,7 +85,7 @@ impl StandbyGroup {
     }
 }
 
-fn log_changes(group: &str, before: &[Message], now: &[Message]) {
+pub(super) fn log_changes(group: &str, before: &[Message], now: &[Message]) {
     for why in now.iter().filter(|why| !before.contains(why)) {
         log_event(Level::Warning, group, &msg!(standby_obstacle, why));
     }

@@ -111,6 +111,7 @@ impl Startup<'_> {
         self.observers(&facts, &resources, inputs.clone())?;
         facts.balancer = self.balancer(&resources, inputs.clone())?;
         let Facts { files, copy, balancer, link_witnesses, obstacles: seen, .. } = facts.clone();
+        let containers = seen.containers().clone();
         let (ring, clerk) = keys::connect().map_err(ctx("cannot create a queue"))?;
         let control = control((options, config, me), runtime, logger, facts, clerk, running);
         let (server, control, troubles) = control.map_err(ctx("cannot open the control socket"))?;
@@ -157,6 +158,7 @@ impl Startup<'_> {
             copier,
             disks,
             balancer,
+            containers,
             roles: programs::notified_groups(config, me),
         };
         Ok((parts, server))

@@ -1,5 +1,6 @@
 //! One entry of the flight recorder: a single step of a node.
 use latido_core::id::{GroupId, LinkId};
+use latido_core::images::ImageNote;
 use latido_core::io::{Input, Output};
 use latido_core::observations::Observation;
 use latido_core::time::Duration;
@@ -20,6 +21,8 @@ pub(super) enum TapeEntry<'a> {
     Frame(Duration, #[serde(borrow)] RecordedFrame<'a>),
     /// An observation, or its end.
     Observed(Duration, GroupId, Observation, bool),
+    /// A change to the announced images.
+    Image(usize, Option<ImageNote>),
 }
 
 /// A received frame.

@@ -179,6 +179,7 @@ fn replay_input(
             cluster.observe(at, group, what, holds);
             on_step(&ReplayStep { at, what: StepKind::Told(Input::Tick) }, cluster);
         }
+        TapeEntry::Image(place, note) => cluster.share_image(place, note),
         TapeEntry::NoOutput | TapeEntry::Output(_) => {}
     }
     Some(())

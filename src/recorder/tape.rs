@@ -8,6 +8,7 @@ use heapless::Vec as Bounded;
 use latido_core::Cluster;
 use latido_core::id::GroupId;
 use latido_core::id::LinkId;
+use latido_core::images::ImageNote;
 use latido_core::io::{Input, Output};
 use latido_core::limits::FRAME_MAX;
 use latido_core::observations::Observation;
@@ -88,6 +89,13 @@ impl RecordedCluster {
         let after = now.since(self.cluster.time());
         self.recorder.pending.push(&TapeEntry::Observed(after, group, what, holds));
         self.cluster.observe(now, group, what, holds);
+    }
+
+    /// As [`Cluster::share_image`].
+    pub fn share_image(&mut self, place: usize, note: Option<ImageNote>) {
+        self.recorder.make_room(&self.cluster);
+        self.recorder.pending.push(&TapeEntry::Image(place, note));
+        self.cluster.share_image(place, note);
     }
 
     /// As [`Cluster::poll`].

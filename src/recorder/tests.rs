@@ -147,6 +147,22 @@ fn an_observation_reaches_the_peer_and_is_replayed() {
     }
 }
 
+#[test]
+fn each_image_reaches_the_peer_and_is_replayed() {
+    let mut pair = Pair::new();
+    for (place, key) in [7, 70_000].into_iter().enumerate() {
+        let note = latido_core::images::ImageNote { key, marks: [key; 4] };
+        pair.nodes[0].as_mut().expect("it runs").share_image(place, Some(note));
+    }
+    pair.run(Duration::from_millis(10_000));
+    for (me, expected) in [(0, 0), (1, 2)] {
+        let mut keys = std::collections::BTreeSet::new();
+        let replayed =
+            pair.record(me).replay(|_, node| keys.extend(node.heard_image().map(|it| it.key)));
+        assert_eq!((replayed.expect("of this version").difference, keys.len()), (None, expected));
+    }
+}
+
 fn sizes(record: &Dump) -> Vec<(usize, usize)> {
     record.parts.iter().map(|part| (part.state.len(), part.steps.len())).collect()
 }

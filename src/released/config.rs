@@ -1,9 +1,11 @@
 //! The configuration: `latido.toml` or Heartbeat's files, read and checked by [`load`].
+mod group;
 mod loading;
 mod new_key;
 mod node;
 mod sync;
 
+pub use group::{GroupConfig, Resource, ResourceSpec};
 pub use loading::{Loaded, load, load_for_another};
 pub(crate) use new_key::NewKey;
 pub use node::{NodeConfig, deaf_links, differences, disagreements, migrate, migrate_with_keys};
@@ -12,23 +14,22 @@ pub use sync::{Copied, FileSync, read_copier};
 pub use latido_config::{
     AddressConfig, Announcing, Bus, BusTiming, Check, ClusterKeys, ConfigSource, Cost, Ddns,
     DdnsFamily, DdnsProvider, DeviceKind, DeviceOptions, Diagnostic, Direction, Disagreement,
-    ETHERTYPE, Failback, FenceDevice, Fencing, Flow, GroupConfig, HA_DIR, HealthLimits, Hooks,
-    InlinedFile, KEYS_FILE, KeyFile, LATIDO_TOML, Link, LinkMismatch, Log, Login, Mac, Mail,
-    Medium, Method, Metrics, Modem, Monitoring, Mount, Mqtt, Notify, NotifyMethod, Ocf, PAGE_PORT,
-    PORT, Page, Panel, Parameters, Program, Protocol, Question, References, Relay, Resource,
-    ResourceSpec, Route, Rule, RunSpec, SERVICE_TIMEOUT, SYNC_PORT, Security, SelfFence,
-    SerialLine, ServedCluster, Severity, StopFailure, Stray, TIMEOUT, TRIES, Timing, Tls,
-    TsigAlgorithm, UNAUTHENTICATED_ID, UNAUTHENTICATED_KEY, UPLINK_CONDITION, Uplink,
-    WatchdogConfig, WebConfig, Webhook, Wire, WitnessConfig, check_keys, derive, format_duration,
-    interface_of, key_file, link_of, log_all, name_hash, parse_duration, plan_of, print_all,
-    tag_of,
+    ETHERTYPE, Failback, FenceDevice, Fencing, Flow, HA_DIR, HealthLimits, Hooks, InlinedFile,
+    KEYS_FILE, KeyFile, LATIDO_TOML, Link, LinkMismatch, Log, Login, Mac, Mail, Medium, Method,
+    Metrics, Modem, Monitoring, Mount, Mqtt, Notify, NotifyMethod, Ocf, PAGE_PORT, PORT, Page,
+    Panel, Parameters, Program, Protocol, Question, References, Relay, Route, Rule, RunSpec,
+    SERVICE_TIMEOUT, SYNC_PORT, Security, SelfFence, SerialLine, ServedCluster, Severity,
+    StopFailure, Stray, TIMEOUT, TRIES, Timing, Tls, TsigAlgorithm, UNAUTHENTICATED_ID,
+    UNAUTHENTICATED_KEY, UPLINK_CONDITION, Uplink, WatchdogConfig, WebConfig, Webhook, Wire,
+    WitnessConfig, check_keys, derive, format_duration, interface_of, key_file, link_of, log_all,
+    name_hash, parse_duration, plan_of, print_all, tag_of,
 };
 pub use latido_import::Copier;
 
 #[doc(hidden)]
-pub use latido_config::{
-    ConfigSource as Source, DeviceOptions as Options, NotifyMethod as Way, ResourceSpec as Kind,
-};
+pub use group::ResourceSpec as Kind;
+#[doc(hidden)]
+pub use latido_config::{ConfigSource as Source, DeviceOptions as Options, NotifyMethod as Way};
 
 renamed! {
     Address = latido_config::AddressConfig;
@@ -37,7 +38,7 @@ renamed! {
     Desk = latido_config::WebConfig;
     Device = latido_config::FenceDevice;
     Enclosed = latido_config::InlinedFile;
-    Group = latido_config::GroupConfig;
+    Group = GroupConfig;
     Health = latido_config::HealthLimits;
     Keys = latido_config::ClusterKeys;
     Line = latido_config::SerialLine;

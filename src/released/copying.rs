@@ -26,9 +26,9 @@ macro_rules! conversions {
 
 /// Public methods that call the method of the same name on `self.inner()`.
 macro_rules! forward {
-    ($($(#[$doc:meta])* fn $name:ident(&self $(, $arg:ident: $type:ty)*) -> $out:ty;)+) => {$(
+    ($($(#[$doc:meta])* fn $name:ident(&self $(, $arg:ident: $type:ty)*) $(-> $out:ty)?;)+) => {$(
         $(#[$doc])*
-        pub fn $name(&self $(, $arg: $type)*) -> $out {
+        pub fn $name(&self $(, $arg: $type)*) $(-> $out)? {
             self.inner().$name($($arg),*)
         }
     )+};

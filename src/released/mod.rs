@@ -217,44 +217,7 @@ pub mod reference {
 
 #[cfg(feature = "std")]
 #[doc(hidden)]
-pub mod resource {
-    use super::config::NodeConfig;
-
-    pub use latido_resource::{
-        JobResult, Leftovers, Orders, Resources, Roles, act, answer, described, is_same,
-        processes_of, read_on,
-    };
-
-    pub use latido_resource::{DataPhase as Moment, ResourceHealth as Health};
-
-    renamed! {
-        Board = latido_resource::ResourceTable;
-        Contest = latido_resource::AddressConflict;
-        Report = latido_resource::JobResult;
-        Known = latido_resource::ResourceStatus;
-        Parts = latido_resource::GroupChanger;
-        Seen = latido_resource::CrmView;
-        Step = latido_resource::GroupChange;
-        Trouble = latido_resource::RepeatedFailure;
-        Who<'a> = latido_resource::NodeContext<'a>;
-    }
-
-    pub fn missing(config: &NodeConfig) -> Vec<String> {
-        latido_resource::missing(&config.inner())
-    }
-
-    pub fn own_address(config: &NodeConfig) -> Result<Option<String>, String> {
-        latido_resource::own_address(&config.inner())
-    }
-
-    pub fn refuse_own(config: &NodeConfig) -> Result<(), String> {
-        latido_resource::refuse_own(&config.inner())
-    }
-
-    pub fn started_at_boot(config: &NodeConfig) -> Vec<(String, String)> {
-        latido_resource::started_at_boot(&config.inner())
-    }
-}
+pub mod resource;
 
 #[cfg(feature = "std")]
 #[doc(hidden)]

@@ -1,5 +1,6 @@
 //! Execution of one action of a resource's program: with its environment, its time limit, and its
 //! output in the log.
+use super::compose;
 use super::events::log_warning;
 use super::output_reader::OutputReader;
 use super::prerequisites::{QUEUED_START, end_waits};
@@ -78,7 +79,8 @@ impl Worker {
         resource: &Resource,
     ) -> Result<(), Message> {
         let program = self.program(resource)?;
-        if let Some(name) = program.unit().filter(|name| !hold_at_shutdown(name)) {
+        let ordered = program.unit().or_else(|| compose::daemon_unit(resource));
+        if let Some(name) = ordered.filter(|name| !hold_at_shutdown(name)) {
             log_warning(label, &msg!(script_unit_unordered, name));
         }
         let started = self.try_start(label, index, resource, &program);
@@ -330,7 +332,8 @@ impl Worker {
         let mut output = program.output(pipe, label, level);
         let (slots, starts) = (self.slots.clone(), matches!(action, "start" | "promote"));
         // Scripts and agents may start units, too.
-        let may_queue = action == "start" && !matches!(program, ScriptKind::Native(_));
+        let may_queue = action == "start"
+            && (program.compose().is_some() || !matches!(program, ScriptKind::Native(_)));
         let mut check_at = may_queue.then(|| Instant::now() + QUEUED_START);
         let end = child.supervise(&mut output, Some(slots.wake.as_fd()), |_, now| {
             slots.wake.clear();
@@ -393,7 +396,9 @@ impl Worker {
         let family = watched.map(|watched| &watched.family);
         family.iter().for_each(|family| family.enter());
         let launch = Launch { family, ..Launch::default() };
-        let command = self.prepare(program.command(action), action, limit);
+        let mut command = self.prepare(program.command(action), action, limit);
+        command
+            .envs(program.compose().and(self.runtime_dir()).map(|dir| (compose::RUNTIME_DIR, dir)));
         // The status of a running resource is polled repeatedly.
         let watched = index.filter(|_| action == "status");
         spawn_as(self.with_agent_env(command, program, watched, limit), &launch)

@@ -66,10 +66,16 @@ impl Worker {
 
     /// Kills all processes of the group at once.
     pub(super) fn kill_all(&mut self) {
-        let name = &self.group.name;
-        log_warning(name, &msg!(kill_lease_over));
+        log_warning(&self.group.name, &msg!(kill_lease_over));
         self.killed = true;
         self.watched.iter_mut().for_each(WatchedResource::kill);
+        for index in 0..self.watched.len() {
+            if self.find_containers(index) {
+                self.watched[index].kill();
+                // Even if none ran, the rest of the lease is not spent on the container engine.
+                self.watched[index].hit = true;
+            }
+        }
         let unit = |resource: &Resource| unit_of(&resource.kind);
         let units: Vec<Option<String>> = self.group.resources.iter().map(unit).collect();
         if units.iter().all(Option::is_none) {
@@ -79,11 +85,24 @@ impl Worker {
         let mut arguments = vec!["stop", "--no-block", "--"];
         arguments.extend(units.iter().flatten().map(String::as_str));
         if systemd::run(&arguments, GONE).is_none() {
-            log_warning(name, &msg!(kill_systemd_refuses));
+            log_warning(&self.group.name, &msg!(kill_systemd_refuses));
         }
         for index in (0..self.watched.len()).filter(|index| units[*index].is_some()) {
             self.find_units(index);
             self.watched[index].kill();
+        }
+    }
+
+    /// Ends the effects of a kill after the group's stop: a later stray needs a real stop.
+    pub(super) fn end_kill(&mut self) {
+        if !std::mem::take(&mut self.killed) {
+            return;
+        }
+        for (watched, resource) in self.watched.iter_mut().zip(&self.group.resources) {
+            // The container engine may still complete an aborted start.
+            if resource.compose().is_some() && resource.monitoring.every.is_some() {
+                watched.query_within(Duration::ZERO);
+            }
         }
     }
 
@@ -103,7 +122,7 @@ impl Worker {
     /// Whether a script reports its resource as running although its processes were killed. The
     /// resource may run in unrelated processes, as a virtual machine does.
     pub(super) fn runs_elsewhere(&mut self, label: &str, program: &ScriptKind) -> bool {
-        if program.unit().is_some() {
+        if program.unit().is_some() || program.compose().is_some() {
             return false;
         }
         let runs = matches!(

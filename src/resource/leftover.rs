@@ -129,6 +129,9 @@ pub fn is_same(old: &Resource, new: &Resource) -> bool {
             ResourceSpec::Script { script: old, args: with, .. },
             ResourceSpec::Script { script: new, args: without, .. },
         ) => old == new && with == without,
+        (ResourceSpec::Compose(old), ResourceSpec::Compose(new)) => {
+            old.file == new.file && old.engine == new.engine
+        }
         (is, becomes) if is == becomes => true,
         // ldirectord must stop, or both would manage the table.
         (ResourceSpec::Ipvs(_), _) | (_, ResourceSpec::Ipvs(_)) => false,

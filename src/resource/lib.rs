@@ -13,6 +13,7 @@ mod address_upkeep;
 mod announce;
 pub mod balance;
 mod claim;
+pub mod compose;
 pub mod drbd;
 mod environment;
 mod events;

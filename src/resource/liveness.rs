@@ -17,7 +17,7 @@ const STARTING_POLL: Duration = Duration::from_millis(500);
 /// Where a status comes from.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum StatusSource {
-    /// A foreground program, which is our own child.
+    /// A foreground program, which is our own child, or containers.
     Program,
     Systemd,
     Agent,

@@ -1,10 +1,10 @@
-//! Built-in resources that need no script: disks, DRBD, routes and source addresses.
+//! Built-in resources that need no script: disks, DRBD, containers, routes and source addresses.
 //!
 //! Each action runs in a separate process, because it may block in the kernel: a hung disk must not
 //! block the worker, which enforces the timeout. The worker treats them like any other program and
 //! logs their output.
-use super::{drbd, mount, route, source};
-use latido_config::{Mount, ResourceSpec, Route};
+use super::{compose, drbd, mount, route, source};
+use latido_config::{Compose, Mount, ResourceSpec, Route};
 use latido_messages::Message;
 use latido_platform::output::{RECORD_MARK, ScriptOutput};
 use serde::{Deserialize, Serialize};
@@ -29,6 +29,7 @@ pub(super) enum Native {
     Drbd(String),
     Route(Route),
     Source(IpAddr),
+    Compose(Compose),
 }
 
 /// The state that a mount needs besides its configuration.
@@ -72,6 +73,7 @@ impl Native {
             ResourceSpec::Drbd(name) => Native::Drbd(name.clone()),
             ResourceSpec::Route(route) => Native::Route(route.clone()),
             ResourceSpec::Source(address) => Native::Source(*address),
+            ResourceSpec::Compose(compose) => Native::Compose(compose.clone()),
             _ => return None,
         })
     }
@@ -92,16 +94,19 @@ impl Native {
             ("start", Native::Drbd(name)) => done(drbd::start(name, limit)),
             ("start", Native::Route(route)) => done(route::start(route)),
             ("start", Native::Source(address)) => done(source::start(*address)),
+            ("start", Native::Compose(it)) => done(compose::start(it, limit)),
             ("stop", Native::Mount(it, setting)) => done(mount::stop(it, setting, limit)),
             ("stop", Native::Drbd(name)) => done(drbd::stop(name, limit)),
             ("stop", Native::Route(route)) => done(route::stop(route)),
             ("stop", Native::Source(address)) => done(source::stop(*address)),
+            ("stop", Native::Compose(it)) => done(compose::stop(it, limit)),
             ("status", native) => {
                 let found = match native {
                     Native::Mount(it, setting) => mount::status(it, setting, limit),
                     Native::Drbd(name) => drbd::status(name, limit),
                     Native::Route(route) => route::status(route),
                     Native::Source(address) => source::status(*address),
+                    Native::Compose(it) => compose::status(it, limit),
                 };
                 found.map(|found| if found == NativeState::Running { DONE } else { STOPPED })
             }
@@ -121,12 +126,17 @@ pub fn act(action: &str) -> u8 {
     match native.and_then(|native| native.act(action, limit)) {
         Ok(code) => code,
         Err(why) => {
-            println!("{why}");
-            if std::env::var_os(RECORDS).is_some() {
-                println!("{}", record(&why));
-            }
+            print_reason(&why);
             FAILED
         }
+    }
+}
+
+/// Passes the reason for the exit code to the worker.
+pub(super) fn print_reason(why: &Message) {
+    println!("{why}");
+    if std::env::var_os(RECORDS).is_some() {
+        println!("{}", record(why));
     }
 }
 

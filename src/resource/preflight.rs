@@ -70,7 +70,8 @@ pub fn processes_of(resource: &Resource) -> Option<(String, Option<String>)> {
     if !resource.ends_by_kill() || resource.is_address() {
         return None;
     }
-    Some((family_name(resource), super::script::unit_of(&resource.kind)))
+    let slice = resource.compose().map(super::compose::slice_name);
+    Some((family_name(resource), slice.or_else(|| super::script::unit_of(&resource.kind))))
 }
 
 /// The name of a resource's process family. It omits the group, which a reload may rename.

@@ -68,14 +68,13 @@ fn classify(unit: &UnitProperties, pulled: bool, on_group_disk: bool) -> Prerequ
     }
 }
 
-/// The units that a start of `unit` would wait for. `is_ours`: a group starts it.
+/// The units that a start of `pending` would wait for. `is_ours`: a group starts it.
 fn prerequisites(
-    unit: &str,
+    mut pending: Vec<UnitProperties>,
     on_group_disk: bool,
     is_ours: impl Fn(&UnitProperties) -> bool,
 ) -> Vec<(String, Prerequisite)> {
     let (mut found, mut seen) = (Vec::new(), Vec::<String>::new());
-    let mut pending = show(PROPERTIES, &[unit]);
     while let Some(parent) = pending.pop() {
         let is_new = |name: &&str| !seen.iter().any(|known| known == name);
         let after: Vec<&str> = parent.words("After").filter(is_new).collect();
@@ -109,7 +108,11 @@ pub fn prepare_units(group: &GroupConfig, all: &[GroupConfig], request: bool) ->
         resources.filter_map(|it| unit_of(&it.kind)).map(full_name).collect();
     let mut obstacles = Vec::new();
     for (index, resource) in group.resources.iter().enumerate() {
-        let Some(unit) = unit_of(&resource.kind) else { continue };
+        let daemon = super::compose::daemon_unit(resource);
+        let Some(unit) = daemon.map(|_| resource.name.clone()).or_else(|| unit_of(&resource.kind))
+        else {
+            continue;
+        };
         let earlier = &group.resources[..index];
         let on_group_disk = earlier.iter().any(|it| !it.is_address());
         let is_ours = |it: &UnitProperties| {
@@ -117,7 +120,11 @@ pub fn prepare_units(group: &GroupConfig, all: &[GroupConfig], request: bool) ->
             managed.iter().any(|name| name == it.value("Id"))
                 || !place.is_empty() && group_provides(earlier, all, Path::new(place))
         };
-        for (needed, kind) in prerequisites(&unit, on_group_disk, is_ours) {
+        let dependent = match daemon {
+            Some(it) => vec![UnitProperties::of(&format!("After={it}\nRequires={it}"))],
+            None => show(PROPERTIES, &[&unit]),
+        };
+        for (needed, kind) in prerequisites(dependent, on_group_disk, is_ours) {
             match kind {
                 Prerequisite::Wait | Prerequisite::Down if request => {
                     systemctl(&["start", "--no-block", "--", &needed]);

@@ -12,14 +12,17 @@ use super::worker::Worker;
 use latido_config::{Resource, ResourceSpec};
 use latido_messages::{Message, msg};
 use std::fs;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
 const DIRECTORY: &str = "ran";
 
 impl Worker {
+    pub(super) fn runtime_dir(&self) -> Option<&Path> {
+        self.shared.outputs.get()?.parent()
+    }
+
     fn ran_file(&self, resource: &Resource) -> Option<PathBuf> {
-        let runtime = self.shared.outputs.get()?.parent()?;
-        Some(runtime.join(DIRECTORY).join(family_name(resource)))
+        Some(self.runtime_dir()?.join(DIRECTORY).join(family_name(resource)))
     }
 
     /// Whether it has run here since the boot, and no stop has succeeded since.

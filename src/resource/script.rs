@@ -87,6 +87,7 @@ impl ScriptKind {
             }
             ResourceSpec::Ocf(ocf) => Agent::locate(ocf).map(ScriptKind::Agent),
             ResourceSpec::Mount(_)
+            | ResourceSpec::Compose(_)
             | ResourceSpec::Drbd(_)
             | ResourceSpec::Route(_)
             | ResourceSpec::Source(_) => {
@@ -169,6 +170,14 @@ impl ScriptKind {
     /// Whether it runs on every node, and is promoted on the group's owner.
     pub(super) fn is_promotable(&self) -> bool {
         matches!(self, ScriptKind::Agent(agent) if agent.is_promotable())
+    }
+
+    /// Its settings, if it runs containers.
+    pub(super) fn compose(&self) -> Option<&latido_config::Compose> {
+        match self {
+            ScriptKind::Native(Native::Compose(compose)) => Some(compose),
+            _ => None,
+        }
     }
 
     /// The reader of what an action prints.
@@ -264,7 +273,7 @@ fn mentions(script: &Path, words: &[&str]) -> bool {
     code_lines(&text).any(|line| words.iter().any(|word| line.contains(word)))
 }
 
-fn code_lines(script: &str) -> impl Iterator<Item = &str> {
+pub(super) fn code_lines(script: &str) -> impl Iterator<Item = &str> {
     let is_comment = |line: &&str| line.starts_with('#') && !line.starts_with("#!");
     script.lines().map(str::trim_start).filter(move |line| !is_comment(line))
 }

@@ -3,6 +3,7 @@
 //!
 //! Nothing here blocks. The worker sleeps until a process exits, a query finishes or a timer
 //! expires, and the engine's jobs always come first.
+use super::compose::ContainerSlice;
 use super::liveness::{
     CONFIRM, LastStatus, Liveness, SeenRunning, StatusRecord, StatusSource, evaluate,
 };
@@ -41,7 +42,7 @@ enum StandbyState {
 pub(super) struct WatchedResource {
     /// The processes that its start created.
     pub(super) family: Family,
-    /// The processes of its systemd units.
+    /// The processes of its systemd units or containers.
     pub(super) units: Vec<Family>,
     pub(super) unit_history: ServiceHistory,
     /// Since when systemd has reported that it is starting.
@@ -405,7 +406,7 @@ impl Worker {
         if !self.watched[index].heads.is_empty() {
             return;
         }
-        if self.watched[index].source != StatusSource::Systemd {
+        if !self.find_containers(index) && self.watched[index].source != StatusSource::Systemd {
             self.find_units(index);
         }
         let watched = &mut self.watched[index];
@@ -417,6 +418,14 @@ impl Worker {
         if watched.headless && !before {
             watched.next = watched.next.map(|next| next.min(Instant::now() + CONFIRM));
         }
+    }
+
+    /// Finds the processes of a resource's containers. Returns false for other kinds of resource.
+    pub(super) fn find_containers(&mut self, index: usize) -> bool {
+        let compose = self.group.resources.get(index).and_then(Resource::compose);
+        let Some((compose, runtime)) = compose.zip(self.runtime_dir()) else { return false };
+        self.watched[index].units = ContainerSlice::of(compose, runtime).families();
+        true
     }
 
     /// Asks systemd where the processes of a resource's units are, unless that is known.
@@ -434,7 +443,12 @@ impl Worker {
         if self.is_promotable(index) {
             return self.watch_unpromoted(index);
         }
+        let is_compose = self.group.resources[index].compose().is_some();
         match self.poll_status(index) {
+            // Its status fails if only some of its containers run.
+            Some(StatusResult::Runs | StatusResult::Failed(_)) if is_compose => {
+                self.found_stray(index)
+            }
             // A failed status does not show whether it is running.
             None | Some(StatusResult::Failed(_) | StatusResult::Unknown(_)) => {}
             Some(StatusResult::Starting | StatusResult::Unpromoted) => {}
@@ -455,7 +469,8 @@ impl Worker {
     fn found_stray(&mut self, index: usize) {
         let resource = self.group.resources[index].clone();
         let label = self.label(&resource);
-        if resource.monitoring.stray == Stray::Stop && !self.shared.is_maintained() {
+        let stops = resource.monitoring.stray == Stray::Stop || resource.compose().is_some();
+        if stops && !self.shared.is_maintained() {
             self.log(Level::Warning, index, &msg!(resource_stray_stopped));
             let stopped =
                 self.stop_resource(&label, Some(index), &resource, false, ScriptAbort::OnStop);

@@ -162,6 +162,7 @@ impl Worker {
                     self.remove_table();
                     self.data_ended(ran);
                     self.end_watching(outcome == Outcome::Stopped);
+                    self.end_kill();
                     (job, outcome)
                 }
                 Some(WorkerJob::Probe(job)) => {

@@ -6,6 +6,7 @@ mod characters;
 mod checks;
 mod commands;
 mod comparing;
+mod compose;
 mod direct;
 mod fencing;
 mod fixtures;

@@ -3,7 +3,7 @@
 use std::fmt::Debug;
 use std::sync::{Arc, MutexGuard};
 
-use latido::{cli, config, control, linktest, tell};
+use latido::{cli, config, control, linktest, resource, tell};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 
@@ -21,11 +21,18 @@ traits!(cli::check::Outcome: Debug, Send, Sync);
 traits!(config::Config: Clone, Debug, PartialEq, Send, Sync);
 traits!(config::Copied: Clone, Debug, Send, Sync);
 traits!(config::FileSync: Clone, Debug, Eq, Send, Sync, Serialize, DeserializeOwned);
+traits!(config::Group: Clone, Debug, PartialEq, Send, Sync);
+traits!(config::Kind: Clone, Debug, Eq, Send, Sync);
 traits!(config::Loaded: Clone, Debug, Send, Sync);
+traits!(config::Resource: Clone, Debug, Eq, Send, Sync);
 traits!(control::Client: Debug, Send, Sync);
 traits!(control::Hooks: Send);
 traits!(control::SyncSettings: Clone, Debug, PartialEq, Send, Sync, Serialize, DeserializeOwned);
 traits!(linktest::Plan: Clone, Debug, Send, Sync);
+traits!(resource::Leftovers: Send, Sync);
+traits!(resource::Parts: Clone, Send, Sync);
+traits!(resource::Resources: Send, Sync);
+traits!(resource::Step: Clone, Debug, Send, Sync);
 
 fn pointers_to_a_configuration_are_accepted() {
     tell::Names::of(crate::any::<&&config::Config>());

@@ -45,7 +45,7 @@ fn role(kind: &ResourceSpec) -> DiskRole {
             of(&script.file_name().unwrap_or_default().to_string_lossy())
         }
         ResourceSpec::Ocf(ocf) => of(&ocf.agent),
-        ResourceSpec::Run(_) => DiskRole::User,
+        ResourceSpec::Run(_) | ResourceSpec::Compose(_) => DiskRole::User,
         ResourceSpec::Address(_)
         | ResourceSpec::Route(_)
         | ResourceSpec::Source(_)

@@ -13,7 +13,7 @@ use std::time::Duration;
 /// Longest start or stop timeout.
 const TIMEOUT_MAX: Duration = Duration::from_secs(86_400);
 /// The resource types: the key that selects each, its name in messages, and its specific keys.
-const KINDS: [(&str, &str, &[&str]); 10] = [
+const KINDS: [(&str, &str, &[&str]); 11] = [
     (
         "address",
         "an address",
@@ -29,6 +29,7 @@ const KINDS: [(&str, &str, &[&str]); 10] = [
     ),
     ("service", "a service", &["script_dirs"]),
     ("script", "a script", &["args", "script_dirs"]),
+    ("compose", "a Compose file", &["engine", "no_warn"]),
     ("run", "a program", &["user", "group", "directory", "env", "limits"]),
     ("mount", "a mount", &["device", "type", "options", "fsck"]),
     ("drbd", "a DRBD resource", &[]),
@@ -160,6 +161,7 @@ fn read_resource(
         [("address", ..)] => read_address(table, usual, report),
         [("service", ..)] => read_service(table, report),
         [("script", ..)] => read_script(table, report),
+        [("compose", ..)] => resource_kinds::compose(table, report),
         [("run", ..)] => resource_kinds::run(table, report),
         [("mount", ..)] => resource_kinds::mount(table, report),
         [("drbd", ..)] => resource_kinds::drbd(table, report),

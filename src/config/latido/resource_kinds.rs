@@ -1,7 +1,7 @@
 //! The reader for resource types other than address, service and script.
 use super::table::TomlTable;
 use crate::diagnostic::{At, Diagnostics, Located};
-use crate::resource_kinds::{Mount, Ocf, Route, RunSpec};
+use crate::resource_kinds::{Compose, ContainerEngine, Mount, Ocf, Route, RunSpec};
 use crate::{ResourceSpec, values};
 use std::net::IpAddr;
 use std::path::PathBuf;
@@ -9,6 +9,27 @@ use toml::de::DeValue;
 
 /// Process resource limits, named as in systemd and `ulimit`.
 const LIMITS: [&str; 8] = ["nofile", "nproc", "core", "memlock", "as", "stack", "fsize", "cpu"];
+
+/// `{ compose = "/etc/latido/vault.yaml" }`.
+pub(super) fn compose(table: &TomlTable, report: &mut Diagnostics) -> Option<ResourceSpec> {
+    let path = table.string("compose", report)?;
+    // Compose labels each container with a comma-separated list of its files.
+    if path.value.contains(',') || path.value.ends_with('/') {
+        let message = format!("`{}` is not a valid Compose file", path.value);
+        report.error(path.at, message, "name one file, without a comma in its path");
+    }
+    let engine = table.string("engine", report).and_then(|word| {
+        let engine = ContainerEngine::ALL.into_iter().find(|it| it.word() == word.value);
+        if engine.is_none() {
+            let message = format!("engine cannot be \"{}\"", word.value);
+            report.error(word.at, message, "use \"docker\" or \"podman\"");
+        }
+        engine
+    });
+    let no_warn =
+        table.strings("no_warn", report).into_iter().flatten().map(|it| it.value).collect();
+    Some(ResourceSpec::Compose(Compose { file: full_path(path, report), engine, no_warn }))
+}
 
 /// `{ run = ["/usr/sbin/vsftpd", "/etc/vsftpd.conf"] }`.
 pub(super) fn run(table: &TomlTable, report: &mut Diagnostics) -> Option<ResourceSpec> {

@@ -421,6 +421,7 @@ impl Cluster {
             schedule,
             disks: _,
             balance: _,
+            images: _,
         } = self;
         (now, due.at, reply.is_some(), placement).hash(hasher);
         fx.identify(hasher);

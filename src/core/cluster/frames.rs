@@ -97,6 +97,7 @@ impl Cluster {
                 self.ownership().clear_failures(repaired);
             }
             self.balance.read_section(&base_context!(self), node, rest);
+            self.images.read_section(rest);
             self.health.read_observations(node, places.zip(observations));
         }
         self.disks.read_promises(&group_context!(self), node, promises, has_restarted);
@@ -258,6 +259,7 @@ impl Cluster {
         len += self
             .balance
             .write_section(&base_context!(self), out.get_mut(len..).unwrap_or_default());
-        len + self.health.write_observations(cx, out.get_mut(len..).unwrap_or_default())
+        len += self.health.write_observations(cx, out.get_mut(len..).unwrap_or_default());
+        len + self.images.write_section(out.get_mut(len..).unwrap_or_default(), sent)
     }
 }

@@ -22,6 +22,7 @@ use crate::groups::{GroupTable, JobKind};
 use crate::guard::{Guard, expects_takeover};
 use crate::health::HealthMonitor;
 use crate::id::{GroupId, Incarnation, JobId, LinkId, NodeId};
+use crate::io::images::ImageNote;
 use crate::io::observations::Observation;
 use crate::io::{
     Command, Deadline, Event, Fenced, Input, Output, Phase, Refusal, Reply, Timer, Watchdog,
@@ -34,6 +35,7 @@ use crate::quorum::VoteTable;
 use crate::replicas::Replicas;
 use crate::sending::FrameSchedule;
 use crate::sending::balance::BalanceNotes;
+use crate::sending::images::ImageNotes;
 use crate::time::Instant;
 use crate::wire::FrameBuf;
 
@@ -61,6 +63,7 @@ pub struct Cluster {
     placement: PlacementTable,
     schedule: FrameSchedule,
     balance: BalanceNotes,
+    images: ImageNotes,
 }
 
 impl Cluster {
@@ -92,6 +95,7 @@ impl Cluster {
             placement: PlacementTable::default(),
             schedule: FrameSchedule::new(now),
             balance: BalanceNotes::default(),
+            images: ImageNotes::default(),
             config,
         }
     }
@@ -128,6 +132,16 @@ impl Cluster {
         self.health.observe(&group_context!(self), id, what, holds, &mut self.fx);
         self.due.at = self.now;
         self.handle(now, Input::Tick);
+    }
+
+    /// Ends the list of images that this node announces with `note` at `place`, or before `place`.
+    pub fn share_image(&mut self, place: usize, note: Option<ImageNote>) {
+        self.images.set(place, note);
+    }
+
+    /// The image that a peer has announced in the newest frame.
+    pub fn heard_image(&self) -> Option<ImageNote> {
+        self.images.heard()
     }
 
     /// Passes an input to its part. Returns whether it needs a turn.

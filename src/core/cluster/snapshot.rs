@@ -20,7 +20,7 @@ crate::snapshot::snapshot_fields! {
         Reply: reply;
     }
     parts: fx, local, fences, peers, groups, guard, quorum, health, placement, schedule;
-    elsewhere: config, disks, replicas, balance;
+    elsewhere: config, disks, replicas, balance, images;
 }
 
 impl Serialize for Cluster {
@@ -66,6 +66,8 @@ impl Cluster {
         len += self.health.save(Mark::Tracking, out.get_mut(len..)?)?;
         len += self.health.save(Mark::Observations, out.get_mut(len..)?)?;
         len += save_section(Mark::Replicas, has_files, &self.replicas, out.get_mut(len..)?)?;
+        len +=
+            save_section(Mark::Images, self.images.is_used(), &self.images, out.get_mut(len..)?)?;
         Some(len)
     }
 
@@ -80,6 +82,7 @@ impl Cluster {
         load_section(Mark::Replicas, rest, &mut cluster.replicas)?;
         cluster.disks.load(rest)?;
         load_section(Mark::Balance, rest, &mut cluster.balance)?;
+        load_section(Mark::Images, rest, &mut cluster.images)?;
         cluster.health.load(rest)?;
         appendix::is_sections(rest).then_some(cluster)
     }

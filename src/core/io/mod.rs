@@ -6,6 +6,7 @@ pub(crate) mod disks;
 pub mod generation;
 pub mod handicap;
 pub(crate) mod health;
+pub mod images;
 pub mod observations;
 pub mod replica;
 pub mod tracking;

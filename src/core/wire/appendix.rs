@@ -29,6 +29,8 @@ pub(crate) enum Mark {
     Placement = 0xdd,
     /// Which copies of replicated disks have no writes of their own.
     Promises = 0xde,
+    /// The container images that the sender runs.
+    Images = 0xdf,
 }
 
 impl Mark {

@@ -193,19 +193,7 @@ impl Facts {
                 .iter()
                 .map(|resource| ResourceReport {
                     name: resource.name.clone(),
-                    kind: match resource.kind {
-                        ResourceSpec::Address(_) => ResourceKind::Address,
-                        ResourceSpec::Service { .. } => ResourceKind::Service,
-                        ResourceSpec::Script { .. } => ResourceKind::Script,
-                        ResourceSpec::Run(_) => ResourceKind::Program,
-                        ResourceSpec::Ocf(_) => ResourceKind::Ocf,
-                        ResourceSpec::Mount(_) => ResourceKind::Mount,
-                        ResourceSpec::Drbd(_) => ResourceKind::Drbd,
-                        ResourceSpec::Route(_) => ResourceKind::Route,
-                        ResourceSpec::Source(_) => ResourceKind::Source,
-                        ResourceSpec::Ipvs(_) => ResourceKind::Ipvs,
-                    }
-                    .into(),
+                    kind: kind_of(&resource.kind),
                     ..ResourceReport::default()
                 })
                 .collect()
@@ -267,4 +255,21 @@ fn times(config: &NodeConfig) -> latido_api::link_stats::CurrentTiming {
         dead_us: micros(timing.dead),
         initial_dead_us: micros(timing.initial_dead),
     }
+}
+
+/// The kind in a report. `ResourceKind` is released, so newer kinds are plain words.
+fn kind_of(spec: &ResourceSpec) -> StateWord<ResourceKind> {
+    StateWord::Known(match spec {
+        ResourceSpec::Address(_) => ResourceKind::Address,
+        ResourceSpec::Service { .. } => ResourceKind::Service,
+        ResourceSpec::Script { .. } => ResourceKind::Script,
+        ResourceSpec::Run(_) => ResourceKind::Program,
+        ResourceSpec::Ocf(_) => ResourceKind::Ocf,
+        ResourceSpec::Mount(_) => ResourceKind::Mount,
+        ResourceSpec::Drbd(_) => ResourceKind::Drbd,
+        ResourceSpec::Route(_) => ResourceKind::Route,
+        ResourceSpec::Source(_) => ResourceKind::Source,
+        ResourceSpec::Ipvs(_) => ResourceKind::Ipvs,
+        ResourceSpec::Compose(_) => return "compose".into(),
+    })
 }

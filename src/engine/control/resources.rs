@@ -166,6 +166,7 @@ fn warnings(id: GroupId, known: &GroupStatus, facts: &Facts) -> Vec<Message> {
             .extend(others(unconfirmed_by).map(|node| msg!(outside_unconfirmed_by, group, node)));
     }
     warnings.extend(others(not_ready(known)).map(|node| msg!(warning_not_ready, group, node)));
+    warnings.extend(facts.obstacles.containers().warnings(id.index()));
     let replacements = names(replacements, facts);
     warnings.extend(replacements.iter().map(|node| msg!(warning_replacement, group, node)));
     warnings
@@ -176,6 +177,9 @@ pub(super) fn problems(id: GroupId, known: &GroupStatus, facts: &Facts) -> Vec<M
     let (index, group) = (id.index(), facts.names.group(id));
     let is_owner = known.local == Phase::Running;
     let mut problems = Vec::new();
+    if known.local == Phase::Stopped {
+        problems.extend(facts.obstacles.containers().strays(index));
+    }
     if known.health.reason == Some(HealthReason::Outside) {
         problems.extend(facts.obstacles.of(index, Observation::FailsFromOutside));
     } else if is_owner && facts.obstacles.outside().is_some_and(|it| it.has_confirmed(index)) {

@@ -59,6 +59,9 @@ impl Engine {
             self.parts.copy.note(origin);
             self.parts.notices.tell(self.now, Notice::CopyFrom(link, origin));
         }
+        if let Some(note) = self.parts.cluster.heard_image() {
+            self.parts.containers.note_image(note);
+        }
         if let Some((node, piece)) = self.parts.cluster.piece() {
             self.parts.files.put(node, piece);
         }

@@ -21,6 +21,10 @@ impl Engine {
                     self.parts.cluster.observe(self.now, group, what, holds);
                     continue;
                 }
+                SensorEvent::Image(place, note) => {
+                    self.parts.cluster.share_image(place, note);
+                    continue;
+                }
                 SensorEvent::Ipvs(group, able) => {
                     self.no_ipvs.set(group, !able);
                     self.ability(group)

@@ -11,6 +11,7 @@ use latido_node::run_dir::{NotedService, ProcessOwner, SharedDeadlines, noted_se
 use latido_platform::clock;
 use latido_platform::gate::Tag;
 use latido_platform::process_tree::Family;
+use latido_resource::compose::ContainerSlice;
 use std::path::PathBuf;
 use std::process::{Child, Command, Stdio};
 use std::time::Duration;
@@ -52,6 +53,9 @@ impl LeaseGuard {
                 family.leave();
             }
             ProcessOwner::Unit(name) => {
+                if let Some(slice) = ContainerSlice::named(name, &self.release.runtime_dir) {
+                    return slice.families().iter().for_each(Family::kill);
+                }
                 // Without a stop, systemd would restart the killed unit. The server may be in one
                 // of its parts, as with PostgreSQL.
                 let script = "systemctl stop --no-block -- \"$1\"; \

@@ -88,6 +88,7 @@ fn confined(config: &NodeConfig) -> Vec<HostFinding> {
             ResourceSpec::Service { .. }
             | ResourceSpec::Script { .. }
             | ResourceSpec::Run(_)
+            | ResourceSpec::Compose(_)
             | ResourceSpec::Ocf(_) => programs.push(name),
             _ => {
                 let message = format!(

@@ -47,6 +47,7 @@ pub(super) fn written(kind: &ResourceSpec) -> Option<(&'static str, String)> {
     match kind {
         ResourceSpec::Service { name, .. } => Some(("service", name.clone())),
         ResourceSpec::Script { script, .. } => Some(("script", script.display().to_string())),
+        ResourceSpec::Compose(compose) => Some(("compose", compose.file.display().to_string())),
         ResourceSpec::Run(run) => run.command.first().map(|program| ("run", program.clone())),
         ResourceSpec::Ocf(ocf) => Some(("ocf", ocf.title())),
         ResourceSpec::Mount(mount) => Some(("mount", mount.directory.display().to_string())),
@@ -152,6 +153,7 @@ pub fn look(
     found.extend(programs::of_real_servers(config));
     found.extend(programs::of_groups(config, node));
     found.extend(programs::untrusted(config));
+    found.extend(super::containers::check(config, node));
     found.extend(super::hardening::check(config));
     found.extend(sync::check(config));
     found.extend(super::balance::check(config, node));

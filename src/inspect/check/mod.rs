@@ -1,6 +1,7 @@
 //! The findings of `latido check`: a configuration's errors and warnings, and its summary.
 mod address_readers;
 mod balance;
+mod containers;
 mod direct_links;
 mod drbd;
 mod duplicate_addresses;

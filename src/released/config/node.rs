@@ -77,9 +77,9 @@ conversions! {
     NodeConfig = latido_config::NodeConfig {
         source, cluster, nodes, witnesses, timing, rule, stop_failure, probe, references, fencing,
         watchdog, wires, panel, health, hooks, programs, environment, desk, uplinks, balance,
-        monitor, keys, links, groups, log, realtime, shared_digest
+        monitor, keys, links, log, realtime, shared_digest
     }
-    lists { syncs }
+    lists { groups, syncs }
 }
 
 impl ToNodeConfig for NodeConfig {
@@ -115,7 +115,44 @@ impl NodeConfig {
 
     /// The notify programs that node number `me` calls for `group`.
     pub fn notify_programs<'a>(&self, group: &'a GroupConfig, me: usize) -> Vec<&'a NotifyProgram> {
-        self.inner().notify_programs(group, me)
+        let inner = group.inner();
+        let called = self.inner().notify_programs(&inner, me);
+        group.notify.iter().filter(|program| called.contains(program)).collect()
+    }
+
+    /// Whether `group` starts only once the other fenceable nodes are stopped or off. Its
+    /// resources may keep running there if the daemon is killed or hangs.
+    pub fn waits_for_power(&self, group: &GroupConfig) -> bool {
+        self.inner().waits_for_power(&group.inner())
+    }
+
+    /// The longest time needed to stop `group`, so that no resource can run on two nodes.
+    ///
+    /// Addresses expire by themselves, at the end of the lease or of their lifetime. A graceful
+    /// stop that is still running at the end of the lease is aborted and the processes are
+    /// killed, so only the time to kill them counts.
+    pub fn stop_budget(&self, group: &GroupConfig, silencer: Silencer) -> Duration {
+        self.inner().stop_budget(&group.inner(), silencer)
+    }
+
+    /// How long before the end of its lease this machine resets itself if `group` is not
+    /// stopped; `None`: it does not. An address needs no reset.
+    pub fn reset_budget(&self, group: &GroupConfig) -> Option<Duration> {
+        self.inner().reset_budget(&group.inner())
+    }
+
+    /// How long a grant of `group` binds a voter: dead, an interval, a round trip (counted as
+    /// an interval) and the time to stop, plus 2/98 of the lease for two clocks that may each
+    /// drift by 1 %.
+    ///
+    /// The same as [`latido_core::Config::lease`].
+    pub fn lease(&self, group: &GroupConfig, silencer: Silencer) -> Account {
+        self.inner().lease(&group.inner(), silencer)
+    }
+
+    /// The longest time from a power cut of the owner until another node starts `group`.
+    pub fn takeover(&self, group: &GroupConfig, silencer: Silencer) -> Account {
+        self.inner().takeover(&group.inner(), silencer)
     }
 
     forward! {
@@ -127,9 +164,6 @@ impl NodeConfig {
         fn voters_digest(&self) -> u32;
         /// Whether `node` is power-cycled under `majority` when no node can reach it.
         fn is_cycled(&self, node: usize) -> bool;
-        /// Whether `group` starts only once the other fenceable nodes are stopped or off. Its
-        /// resources may keep running there if the daemon is killed or hangs.
-        fn waits_for_power(&self, group: &GroupConfig) -> bool;
         /// The longest time that fencing `node` takes, all devices failing but the last.
         fn fence_time(&self, node: usize) -> Duration;
         /// The same for the node that takes longest.
@@ -142,23 +176,6 @@ impl NodeConfig {
         fn local_node(&self, name: Option<&str>) -> Result<usize, String>;
         /// As [`NodeConfig::local_node`]; the error is the name and where it comes from.
         fn find_node(&self, name: Option<&str>) -> Result<usize, String>;
-        /// The longest time needed to stop `group`, so that no resource can run on two nodes.
-        ///
-        /// Addresses expire by themselves, at the end of the lease or of their lifetime. A graceful
-        /// stop that is still running at the end of the lease is aborted and the processes are
-        /// killed, so only the time to kill them counts.
-        fn stop_budget(&self, group: &GroupConfig, silencer: Silencer) -> Duration;
-        /// How long before the end of its lease this machine resets itself if `group` is not
-        /// stopped; `None`: it does not. An address needs no reset.
-        fn reset_budget(&self, group: &GroupConfig) -> Option<Duration>;
-        /// How long a grant of `group` binds a voter: dead, an interval, a round trip (counted as
-        /// an interval) and the time to stop, plus 2/98 of the lease for two clocks that may each
-        /// drift by 1 %.
-        ///
-        /// The same as [`latido_core::Config::lease`].
-        fn lease(&self, group: &GroupConfig, silencer: Silencer) -> Account;
-        /// The longest time from a power cut of the owner until another node starts `group`.
-        fn takeover(&self, group: &GroupConfig, silencer: Silencer) -> Account;
         /// Which of the heartbeats `link` carries: every one, or every n-th if it is too slow.
         fn every(&self, link: &Link) -> u8;
         /// Bytes of a usual frame on a serial line.

@@ -83,6 +83,8 @@ fn of_resource(resource: &Resource, earlier: &EarlierResources, how: Inspection)
         (ResourceSpec::Service { .. } | ResourceSpec::Script { .. } | ResourceSpec::Ocf(_), _) => {
             programs::script(&resource.kind, earlier, how)
         }
+        // See `compose::ComposeSurveyor`.
+        (ResourceSpec::Compose(_), _) => Ok(()),
         // The core already knows if the interface of an address is missing.
         (
             ResourceSpec::Address(_)
@@ -148,7 +150,7 @@ impl EarlierResources {
                 let path = unit.strip_suffix(".mount").map(|path| path.replace('-', "/"));
                 path.iter().for_each(|path| name(&format!("/{}", path.replace("\\x2d", "-"))));
             }
-            ResourceSpec::Drbd(_) => {}
+            ResourceSpec::Drbd(_) | ResourceSpec::Compose(_) => {}
         }
         self.opaque = true;
     }
@@ -167,7 +169,7 @@ impl EarlierResources {
 }
 
 /// Resolves symlinks, even if the last component or a link's target does not exist.
-fn resolved(path: &Path) -> PathBuf {
+pub(super) fn resolved(path: &Path) -> PathBuf {
     let mut path = path.to_owned();
     for _ in 0..LINKS_MAX {
         let Some(there) = path.ancestors().find(|part| part.symlink_metadata().is_ok()) else {

@@ -5,7 +5,7 @@ use super::{ADDRESS, install, resource};
 use crate::world::key_file;
 use crate::world::safety::{Overlap, TWO_OWNERS};
 
-const CONFIG: &str = r#"
+pub(super) const CONFIG: &str = r#"
 [cluster]
 name  = "site"
 nodes = ["pi", "laptop"]
@@ -48,7 +48,7 @@ ExecStart=/bin/true
 WantedBy=multi-user.target
 ";
 /// A third machine on the same network, for the witness: it is reached through `laptop`.
-const WITNESS: &str = "
+pub(super) const WITNESS: &str = "
 ip link set eth0 down; ip link set eth0 name cable; ip address flush dev cable
 ip netns add third; ip link add plug type veth peer name eth0 netns third
 ip link add eth0 type bridge
@@ -60,12 +60,12 @@ systemd-run --unit=witness ip netns exec third latido witness --name pico \
 ";
 
 /// The number of the group's processes on a node, without the zombies that a hung engine leaves.
-fn alive(node: &Machine) -> usize {
+pub(super) fn alive(node: &Machine) -> usize {
     node.run("ps -C sleep -o stat=").text.lines().filter(|state| !state.starts_with('Z')).count()
 }
 
 /// Waits until the group runs on `new`, and asserts that none of its processes is left on `old`.
-fn moved(new: &Machine, old: &Machine) {
+pub(super) fn moved(new: &Machine, old: &Machine) {
     new.until("serving", || {
         // Look at the new owner first: anything still on the old one afterwards was on both.
         let (here, there) = (alive(new), alive(old));
@@ -74,7 +74,7 @@ fn moved(new: &Machine, old: &Machine) {
     });
 }
 
-fn with_all_others(node: &Machine) {
+pub(super) fn with_all_others(node: &Machine) {
     node.until("with all others", || {
         node.run("latido status").text.matches(" alive ").count() == 2
     });

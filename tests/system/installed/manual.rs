@@ -17,13 +17,13 @@ const PI_HOLE: &str = "[Service]\nType=forking\n\
     ExecStart=/usr/sbin/dnsmasq -C /dev/null --no-resolv --host-record=pi.hole,192.168.0.20\n\
     [Install]\nWantedBy=multi-user.target\n";
 
-fn page(name: &str) -> String {
+pub(super) fn page(name: &str) -> String {
     std::fs::read_to_string(latido_testing::repository(&format!("docs/{name}"))).expect("the page")
 }
 
 /// Carries out every code block of a text, and returns the output of each `sh` block on `laptop`,
 /// which is the first of `nodes`. A `text` block must be part of the output before it.
-fn follow(text: &str, nodes: &[&Machine]) -> Vec<String> {
+pub(super) fn follow(text: &str, nodes: &[&Machine]) -> Vec<String> {
     let (laptop, mut outputs) = (nodes[0], Vec::<String>::new());
     for (index, part) in text.split("```").enumerate() {
         if index % 2 == 0 {

@@ -4,6 +4,7 @@
 //! system in its own namespaces ([`machine`]); the host is not modified.
 mod adopt;
 mod apply;
+mod containers;
 mod disk;
 mod hardening;
 mod lan;

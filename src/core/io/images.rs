@@ -1,0 +1,21 @@
+//! The description of a container image that a group's owner sends to the standbys.
+use serde::{Deserialize, Serialize};
+
+/// The most notes that one node sends.
+pub const IMAGES_MAX: usize = crate::limits::GROUPS_MAX;
+
+/// The release that one service runs.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct ImageNote {
+    /// The hash of the Compose file's path and the service's name.
+    pub key: u32,
+    /// Hashes that each identify the release; 0 is unused.
+    pub marks: [u32; 4],
+}
+
+impl ImageNote {
+    /// Whether both describe the same release.
+    pub fn matches(&self, other: &ImageNote) -> bool {
+        self.marks.iter().any(|mark| *mark != 0 && other.marks.contains(mark))
+    }
+}

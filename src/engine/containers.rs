@@ -1,0 +1,211 @@
+//! The periodic inspection of containers: images that differ from the owner's, data that would not
+//! move with its group, and containers that run without their service.
+use crate::control::facts::Facts;
+use crate::interfaces::SensorEvent;
+use crate::observations::Observer;
+use crate::standby::log_changes;
+use latido_api::Level;
+use latido_api::event_log::log_event;
+use latido_config::NodeConfig;
+use latido_core::images::{IMAGES_MAX, ImageNote};
+use latido_core::observations::Observation;
+use latido_messages::{Message, ids, msg};
+use latido_platform::thread::{self, lock};
+use latido_resource::compose::{ComposeSurvey, ComposeSurveyor, stray_containers};
+use latido_resource::{ResourceHealth, ResourceStatus};
+use std::collections::BTreeMap;
+use std::sync::Mutex;
+use std::sync::mpsc::{RecvTimeoutError, channel};
+use std::time::{Duration, Instant};
+
+const STACK: usize = 256 << 10;
+/// Interval between queries of the container engine.
+pub(super) const INTERVAL: Duration = Duration::from_secs(15);
+/// Interval between comparisons with the owner's notes.
+const TURN: Duration = Duration::from_secs(1);
+
+/// The results, by the index of the group.
+#[derive(Default)]
+pub(crate) struct ContainerFindings {
+    /// For each service, the image that its group last ran on any node. The oldest entry is first.
+    images: Mutex<Vec<ImageNote>>,
+    warnings: Mutex<BTreeMap<usize, Vec<Message>>>,
+    strays: Mutex<BTreeMap<usize, Vec<Message>>>,
+}
+
+impl ContainerFindings {
+    /// Stores an owner's note. Never blocks or allocates: a dropped note is sent again.
+    pub(crate) fn note_image(&self, note: ImageNote) {
+        let Ok(mut all) = self.images.try_lock() else { return };
+        all.retain(|known| known.key != note.key);
+        if all.len() == all.capacity() && !all.is_empty() {
+            all.remove(0);
+        }
+        if all.len() < all.capacity() {
+            all.push(note);
+        }
+    }
+
+    fn differs(&self, own: &ImageNote) -> bool {
+        lock(&self.images).iter().any(|it| it.key == own.key && !it.matches(own))
+    }
+
+    pub(crate) fn warnings(&self, group: usize) -> Vec<Message> {
+        lock(&self.warnings).get(&group).cloned().unwrap_or_default()
+    }
+
+    pub(crate) fn strays(&self, group: usize) -> Vec<Message> {
+        lock(&self.strays).get(&group).cloned().unwrap_or_default()
+    }
+}
+
+/// Looks for running containers of services and scripts that are stopped here.
+pub(super) fn find_strays(config: &NodeConfig, facts: &Facts) {
+    for (index, group) in config.groups.iter().enumerate() {
+        let mut found = Vec::new();
+        for (one, known) in group.resources.iter().zip(facts.resource_board.of(index)) {
+            if known.health == ResourceHealth::Stopped {
+                let (resource, node) = (format!("{}/{}", group.name, one.name), &facts.node);
+                for (engine, name) in stray_containers(one) {
+                    found.push(msg!(container_stray, name, resource, node, engine = engine.word()));
+                }
+            }
+        }
+        lock(&facts.obstacles.containers().strays).insert(index, found);
+    }
+}
+
+/// A `compose` resource that this node may run.
+struct SurveyedResource {
+    /// The indices of the group and the resource.
+    place: (usize, usize),
+    /// The number of its start, if it ran here at the last survey.
+    run: Option<u64>,
+    survey: ComposeSurvey,
+    next: Instant,
+}
+
+struct ContainerInspection {
+    config: NodeConfig,
+    facts: Facts,
+    surveyor: ComposeSurveyor,
+    resources: Vec<SurveyedResource>,
+    announced: Vec<ImageNote>,
+}
+
+/// Starts the thread, if this node may run a `compose` resource.
+///
+/// # Errors
+/// The thread cannot be started.
+pub(super) fn start(config: &NodeConfig, me: usize, facts: &Facts) -> std::io::Result<()> {
+    let mut resources = Vec::new();
+    for (index, group) in config.groups.iter().enumerate().filter(|it| it.1.prefer.contains(&me)) {
+        let own = group.resources.iter().enumerate().filter(|it| it.1.compose().is_some());
+        resources.extend(own.map(|(resource, _)| SurveyedResource {
+            place: (index, resource),
+            run: None,
+            survey: ComposeSurvey::default(),
+            next: Instant::now(),
+        }));
+    }
+    if resources.is_empty() {
+        return Ok(());
+    }
+    lock(&facts.obstacles.containers().images).reserve_exact(IMAGES_MAX * config.nodes.len());
+    let mut inspection = ContainerInspection {
+        config: config.clone(),
+        facts: facts.clone(),
+        surveyor: ComposeSurveyor::default(),
+        resources,
+        announced: Vec::new(),
+    };
+    let guard = guard_first_survey(&inspection)?;
+    let run = move || {
+        inspection.survey();
+        guard();
+        loop {
+            inspection.survey();
+            inspection.announce();
+            (0..inspection.config.groups.len()).for_each(|group| inspection.publish(group));
+            std::thread::sleep(TURN);
+        }
+    };
+    thread::start("containers", STACK, run).map(drop)
+}
+
+/// Keeps this node from getting a running group, until the returned function is called. After a
+/// boot, the first survey can take longer than `failback_delay`.
+fn guard_first_survey(inspection: &ContainerInspection) -> std::io::Result<impl FnOnce() + use<>> {
+    let observations = inspection.facts.obstacles.clone();
+    let board = inspection.facts.resource_board.clone();
+    let groups: Vec<usize> = inspection.resources.iter().map(|it| it.place.0).collect();
+    let (done, wait) = channel::<()>();
+    let thread = thread::start("first-survey", STACK, move || {
+        while wait.recv_timeout(TURN / 10) == Err(RecvTimeoutError::Timeout) {
+            let has_owner = !lock(&observations.containers().images).is_empty();
+            for group in &groups {
+                let waits = has_owner && !board.of(*group).iter().any(ResourceStatus::is_up);
+                let why = Vec::from_iter(waits.then(|| msg!(compose_not_compared)));
+                observations.set(*group, (Observation::NotReady, Observer::Containers), why);
+            }
+        }
+    })?;
+    Ok(move || {
+        drop(done);
+        let _ = thread.join();
+    })
+}
+
+impl ContainerInspection {
+    fn survey(&mut self) {
+        for one in &mut self.resources {
+            let known = self.facts.resource_board.of(one.place.0).into_iter().nth(one.place.1);
+            let run = known.filter(ResourceStatus::is_up).map(|it| it.run);
+            if run != one.run || Instant::now() >= one.next {
+                one.survey = self.surveyor.survey(&self.config, one.place, run.is_some());
+                let pause = if one.survey.obstacles.is_empty() { INTERVAL } else { INTERVAL / 3 };
+                (one.run, one.next) = (run, Instant::now() + pause);
+            }
+        }
+    }
+
+    /// Tells the peers what runs here.
+    fn announce(&mut self) {
+        let running = self.resources.iter().flat_map(|it| &it.survey.running);
+        let notes: Vec<ImageNote> = running.copied().collect();
+        notes.iter().for_each(|note| self.facts.obstacles.containers().note_image(*note));
+        if let Some(engine) = self.facts.obstacles.engine().filter(|_| notes != self.announced) {
+            let list = notes.iter().copied().map(Some).chain([None]).take(IMAGES_MAX);
+            if list.enumerate().all(|(place, note)| engine.put(SensorEvent::Image(place, note))) {
+                self.announced = notes;
+            }
+        }
+    }
+
+    fn publish(&self, index: usize) {
+        let (group, findings) = (&self.config.groups[index], self.facts.obstacles.containers());
+        let (mut obstacles, mut warnings) = (Vec::new(), Vec::new());
+        for one in self.resources.iter().filter(|it| it.place.0 == index) {
+            let (survey, label) = (&one.survey, &group.resources[one.place.1].name);
+            let labelled = |text: &Message| msg!(labelled, label, text);
+            let differs = |(note, _): &&(ImageNote, Message)| findings.differs(note);
+            let images = survey.images.iter().filter(differs).map(|it| &it.1);
+            // On the owner, these affect only the next start.
+            let list = if one.run.is_some() { &mut warnings } else { &mut obstacles };
+            list.extend(survey.obstacles.iter().chain(images).map(labelled));
+            let file = survey.file.iter().filter(differs).map(|it| &it.1);
+            warnings.extend(survey.warnings.iter().chain(file).map(labelled));
+            if !survey.running.is_empty() && self.announced.len() > IMAGES_MAX {
+                warnings.push(labelled(&msg!(compose_too_many, most = IMAGES_MAX)));
+            }
+        }
+        let what = (Observation::NotReady, Observer::Containers);
+        let mut before = self.facts.obstacles.set(index, what, obstacles.clone());
+        before.retain(|why| !why.is(ids::compose_not_compared));
+        log_changes(&group.name, &before, &obstacles);
+        let before = lock(&findings.warnings).insert(index, warnings.clone()).unwrap_or_default();
+        for warning in warnings.iter().filter(|it| !before.contains(it)) {
+            log_event(Level::Warning, &group.name, warning);
+        }
+    }
+}

@@ -1,0 +1,39 @@
+### Containers and Compose files.
+
+container-gone = the container { $name } has ended
+container-exited = the container { $name } has exited with code { $code }
+container-state = the container { $name } is in the state `{ $state }`
+container-unhealthy = the container { $name } is unhealthy{ $output ->
+        [none] {""}
+       *[other] : { $output }
+    }
+container-foreign = the container { $name } was not started by Latido
+container-stray = The container { $name } of { $resource } is running on { $node } without its group. Run
+    `{ $engine } stop { $name }`, then remove its restart policy or use a `compose` resource.
+compose-not-installed = Docker Compose is not installed (Debian package docker-compose); Podman needs it too
+compose-no-daemon = Docker is not running: run `systemctl enable --now docker`
+compose-tool-failed = `{ $command }` has failed: { $why }
+compose-tool-hangs = `{ $command }` does not answer in time
+compose-file-error = cannot access { $file }: { $error }
+compose-untrusted = the file { $file } { $why }
+compose-no-services = { $file } has no active service
+compose-no-processes = no process of the containers is found: they have exited, or the engine does not use cgroup v2
+compose-collision = another Compose file also has the project name { $project } and the service { $service }: move
+    { $file } to a directory with another name, or rename the service
+compose-no-image = the image { $image } is missing: { $built ->
+        [true] build it on this node
+       *[other] run `{ $engine } pull { $image }`
+    }
+compose-architecture = the image { $image } is for { $architecture } processors: pull or build it on this node
+compose-not-compared = its images have not been compared with the owner's yet
+compose-image-differs = the image { $image } here is not the release that { $service } last ran: pull the same one on
+    every node, then use `latido resource restart` on the owner
+compose-file-differs = { $file } differs from the owner's: copy the newer one to the other nodes.
+compose-file-hidden = { $file } is on a group's disk, so a standby cannot check its images: move it to /etc/latido.
+compose-too-many = this node runs more than { $most } services and Compose files. The standbys do not compare the rest.
+compose-local-data = { $service } can write to { $kind ->
+        [named] the named volume { $name }
+        [anonymous] an anonymous volume at { $name }
+       *[other] { $name }
+    }, which stays on this node in a takeover. Use a directory in a volume, mount or `[[sync]]` of the group, or add
+    "{ $name }" to `no_warn`.

@@ -1,0 +1,40 @@
+### Contenedores y archivos de Compose.
+
+container-gone = el contenedor { $name } ha terminado
+container-exited = el contenedor { $name } ha terminado con el código { $code }
+container-state = el contenedor { $name } está en el estado `{ $state }`
+container-unhealthy = el contenedor { $name } no supera su comprobación de salud{ $output ->
+        [none] {""}
+       *[other] : { $output }
+    }
+container-foreign = el contenedor { $name } no fue iniciado por Latido
+container-stray = El contenedor { $name } de { $resource } se ejecuta en { $node } sin su grupo. Ejecute
+    `{ $engine } stop { $name }` y después quite su política de reinicio o use un recurso `compose`.
+compose-not-installed = Docker Compose no está instalado (paquete docker-compose de Debian); Podman también lo necesita
+compose-no-daemon = Docker no está en marcha: ejecute `systemctl enable --now docker`
+compose-tool-failed = `{ $command }` ha fallado: { $why }
+compose-tool-hangs = `{ $command }` no responde a tiempo
+compose-file-error = no se puede acceder a { $file }: { $error }
+compose-untrusted = el archivo { $file } { $why }
+compose-no-services = { $file } no tiene ningún servicio activo
+compose-no-processes = no se encuentra ningún proceso de los contenedores: han terminado, o el motor no usa cgroup v2
+compose-collision = otro archivo de Compose también tiene el proyecto { $project } y el servicio { $service }: mueva
+    { $file } a un directorio con otro nombre, o cambie el nombre del servicio
+compose-no-image = falta la imagen { $image }: { $built ->
+        [true] constrúyala en este nodo
+       *[other] ejecute `{ $engine } pull { $image }`
+    }
+compose-architecture = la imagen { $image } es para procesadores { $architecture }: descárguela o constrúyala en este nodo
+compose-not-compared = sus imágenes aún no se han comparado con las del propietario
+compose-image-differs = la imagen { $image } de este nodo no es la última versión que ejecutó { $service }: descargue la
+    misma en todos los nodos y use `latido resource restart` en el propietario
+compose-file-differs = { $file } difiere del archivo del propietario: copie el más reciente a los demás nodos.
+compose-file-hidden = { $file } está en el disco de un grupo, así que un nodo en espera no puede comprobar sus imágenes:
+    muévalo a /etc/latido.
+compose-too-many = este nodo ejecuta más de { $most } servicios y archivos de Compose. Los demás nodos no comparan el resto.
+compose-local-data = { $service } puede escribir en { $kind ->
+        [named] el volumen con nombre { $name }
+        [anonymous] un volumen anónimo en { $name }
+       *[other] { $name }
+    }, que se queda en este nodo en un relevo. Use un directorio de un volumen, montaje o `[[sync]]` del grupo, o añada
+    "{ $name }" a `no_warn`.

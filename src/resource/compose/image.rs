@@ -1,0 +1,72 @@
+//! Container images, and what identifies a release across engines and processor types.
+use super::project::{ComposeProject, ComposeService};
+use super::tools::{ContainerTools, entries, items, text};
+use latido_config::name_hash;
+use latido_core::images::ImageNote;
+use latido_messages::{Message, ids, msg};
+use serde_json::Value;
+use std::path::Path;
+
+/// The output of `image inspect`.
+pub(super) struct ContainerImage(pub(super) Value);
+
+/// A note about a service of a Compose file, or without `service` about the file.
+pub(super) fn note_of(file: &Path, service: &str, marks: &[&str]) -> ImageNote {
+    ImageNote {
+        key: name_hash(&format!("{} {service}", file.display())),
+        marks: std::array::from_fn(|place| marks.get(place).map_or(0, |it| name_hash(it).max(1))),
+    }
+}
+
+impl ContainerImage {
+    /// The image of each service. An error names the first that is missing.
+    pub(super) fn of_project(
+        tools: &ContainerTools,
+        project: &ComposeProject,
+    ) -> Result<Vec<ContainerImage>, Message> {
+        let names: Vec<&str> = project.services.iter().map(|it| &*it.image).collect();
+        let why = match tools.inspect("image", &names) {
+            Ok(all) => return Ok(all.into_iter().map(ContainerImage).collect()),
+            Err(why) => why,
+        };
+        // An engine that does not work fails in the same way.
+        tools.run(&["images", "--quiet"])?;
+        let is_missing = |it: &&ComposeService| {
+            tools.inspect("image", &[&it.image]).is_err_and(|why| why.is(ids::compose_tool_failed))
+        };
+        Err(project.services.iter().find(is_missing).map_or(why, |it| {
+            let built = !it.settings["build"].is_null();
+            msg!(compose_no_image, image = it.image, engine = tools.engine.word(), built)
+        }))
+    }
+
+    /// The same layers mean the same release. So does the same digest in a registry, which covers
+    /// all processor types. An image that each node builds for itself needs the label.
+    pub(super) fn note(&self, file: &Path, service: &str) -> ImageNote {
+        let layers: String = items(&self.0["RootFS"]["Layers"]).map(text).collect();
+        let digests = items(&self.0["RepoDigests"]).filter_map(|it| text(it).split_once('@'));
+        let mut digests: Vec<&str> = digests.map(|(_, digest)| digest).collect();
+        digests.sort_unstable();
+        digests.dedup();
+        let label = self.0["Config"]["Labels"]["latido.release"].as_str();
+        let marks: Vec<&str> = [&*layers].into_iter().chain(label).chain(digests).collect();
+        note_of(file, service, &marks)
+    }
+
+    /// The directories for which it declares a volume.
+    pub(super) fn volumes(&self) -> impl Iterator<Item = &str> {
+        entries(&self.0["Config"]["Volumes"]).map(|(path, _)| path.as_str())
+    }
+
+    /// Its architecture, if a processor of the type `own` cannot run it.
+    pub(super) fn foreign_architecture(&self, own: &str) -> Option<&str> {
+        let family = |name: &str| match name {
+            "amd64" | "386" | "x86_64" | "x86" => Some("x86"),
+            "arm64" | "arm" | "aarch64" => Some("arm"),
+            "riscv64" => Some("riscv"),
+            _ => None,
+        };
+        let name = text(&self.0["Architecture"]);
+        (family(name)? != family(own)?).then_some(name)
+    }
+}
