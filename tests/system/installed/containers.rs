@@ -42,11 +42,14 @@ RemainAfterExit=yes
 ExecStart=docker run -d --name app --restart always --network none busybox:1.37 sleep 9000
 ExecStop=docker rm -f app
 ";
-/// The machines have no cgroup controllers, and may not raise limits or set sysctls.
+/// The machines may lack cgroup controllers, and the rights to set sysctls or, as crun does, to
+/// raise limits.
 const PODMAN_SETTINGS: &str = r#"[containers]
 pids_limit = 0
 default_sysctls = []
 default_ulimits = ["nofile=1024:1024", "nproc=4096:4096"]
+[engine]
+runtime = "runc"
 "#;
 const PODMAN_STORAGE: &str = r#"[storage]
 driver = "vfs"
