@@ -1,6 +1,8 @@
 //! HTTP checks: one blocking HTTP/1.1 client over TCP, TLS or a pipe from `curl`.
 //!
-//! It does not use hyper, because the small build has neither that nor an asynchronous runtime.
+//! The web companion uses hyper instead. Checks cannot: hyper rejects malformed responses that a
+//! working service may send, and a failed check restarts the service. The small build also has
+//! neither hyper nor an asynchronous runtime.
 use crate::certificate::ServerCertificate;
 use crate::connect::{self, TimedStream};
 use crate::curl;
@@ -337,6 +339,21 @@ mod tests {
             run_check(&[Receive, Send(moved)], Some(200), None).0,
             bad("301 Moved, expected 200")
         );
+    }
+
+    #[test]
+    fn a_malformed_response_with_the_expected_page_passes() {
+        for response in [
+            "HTTP/2 200\r\n\r\nwelcome",
+            "HTTP/1.0 200OK\n\nwelcome",
+            "HTTP/1.1 200 OK\r\nno colon\r\nContent-Length: unknown\r\n\r\nwelcome",
+            "HTTP/1.1 200 OK\r\nContent-Length: 0\r\nContent-Length: 7\r\n\r\nwelcome",
+            "HTTP/1.0 200 OK\nTransfer-Encoding: chunked\n\n3\nwel\n4\ncome\n0\n\n",
+        ] {
+            let steps = [MockStep::Receive, MockStep::Send(response)];
+            let (answer, _) = run_check(&steps, None, Some("welcome"));
+            assert!(answer.is_ok(), "{response:?}: {answer:?}");
+        }
     }
 
     #[test]

@@ -34,7 +34,7 @@ pub use echo::round_trip;
 pub use outcome::{CheckError, CheckLimit, CheckOutcome, CheckResult, CheckVerdict, plain};
 pub use rise_fall::RiseFall;
 pub use transport::{Dialogue, converse, exchange};
-pub use url::basic_authorization;
+pub use url::{basic_authorization, basic_credentials};
 pub use warnings::{is_warning, note_warning, report_warnings};
 
 use certificate::ServerCertificate;

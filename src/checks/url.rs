@@ -1,5 +1,6 @@
 //! The URL of an HTTP check, and the request for it.
 use base64::prelude::{BASE64_STANDARD, Engine};
+use latido_config::UrlParts;
 use percent_encoding::{AsciiSet, CONTROLS, percent_decode_str, utf8_percent_encode};
 
 /// What cannot be part of a request target, besides bytes outside ASCII.
@@ -29,17 +30,15 @@ impl HttpTarget<'_> {
 
     /// Parses any `http` or `https` URL.
     pub(super) fn parse(url: &str) -> Option<HttpTarget<'_>> {
-        let (scheme, rest) = url.split_once("://")?;
-        let rest = rest.split('#').next()?;
-        let (site, path) = rest.split_at(rest.find(['/', '?']).unwrap_or(rest.len()));
-        let (login, site) = site.split_at(site.rfind('@').map_or(0, |at| at + 1));
-        let (host, port) = match site.strip_prefix('[').and_then(|rest| rest.split_once(']')) {
-            Some((host, port)) => (host, port.strip_prefix(':')),
-            None => site.split_once(':').map_or((site, None), |(host, port)| (host, Some(port))),
-        };
-        let usual = if scheme == "https" { 443 } else { 80 };
-        let port = port.map_or(Some(usual), |port| port.parse().ok())?;
-        (!host.is_empty()).then_some(HttpTarget { scheme, login, host, port, site, path })
+        let parts = UrlParts::of(url);
+        let (host, port) = parts.host_and_port()?;
+        let (login, rest) =
+            url.split_once("://")?.1.split_at(parts.login.map_or(0, |it| it.len() + 1));
+        let (site, path) = rest.split('#').next()?.split_at(parts.server.len());
+        // An empty port, or an IPv6 address without brackets, is left to `curl`.
+        let is_irregular = site.ends_with(':') || host.contains(':') && !site.starts_with('[');
+        let target = HttpTarget { scheme: parts.scheme, login, host, port, site, path };
+        (!host.is_empty() && !is_irregular).then_some(target)
     }
 
     /// Its host with this port, as in a URL.
@@ -76,7 +75,12 @@ pub fn basic_authorization(login: &str) -> String {
     if !decoded.contains(&b':') {
         decoded.push(b':');
     }
-    format!("Basic {}", BASE64_STANDARD.encode(decoded))
+    basic_credentials(decoded)
+}
+
+/// The same header value for a `user:password` that is not percent-encoded.
+pub fn basic_credentials(login: impl AsRef<[u8]>) -> String {
+    format!("Basic {}", BASE64_STANDARD.encode(login))
 }
 
 /// Resolves `.` and `..` in a path that may have a query (RFC 3986, section 5.2.4).
@@ -122,6 +126,11 @@ mod tests {
         for other in ["https://web/", "http://me:secret@web/", "http://wéb/", "http://web:x/"] {
             assert_eq!(plain(other), None, "{other}");
         }
+        for irregular in ["web", "http://", "http://web:/", "http://::1:80/", "http://[]/"] {
+            assert_eq!(HttpTarget::parse(irregular), None, "{irregular}");
+        }
+        let login = HttpTarget::parse("http://é@b:c@web?d@e#f@g");
+        assert_eq!(login, short.map(|it| HttpTarget { login: "é@b:c@", path: "?d@e", ..it }));
     }
 
     #[test]

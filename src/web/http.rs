@@ -1,7 +1,6 @@
 //! A small client for web servers: one request, one connection.
 use super::notify::clean;
 use super::{resolve, trust};
-use domain::utils::base64;
 use http_body_util::{BodyExt, Full};
 use hyper::body::Bytes;
 use hyper::client::conn::http1;
@@ -157,11 +156,6 @@ pub(super) fn encode(text: &str, kept: &str) -> String {
         }
     };
     text.bytes().map(one).collect()
-}
-
-/// The value of the header `Authorization` for `user:password` (RFC 7617).
-pub(super) fn basic(login: &str) -> String {
-    format!("Basic {}", base64::encode_string(&login))
 }
 
 /// A connection to the first address of a host that answers.

@@ -2,7 +2,7 @@
 use super::http::ByteStream;
 use super::routes::{self, HttpPeer, RouteScope, WebResponse};
 use super::state::WebState;
-use super::{own_addresses, tls};
+use super::{own_addresses, resolve, tls};
 use hyper::Request;
 use hyper::body::Incoming;
 use hyper::server::conn::http1;
@@ -84,8 +84,9 @@ async fn listen_for_peers(shared: ServerState, served: Vec<SocketAddr>) {
     loop {
         let status = shared.web.status();
         let nodes = status.iter().flat_map(|(report, _)| &report.nodes);
-        for peer in nodes.filter_map(|node| node.address.as_deref()) {
-            if let Some(own) = towards(peer).filter(|own| known.insert(*own)) {
+        for peer in nodes.filter_map(|node| node.address.as_deref()?.parse().ok()) {
+            let own = resolve::source_towards(SocketAddr::new(peer, PAGE_PORT));
+            if let Some(own) = own.filter(|own| !own.is_loopback() && known.insert(*own)) {
                 let address = SocketAddr::new(own, PAGE_PORT);
                 let covers =
                     |at: &SocketAddr| at.port() == PAGE_PORT && own_addresses::accepts(at, own);
@@ -98,18 +99,6 @@ async fn listen_for_peers(shared: ServerState, served: Vec<SocketAddr>) {
         }
         sleep(RETRY_DELAY).await;
     }
-}
-
-/// The source address for packets to `peer`. No packet is sent.
-fn towards(peer: &str) -> Option<IpAddr> {
-    let peer: IpAddr = peer.parse().ok()?;
-    let any: SocketAddr = match peer {
-        IpAddr::V4(_) => ([0, 0, 0, 0], 0).into(),
-        IpAddr::V6(_) => ([0, 0, 0, 0, 0, 0, 0, 0], 0).into(),
-    };
-    let socket = std::net::UdpSocket::bind(any).ok()?;
-    socket.connect((peer, PAGE_PORT)).ok()?;
-    socket.local_addr().ok().map(|own| own.ip()).filter(|own| !own.is_loopback())
 }
 
 async fn listen(shared: ServerState, address: SocketAddr, scope: RouteScope, only_v6: bool) {

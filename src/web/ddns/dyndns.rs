@@ -3,7 +3,7 @@
 //! <https://help.dyn.com/remote-access-api/return-codes/>,
 //! <https://www.noip.com/integrate/response>, <https://www.duckdns.org/spec.jsp>
 use super::provider::{DdnsError, ask, line};
-use crate::http::{HttpCall, HttpReply, basic, host};
+use crate::http::{HttpCall, HttpReply, host};
 use latido_config::{Ddns, DdnsProvider, UrlParts};
 use latido_messages::{Message, msg};
 use std::collections::BTreeMap;
@@ -85,7 +85,7 @@ fn request(ddns: &Ddns, names: &[&str], addresses: &[IpAddr]) -> HttpCall {
         }
         head.push((
             "Authorization".to_owned(),
-            basic(&format!("{}:{}", login.user, login.password)),
+            latido_checks::basic_credentials(format!("{}:{}", login.user, login.password)),
         ));
     }
     // Some providers do not accept a percent-encoded comma.
