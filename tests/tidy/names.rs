@@ -9,11 +9,21 @@ fn types(source: &Source) -> Vec<String> {
     let lines = Source::lines(&source.code).into_iter().enumerate();
     let lines = lines.filter(|(number, _)| !source.test_lines.contains(number));
     let defined = |line: &str| {
-        let mut words = line.split(' ').skip_while(|word| word.starts_with("pub"));
+        let item = match line.strip_prefix("pub(") {
+            Some(restricted) => restricted.split_once(") ")?.1,
+            None => line.strip_prefix("pub ").unwrap_or(line),
+        };
+        let mut words = item.split(' ');
         words.next().filter(|word| ["struct", "enum", "trait", "type"].contains(word))?;
         Some(words.next()?.chars().take_while(char::is_ascii_alphanumeric).collect())
     };
     lines.filter_map(|(_, line)| defined(&line)).collect()
+}
+
+#[test]
+fn types_of_every_visibility_are_found() {
+    let text = "struct A;\npub enum B {}\npub(crate) type C = A;\npub(in crate::a) struct D(A);\n";
+    assert_eq!(types(&Source::new("src/a.rs", text)), ["A", "B", "C", "D"]);
 }
 
 #[test]
