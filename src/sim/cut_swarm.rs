@@ -19,7 +19,7 @@ const LOG: &str = "/log";
 const INDEX: &str = "/index";
 const ROUNDS: usize = 60;
 /// The most cuts without a commit.
-const PATIENCE: usize = 30;
+const UNCOMMITTED_MAX: usize = 30;
 
 type SimTree = BTreeMap<PathBuf, FileStamp>;
 
@@ -173,7 +173,7 @@ pub fn run(seed: u64) -> Result<Summary, Violation> {
             owner.history.drain(..at);
             committed = round;
             summary.moves += 1;
-        } else if round - committed > PATIENCE && !has_big_files {
+        } else if round - committed > UNCOMMITTED_MAX && !has_big_files {
             return Err(violation("the standby no longer commits"));
         }
     }

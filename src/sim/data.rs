@@ -16,7 +16,7 @@ use latido_replication::source::Replacement;
 /// A set of writes, one bit each.
 pub(super) type Writes = u128;
 
-/// What happens to the files.
+/// An event that affects the files.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub enum DataFault {
     /// A client writes, at every node that answers.
@@ -31,7 +31,7 @@ pub enum DataFault {
     Block(bool),
 }
 
-/// What one node has on its disk, and what its companion does.
+/// One node's files, and the state of its companion.
 #[derive(Clone, Debug, Default)]
 pub(super) struct SimDisk {
     pub(super) files: Writes,
@@ -51,9 +51,9 @@ pub(super) struct SimDisk {
     sends: bool,
     /// This ownership has an epoch.
     has_epoch: bool,
-    /// From whom it receives.
+    /// The node that it receives from.
     source: Option<usize>,
-    /// When it last had everything.
+    /// When its copy was last complete.
     level_at: Option<u64>,
 }
 
@@ -108,7 +108,7 @@ impl World {
             DataFault::Empty(node) => {
                 let disk = &mut self.data.disks[node];
                 if disk.files != 0 && disk.record.integrity.is_whole() {
-                    // What the check at the next start finds.
+                    // The check at the next start would detect this.
                     disk.record.integrity = Integrity::Damaged;
                     self.lose_disk(node);
                 }
@@ -144,7 +144,7 @@ impl World {
             // Its sessions end, and a new one compares the records first.
             self.data.disks.iter_mut().for_each(|disk| disk.source = None);
             self.lose_disk(node);
-            self.tell_replica(node);
+            self.report_replica(node);
         } else {
             disk.files ^= removed;
             disk.unnoticed |= removed;
@@ -159,10 +159,10 @@ impl World {
         disk.record.follows = false;
         disk.record.sure &= !first;
         self.data.ledger.started(node, first);
-        self.tell_replica(node);
+        self.report_replica(node);
     }
 
-    /// The machine is off: nobody will notice its last writes.
+    /// Handles a power loss, which leaves the last writes unrecorded.
     pub(super) fn data_power_off(&mut self, node: usize) {
         if let Some(disk) = self.data.disks.get_mut(node) {
             let unnoticed = std::mem::take(&mut disk.unnoticed);
@@ -181,7 +181,7 @@ impl World {
         }
         let disk = &mut self.data.disks[node];
         (disk.sends, disk.source, disk.level_at) = (true, None, None);
-        self.tell_replica(node);
+        self.report_replica(node);
     }
 
     /// Copies the remaining changes after the group's services have stopped.
@@ -196,7 +196,7 @@ impl World {
         if (0..self.setup.nodes).any(|other| self.hears(node, other)) {
             self.data.disks[node].record.last_owner = false;
         }
-        self.tell_replica(node);
+        self.report_replica(node);
     }
 
     /// The core wants the files copied before a switchover.
@@ -219,7 +219,7 @@ impl World {
         for node in 0..self.setup.nodes {
             if self.is_working(node) && self.random.chance(500_000) {
                 self.run_companion(node);
-                self.tell_replica(node);
+                self.report_replica(node);
             }
         }
         let next = self.now + self.random.between(1, 2 * self.setup.interval);
@@ -276,7 +276,7 @@ impl World {
             let epoch = self.epoch();
             self.data.disks[from].record.accept(epoch);
             self.begin_anew(from);
-            self.tell_replica(from);
+            self.report_replica(from);
         }
         let part = Writes::from(self.random.bits()) << 64 | Writes::from(self.random.bits());
         let (source, now) = (self.data.disks[from].clone(), self.now);
@@ -306,32 +306,32 @@ impl World {
         }
         disk.record.received(&source.record);
         (disk.incomplete, disk.level_at, disk.record.follows) = (false, Some(now), true);
-        self.tell_replica(to);
+        self.report_replica(to);
         true
     }
 
-    /// The companion notices what was written.
+    /// Lets the companion detect new writes.
     fn notice(&mut self, node: usize) {
         let epoch = self.epoch();
         let disk = &mut self.data.disks[node];
         if std::mem::take(&mut disk.unnoticed) != 0 {
             disk.record.write((!std::mem::replace(&mut disk.has_epoch, true)).then_some(epoch));
             (disk.recorded, disk.recorded_at) = (disk.files, self.now);
-            self.tell_replica(node);
+            self.report_replica(node);
         }
     }
 
-    /// A copy that was not whole counts as whole from now on.
+    /// Marks an incomplete copy as complete.
     fn begin_anew(&mut self, node: usize) {
         let disk = &mut self.data.disks[node];
         (disk.incomplete, disk.has_epoch) = (false, false);
         (disk.recorded, disk.recorded_at) = (disk.files, self.now);
     }
 
-    fn tell_replica(&mut self, node: usize) {
+    fn report_replica(&mut self, node: usize) {
         let disk = &self.data.disks[node];
         let replica = Replica { conflicts: disk.saved != 0, ..disk.record };
-        if self.data.ledger.is_news(node, replica) {
+        if self.data.ledger.note_reported(node, replica) {
             self.enqueue(node, PendingInput::Replica { group: Setup::group(0), replica });
         }
     }

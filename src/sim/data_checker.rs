@@ -12,7 +12,7 @@ use latido_core::replica::{Integrity, Replica};
 /// How long a node remembers `--force`, in microseconds.
 const FORCED: u64 = 10_000_000;
 
-/// What has become of the writes.
+/// The history of the writes.
 #[derive(Clone, Debug, Default)]
 pub(super) struct WriteLedger {
     acknowledged: Writes,
@@ -20,21 +20,21 @@ pub(super) struct WriteLedger {
     provisional: Writes,
     /// Writes that are allowed to be missing from the served files.
     excused: Writes,
-    /// A fault has taken a disk that had them.
+    /// Writes that were on a disk that a fault destroyed.
     pub(super) destroyed: Writes,
-    /// When somebody last forced a move, or a node could not serve or was to shut down.
+    /// When a move was last forced, or a node was last unable to serve or shutting down.
     forced_at: Option<u64>,
     unable_at: [Option<u64>; VOTERS_MAX],
     /// Per node: whether it has heard a peer since its daemon started, and the last record passed
     /// to its core.
     met: [bool; VOTERS_MAX],
-    told: [Option<Replica>; VOTERS_MAX],
+    reported: [Option<Replica>; VOTERS_MAX],
 }
 
 impl WriteLedger {
     /// Records an engine start. `first`: the whole daemon has started.
     pub(super) fn started(&mut self, node: usize, first: bool) {
-        self.told[node] = None;
+        self.reported[node] = None;
         self.met[node] &= !first;
     }
 
@@ -44,9 +44,9 @@ impl WriteLedger {
         self.destroyed |= writes;
     }
 
-    /// Whether a node's core has not been told this yet.
-    pub(super) fn is_news(&mut self, node: usize, replica: Replica) -> bool {
-        self.told[node].replace(replica) != Some(replica)
+    /// Records `replica` as reported to the node's core. Returns whether it has changed.
+    pub(super) fn note_reported(&mut self, node: usize, replica: Replica) -> bool {
+        self.reported[node].replace(replica) != Some(replica)
     }
 }
 
@@ -154,7 +154,7 @@ impl World {
         }
         for other in others().filter(|other| self.is_ready_for(node, *other)) {
             let theirs = &self.data.disks[other];
-            // What the last owner has not recorded still counts, unless this node was one, too.
+            // The last owner's unrecorded writes count too, unless this node was also an owner.
             let last = theirs.record.last_owner && !ours.record.last_owner;
             let same = theirs.record.generation == ours.record.generation;
             let known = if last && same { theirs.files } else { theirs.recorded };
@@ -165,7 +165,8 @@ impl World {
                 );
             }
         }
-        let silent = |other: usize| self.machines[node].heard[other].1 + self.patience() < self.now;
+        let silent =
+            |other: usize| self.machines[node].heard[other].1 + self.detection_time() < self.now;
         if ours.incomplete && ours.record.replicated && others().any(silent) {
             return Err(self.violation(format!("n{node} starts on a part of the files, alone")));
         }
@@ -180,7 +181,7 @@ impl World {
 
     fn check_stop(&mut self, node: usize, reason: StopReason) -> Result<(), Violation> {
         let (ours, ledger) = (&self.data.disks[node], &self.data.ledger);
-        let long_ago = |at: u64| at + self.patience() < self.now;
+        let long_ago = |at: u64| at + self.detection_time() < self.now;
         match reason {
             StopReason::HandOver
                 if self.data.blocked_since.is_some_and(long_ago)
@@ -228,9 +229,9 @@ impl World {
         Ok(())
     }
 
-    /// Whether `node` has heard what `other` has, and that one could serve.
+    /// Whether `node` knows the state of `other`'s copy, and `other` could serve.
     fn is_ready_for(&self, node: usize, other: usize) -> bool {
-        let long_ago = |at: u64| at + self.patience() < self.now;
+        let long_ago = |at: u64| at + self.detection_time() < self.now;
         let able = self.data.ledger.unable_at[other].is_none_or(long_ago);
         self.hears(node, other) && able && long_ago(self.data.disks[other].recorded_at)
     }
@@ -240,14 +241,14 @@ impl World {
         self.data.ledger.forced_at.is_some()
     }
 
-    /// Whatever was forced has happened.
+    /// Marks all forced moves as complete.
     pub(super) fn end_round(&mut self) {
         let now = self.now;
         self.data.ledger.forced_at.take_if(|at| *at + FORCED < now);
     }
 
     /// The time within which a node either receives a peer's state or declares the peer dead.
-    fn patience(&self) -> u64 {
+    fn detection_time(&self) -> u64 {
         2 * self.setup.dead
     }
 }

@@ -49,10 +49,10 @@ fn play(world: &mut World, seed: u64) -> Result<(), Violation> {
         }
         world.run_until(at + unit)?;
         world.apply(Fault::Data(Block(false)));
-        world.apply(Fault::Mend);
+        world.apply(Fault::RepairAll);
         world.run_until(world.now + 2 * unit)?;
         // A node that was still shutting down has ended by now.
-        world.apply(Fault::Mend);
+        world.apply(Fault::RepairAll);
         world.run_until(world.now + 8 * unit + 2_000_000)?;
         settle(world, unit)?;
         world.end_round();

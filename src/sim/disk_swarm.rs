@@ -254,7 +254,7 @@ pub fn run(seed: u64) -> Result<Summary, Violation> {
         for _ in 0..4 {
             for _ in 0..2 {
                 // A node that was shutting down has ended by the second time.
-                day.world.apply(Fault::Mend);
+                day.world.apply(Fault::RepairAll);
                 for node in 0..nodes {
                     let service = day.world.service(node, 0);
                     (service.start_takes, service.limit) = (2 * SECOND, 3 * SECOND);

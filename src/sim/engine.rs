@@ -202,7 +202,7 @@ impl World {
             let Some(engine) = &mut self.machines[node].engine else { return Ok(()) };
             let Some(output) = engine.cluster.poll(&mut frame) else { return Ok(()) };
             match output {
-                Output::Event(event) => self.fingerprint.tell(self.now, node, &event),
+                Output::Event(event) => self.fingerprint.add_event(self.now, node, &event),
                 other => self.fingerprint.act(self.now, node, &other),
             }
             match output {
@@ -218,7 +218,7 @@ impl World {
                 Output::InForce => self.note_in_force(node),
                 Output::Note { number } => self.note_leases(node, number),
                 Output::Fence { node: target, request } => self.fence(node, target, request),
-                Output::Watchdog(told) => self.watchdog(node, told),
+                Output::Watchdog(action) => self.watchdog(node, action),
                 // Fence devices model the witness's relays.
                 Output::Power { .. } => {}
                 Output::Ask { on: true, .. } if self.setup.settle.is_some() => {
@@ -236,7 +236,7 @@ impl World {
                     self.machines[node].replies.push((id, reply));
                 }
                 Output::Event(event) => {
-                    self.trace.push(self.now, node, TraceLine::Told(event));
+                    self.trace.push(self.now, node, TraceLine::Event(event));
                     self.machines[node].events.push((self.now, event));
                     self.expect_agreement();
                     self.check_event(node, event)?;

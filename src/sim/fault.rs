@@ -44,7 +44,7 @@ pub enum Fault {
     /// Whether the runtime directory can be written to.
     Disk(usize, bool),
     /// Runs `confirm-dead` on the first node for the second, if that really runs nothing.
-    Word(usize, usize),
+    ConfirmDead(usize, usize),
     /// Cuts or repairs one direction of a link.
     Cut {
         /// Which link.
@@ -102,7 +102,7 @@ pub enum Fault {
     /// Something happens to the files of group 0.
     Data(DataFault),
     /// Repairs links and scripts, and starts or resumes all machines except clones.
-    Mend,
+    RepairAll,
 }
 
 impl World {
@@ -135,7 +135,7 @@ impl World {
             Fault::Configure(node, version) => self.reload(node, version),
             Fault::Device(node, device) => self.devices[node] = device,
             Fault::Disk(node, works) => self.machines[node].disk = works,
-            Fault::Word(node, about) => {
+            Fault::ConfirmDead(node, about) => {
                 let id = NodeId::new(about).expect("nodes are few");
                 if self.machines[about].is_idle() {
                     self.command_sent(node, Command::ConfirmDead(id));
@@ -182,7 +182,7 @@ impl World {
             }
             Fault::Command(node, command) => _ = self.command_sent(node, command),
             Fault::Data(fault) => self.apply_to_data(fault),
-            Fault::Mend => self.mend(),
+            Fault::RepairAll => self.repair_all(),
         }
         self.update_conditions();
         self.expect_agreement();
@@ -370,7 +370,7 @@ impl World {
         self.enqueue(node, what);
     }
 
-    fn mend(&mut self) {
+    fn repair_all(&mut self) {
         for wire in self.network.wires() {
             *wire = SimWire::GOOD;
         }
@@ -426,7 +426,7 @@ impl Fault {
             Fault::Configure(..) => "other configuration",
             Fault::Device(..) => "fence device",
             Fault::Disk(..) => "runtime directory not writable",
-            Fault::Word(..) => "operator's word",
+            Fault::ConfirmDead(..) => "operator's word",
             Fault::Wire { .. } => "quality of one direction",
             Fault::Cut { .. } => "cut or mend of one direction",
             Fault::Quality(..) => "quality of a link",
@@ -448,7 +448,7 @@ impl Fault {
             Fault::Data(DataFault::Write) => "write",
             Fault::Data(DataFault::Block(_)) => "blocked copying",
             Fault::Data(_) => "lost files",
-            Fault::Mend => "mend",
+            Fault::RepairAll => "mend",
         }
     }
 }

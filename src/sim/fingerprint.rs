@@ -8,20 +8,20 @@ use std::fmt::{self, Debug, Write};
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub struct Fingerprint {
     /// The hash of everything but events.
-    pub done: u64,
+    pub outputs: u64,
     /// The hash of the events.
-    pub told: u64,
+    pub events: u64,
 }
 
 impl Default for Fingerprint {
     fn default() -> Fingerprint {
-        Fingerprint { done: BASIS, told: BASIS }
+        Fingerprint { outputs: BASIS, events: BASIS }
     }
 }
 
 impl Debug for Fingerprint {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "done {:016x}, told {:016x}", self.done, self.told)
+        write!(f, "done {:016x}, told {:016x}", self.outputs, self.events)
     }
 }
 
@@ -56,28 +56,28 @@ fn bytes(hash: &mut u64, bytes: &[u8]) {
 impl Fingerprint {
     /// Adds an output or a deadline.
     pub(super) fn act(&mut self, now: u64, node: usize, what: &impl Debug) {
-        number(&mut self.done, now);
-        number(&mut self.done, node as u64);
-        let _ = write!(HashWriter(&mut self.done), "{what:?}");
+        number(&mut self.outputs, now);
+        number(&mut self.outputs, node as u64);
+        let _ = write!(HashWriter(&mut self.outputs), "{what:?}");
     }
 
     /// Adds a frame or a saved state.
     pub(super) fn bytes(&mut self, written: &[u8]) {
-        bytes(&mut self.done, written);
+        bytes(&mut self.outputs, written);
     }
 
     /// Adds an event.
-    pub(super) fn tell(&mut self, now: u64, node: usize, what: &impl Debug) {
-        number(&mut self.told, now);
-        number(&mut self.told, node as u64);
-        let _ = write!(HashWriter(&mut self.told), "{what:?}");
+    pub(super) fn add_event(&mut self, now: u64, node: usize, what: &impl Debug) {
+        number(&mut self.events, now);
+        number(&mut self.events, node as u64);
+        let _ = write!(HashWriter(&mut self.events), "{what:?}");
     }
 
     /// Appends the fingerprint of another run.
     pub fn and(self, next: Fingerprint) -> Fingerprint {
         let mut both = self;
-        number(&mut both.done, next.done);
-        number(&mut both.told, next.told);
+        number(&mut both.outputs, next.outputs);
+        number(&mut both.events, next.events);
         both
     }
 }

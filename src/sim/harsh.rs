@@ -206,7 +206,7 @@ fn play(world: &mut World, seed: u64) -> Result<(), Violation> {
     for node in 0..world.setup.nodes {
         world.apply(Fault::Configure(node, 0));
     }
-    world.apply(Fault::Mend);
+    world.apply(Fault::RepairAll);
     for node in 0..world.setup.nodes {
         let at = world.now + world.setup.initial_dead + 6 * lease;
         let failback = Command::Failback(GroupSet::first(world.setup.groups));
@@ -264,7 +264,8 @@ impl HarshRun {
             12 => {
                 world.apply(Fault::PowerOff(one));
                 let back = self.random.between(world.setup.dead / 2, 3 * self.lease);
-                world.plan(world.now + self.random.between(0, back), Fault::Word(other, one));
+                world
+                    .plan(world.now + self.random.between(0, back), Fault::ConfirmDead(other, one));
                 world.plan(world.now + back, Fault::PowerOn(one));
             }
             13 => {
@@ -465,10 +466,10 @@ impl HarshRun {
         let pause = [world.setup.dead / 2, self.lease + 2 * world.setup.initial_dead];
         let mut at = world.now;
         for fault in [
-            Fault::Word(other, one),
+            Fault::ConfirmDead(other, one),
             Fault::Command(other, Command::Shutdown),
             Fault::PowerOn(one),
-            Fault::Word(one, other),
+            Fault::ConfirmDead(one, other),
         ] {
             at += self.random.between(pause[0], pause[1]);
             world.plan(at, fault);

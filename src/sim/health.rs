@@ -134,7 +134,9 @@ impl World {
             let agree = all.iter().all(|it| (it.state, it.reason) == (all[0].state, all[0].reason));
             let serving = all.iter().any(|it| it.state == HealthState::Serving);
             if !agree || serving && !nodes.clone().any(answers) {
-                return Err(self.violation(format!("the health of g{group} is told as {all:?}")));
+                return Err(
+                    self.violation(format!("the health of g{group} is reported as {all:?}"))
+                );
             }
         }
         Ok(())

@@ -65,7 +65,7 @@ fn play(world: &mut World, random: &mut Random) -> Result<(), Violation> {
         }
     }
     world.run_until(world.now + 4 * long)?;
-    world.apply(Fault::Mend);
+    world.apply(Fault::RepairAll);
     let moves = world.moves;
     world.run_until(world.now + long)?;
     // Each node may get each group once for a remembered failure, a wish and a standby.

@@ -255,7 +255,7 @@ fn play(world: &mut World, seed: u64) -> Result<(), Violation> {
         }
     }
     world.run_until(fault_period + 4 * unit)?;
-    world.apply(Fault::Mend);
+    world.apply(Fault::RepairAll);
     for node in 0..world.setup.nodes {
         // Like an administrator, clear standby and remembered failures after the faults.
         let groups = GroupSet::first(world.setup.groups);

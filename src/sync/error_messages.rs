@@ -215,7 +215,7 @@ mod tests {
     }
 
     #[test]
-    fn each_complaint_says_what_to_do() {
+    fn each_error_has_a_fix() {
         let all = |lines: &[&str], ended, part: &str| match verdict(lines, ended) {
             Err(RsyncError::All(text) | RsyncError::Lost(text)) => {
                 assert!(text.contains(part), "{text}")

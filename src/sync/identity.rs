@@ -375,7 +375,7 @@ mod tests {
     }
 
     #[test]
-    fn a_locked_account_is_told_from_one_without_a_password() {
+    fn a_locked_account_differs_from_one_without_a_password() {
         assert!(is_locked("bin:*:1::::::\nroot:!:20000:0:99999:7:::\n"));
         assert!(is_locked("root:!$6$salt$hash:20000:0:99999:7:::\n"));
         for open in ["root:*:20000::::::\n", "root:$6$x$y:1::::::\nftp:!:1::::::\n", ""] {

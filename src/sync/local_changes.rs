@@ -97,7 +97,7 @@ impl LocalWatcher {
         }
     }
 
-    /// The receiver is about to change this, and with it the directories above.
+    /// Expects a change by the receiver to this path and its parent directories.
     pub(super) fn expect(&self, path: &Path) {
         let mut state = lock(&self.state);
         if state.own.is_empty() {
@@ -113,7 +113,7 @@ impl LocalWatcher {
         }
     }
 
-    /// The receiver itself removes or renames this, with all that is in it.
+    /// Expects the receiver to remove or rename this path with its contents.
     pub(super) fn expect_gone(&self, path: &Path) {
         self.expect(path);
         let mut state = lock(&self.state);
@@ -125,7 +125,7 @@ impl LocalWatcher {
         }
     }
 
-    /// The receiver has done all that was expected.
+    /// Records that the receiver has made all expected changes.
     pub(super) fn done(&self) {
         let mut state = lock(&self.state);
         self.process_events(&mut state);
@@ -141,7 +141,7 @@ impl LocalWatcher {
         state.own.clear();
     }
 
-    /// The receiver has written these.
+    /// Records that the receiver has written these paths.
     pub(super) fn arrived(&self, paths: Vec<PathBuf>) {
         lock(&self.state).arrived.extend(paths);
     }
@@ -159,7 +159,7 @@ impl LocalWatcher {
         filled
     }
 
-    /// Takes what somebody else has changed since the last call.
+    /// Takes the changes by other programs since the last call.
     pub(super) fn take(&self) -> Option<LocalChanges> {
         let mut state = lock(&self.state);
         let found = LocalChanges { count: state.count, ..std::mem::take(&mut state.found) };
@@ -239,7 +239,7 @@ impl LocalWatcher {
         }
     }
 
-    /// Somebody else has changed these, and perhaps `more`.
+    /// Records changes by other programs. `more`: the list may be incomplete.
     fn report(&self, state: &mut LocalWatchState, paths: BTreeSet<PathBuf>, more: bool) {
         state.count += 1;
         let room = PATHS_MAX.saturating_sub(state.found.paths.len());
@@ -249,7 +249,7 @@ impl LocalWatcher {
     }
 }
 
-/// The inode of the directory that is there.
+/// The inode of the directory at this path.
 fn directory(path: &Path) -> Option<u64> {
     std::fs::symlink_metadata(path).ok().filter(|found| found.is_dir()).map(|found| found.ino())
 }

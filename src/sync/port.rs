@@ -290,7 +290,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_keeps_everybody_out_is_told_with_the_cure() {
+    fn an_obstacle_to_all_logins_is_reported_with_a_fix() {
         assert!(denies("# nobody\nALL: ALL\n") && !denies("# ALL: PARANOID\n\n"));
         assert!(shell("root:x:0:0:root:/root:/usr/sbin/nologin\n").is_err());
         assert_eq!(shell("root:x:0:0:root:/root:/bin/ash\nftp:x:9:9::/:/bin/false\n"), Ok(()));

@@ -24,7 +24,7 @@ const WAITING_MAX: usize = 16 * ENTRIES_MAX;
 /// The back-off between repairs of repeated local changes.
 const REPAIRS: Backoff = Backoff::millis(250, 60_000);
 
-/// What is to be done next.
+/// The receiver's next task.
 #[derive(Debug)]
 pub(super) enum ReceiverTask {
     /// Nothing, for at most this time.
@@ -37,7 +37,7 @@ pub(super) enum ReceiverTask {
     Repair(LocalChanges),
 }
 
-/// What has become of a request for a cut.
+/// The outcome of a request for a cut.
 #[derive(Debug, Default)]
 pub(super) enum CutProgress {
     #[default]
@@ -48,7 +48,7 @@ pub(super) enum CutProgress {
     Overtaken,
 }
 
-/// What is known of the files here.
+/// The state of the local files.
 pub(super) struct ReceiverState {
     owner: String,
     began: Instant,
@@ -57,13 +57,13 @@ pub(super) struct ReceiverState {
     is_complete: bool,
     /// When the last batch was received.
     heard: Option<Instant>,
-    /// When the oldest change was made that is missing.
+    /// The time of the oldest missing change.
     oldest: Option<Instant>,
     files: u64,
     bytes: u64,
     /// The last batch had all remaining changes.
     last: bool,
-    /// What this copy is once it has all announced changes, and what was last reported.
+    /// This copy's record once it has all announced changes, and the last reported record.
     reaches: Option<Replica>,
     reported: Option<Replica>,
     /// Counts of the events that require a comparison: all so far, those that the running
@@ -286,7 +286,7 @@ impl ReceiverState {
         ReceiverTask::Wait(until - now)
     }
 
-    /// Somebody has changed files here.
+    /// Records local changes.
     pub(super) fn changed_locally(&mut self, mut local: LocalChanges, now: Instant) {
         if local.more {
             self.needs_comparison(now + self.compared.min(REPAIRS.longest));
@@ -319,7 +319,7 @@ impl ReceiverState {
         Amount { files: by_hand + self.repairing, bytes: 0 }
     }
 
-    /// What this copy is now, if it has all that was announced.
+    /// This copy's record, if it has all announced changes.
     pub(super) fn reached(&self) -> Option<Replica> {
         let sound = self.covered == self.needs && !self.needs_comparison && self.trouble.is_none();
         let has_all = self.waiting.is_empty() && self.deferred().files == 0;
@@ -336,7 +336,7 @@ impl ReceiverState {
         ReceiverReport { done: self.arrived, ..ReceiverReport::default() }
     }
 
-    /// What has failed is tried again at once.
+    /// Schedules an immediate retry of failed work.
     pub(super) fn retry(&mut self, now: Instant) {
         (self.compare_at, self.pause) = (now, AGAIN.first);
     }
@@ -346,7 +346,7 @@ impl ReceiverState {
         (self.compare_at, self.by_content) = (now, true);
     }
 
-    /// A comparison begins. What fails from now on counts again.
+    /// Records the start of a comparison. A later failure requires another one.
     pub(super) fn comparing(&mut self, now: Instant) {
         (self.comparing, self.covers) = (now, self.needs);
         self.cut = CutProgress::Pending;
@@ -363,7 +363,7 @@ impl ReceiverState {
         ReceiverReport { left, trouble: ended.map(|_| String::new()), ..ReceiverReport::default() }
     }
 
-    /// The comparison has ended, well or not.
+    /// Records the end of a comparison, successful or not.
     pub(super) fn has_compared(&mut self, now: Instant) {
         self.compared = now - self.comparing;
     }
@@ -528,9 +528,9 @@ mod tests {
             state.failed(&fault, now);
             state.comparing(now);
             assert_eq!(state.troubles(now).len(), 1);
-            let told = state.progressed(Amount { files: 9, bytes: 9 });
+            let progress_report = state.progressed(Amount { files: 9, bytes: 9 });
             assert_eq!(state.troubles(now).len(), stays);
-            assert_eq!(told.trouble.is_none(), stays == 1, "the owner shows the same");
+            assert_eq!(progress_report.trouble.is_none(), stays == 1, "the owner shows the same");
         }
     }
 }

@@ -246,21 +246,21 @@ mod tests {
     use super::*;
 
     #[test]
-    fn who_waits_for_news_keeps_nobody_from_the_pipe() {
+    fn waiting_for_changes_does_not_block_the_pipe() {
         let (mut from, mut owner) = UnixStream::pair().expect("a socket");
         let (near, end) = rustix::pipe::pipe().expect("a pipe");
         rustix::fs::fcntl_setfl(&near, rustix::fs::OFlags::NONBLOCK).expect("a pipe");
         let (mut near, mut end) = (File::from(near), File::from(end));
         std::thread::spawn(move || pass_on(&mut from, &mut end));
         owner.write_all(b"news").expect("taken");
-        let (tell, heard) = std::sync::mpsc::channel();
+        let (sender, heard) = std::sync::mpsc::channel();
         std::thread::spawn(move || {
             let (begin, mut all) = (std::time::Instant::now(), Vec::new());
             while all.is_empty() || begin.elapsed() < Duration::from_millis(200) {
                 let mut part = [0; 16];
                 all.extend(near.read(&mut part).map_or(&[][..], |count| &part[..count]));
             }
-            tell.send(all)
+            sender.send(all)
         });
         let all = heard.recv_timeout(Duration::from_secs(20));
         assert_eq!(all.as_deref(), Ok(&b"news"[..]), "as sshd reads it");

@@ -153,7 +153,7 @@ pub fn set_up(
         identity::others(&settings).into_iter().map(|node| (node, String::new())).collect();
     loop {
         let report = client.status()?;
-        waiting.retain(|node, told| match introduce(&settings, &report, node) {
+        waiting.retain(|node, last_error| match introduce(&settings, &report, node) {
             Ok(()) => {
                 print_line(&format!(
                     "{node} has the key {}",
@@ -162,10 +162,10 @@ pub fn set_up(
                 false
             }
             Err(why) => {
-                if *told != why {
+                if *last_error != why {
                     print_line(&format!("{node}: {why}"));
                 }
-                *told = why;
+                *last_error = why;
                 true
             }
         });
@@ -376,7 +376,7 @@ mod tests {
     }
 
     #[test]
-    fn a_new_key_is_taken_only_while_somebody_has_said_so() {
+    fn a_new_key_is_accepted_only_while_that_is_allowed() {
         let dir = TempDir::new();
         let (pi, laptop) = (node(&dir, "pi", 'a'), node(&dir, "laptop", 'b'));
         let ask = |stream: &TcpStream| exchange(stream, &laptop, "pi", "127.0.0.1");
@@ -455,7 +455,7 @@ mod tests {
     }
 
     #[test]
-    fn what_cannot_be_set_up_is_said_with_the_cure() {
+    fn a_failed_setup_is_reported_with_a_fix() {
         let dir = TempDir::new();
         let mut settings = node(&dir, "pi", 'a');
         assert!(begin(&settings).is_err_and(|why| why.contains("no [[sync]]")));

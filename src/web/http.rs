@@ -1,4 +1,4 @@
-//! A small client for web servers: one request, one connection.
+//! The HTTP client for notifications, dynamic DNS and etcd. Each request has its own connection.
 use super::notify::clean;
 use super::{resolve, trust};
 use http_body_util::{BodyExt, Full};
@@ -13,31 +13,30 @@ use std::time::{Duration, SystemTime};
 use tokio::io::{AsyncRead, AsyncWrite};
 use tokio::net::TcpStream;
 
-/// A host has several addresses, and some may lead nowhere.
-pub(super) const CONNECT: Duration = Duration::from_secs(8);
-/// More than this of an answer is not read, in bytes.
-const ANSWER: usize = 64 << 10;
+/// The connection timeout for each address of a host.
+pub(super) const CONNECT_TIMEOUT: Duration = Duration::from_secs(8);
+/// The default limit for a response body, in bytes.
+const BODY_MAX: usize = 64 << 10;
 
 /// A connection, with or without TLS.
 pub(super) trait ByteStream: AsyncRead + AsyncWrite + Unpin + Send {}
 
 impl<T: AsyncRead + AsyncWrite + Unpin + Send> ByteStream for T {}
 
-/// Why a server does not do what it is asked for, and what to do.
+/// A failed request, with its cause and fix.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) enum HttpError {
-    /// It may work in a while: nobody answers.
+    /// A temporary failure.
     Later(Message),
-    /// It works only after somebody has changed something.
+    /// A failure that an administrator must fix.
     Refused(Message),
-    /// The server asks to be left alone for so long.
+    /// The server requests this delay before a retry.
     Busy(Message, Duration),
-    /// Some recipients have got it, and the others not. These are worth another try.
+    /// Delivery failed for some recipients. The listed ones can be retried.
     Partly(Message, Vec<String>),
 }
 
 impl HttpError {
-    /// In words.
     pub(super) fn why(&self) -> &Message {
         let (Self::Later(why) | Self::Refused(why) | Self::Busy(why, _) | Self::Partly(why, _)) =
             self;
@@ -45,82 +44,83 @@ impl HttpError {
     }
 }
 
-/// What is sent.
+/// A request.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub(super) struct HttpCall {
     pub(super) url: String,
     pub(super) head: Vec<(String, String)>,
-    /// `None`: nothing is sent, only fetched.
     pub(super) body: Option<String>,
     /// `None`: POST with a body, GET without.
     pub(super) method: Option<&'static str>,
-    /// Whether it goes by IPv6; `None`: by whatever leads there.
+    /// Forces IPv6 or IPv4; `None`: either.
     pub(super) by_ipv6: Option<bool>,
-    /// Taken out of the answer: some servers quote the request, and people are shown what they say.
+    /// Redacted from the response, which may quote the request and is shown to users.
     pub(super) secret: String,
-    /// So many bytes of the answer are read; `None`: [`ANSWER`].
+    /// The limit for the response body, in bytes; `None`: [`BODY_MAX`].
     pub(super) answer_max: Option<usize>,
 }
 
-/// What a server has answered.
+/// A response.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub(super) struct HttpReply {
     pub(super) status: u16,
-    /// The same in words: `404 Not Found`.
-    pub(super) said: String,
-    /// Where it sends whoever asks.
+    /// The status with its reason phrase: `404 Not Found`.
+    pub(super) status_text: String,
+    /// The target of a redirect.
     pub(super) location: Option<String>,
-    /// So long it wants to be left alone.
+    /// The delay from `Retry-After`.
     pub(super) wait: Option<Duration>,
-    /// The beginning of the rest.
+    /// The body, up to the limit.
     pub(super) text: String,
 }
 
-/// The host of an address, for people.
+/// The host and port of a URL, for messages.
 pub(super) fn host(url: &str) -> &str {
     UrlParts::of(url).server
 }
 
-/// Calls an address; it answers that all is well.
+/// Sends a GET request, and expects a 2xx status.
 ///
 /// # Errors
-/// It does not.
+/// As for [`send`].
 pub(super) async fn ping(url: &str) -> Result<(), HttpError> {
     send(&HttpCall { url: url.to_owned(), ..HttpCall::default() }, &None).await
 }
 
-/// Sends a request. The server says that it has taken it.
+/// Sends a request, and expects a 2xx status.
 ///
 /// # Errors
-/// It does not: why, and what to do.
+/// The request fails, or has another status.
 pub(super) async fn send(call: &HttpCall, ca: &Option<InlinedFile>) -> Result<(), HttpError> {
-    // What it says besides that all is well, nobody reads, or waits for.
-    judge(&ask(call, &mut || trust::client(ca, None), |status| !status.is_success()).await?)
+    // Do not wait for the body of a successful response.
+    check_status(
+        &perform(call, &mut || trust::client(ca, None), |status| !status.is_success()).await?,
+    )
 }
 
-/// Sends a request; what the server answers.
+/// Sends a request, and returns the response with any status.
 ///
 /// # Errors
-/// It is not reached, or does not answer.
+/// The server is unreachable or does not respond.
 pub(super) async fn fetch(
     call: &HttpCall,
     ca: &Option<InlinedFile>,
 ) -> Result<HttpReply, HttpError> {
-    ask(call, &mut || trust::client(ca, None), |_| true).await
+    perform(call, &mut || trust::client(ca, None), |_| true).await
 }
 
-/// Whether the rest of an answer is read.
+/// Whether the body of a response with this status is read.
 type BodyFilter = fn(StatusCode) -> bool;
 
 /// Sends a request. `tls` is called only for https.
-pub(super) async fn ask(
+pub(super) async fn perform(
     call: &HttpCall,
     tls: &mut (dyn FnMut() -> Result<Arc<rustls::ClientConfig>, HttpError> + Send),
     reads: BodyFilter,
 ) -> Result<HttpReply, HttpError> {
     let url = UrlParts::of(&call.url);
     let (host, port) = url.host_and_port().ok_or_else(|| HttpError::Refused(msg!(http_no_host)))?;
-    let (request, limit) = (request(call, &url)?, call.answer_max.unwrap_or(ANSWER));
+    let (request, limit) = (request(call, &url)?, call.answer_max.unwrap_or(BODY_MAX));
     let stream = connect(host, port, call.by_ipv6).await?;
     let mut answer = if url.scheme == "https" {
         let connector = tokio_rustls::TlsConnector::from(tls()?);
@@ -133,12 +133,12 @@ pub(super) async fn ask(
     } else {
         exchange(Box::new(stream), request, (reads, limit)).await?
     };
-    answer.text = without(&call.secret, &answer.text);
+    answer.text = redact(&call.secret, &answer.text);
     Ok(answer)
 }
 
-/// A short secret may be a word of a proper answer, and stays.
-fn without(secret: &str, text: &str) -> String {
+/// Redacts `secret`, unless it is short enough to occur in a normal response.
+fn redact(secret: &str, text: &str) -> String {
     if secret.len() < 8 {
         return text.to_owned();
     }
@@ -173,7 +173,7 @@ async fn connect(host: &str, port: u16, by_ipv6: Option<bool>) -> Result<TcpStre
     for address in
         addresses.into_iter().filter(|it| by_ipv6.is_none_or(|ipv6| it.is_ipv6() == ipv6))
     {
-        match tokio::time::timeout(CONNECT, TcpStream::connect(address)).await {
+        match tokio::time::timeout(CONNECT_TIMEOUT, TcpStream::connect(address)).await {
             Ok(Ok(stream)) => return Ok(stream),
             Ok(Err(error)) => last = msg!(labelled, label = address, text = error),
             Err(_) => last = msg!(http_no_answer, address),
@@ -185,7 +185,7 @@ async fn connect(host: &str, port: u16, by_ipv6: Option<bool>) -> Result<TcpStre
 fn request(call: &HttpCall, url: &UrlParts<'_>) -> Result<Request<Full<Bytes>>, HttpError> {
     let mut target = if url.path.is_empty() { "/" } else { url.path }.to_owned();
     target.extend(url.query.map(|query| format!("?{query}")));
-    // What is valid in a URL stays as it was written.
+    // Encode only the characters that are invalid in a URL.
     let target = encode(&target, "!$%&'()*+,/:;=?@[]").parse::<hyper::Uri>();
     let target = target.map_err(|_| HttpError::Refused(msg!(http_bad_url)))?;
     let usual = if call.body.is_some() { "POST" } else { "GET" };
@@ -203,7 +203,7 @@ fn request(call: &HttpCall, url: &UrlParts<'_>) -> Result<Request<Full<Bytes>>, 
         }
     }
     for (name, value) in &call.head {
-        // Whatever it says, it stays one line.
+        // Prevent header injection.
         let value = printable(value);
         request = request.header(name.as_str(), value.into_bytes());
     }
@@ -251,14 +251,14 @@ async fn read(
     text.truncate(limit);
     HttpReply {
         status: status.as_u16(),
-        said: status.to_string(),
+        status_text: status.to_string(),
         location,
         wait,
         text: String::from_utf8_lossy(&text).into_owned(),
     }
 }
 
-/// Seconds, or a date by the server's clock, which `date` shows (RFC 9110, 10.2.3).
+/// Parses seconds, or a date relative to the server's `Date` header (RFC 9110, 10.2.3).
 fn retry_after(text: &str, date: Option<&str>) -> Option<Duration> {
     if let Ok(seconds) = text.trim().parse() {
         return Duration::try_from_secs_f64(seconds).ok();
@@ -267,19 +267,19 @@ fn retry_after(text: &str, date: Option<&str>) -> Option<Duration> {
     httpdate::parse_http_date(text).ok()?.duration_since(now.unwrap_or_else(SystemTime::now)).ok()
 }
 
-/// Whether a server has taken what it was sent.
-fn judge(answer: &HttpReply) -> Result<(), HttpError> {
+/// Converts any status other than 2xx to an error.
+fn check_status(answer: &HttpReply) -> Result<(), HttpError> {
     if (200..300).contains(&answer.status) {
         return Ok(());
     }
     let text = answer.text.trim();
-    // A page for people would fill the log.
+    // An HTML page would fill the log.
     let said: String = match text.starts_with('<') {
         true => String::new(),
         false => clean(text).chars().take(200).collect(),
     };
     let said = if said.is_empty() { String::new() } else { format!(": {said}") };
-    let why = msg!(http_answers, status = answer.said, said);
+    let why = msg!(http_answers, status = answer.status_text, said);
     if let (429 | 500.., Some(wait)) = (answer.status, answer.wait) {
         return Err(HttpError::Busy(msg!(http_retried, why), wait));
     }
@@ -305,9 +305,9 @@ mod tests {
 
     #[test]
     fn a_secret_that_is_quoted_is_not_shown() {
-        let said = without("my&se/cret", "Cannot GET /my%26se/cret?t=my%26se%2Fcret (my&se/cret)");
+        let said = redact("my&se/cret", "Cannot GET /my%26se/cret?t=my%26se%2Fcret (my&se/cret)");
         assert_eq!(said, "Cannot GET /…?t=… (…)");
-        assert_eq!(without("good", "good 203.0.113.1"), "good 203.0.113.1");
+        assert_eq!(redact("good", "good 203.0.113.1"), "good 203.0.113.1");
     }
 
     #[test]

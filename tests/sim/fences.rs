@@ -148,7 +148,7 @@ fn a_proof_does_not_survive_a_shutdown() {
     ));
     world.apply(Fault::PowerOff(0));
     run(&mut world, SECOND);
-    world.apply(Fault::Word(1, 0));
+    world.apply(Fault::ConfirmDead(1, 0));
     run(&mut world, SECOND);
     assert_eq!(world.serving(0), [1], "{}", world.story());
     assert_eq!(ask(&mut world, 1, Command::Shutdown), Ok(()));
@@ -156,7 +156,7 @@ fn a_proof_does_not_survive_a_shutdown() {
     // Node 0 returns alone, and takes over after `confirm-dead`.
     world.apply(Fault::PowerOn(0));
     run(&mut world, SECOND);
-    world.apply(Fault::Word(0, 1));
+    world.apply(Fault::ConfirmDead(0, 1));
     run(&mut world, SECOND);
     assert_eq!(world.serving(0), [0], "{}", world.story());
     for (from, to) in [(0, 1), (1, 0)] {

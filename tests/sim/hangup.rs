@@ -151,12 +151,12 @@ fn under_majority_lines_that_drop_and_rise_at_any_moment_are_safe() {
                 }
                 5 => world.apply(Fault::Kill(node)),
                 6 => world.apply(Fault::Freeze(node)),
-                _ => world.apply(Fault::Mend),
+                _ => world.apply(Fault::RepairAll),
             }
             // The invariants are checked during the run.
             run(&mut world, draw(150) * MS);
         }
-        world.apply(Fault::Mend);
+        world.apply(Fault::RepairAll);
         for (node, link) in [(0, 0), (0, 1), (1, 0), (1, 1), (2, 0), (2, 1)] {
             world.apply(Fault::Lines(node, link, true));
         }
@@ -380,12 +380,12 @@ fn carriers_that_drop_and_return_at_any_moment_are_safe() {
                 }
                 5 => world.apply(Fault::Kill(node)),
                 6 => world.apply(Fault::Freeze(node)),
-                _ => world.apply(Fault::Mend),
+                _ => world.apply(Fault::RepairAll),
             }
             // The invariants are checked during the run.
             run(&mut world, draw(150) as u64 * MS);
         }
-        world.apply(Fault::Mend);
+        world.apply(Fault::RepairAll);
         run(&mut world, 10 * SECOND);
         assert_eq!(world.serving(0).len(), 1, "seed {seed}: {}", world.story());
     }

@@ -56,8 +56,9 @@ impl Scheduler {
     /// The service's record, if it is failing or recovered less than `dep_memory` ago.
     fn failed(&self, slot: usize, memory: u64, now: &MonTime) -> Option<&ServiceRecord> {
         let record = self.ledger.record(&self.slots[slot].name)?;
-        let lately = now.since(record.recovered) < memory.max(self.memory(slot));
-        (!SUCCESSES.contains(&record.status) || (lately && record.recovered != 0)).then_some(record)
+        let is_recent = now.since(record.recovered) < memory.max(self.memory(slot));
+        (!SUCCESSES.contains(&record.status) || (is_recent && record.recovered != 0))
+            .then_some(record)
     }
 
     fn memory(&self, slot: usize) -> u64 {

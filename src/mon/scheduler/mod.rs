@@ -206,7 +206,7 @@ impl Scheduler {
         let plain = latido_checks::plain(&text);
         let text = if text == &*plain { text } else { plain.into() }.one_line(PROBLEM_MAX);
         let before = self.troubles.insert(about.to_owned(), (text.clone(), until));
-        if before.is_none_or(|(said, _)| said != text) {
+        if before.is_none_or(|(previous, _)| previous != text) {
             super::watcher::log_line(&text);
         }
     }

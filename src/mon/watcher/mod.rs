@@ -61,7 +61,8 @@ pub(super) struct Watcher {
 pub fn run() -> u8 {
     // It was started as /proc/self/exe, and `top` would know it as "exe".
     let _ = rustix::thread::set_name(c"latido-watcher");
-    // The launcher is for `curl`; the executor runs monitors and alerts.
+    // The launcher only serves HTTP checks that fall back to `curl`. Monitors and alerts are run
+    // by the executor.
     if let Err(why) = Privileges::Role(CompanionRole::Monitor, Some(ProgramList::default())).keep()
     {
         log_line(&why);

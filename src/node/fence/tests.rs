@@ -210,7 +210,7 @@ fn a_message_on_a_disk_proves_nothing_before_it_was_obeyed() {
 }
 
 #[test]
-fn when_every_device_fails_or_hangs_that_is_told_and_nothing_is_left() {
+fn the_failure_of_all_devices_is_reported_and_leaves_nothing_running() {
     let bench = Bench::new();
     bench.script("plug", PLUG);
     let (fences, reports) = bench.start(
@@ -241,7 +241,7 @@ fn when_every_device_fails_or_hangs_that_is_told_and_nothing_is_left() {
 }
 
 #[test]
-fn a_node_that_stays_dark_is_told_and_the_proof_stands() {
+fn a_node_that_stays_off_is_reported_and_the_proof_remains() {
     let bench = Bench::new();
     bench.script("plug", PLUG);
     bench.touch("broken-on");
@@ -255,7 +255,7 @@ fn a_node_that_stays_dark_is_told_and_the_proof_stands() {
 }
 
 #[test]
-fn a_self_test_tells_when_a_device_breaks_and_when_it_is_mended() {
+fn a_self_test_reports_when_a_device_fails_and_recovers() {
     let bench = Bench::new();
     bench.script("agent", AGENT);
     bench.touch("broken-status");

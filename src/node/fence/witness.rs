@@ -184,7 +184,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_refused_to_the_end_says_why() {
+    fn a_lasting_refusal_gives_its_reason() {
         for (answers, why) in [
             (&[][..], "no response"),
             (&[SwitchOutcome::NotHolder], "from a node whose lease it voted for"),

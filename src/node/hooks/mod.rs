@@ -103,7 +103,12 @@ fn name(event: Event) -> Option<&'static str> {
     })
 }
 
-fn told(event: Event, names: &Names, node: &str, sentence: &LogMessage) -> Option<HookEvent> {
+fn to_hook_event(
+    event: Event,
+    names: &Names,
+    node: &str,
+    sentence: &LogMessage,
+) -> Option<HookEvent> {
     let about = EventNames::of(event, names);
     let since = SystemTime::now().duration_since(SystemTime::UNIX_EPOCH).unwrap_or_default();
     Some(HookEvent {
@@ -194,7 +199,7 @@ impl HookSender {
     ///
     /// # Errors
     /// What went wrong, for the log.
-    pub(super) fn tell(
+    pub(super) fn notify(
         &mut self,
         notice: Notice,
         names: &Names,
@@ -211,12 +216,14 @@ impl HookSender {
             return Ok(());
         }
         let Notice::Core(event) = notice else { return Ok(()) };
-        let Some(told) = told(event, names, &self.calls.node, sentence) else { return Ok(()) };
+        let Some(payload) = to_hook_event(event, names, &self.calls.node, sentence) else {
+            return Ok(());
+        };
         let events = &self.calls.events;
-        if !events.is_empty() && !events.contains(&told.event) {
+        if !events.is_empty() && !events.contains(&payload.event) {
             return Ok(());
         }
-        let line = told.line();
+        let line = payload.line();
         match self.caller()?.send(&line) {
             Ok(()) => {
                 let lost = std::mem::take(&mut self.lost);
@@ -231,7 +238,7 @@ impl HookSender {
                 if self.lost > 1 {
                     return Ok(());
                 }
-                let (program, event) = (&self.calls.program[0], told.event);
+                let (program, event) = (&self.calls.program[0], payload.event);
                 Err(format!("hooks: {program} is too slow: queue full, {event} dropped"))
             }
             Err(_) => {
@@ -326,23 +333,23 @@ pub fn call() {
         return notify_programs::serve(calls, &mut lines);
     }
     for line in lines {
-        let told: HookEvent = serde_json::from_str(&line).unwrap_or_default();
-        if let Err(why) = call_once(&calls, &told) {
+        let payload: HookEvent = serde_json::from_str(&line).unwrap_or_default();
+        if let Err(why) = call_once(&calls, &payload) {
             let program = &calls.program[0];
             // The write fails if the engine has exited.
-            let _ = writeln!(std::io::stdout(), "hooks: {program} for {}: {why}", told.event);
+            let _ = writeln!(std::io::stdout(), "hooks: {program} for {}: {why}", payload.event);
         }
     }
 }
 
-fn call_once(calls: &HookSettings, told: &HookEvent) -> Result<(), String> {
+fn call_once(calls: &HookSettings, payload: &HookEvent) -> Result<(), String> {
     let program = &calls.program[0];
     latido_platform::permissions::reject_untrusted_command(&calls.program)?;
     let mut command = user_program::command(program);
     command.args(&calls.program[1..]).envs(calls.environment.iter().cloned());
-    command.envs(told.variables());
+    command.envs(payload.variables());
     let started =
-        spawn_told(command, &told.line()).map_err(|error| format!("cannot start: {error}"))?;
+        spawn_told(command, &payload.line()).map_err(|error| format!("cannot start: {error}"))?;
     await_exit(started, program, calls.timeout)
 }
 
@@ -383,18 +390,19 @@ mod tests {
     }
 
     fn hook_event_of(one: Event) -> HookEvent {
-        told(one, &names(), "alice", &event(one, &names())).expect("somebody is called for it")
+        to_hook_event(one, &names(), "alice", &event(one, &names()))
+            .expect("somebody is called for it")
     }
 
     #[test]
     fn an_event_names_what_it_is_about() {
         let (bob, web, term) =
             (NodeId::new(1).expect("in range"), GroupId::default(), Term::default());
-        let told = hook_event_of(Event::Claim(web, term, Reason::OwnerDead(bob)));
-        assert_eq!(told.event, "takeover");
-        assert_eq!((told.group.as_deref(), told.peer.as_deref()), (Some("web"), Some("bob")));
-        assert!(told.text.contains("its owner bob is dead") && told.level == "notice");
-        let line = String::from_utf8(told.line()).expect("text");
+        let payload = hook_event_of(Event::Claim(web, term, Reason::OwnerDead(bob)));
+        assert_eq!(payload.event, "takeover");
+        assert_eq!((payload.group.as_deref(), payload.peer.as_deref()), (Some("web"), Some("bob")));
+        assert!(payload.text.contains("its owner bob is dead") && payload.level == "notice");
+        let line = String::from_utf8(payload.line()).expect("text");
         let json: serde_json::Value = serde_json::from_str(&line).expect("JSON");
         assert!(json["node"] == "alice" && json["cluster"] == "home" && json.get("link").is_none());
         assert!(json["time"].as_f64().is_some_and(|time| time > 1.7e9));
@@ -414,7 +422,7 @@ mod tests {
     }
 
     #[test]
-    fn the_program_gets_the_event_and_its_failure_is_told() {
+    fn the_program_gets_the_event_and_its_failure_is_reported() {
         let dir = TempDir::new();
         let script = dir.join("hook");
         let text = "#!/bin/sh\ncat > $DIR/told\necho \"$LATIDO_EVENT $WORD\"\nexit $1\n";
@@ -428,19 +436,19 @@ mod tests {
             ],
             ..HookSettings::default()
         };
-        let (path, told) =
+        let (path, payload) =
             (script.display().to_string(), hook_event_of(Event::Released(GroupId::default())));
         let long = Duration::from_secs(30);
-        assert_eq!(call_once(&calls(&[&path, "0"], long), &told), Ok(()));
-        assert_eq!(std::fs::read(dir.join("told")).expect("there"), told.line());
-        let why = call_once(&calls(&[&path, "3"], long), &told).expect_err("it failed");
+        assert_eq!(call_once(&calls(&[&path, "0"], long), &payload), Ok(()));
+        assert_eq!(std::fs::read(dir.join("told")).expect("there"), payload.line());
+        let why = call_once(&calls(&[&path, "3"], long), &payload).expect_err("it failed");
         assert_eq!(why, "exit code 3: group-stopped heard");
         let slow = calls(&["/bin/sleep", "60"], Duration::from_millis(10));
-        let why = call_once(&slow, &told).expect_err("it hangs");
+        let why = call_once(&slow, &payload).expect_err("it hangs");
         assert!(why.contains("timed out after 10ms"), "{why}");
         std::fs::set_permissions(&script, std::os::unix::fs::PermissionsExt::from_mode(0o777))
             .expect("a mode");
-        let why = call_once(&calls(&[&path], long), &told).expect_err("refused");
+        let why = call_once(&calls(&[&path], long), &payload).expect_err("refused");
         assert!(why.contains("chmod o-w"), "{why}");
     }
 

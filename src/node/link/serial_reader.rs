@@ -46,7 +46,7 @@ impl SerialReader {
         let (bytes, out) = pipe_with(PipeFlags::CLOEXEC | PipeFlags::NONBLOCK)?;
         let stop = Arc::new(eventfd(0, EventfdFlags::CLOEXEC | EventfdFlags::NONBLOCK)?);
         let error = Arc::new(AtomicI32::new(0));
-        let (told, failed) = (Arc::clone(&stop), Arc::clone(&error));
+        let (stop_flag, failed) = (Arc::clone(&stop), Arc::clone(&error));
         let settings = SerialSettings::of(tty::descriptor(&port), port.name().unwrap_or_default())?;
         let work = move || {
             if let Some(priority) = priority {
@@ -54,7 +54,7 @@ impl SerialReader {
                 let _ = sched::realtime(priority);
             }
             let gathered = if at_once { 1 } else { GATHERED };
-            let ended = carry(&port, settings, &told, &out, gathered);
+            let ended = carry(&port, settings, &stop_flag, &out, gathered);
             release(tty::descriptor(&port), &port.name().unwrap_or_default());
             let Err(errno) = ended else { return };
             failed.store(errno.raw_os_error(), Ordering::Release);

@@ -61,7 +61,7 @@ fn measure(draw: Draw, gaps: u64, random: &mut Random) -> Measured {
 }
 
 #[test]
-fn a_replay_has_no_more_false_alarms_than_told() {
+fn a_replay_has_no_more_false_alarms_than_predicted() {
     const MEASURED: u64 = 300_000;
     const REPLAYED: u64 = 1_000_000;
     for (name, draw) in NETWORKS {
@@ -125,7 +125,7 @@ fn a_year_cannot_be_claimed_after_an_hour() {
 }
 
 #[test]
-fn too_few_silences_say_nothing_and_who_was_never_heard_does_not_count() {
+fn too_few_samples_and_unheard_peers_are_ignored() {
     let mut measured = measure(NETWORKS[0].1, TOO_FEW - 1, &mut Random::new(1));
     assert_eq!(advise(&measured, &now(), TARGET).recommended, None);
     assert_eq!(advise(&Measured::default(), &now(), TARGET).verdict, Confidence::TooLittle);

@@ -284,7 +284,7 @@ mod tests {
     }
 
     #[test]
-    fn a_takeover_reads_as_heartbeat_told_it() {
+    fn a_takeover_is_logged_as_by_heartbeat() {
         let bob = NodeId::new(1).expect("in range");
         let (web, mail) = (GroupId::default(), GroupId::new(1).expect("in range"));
         let mut log = HeartbeatLog::default();

@@ -163,7 +163,7 @@ mod tests {
     }
 
     #[test]
-    fn nothing_is_suppressed_without_being_told() {
+    fn every_suppression_is_reported() {
         let start = Instant::now();
         let mut limit = RateLimiter::new(start, 1.0);
         let mut lines = 0;

@@ -36,9 +36,9 @@ impl LogSettings {
 /// Whether stderr goes to the journal. The variable alone is not enough: it is inherited even if
 /// stderr has been redirected (systemd.exec(5)).
 fn stderr_is_journal() -> bool {
-    let Ok(told) = std::env::var("JOURNAL_STREAM") else { return false };
+    let Ok(reported) = std::env::var("JOURNAL_STREAM") else { return false };
     rustix::fs::fstat(std::io::stderr())
-        .is_ok_and(|there| told == format!("{}:{}", there.st_dev, there.st_ino))
+        .is_ok_and(|there| reported == format!("{}:{}", there.st_dev, there.st_ino))
 }
 
 /// The open sinks.
@@ -368,16 +368,16 @@ mod tests {
     }
 
     #[test]
-    fn a_file_that_cannot_be_opened_is_told_with_a_cure() {
+    fn a_file_that_cannot_be_opened_is_reported_with_a_fix() {
         let log = Log { file: Some("/nonexistent/latido/log".into()), ..Log::default() };
         let (sinks, _) = Sinks::open(LogSettings { log, journal: true });
-        let told = sinks.trouble().expect("told");
-        assert!(told.contains("/nonexistent/latido/log"), "{told}");
-        assert!(told.contains("writable"), "{told}");
+        let reported = sinks.trouble().expect("told");
+        assert!(reported.contains("/nonexistent/latido/log"), "{reported}");
+        assert!(reported.contains("writable"), "{reported}");
     }
 
     #[test]
-    fn a_file_that_takes_no_more_is_told_until_it_does() {
+    fn a_full_file_is_reported_until_a_write_succeeds() {
         // Every write to /dev/full fails with ENOSPC.
         let log = Log { file: Some("/dev/full".into()), ..Log::default() };
         let (mut sinks, complaints) = Sinks::open(LogSettings { log, journal: false });

@@ -98,7 +98,7 @@ mod tests {
     use std::os::unix::net::UnixDatagram;
 
     #[test]
-    fn messages_arrive_and_nobody_listening_is_no_harm() {
+    fn messages_arrive_and_a_missing_listener_is_harmless() {
         let dir = TempDir::new();
         let path = dir.path("notify");
         let manager = UnixDatagram::bind(&path).expect("bind");

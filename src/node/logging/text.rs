@@ -182,7 +182,7 @@ mod tests {
     }
 
     #[test]
-    fn sentences_name_who_why_and_the_cure() {
+    fn sentences_name_the_subject_the_cause_and_the_fix() {
         let (group, link) = (GroupId::default(), LinkId::new(1).expect("in range"));
         let term = Term { count: 4, node: node(1) };
         let cases = [
@@ -302,10 +302,10 @@ mod tests {
             let LogMessage { level, text, .. } = event(one, &names());
             format!("{level:?}: {text}\n")
         };
-        let told: String = samples().into_iter().map(line).collect();
+        let logged: String = samples().into_iter().map(line).collect();
         let path = latido_testing::repository("src/node/logging/sentences.txt");
         let released = std::fs::read_to_string(path).unwrap();
-        assert_eq!(told, released, "alerts of others look for these words");
+        assert_eq!(logged, released, "alerts of others look for these words");
     }
 
     #[test]
@@ -327,7 +327,7 @@ mod tests {
     }
 
     #[test]
-    fn what_needs_a_human_says_what_to_do() {
+    fn events_that_need_an_administrator_have_a_fix() {
         let group = GroupId::default();
         for (input, fix) in [
             (Event::StopFailed(group, false), "latido failback --group ftp"),

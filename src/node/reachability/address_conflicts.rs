@@ -6,7 +6,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, PoisonError};
 
 /// How long a claim is remembered. The announcement every minute provokes a new one.
-const LATELY: Duration = Duration::from_millis(150_000);
+const RETENTION: Duration = Duration::from_millis(150_000);
 /// How long after a split brain the loser's claims are expected: its kernel answers for the address
 /// until the group's services have stopped, and a claim is noted up to ten seconds after it came.
 const LETTING_GO: Duration = Duration::from_millis(150_000);
@@ -41,7 +41,7 @@ pub(super) struct Rivals {
 impl Rivals {
     pub(super) fn note(&self, new: Rival) {
         let mut known = self.known.lock().unwrap_or_else(PoisonError::into_inner);
-        known.retain(|one| new.at.since(one.at) < LATELY);
+        known.retain(|one| new.at.since(one.at) < RETENTION);
         let same = |one: &&mut Rival| {
             (one.holder.address, one.holder.mac) == (new.holder.address, new.holder.mac)
         };
@@ -60,7 +60,7 @@ impl Rivals {
     /// The machines with repeated claims. A switchover can cause a single one.
     pub(super) fn at(&self, now: Instant, may_be_peer: impl Fn(&Rival) -> bool) -> Vec<Rival> {
         let known = self.known.lock().unwrap_or_else(PoisonError::into_inner);
-        let lasting = |one: &&Rival| one.count > 1 && now.since(one.at) < LATELY;
+        let lasting = |one: &&Rival| one.count > 1 && now.since(one.at) < RETENTION;
         // Filter here, because a claim may be recorded before the engine knows that the peer is
         // back.
         let letting_go = self.letting_go.load(Ordering::Relaxed);

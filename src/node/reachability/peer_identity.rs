@@ -306,7 +306,7 @@ mod tests {
     }
 
     #[test]
-    fn whoever_answers_for_what_it_cannot_have_answers_for_everybody() {
+    fn a_host_that_answers_for_an_impossible_address_is_a_proxy() {
         use AddressRole::{Free, Group, Own, Peer};
         type Case<'a> = (&'a [(AddressRole, u8, MacBytes)], &'a [MacBytes]);
         let cases: [Case<'_>; 5] = [

@@ -114,7 +114,7 @@ mod tests {
     use latido_testing::TempDir;
 
     #[test]
-    fn whoever_runs_is_told_with_process_and_time() {
+    fn a_running_daemon_is_reported_with_process_and_time() {
         let scratch = TempDir::new();
         assert_eq!(running(&scratch), None);
         let runtime = RuntimeDir::open(&scratch).expect("runtime");

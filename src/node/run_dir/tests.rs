@@ -12,7 +12,7 @@ fn reopen(scratch: &TempDir, boot: BootId) -> (MemoryFile, Option<Vec<u8>>) {
 const BOOT: BootId = BootId([7; 16]);
 
 #[test]
-fn a_second_daemon_is_refused_and_told_the_cure() {
+fn a_second_daemon_is_refused_with_a_fix() {
     let scratch = TempDir::new();
     let dir = scratch.join("run");
     assert!(!is_locked(&dir));
@@ -155,7 +155,7 @@ fn the_space_of_the_vouch_words_is_set_aside() {
 }
 
 #[test]
-fn a_full_file_system_has_its_own_cure() {
+fn a_full_file_system_has_its_own_fix() {
     let full = io::Error::from(io::ErrorKind::StorageFull);
     let text = RunDirError::new(Path::new("/run/x/vouch"), full, "something else").to_string();
     assert!(text.contains("free some space") && !text.contains("something else"), "{text}");

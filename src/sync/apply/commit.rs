@@ -21,7 +21,7 @@ use std::io;
 use std::os::unix::fs::{FileTypeExt, MetadataExt};
 use std::path::{Path, PathBuf};
 
-/// What a commit is going to do.
+/// The planned steps of a commit.
 #[derive(Default)]
 struct CommitPlan {
     /// Both lists have parents before their children.
@@ -72,7 +72,7 @@ impl Applier<'_> {
     /// Decides on each path, and saves what has to be saved.
     fn plan(&mut self, saved: &mut SavedVersions<'_>) -> Result<CommitPlan, RsyncError> {
         if self.skipped.is_some() {
-            // A file that could not be fetched may be what replaces the deleted ones.
+            // A file that could not be fetched may be the replacement for the deleted ones.
             self.stage.removals.retain(|_, why| *why == RemovalCause::Renamed);
         }
         let staged = self.roots().iter().flat_map(|root| self.stage.staged_below(root));
@@ -93,7 +93,7 @@ impl Applier<'_> {
         Ok(plan)
     }
 
-    /// The error says why the path, and all below it, is left as it is.
+    /// An error explains why the path and its contents are skipped.
     fn plan_path(
         &mut self,
         path: &Path,

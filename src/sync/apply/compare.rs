@@ -24,9 +24,9 @@ const TICK: Duration = Duration::from_millis(10);
 /// One rsync fetches about this many bytes, so that progress can be reported.
 const STEP_BYTES: u64 = 256 << 20;
 
-/// What a comparison needs of the receiver.
+/// The receiver's callbacks for a comparison.
 pub(crate) trait CompareHooks {
-    /// This much is left to fetch.
+    /// Reports the amount left to fetch.
     fn progress(&self, left: Amount);
     /// The local files are going to be changed. `doubtful`: the owner may have lost some.
     fn overwrites(&self, doubtful: bool);
@@ -39,12 +39,12 @@ struct TreeDiff {
     top: PathBuf,
     trees: BTreeSet<PathBuf>,
     fetch: DiffListReader,
-    /// What is served here, and what is staged, that the owner does not have.
+    /// The served and the staged paths that the owner lacks.
     deleted: Vec<PathBuf>,
     obsolete: BTreeSet<PathBuf>,
 }
 
-/// What a comparison of everything has counted.
+/// The totals of a full comparison.
 #[derive(Default)]
 struct CompareTotals {
     counts: FileCounts,

@@ -45,7 +45,7 @@ pub(super) struct StandbyCopy {
     pub(super) trust: Mutex<OwnerTrust>,
     /// `None`: the owner's release takes no cuts.
     pub(super) layout: Mutex<Option<OwnerLayout>>,
-    /// What waits for a person's decision.
+    /// The changes that wait for an administrator's decision.
     pub(super) held: Mutex<HeldFiles>,
     /// A file system here that cannot keep the owner's files faithfully.
     pub(super) lossy: Mutex<Option<Message>>,
@@ -73,7 +73,7 @@ pub(super) struct Applier<'a> {
     caution: Caution,
     /// The first error that concerns single files. It does not hold up the others.
     skipped: Option<Message>,
-    /// Files that are as the owner has them, and are not in the record yet.
+    /// Files that match the owner's, and are not in the record yet.
     pub(super) sample: Sample,
 }
 

@@ -480,7 +480,7 @@ mod tests {
     use latido_testing::TempDir;
 
     #[test]
-    fn a_node_that_has_handed_over_looks_out_for_the_next_owner() {
+    fn after_a_switchover_a_node_watches_for_the_next_owner() {
         let dir = TempDir::new();
         let files = dir.join("files");
         std::fs::create_dir(&files).expect("a directory");

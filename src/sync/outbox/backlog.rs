@@ -687,7 +687,7 @@ mod tests {
     }
 
     #[test]
-    fn news_fit_into_a_line_whatever_the_names_are() {
+    fn a_batch_fits_into_a_line_with_any_file_names() {
         let mut lacks = Backlog::default();
         let now = Instant::now();
         for number in 0..3000 {
@@ -715,7 +715,7 @@ mod tests {
     }
 
     #[test]
-    fn what_did_not_arrive_is_told_again() {
+    fn lost_changes_are_announced_again() {
         let (mut lacks, now) = (Backlog::default(), Instant::now());
         lacks.note(&changed("/srv/a"), 1, now);
         assert_eq!(fetch(&mut lacks, later(1)), ["/srv/a"]);

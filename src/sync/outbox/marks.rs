@@ -63,8 +63,8 @@ impl GenerationMarks {
 
     /// The newest generation without the change `unannounced`, or any later one.
     pub(super) fn before(&self, unannounced: Option<u64>) -> Option<Replica> {
-        let told =
+        let is_announced =
             |(upto, _): &&(u64, Replica)| unannounced.is_none_or(|unannounced| *upto < unannounced);
-        self.sealed.iter().rev().find(told).map(|(_, replica)| *replica)
+        self.sealed.iter().rev().find(is_announced).map(|(_, replica)| *replica)
     }
 }

@@ -423,7 +423,7 @@ fn a_file_with_more_names_than_are_remembered_has_everything_compared() {
 }
 
 #[test]
-fn nothing_that_a_receiver_says_does_harm() {
+fn any_message_from_a_receiver_is_harmless() {
     on_own_disk(|| {
         let ground = Ground::new();
         let outbox = ground.open(&[]);
@@ -528,7 +528,7 @@ fn change(ground: &Ground, random: &mut impl FnMut(usize) -> usize) {
 }
 
 #[test]
-fn whoever_follows_the_news_has_the_same_files() {
+fn applying_all_batches_gives_the_same_files() {
     on_own_disk(|| {
         for seed in 1..=3u64 {
             let ground = Ground::new();

@@ -37,7 +37,7 @@ fn odd_names() -> Vec<PathBuf> {
 }
 
 #[test]
-fn news_are_followed() {
+fn batches_are_applied() {
     let rig = Rig::new();
     let there = |name: &str| rig.there.join(name);
     for number in 0..2000 {
@@ -189,7 +189,7 @@ fn a_stop_is_at_once_and_what_was_begun_is_continued() {
 }
 
 #[test]
-fn other_directories_and_refusals_are_told() {
+fn other_directories_and_refusals_are_reported() {
     let mut rig = Rig::new();
     rig.sync.exclude.clear();
     let receiver = rig.receive();

@@ -18,7 +18,7 @@ use std::time::{Duration, Instant};
 const ANNOUNCED: Duration = Duration::from_millis(600);
 
 impl ReceiverShared {
-    /// The thread itself.
+    /// The thread's main loop.
     pub(super) fn work(&self) {
         self.copy.recorder.recover();
         let (sync, owner, ssh, halt) = (&self.sync, self.node.as_str(), &self.ssh, &self.halt);
@@ -159,11 +159,11 @@ impl ReceiverShared {
         self.report(self.arrived());
     }
 
-    /// Reverts what somebody has changed here.
+    /// Reverts local changes.
     fn repair(&self, applier: &mut Applier<'_>, changes: &LocalChanges) {
         let entry = |path: &PathBuf| ChangeEntry {
             path: path.as_path().into(),
-            // What was in a directory that is gone, or new, is not known.
+            // The contents of a deleted or new directory are unknown.
             tree: !path.is_file(),
             ..ChangeEntry::default()
         };
@@ -224,7 +224,7 @@ impl CompareHooks for ReceiverShared {
     fn overwrites(&self, doubtful: bool) {
         let copy = &self.copy;
         if doubtful && !lock(&self.state).takes_cuts {
-            // What the owner has only just deleted is explained by its next batch.
+            // The owner's next batch accounts for its most recent deletions.
             self.halt.wait(None, ANNOUNCED);
         }
         let (owner, own) = (lock(&copy.trust).owner, copy.recorder.replica());

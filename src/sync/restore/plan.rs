@@ -1,4 +1,4 @@
-//! The decision what a restore does with each file.
+//! The plan of a restore: one step for each file.
 use crate::conflict_store::place_in;
 use crate::databases::{database_of, journals_of};
 use crate::differences::{ChangedSide, FileDifference};

@@ -106,7 +106,7 @@ async fn ask(ddns: &Ddns, page: &str, ipv6: bool) -> Result<IpAddr, Message> {
     let answer = fetch(&call, &ddns.ca).await;
     let answer = answer.map_err(|failure| msg!(labelled, label = server, text = failure.why()))?;
     if answer.status != 200 {
-        return Err(msg!(ddns_answers, server, status = answer.said));
+        return Err(msg!(ddns_answers, server, status = answer.status_text));
     }
     let address: Option<IpAddr> = answer.text.trim().parse().ok();
     match address.filter(|address| address.is_ipv6() == ipv6 && is_public(*address)) {

@@ -140,19 +140,22 @@ async fn api_call(
 
 fn parse_reply(ddns: &Ddns, answer: &HttpReply) -> Result<Value, DdnsError> {
     let server = host(&ddns.server);
-    let Ok(said) = serde_json::from_str::<ApiResponse>(&answer.text) else {
-        return Err(DdnsError::after(10, msg!(ddns_unreadable, server, status = answer.said)));
+    let Ok(response) = serde_json::from_str::<ApiResponse>(&answer.text) else {
+        return Err(DdnsError::after(
+            10,
+            msg!(ddns_unreadable, server, status = answer.status_text),
+        ));
     };
-    if said.success {
-        return Ok(said.result);
+    if response.success {
+        return Ok(response.result);
     }
-    let faults: Vec<String> = said
+    let faults: Vec<String> = response
         .errors
         .iter()
         .map(|fault| format!("{} ({})", line(&fault.message), fault.code))
         .collect();
     let (faults, file) = (faults.join(", "), &ddns.login.password_file);
-    let has = |codes: &[u32]| said.errors.iter().any(|fault| codes.contains(&fault.code));
+    let has = |codes: &[u32]| response.errors.iter().any(|fault| codes.contains(&fault.code));
     Err(DdnsError::Refused(if has(&OTHER_TYPE) {
         msg!(ddns_refused, server, said = faults, why = msg!(ddns_alias))
     } else if has(&BAD_TOKEN) || [401, 403].contains(&answer.status) {

@@ -121,7 +121,7 @@ fn read(ddns: &Ddns, said: &str, answer: &HttpReply) -> Result<(), DdnsError> {
     let (server, file) = (host(&ddns.server), ddns.login.password_file.display());
     let refused =
         |why: Message| Err(DdnsError::Refused(msg!(ddns_refused, server, said = line(said), why)));
-    let status = &answer.said;
+    let status = &answer.status_text;
     let mut words = said.split_whitespace();
     match words.next().unwrap_or_default() {
         // The provider's response to a request that it ignores.
@@ -148,7 +148,7 @@ fn read(ddns: &Ddns, said: &str, answer: &HttpReply) -> Result<(), DdnsError> {
 
 /// The error for an unexpected response.
 fn unexpected(ddns: &Ddns, answer: &HttpReply) -> DdnsError {
-    let (server, status) = (host(&ddns.server), &answer.said);
+    let (server, status) = (host(&ddns.server), &answer.status_text);
     let (page, said) = (answer.text.trim_start().starts_with('<'), line(&answer.text));
     let why = match page {
         true => msg!(ddns_unexpected_page, server, status),

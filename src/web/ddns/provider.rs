@@ -90,7 +90,7 @@ pub(super) async fn ask(ddns: &Ddns, mut call: HttpCall) -> Result<HttpReply, Dd
 fn transient_error(server: &str, answer: &HttpReply) -> Option<DdnsError> {
     match answer.status {
         429 | 500.. => {
-            let why = msg!(ddns_busy, server, status = answer.said);
+            let why = msg!(ddns_busy, server, status = answer.status_text);
             let pause = answer.wait.unwrap_or(Duration::from_secs(600));
             Some(DdnsError::Later { why, pause: Some(pause.max(Duration::from_secs(60))) })
         }

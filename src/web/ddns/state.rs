@@ -354,9 +354,9 @@ impl DdnsEntry {
     /// Seconds until the next update is allowed.
     fn remaining_delay(&self, now: f64) -> f64 {
         let pause = Some(self.next - now).filter(|pause| *pause <= DELAY_MAX).unwrap_or(0.0);
-        let lately = self.asked.iter().filter(|at| (0.0..HOUR).contains(&(now - **at)));
-        let gap = UPDATE_GAPS[lately.clone().count().min(UPDATE_GAPS.len() - 1)];
-        lately.map(|at| at + gap - now).fold(pause.max(0.0), f64::max)
+        let recent = self.asked.iter().filter(|at| (0.0..HOUR).contains(&(now - **at)));
+        let gap = UPDATE_GAPS[recent.clone().count().min(UPDATE_GAPS.len() - 1)];
+        recent.map(|at| at + gap - now).fold(pause.max(0.0), f64::max)
     }
 }
 

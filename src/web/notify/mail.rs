@@ -1,6 +1,6 @@
 //! Mail delivery, by SMTP or the local `sendmail`.
 use super::message::{Importance, Notification};
-use crate::http::{CONNECT, HttpError};
+use crate::http::{CONNECT_TIMEOUT, HttpError};
 use crate::{resolve, trust};
 use latido_config::{Mail, Security};
 use latido_messages::{Message, msg};
@@ -160,8 +160,13 @@ async fn open(mail: &Mail, server: &str) -> Result<AsyncSmtpConnection, HttpErro
     let hello = greeting(own_name, found.iter().find_map(|to| resolve::source_towards(*to)));
     let implicit_tls = (mail.security == Security::Tls).then(encrypted).transpose()?;
     let explain = |error| explain(&error, mail);
-    let session =
-        AsyncSmtpConnection::connect_tokio1(&found[..], Some(CONNECT), &hello, implicit_tls, None);
+    let session = AsyncSmtpConnection::connect_tokio1(
+        &found[..],
+        Some(CONNECT_TIMEOUT),
+        &hello,
+        implicit_tls,
+        None,
+    );
     let mut session = session.await.map_err(explain)?;
     if mail.security == Security::StartTls {
         session.starttls(encrypted()?, &hello).await.map_err(explain)?;
@@ -283,11 +288,11 @@ mod tests {
 
     #[test]
     fn the_greeting_is_a_full_name_or_the_own_address() {
-        let said = |name: &str, own: &str| greeting(name.into(), own.parse().ok()).to_string();
-        assert_eq!(said("pi.example.org", "10.0.0.1"), "pi.example.org");
-        assert_eq!(said("pi", "10.0.0.1"), "[10.0.0.1]");
-        assert_eq!(said("localhost.localdomain", "2001:db8::1"), "[IPv6:2001:db8::1]");
-        assert_eq!(said("pi", "127.0.0.1"), "pi");
+        let greeted = |name: &str, own: &str| greeting(name.into(), own.parse().ok()).to_string();
+        assert_eq!(greeted("pi.example.org", "10.0.0.1"), "pi.example.org");
+        assert_eq!(greeted("pi", "10.0.0.1"), "[10.0.0.1]");
+        assert_eq!(greeted("localhost.localdomain", "2001:db8::1"), "[IPv6:2001:db8::1]");
+        assert_eq!(greeted("pi", "127.0.0.1"), "pi");
     }
 
     #[test]

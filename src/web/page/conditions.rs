@@ -8,19 +8,19 @@ use latido_messages::{Language, msg};
 use maud::{Markup, html};
 
 pub(super) fn section(view: &View, language: Language) -> Markup {
-    let said = || {
+    let reported = || {
         reports(view).flat_map(|(report, _)| {
             report.conditions.iter().map(move |condition| (report, condition))
         })
     };
-    let mut names: Vec<&str> = said().map(|(_, condition)| condition.name.as_str()).collect();
+    let mut names: Vec<&str> = reported().map(|(_, condition)| condition.name.as_str()).collect();
     names.sort();
     names.dedup();
     html! { @if !names.is_empty() { section.conditions {
         h2 { (say!(language, page_conditions)) }
         ul.parts { @for name in names { li {
             b { (name) } " "
-            @let named: Vec<_> = said().filter(|(_, it)| it.name == name).collect();
+            @let named: Vec<_> = reported().filter(|(_, it)| it.name == name).collect();
             @for (number, (report, condition)) in named.iter().enumerate() {
                 @if number > 0 { ", " }
                 (one(report, language, condition))

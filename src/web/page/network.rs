@@ -81,8 +81,9 @@ fn contact(
     if status.cut_off {
         return LinkContact::Unknown;
     }
-    let said = reports(view).map(|(report, _)| report).find(|report| report.node == node.name);
-    if said.and_then(|report| report.links.get(link)).is_some_and(|link| !link.up) {
+    let own_report =
+        reports(view).map(|(report, _)| report).find(|report| report.node == node.name);
+    if own_report.and_then(|report| report.links.get(link)).is_some_and(|link| !link.up) {
         return LinkContact::Silent;
     }
     let known = node.links.iter().find(|known| known.name == own.name);

@@ -25,23 +25,23 @@ fn first_sentence(page: &str) -> String {
 
 #[test]
 fn the_first_sentence_says_what_matters_most() {
-    let said = |view: &View, language| first_sentence(&whole(view, language));
-    assert_eq!(said(&samples::well(), English), "All is well.");
-    assert_eq!(said(&samples::well(), Spanish), "Todo va bien.");
+    let rendered = |view: &View, language| first_sentence(&whole(view, language));
+    assert_eq!(rendered(&samples::well(), English), "All is well.");
+    assert_eq!(rendered(&samples::well(), Spanish), "Todo va bien.");
     assert_eq!(
-        said(&samples::dead_node(), English),
+        rendered(&samples::dead_node(), English),
         "All services are running, but debian is offline."
     );
-    assert_eq!(said(&samples::failing_service(), English), "web is failing.");
+    assert_eq!(rendered(&samples::failing_service(), English), "web is failing.");
     assert_eq!(
-        said(&samples::two_owners(), English),
+        rendered(&samples::two_owners(), English),
         "Split brain: web is running on pi and debian."
     );
     let mut silent = samples::well();
     silent.age = Duration::from_secs(60);
-    assert_eq!(said(&silent, English), "The daemon on pi is not responding.");
+    assert_eq!(rendered(&silent, English), "The daemon on pi is not responding.");
     silent.status = None;
-    assert_eq!(said(&silent, English), "The daemon on pi is not responding.");
+    assert_eq!(rendered(&silent, English), "The daemon on pi is not responding.");
 }
 
 #[test]
@@ -79,12 +79,12 @@ fn confirm_dead_is_not_suggested_for_a_responding_node() {
 #[test]
 fn a_missing_node_is_reported_once() {
     let mut view = samples::dead_node();
-    let said = |view: &View| whole(view, English).matches("<li").count();
-    let before = said(&view);
+    let rendered = |view: &View| whole(view, English).matches("<li").count();
+    let before = rendered(&view);
     view.troubles = vec![msg!(web_peer_unreachable, node = "debian", why = msg!(web_peer_silent))];
-    assert_eq!(said(&view), before);
+    assert_eq!(rendered(&view), before);
     view.troubles = vec!["the page of pi has no certificate".into()];
-    assert_eq!(said(&view), before + 1);
+    assert_eq!(rendered(&view), before + 1);
 }
 
 #[test]

@@ -81,11 +81,11 @@ mod tests {
 
     #[test]
     fn durations_are_short_and_percentages_round_down() {
-        let said = [0.34, 12.4, 62.0, 200.0, 700.0, 7_200.0, 11_520.0, 200_000.0]
+        let rendered = [0.34, 12.4, 62.0, 200.0, 700.0, 7_200.0, 11_520.0, 200_000.0]
             .map(|seconds| length(seconds, English));
         let expected =
             ["0.3 s", "12 s", "1 min 2 s", "3 min 20 s", "11 min", "2 h", "3 h 12 min", "2 days"];
-        assert_eq!(said, expected);
+        assert_eq!(rendered, expected);
         assert_eq!(
             (length(0.004, English).as_str(), length(1.24, Spanish).as_str()),
             ("4 ms", "1,2 s")

@@ -353,14 +353,14 @@ impl WatchesPage<'_> {
             .filter(|it| it.time >= oldest && self.filter.finds(&[&name(it), &it.summary]));
         let shown = shown.take(self.filter.hours.map_or(HISTORY, |_| usize::MAX));
         let row = |past: &PastAlert| {
-            let (label, said) = match past.kind.as_str() {
+            let (label, details) = match past.kind.as_str() {
                 "upalert" => (msg!(page_well_again), ""),
                 "startupalert" => (msg!(page_watching_began), ""),
                 "ackalert" => (msg!(page_acknowledged), past.summary.as_str()),
                 "disablealert" => (msg!(page_disabled), past.summary.as_str()),
                 _ => (msg!(page_fails), past.summary.as_str()),
             };
-            let said = known.messages.get(said).render(language);
+            let details = known.messages.get(details).render(language);
             // Only ongoing failures are red.
             let watch = known.watches.iter().find(|watch| watch.name == past.watch);
             let lasts = |it: &WatchedService| {
@@ -373,7 +373,7 @@ impl WatchesPage<'_> {
             html! { tr {
                 td.time { (times::moment(past.time as f64, known.now as f64, language)) }
                 td { (name(past)) }
-                td class=[is_red.then_some("bad")] { b { (label.render(language)) } " " (said) }
+                td class=[is_red.then_some("bad")] { b { (label.render(language)) } " " (details) }
             } }
         };
         let rows = html! { @for past in shown { (row(past)) } };

@@ -199,7 +199,7 @@ impl EtcdClient {
             answer_max: Some(2 * VOTES_MAX),
             ..HttpCall::default()
         };
-        let reply = http::ask(&call, &mut || self.tls(), |_| true).await;
+        let reply = http::perform(&call, &mut || self.tls(), |_| true).await;
         let reply = reply.map_err(|it| it.why().to_string())?;
         let json: Value = serde_json::from_str(&reply.text).unwrap_or_default();
         if reply.status == 200 {
@@ -214,7 +214,7 @@ impl EtcdClient {
             _ => "see etcd's log".to_owned(),
         };
         let text = clean(json["message"].as_str().unwrap_or(&reply.text).trim());
-        Err(format!("{}: {:.200} ({fix})", reply.said, text))
+        Err(format!("{}: {:.200} ({fix})", reply.status_text, text))
     }
 }
 

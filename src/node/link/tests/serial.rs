@@ -128,7 +128,7 @@ fn output_that_another_program_has_suspended_is_resumed() {
 }
 
 #[test]
-fn any_speed_is_set_and_told() {
+fn any_speed_is_set_and_reported() {
     for baud in [9600, 12_345, 250_000, 3_000_000] {
         assert_eq!(open(&Line::new(), baud).bits_per_second(), Some(baud));
     }
@@ -365,7 +365,7 @@ fn on_a_bus_a_port_waits_for_its_turn_and_does_not_hear_itself() {
 }
 
 #[test]
-fn lines_that_drop_and_rise_are_told_once_each() {
+fn lines_that_drop_and_rise_are_reported_once_each() {
     let temp = TempDir::new();
     let path = temp.path("lines");
     std::fs::write(&path, "DSR DCD CTS").expect("a file");

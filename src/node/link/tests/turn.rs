@@ -278,7 +278,7 @@ fn two_that_began_together_come_apart() {
 }
 
 #[test]
-fn noise_without_end_silences_nobody_for_ever() {
+fn endless_noise_silences_no_node_permanently() {
     let bus = Bus { direction: Direction::Auto, slot: None, stations: 2, frame: FRAME };
     let mut turn = BusArbiter::new(bus.pace(9600), 0);
     let (mut now, mut sent) = (0, 0);

@@ -126,7 +126,7 @@ fn what_was_saved_on_another_disk_outlives_a_power_cut() {
 }
 
 #[test]
-fn an_owner_that_has_lost_its_files_takes_them_from_nobody() {
+fn an_owner_that_has_lost_its_files_deletes_no_other_copy() {
     let rig = Rig::new();
     for number in 0..150 {
         fs::write(rig.there.join(format!("{number:03}")), format!("text {number}")).expect("it");
@@ -265,10 +265,10 @@ fn an_empty_disk_empties_no_other() {
 
 /// Reruns itself in a private mount namespace, where it does the mounts.
 #[test]
-fn a_disk_that_takes_nothing_is_told_and_made_up_for() {
+fn an_unwritable_disk_is_reported_and_catches_up_later() {
     const WITHIN: &str = "LATIDO_TEST_MOUNTS";
     if std::env::var_os(WITHIN).is_none() {
-        let name = "a_disk_that_takes_nothing_is_told_and_made_up_for";
+        let name = "an_unwritable_disk_is_reported_and_catches_up_later";
         let this = std::env::current_exe().expect("a program");
         let output = Command::new("unshare")
             .args(["--mount", "--propagation", "private"])

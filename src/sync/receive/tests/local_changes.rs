@@ -45,7 +45,7 @@ fn copy_after(happens: impl FnOnce(&Rig, &Receiver) + Send) -> ReceivedCopy {
 }
 
 #[test]
-fn what_a_receiver_does_itself_is_no_meddling() {
+fn the_receivers_own_writes_are_not_local_changes() {
     assert!(is_untouched_after(|rig, _| {
         let there = |name: &str| rig.there.join(name);
         fs::write(there("site/deep/page"), "other text").expect("written");
@@ -72,7 +72,7 @@ fn what_a_receiver_does_itself_is_no_meddling() {
 }
 
 #[test]
-fn whatever_somebody_else_does_is() {
+fn writes_by_other_programs_are_local_changes() {
     let operations: [fn(&Rig) -> std::io::Result<()>; 4] = [
         |rig| fs::remove_file(rig.here.join("site/deep/page")),
         |rig| fs::write(rig.here.join("site/deep/page"), ""),
@@ -89,7 +89,7 @@ fn whatever_somebody_else_does_is() {
 }
 
 #[test]
-fn news_of_other_files_hide_nothing_and_a_comparison_mends_it() {
+fn other_batches_hide_no_local_change_and_a_comparison_repairs_it() {
     let interfere = |rig: &Rig| {
         fs::remove_file(rig.here.join("site/deep/page")).expect("removed");
         fs::write(rig.there.join("site/deep/more"), "text").expect("written");

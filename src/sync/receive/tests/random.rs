@@ -143,7 +143,7 @@ proptest! {
     #![proptest_config(few_cases())]
 
     #[test]
-    fn news_alone_keep_both_the_same(all in operations(30), together in 1usize..6) {
+    fn batches_alone_keep_both_copies_equal(all in operations(30), together in 1usize..6) {
         let rig = Rig::new();
         fs::write(rig.there.join("anchor"), "0000").expect("written");
         let receiver = rig.receive();

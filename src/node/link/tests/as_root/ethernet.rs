@@ -187,7 +187,7 @@ fn only_frames_of_this_cluster_arrive_and_junk_crowds_nobody_out() {
 }
 
 #[test]
-fn what_this_machine_sends_wakes_nobody() {
+fn outgoing_frames_cause_no_wakeup() {
     let (one, _two, _) = bare_pair();
     let links = [broadcast(), ethernet(Some(42), &[])];
     let (ports, stranger) = (links.each_ref().map(|link| one.open(link)), Stranger::on(&one));
@@ -283,7 +283,7 @@ fn another_name_or_address_is_another_link() {
 }
 
 #[test]
-fn what_cannot_carry_frames_is_named_with_the_cure() {
+fn an_unusable_interface_is_reported_with_a_fix() {
     let (one, _two, _) = bare_pair();
     let refused = |interface: &str| {
         let link = on(interface, None, &[]);
