@@ -22,7 +22,7 @@ const STATE_PRIORITY: u32 = 32768;
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct UplinkEntrance {
     /// The number of the uplink, from 0.
-    pub way: usize,
+    pub uplink: usize,
     /// The index of its interface.
     pub index: u32,
     /// The Ethernet address of its router, if another uplink has the same interface.
@@ -81,7 +81,7 @@ fn rules(all: &[UplinkEntrance]) -> Vec<NftRule> {
     use NftStep::*;
     let (mut rules, mut for_filter) = (Vec::new(), Vec::new());
     for entrance in all {
-        let (mark, came_by) = (reply_mark(entrance.way), InputInterface(entrance.index));
+        let (mark, came_by) = (reply_mark(entrance.uplink), InputInterface(entrance.index));
         let from: Vec<_> = [came_by].into_iter().chain(entrance.router.map(FromMac)).collect();
         let new = [IsReply(false), HasConnectionMark(0), SetConnectionMark(mark)];
         rules.push((NftHook::Forward, [&from[..], &new].concat()));

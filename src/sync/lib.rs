@@ -94,8 +94,8 @@ fn work(client: Client, settings: SyncSettings) -> CompanionExit {
             Ok((follow(&settings.runtime).map_err(none)?, SyncPort::open(settings).map_err(none)?))
         });
     match opened {
-        Ok((news, port)) => {
-            SyncLoop { client, groups, port, reported: Vec::new(), last_poll: None }.run(&news)
+        Ok((wakeups, port)) => {
+            SyncLoop { client, groups, port, reported: Vec::new(), last_poll: None }.run(&wakeups)
         }
         Err(why) => CompanionExit::Failed(why),
     }
@@ -103,7 +103,7 @@ fn work(client: Client, settings: SyncSettings) -> CompanionExit {
 
 /// Returns a channel that is signalled on each new event.
 fn follow(runtime: &Path) -> std::io::Result<Receiver<()>> {
-    let (ring, news) = sync_channel(1);
+    let (ring, wakeups) = sync_channel(1);
     let runtime = runtime.to_owned();
     thread::start("events", STACK, move || {
         // The connection ends with the engine, and so does this process.
@@ -117,7 +117,7 @@ fn follow(runtime: &Path) -> std::io::Result<Receiver<()>> {
             next = client.next_events();
         }
     })?;
-    Ok(news)
+    Ok(wakeups)
 }
 
 struct SyncLoop {
@@ -131,12 +131,12 @@ struct SyncLoop {
 }
 
 impl SyncLoop {
-    fn run(&mut self, news: &Receiver<()>) -> CompanionExit {
+    fn run(&mut self, wakeups: &Receiver<()>) -> CompanionExit {
         let mut fresh = true;
         companion::repeat(|| {
             companion::keep_alive();
             self.turn(fresh)?;
-            let waited = news.recv_timeout(TICK);
+            let waited = wakeups.recv_timeout(TICK);
             fresh = waited.is_ok();
             if waited == Err(std::sync::mpsc::RecvTimeoutError::Disconnected) {
                 std::thread::sleep(TICK);

@@ -271,7 +271,7 @@ impl UplinkLoop {
                     false => slot.uplink.targets.iter().chain(&slot.uplink.dns).copied().collect(),
                 },
                 networks6: own6,
-                forwards: entrances.iter().any(|entrance| entrance.way == number),
+                forwards: entrances.iter().any(|entrance| entrance.uplink == number),
             }
         };
         self.slots.iter().enumerate().map(rules_of).collect()
@@ -280,9 +280,9 @@ impl UplinkLoop {
     /// The uplinks from which this machine forwards connections.
     fn entrances(&mut self, snapshot: &NetSnapshot) -> Vec<UplinkEntrance> {
         let mut all = Vec::new();
-        for way in 0..self.slots.len() {
-            let shared = self.is_shared(way);
-            let slot = &mut self.slots[way];
+        for position in 0..self.slots.len() {
+            let shared = self.is_shared(position);
+            let slot = &mut self.slots[position];
             let interface = &slot.uplink.interface;
             let Some(next_hop) = slot.next_hop.as_ref().filter(|_| slot.uplink.policy) else {
                 continue;
@@ -301,7 +301,7 @@ impl UplinkLoop {
                 has_strict_rp_filter(interface).then(|| snapshot.routed_networks(next_hop.index));
             let strict = near.filter(|near| near.len() <= RP_FILTER_ROUTES_MAX);
             all.push(UplinkEntrance {
-                way,
+                uplink: position,
                 index: next_hop.index,
                 router: slot.router_mac,
                 strict,

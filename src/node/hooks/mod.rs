@@ -199,7 +199,7 @@ impl HookSender {
     ///
     /// # Errors
     /// What went wrong, for the log.
-    pub(super) fn notify(
+    pub(super) fn dispatch(
         &mut self,
         notice: Notice,
         names: &Names,

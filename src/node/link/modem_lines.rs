@@ -118,7 +118,7 @@ impl LineWatcher {
         Ok(LineWatcher { shared, reported_up: true })
     }
 
-    /// Becomes readable when [`LineWatcher::news`] has something.
+    /// Becomes readable when [`LineWatcher::take_change`] has something.
     pub(super) fn fd(&self) -> BorrowedFd<'_> {
         self.shared.wakeup.as_fd()
     }
@@ -128,7 +128,7 @@ impl LineWatcher {
     }
 
     /// Whether all lines are up, if that has changed since the last call.
-    pub(super) fn news(&mut self) -> Option<bool> {
+    pub(super) fn take_change(&mut self) -> Option<bool> {
         let _ = rustix::io::read(&self.shared.wakeup, &mut [0u8; 8]);
         let up = self.seen().dropped().is_empty();
         (std::mem::replace(&mut self.reported_up, up) != up).then_some(up)

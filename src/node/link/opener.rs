@@ -206,13 +206,13 @@ impl OpenJob {
             }
             Err(error) => {
                 self.wait(now);
-                let news = self.reported.as_ref() != Some(&error);
-                if news {
+                let is_new = self.reported.as_ref() != Some(&error);
+                if is_new {
                     // Logged here, because the engine's thread formats no text.
                     log::warn!("{error}");
                 }
                 self.reported = Some(error.clone());
-                news.then_some(Err(error))
+                is_new.then_some(Err(error))
             }
         }
     }
@@ -256,11 +256,11 @@ impl OpenWorker {
                 sched::ordinary();
             }
             let due = self.jobs.iter().filter_map(|job| job.due).min();
-            let news = match due {
+            let update = match due {
                 Some(due) => lost.recv_timeout(due.saturating_duration_since(Instant::now())),
                 None => lost.recv().map_err(|_| RecvTimeoutError::Disconnected),
             };
-            match news {
+            match update {
                 Ok((id, port)) => {
                     port.discard();
                     if let Some(job) = self.jobs.iter_mut().find(|job| job.id == id) {
@@ -294,8 +294,8 @@ mod tests {
         let mut waits = Vec::new();
         for attempt in 0..6 {
             let before = Instant::now();
-            let news = job.open_or_resolve(&FILTER, None);
-            assert_eq!(news.is_some(), attempt == 0, "attempt {attempt}");
+            let update = job.open_or_resolve(&FILTER, None);
+            assert_eq!(update.is_some(), attempt == 0, "attempt {attempt}");
             let wait = job.due.expect("tries again") - before;
             waits.push(wait.as_millis() / 200 * 200);
         }

@@ -167,7 +167,7 @@ impl Serial {
         if std::mem::take(&mut self.armed) {
             set_timer(&self.timer, 0);
         }
-        if let Some(up) = self.watch.as_mut().and_then(LineWatcher::news) {
+        if let Some(up) = self.watch.as_mut().and_then(LineWatcher::take_change) {
             return Received::Lines(up);
         }
         if let Sent::Lost(loss) = self.go_on(tally) {

@@ -168,10 +168,10 @@ impl HeartbeatLog {
         self.begun = self.begun.with(id);
         let text = match reason {
             Reason::OwnerDead(node) => {
-                let news = !self.taken.contains(&Some(node));
+                let is_new = !self.taken.contains(&Some(node));
                 self.taken[id.index()] = Some(node);
                 // Logged once for all groups of that node.
-                news.then(|| format!("Resources being acquired from {}.", names.node(node)))
+                is_new.then(|| format!("Resources being acquired from {}.", names.node(node)))
             }
             Reason::HandedOver => {
                 self.handed = self.handed.with(id);

@@ -401,7 +401,7 @@ impl LogWriter {
                     _ => Vec::new(),
                 });
             }
-            self.call_hooks(|hooks| hooks.notify(notice, &names, &sentence).err());
+            self.call_hooks(|hooks| hooks.dispatch(notice, &names, &sentence).err());
             let record = self.recorder.of(notice, at, &names, &sentence);
             self.note(record.filter(|record| written || record.is_of_group()));
             let LogMessage { level, text, message } = sentence;

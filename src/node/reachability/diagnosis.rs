@@ -467,10 +467,10 @@ impl<'a> PeerProbes<'a> {
             while let Ok(Some(frame)) = one.socket.receive(&mut buffer) {
                 let Some(holder) = neighbour::holder(frame) else { continue };
                 let ours = self.macs.contains(&holder.mac) || self.macs.contains(&holder.sender);
-                let news = !self.answers.resolved.contains(&one.address);
+                let is_new = !self.answers.resolved.contains(&one.address);
                 // A proxy ARP reply is no evidence about the peer.
                 let theirs = self.peer_addresses.is_from_peer(one.index, &holder);
-                if holder.address == one.address && !ours && theirs && news {
+                if holder.address == one.address && !ours && theirs && is_new {
                     self.answers.resolved.push(one.address);
                 }
             }

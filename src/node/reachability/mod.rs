@@ -233,22 +233,22 @@ impl Guards {
     pub fn heard(&mut self, now: Instant, link: LinkId, origin: Origin, opened: bool) {
         let Some(dead) = self.dead else { return };
         let peer_addresses = &self.board.peer_addresses;
-        let mut news = false;
+        let mut is_new = false;
         if opened {
             peer_addresses.heard(now.micros());
             let before = std::mem::replace(&mut self.heard_at, now.micros());
-            news = now.micros() > before + dead;
-            if news && before > 0 {
+            is_new = now.micros() > before + dead;
+            if is_new && before > 0 {
                 self.note_reunion(now);
             }
         }
         let noted = &mut self.origins[usize::from(!opened)][link.index()];
         // The origin rarely changes.
         if *noted != origin && peer_addresses.note(link, origin, opened) {
-            (*noted, news) = (origin, news || opened);
+            (*noted, is_new) = (origin, is_new || opened);
         }
         // After a silence the other node may have another network card.
-        if news {
+        if is_new {
             peer_addresses.renew();
             self.shared.prober.set();
             self.shared.pinger.set();

@@ -176,9 +176,9 @@ impl PeerAddresses {
     /// Replaces the warnings, and returns the new ones.
     pub(super) fn warn(&self, warnings: Vec<Message>) -> Vec<Message> {
         let mut known = self.lock();
-        let news = warnings.iter().filter(|one| !known.warnings.contains(one)).cloned().collect();
+        let added = warnings.iter().filter(|one| !known.warnings.contains(one)).cloned().collect();
         known.warnings = warnings;
-        news
+        added
     }
 }
 

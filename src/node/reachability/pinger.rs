@@ -204,8 +204,8 @@ impl<T: Fn(GuardFinding)> Pinger<T> {
             let peer = is_peer(&address);
             let through = router(address).filter(is_peer).filter(|_| !peer);
             let node = peer || through.is_some() || own.contains(&address);
-            let news = !std::mem::replace(&mut host.node, node);
-            if let (Some(router), true) = (through, news) {
+            let is_new = !std::mem::replace(&mut host.node, node);
+            if let (Some(router), true) = (through, is_new) {
                 warn!(
                     target: "reference",
                     "reference {} is routed through {router}, which is the peer or a floating \
@@ -213,7 +213,7 @@ impl<T: Fn(GuardFinding)> Pinger<T> {
                     host.name
                 );
             }
-            if peer && news {
+            if peer && is_new {
                 warn!(
                     target: "reference",
                     "reference {} is the peer or a floating address: it is ignored while the \

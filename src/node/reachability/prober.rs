@@ -206,9 +206,9 @@ impl<T: Fn(GuardFinding)> Prober<T> {
     /// records any proxies and peer MAC addresses that they reveal.
     fn hear(&mut self, at: usize) -> Vec<(AddressHolder, Option<GroupId>)> {
         let place = &mut self.places[at];
-        let news = place.hear(&self.planner.macs);
-        if news.is_empty() {
-            return news;
+        let newly_heard = place.hear(&self.planner.macs);
+        if newly_heard.is_empty() {
+            return newly_heard;
         }
         let mut known = self.peer_addresses.neighbourhood(place.index);
         let before = known.clone();
@@ -227,7 +227,7 @@ impl<T: Fn(GuardFinding)> Prober<T> {
         if known != before {
             self.peer_addresses.note_neighbourhood(known);
         }
-        news
+        newly_heard
     }
 
     /// Runs the survey that identifies the peer and proxies while no node is overdue.
@@ -260,8 +260,9 @@ impl<T: Fn(GuardFinding)> Prober<T> {
                     place.hear(&self.planner.macs);
                 }
                 self.conclude(began);
-                let news = self.version != self.peer_addresses.version();
-                self.survey = SurveyState::At(now + if news { SURVEY_SOON } else { SURVEY_EVERY });
+                let has_changed = self.version != self.peer_addresses.version();
+                self.survey =
+                    SurveyState::At(now + if has_changed { SURVEY_SOON } else { SURVEY_EVERY });
             }
         }
     }

@@ -114,27 +114,27 @@ impl Receiver {
     }
 
     /// The next non-empty batch.
-    fn news(&mut self) -> ChangeBatch {
+    fn next_batch(&mut self) -> ChangeBatch {
         let start = Instant::now();
         loop {
             assert!(start.elapsed() < SOON, "no news come");
-            let news: ChangeBatch = self.read().expect("news");
-            if !news.entries.is_empty() || news.whole {
-                return news;
+            let batch: ChangeBatch = self.read().expect("news");
+            if !batch.entries.is_empty() || batch.whole {
+                return batch;
             }
         }
     }
 
-    fn done(&mut self, news: &ChangeBatch) {
-        self.send_line(&ReceiverReport { done: news.number, ..ReceiverReport::default() });
+    fn done(&mut self, batch: &ChangeBatch) {
+        self.send_line(&ReceiverReport { done: batch.number, ..ReceiverReport::default() });
     }
 
     /// Reads and acknowledges batches until one contains this path.
     fn entry(&mut self, path: &Path) -> ChangeEntry {
         loop {
-            let news = self.news();
-            self.done(&news);
-            if let Some(entry) = news.entries.into_iter().find(|entry| entry.path.0 == path) {
+            let batch = self.next_batch();
+            self.done(&batch);
+            if let Some(entry) = batch.entries.into_iter().find(|entry| entry.path.0 == path) {
                 return entry;
             }
         }
@@ -188,21 +188,21 @@ fn a_receiver_hears_what_it_lacks_and_what_it_has_is_known() {
         }
         rustix::fs::mkfifoat(rustix::fs::CWD, ground.www("fifo"), 0o600.into()).expect("made");
         let _socket = std::os::unix::net::UnixListener::bind(ground.www("socket")).expect("bound");
-        let news = pi.news();
-        let paths: Vec<&PathBuf> = news.entries.iter().map(|entry| &entry.path.0).collect();
+        let batch = pi.next_batch();
+        let paths: Vec<&PathBuf> = batch.entries.iter().map(|entry| &entry.path.0).collect();
         assert_eq!(
             paths,
             [&ground.www("cache"), &ground.www("new")],
             "a file `cache` is no directory"
         );
-        assert_eq!((news.number, news.files, news.bytes, news.whole), (1, 2, 10, false));
-        assert!(news.behind_ms > 0);
+        assert_eq!((batch.number, batch.files, batch.bytes, batch.whole), (1, 2, 10, false));
+        assert!(batch.behind_ms > 0);
         assert!(!known().has(version_of(&ground.www("new"))));
         let peer = &outbox.peers()[0];
         assert_eq!((peer.connected, peer.lag_s > 0, peer.files, peer.bytes), (true, true, 2, 10));
         // The file changes again before it arrives.
         fs::write(ground.www("new"), "123456").expect("written");
-        pi.done(&news);
+        pi.done(&batch);
         assert_eq!(pi.entry(&ground.www("new")).from, None);
         until(|| outbox.peers()[0].lag_s == 0 && outbox.peers()[0].files == 0);
         assert!(known().has(version_of(&ground.www("new"))));
@@ -213,7 +213,7 @@ fn a_receiver_hears_what_it_lacks_and_what_it_has_is_known() {
         let beat: ChangeBatch = pi.read().expect("news");
         assert_eq!((beat.number, beat.entries.len(), beat.behind_ms, beat.files), (0, 0, 0, 0));
         outbox.compare_now();
-        assert!(pi.news().whole);
+        assert!(pi.next_batch().whole);
         assert_eq!((outbox.peers()[0].lag_s, outbox.peers()[0].complete), (0, true));
     });
 }
@@ -261,11 +261,11 @@ fn a_directory_that_is_renamed_is_one_entry() {
         let outbox = ground.open(&[]);
         let mut pi = Receiver::new(&outbox, "pi");
         fs::rename(ground.www("many"), ground.www("moved")).expect("renamed");
-        let news = pi.news();
-        let first = &news.entries[0];
+        let batch = pi.next_batch();
+        let first = &batch.entries[0];
         assert_eq!(first.path.0, ground.www("moved"));
         assert_eq!(first.from.as_ref().map(|from| &from.0), Some(&ground.www("many")));
-        assert!(first.tree && news.entries.len() <= 2, "{:?}", news.entries);
+        assert!(first.tree && batch.entries.len() <= 2, "{:?}", batch.entries);
     });
 }
 
@@ -287,9 +287,9 @@ fn a_flush_waits_for_all_who_are_connected_and_names_who_is_late() {
         std::thread::scope(|scope| {
             let flush = scope.spawn(|| outbox.flush(SOON, &|| false));
             pi.entry(&ground.www("file"));
-            let news = nas.news();
+            let batch = nas.next_batch();
             assert!(!flush.is_finished());
-            nas.done(&news);
+            nas.done(&batch);
             flush.join().expect("no panic").expect("both have it");
         });
         upload("y");
@@ -340,10 +340,10 @@ fn a_file_that_changes_all_the_time_holds_up_no_other() {
                 others += 1;
                 fs::write(&name, "").expect("written");
                 loop {
-                    let news = pi.news();
-                    pi.done(&news);
-                    times += news.entries.iter().filter(|entry| entry.path.0 == log).count();
-                    if news.entries.iter().any(|entry| entry.path.0 == name) {
+                    let batch = pi.next_batch();
+                    pi.done(&batch);
+                    times += batch.entries.iter().filter(|entry| entry.path.0 == log).count();
+                    if batch.entries.iter().any(|entry| entry.path.0 == name) {
                         break;
                     }
                 }
@@ -371,8 +371,8 @@ fn files_that_are_not_there_are_removed_nowhere_else() {
         let mut pi = Receiver::new(&outbox, "pi");
         fs::rename(ground.path("www"), ground.path("away")).expect("renamed");
         // The outbox closes the connection and gives the reason on reconnection.
-        while let Some(news) = pi.read::<ChangeBatch>() {
-            assert_eq!((news.entries.len(), news.whole), (0, false), "{news:?}");
+        while let Some(batch) = pi.read::<ChangeBatch>() {
+            assert_eq!((batch.entries.len(), batch.whole), (0, false), "{batch:?}");
         }
         let (_, welcome) = Receiver::connect(&outbox, "pi");
         let refused = welcome.refused.expect("refused");
@@ -417,8 +417,8 @@ fn a_file_with_more_names_than_are_remembered_has_everything_compared() {
         files.iter().for_each(|file| twins.add(file));
         let mut pi = Receiver::new(&outbox, "pi");
         outbox.note_twins(&mut twins);
-        let news = pi.news();
-        assert!(news.whole && news.entries.is_empty(), "{} entries", news.entries.len());
+        let batch = pi.next_batch();
+        assert!(batch.whole && batch.entries.is_empty(), "{} entries", batch.entries.len());
     });
 }
 
@@ -459,7 +459,7 @@ fn content(root: &Path) -> BTreeMap<PathBuf, Option<Vec<u8>>> {
 }
 
 /// Applies a batch to the copy: renames first, then the owner's current state of each path.
-fn follow(ground: &Ground, news: &ChangeBatch) {
+fn follow(ground: &Ground, batch: &ChangeBatch) {
     let there = |path: &Path| {
         ground.path("copy").join(path.strip_prefix(ground.path("www")).expect("below"))
     };
@@ -467,14 +467,14 @@ fn follow(ground: &Ground, news: &ChangeBatch) {
         true => fs::remove_dir_all(path),
         false => fs::remove_file(path),
     };
-    for ChangeEntry { path, from, .. } in &news.entries {
+    for ChangeEntry { path, from, .. } in &batch.entries {
         if let Some(from) = from.as_ref().map(|from| there(&from.0))
             && !there(&path.0).exists()
         {
             let _ = fs::rename(from, there(&path.0));
         }
     }
-    for ChangeEntry { path, tree, .. } in &news.entries {
+    for ChangeEntry { path, tree, .. } in &batch.entries {
         let (path, to) = (&path.0, there(&path.0));
         if !path.exists() || path.is_dir() != to.is_dir() {
             let _ = remove(&to);
@@ -552,11 +552,11 @@ fn applying_all_batches_gives_the_same_files() {
                     });
                     let mut is_last = false;
                     while !is_last {
-                        let news = pi.news();
-                        assert!(!news.whole, "nothing was lost");
-                        is_last = news.entries.iter().any(|entry| entry.path.0 == last);
-                        follow(&ground, &news);
-                        pi.done(&news);
+                        let batch = pi.next_batch();
+                        assert!(!batch.whole, "nothing was lost");
+                        is_last = batch.entries.iter().any(|entry| entry.path.0 == last);
+                        follow(&ground, &batch);
+                        pi.done(&batch);
                     }
                     flush.join().expect("no panic").expect("it has all");
                 });
@@ -596,8 +596,8 @@ mod as_root {
             let flags = rustix::mount::MountFlags::empty();
             for place in [ground.www("photos"), ground.path("www")] {
                 rustix::mount::mount("none", &place, "tmpfs", flags, None).expect("an empty disk");
-                let news = pi.news();
-                assert!(news.whole && news.unseen && news.entries.is_empty(), "{news:?}");
+                let batch = pi.next_batch();
+                assert!(batch.whole && batch.unseen && batch.entries.is_empty(), "{batch:?}");
                 pi.send_line(&ReceiverReport { compared: true, ..ReceiverReport::default() });
                 while pi.read::<ChangeBatch>().expect("news").unseen {}
             }
@@ -642,8 +642,8 @@ mod as_root {
             let outbox = ground.open(&[]);
             let mut pi = Receiver::new(&outbox, "pi");
             rustix::mount::unmount(&disk, rustix::mount::UnmountFlags::empty()).expect("unmounted");
-            while let Some(news) = pi.read::<ChangeBatch>() {
-                assert_eq!((news.entries.len(), news.whole), (0, false), "{news:?}");
+            while let Some(batch) = pi.read::<ChangeBatch>() {
+                assert_eq!((batch.entries.len(), batch.whole), (0, false), "{batch:?}");
             }
             let (_, welcome) = Receiver::connect(&outbox, "pi");
             let refused = welcome.refused.expect("refused");
