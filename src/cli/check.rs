@@ -1,5 +1,7 @@
 //! `latido check`: the errors and warnings of a configuration, and a summary if it is valid.
 mod now;
+pub(crate) mod output;
+pub(crate) mod summary;
 mod witness;
 
 pub use crate::released::program::cli_check::*;
@@ -104,9 +106,9 @@ pub fn run(args: CheckArgs) -> ExitCode {
         outcome.look_here(args.node.as_deref());
     }
     let text = if args.json {
-        format!("{:#}\n", outcome.json())
+        format!("{:#}\n", output::json(&outcome))
     } else {
-        outcome.text(colours(&std::io::stdout()))
+        output::text(&outcome, colours(&std::io::stdout()))
     };
     let printed = super::show(&text);
     if outcome.failed() || !printed { ExitCode::FAILURE } else { ExitCode::SUCCESS }

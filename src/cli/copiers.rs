@@ -1,7 +1,7 @@
 //! Support for incron and lsyncd configurations in `latido check` and `latido migrate`.
+use crate::cli::check::output::plural;
 use latido_config::{Diagnostic, FileSync, Severity, colours, print_all};
 use latido_import::{Copied, Copier, read_copier};
-use latido_inspect::check::plural;
 use latido_messages::printable;
 use std::fmt::Write as _;
 use std::path::{Path, PathBuf};

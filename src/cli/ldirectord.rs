@@ -1,7 +1,7 @@
 //! The `--ldirectord` option of `latido check`, `migrate` and `balance rules`.
+use crate::cli::check::output::{plural, verdict};
 use latido_config::{BalanceConfig, NodeConfig, colours, print_all};
 use latido_import::{read_ldirectord_cf, system_lookup};
-use latido_inspect::check::{plural, verdict};
 use latido_messages::printable;
 use std::path::Path;
 use std::process::ExitCode;

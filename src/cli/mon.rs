@@ -1,10 +1,10 @@
 //! The sections of `latido check`, `migrate` and `status` on watched services and mon's files.
+use crate::cli::check::output::verdict;
+use crate::cli::check::summary::features::watch_lines;
 use latido_api::Client;
 use latido_api::report::Report;
 use latido_config::monitor::{Auth, MonPlan, complete_plan, read_mon_cf};
 use latido_config::{Diagnostic, colours, plan_of, print_all};
-use latido_inspect::check::mon::lines;
-use latido_inspect::check::verdict;
 use latido_messages::msg;
 use latido_messages::{Language, printable};
 use std::path::Path;
@@ -31,7 +31,7 @@ pub(super) fn check(path: &Path, json: bool) -> ExitCode {
     } else {
         let styled = colours(&std::io::stdout());
         let message: String = found.iter().map(|found| found.render(styled) + "\n\n").collect();
-        message + &lines(&plan, auth.as_ref()) + &verdict(path, &found)
+        message + &watch_lines(&plan, auth.as_ref()) + &verdict(path, &found)
     };
     if super::show(&text) && errors == 0 { ExitCode::SUCCESS } else { ExitCode::FAILURE }
 }

@@ -9,6 +9,7 @@ pub(crate) mod cli {
 }
 
 pub(crate) mod cli_check {
+    use crate::cli::check::output;
     use crate::released::config::{ConfigSource, Loaded};
     use latido_inspect::check::{CheckedConfigs, Tried, check_as};
 
@@ -47,8 +48,14 @@ pub(crate) mod cli_check {
 
         forward! {
             fn failed(&self) -> bool;
-            fn json(&self) -> serde_json::Value;
-            fn text(&self, styled: bool) -> String;
+        }
+
+        pub fn json(&self) -> serde_json::Value {
+            output::json(&self.inner())
+        }
+
+        pub fn text(&self, styled: bool) -> String {
+            output::text(&self.inner(), styled)
         }
     }
 

@@ -1,6 +1,6 @@
 //! `latido check --config witness.toml`: the check of a witness's configuration.
+use crate::cli::check::output::verdict;
 use latido_config::{Diagnostic, Severity, WitnessConfig, colours};
-use latido_inspect::check::verdict;
 use std::path::Path;
 use std::process::ExitCode;
 

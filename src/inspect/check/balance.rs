@@ -1,4 +1,4 @@
-//! Load balancing in `latido check`: its summary, and what this kernel lacks for it.
+//! Checks of this machine's prerequisites for load balancing.
 use super::local_machine::HostFinding;
 use latido_config::NodeConfig;
 use latido_platform::netlink::NetlinkSocket;
@@ -33,22 +33,4 @@ pub(super) fn check(config: &NodeConfig, node: usize) -> Vec<HostFinding> {
         found.push(HostFinding::warning(interface, message, fix));
     }
     found
-}
-
-pub(super) fn summary(config: &NodeConfig) -> String {
-    let mut text = String::new();
-    for (index, service) in config.balance.services.iter().enumerate() {
-        let (head, rule) = (if index == 0 { "balance" } else { "" }, &service.rule);
-        let (count, group) = (service.servers.len(), &service.group);
-        let servers = if count == 1 { "server" } else { "servers" };
-        text += &format!(
-            "{head:9} {}: {count} {servers}, {}, group {group}\n",
-            rule.key, rule.scheduler
-        );
-    }
-    if let Some(sync) = &config.balance.sync {
-        let (interface, id) = (&sync.interface, sync.id);
-        text += &format!("          connection sync on {interface}, ID {id}; not authenticated\n");
-    }
-    text
 }

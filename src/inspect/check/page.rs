@@ -4,7 +4,6 @@ use super::local_machine::HostFinding;
 use super::notify::{missing, secret_file};
 use latido_config::{NodeConfig, Tls};
 use std::collections::BTreeSet;
-use std::fmt::Write as _;
 use std::fs;
 use std::io::ErrorKind;
 use std::net::{SocketAddr, TcpListener};
@@ -100,25 +99,4 @@ fn is_taken(address: SocketAddr) -> bool {
         }
     }
     sockets.iter().any(|socket| !held.contains(socket))
-}
-
-/// One line each for the status page, notification methods and dynamic DNS names.
-pub(super) fn summary(config: &NodeConfig) -> String {
-    let mut text = String::new();
-    if let Some(page) = &config.desk.page {
-        let scheme = if page.tls.is_some() { "https" } else { "http" };
-        let places: Vec<String> =
-            page.listen.iter().map(|at| format!("{scheme}://{at}/")).collect();
-        let _ = writeln!(text, "page      {}", places.join(", "));
-    }
-    #[cfg(feature = "desk")]
-    for channel in latido_web::way_labels(&config.desk.notify) {
-        let _ = writeln!(text, "notify    {channel}");
-    }
-    for ddns in &config.desk.ddns {
-        let (names, provider) = (ddns.names.join(", "), ddns.provider.word());
-        let _ =
-            writeln!(text, "names     {names} ({provider}): follow the owner of {}", ddns.group);
-    }
-    text
 }

@@ -1,10 +1,7 @@
-//! The serial link section of `latido check`: speed, frame size and bus timing.
+//! This machine's serial ports, and warnings about missing ones.
 use super::local_machine::HostFinding;
-use latido_config::lease::whole_ms;
-use latido_config::line::bytes_us;
-use latido_config::{Flow, Link, Medium, NodeConfig, SerialLine, format_duration};
+use latido_config::{Medium, NodeConfig};
 use std::path::Path;
-use std::time::Duration;
 
 /// Where the kernel lists its terminals, serial ports among them.
 const TERMINALS: &str = "/sys/class/tty";
@@ -54,33 +51,4 @@ pub fn ports() -> Vec<String> {
         devices.filter(|it| Path::new(it).exists() && !is_empty(Path::new(it))).collect();
     there.sort();
     there
-}
-
-pub(super) fn describe(config: &NodeConfig, link: &Link, baud: u32, line: &SerialLine) -> String {
-    let show = |span: Duration| format_duration(whole_ms(span));
-    let bytes = config.frame_on_line();
-    let frame = Duration::from_micros(bytes_us(bytes, baud));
-    let mut text = format!("{} ({baud} baud", link.name);
-    if line.flow == Flow::RtsCts {
-        text.push_str(", flow control");
-    }
-    text.push_str(&format!("; a frame of {bytes} bytes takes {}", show(frame)));
-    if let Some(bus) = &line.bus {
-        let pace = bus.pace(baud);
-        text.push_str(&format!(
-            "; RS-485: {} nodes, each gets a turn at least every {}, slots of {}",
-            pace.stations,
-            show(pace.turn()),
-            show(Duration::from_micros(pace.slot))
-        ));
-    }
-    match config.every(link) {
-        0 | 1 => {}
-        every => text.push_str(&format!(
-            "; one heartbeat in {every}: every {}",
-            show(config.timing.interval * u32::from(every))
-        )),
-    }
-    text.push(')');
-    text
 }

@@ -1,6 +1,6 @@
 //! The file sync section of `latido check`.
 use super::local_machine::HostFinding;
-use latido_config::{FileSync, NodeConfig};
+use latido_config::NodeConfig;
 use latido_messages::Message;
 use latido_sync::{is_account_file, missing_programs};
 
@@ -29,17 +29,4 @@ pub(super) fn check(config: &NodeConfig) -> Vec<HostFinding> {
         )
     });
     missing.into_iter().map(found).chain(files).collect()
-}
-
-/// One line for each group with synced files.
-pub(super) fn summary(config: &NodeConfig) -> String {
-    let files = |sync: &FileSync| {
-        let paths: Vec<String> = sync.paths.iter().map(|path| path.display().to_string()).collect();
-        format!("{}: copied from the owner to the other nodes: {}\n", sync.group, paths.join(", "))
-    };
-    let lines: Vec<String> = config.syncs.iter().map(files).collect();
-    match lines.is_empty() {
-        true => String::new(),
-        false => format!("files     {}", lines.join("          ")),
-    }
 }

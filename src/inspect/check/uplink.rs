@@ -72,19 +72,3 @@ fn missing(uplink: &Uplink, here: &LocalNetwork, routes: &[TableRoute]) -> Optio
     let near = here.neighbour(router, Some(link.index)).is_some();
     (!near).then(|| HostFinding::warning(&format!("\"{router}\""), message, fix))
 }
-
-/// One line that lists the uplinks, best first; empty if there are none.
-pub(super) fn summary(config: &NodeConfig) -> String {
-    let uplink = |uplink: &latido_config::Uplink| {
-        let on = match uplink.nodes.is_empty() {
-            true => String::new(),
-            false => format!(" on {}", uplink.nodes.join(" and ")),
-        };
-        format!("{} ({}{on})", uplink.name, uplink.interface)
-    };
-    let uplinks: Vec<String> = config.uplinks.iter().map(uplink).collect();
-    match uplinks.is_empty() {
-        true => String::new(),
-        false => format!("internet  via the best working uplink: {}\n", uplinks.join(", ")),
-    }
-}

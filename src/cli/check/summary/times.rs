@@ -1,59 +1,33 @@
 //! The section of `latido check` on leases, takeover times and safety.
-use super::plural;
+use crate::cli::check::output::plural;
 use latido_config::lease::{Account, Silencer};
 use latido_config::{GroupConfig, NodeConfig, Resource, Rule, format_duration};
 use latido_engine::control::safety::{Basis, GateCoverage, Judgement};
+use latido_inspect::check::Tried;
 use latido_platform::watchdog::expected;
 use std::borrow::Cow;
 use std::fmt::Write as _;
 use std::time::Duration;
 
-/// Whether this machine's kernel supports the lease gate.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub enum Tried {
-    /// Not tested, for this reason; support is assumed.
-    Not(&'static str),
-    /// Supported.
-    Works,
-    /// Unsupported, for this reason.
-    Missing(String),
-    /// The configuration may be another machine's.
-    #[default]
-    Elsewhere,
+fn silencer(tried: &Tried) -> Silencer {
+    match tried {
+        Tried::Missing(_) => Silencer::Lifetime,
+        Tried::Not(_) | Tried::Works | Tried::Elsewhere => Silencer::Gate,
+    }
 }
 
-impl Tried {
-    /// Tests the kernel if permitted, without attaching anything.
-    pub fn here() -> Tried {
-        if !rustix::process::geteuid().is_root() {
-            return Tried::Not("requires root");
-        }
-        match latido_platform::gate::try_out() {
-            Ok(()) => Tried::Works,
-            Err(why) => Tried::Missing(why.to_string()),
-        }
+fn coverage(tried: &Tried) -> GateCoverage {
+    match tried {
+        Tried::Missing(why) => GateCoverage::Missing(why.clone()),
+        Tried::Not(_) | Tried::Works | Tried::Elsewhere => GateCoverage::Everywhere,
     }
+}
 
-    fn silencer(&self) -> Silencer {
-        match self {
-            Tried::Missing(_) => Silencer::Lifetime,
-            Tried::Not(_) | Tried::Works | Tried::Elsewhere => Silencer::Gate,
-        }
-    }
-
-    fn gate(&self) -> GateCoverage {
-        match self {
-            Tried::Missing(why) => GateCoverage::Missing(why.clone()),
-            Tried::Not(_) | Tried::Works | Tried::Elsewhere => GateCoverage::Everywhere,
-        }
-    }
-
-    fn word(&self) -> &'static str {
-        match self {
-            Tried::Missing(_) => "missing",
-            Tried::Works => "works",
-            Tried::Not(_) | Tried::Elsewhere => "assumed",
-        }
+fn gate_state(tried: &Tried) -> &'static str {
+    match tried {
+        Tried::Missing(_) => "missing",
+        Tried::Works => "works",
+        Tried::Not(_) | Tried::Elsewhere => "assumed",
     }
 }
 
@@ -74,7 +48,7 @@ fn counted<'a>(config: &'a NodeConfig, tried: &Tried) -> Cow<'a, NodeConfig> {
 pub(super) fn text(config: &NodeConfig, tried: &Tried) -> String {
     let config = &*counted(config, tried);
     let mut text = String::new();
-    let silencer = tried.silencer();
+    let silencer = silencer(tried);
     for group in &config.groups {
         if config.rule == Rule::Majority {
             let lease = config.lease(group, silencer);
@@ -135,8 +109,8 @@ fn assumed(tried: &Tried) -> String {
 }
 
 /// Whether the quorum rule is safe with this configuration, assuming that everything works.
-pub(super) fn evaluate(config: &NodeConfig, tried: &Tried) -> Judgement {
-    Basis::of(config, tried.silencer()).as_configured(config, tried.gate())
+fn evaluate(config: &NodeConfig, tried: &Tried) -> Judgement {
+    Basis::of(config, silencer(tried)).as_configured(config, coverage(tried))
 }
 
 /// The safety verdict as text.
@@ -158,7 +132,7 @@ pub(super) fn verdict(config: &NodeConfig, tried: &Tried) -> String {
 /// A group's lease and worst-case takeover time with their breakdowns, as JSON.
 pub(super) fn json(config: &NodeConfig, group: &GroupConfig, tried: &Tried) -> serde_json::Value {
     let config = &*counted(config, tried);
-    let silencer = tried.silencer();
+    let silencer = silencer(tried);
     let times = |silencer| {
         let lease = (config.rule == Rule::Majority).then(|| config.lease(group, silencer));
         (lease, config.takeover(group, silencer))
@@ -197,14 +171,14 @@ pub(super) fn json_quorum(config: &NodeConfig, tried: &Tried) -> serde_json::Val
         "safe": judged.safe,
         "why": judged.why,
         "warnings": judged.warnings,
-        "gate": tried.word(),
+        "gate": gate_state(tried),
     })
 }
 
 /// The longest takeover time of any group.
 pub(super) fn longest(config: &NodeConfig, tried: &Tried) -> Duration {
     let config = &*counted(config, tried);
-    let takeover = |group| config.takeover(group, tried.silencer()).total;
+    let takeover = |group| config.takeover(group, silencer(tried)).total;
     let longest = config.groups.iter().map(takeover).max();
     longest.unwrap_or(config.timing.dead + config.timing.interval)
 }

@@ -30,6 +30,7 @@ fn found(device: &Path) -> String {
     let name = known.identity.unwrap_or_else(|| "present".to_owned());
     let held =
         holder(device).map(|holder| format!("; HELD by {holder}: run `latido watchdog setup`"));
-    let way = if known.nowayout == Some(true) { "; it cannot be stopped (nowayout)" } else { "" };
-    format!("{name}{way}{}", held.unwrap_or_default())
+    let nowayout =
+        if known.nowayout == Some(true) { "; it cannot be stopped (nowayout)" } else { "" };
+    format!("{name}{nowayout}{}", held.unwrap_or_default())
 }
