@@ -150,7 +150,7 @@ pub(super) fn fault_of(error: &io::Error, root: &Path) -> RsyncError {
     }
 }
 
-/// `…: No space left on device (28)`
+/// Parses the error number in a line such as `…: No space left on device (28)`.
 fn number_at_end(line: &str) -> Option<i32> {
     line.strip_suffix(')')?.rsplit_once('(')?.1.parse().ok()
 }

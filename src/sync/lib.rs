@@ -3,10 +3,9 @@
 //! Internal to `latido`, with no stable interface: depend on `latido` instead.
 //!
 //! The owner of a group watches the files; the other nodes fetch what has changed, by the system's
-//! rsync over ssh. So the direction follows the ownership: a node takes files only from the one
-//! that its own engine knows as the owner (or, while there is none, as the one with the best copy),
-//! and never while it owns the group itself. Each node records how far its copy has got
-//! (`latido_api::replica`), and the core places the group by that.
+//! rsync over ssh. A node fetches only from the owner that its own engine knows, or from the best
+//! copy while there is no owner. It never fetches while it owns the group. Each node records its
+//! copy's generation (`latido_api::replica`), and the core places the group by that.
 mod accounts;
 mod apply;
 mod area;

@@ -29,15 +29,15 @@ impl RecordWriter {
         let (group, runtime, place) = (sync.group.clone(), runtime.to_owned(), place.to_owned());
         let recorder = RecordWriter { file, group, roots: sync.paths.clone(), runtime, place };
         recorder.recover();
-        // After a reload. What the owner has in a new directory counts as written.
+        // The owner's files in a directory that a reload has added count as new writes.
         if recorder.with(|it| it.lacks_any_of(&sync.paths) && it.live.watched_until.is_none()) {
             recorder.update(ReplicaRecord::altered);
         }
         recorder
     }
 
-    /// Completes an interrupted commit, whose changes the start has mistaken for damage, and
-    /// removes what else is staged. No receiver may be working.
+    /// Completes an interrupted commit, whose changes looked like damage at start-up, and
+    /// removes all other staged files. No receiver may be working.
     pub(super) fn recover(&self) {
         match crate::journal::recover(&self.roots) {
             None => {}
@@ -79,7 +79,7 @@ impl RecordWriter {
         self.with(ReplicaRecord::replica)
     }
 
-    /// Changes it; returns when the disk and the engine have it.
+    /// Changes the record, saves it, and passes it to the engine.
     pub(super) fn update(&self, change: impl FnOnce(&mut ReplicaRecord)) {
         if self.file.update(change) {
             let request = ControlRequest {

@@ -64,7 +64,7 @@ impl RequestOrigin {
     }
 }
 
-/// `pi:8080`, `[::1]`.
+/// Parses a host with an optional port, such as `pi:8080` or `[::1]`.
 fn split_port(host: &str) -> (&str, Option<u16>) {
     let split = host.rsplit_once(':').and_then(|(name, port)| Some((name, port.parse().ok()?)));
     split.map_or((host, None), |(name, port)| (name, Some(port)))
