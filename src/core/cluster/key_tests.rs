@@ -159,10 +159,10 @@ fn a_test_of_a_link_is_answered_and_never_taken_for_the_node() {
     let text = keys(1, &[1]).open(&header, &frames[0], &mut clear).unwrap().to_vec();
     let heard = Body::decode(&text).unwrap().heard;
     assert!(heard.iter().any(|it| it.incarnation == Incarnation(4711) && it.sequence == 5));
-    assert_eq!(pair[0].cx().peers.get(node(1)).incarnation, Some(Incarnation(78)), "{events:?}");
+    assert_eq!(pair[0].cx().peers.get(node(1)).incarnation(), Some(Incarnation(78)), "{events:?}");
     // Without the flag, the same frame counts as a restarted daemon.
     pair[0].handle(at, Input::Frame { link: LINK, bytes: &newcomer });
-    assert_eq!(pair[0].cx().peers.get(node(1)).incarnation, Some(Incarnation(4711)));
+    assert_eq!(pair[0].cx().peers.get(node(1)).incarnation(), Some(Incarnation(4711)));
 }
 
 #[test]
