@@ -65,10 +65,14 @@ fn set_up(node: &Machine, engine: &str) {
         std::fs::copy(plugin, format!("/proc/{}/root{path}", node.pid)).expect("the plugin");
     }
     if engine == "docker" {
-        node.write(
-            "/etc/docker/daemon.json",
-            r#"{"data-root":"/srv/docker","storage-driver":"vfs"}"#,
-        );
+        // Bridges with the same address on both nodes would count as two owners.
+        let base = if says(node, "hostname", "pi") { "172.20.0.0/16" } else { "172.21.0.0/16" };
+        let settings = serde_json::json!({
+            "data-root": "/srv/docker",
+            "storage-driver": "vfs",
+            "default-address-pools": [{ "base": base, "size": 24 }],
+        });
+        node.write("/etc/docker/daemon.json", &settings.to_string());
         node.does("systemctl enable --now docker");
     } else {
         node.write("/etc/containers/containers.conf", PODMAN_SETTINGS);
