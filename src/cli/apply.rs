@@ -3,6 +3,7 @@ use super::command::{CommandError, conclude_as};
 use super::{DaemonArgs, durations};
 use latido_deploy::SshTarget;
 use latido_deploy::apply::{self, ApplyOptions};
+use latido_messages::msg;
 use std::path::PathBuf;
 use std::process::ExitCode;
 
@@ -60,5 +61,6 @@ pub(super) fn run(args: ApplyArgs) -> ExitCode {
         wait: args.wait,
         runtime_dir: args.place.runtime_dir,
     };
+    super::console::on_interrupt(&msg!(deploy_interrupted));
     conclude_as("apply", apply::run(&options).map_err(CommandError::Failed))
 }

@@ -6,6 +6,7 @@ mod balance;
 pub mod check;
 mod command;
 mod condition;
+mod console;
 mod copiers;
 #[cfg(feature = "desk")]
 mod ddns;
@@ -250,7 +251,12 @@ pub fn main() -> ExitCode {
     if let Some(code) = latido_lab::subcommand(&args) {
         return code;
     }
-    match parse() {
+    latido_deploy::set_console(&console::TerminalConsole);
+    dispatch(parse())
+}
+
+fn dispatch(command: CliCommand) -> ExitCode {
+    match command {
         CliCommand::Pair(args) => pair::run(args),
         CliCommand::Adopt(args) => adopt::run(args),
         CliCommand::Apply(args) => apply::run(args),

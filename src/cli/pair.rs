@@ -2,6 +2,7 @@
 use super::command::{CommandError, conclude_as};
 use latido_deploy::SshTarget;
 use latido_deploy::pair::{self, PairOptions};
+use latido_messages::msg;
 use std::net::IpAddr;
 use std::path::PathBuf;
 use std::process::ExitCode;
@@ -78,5 +79,6 @@ pub(super) fn run(args: PairArgs) -> ExitCode {
         yes: args.yes,
         force: args.force,
     };
+    super::console::on_interrupt(&msg!(deploy_interrupted));
     conclude_as("pair", pair::run(&options).map_err(CommandError::Failed))
 }

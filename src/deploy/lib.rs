@@ -7,10 +7,12 @@
 pub mod adopt;
 pub mod apply;
 pub mod card;
+mod console;
 pub mod initial_config;
 pub mod pair;
 pub mod port_test;
 mod remote;
 
+pub use console::{Console, set_console};
 pub use remote::SshTarget;
 pub use remote::agent::run as run_agent;

@@ -7,6 +7,7 @@ use rustix::pipe::{PipeFlags, pipe_with};
 use std::io;
 use std::os::unix::process::CommandExt;
 use std::process::Command;
+use std::sync::OnceLock;
 use std::sync::atomic::{AtomicI32, Ordering};
 
 /// Requests a clean shutdown.
@@ -94,6 +95,29 @@ pub fn hold_back_in(command: &mut Command, signals: &'static [i32]) {
     // SAFETY: between fork and exec the closure calls only what signal-safety(7) allows
     // (sigemptyset, sigaddset, sigprocmask) and allocates nothing.
     unsafe { command.pre_exec(hold) };
+}
+
+/// Writes `text` to standard error when Ctrl-C ends this process. The process still dies of the
+/// signal, so that a shell ends its script and restores the terminal.
+#[allow(unsafe_code)]
+pub fn explain_interrupt(text: String) {
+    static TEXT: OnceLock<String> = OnceLock::new();
+    extern "C" fn explain(signal: libc::c_int) {
+        let text = TEXT.get().map_or("", String::as_str);
+        // SAFETY: signal-safety(7) allows these calls, and the text is never changed or freed.
+        unsafe {
+            libc::write(libc::STDERR_FILENO, text.as_ptr().cast(), text.len());
+            libc::signal(signal, libc::SIG_DFL);
+            libc::raise(signal);
+        }
+    }
+    TEXT.get_or_init(|| text);
+    // SAFETY: the handler has the signature that signal(2) expects.
+    unsafe {
+        if libc::signal(INTERRUPT, explain as *const () as libc::sighandler_t) == libc::SIG_IGN {
+            libc::signal(INTERRUPT, libc::SIG_IGN);
+        }
+    }
 }
 
 /// The process number of a child that has ended and is not reaped yet.

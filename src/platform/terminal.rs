@@ -56,11 +56,16 @@ pub fn is_interactive() -> bool {
 
 /// Asks on standard input. Any answer but yes is an error.
 pub fn confirm() -> Result<(), String> {
-    show("Continue? [y/N] ");
+    match agrees("Continue? [y/N]") {
+        true => Ok(()),
+        false => Err("not confirmed: nothing was changed (--yes skips the question)".to_owned()),
+    }
+}
+
+/// Asks on standard input, and returns whether the answer is yes, in English or Spanish.
+pub fn agrees(question: &str) -> bool {
+    show(&format!("{question} "));
     let mut answer = String::new();
     let _ = io::stdin().read_line(&mut answer);
-    match answer.trim().to_lowercase().as_str() {
-        "y" | "yes" | "s" | "si" | "sí" => Ok(()),
-        _ => Err("not confirmed: nothing was changed (--yes skips the question)".to_owned()),
-    }
+    matches!(answer.trim().to_lowercase().as_str(), "y" | "yes" | "s" | "si" | "sí")
 }

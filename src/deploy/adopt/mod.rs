@@ -18,7 +18,6 @@ use latido_api::health::HealthState;
 use latido_api::health::health_line;
 use latido_core::io::Phase;
 use latido_platform::signal::{self, Signals};
-use latido_platform::terminal;
 use plan::{AdoptPlan, AdoptedNode};
 use std::path::PathBuf;
 
@@ -89,7 +88,7 @@ fn ignore_interruptions() -> Option<Signals> {
 /// Whether to go ahead with the plan that was shown.
 fn is_confirmed(args: &AdoptOptions) -> Result<bool, String> {
     if !args.dry_run && !args.yes {
-        terminal::confirm()?;
+        crate::console::confirm()?;
     }
     Ok(!args.dry_run)
 }

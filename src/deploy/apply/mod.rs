@@ -2,16 +2,16 @@
 mod preflight;
 mod rollout;
 
+use crate::console::{confirm, console, localized, say};
 use crate::remote::{
     AgentSession, ConfigDraft, ConfigSummary, FileContents, KnownHosts, SshTarget, lock_all,
-    progress, test_ports,
+    test_ports,
 };
 use latido_api::report::Report;
 use latido_config::LATIDO_TOML;
-use latido_platform::terminal;
+use latido_messages::msg;
 use std::path::PathBuf;
 
-const NOT_RUNNING: &str = "Latido is not running; start it with `systemctl start latido`";
 /// The list of nodes that `--without` skipped, one per line.
 const SKIPPED: &str = "/var/lib/latido/skipped-nodes";
 
@@ -50,10 +50,10 @@ impl<'a> ApplyTarget<'a> {
     fn read(machine: &'a AgentSession) -> Result<Self, String> {
         let status = machine.status()?;
         if status.as_ref().is_some_and(|status| status.config.heartbeat) {
-            return Err(machine.error("it uses Heartbeat's files: run `latido migrate` first"));
+            return Err(machine.error(&localized(msg!(apply_heartbeat))));
         }
         let path = status.as_ref().map_or(LATIDO_TOML, |status| &status.config.source).to_owned();
-        let missing = || machine.error(&format!("{path} does not exist: run `latido pair` first"));
+        let missing = || machine.error(&localized(msg!(apply_not_paired, path)));
         let on_disk = machine.read(&path)?.ok_or_else(missing)?;
         let loaded = if status.is_some() { machine.loaded_config()? } else { None };
         let loaded = loaded.map(|file| FileContents { mode: on_disk.mode, ..file });
@@ -69,7 +69,7 @@ impl<'a> ApplyTarget<'a> {
     fn new_file(&self, args: &ApplyOptions) -> Result<ConfigDraft, String> {
         let Some(path) = &args.file else { return Ok(self.draft(&self.on_disk)) };
         let path = std::path::absolute(path).unwrap_or_default().display().to_string();
-        let file = self.machine.read(&path)?.ok_or_else(|| format!("{path} does not exist"))?;
+        let file = self.machine.read(&path)?.ok_or_else(|| localized(msg!(apply_no_file, path)))?;
         // Use the stricter permissions for group and others, and keep the owner's.
         let mode = self.on_disk.mode & (file.mode | 0o700);
         Ok(ConfigDraft { path, ..self.draft(&FileContents { mode, ..file }) })
@@ -112,7 +112,7 @@ pub fn run(args: &ApplyOptions) -> Result<String, String> {
             return Err(rollout::reject(&ApplyTarget::read(&local)?, &why, args));
         }
     };
-    let unchanged = |why| format!("{why}\nNothing was changed.");
+    let unchanged = |why: String| localized(msg!(deploy_unchanged, why));
     let (machines, names) = connect(local, &summary, args).map_err(unchanged)?;
     lock_all(&machines)?;
     let mut targets = Vec::new();
@@ -123,7 +123,7 @@ pub fn run(args: &ApplyOptions) -> Result<String, String> {
         }
     }
     if targets[0].new_file(args)?.file.bytes != new.file.bytes {
-        return Err(unchanged(format!("{} was modified meanwhile: check it and retry", new.path)));
+        return Err(unchanged(localized(msg!(apply_modified, path = new.path))));
     }
     if targets.iter().all(|target| target.is_current(&new.file)) {
         return up_to_date(&targets, args);
@@ -135,30 +135,27 @@ pub fn run(args: &ApplyOptions) -> Result<String, String> {
     test_ports(&Vec::from_iter(&machines), &new).map_err(unchanged)?;
     let diverged = preflight::warn_if_diverged(&targets, &new.file)?;
     if args.dry_run {
-        return Ok("dry run, nothing was changed".to_owned());
+        return Ok(localized(msg!(deploy_dry_run)));
     }
-    if !args.yes && (terminal::is_interactive() || diverged && !args.force) {
-        terminal::confirm()?;
+    if !args.yes && (console().is_some_and(|it| it.is_interactive()) || diverged && !args.force) {
+        confirm()?;
     }
     rollout::run(&targets, &new.file, &summary, args)?;
     for node in &args.without {
-        progress(format_args!("{node}: skipped; run `latido apply` here again when it is back"));
+        say(msg!(apply_skipped, node));
     }
-    Ok(format!("updated {}", names.join(", ")))
+    Ok(localized(msg!(apply_done, nodes = names.join(", "))))
 }
 
 fn up_to_date(targets: &[ApplyTarget<'_>], args: &ApplyOptions) -> Result<String, String> {
     for target in targets.iter().filter(|target| target.status.is_none()) {
-        progress(format_args!("{}: {NOT_RUNNING}", target.machine.name));
+        say(msg!(apply_not_running, node = target.machine.name));
     }
     let edited = targets[0].edited_path();
     if args.file.is_none() && targets[0].machine.read(&edited)?.is_some() {
-        return Err(format!(
-            "the file has no changes, but earlier edits were never applied. Run `latido apply \
-             --file {edited}`, or delete that file"
-        ));
+        return Err(localized(msg!(apply_earlier_edits, edited)));
     }
-    Ok("nothing to do: the nodes already have this file".to_owned())
+    Ok(localized(msg!(apply_up_to_date)))
 }
 
 fn open(destination: Option<&SshTarget>, args: &ApplyOptions) -> Result<AgentSession, String> {
@@ -179,7 +176,7 @@ fn connect(
 ) -> Result<(Vec<AgentSession>, Vec<String>), String> {
     let (status, known) = (local.status()?, KnownHosts::read(&local)?);
     if let Some(node) = args.without.iter().find(|node| !summary.nodes.contains(node)) {
-        return Err(format!("--without {node}: the nodes are {}", summary.nodes.join(", ")));
+        return Err(localized(msg!(apply_unknown_node, node, nodes = summary.nodes.join(", "))));
     }
     let (mut machines, mut names) = (vec![local], vec![summary.node.clone()]);
     let mut given = args.hosts.iter().cloned();
@@ -190,17 +187,17 @@ fn connect(
             (None, Some(node)) => known.get_or_guess(node, status.as_ref())?,
             (None, None) => return Ok((machines, names)),
         };
-        let machine = open(Some(&destination), args).map_err(|why| {
-            format!(
-                "{why}. To use another destination: `latido apply USER@HOST`. To skip a node that \
-                 is down: `latido apply --without NODE`"
-            )
-        })?;
+        let machine = open(Some(&destination), args)
+            .map_err(|why| localized(msg!(apply_unreachable, why)))?;
         let node = latido_config::position_of(&summary.nodes, &machine.name);
         let node = node.map(|index| &summary.nodes[index]).filter(wanted).cloned();
         let Some(node) = node else {
             let name = &machine.name;
-            return Err(format!("{destination} is {name}, which is not another node to update"));
+            return Err(localized(msg!(
+                apply_wrong_machine,
+                destination = destination.to_string(),
+                name
+            )));
         };
         machines.push(machine);
         names.push(node);

@@ -1,6 +1,8 @@
 //! The checks of `latido apply` before it changes anything.
 use super::{ApplyOptions, ApplyTarget};
-use crate::remote::{ConfigSummary, FileContents, InspectionOptions, progress};
+use crate::console::{localized, say};
+use crate::remote::{ConfigSummary, FileContents, InspectionOptions};
+use latido_messages::msg;
 
 /// Prints each distinct diff once.
 pub(super) fn show_changes(targets: &[ApplyTarget<'_>], new: &FileContents) -> Result<(), String> {
@@ -16,7 +18,7 @@ pub(super) fn show_changes(targets: &[ApplyTarget<'_>], new: &FileContents) -> R
         }
     }
     for (nodes, diff) in diffs.iter().filter(|(_, diff)| !diff.is_empty()) {
-        progress(format_args!("Changes on {nodes}:\n{diff}\n"));
+        say(msg!(apply_changes, nodes, diff));
     }
     Ok(())
 }
@@ -39,11 +41,7 @@ pub(super) fn warn_if_diverged(
     let (local, mut diverged) = (&targets[0], false);
     for target in targets.iter().filter(|_| local.loaded.is_some()) {
         if has_third_version(target, local, new) && !local.has_skipped(target)? {
-            progress(format_args!(
-                "{}: warning: its file already differs from this node's, and may be the newer \
-                 one. Check the changes above.",
-                target.machine.name
-            ));
+            say(msg!(apply_diverged, node = target.machine.name));
             diverged = true;
         }
     }
@@ -62,38 +60,25 @@ pub(super) fn compare(
     for target in targets {
         let (ApplyTarget { machine, path, on_disk, .. }, old) = (target, target.old_file());
         if !args.force && on_disk.bytes != old.bytes && on_disk.bytes != new.bytes {
-            return Err(machine.error(&format!(
-                "{path} has other edits that were not applied. Copy what you need from it into \
-                 your version, then add --force to overwrite it"
-            )));
+            return Err(machine.error(&localized(msg!(apply_other_edits, path))));
         }
         let local = &targets[0];
         if !args.force && has_third_version(target, local, new) && target.has_skipped(local)? {
-            return Err(machine.error(
-                "its file was updated while this node was down. Run `latido apply` there, or add \
-                 --force to undo that update",
-            ));
+            return Err(machine.error(&localized(msg!(apply_missed_update))));
         }
         let Ok(old) = machine.summarise(&target.draft(old)) else { continue };
         let same = old.cluster == summary.cluster
             && old.nodes == summary.nodes
             && old.witnesses == summary.witnesses;
         if !same && target.status.is_some() {
-            return Err(machine.error(
-                "it is running with another cluster name, other nodes or other witnesses. To \
-                 add a first witness, use `latido pair --witness HOST`. For other changes, \
-                 stop Latido on all nodes first",
-            ));
+            return Err(machine.error(&localized(msg!(apply_other_voters))));
         }
         // Replicas are matched by group name.
         if let Some(group) = old.synced.iter().find(|group| !summary.synced.contains(group))
             && !args.without.is_empty()
             && !args.force
         {
-            return Err(format!(
-                "renaming {group} or removing its [[sync]] needs all nodes: a skipped node could \
-                 serve outdated files when it returns"
-            ));
+            return Err(localized(msg!(apply_needs_all_nodes, group)));
         }
         addresses.extend(old.addresses);
     }
@@ -112,12 +97,12 @@ pub(super) fn check(
         let old =
             Some(target.old_file()).filter(|old| target.loaded.is_some() || old.bytes != new.bytes);
         match target.machine.examine(&target.draft(new), old, &how)? {
-            0 => progress(format_args!("{}: check passed", target.machine.name)),
+            0 => say(msg!(apply_check_passed, node = target.machine.name)),
             found => problems += found,
         }
     }
     match problems > 0 && !force {
-        true => Err("fix the problems above, or add --force to ignore them".to_owned()),
+        true => Err(localized(msg!(deploy_fix_or_force))),
         false => Ok(()),
     }
 }

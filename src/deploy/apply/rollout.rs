@@ -1,17 +1,14 @@
 //! The rolling reload of all nodes, with a rollback everywhere if a group's health degrades.
-use super::{ApplyOptions, ApplyTarget, NOT_RUNNING, SKIPPED};
-use crate::remote::{AgentSession, ConfigSummary, FileContents, finish, progress, wait_until};
+use super::{ApplyOptions, ApplyTarget, SKIPPED};
+use crate::console::{localized, say};
+use crate::remote::{AgentSession, ConfigSummary, FileContents, finish, wait_until};
 use latido_api::health::HealthState;
 use latido_api::report::{GroupReport, NodeReport, Report};
-
-const STILL_EDITED: &str = "Nothing was applied, but this node reads its file at the next start.";
+use latido_messages::msg;
 
 fn retry_hint(local: &ApplyTarget<'_>) -> String {
     let edited = local.edited_path();
-    format!(
-        "The old file is restored. Your edits are in {edited}\n\
-         To retry: latido apply --file {edited}"
-    )
+    localized(msg!(apply_retry, edited))
 }
 
 /// Restores this node's file after a failed check, or the node might not start after a reboot.
@@ -19,9 +16,9 @@ fn retry_hint(local: &ApplyTarget<'_>) -> String {
 pub(super) fn reject(local: &ApplyTarget<'_>, why: &str, args: &ApplyOptions) -> String {
     let restore = || save_edits(std::slice::from_ref(local), &local.on_disk);
     match args.file {
-        Some(_) => format!("{why}\nNothing was changed."),
+        Some(_) => localized(msg!(deploy_unchanged, why)),
         None if !args.dry_run && restore() == Ok(true) => format!("{why}\n{}", retry_hint(local)),
-        None => format!("{why}\n{STILL_EDITED}"),
+        None => localized(msg!(apply_still_edited, why)),
     }
 }
 
@@ -31,10 +28,10 @@ pub(super) fn run(
     summary: &ConfigSummary,
     args: &ApplyOptions,
 ) -> Result<(), String> {
-    let saved = save_edits(targets, new).map_err(|why| format!("{why}\n{STILL_EDITED}"))?;
+    let saved = save_edits(targets, new).map_err(|why| localized(msg!(apply_still_edited, why)))?;
     let (local, edited) = (&targets[0], targets[0].edited_path());
     if saved {
-        progress(format_args!("Applying. After an interruption, your edits are in {edited}"));
+        say(msg!(apply_applying, edited));
     }
     // Owners first: they show whether the file works while the standby still has the old one.
     let mut order: Vec<&ApplyTarget<'_>> = targets.iter().collect();
@@ -56,14 +53,15 @@ pub(super) fn run(
         if local.machine.read(&edited)?.is_some_and(|file| file.bytes == new.bytes) {
             local.machine.run(&["rm", "--", &edited])?;
         }
-        for group in local.machine.status()?.iter().flat_map(|status| &status.groups) {
-            progress(format_args!("{}", describe(group)));
+        let status = local.machine.status()?.unwrap_or_default();
+        for group in &status.groups {
+            say(describe(group, &status).into());
         }
         return Ok(());
     };
     let expect = Expectation { checks: &[], new_groups: false, recovers: true };
     if let Err(still) = verify(local, &expect, args.wait) {
-        why += &format!("\nAfter the rollback: {still}. See `latido status`.");
+        why += &localized(msg!(apply_after_rollback, still));
     }
     if saved {
         why += &format!("\n{}", retry_hint(local));
@@ -95,7 +93,7 @@ fn save_edits(targets: &[ApplyTarget<'_>], new: &FileContents) -> Result<bool, S
             if is_local && on_disk.bytes == new.bytes {
                 saved_here = true;
             } else {
-                progress(format_args!("{}: unapplied edits are saved in {edited}", machine.name));
+                say(msg!(apply_edits_saved, node = machine.name, edited));
             }
         }
     }
@@ -114,7 +112,7 @@ fn keep_earlier_edits(target: &ApplyTarget<'_>) -> Result<(), String> {
         number += 1;
     }
     machine.write(&format!("{edited}.{number}"), &earlier)?;
-    progress(format_args!("{}: earlier edits are now in {edited}.{number}", machine.name));
+    say(msg!(apply_edits_moved, node = machine.name, edited, number));
     Ok(())
 }
 
@@ -146,7 +144,7 @@ fn update(
     let Some(status) = status else {
         machine.write(path, &file)?;
         machine.run(&["latido", "check", "--config", path])?;
-        progress(format_args!("{}: file written; {NOT_RUNNING}", machine.name));
+        say(msg!(apply_written, node = machine.name));
         return Ok(());
     };
     let (daemon, wait) = (format!("--runtime-dir={}", machine.runtime_dir), seconds.to_string());
@@ -159,7 +157,7 @@ fn update(
     let mut reload = vec!["latido", "reload", &daemon, "--wait", &wait];
     reload.extend(force.then_some("--force"));
     machine.start(&reload, seconds.saturating_add(30))?;
-    progress(format_args!("{}: {}", machine.name, machine.wait()?));
+    say(msg!(apply_reloaded, node = machine.name, result = machine.wait()?));
     Ok(())
 }
 
@@ -187,7 +185,7 @@ impl Expectation<'_> {
         let was_heard = |name| peers(before).any(|it| it.name == name && it.is_heard());
         let lost = peers(now).find(|peer| !peer.is_heard() && was_heard(peer.name.as_str()));
         let lost = lost.filter(|_| !self.recovers);
-        let mut missing = lost.map(|peer| format!("no heartbeats arrive from {}", peer.name));
+        let mut missing = lost.map(|peer| localized(msg!(deploy_not_heard, node = peer.name)));
         for group in &now.groups {
             let old = predecessor(group, before, now);
             if !old.map_or(self.new_groups, is_serving) || group.stopped_by_hand {
@@ -195,15 +193,16 @@ impl Expectation<'_> {
             }
             let failed = has_failed(group) && !old.is_some_and(has_failed);
             if !self.recovers && (failed || group.health.state == HealthState::Failing) {
-                return Err(describe(group));
+                return Err(describe(group, now));
             }
             let results = group.resources.iter().flat_map(|resource| &resource.checks);
             let wanted = self.checks.iter().find(|(name, _)| *name == group.name);
             let wanted = wanted.filter(|_| group.owner.as_ref() == Some(&now.node));
             if !is_serving(group) {
-                missing = Some(describe(group));
+                missing = Some(describe(group, now));
             } else if results.filter(|check| check.ok).count() < wanted.map_or(0, |it| it.1) {
-                missing = Some(format!("not all checks have passed: {}", describe(group)));
+                missing =
+                    Some(localized(msg!(apply_checks_pending, health = describe(group, now))));
             }
         }
         Ok(missing)
@@ -237,8 +236,8 @@ fn has_failed(group: &GroupReport) -> bool {
     group.failed_here || group.failing
 }
 
-fn describe(group: &GroupReport) -> String {
-    let mut text = latido_api::health::health_line(group);
+fn describe(group: &GroupReport, status: &Report) -> String {
+    let mut text = crate::console::health_text(group, status);
     for resource in &group.resources {
         let check = resource.checks.iter().find(|check| !check.ok).map(|check| &check.text);
         if let Some(why) = check.or(resource.last_failure.as_ref().filter(|_| has_failed(group))) {

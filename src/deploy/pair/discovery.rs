@@ -1,9 +1,11 @@
 //! The discovery of the links between the machines.
+use crate::console::{localized, say};
 use crate::remote::{
-    AgentSession, BeaconPlan, LinkEnd, NetworkPort, ProbeOutcome, Survey, opening_command, progress,
+    AgentSession, BeaconPlan, LinkEnd, NetworkPort, ProbeOutcome, Survey, opening_command,
 };
 use latido_config::{ServicePort, Transport, per_node_value, toml_string};
 use latido_core::limits::LINKS_MAX;
+use latido_messages::msg;
 
 const BAUD: u32 = 115_200;
 const HEARTBEAT_PORT: u16 = 694;
@@ -50,7 +52,7 @@ impl Wiring {
 
     fn report_skipped(&self, machines: &[AgentSession]) {
         for error in self.errors(machines) {
-            progress(format_args!("Skipped a port on {error}"));
+            say(msg!(pair_port_skipped, error));
         }
     }
 
@@ -98,12 +100,10 @@ pub(super) fn lan_port<'a>(
     let ports = || survey.interfaces.iter();
     let routed = ports().find(|port| may_be_routed && survey.route.as_ref() == Some(&port.name));
     ports().find(|port| port.lan_prefix.is_some()).or(routed).ok_or_else(|| {
-        let own = ports().filter_map(|it| Some(format!("{} on {}", it.address.as_ref()?, it.name)));
-        machine.error(&format!(
-            "no connected interface is in the subnet of the floating address (it has {}). Choose \
-             an unused address in a subnet that both nodes share",
-            own.collect::<Vec<_>>().join(", ")
-        ))
+        let own = ports().filter_map(|it| {
+            Some(localized(msg!(pair_address_on, address = it.address.as_ref()?, card = it.name)))
+        });
+        machine.error(&localized(msg!(pair_no_subnet, own = own.collect::<Vec<_>>().join(", "))))
     })
 }
 
@@ -114,7 +114,7 @@ pub(super) fn for_both(machines: &[AgentSession], [one, other]: [&str; 2]) -> St
 
 pub(super) fn report(what: &str, machines: &[AgentSession], [one, other]: [&str; 2]) {
     let (here, there) = (&machines[0].name, &machines[1].name);
-    progress(format_args!("Found {what}: {one} on {here}, {other} on {there}"));
+    say(msg!(pair_found, what, one, here, other, there));
 }
 
 /// The `[[link]]` table for the LAN: broadcast if that reaches all machines, otherwise unicast.
@@ -141,28 +141,29 @@ pub(super) fn lan_link(machines: &[AgentSession], lan: &[&NetworkPort]) -> Resul
             paths.find(|&(from, to)| from != to && !wiring.hears((to, 0), Some((from, 0))));
         let Some((from, to)) = blocked else {
             let devices = [lan[0].name.as_str(), &lan[1].name];
-            report("the LAN", machines, devices);
+            report(&localized(msg!(pair_lan)), machines, devices);
             if kind == unicast {
                 warn_of_unicast(machines, lan, &failure)?;
             }
             return Ok(table(for_both(machines, devices)));
         };
-        failure = machines[to].error(&format!(
-            "no test frames from {} arrive on {}. Allow {port} in the firewall of each machine, \
-             and check that no other program uses that port",
-            machines[from].name, lan[to].name
-        ));
+        failure = machines[to].error(&localized(msg!(
+            pair_no_frames,
+            sender = machines[from].name,
+            card = lan[to].name,
+            port = port.to_string()
+        )));
         let is_deaf =
             |to| (0..lan.len()).any(|from| from != to && !wiring.hears((to, 0), Some((from, 0))));
         for (machine, card) in
             machines.iter().zip(lan).enumerate().filter(|it| is_deaf(it.0)).map(|it| it.1)
         {
             let place = (card.address.as_deref().unwrap_or("0.0.0.0"), card.name.as_str());
-            failure += &format!(
-                "\n    fix on {}: {}",
-                machine.name,
-                opening_command(machine, port, place)?
-            );
+            failure += &localized(msg!(
+                pair_fix_on,
+                node = machine.name,
+                fix = opening_command(machine, port, place)?
+            ));
         }
     }
     Err(failure)
@@ -175,20 +176,13 @@ fn warn_of_unicast(
     lan: &[&NetworkPort],
     why: &str,
 ) -> Result<(), String> {
-    progress(format_args!(
-        "warning: broadcasts do not arrive, so the file lists each machine's present address for \
-         unicast. These addresses must not change.\n  {why}"
-    ));
+    say(msg!(pair_unicast, why));
     for (witness, card) in machines.iter().zip(lan).skip(2) {
         let address = card.address.as_deref().unwrap_or_default();
         let leases =
             witness.test(&["ip", "-oneline", "address", "show", "to", address, "dynamic"])?;
         if leases.success && !leases.text.is_empty() {
-            progress(format_args!(
-                "{}: warning: {address} is a DHCP lease\n    \
-                 fix: reserve it in the router, or make it static",
-                witness.name
-            ));
+            say(msg!(pair_dhcp_lease, node = witness.name, address));
         }
     }
     Ok(())
@@ -230,17 +224,17 @@ pub(super) fn cable_links(
             let value = for_both(machines, devices);
             if devices[0].starts_with('/') {
                 has_serial = true;
-                report("a serial cable", machines, devices);
+                report(&localized(msg!(pair_serial)), machines, devices);
                 tables.push(format!("[[link]]\nserial = {value}\nbaud   = {BAUD}\n\n"));
             } else {
-                report("a crossover cable", machines, devices);
+                report(&localized(msg!(pair_crossover)), machines, devices);
                 tables.push(format!("[[link]]\nethernet = {value}\ndirect   = true\n\n"));
             }
         }
     }
     for (machine, survey) in machines.iter().zip(surveys).filter(|_| !has_serial) {
         for why in &survey.skipped {
-            progress(format_args!("{}: serial port not tried: {why}", machine.name));
+            say(msg!(pair_serial_skipped, node = machine.name, why));
         }
     }
     tables.truncate(LINKS_MAX - 1);
@@ -301,7 +295,7 @@ pub(super) fn renamed_ports(
         let found = (0..candidates[me].len()).filter(|at| works(*at));
         let found: Vec<&str> = found.map(|at| candidates[me][at].device).collect();
         if let Some(new) = found.first().filter(|_| !found.contains(&own.device.as_str())) {
-            progress(format_args!("{}: {new} replaces {}", machines[me].name, own.device));
+            say(msg!(pair_port_renamed, node = machines[me].name, new, old = own.device));
             renamed.push((own.device.clone(), (*new).to_owned()));
         }
     }

@@ -2,11 +2,13 @@
 //! keep running.
 use super::discovery;
 use super::plan::{MachinePlan, PairPlan};
+use crate::console::{localized, say};
 use crate::initial_config::SPLIT_BRAIN;
-use crate::remote::{PROGRAM, Survey, progress, wait_until};
+use crate::remote::{PROGRAM, Survey, wait_until};
 use latido_api::report::Report;
 use latido_config::lease::Silencer;
 use latido_config::{LATIDO_TOML, Rule};
+use latido_messages::msg;
 use std::time::{Duration, Instant};
 
 /// The minimum time after startup in which a witness does not vote. A longer lease extends it.
@@ -19,12 +21,10 @@ pub(super) fn edit(plan: &mut PairPlan<'_>, survey: &Survey) -> Result<(), Strin
     let (nodes, witness) = (&plan.machines[..2], plan.machines[2].machine);
     let (config, _) = plan.draft(0).load()?;
     if nodes[0].running != nodes[1].running {
-        return Err("Latido runs on only one node: run this command without --witness first".into());
+        return Err(localized(msg!(pair_one_node)));
     }
     if config.rule != Rule::AssumeDead || config.nodes.len() != 2 {
-        return Err("only a pair with the rule `assume-dead` gets a witness this way. For other \
-                    clusters, see docs/witness.md"
-            .into());
+        return Err(localized(msg!(pair_witness_rule)));
     }
     let address = discovery::lan_port(witness, survey, true)?.address.as_deref();
     let text = plan.config.text().replace(SPLIT_BRAIN, "");
@@ -51,7 +51,7 @@ pub(super) fn reload_nodes(plan: &PairPlan<'_>) -> Result<(), String> {
         let (config, _) = plan.draft(0).load()?;
         let leases = config.groups.iter().map(|it| config.takeover(it, Silencer::Lifetime).total);
         let blind = leases.fold(BLIND, Duration::max).mul_f32(1.05);
-        progress(format_args!("Waiting {} s, until the witness votes", blind.as_secs()));
+        say(msg!(pair_witness_wait, seconds = blind.as_secs()));
         std::thread::sleep(blind.saturating_sub(started.elapsed()));
     }
     nodes.iter().try_for_each(|(_, node)| reload(plan, node))
@@ -68,13 +68,9 @@ fn reload(plan: &PairPlan<'_>, node: &MachinePlan<'_>) -> Result<(), String> {
         let status = machine.report()?;
         let is_heard = status.witnesses.iter().all(|witness| witness.is_heard());
         let votes = status.groups.iter().all(|group| group.blind_left_ms.is_none());
-        Ok((!is_heard || !votes).then(|| {
-            machine.error(&format!(
-                "no heartbeats arrive from {witness}. Allow the heartbeat port (UDP 694 by \
-                 default) in the firewalls of all three machines"
-            ))
-        }))
+        Ok((!is_heard || !votes)
+            .then(|| machine.error(&localized(msg!(pair_witness_not_heard, witness)))))
     })?;
-    progress(format_args!("{}: reloaded, and hears {witness}", machine.name));
+    say(msg!(pair_witness_heard, node = machine.name, witness));
     Ok(())
 }

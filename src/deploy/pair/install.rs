@@ -1,7 +1,9 @@
 //! The steps of `latido pair` that change a machine. Each registers its undo before it acts.
 use super::plan::{MachinePlan, PairPlan};
-use crate::remote::{AgentSession, FileContents, LinkEnd, progress};
+use crate::console::{localized, say};
+use crate::remote::{AgentSession, FileContents, LinkEnd};
 use latido_config::LATIDO_TOML;
+use latido_messages::msg;
 use latido_node::run_dir::{DEFAULT_DIR, STATE_DIR};
 use latido_platform::systemd;
 
@@ -66,14 +68,14 @@ pub(super) fn start_all(plan: &PairPlan<'_>) -> Result<(), String> {
             let log = machine.test(&["journalctl", "-qu", unit, "-n15", "-ocat"])?.text;
             return Err(machine.error(&format!("{}\n{log}", started.text)));
         }
-        progress(format_args!("{}: started {unit}.service", machine.name));
+        say(msg!(pair_started, node = machine.name, unit));
     }
     Ok(())
 }
 
 /// Tests the links first: a node that cannot reach its peer could take over running groups.
 fn reaches_peer(machine: &AgentSession, links: &[LinkEnd]) -> Result<(), String> {
-    let mut failures = "no link to the other node works".to_owned();
+    let mut failures = localized(msg!(pair_no_link));
     for link in links {
         let test = machine.test(&["latido", "link", "test", "--", &link.name])?;
         if test.success {

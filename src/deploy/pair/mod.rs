@@ -7,8 +7,9 @@ mod plan;
 mod second_card;
 mod verification;
 
-use crate::remote::{AgentSession, KnownHosts, SshTarget, finish, lock_all, progress};
-use latido_platform::terminal;
+use crate::console::{confirm, localized, say};
+use crate::remote::{AgentSession, KnownHosts, SshTarget, finish, lock_all};
+use latido_messages::msg;
 use plan::PairPlan;
 use std::path::PathBuf;
 
@@ -45,8 +46,7 @@ impl PairOptions {
 fn present_peer(local: &AgentSession) -> Result<SshTarget, String> {
     let status = local.status()?.unwrap_or_default();
     let peer = status.nodes.iter().find(|node| !node.me);
-    let peer =
-        peer.ok_or("no pair is running here: name the other machine, as in `latido pair pi`")?;
+    let peer = peer.ok_or_else(|| localized(msg!(pair_not_running)))?;
     KnownHosts::read(local)?.get_or_guess(&peer.name, Some(&status))
 }
 
@@ -59,7 +59,7 @@ pub fn run(args: &PairOptions) -> Result<String, String> {
     let mut machines = vec![AgentSession::open(None, &[])?];
     let peer = args.host.clone().map_or_else(|| present_peer(&machines[0]), Ok)?;
     for destination in [&peer].into_iter().chain(&args.witness) {
-        progress(format_args!("Connecting to {destination}"));
+        say(msg!(deploy_connecting, destination = destination.to_string()));
         machines.push(AgentSession::open(Some(destination), &args.program)?);
     }
     lock_all(&machines)?;
@@ -71,13 +71,13 @@ pub fn run(args: &PairOptions) -> Result<String, String> {
         verification::examine(&plan, args.force)?;
     }
     if args.dry_run {
-        return Ok("dry run, nothing was changed".to_owned());
+        return Ok(localized(msg!(deploy_dry_run)));
     }
     if plan.changes_something() {
         if !args.yes {
-            terminal::confirm()?;
+            confirm()?;
         }
-        progress(format_args!("Setting up. Ctrl-C undoes all changes."));
+        say(msg!(pair_setting_up));
     }
     let carry_out = || {
         plan.machines.iter().try_for_each(|it| install::write_files(it, plan.adds_witness))?;
@@ -93,5 +93,8 @@ pub fn run(args: &PairOptions) -> Result<String, String> {
     let order: Vec<&AgentSession> = plan.start_order().iter().map(|it| it.machine).collect();
     finish(&order, carry_out())?;
     KnownHosts::remember(&machines[0], &plan.summaries[1].node, &machines[1]);
+    if let Some(witness) = machines.get(2) {
+        KnownHosts::remember(&machines[0], &witness.name, witness);
+    }
     verification::summary(&plan)
 }

@@ -1,6 +1,8 @@
 //! The settings that keep a network manager off a direct cable. It would wait for DHCP there, which
 //! delays every boot, and reset the card after each attempt.
+use crate::console::localized;
 use crate::remote::{AgentSession, FileContents};
+use latido_messages::msg;
 
 const NETWORK_MANAGER_FILE: &str = "/etc/NetworkManager/conf.d/latido.conf";
 const HEADER: &str =
@@ -40,9 +42,7 @@ impl CableSettings {
             // Both managers would interpret other characters as patterns or separators.
             if !card.bytes().all(|c| c.is_ascii_alphanumeric() || b"._-".contains(&c)) {
                 let is_managed = by_network_manager || by_networkd;
-                settings.advice.extend(
-                    is_managed.then(|| format!("set {card} to unmanaged in the network manager")),
-                );
+                settings.advice.extend(is_managed.then(|| localized(msg!(pair_fix_manager, card))));
                 continue;
             }
             if by_network_manager {
@@ -83,10 +83,8 @@ fn advice(machine: &AgentSession, card: &str) -> Result<Option<String>, String> 
     if (is_running("/run/dhcpcd/pid")? || is_running("/run/dhcpcd.pid")?)
         && !has_line("/etc/dhcpcd.conf", &["denyinterfaces", card])?
     {
-        return Ok(Some(format!(
-            "add `denyinterfaces {card}` at the top of /etc/dhcpcd.conf, and run `dhcpcd --rebind`"
-        )));
+        return Ok(Some(localized(msg!(pair_fix_dhcpcd, card))));
     }
     let uses_dhcp = has_line("/etc/network/interfaces", &["iface", card, "dhcp"])?;
-    Ok(uses_dhcp.then(|| format!("write `iface {card} inet manual` in /etc/network/interfaces")))
+    Ok(uses_dhcp.then(|| localized(msg!(pair_fix_ifupdown, card))))
 }

@@ -4,6 +4,7 @@ use super::discovery::{self, Newcomer};
 use super::network_managers::CableSettings;
 use super::{PairOptions, first_witness, install};
 use crate::card::{SYSUSERS, UNIT};
+use crate::console::{localized, say};
 use crate::initial_config::ConfigTemplate;
 use crate::remote::{
     AgentSession, ConfigDraft, ConfigSummary, FileContents, LinkEnd, NetworkPort, PROGRAM, Survey,
@@ -11,6 +12,7 @@ use crate::remote::{
 };
 use latido_config::{HA_DIR, KEYS_FILE, LATIDO_TOML, toml_string};
 use latido_inspect::old_daemons::OldProgram;
+use latido_messages::msg;
 use latido_node::run_dir::STATE_DIR;
 use latido_platform::systemd;
 
@@ -36,7 +38,7 @@ pub(super) struct MachinePlan<'a> {
 impl<'a> MachinePlan<'a> {
     fn read(machine: &'a AgentSession, is_witness: bool) -> Result<Self, String> {
         if !machine.test(&["test", "-d", systemd::BOOTED_DIR])?.success {
-            return Err(machine.error("systemd is not running: set it up by hand (docs/setup.md)"));
+            return Err(machine.error(&localized(msg!(pair_no_systemd))));
         }
         let (unit, text) =
             if is_witness { ("latido-witness", WITNESS_UNIT) } else { ("latido", UNIT) };
@@ -45,12 +47,12 @@ impl<'a> MachinePlan<'a> {
         let config = machine.read(if is_witness { WITNESS_TOML } else { LATIDO_TOML })?;
         let status = machine.status()?;
         if config.is_none() && machine.read(&format!("{HA_DIR}/ha.cf"))?.is_some() {
-            return Err(machine.error("it has Heartbeat's files: see docs/from-heartbeat.md"));
+            return Err(machine.error(&localized(msg!(pair_heartbeat))));
         }
         if let Some(source) = status.as_ref().map(|status| &status.config.source)
             && (is_witness || config.is_none() || source != LATIDO_TOML)
         {
-            return Err(machine.error(&format!("Latido is running with {source}: stop it first")));
+            return Err(machine.error(&localized(msg!(pair_other_source, source))));
         }
         let running = if is_witness { systemctl("is-active")? } else { status.is_some() };
         let (enabled, files, down) = (systemctl("is-enabled")?, Vec::new(), Vec::new());
@@ -101,10 +103,7 @@ impl<'a> MachinePlan<'a> {
         settings.files.iter().try_for_each(|(path, file)| self.needs(path, file))?;
         for advice in settings.advice {
             let name = &self.machine.name;
-            progress(format_args!(
-                "{name}: warning: a network manager waits for DHCP on the direct cable\n    \
-                 fix: {advice}"
-            ));
+            say(msg!(pair_dhcp_on_cable, name, advice));
         }
         self.down.retain(|name| !settings.unmanaged.contains(name));
         self.down.extend(settings.unmanaged);
@@ -114,12 +113,15 @@ impl<'a> MachinePlan<'a> {
 
     fn steps(&self) -> Vec<String> {
         let mut steps = Vec::new();
-        steps.extend((!self.machine.installed).then(|| format!("install {PROGRAM}")));
-        steps.extend(self.files.iter().map(|(path, _)| format!("write {path}")));
+        steps.extend(
+            (!self.machine.installed)
+                .then(|| localized(msg!(deploy_step_install, program = PROGRAM))),
+        );
+        steps.extend(self.files.iter().map(|(path, _)| localized(msg!(deploy_step_write, path))));
+        steps.extend(self.down.iter().map(|name| localized(msg!(pair_step_raise, name))));
+        steps.extend((!self.running).then(|| localized(msg!(pair_step_start, unit = self.unit()))));
         steps
-            .extend(self.down.iter().map(|name| format!("bring {name} up whenever Latido starts")));
-        steps.extend((!self.running).then(|| format!("start {}.service", self.unit())));
-        steps.extend((!self.enabled).then(|| format!("enable {}.service", self.unit())));
+            .extend((!self.enabled).then(|| localized(msg!(pair_step_enable, unit = self.unit()))));
         steps
     }
 }
@@ -199,18 +201,17 @@ impl<'a> PairPlan<'a> {
     fn floating_address(&mut self, args: &PairOptions) -> Result<String, String> {
         let wanted = args.bare_address().map(str::to_owned);
         let Some(source) = self.source else {
-            let required = "a new pair needs a floating address: add --address 192.168.0.20/24, \
-                            with an unused address of your LAN";
-            return wanted.ok_or_else(|| required.to_owned());
+            return wanted.ok_or_else(|| localized(msg!(pair_needs_address)));
         };
         self.summarise()?;
         let ConfigSummary { addresses, cluster, .. } = &self.summaries[source];
         let other = wanted.as_ref().filter(|address| !addresses.contains(address));
         if let Some(other) = other.or(args.cluster.as_ref().filter(|name| *name != cluster)) {
-            return Err(self.machines[source].machine.error(&format!(
-                "{LATIDO_TOML} already exists, and does not contain {other}. To change a pair, \
-                 edit that file and run `latido apply`"
-            )));
+            return Err(self.machines[source].machine.error(&localized(msg!(
+                pair_exists,
+                file = LATIDO_TOML,
+                other
+            ))));
         }
         Ok(wanted.or(addresses.first().cloned()).unwrap_or_default())
     }
@@ -227,13 +228,10 @@ impl<'a> PairPlan<'a> {
             (&sessions[source], &self.machines[index], &self.summaries[index].node);
         if let Some(status) = member.status()? {
             if member.loaded_config()?.is_some_and(|loaded| loaded.bytes != original) {
-                return Err(member.error(&format!(
-                    "{LATIDO_TOML} has changed since Latido loaded it: run `latido apply` there \
-                     first, or `latido reload` if the other node is down"
-                )));
+                return Err(member.error(&localized(msg!(pair_edited, file = LATIDO_TOML))));
             }
             if !joiner.running && status.nodes.iter().any(|it| it.name == *node && it.is_heard()) {
-                return Err(format!("another machine is still running as {node}: switch it off"));
+                return Err(localized(msg!(pair_namesake, node)));
             }
         }
         if !joiner.running {
@@ -247,10 +245,7 @@ impl<'a> PairPlan<'a> {
         }
         let differs = |own: &FileContents| own.bytes != original && own.bytes != self.config.bytes;
         if joiner.config.as_ref().is_some_and(differs) {
-            return Err(format!(
-                "the machines have different versions of {LATIDO_TOML}: run `latido apply` on the \
-                 one with the right file, or stop Latido on the other one and remove its file"
-            ));
+            return Err(localized(msg!(pair_files_differ, file = LATIDO_TOML)));
         }
         Ok(())
     }
@@ -305,14 +300,11 @@ impl<'a> PairPlan<'a> {
             let Some(path) = &self.summaries[node].key_file else { continue };
             match machine.read(path)? {
                 Some(key) if *running => return Ok(FileContents { mode: 0o600, ..key }),
-                None if *running => return Err(machine.error(&format!("{path} is missing"))),
+                None if *running => return Err(machine.error(&localized(msg!(pair_missing, path)))),
                 key => keys.extend(key),
             }
             if matches!(&keys[..], [one, other] if one.bytes != other.bytes) {
-                return Err(format!(
-                    "the machines have different keys in {path}: remove the wrong file, or start \
-                     Latido on the machine with the right one"
-                ));
+                return Err(localized(msg!(pair_keys_differ, path)));
             }
         }
         match keys.pop() {
@@ -354,17 +346,14 @@ impl<'a> PairPlan<'a> {
         let link = summary.links.iter().find_map(|link| link.udp_table.as_ref());
         let link = link.filter(|_| !summary.vote_only.contains(&machine.name));
         let Some(link) = link.filter(|_| summary.witnesses.contains(&machine.name)) else {
-            return Err(machine.error(
-                "the existing configuration has no witness of this name, gives it a vote-only key, \
-                 or has no UDP link: see docs/witness.md",
-            ));
+            return Err(machine.error(&localized(msg!(pair_unknown_witness))));
         };
         let status = self.machines[self.source.unwrap_or(0)].machine.status()?.unwrap_or_default();
         let witness = &mut self.machines[2];
         if !witness.running
             && status.witnesses.iter().any(|it| it.name == machine.name && it.is_heard())
         {
-            return Err(machine.error("another witness of this name is running: switch it off"));
+            return Err(machine.error(&localized(msg!(pair_witness_namesake))));
         }
         if witness.config.is_some() && self.source.is_some() && !self.adds_witness {
             return Ok(());
@@ -381,10 +370,7 @@ impl<'a> PairPlan<'a> {
             None => machine.read(KEYS_FILE)?.is_some_and(|own| own.bytes != key.bytes),
         };
         if in_use {
-            return Err(machine.error(
-                "/etc/latido has the files of another cluster. Remove them, or see docs/witness.md \
-                 to share a witness",
-            ));
+            return Err(machine.error(&localized(msg!(pair_other_cluster))));
         }
         witness.needs(KEYS_FILE, key)?;
         witness.needs(WITNESS_TOML, &FileContents::new(&text, 0o644))
@@ -417,25 +403,25 @@ impl<'a> PairPlan<'a> {
 
     pub(super) fn show(&self) -> Result<(), String> {
         if !self.changes_something() {
-            progress(format_args!("Everything is already installed and running."));
+            say(msg!(pair_complete));
             return Ok(());
         }
         match self.source.map(|source| self.machines[source].machine) {
             None => progress(format_args!("\n{LATIDO_TOML}:\n\n{}", self.config.text())),
             Some(member) => {
                 let diff = member.diff(LATIDO_TOML, &self.config)?;
-                progress(format_args!("\nUsing {LATIDO_TOML} from {}\n{diff}", member.name));
+                say(msg!(pair_using_file, file = LATIDO_TOML, node = member.name, diff));
             }
         }
         for plan in self.machines.iter().filter(|plan| !plan.steps().is_empty()) {
             let steps = plan.steps().join("\n  ");
-            progress(format_args!("Planned on {}:\n  {steps}", plan.machine.name));
+            say(msg!(deploy_planned, node = plan.machine.name, steps));
         }
         if self.sets_up_sync() {
-            progress(format_args!("Then `latido sync setup`, which starts file replication."));
+            say(msg!(pair_then_sync));
         }
         if self.tests_switchover() {
-            progress(format_args!("Then a switchover to the other node and back, as a test."));
+            say(msg!(pair_then_switchover));
         }
         Ok(())
     }
@@ -445,13 +431,10 @@ impl<'a> PairPlan<'a> {
 fn address_in_use(machine: &AgentSession) -> Result<String, String> {
     for name in [OldProgram::Keepalived, OldProgram::Heartbeat].map(OldProgram::name) {
         if machine.test(&systemd::command_line(&["is-active", "--quiet", name]))?.success {
-            return Ok(machine.error(&format!(
-                "--address is in use on this machine, where {name} is running. To replace {name} \
-                 and keep its addresses, run `latido adopt` instead"
-            )));
+            return Ok(machine.error(&localized(msg!(pair_address_of_daemon, name))));
         }
     }
-    Ok(machine.error("--address is in use on this machine: choose an unused one"))
+    Ok(machine.error(&localized(msg!(pair_address_in_use))))
 }
 
 fn new_config(

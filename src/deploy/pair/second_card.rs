@@ -1,8 +1,10 @@
 //! A second LAN interface, such as Wi-Fi, as a heartbeat link. It lets a node whose LAN cable is
 //! unplugged stop its groups cleanly.
 use super::discovery::{connects, for_both, report};
+use crate::console::localized;
 use crate::remote::{AgentSession, NetworkPort, Survey};
 use latido_config::toml_string;
+use latido_messages::msg;
 
 /// The configuration tables, if a node has such an interface. They are commented out unless
 /// `is_needed`, because an unreliable link causes warnings.
@@ -18,7 +20,7 @@ pub(super) fn tables(
     if devices == [&lan[0].name, &lan[1].name] || !connects(machines, devices)? {
         return Ok(String::new());
     }
-    report("a second path through the LAN", machines, devices);
+    report(&localized(msg!(pair_second_path)), machines, devices);
     let mut tables = format!("[[link]]\nethernet = {}\n\n", for_both(machines, devices));
     // Without a reference host, heartbeats over that card would hide a dead switch port.
     let router = router(&machines[0], lan[0]);

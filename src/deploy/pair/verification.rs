@@ -1,9 +1,10 @@
 //! The tests of `latido pair`: of the machines before the start, and of the running pair after it.
 use super::plan::PairPlan;
+use crate::console::{health_text, localized, problem_lines, say};
 use crate::remote::{ConfigSummary, InspectionOptions, progress, test_ports, wait_until};
 use latido_api::health::HealthState;
-use latido_api::health::health_line;
 use latido_api::report::NodeReport;
+use latido_messages::msg;
 
 /// Shorter than the default `initial_dead`, after which a node would act alone.
 const MEET_SECONDS: u32 = 20;
@@ -21,16 +22,13 @@ pub(super) fn examine(plan: &PairPlan<'_>, force: bool) -> Result<(), String> {
     let mut problems = 0;
     for (index, node) in plan.machines[..2].iter().enumerate().filter(|(_, node)| !node.running) {
         match node.machine.examine(&plan.draft(index), None, &how)? {
-            0 => progress(format_args!(
-                "{}: `latido check` and `latido doctor` passed",
-                node.machine.name
-            )),
+            0 => say(msg!(pair_checks_passed, node = node.machine.name)),
             found => problems += found,
         }
     }
     test_ports(&[plan.machines[0].machine, plan.machines[1].machine], &plan.draft(0))?;
     match problems > 0 && !force {
-        true => Err("fix the problems above, or add --force to ignore them".to_owned()),
+        true => Err(localized(msg!(deploy_fix_or_force))),
         false => Ok(()),
     }
 }
@@ -46,8 +44,8 @@ pub(super) fn verify(plan: &PairPlan<'_>) -> Result<(), String> {
             let status = node.machine.report()?;
             let mut peers = status.nodes.iter().chain(&status.witnesses).filter(is_ours);
             Ok(peers.find(|peer| !peer.me && !peer.is_heard()).map(|peer| {
-                let problems = status.problems.join("\n");
-                node.machine.error(&format!("no heartbeats arrive from {}\n{problems}", peer.name))
+                let problems = problem_lines(&status);
+                node.machine.error(&localized(msg!(pair_not_heard, node = peer.name, problems)))
             }))
         })?;
     }
@@ -55,21 +53,22 @@ pub(super) fn verify(plan: &PairPlan<'_>) -> Result<(), String> {
         let command = ["latido", "sync", "setup", "--yes", "--wait", "60s"];
         nodes.iter().try_for_each(|node| node.machine.start(&command, SERVE_SECONDS))?;
         nodes.iter().try_for_each(|node| node.machine.wait().map(drop))?;
-        progress(format_args!("File replication is set up; `latido sync status` shows progress."));
+        say(msg!(pair_sync_ready));
     }
     if plan.tests_switchover() { test_switchover(plan) } else { Ok(()) }
 }
 
 fn test_switchover(plan: &PairPlan<'_>) -> Result<(), String> {
     let local = plan.machines[0].machine;
-    progress(format_args!("Testing a switchover"));
+    say(msg!(pair_testing));
     wait_for_service(plan)?;
     for group in local.report()?.groups.iter().filter(|group| !group.stopped_by_hand) {
         if plan.summaries.iter().all(|summary| group.prefer.contains(&summary.node)) {
             for verb in ["switchover", "failback"] {
                 let done = local.run(&["latido", verb, &format!("--group={}", group.name)])?;
                 wait_for_service(plan)?;
-                progress(format_args!("  {done}"));
+                let done = msg!(pair_moved, done);
+                progress(format_args!("  {}", localized(done)));
             }
         }
     }
@@ -89,7 +88,8 @@ fn wait_for_service(plan: &PairPlan<'_>) -> Result<(), String> {
                     || group.blind_left_ms.is_some()
                     || !owners.all(|name| group.candidates.contains(name))
                 {
-                    let what = format!("{}\n{}", health_line(group), status.problems.join("\n"));
+                    let what =
+                        format!("{}\n{}", health_text(group, &status), problem_lines(&status));
                     return Ok(Some(node.machine.error(&what)));
                 }
             }
@@ -102,20 +102,24 @@ fn wait_for_service(plan: &PairPlan<'_>) -> Result<(), String> {
 pub(super) fn summary(plan: &PairPlan<'_>) -> Result<String, String> {
     let [here, there] = [0, 1].map(|node| &plan.summaries[node]);
     let status = plan.machines[0].machine.report()?;
-    let mut lines = vec![format!("{} and {} are running", here.node, there.node)];
-    lines.extend(status.groups.iter().map(health_line));
-    lines.extend(status.problems.iter().map(|problem| format!("Problem: {problem}")));
-    lines.extend(status.groups.iter().flat_map(|group| group.health.warnings.clone()));
-    lines.extend(here.page_url.iter().map(|url| format!("Status page: {url}")));
+    let mut lines = vec![localized(msg!(pair_running, one = here.node, other = there.node))];
+    lines.extend(status.groups.iter().map(|group| health_text(group, &status)));
+    let problems = status.problems.iter().map(|it| status.messages.get(it));
+    lines.extend(problems.map(|problem| localized(msg!(pair_problem, problem))));
+    let warnings = status.groups.iter().flat_map(|group| &group.health.warnings);
+    lines.extend(warnings.map(|it| localized(status.messages.get(it))));
+    lines.extend(here.page_url.iter().map(|url| localized(msg!(pair_page, url))));
     if plan.adds_witness {
-        lines.push(format!("The witness {} prevents split brain now", here.witnesses.concat()));
+        lines.push(localized(msg!(pair_witness_added, witness = here.witnesses.concat())));
     } else if here.nodes.len() > 2 {
-        let sync = if here.syncs_files() { ", and `latido sync setup` on every node" } else { "" };
-        lines.push(format!("Next: run `latido apply` here{sync}"));
+        lines.push(localized(match here.syncs_files() {
+            true => msg!(pair_next_sync),
+            false => msg!(pair_next_apply),
+        }));
     } else if plan.source.is_none() {
-        lines.push("Next: add a service to /etc/latido/latido.toml and run `latido apply`".into());
+        lines.push(localized(msg!(pair_next_service)));
     } else if !plan.tests_switchover() {
-        lines.push("To test the pair when it suits you: `latido switchover`".into());
+        lines.push(localized(msg!(pair_next_test)));
     }
     Ok(lines.join("\n  "))
 }

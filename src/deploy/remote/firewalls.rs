@@ -1,10 +1,11 @@
 //! The firewall test: each node probes the checked service ports of another node.
-use super::{AgentSession, ConfigDraft, progress};
+use super::{AgentSession, ConfigDraft};
+use crate::console::{localized, say};
 use crate::port_test::{PublicPorts, word};
 use latido_config::{ServicePort, position_of};
+use latido_messages::msg;
 
 const SECONDS: u32 = 20;
-const OLD_VERSION: &str = "the test needs this version of Latido on all nodes";
 
 /// One node's end of a test.
 struct LanEnd<'a> {
@@ -20,7 +21,7 @@ pub(crate) fn test_ports(machines: &[&AgentSession], draft: &ConfigDraft) -> Res
     let list = ["latido", "port-test", "list", "--", &draft.node];
     let listed = machines[0].test_with(&list, &draft.file.bytes)?;
     let Ok(all) = serde_json::from_str::<Vec<PublicPorts>>(&listed.text) else {
-        skipped(machines[0], OLD_VERSION);
+        skipped(machines[0], &localized(msg!(deploy_test_needs_version)));
         return Ok(());
     };
     for PublicPorts { address, nodes, ports } in all {
@@ -30,9 +31,7 @@ pub(crate) fn test_ports(machines: &[&AgentSession], draft: &ConfigDraft) -> Res
             let lan = cards.find(|card| card.lan_prefix.is_some());
             match lan.and_then(|card| Some((card.name, card.address?))) {
                 Some((interface, address)) => ends.push(LanEnd { machine, interface, address }),
-                None => {
-                    skipped(machine, &format!("it has no own address in the subnet of {address}"))
-                }
+                None => skipped(machine, &localized(msg!(deploy_no_own_address, address))),
             }
         }
         if ends.len() > 1 {
@@ -43,7 +42,7 @@ pub(crate) fn test_ports(machines: &[&AgentSession], draft: &ConfigDraft) -> Res
 }
 
 fn skipped(machine: &AgentSession, why: &str) {
-    progress(format_args!("{}: its firewall was not tested: {why}", machine.name));
+    say(msg!(deploy_firewall_untested, node = machine.name, why));
 }
 
 /// Each machine sends to the next one.
@@ -64,19 +63,19 @@ fn test_ring(ends: &[LanEnd<'_>], ports: &[ServicePort]) -> Result<(), String> {
     for (at, end) in ends.iter().enumerate() {
         let (own, sender) = (&outputs[at], &outputs[previous(at)]);
         if !own.success || !sender.success {
-            skipped(end.machine, OLD_VERSION);
+            skipped(end.machine, &localized(msg!(deploy_test_needs_version)));
             continue;
         }
         for (port, word) in ports.iter().zip(&words) {
             let arrived = own.text.lines().any(|line| line == format!("arrived {word}"));
             // A container's port is forwarded, and never arrives at the machine itself.
             if !arrived && !sender.text.lines().any(|line| line == format!("connected {word}")) {
-                progress(format_args!(
-                    "{}: warning: {port} is closed: test packets from {} do not arrive, so clients \
-                     may not be served here\n    fix: {}",
-                    end.machine.name,
-                    ends[previous(at)].machine.name,
-                    opening_command(end.machine, *port, (&end.address, &end.interface))?
+                say(msg!(
+                    deploy_port_closed,
+                    node = end.machine.name,
+                    port = port.to_string(),
+                    sender = ends[previous(at)].machine.name,
+                    fix = opening_command(end.machine, *port, (&end.address, &end.interface))?
                 ));
             }
         }
@@ -95,7 +94,7 @@ pub(crate) fn opening_command(
         ["latido", "port-test", "rule", "--blocked", transport, &number, "--", address, interface];
     let found = Some(machine.test(&command)?).filter(|it| it.success && !it.text.is_empty());
     Ok(found.map_or_else(
-        || format!("no firewall was found there: allow {port} on the switch or access point"),
+        || localized(msg!(deploy_no_firewall, port = port.to_string())),
         |found| found.text,
     ))
 }

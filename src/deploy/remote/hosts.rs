@@ -2,8 +2,9 @@
 use super::{AgentSession, FileContents};
 use latido_api::report::Report;
 use std::fmt;
+use std::num::NonZeroU16;
 
-/// `[USER@]HOST` or `ssh://[USER@]HOST:PORT`, as ssh accepts it.
+/// `[USER@]HOST` or `ssh://[USER@]HOST:PORT`, as ssh accepts it. `ssh://` is added if necessary.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct SshTarget(String);
 
@@ -13,9 +14,16 @@ impl SshTarget {
         let plain = |c: char| c.is_ascii_alphanumeric() || "-_.:/%[]".contains(c);
         let valid =
             |part: &str| !part.is_empty() && !part.starts_with('-') && part.chars().all(plain);
-        match text.split('@').all(valid) {
-            true => Ok(SshTarget(text.to_owned())),
-            false => Err("expected HOST, USER@HOST or ssh://USER@HOST:PORT".to_owned()),
+        let bare = text.strip_prefix("ssh://").unwrap_or(text);
+        let host = bare.rsplit('@').next().unwrap_or_default().trim_end_matches('/');
+        // An IPv6 address has a port only behind brackets.
+        let port = host.rsplit_once(':').filter(|(it, _)| !it.contains(':') || it.ends_with(']'));
+        match (text.split('@').all(valid), port) {
+            (true, None) => Ok(SshTarget(text.to_owned())),
+            (true, Some((host, port))) if valid(host) && port.parse::<NonZeroU16>().is_ok() => {
+                Ok(SshTarget(format!("ssh://{bare}")))
+            }
+            _ => Err("expected HOST, USER@HOST or USER@HOST:PORT".to_owned()),
         }
     }
 }
@@ -51,7 +59,8 @@ impl KnownHosts {
         if let Some(known) = self.get(node) {
             return Ok(known);
         }
-        let peer = status.and_then(|status| status.nodes.iter().find(|peer| peer.name == node));
+        let mut voters = status.iter().flat_map(|it| it.nodes.iter().chain(&it.witnesses));
+        let peer = voters.find(|peer| peer.name == node);
         let address = peer.and_then(|peer| peer.address.as_deref());
         let address = address.filter(|_| latido_platform::host_names::resolve(node, 22).is_err());
         SshTarget::parse(address.unwrap_or(node))
@@ -72,6 +81,20 @@ impl KnownHosts {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_port_is_given_to_ssh_in_a_url() {
+        let parsed = |text| SshTarget::parse(text).map(|it| it.0).ok();
+        for short in ["ana@pi:2222", "pi:22", "ana@[::1]:2222"] {
+            assert_eq!(parsed(short), Some(format!("ssh://{short}")));
+        }
+        for same in ["fd00::22", "ssh://pi", "ssh://pi:22", "ssh://ana@[::1]"] {
+            assert_eq!(parsed(same).as_deref(), Some(same));
+        }
+        for bad in ["pi:", "pi:0", "pi:65536", "pi:/etc", ":22"] {
+            assert_eq!(parsed(bad), None, "{bad}");
+        }
+    }
 
     #[test]
     fn a_destination_is_neither_an_option_nor_shell_code() {

@@ -16,6 +16,7 @@ mod shell;
 mod survey;
 mod transaction;
 
+pub(super) use crate::console::progress;
 pub(super) use firewalls::{opening_command, test_ports};
 pub(super) use hosts::KnownHosts;
 pub use hosts::SshTarget;
@@ -29,8 +30,3 @@ pub(super) use transaction::Transaction;
 
 /// The running program.
 const THIS_PROGRAM: &str = "/proc/self/exe";
-
-/// Prints one line of progress.
-pub(super) fn progress(line: std::fmt::Arguments<'_>) {
-    latido_platform::terminal::show(&format!("{line}\n"));
-}

@@ -5,10 +5,12 @@ use super::shell::RemoteShell;
 use super::transaction::UNDO_SECONDS;
 use super::{
     BeaconPlan, ConfigDraft, ConfigSummary, FileContents, InspectionOptions, ProbeOutcome,
-    SshTarget, Survey, progress,
+    SshTarget, Survey,
 };
 use crate::adopt::AdoptRequest;
+use crate::console::{localized, say};
 use latido_api::report::Report;
+use latido_messages::msg;
 use latido_platform::thread;
 use serde::de::DeserializeOwned;
 use std::cell::Cell;
@@ -57,7 +59,7 @@ impl AgentSession {
         thread::start("keepalive", 64 << 10, keepalive)
             .map_err(|error| format!("cannot start a thread: {error}"))?;
         let mut session = AgentSession {
-            name: destination.map_or("this machine".to_owned(), SshTarget::to_string),
+            name: destination.map_or(localized(msg!(deploy_this_machine)), SshTarget::to_string),
             destination: destination.cloned(),
             installed,
             runtime_dir: latido_node::run_dir::DEFAULT_DIR.to_owned(),
@@ -94,7 +96,7 @@ impl AgentSession {
     fn close(&self) -> String {
         self.pending.set(None);
         *thread::lock(&self.input) = None;
-        format!("lost the connection to {}", self.name)
+        localized(msg!(deploy_lost, label = self.name))
     }
 
     /// The reply to the last request.
@@ -124,7 +126,7 @@ impl AgentSession {
 
     /// The status of a daemon that must be running.
     pub(crate) fn report(&self) -> Result<Report, String> {
-        self.status()?.ok_or_else(|| self.error("Latido has stopped: see `journalctl -u latido`"))
+        self.status()?.ok_or_else(|| self.error(&localized(msg!(deploy_stopped))))
     }
 
     pub(crate) fn read(&self, path: &str) -> Result<Option<FileContents>, String> {
@@ -201,20 +203,10 @@ impl AgentSession {
 
     /// The unified diff from the file at `path` to `new`.
     pub(crate) fn diff(&self, path: &str, new: &FileContents) -> Result<String, String> {
-        let command = owned(&[
-            "diff",
-            "-uN",
-            "--strip-trailing-cr",
-            "-L",
-            "old",
-            "-L",
-            "new",
-            "--",
-            path,
-            "-",
-        ]);
-        let request = AgentRequest::Run(command, new.bytes.clone(), COMMAND_SECONDS);
-        Ok(self.call::<RemoteOutput>(&request)?.text)
+        let old = self.read(path)?.unwrap_or_default();
+        let [old, new] = [&old, new].map(|file| file.text().replace("\r\n", "\n"));
+        let diff = similar::TextDiff::from_lines(&old, &new);
+        Ok(diff.unified_diff().header("old", "new").to_string().trim_end().to_owned())
     }
 
     pub(crate) fn survey(&self, address: &str) -> Result<Survey, String> {
@@ -254,9 +246,8 @@ impl AgentSession {
         let mut serious = 0;
         for concern in examine(draft.clone())? {
             if !known.iter().any(|known| known.what == concern.what) {
-                let level = if concern.serious { "problem" } else { "warning" };
                 let Concern { what, fix, .. } = &concern;
-                progress(format_args!("{}: {level}: {what}\n    fix: {fix}", self.name));
+                say(msg!(deploy_finding, node = self.name, serious = concern.serious, what, fix));
                 serious += usize::from(concern.serious);
             }
         }
@@ -289,18 +280,14 @@ pub(crate) fn lock_all(machines: &[AgentSession]) -> Result<(), String> {
     let mut sorted: Vec<&AgentSession> = machines.iter().collect();
     sorted.sort_by_key(|machine| machine.name.clone());
     if let Some(same) = sorted.windows(2).find(|two| two[0].name == two[1].name) {
-        return Err(format!(
-            "two of the machines are called {}: check that HOST is another machine, and give each \
-             its own name with `hostnamectl set-hostname NAME`",
-            same[0].name
-        ));
+        return Err(localized(msg!(deploy_same_name, name = same[0].name)));
     }
     for machine in sorted {
-        let busy = machine.error("another `latido pair`, `adopt` or `apply` is still running");
+        let busy = machine.error(&localized(msg!(deploy_busy)));
         let mut attempt =
             || Ok(if machine.call(&AgentRequest::TryLock)? { None } else { Some(busy.clone()) });
         if attempt()?.is_some() {
-            progress(format_args!("{busy}; waiting for it"));
+            say(msg!(deploy_waiting, busy));
             wait_until(LOCK_SECONDS, &mut attempt)?;
         }
     }
@@ -315,7 +302,7 @@ pub(crate) fn wait_until(
     let begun = Instant::now();
     while let Some(what) = missing()? {
         if begun.elapsed().as_secs() >= seconds.into() {
-            return Err(format!("timed out after {seconds} s: {what}"));
+            return Err(localized(msg!(deploy_timeout, seconds, what)));
         }
         std::thread::sleep(Duration::from_millis(100));
     }
@@ -330,19 +317,14 @@ pub(crate) fn finish(
 ) -> Result<(), String> {
     let Err(mut why) = outcome else {
         let lost: Vec<String> = machines.iter().filter_map(|it| it.commit().err()).collect();
-        return lost.first().map_or(Ok(()), |lost| {
-            Err(format!("{lost} in the last step, so it may roll back: run the command again"))
-        });
+        return lost.first().map_or(Ok(()), |lost| Err(localized(msg!(deploy_lost_at_end, lost))));
     };
-    progress(format_args!("Failed. Rolling back."));
+    say(msg!(deploy_rolling_back));
     for machine in machines.iter().rev() {
         why += "\n  ";
         why += &match machine.roll_back() {
-            Ok(()) => machine.error("rolled back"),
-            Err(_) if machine.is_lost() => machine.error(
-                "unreachable; it rolls back by itself unless it has lost power. Run the command \
-                 again when it is back",
-            ),
+            Ok(()) => machine.error(&localized(msg!(deploy_rolled_back))),
+            Err(_) if machine.is_lost() => machine.error(&localized(msg!(deploy_unreachable))),
             Err(incomplete) => incomplete,
         };
     }

@@ -3,10 +3,11 @@
 //! All of it uses one ssh connection, so ssh asks for a password once. Every line that the shell
 //! evaluates is a constant of this file, apart from the program's size.
 use super::program_search::{BuildTarget, belongs_to, programs_in, targets_for};
-use super::{PROGRAM, SshTarget, THIS_PROGRAM, progress, protocol};
-use latido_platform::terminal::complain;
+use super::{PROGRAM, SshTarget, THIS_PROGRAM, protocol};
+use crate::console::{console, localized, say, warn};
+use latido_messages::msg;
+use latido_platform::permissions;
 use latido_platform::user::User;
-use latido_platform::{permissions, terminal};
 use std::io::{BufRead, BufReader, Read, Write};
 use std::os::unix::process::CommandExt;
 use std::path::{Path, PathBuf};
@@ -16,6 +17,11 @@ use std::process::{Child, ChildStdin, ChildStdout, Command, Stdio};
 /// nothing that fish or csh, as login shells, would treat specially inside single quotes.
 const LOOP: &str = "sh -c 'echo; echo latido-done 0; while read -r mark line; do \
                     case $mark in latido-run) eval \"$line\"; echo latido-done $?;; esac; done'";
+/// Opens an unlinked file as `$p`, and prints its directory. Running the empty file fails on a file
+/// system with `noexec`.
+const CREATE_PROGRAM: &str = "p=; for d in /var/tmp /tmp /usr/bin; do \
+    f=$(mktemp -p $d) || continue; chmod 700 $f && $f && exec 4>$f 3<$f && p=/proc/self/fd/3; \
+    rm $f; test $p && break; done 2>/dev/null; test $p && echo $d";
 const SSH_OPTIONS: [&str; 6] = [
     "-T",
     "-oConnectTimeout=15",
@@ -51,12 +57,13 @@ impl RemoteShell {
         if !installed {
             shell.upload(programs)?;
         } else if !shell.has_agent()? {
-            return Err(format!(
-                "{PROGRAM} on {} is incompatible ({}): install version {} there first",
-                shell.label.clone(),
-                shell.run("$p --version 2>&1")?.1,
-                env!("CARGO_PKG_VERSION"),
-            ));
+            return Err(localized(msg!(
+                deploy_incompatible,
+                program = PROGRAM,
+                label = shell.label.clone(),
+                found = shell.run("$p --version 2>&1")?.1,
+                version = env!("CARGO_PKG_VERSION")
+            )));
         }
         shell.send(b"latido-run exec $p agent\n")?;
         shell.read_until(protocol::VERSION)?;
@@ -64,7 +71,7 @@ impl RemoteShell {
     }
 
     fn open(destination: Option<&SshTarget>) -> Result<RemoteShell, String> {
-        let label = destination.map_or("this machine".to_owned(), SshTarget::to_string);
+        let label = destination.map_or(localized(msg!(deploy_this_machine)), SshTarget::to_string);
         // `setsid` detaches a local sudo from the terminal, so it cannot consume the user's input.
         let program = if destination.is_some() { "ssh" } else { "setsid" };
         let mut command = Command::new(program);
@@ -78,12 +85,11 @@ impl RemoteShell {
         }
         command.stdin(Stdio::piped()).stdout(Stdio::piped()).current_dir("/");
         let child = permissions::admit(&mut command).and_then(|()| command.spawn());
-        let mut child = child.map_err(|error| format!("cannot run {program}: {error}"))?;
+        let mut child =
+            child.map_err(|error| localized(msg!(deploy_cannot_run, program, error)))?;
         let (input, output) = child.stdin.take().zip(child.stdout.take()).ok_or("no pipes")?;
         let mut shell = RemoteShell { child, input, output: BufReader::new(output), label };
-        shell.result().map_err(|_| {
-            format!("cannot log in to {0}: check that `ssh {0}` works", shell.label)
-        })?;
+        shell.result().map_err(|_| localized(msg!(deploy_no_login, label = shell.label)))?;
         Ok(shell)
     }
 
@@ -92,12 +98,15 @@ impl RemoteShell {
             return self.run(&format!("exec sudo -n {LOOP}")).map(drop);
         }
         let installed = self.run("command -v sudo")?.0;
-        let mut why =
-            if installed { "sudo needs a password" } else { "sudo is missing" }.to_owned();
-        for _ in 0..if installed && terminal::is_there() { 3 } else { 0 } {
-            let password = terminal::ask_secret(&format!("[sudo] password on {}: ", self.label));
-            let password =
-                password.map_err(|error| format!("cannot read the password: {error}"))?;
+        let mut why = localized(if installed {
+            msg!(deploy_sudo_password)
+        } else {
+            msg!(deploy_sudo_missing)
+        });
+        let question = localized(msg!(deploy_password, label = self.label));
+        for _ in 0..if installed { 3 } else { 0 } {
+            let Some(password) = console().and_then(|it| it.password(&question)) else { break };
+            let password = password.map_err(|error| localized(msg!(deploy_no_password, error)))?;
             // The password is the next line of input. `printf` is built in: `ps` does not show it.
             let test = "IFS= read -r w; printf '%s\\n' \"$w\" | sudo -Skp '' sh -c : 2>&1";
             let (accepted, output) = self.run(&format!("{test}\n{password}"))?;
@@ -105,13 +114,9 @@ impl RemoteShell {
                 return self.run(&format!("exec sudo -Skp '' {LOOP}\n{password}")).map(drop);
             }
             why = output.lines().next().unwrap_or_default().to_owned();
-            complain(&why);
+            warn(why.as_str().into());
         }
-        Err(format!(
-            "cannot become root on {} ({why}): log in as root, or as a user who may use sudo. To \
-             enter a password, run this command in a terminal",
-            self.label
-        ))
+        Err(localized(msg!(deploy_not_root, label = self.label, why)))
     }
 
     /// Uploads the first program that works there: one of `named`, this one, or one from the
@@ -123,68 +128,57 @@ impl RemoteShell {
             |it: &PathBuf| if it.is_dir() { programs_in(it, targets) } else { vec![it.clone()] };
         for path in named.iter().flat_map(expand) {
             if self.try_program(&path, targets)? {
-                progress(format_args!("{label} ({machine}): using {}", path.display()));
+                say(msg!(deploy_using, label, machine, name = path.display()));
                 return Ok(());
             }
         }
         if self.try_program(Path::new(THIS_PROGRAM), targets)? {
-            progress(format_args!("{label} ({machine}): using a copy of this program"));
+            say(msg!(deploy_using_copy, label, machine));
             return Ok(());
         }
         let user = sudo_user().map_or(rustix::process::getuid().as_raw(), |user| user.uid);
         for path in programs_in(Path::new("."), targets) {
             let name = path.display();
             if !belongs_to(user, &std::path::absolute(&path).unwrap_or_default()) {
-                complain(format_args!(
-                    "{name} is skipped, because another user can change it: if you trust it, \
-                     name it with `--program`"
-                ));
+                warn(msg!(deploy_untrusted, name));
             } else if self.try_program(&path, targets)? {
                 let version = self.run("$p --version")?.1;
                 if version.split_whitespace().any(|word| word == env!("CARGO_PKG_VERSION")) {
-                    progress(format_args!("{label} ({machine}): using {name}"));
+                    say(msg!(deploy_using, label, machine, name));
                     return Ok(());
                 }
-                complain(format_args!("{name} is skipped, because it is {version}: rebuild it"));
+                warn(msg!(deploy_other_version, name, version));
             }
         }
         let target = targets.first().map_or("TARGET", |it| it.name);
-        Err(format!(
-            "Latido is not installed on {label}, and no program here runs on that machine \
-             ({machine}). Install Latido's package there. Or run `packaging/release {target}` in \
-             Latido's sources, then repeat this command in that directory, or with \
-             `--program DIRECTORY`"
-        ))
+        Err(localized(msg!(deploy_no_program, label, machine, target)))
     }
 
     /// Sets `$p` to a copy of a program, and returns whether that works there. The copy is unlinked
     /// first, so it is never left behind.
     fn try_program(&mut self, path: &Path, targets: &[BuildTarget]) -> Result<bool, String> {
         let (name, label) = (path.display(), self.label.clone());
-        let bytes = std::fs::read(path).map_err(|error| format!("cannot read {name}: {error}"))?;
+        let bytes = std::fs::read(path)
+            .map_err(|error| localized(msg!(deploy_cannot_read, name, error)))?;
         let Some(elf_machine) = crate::card::elf_machine(&bytes) else {
             let target = targets.first().map_or("TARGET", |it| it.name);
-            return Err(format!(
-                "{name} is not a Linux program: give `--program` the release's file \
-                 latido-VERSION-{target}, not an archive or a package"
-            ));
+            return Err(localized(msg!(deploy_not_a_program, name, target)));
         };
         if !targets.iter().any(|target| target.elf_machine == elf_machine) {
             return Ok(false);
         }
-        let create = "f=$(mktemp -p /var/tmp) && exec 4>$f 3<$f && chmod 700 $f && rm $f";
-        let full = || format!("cannot write to /var/tmp on {label}: is the disk full?");
-        if !self.run(&format!("p=/proc/self/fd/3; {create}"))?.0 {
-            return Err(full());
+        let (created, dir) = self.run(CREATE_PROGRAM)?;
+        if !created {
+            return Err(localized(msg!(deploy_no_directory, label)));
         }
         let size = bytes.len();
         self.send(format!("latido-run head -c {size} >&4 || exit; exec 4>&-\n").as_bytes())?;
         let sent = self.send(&bytes).and_then(|()| self.result());
-        sent.map_err(|lost| format!("{lost}, or {}", full()))?;
+        sent.map_err(|lost| localized(msg!(deploy_upload_failed, lost, dir, label)))?;
         let works = self.has_agent()?;
         if !works {
             let output = self.run("$p --version 2>&1")?.1;
-            complain(format_args!("the uploaded program fails on {label}: {output}"));
+            warn(msg!(deploy_upload_broken, label, output));
         }
         Ok(works)
     }
@@ -219,7 +213,7 @@ impl RemoteShell {
     }
 
     fn lost(&self) -> String {
-        format!("lost the connection to {}", self.label)
+        localized(msg!(deploy_lost, label = self.label))
     }
 }
 

@@ -1,0 +1,37 @@
+//! The terminal, for the commands that work over ssh.
+use latido_deploy::Console;
+use latido_messages::{Language, Message};
+use latido_platform::{signal, terminal};
+
+pub(super) struct TerminalConsole;
+
+impl Console for TerminalConsole {
+    fn language(&self) -> Language {
+        Language::of_locale()
+    }
+
+    fn progress(&self, line: &str) {
+        terminal::show(&format!("{line}\n"));
+    }
+
+    fn warn(&self, line: &str) {
+        terminal::complain(line);
+    }
+
+    fn is_interactive(&self) -> bool {
+        terminal::is_interactive()
+    }
+
+    fn agrees(&self, question: &str) -> bool {
+        terminal::agrees(question)
+    }
+
+    fn password(&self, question: &str) -> Option<std::io::Result<String>> {
+        terminal::is_there().then(|| terminal::ask_secret(question))
+    }
+}
+
+/// Prints `consequence` if Ctrl-C ends the command.
+pub(super) fn on_interrupt(consequence: &Message) {
+    signal::explain_interrupt(format!("\nlatido: {}\n", consequence.render(Language::of_locale())));
+}
