@@ -38,6 +38,7 @@ pub mod report;
 pub mod resources;
 mod span;
 pub mod states;
+pub mod versions;
 pub mod watchdog;
 pub mod watched;
 pub mod web;

@@ -3,6 +3,7 @@ mod adopt;
 mod advise;
 mod apply;
 mod balance;
+mod bug_report;
 pub mod check;
 mod command;
 mod condition;
@@ -48,6 +49,8 @@ mod switchover;
 mod sync;
 #[cfg(feature = "monitor")]
 mod trap;
+mod uninstall;
+mod upgrade;
 mod uplink;
 mod usage;
 mod watchdog;
@@ -193,6 +196,15 @@ enum CliCommand {
     Adopt(adopt::AdoptArgs),
     /// Copy this node's configuration to all nodes and reload.
     Apply(apply::ApplyArgs),
+    /// Upgrade all nodes and the witness, one at a time.
+    Upgrade(upgrade::UpgradeArgs),
+    /// What `upgrade` needs to know about a program.
+    #[command(hide = true, subcommand)]
+    UpgradeFacts(upgrade::UpgradeFact),
+    /// Remove Latido from this machine or from all; keep the data.
+    Uninstall(uninstall::UninstallArgs),
+    /// Write one file for a bug report, without secrets.
+    BugReport(bug_report::BugReportArgs),
     /// Move groups to the other node.
     Switchover(switchover::SwitchoverArgs),
     /// The process that `pair` and `apply` start on each machine.
@@ -260,6 +272,10 @@ fn dispatch(command: CliCommand) -> ExitCode {
         CliCommand::Pair(args) => pair::run(args),
         CliCommand::Adopt(args) => adopt::run(args),
         CliCommand::Apply(args) => apply::run(args),
+        CliCommand::Upgrade(args) => upgrade::run(args),
+        CliCommand::UpgradeFacts(fact) => upgrade::print_fact(&fact),
+        CliCommand::Uninstall(args) => uninstall::run(args),
+        CliCommand::BugReport(args) => bug_report::run(args),
         CliCommand::Agent { protocol } => latido_deploy::run_agent(protocol),
         CliCommand::PortTest(command) => port_test::run(&command),
         CliCommand::Panic => panic!("`latido panic` was called"),

@@ -98,7 +98,8 @@ pub(super) fn run(args: &RunArgs) -> ExitCode {
         ));
         return ExitCode::from(super::FAILED);
     }
-    let wanted = [signal::TERMINATE, signal::INTERRUPT, signal::HANGUP, signal::CHILD];
+    let wanted =
+        [signal::TERMINATE, signal::INTERRUPT, signal::HANGUP, signal::CHILD, signal::REPLACE];
     let signals = match Signals::install(&wanted) {
         Ok(signals) => signals,
         Err(error) => {

@@ -11,8 +11,11 @@ First steps:
 ";
 
 const GROUPS: [(&str, &str); 5] = [
-    ("Set up", "demo pair adopt apply init keygen check doctor page migrate image"),
-    ("Look", "status events report explain resource balance monitor notify uplink ddns"),
+    (
+        "Set up",
+        "demo pair adopt apply init keygen check doctor page migrate image upgrade uninstall",
+    ),
+    ("Look", "status events report explain resource balance monitor notify uplink ddns bug-report"),
     ("Act", "switchover takeover standby failback maintenance start stop reload"),
     ("Data", "sync drbd"),
     ("Advanced", "run witness key link advise drill condition trap watchdog fence confirm-dead"),

@@ -6,12 +6,16 @@
 //! crate contains only the files under its own directory.
 pub mod adopt;
 pub mod apply;
+pub mod bug_report;
 pub mod card;
 mod console;
 pub mod initial_config;
+mod members;
 pub mod pair;
 pub mod port_test;
 mod remote;
+pub mod uninstall;
+pub mod upgrade;
 
 pub use console::{Console, set_console};
 pub use remote::SshTarget;

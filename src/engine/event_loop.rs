@@ -336,6 +336,7 @@ impl Engine {
                     self.feed(Input::Command { id: NOBODY, command }, memory);
                 }
                 signal::HANGUP => self.parts.control.ask_reload(),
+                signal::REPLACE => self.leave.request(self.now, self.parts.interval),
                 _ => {}
             }
         }

@@ -251,7 +251,7 @@ fn serve(
     started: Instant,
 ) -> Result<u8, String> {
     let ctx = |what: &'static str| move |error: std::io::Error| format!("{what}: {error}");
-    let wanted = [signal::TERMINATE, signal::INTERRUPT, signal::HANGUP];
+    let wanted = [signal::TERMINATE, signal::INTERRUPT, signal::HANGUP, signal::REPLACE];
     let signals = Signals::install(&wanted).map_err(ctx("cannot handle signals"))?;
     let voters = voters::VoterListFile::new(config, &options.state_dir, me);
     let in_force = voters.check()? == voters::VoterListState::InForce;

@@ -277,6 +277,7 @@ impl Startup<'_> {
         let memory = carried.as_deref().or(memory);
         let identity = identity(memory, held_until)?;
         let mut cluster = Cluster::new(settings, &identity, clock::now());
+        cluster.announce_version(latido_api::versions::own());
         if supervisor::is_started_again() {
             cluster.goes_on(memory.unwrap_or_default());
         }

@@ -16,6 +16,8 @@ pub const TERMINATE: i32 = libc::SIGTERM;
 pub const INTERRUPT: i32 = libc::SIGINT;
 /// Read the configuration again.
 pub const HANGUP: i32 = libc::SIGHUP;
+/// Restart the engine with another program.
+pub const REPLACE: i32 = libc::SIGUSR2;
 /// A child has ended.
 pub const CHILD: i32 = libc::SIGCHLD;
 

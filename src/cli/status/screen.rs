@@ -3,7 +3,7 @@ use super::{fence, wrapped};
 use crate::cli::{balance, mon, sync, uplink};
 use latido_api::health::{HealthReport, HealthState};
 use latido_api::report::{GroupReport, NodeReport, PeerLinkReport, Report};
-use latido_api::{guards, placement, problem_messages, span, span_message};
+use latido_api::{guards, placement, problem_messages, span, span_message, versions};
 use latido_core::io::{LinkState, NodeState, Phase};
 use latido_core::time::Duration;
 use latido_messages::{Language, Message, msg};
@@ -82,6 +82,8 @@ fn daemon_lines(report: &Report, language: Language) -> String {
     };
     let up = seconds(report.uptime_s);
     let mut text = paragraph(msg!(status_daemon, node, state, up, version));
+    text.extend(versions::pending_restart(report).map(paragraph));
+    text.extend(versions::differences(report).map(paragraph));
     let (rule, why) = (quorum.rule.as_str(), messages.get(&quorum.why));
     text.push_str(&paragraph(msg!(status_quorum, rule, safe = quorum.safe, why)));
     // The first one is already shown as the reason.

@@ -268,6 +268,10 @@ impl Cluster {
         status.maintained.set(self.config.me, self.local.in_maintenance());
         for id in self.config.group_ids() {
             status.groups[id.index()] = self.group_status(id);
+            for node in self.config.others() {
+                let place = &mut status.groups[id.index()].health.nodes[node.index()];
+                place.other_version = self.versions.other(node);
+            }
         }
         status
     }
@@ -422,6 +426,7 @@ impl Cluster {
             disks: _,
             balance: _,
             images: _,
+            versions: _,
         } = self;
         (now, due.at, reply.is_some(), placement).hash(hasher);
         fx.identify(hasher);

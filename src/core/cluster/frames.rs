@@ -98,6 +98,7 @@ impl Cluster {
             }
             self.balance.read_section(&base_context!(self), node, rest);
             self.images.read_section(rest);
+            self.versions.read_section(node, body.count, rest, has_restarted);
             self.health.read_observations(node, places.zip(observations));
         }
         self.disks.read_promises(&group_context!(self), node, promises, has_restarted);
@@ -260,6 +261,7 @@ impl Cluster {
             .balance
             .write_section(&base_context!(self), out.get_mut(len..).unwrap_or_default());
         len += self.health.write_observations(cx, out.get_mut(len..).unwrap_or_default());
-        len + self.images.write_section(out.get_mut(len..).unwrap_or_default(), sent)
+        len += self.images.write_section(out.get_mut(len..).unwrap_or_default(), sent);
+        len + self.versions.write_section(body, out.get_mut(len..).unwrap_or_default())
     }
 }

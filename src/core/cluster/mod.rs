@@ -36,6 +36,7 @@ use crate::replicas::Replicas;
 use crate::sending::FrameSchedule;
 use crate::sending::balance::BalanceNotes;
 use crate::sending::images::ImageNotes;
+use crate::sending::versions::NodeVersions;
 use crate::time::Instant;
 use crate::wire::FrameBuf;
 
@@ -64,6 +65,7 @@ pub struct Cluster {
     schedule: FrameSchedule,
     balance: BalanceNotes,
     images: ImageNotes,
+    versions: NodeVersions,
 }
 
 impl Cluster {
@@ -75,6 +77,12 @@ impl Cluster {
         }
         cluster.turn();
         cluster
+    }
+
+    /// Makes this node send its program's major, minor and patch numbers, and report peers that
+    /// have others. Call it before the first input.
+    pub fn announce_version(&mut self, numbers: [u8; 3]) {
+        self.versions.own = Some(numbers);
     }
 
     fn blank(config: Config, incarnation: Incarnation, seed: u64, now: Instant) -> Cluster {
@@ -96,6 +104,7 @@ impl Cluster {
             schedule: FrameSchedule::new(now),
             balance: BalanceNotes::default(),
             images: ImageNotes::default(),
+            versions: NodeVersions::default(),
             config,
         }
     }

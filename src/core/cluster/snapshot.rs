@@ -20,7 +20,7 @@ crate::snapshot::snapshot_fields! {
         Reply: reply;
     }
     parts: fx, local, fences, peers, groups, guard, quorum, health, placement, schedule;
-    elsewhere: config, disks, replicas, balance, images;
+    elsewhere: config, disks, replicas, balance, images, versions;
 }
 
 impl Serialize for Cluster {
@@ -68,6 +68,8 @@ impl Cluster {
         len += save_section(Mark::Replicas, has_files, &self.replicas, out.get_mut(len..)?)?;
         len +=
             save_section(Mark::Images, self.images.is_used(), &self.images, out.get_mut(len..)?)?;
+        let has_version = self.versions.own.is_some();
+        len += save_section(Mark::Version, has_version, &self.versions, out.get_mut(len..)?)?;
         Some(len)
     }
 
@@ -83,6 +85,7 @@ impl Cluster {
         cluster.disks.load(rest)?;
         load_section(Mark::Balance, rest, &mut cluster.balance)?;
         load_section(Mark::Images, rest, &mut cluster.images)?;
+        load_section(Mark::Version, rest, &mut cluster.versions)?;
         cluster.health.load(rest)?;
         appendix::is_sections(rest).then_some(cluster)
     }

@@ -162,6 +162,8 @@ pub struct NodePlacement {
     pub why_not: Option<WhyNot>,
     /// Why an order on this node to send it there would be refused.
     pub objection: Option<Handicap>,
+    /// Its version, if that differs from this node's.
+    pub other_version: Option<crate::io::version::NodeVersion>,
 }
 
 /// A change of a group's health. Every node reports its own view.

@@ -10,6 +10,7 @@ pub mod images;
 pub mod observations;
 pub mod replica;
 pub mod tracking;
+pub mod version;
 
 use crate::id::{GroupId, GroupSet, Incarnation, JobId, LinkId, LinkSet, NodeId, NodeSet, Term};
 use crate::io::cluster_orders::ClusterOrder;

@@ -3,6 +3,7 @@
 pub(crate) mod balance;
 pub(crate) mod images;
 pub(crate) mod key_trial;
+pub(crate) mod versions;
 
 use crate::config::Config;
 use crate::context::Context;

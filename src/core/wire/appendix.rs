@@ -31,6 +31,8 @@ pub(crate) enum Mark {
     Promises = 0xde,
     /// The container images that the sender runs.
     Images = 0xdf,
+    /// The version of the sender's program.
+    Version = 0xe0,
 }
 
 impl Mark {

@@ -7,7 +7,7 @@ use latido_messages::msg;
 use latido_node::run_dir::{DEFAULT_DIR, STATE_DIR};
 use latido_platform::systemd;
 
-pub(super) const LINKS_DROP_IN: &str = "/etc/systemd/system/latido.service.d/links.conf";
+pub(crate) const LINKS_DROP_IN: &str = "/etc/systemd/system/latido.service.d/links.conf";
 
 /// A drop-in that brings up interfaces which the machine's network configuration leaves down.
 pub(super) fn links_drop_in(interfaces: &[String]) -> FileContents {

@@ -7,6 +7,9 @@ mod plan;
 mod second_card;
 mod verification;
 
+pub(crate) use install::LINKS_DROP_IN;
+pub(crate) use network_managers::NETWORK_MANAGER_FILE;
+
 use crate::console::{confirm, localized, say};
 use crate::remote::{AgentSession, KnownHosts, SshTarget, finish, lock_all};
 use latido_messages::msg;

@@ -4,7 +4,7 @@ use crate::console::localized;
 use crate::remote::{AgentSession, FileContents};
 use latido_messages::msg;
 
-const NETWORK_MANAGER_FILE: &str = "/etc/NetworkManager/conf.d/latido.conf";
+pub(crate) const NETWORK_MANAGER_FILE: &str = "/etc/NetworkManager/conf.d/latido.conf";
 const HEADER: &str =
     "# Written by `latido pair`: Latido uses this cable for heartbeats, without an address.\n";
 

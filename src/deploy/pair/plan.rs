@@ -6,6 +6,7 @@ use super::{PairOptions, first_witness, install};
 use crate::card::{SYSUSERS, UNIT};
 use crate::console::{localized, say};
 use crate::initial_config::ConfigTemplate;
+use crate::members::{WITNESS_TOML, WITNESS_UNIT};
 use crate::remote::{
     AgentSession, ConfigDraft, ConfigSummary, FileContents, LinkEnd, NetworkPort, PROGRAM, Survey,
     progress,
@@ -15,9 +16,6 @@ use latido_inspect::old_daemons::OldProgram;
 use latido_messages::msg;
 use latido_node::run_dir::STATE_DIR;
 use latido_platform::systemd;
-
-const WITNESS_TOML: &str = "/etc/latido/witness.toml";
-const WITNESS_UNIT: &str = include_str!("../packaging/latido-witness.service");
 
 /// The state of one machine, and the changes that it needs.
 pub(super) struct MachinePlan<'a> {

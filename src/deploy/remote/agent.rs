@@ -134,7 +134,7 @@ pub(crate) fn output_of(words: &[&str]) -> Result<String, String> {
 }
 
 /// Runs a program without a shell.
-pub(super) fn execute(
+pub(crate) fn execute(
     words: &[String],
     input: &[u8],
     seconds: u32,

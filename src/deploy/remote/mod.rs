@@ -25,8 +25,9 @@ pub(super) use latido_inspect::PROGRAM;
 pub(super) use link_probe::{BeaconPlan, ProbeOutcome};
 pub(super) use protocol::{FileContents, encode};
 pub(super) use session::{AgentSession, finish, lock_all, wait_until};
+pub(super) use shell::AgentProgram;
 pub(super) use survey::{NetworkPort, Survey};
-pub(super) use transaction::Transaction;
+pub(super) use transaction::{Transaction, UNDO_SECONDS};
 
 /// The running program.
 const THIS_PROGRAM: &str = "/proc/self/exe";

@@ -1,7 +1,7 @@
 //! The command's connection to the agent on one machine.
 use super::inspection::Concern;
 use super::protocol::{self, AgentRequest, RemoteOutput, TimedReader};
-use super::shell::RemoteShell;
+use super::shell::{AgentProgram, RemoteShell};
 use super::transaction::UNDO_SECONDS;
 use super::{
     BeaconPlan, ConfigDraft, ConfigSummary, FileContents, InspectionOptions, ProbeOutcome,
@@ -34,6 +34,8 @@ pub(crate) struct AgentSession {
     pub(crate) destination: Option<SshTarget>,
     /// Whether the program was installed before.
     pub(crate) installed: bool,
+    /// Whether the installed program belongs to a package.
+    pub(crate) packaged: bool,
     pub(crate) runtime_dir: String,
     child: Child,
     /// Shared with the keepalive thread. `None`: the connection is closed.
@@ -48,7 +50,15 @@ impl AgentSession {
         destination: Option<&SshTarget>,
         programs: &[PathBuf],
     ) -> Result<AgentSession, String> {
-        let (shell, installed) = RemoteShell::start_agent(destination, programs)?;
+        AgentSession::open_with(destination, programs, AgentProgram::Installed)
+    }
+
+    pub(crate) fn open_with(
+        destination: Option<&SshTarget>,
+        programs: &[PathBuf],
+        choice: AgentProgram,
+    ) -> Result<AgentSession, String> {
+        let (shell, installed) = RemoteShell::start_agent(destination, programs, choice)?;
         let input = Arc::new(Mutex::new(Some(shell.input)));
         let shared = Arc::clone(&input);
         let keepalive = move || {
@@ -62,6 +72,7 @@ impl AgentSession {
             name: destination.map_or(localized(msg!(deploy_this_machine)), SshTarget::to_string),
             destination: destination.cloned(),
             installed,
+            packaged: shell.packaged,
             runtime_dir: latido_node::run_dir::DEFAULT_DIR.to_owned(),
             child: shell.child,
             input,
@@ -188,6 +199,15 @@ impl AgentSession {
     pub(crate) fn run(&self, command: &[&str]) -> Result<String, String> {
         self.start(command, COMMAND_SECONDS)?;
         self.wait()
+    }
+
+    pub(crate) fn systemctl(&self, arguments: &[&str]) -> Result<String, String> {
+        self.start(&latido_platform::systemd::command_line(arguments), UNDO_SECONDS)?;
+        self.wait()
+    }
+
+    pub(crate) fn has(&self, path: &str) -> Result<bool, String> {
+        Ok(self.test(&["test", "-e", path])?.success)
     }
 
     /// Runs a command that may fail.

@@ -33,11 +33,24 @@ const SSH_OPTIONS: [&str; 6] = [
 /// Maximum output of a command or login script, in bytes.
 const OUTPUT_MAX: u64 = 64 << 10;
 
+/// Succeeds if `$p` belongs to a package.
+const IS_PACKAGED: &str = "{ dpkg-query -S $p || rpm -qf $p || pacman -Qo $p; } >/dev/null 2>&1";
+
+/// The program that runs the agent on a machine that already has Latido.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum AgentProgram {
+    Installed,
+    /// An uploaded one, unless the installed one belongs to a package.
+    New,
+}
+
 /// A shell on this or another machine.
 pub(super) struct RemoteShell {
     pub(super) child: Child,
     pub(super) input: ChildStdin,
     pub(super) output: BufReader<ChildStdout>,
+    /// Whether the installed program belongs to a package.
+    pub(super) packaged: bool,
     label: String,
 }
 
@@ -47,6 +60,7 @@ impl RemoteShell {
     pub(super) fn start_agent(
         destination: Option<&SshTarget>,
         programs: &[PathBuf],
+        choice: AgentProgram,
     ) -> Result<(RemoteShell, bool), String> {
         let mut shell = RemoteShell::open(destination)?;
         if shell.run("id -u")?.1 != "0" {
@@ -54,8 +68,9 @@ impl RemoteShell {
         }
         shell.run("cd /; export PATH=$PATH:/usr/local/sbin:/usr/sbin:/sbin")?;
         let installed = shell.run(&format!("p={PROGRAM}; test -e $p"))?.0;
-        if !installed {
-            shell.upload(programs)?;
+        shell.packaged = installed && shell.run(IS_PACKAGED)?.0;
+        if !installed || choice == AgentProgram::New && !shell.packaged {
+            shell.upload(programs, choice)?;
         } else if !shell.has_agent()? {
             return Err(localized(msg!(
                 deploy_incompatible,
@@ -88,7 +103,8 @@ impl RemoteShell {
         let mut child =
             child.map_err(|error| localized(msg!(deploy_cannot_run, program, error)))?;
         let (input, output) = child.stdin.take().zip(child.stdout.take()).ok_or("no pipes")?;
-        let mut shell = RemoteShell { child, input, output: BufReader::new(output), label };
+        let mut shell =
+            RemoteShell { child, input, output: BufReader::new(output), packaged: false, label };
         shell.result().map_err(|_| localized(msg!(deploy_no_login, label = shell.label)))?;
         Ok(shell)
     }
@@ -121,7 +137,7 @@ impl RemoteShell {
 
     /// Uploads the first program that works there: one of `named`, this one, or one from the
     /// current directory.
-    fn upload(&mut self, named: &[PathBuf]) -> Result<(), String> {
+    fn upload(&mut self, named: &[PathBuf], choice: AgentProgram) -> Result<(), String> {
         let (machine, label) = (self.run("uname -m")?.1, self.label.clone());
         let targets = targets_for(&machine);
         let expand =
@@ -131,6 +147,11 @@ impl RemoteShell {
                 say(msg!(deploy_using, label, machine, name = path.display()));
                 return Ok(());
             }
+        }
+        let target = targets.first().map_or("TARGET", |it| it.name);
+        let no_new_program = localized(msg!(upgrade_no_program, label, machine, target));
+        if choice == AgentProgram::New && !named.is_empty() {
+            return Err(no_new_program);
         }
         if self.try_program(Path::new(THIS_PROGRAM), targets)? {
             say(msg!(deploy_using_copy, label, machine));
@@ -150,8 +171,10 @@ impl RemoteShell {
                 warn(msg!(deploy_other_version, name, version));
             }
         }
-        let target = targets.first().map_or("TARGET", |it| it.name);
-        Err(localized(msg!(deploy_no_program, label, machine, target)))
+        Err(match choice {
+            AgentProgram::Installed => localized(msg!(deploy_no_program, label, machine, target)),
+            AgentProgram::New => no_new_program,
+        })
     }
 
     /// Sets `$p` to a copy of a program, and returns whether that works there. The copy is unlinked

@@ -7,7 +7,7 @@ use std::path::{Path, PathBuf};
 use std::{fs, io};
 
 /// Longer than the unit's `TimeoutStopSec`.
-pub(super) const UNDO_SECONDS: u32 = 330;
+pub(crate) const UNDO_SECONDS: u32 = 330;
 
 enum UndoStep {
     RemoveDirectory(PathBuf),

@@ -135,6 +135,7 @@ fn ranking(id: GroupId, known: &GroupStatus, facts: &Facts) -> Vec<NodeRank> {
             node: node.clone(),
             handicaps: place.handicaps.iter().map(|it| handicap_word(it).to_owned()).collect(),
             why_not: place.why_not.map(|why| why_not_word(why).to_owned()),
+            other_version: place.other_version.map(latido_api::versions::word),
             objection: place.objection.map(|it| handicap_word(it).to_owned()),
         })
     };

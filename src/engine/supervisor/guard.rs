@@ -108,6 +108,11 @@ impl SupervisorHooks for LeaseGuard {
         self.release.say(level, text);
     }
 
+    fn next_program(&mut self) -> Option<PathBuf> {
+        let link = self.release.runtime_dir.join(super::NEXT_PROGRAM);
+        std::fs::read_link(&link).ok().inspect(|_| _ = std::fs::remove_file(link))
+    }
+
     fn begin(&mut self) -> Option<Duration> {
         self.deadlines = None;
         Some(FIRST_CHECK_DELAY)

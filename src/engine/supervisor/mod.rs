@@ -8,9 +8,11 @@
 //!
 //! If only the supervisor is killed, the engine keeps running and reports it ([`guardian`]).
 mod guard;
+mod programs;
 mod release;
 
 pub use guard::{LeaseGuard, services};
+pub use programs::{ENGINE_INTERFACE, NEXT_PROGRAM};
 #[allow(deprecated)]
 pub use release::release_addresses;
 pub use release::{Release, addresses, release_noted};
@@ -20,6 +22,7 @@ use latido_platform::backoff::Backoff;
 use latido_platform::signal::{self, Signals};
 use latido_platform::watchdog::FdStore;
 use latido_platform::{closer, sched};
+use programs::EnginePrograms;
 use rustix::event::{PollFd, PollFlags, Timespec, poll};
 use rustix::fd::{AsFd, OwnedFd};
 use rustix::process::{Pid, PidfdFlags, Signal, WaitOptions};
@@ -54,7 +57,8 @@ const AGAIN: &str = "LATIDO_AGAIN";
 /// `PIDFD_THREAD`: a thread, not its process.
 const THREAD: PidfdFlags = PidfdFlags::from_bits_retain(rustix::fs::OFlags::EXCL.bits());
 /// Signals that a new engine must not miss.
-static FORWARDED: [i32; 3] = [signal::TERMINATE, signal::INTERRUPT, signal::HANGUP];
+static FORWARDED: [i32; 4] =
+    [signal::TERMINATE, signal::INTERRUPT, signal::HANGUP, signal::REPLACE];
 
 /// How the engine is started and restarted.
 #[derive(Clone, Debug)]
@@ -110,6 +114,10 @@ pub trait SupervisorHooks {
     fn begin(&mut self) -> Option<Duration> {
         None
     }
+    /// The program that replaces the engine after SIGUSR2; `None`: the signal is ignored.
+    fn next_program(&mut self) -> Option<PathBuf> {
+        None
+    }
     /// Acts in place of a hung engine. Must not block. Returns the time until the next call.
     fn look(&mut self) -> Option<Duration> {
         None
@@ -153,6 +161,7 @@ pub fn run(plan: &SupervisorPlan, signals: &Signals, hands: &mut dyn SupervisorH
         signals,
         hands,
         fd_store,
+        programs: EnginePrograms::default(),
         quick_deaths: 0,
         stopping: false,
         again: false,
@@ -184,14 +193,16 @@ struct Supervisor<'a> {
     hands: &'a mut dyn SupervisorHooks,
     /// Holds the watchdog descriptor across engine restarts.
     fd_store: Option<FdStore>,
+    programs: EnginePrograms,
     quick_deaths: u32,
     stopping: bool,
     again: bool,
 }
 
 impl Supervisor<'_> {
-    fn start(&self) -> io::Result<Child> {
-        let mut command = Command::new(&self.plan.program);
+    fn start(&mut self) -> io::Result<Child> {
+        let mut command =
+            Command::new(self.programs.begin().as_ref().unwrap_or(&self.plan.program));
         command.arg0("latido").args(&self.plan.args);
         command.env(ENV, std::process::id().to_string());
         if let Some(fd_store) = &self.fd_store {
@@ -261,10 +272,32 @@ impl Supervisor<'_> {
                 Signal::TERM
             }
             signal::HANGUP => Signal::HUP,
+            signal::REPLACE if !self.stopping && self.choose_next_program() => Signal::USR2,
             _ => return,
         };
         // The child is not reaped yet, so its PID cannot have been reused.
         let _ = rustix::process::kill_process(engine, signal);
+    }
+
+    /// Returns whether the next engine has a new program.
+    fn choose_next_program(&mut self) -> bool {
+        let Some(path) = self.hands.next_program() else { return false };
+        let (chosen, path) = (self.programs.offer(&path), path.display());
+        match &chosen {
+            Ok(()) => self.hands.say(Level::Notice, &format!("replacing the engine with {path}")),
+            Err(why) => self.hands.say(Level::Error, &format!("cannot use {path}: {why}")),
+        }
+        chosen.is_ok()
+    }
+
+    /// Ends the trial of a new program. Returns whether the previous one takes its place.
+    fn goes_back(&mut self, has_worked: bool, end: impl std::fmt::Display) -> bool {
+        let goes_back = self.programs.end(has_worked) && !self.stopping;
+        if goes_back {
+            let text = format!("the new program has failed ({end}): using the previous one");
+            self.hands.say(Level::Error, &text);
+        }
+        goes_back
     }
 
     /// Sleeps until a signal arrives, the engine exits, or the timeout expires.
@@ -277,6 +310,10 @@ impl Supervisor<'_> {
 
     /// Handles the engine's exit; `Some`: the supervisor exits with this code.
     fn handle_exit(&mut self, status: ExitStatus, lived: Duration) -> Option<u8> {
+        let is_intended = status.success() || status.code() == Some(EXIT_AGAIN.into());
+        if self.goes_back(is_intended || lived >= self.plan.patience.quick, status) {
+            return None;
+        }
         match status.code().and_then(|code| u8::try_from(code).ok()) {
             Some(0) => return Some(0),
             Some(EXIT_BUSY) => return Some(1),
@@ -306,6 +343,9 @@ impl Supervisor<'_> {
     }
 
     fn cannot_start(&mut self, error: &io::Error) -> Option<u8> {
+        if self.goes_back(false, error) {
+            return None;
+        }
         let text = format!("cannot start {}: {error}", self.plan.program.display());
         match error.kind() {
             // Temporarily out of memory or processes.
@@ -346,6 +386,7 @@ impl Supervisor<'_> {
                     }
                     // `latido reload`: the configuration was corrected, so it is tried at once.
                     signal::HANGUP => return None,
+                    signal::REPLACE if self.choose_next_program() => return None,
                     _ => {}
                 }
             }

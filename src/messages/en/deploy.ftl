@@ -49,7 +49,7 @@ deploy-lost = lost the connection to { $label }
 deploy-stopped = Latido has stopped: see `journalctl -u latido`
 deploy-same-name = two of the machines are called { $name }: check that HOST is another machine, and
     give each its own name with `hostnamectl set-hostname NAME`
-deploy-busy = another `latido pair`, `adopt` or `apply` is still running
+deploy-busy = another `latido pair`, `adopt`, `apply` or `upgrade` is still running
 deploy-waiting = { $busy }; waiting for it
 deploy-timeout = timed out after { $seconds } s: { $what }
 deploy-lost-at-end = { $lost } in the last step, so it may roll back: run the command again

@@ -69,3 +69,11 @@ status-fence-failed-test = FAILED its self-test{ $ago ->
 status-fence-testing = self-test running
 status-fenced = fenced { $ago } ago by { $device }
 status-fence-failed = fencing failed { $ago } ago: { $why }
+status-previous-program = a failed upgrade went back to { $path }, but a restart may run the
+    packaged program again: install a package that works, then run `latido upgrade`
+status-restart-pending = restart pending: { $path } was replaced after the daemon started; run
+    `latido upgrade`
+status-other-version = { $node } runs { $version ->
+        [older] an older version
+       *[other] version { $version }
+    }: `latido upgrade` gives all nodes the same one

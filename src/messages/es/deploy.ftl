@@ -58,7 +58,7 @@ deploy-lost = se ha perdido la conexión con { $label }
 deploy-stopped = Latido se ha detenido: consulte `journalctl -u latido`
 deploy-same-name = dos de las máquinas se llaman { $name }: compruebe que HOST es otra máquina y dé
     a cada una su nombre con `hostnamectl set-hostname NOMBRE`
-deploy-busy = sigue en marcha otro `latido pair`, `adopt` o `apply`
+deploy-busy = sigue en marcha otro `latido pair`, `adopt`, `apply` o `upgrade`
 deploy-waiting = { $busy }; esperando a que termine
 deploy-timeout = tiempo agotado tras { $seconds } s: { $what }
 deploy-lost-at-end = { $lost } en el último paso, así que puede deshacer sus cambios: repita la

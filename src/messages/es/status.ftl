@@ -100,3 +100,12 @@ status-fence-failed-test = FALLÓ su autoprueba{ $ago ->
 status-fence-testing = se está probando
 status-fenced = fencing aplicado hace { $ago } por { $device }
 status-fence-failed = el fencing falló hace { $ago }: { $why }
+status-previous-program = una actualización fallida volvió a { $path }, pero un reinicio puede
+    ejecutar de nuevo el programa del paquete: instale un paquete que funcione y ejecute `latido
+    upgrade`
+status-restart-pending = reinicio pendiente: { $path } se sustituyó después de arrancar el demonio;
+    ejecute `latido upgrade`
+status-other-version = { $node } ejecuta { $version ->
+        [older] una versión anterior
+       *[other] la versión { $version }
+    }: `latido upgrade` pone la misma en todos los nodos

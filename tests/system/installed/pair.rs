@@ -204,3 +204,29 @@ fn a_running_pair_gets_a_witness_without_an_outage() {
     lan.cut_power(LAPTOP, laptop);
     pi.until("a takeover", || pi.has(ADDRESS));
 }
+
+#[test]
+fn a_hardened_machine_on_another_port_is_set_up_in_spanish() {
+    let lan = Lan::new();
+    let [laptop, pi] = [LAPTOP, PI].map(|model| lan.install(Model { cables: None, ..model }));
+    pi.does(
+        "set -e; mount -t tmpfs -o noexec tmpfs /var/tmp; mount -o remount,noexec /tmp
+         rm /usr/bin/diff; sed -i '1i Port 2222' /etc/ssh/sshd_config; systemctl restart ssh",
+    );
+    let pair = format!("LANG=es_ES.UTF-8 {}", PAIR.replace("@pi", "@pi:2222"));
+    let before = traces(&pi);
+    // `script` provides the terminal, and 3 is Ctrl-C.
+    let interrupted = laptop.ana(&format!(
+        "shown() {{ until grep -q $1 /tmp/tty; do sleep 0.1; done; }}; touch /tmp/tty
+         (shown Continuar; printf '\\3'; shown interrumpido) | script -qefc '{pair}' /tmp/tty"
+    ));
+    assert_eq!(interrupted.code, Some(130), "{}", interrupted.text);
+    pi.until("unchanged", || traces(&pi) == before);
+
+    let said = laptop.succeeds(&pair);
+    println!("{said}");
+    assert!(said.contains("Previsto en pi:") && said.contains("web está en servicio en laptop"));
+    laptop.write("/etc/latido/latido.toml", &(laptop.config() + "# nota\n"));
+    let said = laptop.succeeds("LANG=es_ES.UTF-8 latido apply");
+    assert!(said.contains("Cambios en laptop, pi:") && said.contains("\n+# nota\n"), "{said}");
+}

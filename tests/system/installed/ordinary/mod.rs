@@ -5,3 +5,5 @@ mod health;
 mod managers;
 mod readiness;
 mod site;
+mod uninstall;
+mod upgrades;

@@ -36,10 +36,16 @@ impl WebSite {
 
     /// A site whose group has only its address so far.
     pub(super) fn paired(models: [Model; 2]) -> WebSite {
+        let site = WebSite::unpaired(models);
+        site.node(0).succeeds(PAIR);
+        site
+    }
+
+    /// The machines and the client before `latido pair`.
+    pub(super) fn unpaired(models: [Model; 2]) -> WebSite {
         let lan = Lan::new();
         let nodes = models.map(|model| lan.install(model));
         nodes.iter().for_each(|node| _ = node.does("hostname >/var/www/html/index.html"));
-        nodes[0].succeeds(PAIR);
         let (client, answers) = (lan.routed_client(), Arc::<Answers>::default());
         let record = Arc::downgrade(&answers);
         client.run(move || _ = std::thread::spawn(move || keep_asking(&record)));
@@ -81,6 +87,32 @@ impl WebSite {
         let times: Vec<Instant> =
             [since].into_iter().chain(later).chain([Instant::now()]).collect();
         times.windows(2).map(|pair| pair[1] - pair[0]).max().unwrap_or_default()
+    }
+
+    /// The nodes that have answered since then, in their order.
+    pub(super) fn servers_since(&self, since: Instant) -> Vec<String> {
+        let answers = self.answers.lock().expect("no panic");
+        let mut nodes =
+            Vec::from_iter(answers.iter().filter(|it| it.0 > since).map(|it| it.1.clone()));
+        nodes.dedup();
+        nodes
+    }
+
+    /// Replicates /srv/files, and waits for the first copy.
+    pub(super) fn add_files(&self) {
+        (0..2).for_each(|index| _ = self.node(index).does("mkdir -p /srv/files"));
+        self.apply(|file| file + "[[sync]]\npaths = [\"/srv/files\"]\n");
+        self.node(0).succeeds(
+            "ssh -n pi sudo latido sync setup --yes & sudo latido sync setup --yes; wait $!",
+        );
+        self.upload(0, "first");
+    }
+
+    /// Writes a file on the owner, and waits until the other node has it.
+    pub(super) fn upload(&self, owner: usize, name: &str) {
+        let (path, other) = (format!("/srv/files/{name}"), self.node(1 - owner));
+        self.node(owner).write(&path, name);
+        other.until("copied", || other.run(&format!("cat {path}")).text == name);
     }
 
     pub(super) fn until_served_by(&self, index: usize) {

@@ -1,0 +1,49 @@
+//! The versions that the nodes run, and the program that waits for a restart.
+use crate::placement::rank_of;
+use crate::report::Report;
+use latido_core::io::version::NodeVersion;
+use latido_messages::{Message, msg};
+use std::fs;
+use std::os::unix::fs::MetadataExt;
+
+/// Where `latido upgrade` keeps the program that it has replaced.
+pub const PREVIOUS_PROGRAM: &str = "/usr/lib/latido/previous/latido";
+
+/// This program's major, minor and patch numbers.
+pub fn own() -> [u8; 3] {
+    [
+        env!("CARGO_PKG_VERSION_MAJOR"),
+        env!("CARGO_PKG_VERSION_MINOR"),
+        env!("CARGO_PKG_VERSION_PATCH"),
+    ]
+    .map(|number| number.parse().unwrap_or(u8::MAX))
+}
+
+/// A version in reports.
+pub fn word(version: NodeVersion) -> String {
+    match version {
+        NodeVersion::Unsaid => "older".to_owned(),
+        NodeVersion::Numbers([major, minor, patch]) => format!("{major}.{minor}.{patch}"),
+    }
+}
+
+/// One message for each reachable node that runs another version.
+pub fn differences(report: &Report) -> impl Iterator<Item = Message> {
+    report.nodes.iter().filter(|node| node.is_heard()).filter_map(|node| {
+        let rank = report.groups.iter().find_map(|group| rank_of(group, &node.name))?;
+        Some(msg!(status_other_version, node = node.name, version = rank.other_version.as_ref()?))
+    })
+}
+
+/// A message if this machine's engine does not run the installed program. The caller finds that
+/// out, because the engine may be of a release that cannot.
+pub fn pending_restart(report: &Report) -> Option<Message> {
+    let running = format!("/proc/{}/exe", report.pid);
+    let link = fs::read_link(&running).ok()?;
+    let path = link.to_str()?.trim_end_matches(" (deleted)");
+    if path == PREVIOUS_PROGRAM {
+        return Some(msg!(status_previous_program, path));
+    }
+    let file = |path| fs::metadata(path).ok().map(|it| (it.dev(), it.ino()));
+    (file(running.as_str())? != file(path)?).then(|| msg!(status_restart_pending, path))
+}

@@ -1,0 +1,123 @@
+//! `latido uninstall`: removes what `latido pair` has installed, and keeps all data.
+mod removal;
+mod standalone;
+
+use crate::console::{confirm, localized, say};
+use crate::members::{self, ClusterMember, MemberRole};
+use crate::remote::{AgentSession, SshTarget, finish, lock_all};
+use latido_api::orders::forecast;
+use latido_messages::{Message, msg};
+use removal::MachineRemoval;
+use standalone::StandaloneService;
+
+/// The options of [`run`].
+pub struct UninstallOptions {
+    /// Uninstall from all nodes and witnesses, not only from this machine.
+    pub all: bool,
+    /// The ssh destinations of the other machines.
+    pub hosts: Vec<SshTarget>,
+    /// The nodes and witnesses to skip.
+    pub without: Vec<String>,
+    /// The node that goes on serving without Latido.
+    pub keep_serving: Option<String>,
+    /// Show the plan, but change nothing.
+    pub dry_run: bool,
+    /// Do not ask for confirmation.
+    pub yes: bool,
+}
+
+/// Uninstalls Latido, and returns the closing message.
+///
+/// # Errors
+/// It was refused or has failed; the message says what was changed.
+pub fn run(args: &UninstallOptions) -> Result<String, String> {
+    let unchanged = |why: String| localized(msg!(deploy_unchanged, why));
+    let open = |at: Option<&SshTarget>| AgentSession::open(at, &[]);
+    let machines = match args.all {
+        true => members::connect(&args.hosts, &args.without, open).map_err(unchanged)?,
+        false => vec![members::named(open(None)?)?],
+    };
+    lock_all(&machines)?;
+    let members = affected(&machines, args).map_err(unchanged)?;
+    let standalone = args
+        .keep_serving
+        .as_ref()
+        .map(|node| StandaloneService::plan(&members, node, &args.without));
+    let standalone = standalone.transpose().map_err(unchanged)?;
+    let removals = members.iter().map(MachineRemoval::plan).collect::<Result<Vec<_>, _>>()?;
+    removals.iter().for_each(MachineRemoval::show);
+    match &standalone {
+        Some(service) => service.show(),
+        None => consequences(&members, args).into_iter().for_each(say),
+    }
+    if args.dry_run {
+        return Ok(localized(msg!(deploy_dry_run)));
+    }
+    if !args.yes {
+        confirm()?;
+    }
+    standalone.iter().try_for_each(StandaloneService::gather)?;
+    stop_all(&members, standalone.as_ref())
+        .map_err(|why| localized(msg!(uninstall_failed, why)))?;
+    // This machine last, so that the command can be repeated after an error.
+    let (here, others): (Vec<_>, Vec<_>) = removals.iter().partition(|it| it.is_local());
+    others.into_iter().chain(here).try_for_each(MachineRemoval::carry_out)?;
+    let names: Vec<&String> = members.iter().map(ClusterMember::name).collect();
+    Ok(localized(msg!(uninstall_done, names)))
+}
+
+/// The machines in the order of their stops. Standbys come first, so that they take nothing over,
+/// and witnesses last, so that the owner keeps its quorum.
+fn affected<'a>(
+    machines: &'a [AgentSession],
+    args: &UninstallOptions,
+) -> Result<Vec<ClusterMember<'a>>, String> {
+    let mut members = Vec::new();
+    for machine in machines {
+        let member = ClusterMember::read(machine)?;
+        let clusters = member.witness_report()?.map_or(0, |it| it.clusters.len());
+        match member.role {
+            MemberRole::Witness if clusters > 1 && machine.destination.is_some() => {
+                say(msg!(members_skipped, name = machine.name));
+            }
+            MemberRole::Node if clusters > 0 => {
+                return Err(machine.error(&localized(msg!(uninstall_both_roles))));
+            }
+            MemberRole::Node | MemberRole::Witness => members.push(member),
+        }
+    }
+    members.sort_by_key(|it| {
+        let keeps_serving = Some(it.name()) == args.keep_serving.as_ref();
+        (it.role == MemberRole::Witness, keeps_serving, it.groups().len())
+    });
+    Ok(members)
+}
+
+/// What happens to the clients and to the machines that stay.
+fn consequences(members: &[ClusterMember<'_>], args: &UninstallOptions) -> Vec<Message> {
+    let mut lines = Vec::new();
+    let groups: Vec<&String> = members.iter().flat_map(ClusterMember::groups).collect();
+    if !args.all {
+        lines.extend(members.iter().flat_map(|it| &it.status).flat_map(forecast::of_stop));
+        lines.push(msg!(uninstall_others_stay));
+    } else if !groups.is_empty() {
+        lines.push(msg!(uninstall_service_ends, groups));
+    }
+    lines
+}
+
+fn stop_all(
+    members: &[ClusterMember<'_>],
+    standalone: Option<&StandaloneService<'_>>,
+) -> Result<(), String> {
+    // Read now: without the other nodes, it may lose its quorum and the addresses.
+    let addresses =
+        standalone.map(StandaloneService::placed_addresses).transpose()?.unwrap_or_default();
+    for member in members {
+        match standalone.filter(|it| it.node.name() == member.name()) {
+            Some(service) => finish(&[member.machine], service.take_over(&addresses))?,
+            None => removal::stop(member)?,
+        }
+    }
+    Ok(())
+}

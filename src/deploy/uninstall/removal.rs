@@ -1,0 +1,136 @@
+//! The removal of Latido from one machine.
+use crate::console::say;
+use crate::members::ClusterMember;
+use crate::pair::{LINKS_DROP_IN, NETWORK_MANAGER_FILE};
+use crate::remote::{AgentSession, PROGRAM};
+use crate::upgrade::FALLBACK_DROP_IN;
+use latido_api::versions::PREVIOUS_PROGRAM;
+use latido_messages::{Message, msg};
+use latido_node::run_dir::{DEFAULT_DIR, STATE_DIR};
+
+const NETWORKD_FILES: &str = "/etc/systemd/network/05-latido-";
+/// Shell patterns for what `pair`, `adopt`, `image`, `upgrade` and `watchdog setup` write.
+const FILES: [&str; 10] = [
+    "/etc/systemd/system/latido.service",
+    "/etc/systemd/system/latido-witness.service",
+    "/etc/systemd/system/latido.service.d/watchdog.conf",
+    "/etc/systemd/system.conf.d/60-latido-watchdog.conf",
+    "/etc/systemd/system/keepalived.service.d/latido.conf",
+    "/etc/systemd/system/heartbeat.service.d/latido.conf",
+    "/etc/sysusers.d/latido.conf /etc/tmpfiles.d/latido.conf",
+    LINKS_DROP_IN,
+    NETWORK_MANAGER_FILE,
+    PREVIOUS_PROGRAM,
+];
+/// The directories that are removed if they are empty.
+const DIRECTORIES: [&str; 4] = [
+    "/etc/systemd/system/latido.service.d",
+    "/etc/sysusers.d",
+    "/usr/lib/latido/previous",
+    "/usr/lib/latido",
+];
+
+/// What is removed from one machine, and what stays.
+pub(super) struct MachineRemoval<'a> {
+    member: &'a ClusterMember<'a>,
+    files: Vec<String>,
+    /// The cards without an address that only Latido's unit brings up.
+    cards: Vec<String>,
+    kept: Vec<Message>,
+}
+
+/// The paths that match shell patterns.
+fn existing(machine: &AgentSession, patterns: &str) -> Result<Vec<String>, String> {
+    let list = r#"for path in $0; do [ ! -e "$path" ] || printf '%s\0' "$path"; done"#;
+    Ok(machine
+        .run(&["sh", "-c", list, patterns])?
+        .split_terminator('\0')
+        .map(String::from)
+        .collect())
+}
+
+impl<'a> MachineRemoval<'a> {
+    pub(super) fn plan(member: &'a ClusterMember<'a>) -> Result<Self, String> {
+        let machine = member.machine;
+        let fallback = format!("/run/systemd/system/{}.d/{FALLBACK_DROP_IN}", member.unit());
+        let patterns = format!("{} {NETWORKD_FILES}*.network {fallback}", FILES.join(" "));
+        let mut files = existing(machine, &patterns)?;
+        files.extend((machine.installed && !machine.packaged).then(|| PROGRAM.to_owned()));
+        let mut cards = Vec::new();
+        let drop_in = machine.read(LINKS_DROP_IN)?.unwrap_or_default().text();
+        for card in drop_in.lines().filter_map(|line| line.split('"').nth(1)) {
+            let list = ["ip", "-oneline", "address", "show", "dev", card, "scope", "global"];
+            cards.extend(machine.test(&list)?.text.is_empty().then(|| card.to_owned()));
+        }
+        let kept = kept(member, &files)?;
+        Ok(MachineRemoval { member, files, cards, kept })
+    }
+
+    pub(super) fn is_local(&self) -> bool {
+        self.member.machine.destination.is_none()
+    }
+
+    pub(super) fn show(&self) {
+        let mut steps = vec![msg!(uninstall_step_stop, unit = self.member.unit())];
+        steps.extend(self.cards.iter().map(|card| msg!(uninstall_step_card, card)));
+        steps.extend(self.files.iter().map(|path| msg!(uninstall_step_remove, path)));
+        steps.extend(self.kept.iter().map(|what| msg!(uninstall_step_keep, what)));
+        say(msg!(deploy_planned, node = self.member.name(), steps = Message::join(steps, "\n  ")));
+    }
+
+    pub(super) fn carry_out(&self) -> Result<(), String> {
+        let machine = self.member.machine;
+        for card in &self.cards {
+            machine.run(&["ip", "link", "set", "dev", card, "down"])?;
+        }
+        for path in &self.files {
+            machine.run(&["rm", "-f", "--", path])?;
+        }
+        machine.run(&["rm", "-rf", DEFAULT_DIR])?;
+        machine.test(&[&["rmdir"], &DIRECTORIES[..]].concat())?;
+        let reloads: [(_, &[&str]); 2] = [
+            (NETWORKD_FILES, &["networkctl", "reload"]),
+            (NETWORK_MANAGER_FILE, &["nmcli", "general", "reload", "conf"]),
+        ];
+        for (prefix, reload) in reloads {
+            if self.files.iter().any(|path| path.starts_with(prefix)) {
+                // The manager may have been stopped or removed since.
+                let _ = machine.test(reload);
+            }
+        }
+        machine.systemctl(&["daemon-reload"]).map(drop)
+    }
+}
+
+fn kept(member: &ClusterMember<'_>, removed: &[String]) -> Result<Vec<Message>, String> {
+    let (machine, mut kept) = (member.machine, Vec::new());
+    kept.extend(machine.has("/etc/latido")?.then(|| msg!(uninstall_kept_config)));
+    kept.extend(machine.has(STATE_DIR)?.then(|| msg!(uninstall_kept_state, path = STATE_DIR)));
+    let drop_ins = existing(machine, "/etc/systemd/system/latido*.service.d/*")?;
+    kept.extend(drop_ins.iter().filter(|path| !removed.contains(path)).map(Message::from));
+    let has_users = machine.test(&["id", "latido-web"])?.success;
+    kept.extend(has_users.then(|| msg!(uninstall_kept_users)));
+    for sync in member.status.iter().flat_map(|status| &status.syncs) {
+        kept.push(msg!(uninstall_kept_files, group = sync.group));
+    }
+    kept.extend(machine.packaged.then(|| msg!(uninstall_kept_package)));
+    Ok(kept)
+}
+
+/// Stops Latido for good. It is an error if a group may still be running afterwards.
+pub(super) fn stop(member: &ClusterMember<'_>) -> Result<(), String> {
+    let (machine, unit) = (member.machine, member.unit());
+    if machine.systemctl(&["show", "--property=LoadState", "--value", unit])? != "loaded" {
+        return Ok(());
+    }
+    machine.systemctl(&["disable", unit])?;
+    if member.status.is_some() {
+        // Unlike systemd, this command reports a group that could not be stopped.
+        let seconds = crate::remote::UNDO_SECONDS;
+        machine.start(&["latido", "stop", "--wait=300"], seconds)?;
+        machine.wait()?;
+    }
+    machine.systemctl(&["stop", unit])?;
+    say(msg!(uninstall_stopped, node = machine.name, unit));
+    Ok(())
+}

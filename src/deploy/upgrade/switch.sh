@@ -1,0 +1,46 @@
+# Switches one machine between its installed and its previous program. It is a script because an
+# agent must be able to go back alone, and with a new program that does not work.
+set -eu
+action=$1 unit=$2 activation=$3 origin=$4 supervisor=$5 installed=$6 previous=$7 drop_in=$8 link=$9
+
+# Replaces the file $2 with a copy of $1. A hard link also works on a full disk.
+put() {
+    rm -f "$2.new"
+    ln -L "$1" "$2.new" 2>/dev/null || cp -p "$1" "$2.new" || { rm -f "$2.new"; exit 1; }
+    sync "$2.new"
+    if [ "$2.new" -ef "$2" ]; then rm "$2.new"; else mv -f "$2.new" "$2"; fi
+}
+
+activate() {
+    systemctl daemon-reload
+    main=$(systemctl show --property=MainPID --value "$unit")
+    if [ "$activation" = in-place ] && [ "$main" = "$supervisor" ]; then
+        ln -sfn "$1" "$link"
+        kill -USR2 "$supervisor"
+    elif [ "$activation" != none ]; then
+        systemctl restart "$unit"
+    fi
+}
+
+case $action-$origin in
+keep-*)
+    mkdir -p "${previous%/*}"
+    put "${10}" "$previous"
+    ;;
+forward-*)
+    rm -f "$drop_in"
+    activate "$installed"
+    ;;
+back-file)
+    put "$previous" "$installed"
+    activate "$installed"
+    ;;
+back-package)
+    # The package's file stays. Until the next boot, the unit starts the previous program.
+    start=$(systemctl cat "$unit" | sed -n "s|^ExecStart=$installed |$previous |p" | tail -n 1)
+    [ -n "$start" ] || { echo "$unit does not start $installed"; exit 1; }
+    mkdir -p "${drop_in%/*}"
+    printf '[Service]\nExecStart=\nExecStart=%s\n' "$start" >"$drop_in"
+    activate "$previous"
+    ;;
+esac
