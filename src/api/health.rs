@@ -47,6 +47,9 @@ pub struct HealthReport {
     /// Warnings that do not count as problems, because clients may still be served.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub warnings: Vec<String>,
+    /// Its volumes, as this node sees them.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub volumes: Vec<crate::volumes::VolumeReport>,
 }
 
 impl HealthReport {

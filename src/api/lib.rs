@@ -39,6 +39,7 @@ pub mod resources;
 mod span;
 pub mod states;
 pub mod versions;
+pub mod volumes;
 pub mod watchdog;
 pub mod watched;
 pub mod web;

@@ -112,6 +112,7 @@ pub fn check(mut raw: Raw, report: &mut Diagnostics) -> Option<NodeConfig> {
         environment: raw.environment,
         desk: raw.desk,
         syncs: raw.syncs,
+        volumes: raw.volumes,
         uplinks: raw.uplinks,
         balance,
         monitor: raw.monitor,

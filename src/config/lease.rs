@@ -338,6 +338,7 @@ mod tests {
             hooks: None,
             desk: crate::WebConfig::default(),
             syncs: Vec::new(),
+            volumes: Vec::new(),
             uplinks: Vec::new(),
             monitor: Default::default(),
             programs: Vec::new(),

@@ -52,6 +52,7 @@ mod tracking;
 mod uplink;
 mod url;
 pub mod values;
+mod volume;
 pub mod watchdog;
 mod web;
 mod witness;
@@ -86,6 +87,7 @@ pub use latido::witness::is_witness_file;
 pub use latido::{
     ETHERTYPE, PORT, link_of, load_text, own_place, parse_route, plan_of, virtual_services_of,
 };
+pub use latido::{remove_volume, resize_volume};
 pub use line::{Bus, BusTiming, Direction, Flow, Modem, SerialLine};
 pub use loading::{KeyRing, Loaded, check_keys, load_draft, load_for_another, load_toml};
 pub use locate::about;
@@ -117,6 +119,10 @@ pub use tracking::{Track, TrackedCheck};
 pub use uplink::{UPLINK_CONDITION, Uplink};
 pub use url::UrlParts;
 pub use values::{format_duration, parse_duration};
+pub use volume::{
+    VOLUMES_DEV_DIR, VOLUMES_DIR, VOLUMES_RUN_DIR, VolumeBacking, VolumeConfig, VolumeFlush,
+    VolumeSize, volume_device, within_volume,
+};
 pub use watchdog::WatchdogConfig;
 pub use web::{
     InlinedFile, Login, Mail, Metrics, Mqtt, Notify, NotifyMethod, PAGE_PORT, Page, Security, Tls,
@@ -177,6 +183,8 @@ pub struct NodeConfig {
     pub desk: WebConfig,
     /// Files that are synchronised between the nodes of a group.
     pub syncs: Vec<FileSync>,
+    /// Volumes. Their disks and mounts are among the resources of their groups.
+    pub volumes: Vec<VolumeConfig>,
     /// Uplinks to the Internet, in order of preference.
     pub uplinks: Vec<Uplink>,
     /// Load balancing.

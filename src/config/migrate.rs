@@ -122,8 +122,16 @@ fn group_table(config: &NodeConfig, group: &GroupConfig) -> String {
         format!("{}%", percent.trim_end_matches('0').trim_end_matches('.'))
     });
     let names = (&*config.cluster, &*group.name);
-    let line = |resource| format!("  {},\n", resource_fields(resource, names).toml());
-    let resources: String = group.resources.iter().map(line).collect();
+    let line = |resource: &Resource| {
+        let kind = match config.volumes.iter().find(|it| it.disk() == resource.kind) {
+            Some(volume) => volume.fields(),
+            None => kind_fields(&resource.kind, names),
+        };
+        format!("  {},\n", resource_fields(resource, kind).toml())
+    };
+    let implied: Vec<_> = config.volumes.iter().flat_map(super::VolumeConfig::mounts).collect();
+    let written = group.resources.iter().filter(|resource| !implied.contains(&resource.kind));
+    let resources: String = written.map(line).collect();
     entry("name", &group.name)
         .put("prefer", Vec::from_iter(prefer))
         .put("failback", failback_name(group.failback))
@@ -136,8 +144,8 @@ fn group_table(config: &NodeConfig, group: &GroupConfig) -> String {
 }
 
 /// `names` are the cluster's name and the group's name.
-fn resource_fields(resource: &Resource, names: (&str, &str)) -> TomlEntries {
-    let kind = match &resource.kind {
+fn kind_fields(kind: &ResourceSpec, names: (&str, &str)) -> TomlEntries {
+    match kind {
         ResourceSpec::Address(address) => address_fields(address, names),
         ResourceSpec::Service { name, script_dirs } => {
             entry("service", name).list("script_dirs", script_dirs)
@@ -153,7 +161,10 @@ fn resource_fields(resource: &Resource, names: (&str, &str)) -> TomlEntries {
         ResourceSpec::Route(route) => entry("route", route.text()),
         ResourceSpec::Source(address) => entry("source", address),
         ResourceSpec::Ipvs(part) => entry("ipvs", part.word()),
-    };
+    }
+}
+
+fn resource_fields(resource: &Resource, kind: TomlEntries) -> TomlEntries {
     let default = default_timeout(&resource.kind, resource.replaces.as_deref());
     let fields = kind
         .changed("start_timeout", resource.start_timeout, default)

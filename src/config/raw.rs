@@ -38,6 +38,7 @@ pub struct Raw {
     pub environment: Vec<(String, String)>,
     pub desk: WebConfig,
     pub syncs: Vec<FileSync>,
+    pub volumes: Vec<super::VolumeConfig>,
     pub uplinks: Vec<Uplink>,
     pub balance: super::balance::validate::RawBalance,
     pub monitor: super::monitor::MonPlan,

@@ -26,6 +26,10 @@ pub fn run_child_role() -> Option<u8> {
         ("hooks", []) => hooks::call(),
         // Starts a companion's programs.
         ("programs", []) => latido_platform::launcher::serve(),
+        ("volume-keeper", []) => {
+            let outcome = latido_resource::volume::run_keeper();
+            return Some(u8::from(outcome.map_err(|error| println!("{error}")).is_err()));
+        }
         _ => return None,
     }
     Some(0)

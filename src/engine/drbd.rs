@@ -23,11 +23,10 @@ use latido_messages::{Message, msg};
 use latido_node::logging::Logger;
 use latido_platform::backoff::Backoff;
 use latido_platform::mailbox::Sender;
-use latido_platform::process::{Child, printed_by, spawn, wait_readable};
+use latido_platform::process::printed_by;
 use latido_platform::thread;
-use latido_resource::drbd::{self, DrbdResource, DrbdSettings, DrbdState};
+use latido_resource::drbd::{self, DrbdEvents, DrbdResource, DrbdSettings, DrbdState};
 use requests::DiskRequests;
-use rustix::fd::{AsFd, OwnedFd};
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use std::process::Command;
@@ -71,7 +70,11 @@ pub(super) fn start(
             if let ResourceSpec::Drbd(name) = &resource.kind {
                 names.insert(
                     name.clone(),
-                    DrbdFacts { nodes: nodes.clone(), ..DrbdFacts::default() },
+                    DrbdFacts {
+                        nodes: nodes.clone(),
+                        is_volume: config.volumes.iter().any(|volume| volume.name == *name),
+                        ..DrbdFacts::default()
+                    },
                 );
             }
         }
@@ -107,6 +110,8 @@ pub(super) fn start(
 struct DrbdFacts {
     /// The nodes that may use it.
     nodes: Vec<String>,
+    /// It belongs to a volume, whose keeper attaches it and reports why it is not connected.
+    is_volume: bool,
     /// The last reported problem with the local data, if any. `None`: nothing reported yet.
     flaw: Option<Option<Message>>,
     /// When the last peer disconnected.
@@ -122,48 +127,6 @@ struct DrbdWatcher {
     logger: Logger,
     defects: Defects,
     ready: SyncSender<()>,
-}
-
-/// `drbdsetup events2`, which prints the full state and then each change.
-struct DrbdEvents {
-    child: Child,
-    pipe: OwnedFd,
-    /// An incomplete line.
-    rest: Vec<u8>,
-    state: DrbdState,
-}
-
-impl DrbdEvents {
-    fn open() -> std::io::Result<DrbdEvents> {
-        let mut command = Command::new("drbdsetup");
-        command.args(["events2", "all"]);
-        let (child, pipe) = spawn(command)?;
-        Ok(DrbdEvents { child, pipe, rest: Vec::new(), state: DrbdState::default() })
-    }
-
-    /// Waits up to `limit` for events and reads them. `None`: no events; false: it has exited.
-    fn read(&mut self, limit: Duration) -> Option<bool> {
-        wait_readable(&[Some(self.pipe.as_fd())], Some(limit));
-        let (mut part, mut news) = ([0; 4096], None);
-        loop {
-            match rustix::io::read(&self.pipe, &mut part) {
-                Ok(0) => return Some(false),
-                Ok(count) => {
-                    self.rest.extend_from_slice(&part[..count]);
-                    while let Some(end) = self.rest.iter().position(|byte| *byte == b'\n') {
-                        let line: Vec<u8> = self.rest.drain(..=end).collect();
-                        self.state.read(&String::from_utf8_lossy(&line));
-                    }
-                    // No valid line is this long.
-                    self.rest.truncate(part.len());
-                    news = Some(true);
-                }
-                Err(rustix::io::Errno::INTR) => {}
-                Err(rustix::io::Errno::AGAIN) => return news,
-                Err(_) => return Some(false),
-            }
-        }
-    }
 }
 
 impl DrbdWatcher {
@@ -209,18 +172,17 @@ impl DrbdWatcher {
                     self.board.wake.set();
                 }
                 Some(false) => {
-                    events.child.kill(Duration::ZERO);
-                    let ready = events.state.is_complete();
+                    let ready = events.state().is_complete();
                     return if ready { Ok(()) } else { Err("drbdsetup events2 failed".to_owned()) };
                 }
-                None if fresh && events.state.is_complete() => {
+                None if fresh && events.state().is_complete() => {
                     fresh = false;
-                    self.evaluate(&events.state);
+                    self.evaluate(events.state());
                 }
                 None => {}
             }
             if apart && !fresh {
-                self.outdate(&events.state);
+                self.outdate(events.state());
             }
             if !fresh && self.rule != Rule::AssumeDead && Instant::now() >= next_check {
                 next_check = Instant::now() + PAUSES.longest;
@@ -245,10 +207,12 @@ impl DrbdWatcher {
             let data = state.of(name);
             let flaw = match &data {
                 Some(data) => data.flaw(),
+                None if known.is_volume => Some(msg!(volume_not_attached)),
                 None => Some(msg!(drbd_watch_down, name)),
             };
             let apart = data.as_ref().is_some_and(is_cut_off);
             known.apart = apart.then(|| known.apart.unwrap_or_else(Instant::now));
+            let data = data.filter(|_| !known.is_volume);
             split.extend(data.and_then(|data| separation(name, &data, &known.nodes)));
             if known.flaw.as_ref() == Some(&flaw) {
                 continue;

@@ -43,6 +43,7 @@ impl Startup<'_> {
         }
         let first = !supervisor::is_started_again();
         super::tracking::start(facts, first)?;
+        super::volumes::start((config, self.me), &facts.told, first)?;
         let people = (self.logger, &self.defects);
         let disks = drbd::start((config, self.me), runtime, (conditions, &sender), people, first)?;
         if first {

@@ -166,6 +166,7 @@ fn write(base: &NodeConfig, groups: &[GroupConfig], place: &Path) -> io::Result<
         // These refer to groups that may not be among the leftovers.
         balance: Default::default(),
         syncs: Vec::new(),
+        volumes: Vec::new(),
         uplinks: Vec::new(),
         desk: Default::default(),
         monitor: Default::default(),

@@ -49,6 +49,7 @@ pub mod supervisor;
 mod systemd_status;
 mod tracking;
 mod uplinks;
+mod volumes;
 mod voters;
 mod watchdog;
 mod web;
@@ -171,6 +172,7 @@ pub fn run(options: &EngineOptions) -> u8 {
         Ok(code) => {
             if code == 0 {
                 last_good::forget(&runtime);
+                latido_resource::volume::detach_at_shutdown(&config.volumes);
             }
             code
         }

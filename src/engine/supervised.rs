@@ -104,6 +104,11 @@ impl SupervisedChild {
         waiting.is_some_and(|bytes| bytes > 0)
     }
 
+    /// The last record in its output, if that is read [with records](ScriptOutput::with_records).
+    pub(crate) fn record(&self) -> &[u8] {
+        self.run.as_ref().map_or(&[], |run| run.output.record())
+    }
+
     /// Ends the run if the process has exited.
     pub(crate) fn reap(&mut self) -> Option<(ChildExit, FinishedRun)> {
         Some((self.run.as_mut()?.child.ended()?, self.finish()?))

@@ -1,14 +1,17 @@
 //! Macros that connect a released copy with the program's own type.
 
 /// `From` inwards and `TryFrom` outwards, for a struct that was copied because of what it contains.
-/// The first fields are moved. Those in `lists` are vectors of other copies.
+/// The first fields are moved. Those in `lists` are vectors of other copies. A `new` field is a
+/// vector that the copy lacks, with the table and key that fill it.
 macro_rules! conversions {
-    ($copy:ident = $inner:ty { $($same:ident),+ } lists { $($list:ident),+ }) => {
+    ($copy:ident = $inner:ty { $($same:ident),+ } lists { $($list:ident),+ }
+        $(new { $new:ident: $table:literal $key:literal })?) => {
         impl From<$copy> for $inner {
             fn from(copy: $copy) -> Self {
                 Self {
                     $($same: copy.$same,)+
                     $($list: copy.$list.into_iter().map(Into::into).collect(),)+
+                    $($new: Vec::new(),)?
                 }
             }
         }
@@ -17,6 +20,9 @@ macro_rules! conversions {
             type Error = crate::released::config::NewKey;
 
             fn try_from(inner: $inner) -> Result<Self, Self::Error> {
+                $(if !inner.$new.is_empty() {
+                    return Err(Self::Error { table: $table, key: $key });
+                })?
                 $(let $list = inner.$list.into_iter().map(TryInto::try_into);)+
                 Ok(Self { $($same: inner.$same,)+ $($list: $list.collect::<Result<_, _>>()?,)+ })
             }

@@ -1,9 +1,12 @@
 //! DRBD resources (8.4 and 9): writable where their group runs, and only on data that is known to
 //! be the newest.
+mod events;
 mod release;
 mod settings;
 mod state;
 
+use crate::volume::{self, VolumeRecord};
+pub use events::DrbdEvents;
 use latido_config::Rule;
 use latido_messages::{Message, msg};
 pub use release::{rejoin, release};
@@ -42,8 +45,11 @@ const RESERVE: Duration = Duration::from_secs(1);
 const YOUNG: u64 = 120_000_000;
 
 pub(super) fn start(name: &str, limit: ActionDeadline) -> NativeResult {
+    if VolumeRecord::exists(name) {
+        VolumeRecord::usable(name)?;
+    }
     let was_down = current_state(name)?.is_none();
-    if was_down && let Err(why) = run("drbdadm", &["up", name]) {
+    if was_down && let Err(why) = bring_up(name) {
         // Another process may have brought it up meanwhile.
         current_state(name)?.ok_or_else(|| msg!(drbd_not_up, name, why))?;
     }
@@ -98,6 +104,13 @@ pub(super) fn start(name: &str, limit: ActionDeadline) -> NativeResult {
             return Err(why);
         }
         std::thread::sleep(PAUSE);
+    }
+}
+
+fn bring_up(name: &str) -> NativeResult {
+    match VolumeRecord::exists(name) {
+        true => volume::attach_ready(name),
+        false => run("drbdadm", &["up", name]).map(drop),
     }
 }
 

@@ -50,6 +50,7 @@ mod status;
 mod status_query;
 mod sync_hooks;
 mod systemd;
+pub mod volume;
 mod watch;
 mod worker;
 

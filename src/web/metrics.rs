@@ -1,6 +1,7 @@
 //! Metrics in the Prometheus format. docs/metrics.md lists them all.
 mod balance;
 mod services;
+mod volumes;
 pub(super) mod witness;
 
 use super::state::WebState;
@@ -100,6 +101,7 @@ pub(super) async fn text(web: &WebState, open: bool) -> String {
         environment(&mut out, report);
         files(&mut out, report);
         uplinks(&mut out, report);
+        volumes::write(&mut out, report);
         served(&mut out, web, report);
         let balance = super::balance::report(web).await;
         balance::write(&mut out, balance.as_ref().map_or(&[], |it| &it.services));

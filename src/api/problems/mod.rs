@@ -56,6 +56,7 @@ pub fn problem_messages(report: &Report) -> Vec<Message> {
         problems.extend(peers::problems(report));
         problems.extend(own_links::problems(report));
     }
+    problems.extend(crate::volumes::volumes_of(report).flat_map(|it| &it.problems).map(sentence));
     problems.extend(report.groups.iter().filter_map(|group| groups::not_ready(group, report)));
     problems.extend(peers::standby_problems(report));
     problems.extend(report.defects.iter().map(sentence));

@@ -4,6 +4,7 @@ use crate::cli::{balance, mon, sync, uplink};
 use latido_api::health::{HealthReport, HealthState};
 use latido_api::report::{GroupReport, NodeReport, PeerLinkReport, Report};
 use latido_api::{guards, placement, problem_messages, span, span_message, versions};
+use latido_api::volumes::volumes_of;
 use latido_core::io::{LinkState, NodeState, Phase};
 use latido_core::time::Duration;
 use latido_messages::{Language, Message, msg};
@@ -52,6 +53,7 @@ pub(super) fn screen(report: &Report, colour: bool, language: Language) -> Strin
             .map(render);
     let _ = writeln!(text, "\n{group:<16} {state:<10} {owner:<16} {term}");
     text.extend(report.groups.iter().map(|group| group_lines(group, report, language)));
+    text.extend(volumes_of(report).map(|it| wrapped("", "  ", &render(it.summary()))));
     text.push_str(&sync::lines(report));
     text.push_str(&event_lines(report, language));
     text

@@ -5,6 +5,7 @@ use crate::cli::command::{CommandError, conclude_as};
 use crate::cli::history::events::moment;
 use crate::cli::show;
 use latido_api::ClientError;
+pub(super) use latido_api::volumes::byte_size as size;
 use latido_sync::{
     ConflictCopy, RestoreStep, each_kept, last_kept, remove_kept, restore_kept, review_kept,
 };
@@ -158,14 +159,6 @@ pub(super) fn plain(path: &Path) -> String {
 
 pub(super) fn count(files: u64) -> String {
     if files == 1 { "1 file".to_owned() } else { format!("{files} files") }
-}
-
-pub(super) fn size(bytes: u64) -> String {
-    match bytes {
-        0..1024 => format!("{bytes} B"),
-        1024..1_048_576 => format!("{:.1} KiB", bytes as f64 / 1024.0),
-        _ => format!("{:.1} MiB", bytes as f64 / 1_048_576.0),
-    }
 }
 
 fn none(path: &Path) -> CommandError {

@@ -126,8 +126,12 @@ pub(super) fn check(group: &RawGroup, source: &ConfigSource, report: &mut Diagno
             *place = disks.next().unwrap_or(*place);
         }
     }
-    let written: Vec<&str> =
-        order.iter().chain(&rest).map(|index| resources[*index].written.trim()).collect();
+    let written: Vec<&str> = order
+        .iter()
+        .chain(&rest)
+        .map(|index| resources[*index].written.trim())
+        .filter(|text| !text.is_empty())
+        .collect();
     let meant = match (source, group.prefer.first()) {
         (ConfigSource::Latido(_), _) if written.iter().any(|one| !one.starts_with('{')) => {
             let names = order.iter().chain(&rest).map(|index| resources[*index].name());

@@ -1,11 +1,12 @@
 //! `[[group]]` and its resources.
 use super::announcing::RawAnnouncing;
 use super::table::{TomlTable, keys_of};
-use super::{checks, monitoring, resource_kinds, tracking};
+use super::{checks, monitoring, resource_kinds, tracking, volume};
 use crate::diagnostic::{Diagnostics, Located};
 use crate::raw::{RawGroup, RawResource};
 use crate::suggest::did_you_mean;
-use crate::{AddressConfig, Failback, Monitoring, ResourceSpec, announcing, values};
+use crate::{AddressConfig, Failback, Monitoring, ResourceSpec, VolumeConfig, announcing, values};
+use std::collections::BTreeSet;
 use std::net::IpAddr;
 use std::path::PathBuf;
 use std::time::Duration;
@@ -13,7 +14,7 @@ use std::time::Duration;
 /// Longest start or stop timeout.
 const TIMEOUT_MAX: Duration = Duration::from_secs(86_400);
 /// The resource types: the key that selects each, its name in messages, and its specific keys.
-const KINDS: [(&str, &str, &[&str]); 11] = [
+const KINDS: [(&str, &str, &[&str]); 12] = [
     (
         "address",
         "an address",
@@ -33,6 +34,7 @@ const KINDS: [(&str, &str, &[&str]); 11] = [
     ("run", "a program", &["user", "group", "directory", "env", "limits"]),
     ("mount", "a mount", &["device", "type", "options", "fsck"]),
     ("drbd", "a DRBD resource", &[]),
+    ("volume", "a volume", volume::KEYS),
     ("route", "a route", &[]),
     ("source", "a source address", &[]),
     ("ipvs", "an ipvs resource", &[]),
@@ -46,8 +48,11 @@ fn common() -> Vec<&'static str> {
     COMMON.into_iter().chain(monitoring::KEYS).collect()
 }
 
-/// Reads all groups.
-pub(super) fn read(document: &TomlTable, report: &mut Diagnostics) -> Vec<RawGroup> {
+/// Reads all groups, and the volumes among their resources.
+pub(super) fn read(
+    document: &TomlTable,
+    report: &mut Diagnostics,
+) -> (Vec<RawGroup>, Vec<VolumeConfig>) {
     let nodes = document.table("cluster", "[cluster]", &mut Diagnostics::default());
     // Errors in `[cluster]` have already been reported.
     let cluster = nodes.and_then(|table| table.string("name", &mut Diagnostics::default()));
@@ -55,6 +60,7 @@ pub(super) fn read(document: &TomlTable, report: &mut Diagnostics) -> Vec<RawGro
     let nodes = nodes.and_then(|table| table.strings("nodes", &mut Diagnostics::default()));
     let monitoring = monitoring::usual(document, report);
     let mut groups: Vec<RawGroup> = Vec::new();
+    let mut volumes = Vec::new();
     for table in document.tables("group", "[[group]]", report) {
         table.only(keys_of("[[group]]"), report);
         if !table.has("name") {
@@ -79,12 +85,20 @@ pub(super) fn read(document: &TomlTable, report: &mut Diagnostics) -> Vec<RawGro
         let failback = read_failback(&table, report);
         let group = name.as_ref().map_or("", |name| &name.value);
         let announced = RawAnnouncing::read(&table, report);
-        let usual = GroupDefaults { cluster: &cluster, group, announced, monitoring: &monitoring };
-        let resources: Vec<RawResource> = table
-            .tables("resources", "a resource", report)
-            .into_iter()
-            .filter_map(|resource| read_resource(&resource, &usual, report))
-            .collect();
+        let usual = GroupDefaults {
+            cluster: &cluster,
+            group,
+            owners: prefer.len(),
+            announced,
+            monitoring: &monitoring,
+        };
+        let mut resources = Vec::new();
+        for table in table.tables("resources", "a resource", report) {
+            let known = volumes.len();
+            let Some(first) = read_resource(&table, &usual, &mut volumes, report) else { continue };
+            let mounts = volumes.get(known).map(|volume| volume::mounts(volume, &first));
+            resources.extend([first].into_iter().chain(mounts.unwrap_or_default()));
+        }
         let all_nodes = nodes.as_deref().unwrap_or_default();
         let tracked = groups.iter().map(|group| group.tracks.len()).sum();
         let tracks = tracking::tracks(&table, all_nodes, tracked, &resources, report);
@@ -99,7 +113,7 @@ pub(super) fn read(document: &TomlTable, report: &mut Diagnostics) -> Vec<RawGro
             objective: objective(&table, report),
         });
     }
-    groups
+    (groups, volumes)
 }
 
 /// The group's availability objective, such as `"99.9%"`, as a fraction.
@@ -138,16 +152,22 @@ fn read_failback(table: &TomlTable, report: &mut Diagnostics) -> Failback {
 struct GroupDefaults<'a> {
     cluster: &'a str,
     group: &'a str,
+    /// The number of nodes that may own it.
+    owners: usize,
     announced: RawAnnouncing,
     monitoring: &'a Monitoring,
 }
 
+/// For a volume, this returns its disk, and adds it to `volumes`.
 fn read_resource(
     table: &TomlTable,
     usual: &GroupDefaults<'_>,
+    volumes: &mut Vec<VolumeConfig>,
     report: &mut Diagnostics,
 ) -> Option<RawResource> {
-    let found: Vec<_> = KINDS.iter().filter(|(key, ..)| table.has(key)).collect();
+    let mut found: Vec<_> = KINDS.iter().filter(|(key, ..)| table.has(key)).collect();
+    // Beside `ocf`, this key is a parameter of the agent.
+    found.retain(|(key, ..)| *key != "volume" || !table.has("ocf"));
     let common = common();
     if !table.has("ocf") {
         let own = KINDS.iter().flat_map(|(key, _, keys)| std::iter::once(key).chain(*keys));
@@ -165,6 +185,10 @@ fn read_resource(
         [("run", ..)] => resource_kinds::run(table, report),
         [("mount", ..)] => resource_kinds::mount(table, report),
         [("drbd", ..)] => resource_kinds::drbd(table, report),
+        [("volume", ..)] => {
+            volumes.push(volume::read(table, (usual.group, usual.owners), volumes, report)?);
+            volumes.last().map(VolumeConfig::disk)
+        }
         [("route", ..)] => resource_kinds::route(table, report),
         [("source", ..)] => resource_kinds::source(table, report),
         [("ipvs", ..)] => super::balance::resource(table, report),
@@ -205,8 +229,8 @@ fn read_resource(
 
 /// Reports the keys that do not apply to a resource type that accepts only `keys`.
 fn refuse(table: &TomlTable, keys: &[&str], kind: &str, report: &mut Diagnostics) {
-    let others = KINDS.iter().flat_map(|(_, _, keys)| *keys);
-    for key in others.filter(|key| table.has(key) && !keys.contains(key)) {
+    let others = BTreeSet::from_iter(KINDS.iter().flat_map(|(_, _, keys)| *keys));
+    for key in others.into_iter().filter(|key| table.has(key) && !keys.contains(key)) {
         let message = format!("`{key}` does not apply to {kind}");
         report.error(table.at(key), message, "remove it");
     }

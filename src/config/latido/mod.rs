@@ -21,6 +21,8 @@ mod syntax;
 mod table;
 mod tracking;
 mod uplink;
+mod volume;
+mod volume_edits;
 mod watchdog;
 mod web;
 mod webhook;
@@ -43,6 +45,7 @@ use std::time::Duration;
 pub use sync::own_place;
 use table::{TOP, TomlTable, keys_of};
 use toml::de::{DeTable, DeValue};
+pub use volume_edits::{remove_volume, resize_volume};
 
 /// Longest cluster name, in bytes; enough for a name derived from eight node names.
 const CLUSTER_MAX: usize = 640;
@@ -102,7 +105,7 @@ fn read(document: TomlTable, path: &Path, ring: KeyRing<'_>, report: &mut Diagno
     let errors = report.errors();
     let links = link::read(&document, report);
     let links_unread = report.errors() > errors;
-    let mut groups = group::read(&document, report);
+    let (mut groups, volumes) = group::read(&document, report);
     let timing = read_timing(&document, report);
     let syncs = sync::read(&document, &mut groups, &timing.failback_delay, report);
     let uplinks = uplink::read(&document, &nodes, &mut groups, report);
@@ -128,6 +131,7 @@ fn read(document: TomlTable, path: &Path, ring: KeyRing<'_>, report: &mut Diagno
         environment: programs::environment(&document, report),
         desk: web::read(&document, report),
         syncs,
+        volumes,
         uplinks,
         balance: balance::read(&document, report),
         monitor: monitor::read(&document, report),

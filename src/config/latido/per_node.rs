@@ -22,7 +22,7 @@ fn local_keys(name: &str, table: &DeTable<'_>) -> &'static str {
         "group.resources" if table.contains_key("ocf") => "start_timeout stop_timeout",
         "group.resources" => {
             "interface label device options script_dirs user group directory start_timeout \
-             stop_timeout"
+             stop_timeout store"
         }
         "uplink" => "interface gateway gateway6",
         "fence" => "gpio sense",

@@ -78,6 +78,7 @@ pub(super) fn health(
         ranking: ranking(group, known, facts),
         ordered: known.health.ordered.map(|node| facts.names.node(node).to_owned()),
         warnings: messages.add_all(&warnings(group, known, facts)),
+        volumes: facts.told.volumes(facts.names.group(group), messages),
     }
 }
 

@@ -89,6 +89,7 @@ pub(super) fn read(
         hooks: None,
         desk: latido_config::WebConfig::default(),
         syncs: Vec::new(),
+        volumes: Vec::new(),
         uplinks: Vec::new(),
         balance,
         monitor: latido_config::monitor::MonPlan::default(),

@@ -125,7 +125,7 @@ sync-system-accounts = { $path } is not replaced, because that would change the 
 sync-database = a takeover can corrupt the { $kind } database { $path }{ $more ->
         [0] {""}
        *[other] {" "}and { $more } more
-    }: use DRBD (docs/drbd.md), or add "{ $name }" to `exclude` and copy a dump. If it is not in use, add it to
+    }: use a volume (docs/volumes.md), or add "{ $name }" to `exclude` and copy a dump. If it is not in use, add it to
     `no_warn`
 sync-mapped-file = it is unknown whether the copies of { $path } are up to date, because a program writes to it
     through a memory map: use DRBD (docs/drbd.md), or add "{ $name }" to `exclude` or `no_warn`

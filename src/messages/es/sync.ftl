@@ -131,7 +131,7 @@ sync-system-accounts = no se reemplaza { $path }, porque cambiarían las cuentas
 sync-database = un relevo puede dañar la base de datos { $kind } { $path }{ $more ->
         [0] {""}
        *[other] {" "}y { $more } más
-    }: use DRBD (docs/drbd.md), o añada "{ $name }" a `exclude` y copie un volcado. Si no está en uso, añádala a
+    }: use un volumen (docs/volumes.md), o añada "{ $name }" a `exclude` y copie un volcado. Si no está en uso, añádala a
     `no_warn`
 sync-mapped-file = no se sabe si las copias de { $path } están al día, porque un programa lo escribe mediante un
     mapa de memoria: use DRBD (docs/drbd.md), o añada "{ $name }" a `exclude` o a `no_warn`

@@ -80,6 +80,7 @@ conversions! {
         monitor, keys, links, log, realtime, shared_digest
     }
     lists { groups, syncs }
+    new { volumes: "a resource" "volume" }
 }
 
 impl ToNodeConfig for NodeConfig {

@@ -41,7 +41,7 @@ pub fn release(data: &DrbdResource) -> Result<(), Message> {
 /// Attaches and connects a released resource, once it is secondary.
 pub fn rejoin(name: &str) -> Result<(), Message> {
     run("drbdadm", &["down", name])?;
-    run("drbdadm", &["up", name]).map(drop)
+    super::bring_up(name)
 }
 
 /// DRBD reports success for a pending write that has reached the local disk. This keeps the

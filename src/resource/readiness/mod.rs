@@ -11,6 +11,7 @@ use latido_messages::{Message, msg};
 use latido_platform::mount_table::MountTable;
 use latido_platform::netlink::NetlinkSocket;
 use std::path::{Path, PathBuf};
+pub(crate) use storage::{has_module, is_installed};
 
 /// Maximum number of symlinks followed in one path.
 const LINKS_MAX: usize = 16;
@@ -75,6 +76,10 @@ pub(super) fn group_provides(earlier: &[Resource], all: &[GroupConfig], path: &P
 fn of_resource(resource: &Resource, earlier: &EarlierResources, how: Inspection) -> Readiness {
     match (&resource.kind, how) {
         (ResourceSpec::Mount(mount), _) => storage::mount(mount, earlier, how),
+        // Its keeper reports everything else about a volume.
+        (ResourceSpec::Drbd(name), Inspection::Programs) if earlier.has_volume(name) => {
+            crate::volume::missing_software().map_or(Ok(()), Err)
+        }
         (ResourceSpec::Drbd(name), _) => storage::drbd(name, how),
         (ResourceSpec::Run(run), Inspection::Files) => programs::run(run, earlier),
         (ResourceSpec::Route(route), Inspection::Files) => {
@@ -153,6 +158,10 @@ impl EarlierResources {
             ResourceSpec::Drbd(_) | ResourceSpec::Compose(_) => {}
         }
         self.opaque = true;
+    }
+
+    fn has_volume(&self, name: &str) -> bool {
+        self.mounts.contains(&Path::new(latido_config::VOLUMES_RUN_DIR).join(name))
     }
 
     /// Whether a file that is missing now may be there when it is needed.

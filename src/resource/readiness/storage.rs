@@ -112,7 +112,7 @@ pub(super) fn drbd(name: &str, how: Inspection) -> Readiness {
     }
 }
 
-fn is_installed(command: &str) -> bool {
+pub(crate) fn is_installed(command: &str) -> bool {
     user_program::find(command.as_ref(), &SYSTEM_DIRS).is_some()
 }
 
@@ -124,6 +124,11 @@ pub(super) fn installed(command: &str) -> Readiness {
 fn is_known(fs: &str) -> bool {
     let list = std::fs::read_to_string("/proc/filesystems");
     list.map_or(true, |list| list.split_whitespace().any(|known| known == fs))
+}
+
+/// Whether a module can be loaded.
+pub(crate) fn has_module(name: &str) -> bool {
+    module(name, "").is_ok()
 }
 
 /// Checks that a module can be loaded, without loading it.

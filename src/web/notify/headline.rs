@@ -5,6 +5,7 @@ use super::outage::OutageFacts;
 use super::pending::IncidentUpdate;
 use super::real_servers;
 use super::snapshot::ServingSnapshot;
+use super::snapshot::{STANDBY, VOLUME};
 use latido_api::health::{HealthState, is_planned};
 use latido_messages::{Message, msg};
 
@@ -30,9 +31,10 @@ pub(super) fn of(part: &IncidentUpdate, snapshot: &ServingSnapshot) -> (Importan
         }
         ("condition", _) => {
             let (name, node) = name.rsplit_once('/').unwrap_or((name, ""));
-            match name.strip_prefix(super::snapshot::STANDBY) {
-                Some(group) => msg!(notify_not_ready, node, group, over),
-                None => msg!(notify_condition, name, node, over),
+            match (name.strip_prefix(STANDBY), name.strip_prefix(VOLUME)) {
+                (_, Some(name)) => msg!(volume_notify, name, node, over),
+                (Some(group), _) => msg!(notify_not_ready, node, group, over),
+                _ => msg!(notify_condition, name, node, over),
             }
         }
         _ => last_line(incident),

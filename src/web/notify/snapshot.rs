@@ -5,6 +5,7 @@ use latido_api::Quality;
 use latido_api::health::HealthState;
 use latido_api::report::{GroupReport, NodeReport, PeerLinkReport, Report};
 use latido_api::resources::expiring_certificates;
+use latido_api::volumes::VolumeState;
 use latido_core::io::LinkState;
 use latido_messages::{Message, ids, msg};
 
@@ -20,6 +21,8 @@ const STATE_DIR: &str = "state-dir";
 /// Prefix of the pseudo-condition for a standby that cannot start a group. Real conditions have no
 /// spaces in their names.
 pub(super) const STANDBY: &str = "standby for ";
+/// Prefix of the pseudo-condition for a volume that has a problem.
+pub(super) const VOLUME: &str = "volume ";
 
 /// The current time and the state of the groups.
 #[derive(Clone, Debug, Default, PartialEq)]
@@ -201,7 +204,16 @@ impl StatusView<'_> {
             let why = latido_api::takeover_obstacles(group, report)?;
             Some((format!("{STANDBY}{}", group.name), why))
         });
-        bad.chain(unsaved.map(|why| (STATE_DIR.to_owned(), why))).chain(not_ready).collect()
+        let volumes = latido_api::volumes::volumes_of(report).filter_map(|volume| {
+            let problems = volume.problems.iter().map(|field| report.messages.get(field));
+            // The first is then the lost copy, which is notified as a dead node or a condition.
+            let is_covered = volume.state == VolumeState::OneCopy;
+            let problems: Vec<Message> = problems.skip(usize::from(is_covered)).collect();
+            let name = format!("{VOLUME}{}", volume.name);
+            (!problems.is_empty()).then(|| (name, Message::join(problems, ". ")))
+        });
+        let unsaved = unsaved.map(|why| (STATE_DIR.to_owned(), why));
+        bad.chain(unsaved).chain(not_ready).chain(volumes).collect()
     }
 
     /// The groups that a peer is not ready for, as bad conditions of that peer.

@@ -1,6 +1,6 @@
 //! The groups, each with its health, owner and resources.
 use super::html::{emphasize, render_message};
-use super::serving::GroupView;
+use super::serving::{GroupView, reports};
 use super::{chart, forms, times};
 use crate::view::View;
 use latido_api::health::HealthState;
@@ -20,6 +20,7 @@ pub(super) fn section(view: &View, language: Language, groups: &[GroupView]) -> 
             article id={ "g" (number) } class=[is_bad.then_some("bad")] {
                 (heading(serving, language))
                 (parts(view, language, serving, number))
+                (volumes(view, language, serving))
                 (charts(language, serving))
                 (forms::of_group(view, language, serving))
             }
@@ -90,6 +91,16 @@ fn summary(view: &View, language: Language, serving: &GroupView) -> Markup {
     let names = serving.resources.iter().map(|one| one.name.clone());
     // A non-breaking space keeps the dot from starting a line.
     html! { (notes.into_iter().flatten().chain(names).collect::<Vec<_>>().join("\u{a0}· ")) }
+}
+
+/// Its volumes, if possible as the owner sees them: only that knows their free space.
+fn volumes(view: &View, language: Language, serving: &GroupView) -> Markup {
+    let owner = reports(view).find(|(report, _)| Some(&*report.node) == serving.node());
+    let mut groups = owner.into_iter().flat_map(|(report, _)| &report.groups);
+    let group = groups.find(|group| group.name == serving.group.name).unwrap_or(serving.group);
+    html! { @for volume in &group.health.volumes {
+        p.soft { (render_message(&volume.summary(), language)) }
+    } }
 }
 
 /// The response times of its checks.

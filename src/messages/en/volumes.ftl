@@ -1,0 +1,52 @@
+volume-labelled = volume { $name }: { $text }
+volume-in-sync = in sync
+volume-syncing = syncing, { $left } left
+volume-one-copy = one copy
+volume-split-brain = split brain
+volume-down = down
+volume-unknown = state unknown
+volume-space = { $free } of { $size } free
+volume-not-attached = the volume is not attached here: see `latido volume status`
+volume-not-created = it does not exist on this node: run `latido volume create` on the node that has the data
+volume-unfinished = `latido volume { $command }` has not finished: run it again
+volume-attach-failed = cannot attach it: { $why }
+volume-storage-missing = { $path } is missing: connect or mount its disk. For a new disk, run
+    `latido volume create` on the other node
+volume-no-direct-io = { $path } does not support direct I/O: set `store` to a directory on ext4 or XFS
+volume-record-damaged = cannot read { $path }: { $error }. Move it away, and run `latido volume create` on the
+    other node
+volume-no-program = { $program } is missing: install the package { $package }
+volume-no-module = the kernel { $kernel } has no module { $module }. After a kernel update, reboot. On Ubuntu,
+    install the package linux-modules-extra-{ $kernel }; on RHEL, ELRepo's kmod-drbd9x
+volume-disconnected = it is not replicated, because { $peer } does not answer at { $address }. If that node is
+    running, check the cable and the firewall; if its address has changed, run `latido volume create`
+volume-address-lost = it is not replicated, because this node no longer has the address { $address }. Check the
+    cable, or run `latido volume create` to use another address
+volume-disk-failed = its disk on { $node } has failed, so it has one copy: see `dmesg` there. After the repair,
+    run `latido volume create`
+volume-diverged = split brain: both nodes have written to it. Choose one with
+    `latido volume resolve { $name } --keep NODE`, which saves the other copy
+volume-nearly-full = it has reached { $percent } % of its capacity: delete files, or run `latido volume grow { $name } SIZE`
+volume-size-differs = it has { $size }, but the configuration says { $wanted }: run
+    `latido volume grow { $name } { $larger }`
+volume-settings-differ = it was created with other directories or storage. Change the configuration back, or run
+    `latido volume remove { $name }` and create it again
+volume-unlike = { $why }. Make the nodes alike and run `latido volume create` to compare them again, or set
+    `compare = false`
+volume-unlike-architecture = PostgreSQL's files are not portable between { $first } and { $second }
+volume-unlike-libc = PostgreSQL's indexes depend on the sort order of the C library, which is { $first } but
+    { $second }
+volume-unlike-locale = PostgreSQL uses the locale { $locale }, which { $node } lacks (`dpkg-reconfigure locales`)
+volume-unlike-id = its files belong to the { $group ->
+        [true] group
+       *[false] user
+    } { $name } with ID { $id }, which { $other ->
+        [none] does not exist
+       *[other] has ID { $other }
+    } on { $node }
+volume-value-on = { $value } on { $node }
+volume-keeper-ended = nothing attaches or flushes it, because its process has ended: { $why }. See the log
+volume-notify = Volume { $name } on { $node } { $over ->
+        [true] is fine again
+       *[false] needs attention
+    }

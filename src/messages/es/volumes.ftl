@@ -1,0 +1,54 @@
+volume-labelled = volumen { $name }: { $text }
+volume-in-sync = sincronizado
+volume-syncing = sincronizando, faltan { $left }
+volume-one-copy = una sola copia
+volume-split-brain = cerebro dividido
+volume-down = inactivo
+volume-unknown = estado desconocido
+volume-space = { $free } libres de { $size }
+volume-not-attached = el volumen no está activo aquí: consulte `latido volume status`
+volume-not-created = no existe en este nodo: ejecute `latido volume create` en el nodo que tiene los datos
+volume-unfinished = `latido volume { $command }` no ha terminado: vuelva a ejecutarlo
+volume-attach-failed = no se puede activar: { $why }
+volume-storage-missing = falta { $path }: conecte o monte su disco. Si el disco es nuevo, ejecute
+    `latido volume create` en el otro nodo
+volume-no-direct-io = { $path } no admite E/S directa: indique en `store` un directorio en ext4 o XFS
+volume-record-damaged = no se puede leer { $path }: { $error }. Apártelo y ejecute `latido volume create` en el
+    otro nodo
+volume-no-program = falta { $program }: instale el paquete { $package }
+volume-no-module = el núcleo { $kernel } no tiene el módulo { $module }. Tras actualizar el núcleo, reinicie. En
+    Ubuntu, instale el paquete linux-modules-extra-{ $kernel }; en RHEL, kmod-drbd9x de ELRepo
+volume-disconnected = no se replica, porque { $peer } no responde en { $address }. Si ese nodo está en marcha,
+    revise el cable y el cortafuegos; si su dirección ha cambiado, ejecute `latido volume create`
+volume-address-lost = no se replica, porque este nodo ya no tiene la dirección { $address }. Revise el cable, o
+    ejecute `latido volume create` para usar otra dirección
+volume-disk-failed = su disco en { $node } ha fallado y queda una sola copia: consulte `dmesg` allí. Tras la
+    reparación, ejecute `latido volume create`
+volume-diverged = cerebro dividido: ambos nodos han escrito en él. Elija uno con
+    `latido volume resolve { $name } --keep NODO`, que guarda la otra copia
+volume-nearly-full = ha llegado al { $percent } % de su capacidad: borre archivos o ejecute
+    `latido volume grow { $name } TAMAÑO`
+volume-size-differs = tiene { $size }, pero la configuración indica { $wanted }: ejecute
+    `latido volume grow { $name } { $larger }`
+volume-settings-differ = se creó con otros directorios u otro almacenamiento. Restaure la configuración, o ejecute
+    `latido volume remove { $name }` y créelo de nuevo
+volume-unlike = { $why }. Iguale los nodos y ejecute `latido volume create` para compararlos de nuevo, o ponga
+    `compare = false`
+volume-unlike-architecture = los archivos de PostgreSQL no son portables entre { $first } y { $second }
+volume-unlike-libc = los índices de PostgreSQL dependen del orden de la biblioteca de C, que es { $first } pero
+    { $second }
+volume-unlike-locale = PostgreSQL usa la configuración regional { $locale }, que falta en { $node }
+    (`dpkg-reconfigure locales`)
+volume-unlike-id = sus archivos pertenecen al { $group ->
+        [true] grupo
+       *[false] usuario
+    } { $name } con ID { $id }, que { $other ->
+        [none] no existe
+       *[other] tiene el ID { $other }
+    } en { $node }
+volume-value-on = { $value } en { $node }
+volume-keeper-ended = nada lo activa ni vuelca sus datos, porque su proceso ha terminado: { $why }. Consulte el registro
+volume-notify = El volumen { $name } en { $node } { $over ->
+        [true] vuelve a estar bien
+       *[false] necesita atención
+    }

@@ -1,0 +1,206 @@
+//! Attaching and detaching of a volume: its loop devices, its resource file and DRBD.
+use super::{VolumeRecord, about, drbd_conf};
+use crate::drbd::{self, run};
+use crate::readiness::{has_module, is_installed};
+use latido_config::{
+    Durability, VOLUMES_DEV_DIR, VOLUMES_RUN_DIR, VolumeConfig, replace_file, volume_device,
+};
+use latido_messages::{Message, msg};
+use latido_platform::systemd;
+use std::fs::{self, DirBuilder, File};
+use std::os::unix::fs::{DirBuilderExt, symlink};
+use std::path::{Path, PathBuf};
+
+/// The programs that volumes need, each with its Debian package.
+const PROGRAMS: [(&str, &str); 6] = [
+    ("drbdadm", "drbd-utils"),
+    ("losetup", "mount"),
+    ("blkid", "util-linux"),
+    ("fsck", "util-linux"),
+    ("mkfs.ext4", "e2fsprogs"),
+    ("resize2fs", "e2fsprogs"),
+];
+
+/// The first program or kernel module that this node lacks for volumes, and how to install it.
+pub fn missing_software() -> Option<Message> {
+    if let Some((program, package)) = PROGRAMS.iter().find(|(name, _)| !is_installed(name)) {
+        return Some(msg!(volume_no_program, program, package));
+    }
+    let is_loaded = |name: &str| Path::new("/sys/module").join(name).exists();
+    let module = ["drbd", "loop"].into_iter().find(|it| !is_loaded(it) && !has_module(it))?;
+    let system = rustix::system::uname();
+    Some(msg!(volume_no_module, module, kernel = system.release().to_string_lossy()))
+}
+
+/// The exclusive right to attach, detach or change a volume on this node.
+pub struct VolumeLock {
+    _file: File,
+}
+
+impl VolumeLock {
+    fn open(name: &str) -> std::io::Result<File> {
+        // Only root may reach the data by this way, whatever the directories' own parents allow.
+        DirBuilder::new().recursive(true).mode(0o700).create(VOLUMES_RUN_DIR)?;
+        File::create(format!("{VOLUMES_RUN_DIR}/{name}.lock"))
+    }
+
+    /// Waits for the lock.
+    pub fn take(name: &str) -> Result<VolumeLock, Message> {
+        let locked = Self::open(name).and_then(|file| file.lock().map(|()| file));
+        Ok(VolumeLock { _file: locked.map_err(about(VOLUMES_RUN_DIR.as_ref()))? })
+    }
+
+    /// Takes the lock if it is free.
+    pub(super) fn try_take(name: &str) -> Option<VolumeLock> {
+        Self::open(name).ok().filter(|it| it.try_lock().is_ok()).map(|_file| VolumeLock { _file })
+    }
+}
+
+/// Attaches a volume if it is down.
+///
+/// # Errors
+/// Also if its creation or removal is unfinished.
+pub fn attach_ready(name: &str) -> Result<(), Message> {
+    let _lock = VolumeLock::take(name)?;
+    let record = VolumeRecord::usable(name)?;
+    if drbd::picture()?.of(name).is_none() { record.attach() } else { Ok(()) }
+}
+
+/// Detaches the volumes if the machine is shutting down. Their open files would keep the root file
+/// system from being unmounted cleanly, and the peer's writes would wait for a timeout.
+pub fn detach_at_shutdown(volumes: &[VolumeConfig]) {
+    let state = || systemd::run(&["show", "-p", "SystemState"], systemd::QUERY_TIMEOUT);
+    if volumes.is_empty() || !state().is_some_and(|state| state.trim().ends_with("=stopping")) {
+        return;
+    }
+    for record in volumes.iter().filter_map(|volume| VolumeRecord::read(&volume.name).ok()) {
+        // Held until this process exits, or the keeper would attach it again.
+        std::mem::forget(VolumeLock::take(&record.name));
+        if let Err(why) = record.detach() {
+            eprintln!("latido: cannot detach the volume {}: {why}", record.name);
+        }
+    }
+}
+
+/// The link to the loop device of a file. Loop numbers change from boot to boot.
+pub(super) fn loop_link(file: &Path) -> PathBuf {
+    Path::new(VOLUMES_DEV_DIR).join(file.file_name().unwrap_or_default())
+}
+
+fn set_link(link: &Path, target: &str) -> Result<(), Message> {
+    if fs::read_link(link).is_ok_and(|it| it == Path::new(target)) {
+        return Ok(());
+    }
+    let _ = fs::remove_file(link);
+    fs::create_dir_all(VOLUMES_DEV_DIR).and_then(|()| symlink(target, link)).map_err(about(link))
+}
+
+fn attach_loop(path: &Path) -> Result<(), Message> {
+    let options = ["--find", "--show", "--nooverlap", "--sector-size=4096", "--direct-io=on"];
+    let device = run("losetup", &[&options[..], &[&path.to_string_lossy()]].concat())?;
+    let settings = Path::new("/sys/block").join(device.trim().trim_start_matches("/dev/"));
+    // With buffered I/O, an acknowledged write could be only in the standby's memory.
+    if !fs::read_to_string(settings.join("loop/dio")).is_ok_and(|it| it.trim() == "1") {
+        return Err(msg!(volume_no_direct_io, path));
+    }
+    // `fstrim` would make the file sparse, and a full card could then fail its writes.
+    let discards = settings.join("queue/discard_max_bytes");
+    fs::write(&discards, "0").map_err(about(&discards))?;
+    set_link(&loop_link(path), device.trim())
+}
+
+fn load_module(name: &str) -> Result<(), Message> {
+    let is_loaded = Path::new("/sys/module").join(name).exists();
+    if is_loaded { Ok(()) } else { run("modprobe", &[name]).map(drop) }
+}
+
+fn write_if_changed(path: &Path, text: &str) -> Result<(), Message> {
+    if fs::read_to_string(path).is_ok_and(|old| old == text) {
+        return Ok(());
+    }
+    replace_file(path, text.as_bytes(), 0o600, Durability::PowerCut).map_err(about(path))
+}
+
+/// Callers of the methods that change something hold the [`VolumeLock`].
+impl VolumeRecord {
+    /// The record of a volume that the daemon may attach and mount.
+    pub fn usable(name: &str) -> Result<VolumeRecord, Message> {
+        let record = VolumeRecord::read(name)?;
+        record.stage.unfinished().filter(|_| !record.stage.is_usable()).map_or(Ok(record), Err)
+    }
+
+    /// The block device under DRBD.
+    pub fn disk(&self) -> PathBuf {
+        if self.metadata().is_some() { loop_link(&self.data()) } else { self.data() }
+    }
+
+    /// The DRBD resource file. The kernel's calls of the handler need it, too.
+    pub fn resource_file(&self) -> PathBuf {
+        format!("/etc/drbd.d/latido-{}.res", self.name).into()
+    }
+
+    /// The files that get loop devices.
+    pub fn files(&self) -> Vec<PathBuf> {
+        self.metadata().map_or(Vec::new(), |metadata| vec![self.data(), metadata])
+    }
+
+    /// Runs `drbdadm` for this volume, with no global settings of this machine. By default it
+    /// refuses to start without the node's own address, which a network manager removes from a
+    /// direct cable while the peer is off.
+    pub fn drbdadm(&self, args: &[&str]) -> Result<String, Message> {
+        let path = format!("{VOLUMES_RUN_DIR}/{}.conf", self.name);
+        let global = "global { usage-count no; disable-ip-verification; }";
+        let text = format!("{global}\ninclude \"{}\";\n", self.resource_file().display());
+        write_if_changed(path.as_ref(), &text)?;
+        run("drbdadm", &[&["-c", &path], args, &[&self.name]].concat())
+    }
+
+    /// Sets up all that DRBD needs for this volume.
+    pub fn prepare(&self) -> Result<(), Message> {
+        missing_software().map_or(Ok(()), Err)?;
+        let mut needed = [self.data()].into_iter().chain(self.metadata());
+        if let Some(path) = needed.find(|path| !path.exists()) {
+            return Err(msg!(volume_storage_missing, path));
+        }
+        ["drbd", "loop"].into_iter().try_for_each(load_module)?;
+        self.files().iter().try_for_each(|file| attach_loop(file))?;
+        set_link(volume_device(&self.name).as_ref(), &format!("/dev/drbd{}", self.minor))?;
+        let version = fs::read_to_string("/proc/drbd").unwrap_or_default();
+        let system = rustix::system::uname();
+        let host = system.nodename().to_string_lossy();
+        let text = drbd_conf::text(self, &host, version.starts_with("version: 8"));
+        write_if_changed(&self.resource_file(), &text)
+    }
+
+    /// Brings DRBD up, or adjusts it to this record.
+    pub fn attach(&self) -> Result<(), Message> {
+        self.prepare()?;
+        if drbd::picture()?.of(&self.name).is_some() {
+            return self.drbdadm(&["adjust"]).map(drop);
+        }
+        // Left half up, it would look like a failed disk, which is not retried.
+        self.drbdadm(&["up"]).map(drop).inspect_err(|_| drop(self.take_down()))
+    }
+
+    /// Takes DRBD down, and keeps the loop devices. Fails while the volume is mounted.
+    pub fn take_down(&self) -> Result<(), Message> {
+        match drbd::picture()?.of(&self.name) {
+            Some(_) => run("drbdsetup", &["down", &self.name]).map(drop),
+            None => Ok(()),
+        }
+    }
+
+    /// Takes DRBD down, and frees the loop devices.
+    pub fn detach(&self) -> Result<(), Message> {
+        self.take_down()?;
+        let _ = fs::remove_file(volume_device(&self.name));
+        for file in self.files() {
+            let _ = fs::remove_file(loop_link(&file));
+            let list = ["--noheadings", "--output=NAME", "--associated", &file.to_string_lossy()];
+            for device in run("losetup", &list)?.split_whitespace() {
+                run("losetup", &["--detach", device])?;
+            }
+        }
+        Ok(())
+    }
+}

@@ -1,0 +1,219 @@
+//! The process that keeps one volume attached, connected and flushed, and reports its state.
+//!
+//! It is not a thread of the engine, because a process cannot exit while it waits for a frozen disk.
+use super::{DataNeeds, MachineTraits, VolumeLock, VolumeRecord, health};
+use crate::drbd::{self, DrbdEvents, DrbdResource};
+use latido_api::volumes::{VolumeReport, VolumeState};
+use latido_config::{VOLUMES_RUN_DIR, VolumeConfig};
+use latido_messages::{Message, msg};
+use latido_platform::output::RECORD_MARK;
+use latido_platform::thread;
+use serde::{Deserialize, Serialize};
+use std::fs::File;
+use std::os::unix::fs::MetadataExt;
+use std::sync::{Arc, Mutex};
+use std::time::{Duration, Instant};
+
+const STACK: usize = 256 << 10;
+/// The interval of flushes, and the longest one between two reports.
+const TICK: Duration = Duration::from_secs(1);
+/// DRBD's events come in bursts, which end after this much silence.
+const QUIET: Duration = Duration::from_millis(100);
+/// The interval between attempts to attach or connect.
+const RETRY: Duration = Duration::from_secs(5);
+/// The interval between comparisons of the nodes.
+const COMPARE: Duration = Duration::from_secs(60);
+/// The warning about space begins above the first percentage, and ends below the second.
+const FULL: (u64, u64) = (90, 88);
+
+/// What the engine gives the process on its standard input.
+#[derive(Clone, Serialize, Deserialize)]
+pub struct KeeperTask {
+    /// The volume.
+    pub volume: VolumeConfig,
+    /// See [`uses_host_system`](super::uses_host_system).
+    pub uses_host_system: bool,
+}
+
+/// What the process prints as a record, at least once a second unless it waits for a program.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub struct KeeperReport {
+    /// The volume, without its problems.
+    pub volume: VolumeReport,
+    /// Its problems, without its name.
+    pub problems: Vec<Message>,
+}
+
+/// The results of the threads that use the file system, and so may block.
+#[derive(Default)]
+struct FileSystemFacts {
+    /// The size and the free space in bytes, while it is mounted.
+    space: Option<(u64, u64)>,
+    is_full: bool,
+    conflicts: Vec<Message>,
+}
+
+struct VolumeKeeper {
+    config: VolumeConfig,
+    events: Option<DrbdEvents>,
+    /// `None` before the first attempt to attach it.
+    last_attempt: Option<Instant>,
+    attach_error: Option<Message>,
+    file_system: Arc<Mutex<FileSystemFacts>>,
+}
+
+/// The entry point of the process. It returns only with an error.
+pub fn run_keeper() -> std::io::Result<()> {
+    let task: KeeperTask = serde_json::from_reader(std::io::stdin())?;
+    let mut keeper = VolumeKeeper {
+        config: task.volume.clone(),
+        events: None,
+        last_attempt: None,
+        attach_error: None,
+        file_system: Arc::default(),
+    };
+    let (config, facts) = (task.volume.clone(), keeper.file_system.clone());
+    thread::start("volume-flush", STACK, move || flush_forever(&config, &facts))?;
+    if task.volume.compare {
+        let facts = keeper.file_system.clone();
+        thread::start("volume-compare", STACK, move || compare_forever(&task, &facts))?;
+    }
+    loop {
+        let report = serde_json::to_string(&keeper.turn())?;
+        println!("{}{report}", char::from(RECORD_MARK));
+        keeper.wait(TICK);
+    }
+}
+
+impl VolumeKeeper {
+    /// Waits for DRBD's events, and reads them all.
+    fn wait(&mut self, mut limit: Duration) {
+        if self.events.is_none() && drbd::is_loaded() {
+            self.events = DrbdEvents::open().ok();
+        }
+        while let Some(events) = &mut self.events {
+            match events.read(limit) {
+                Some(true) => limit = QUIET,
+                Some(false) => self.events = None,
+                None if events.state().is_complete() => return,
+                None => {}
+            }
+        }
+        std::thread::sleep(limit);
+    }
+
+    fn data(&self) -> Option<DrbdResource> {
+        self.events.as_ref()?.state().of(&self.config.name)
+    }
+
+    fn turn(&mut self) -> KeeperReport {
+        let name = self.config.name.clone();
+        let mut volume = VolumeReport::named(&name);
+        volume.state = VolumeState::Down;
+        let record = match VolumeRecord::usable(&name) {
+            Ok(record) => record,
+            Err(why) => return KeeperReport { volume, problems: vec![why] },
+        };
+        let addresses = latido_platform::local_addresses::addresses();
+        let has_address = addresses.map_or(true, |all| all.contains(&record.own.address.ip()));
+        let needs_repair = self.data().is_none_or(|it| has_address && health::needs_reconnect(&it));
+        if self.last_attempt.is_none_or(|at| needs_repair && at.elapsed() >= RETRY)
+            && let Some(_lock) = VolumeLock::try_take(&name)
+        {
+            self.attach_error = self.repair().err().map(|why| msg!(volume_attach_failed, why));
+            self.last_attempt = Some(Instant::now());
+            self.wait(QUIET);
+        }
+        let data = self.data();
+        volume.state = health::state_of(data.as_ref());
+        if volume.state == VolumeState::Syncing {
+            let now = drbd::picture().ok().and_then(|state| state.of(&name));
+            let peers = now.iter().flat_map(|data| &data.peers);
+            volume.behind_bytes = peers.map(|peer| peer.behind << 10).sum();
+        }
+        let mut problems = Vec::from_iter(match &data {
+            Some(data) => health::replication_problem(&record, data, has_address),
+            None => self.attach_error.clone(),
+        });
+        problems.extend(record.stage.unfinished());
+        problems.extend(record.ignored_setting(&self.config));
+        let facts = thread::lock(&self.file_system);
+        (volume.size_bytes, volume.free_bytes) = facts.space.unzip();
+        problems.extend(facts.is_full.then(|| msg!(volume_nearly_full, name, percent = FULL.0)));
+        if !facts.conflicts.is_empty() {
+            problems.push(msg!(volume_unlike, why = Message::join(&facts.conflicts, "; ")));
+        }
+        KeeperReport { volume, problems }
+    }
+
+    /// Attaches or connects it. Everything is read again, because the lock was not held before.
+    fn repair(&self) -> Result<(), Message> {
+        let record = VolumeRecord::usable(&self.config.name)?;
+        match drbd::picture()?.of(&record.name) {
+            None => record.attach(),
+            // The previous keeper may have been killed in the middle of an attach.
+            Some(data) if self.last_attempt.is_none() && !data.primary && !data.has_disk() => {
+                record.attach()
+            }
+            Some(data) if health::needs_reconnect(&data) => record.drbdadm(&["connect"]).map(drop),
+            Some(_) => Ok(()),
+        }
+    }
+}
+
+/// The root of the volume's file system, while it is mounted. An unmount waits until it is closed.
+fn open_root(config: &VolumeConfig) -> Option<File> {
+    let root = File::open(config.root()).ok()?;
+    (root.metadata().ok()?.dev() != std::fs::metadata(VOLUMES_RUN_DIR).ok()?.dev()).then_some(root)
+}
+
+/// Many applications do not flush their commits, which then stay in the owner's memory for 30 s.
+fn flush_forever(config: &VolumeConfig, facts: &Mutex<FileSystemFacts>) {
+    loop {
+        let usage = open_root(config).and_then(|root| {
+            // The monitor of the mount reports a file system that has failed.
+            let _ = rustix::fs::syncfs(&root);
+            rustix::fs::fstatvfs(&root).ok()
+        });
+        {
+            let mut facts = thread::lock(facts);
+            let limit = if facts.is_full { FULL.1 } else { FULL.0 };
+            let exceeds = |free: u64, all: u64| free * 100 < all * (100 - limit);
+            facts.is_full = usage.as_ref().is_some_and(|it| {
+                exceeds(it.f_bavail, it.f_blocks) || exceeds(it.f_favail, it.f_files)
+            });
+            facts.space = usage.map(|it| (it.f_blocks * it.f_frsize, it.f_bavail * it.f_frsize));
+        }
+        std::thread::sleep(TICK);
+    }
+}
+
+/// Compares this machine as it is with the peer as it was recorded. The application may create its
+/// database long after the volume, and a machine may be upgraded.
+fn compare_forever(task: &KeeperTask, facts: &Mutex<FileSystemFacts>) {
+    let name = &task.volume.name;
+    loop {
+        let mut compared = VolumeRecord::usable(name).ok();
+        if let Some(record) = &mut compared {
+            let own = MachineTraits::read();
+            let is_mounted = || open_root(&task.volume).is_some();
+            let search = || DataNeeds::of(&[task.volume.root()], &[&own, &record.peer.traits]).0;
+            if let Some(needs) = is_mounted().then(search).filter(|it| *it != record.needs)
+                && is_mounted()
+                && let Some(_lock) = VolumeLock::try_take(name)
+                && VolumeRecord::usable(name).as_ref() == Ok(record)
+            {
+                record.needs = needs;
+                // If this fails, the search is only repeated sooner.
+                let _ = record.save();
+            }
+            let machines = [(&*record.own.node, &own), (&*record.peer.node, &record.peer.traits)];
+            thread::lock(facts).conflicts = record.needs.conflicts(machines, task.uses_host_system);
+        }
+        let begun = Instant::now();
+        std::thread::sleep(RETRY);
+        while begun.elapsed() < COMPARE && VolumeRecord::usable(name).ok() == compared {
+            std::thread::sleep(RETRY);
+        }
+    }
+}
