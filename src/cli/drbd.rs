@@ -1,6 +1,6 @@
 //! `latido drbd`: DRBD status on this node, and split-brain recovery.
 pub(super) mod fence_peer;
-mod serve;
+pub(super) mod serve;
 
 use super::DaemonArgs;
 use latido_api::{Client, groups_with};

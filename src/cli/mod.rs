@@ -53,6 +53,7 @@ mod uninstall;
 mod upgrade;
 mod uplink;
 mod usage;
+mod volume;
 mod watchdog;
 mod witness;
 
@@ -142,6 +143,8 @@ enum CliCommand {
     Maintenance(maintenance::MaintenanceArgs),
     /// Set a condition that groups depend on.
     Condition(condition::ConditionArgs),
+    /// Create and manage replicated volumes for databases and containers.
+    Volume(volume::VolumeArgs),
     /// Show DRBD resources and resolve a split brain.
     Drbd(drbd::DrbdArgs),
     /// Set up and inspect file replication; resolve conflicts.
@@ -306,6 +309,7 @@ fn dispatch(command: CliCommand) -> ExitCode {
         CliCommand::Resource(args) => resource::run(&args),
         CliCommand::Maintenance(args) => maintenance::run(&args),
         CliCommand::Condition(args) => condition::run(&args),
+        CliCommand::Volume(args) => volume::run(args),
         CliCommand::Drbd(args) => drbd::run(&args),
         CliCommand::Sync(args) => sync::run(&args),
         CliCommand::Uplink(args) => uplink::run(&args),

@@ -17,7 +17,7 @@ const GROUPS: [(&str, &str); 5] = [
     ),
     ("Look", "status events report explain resource balance monitor notify uplink ddns bug-report"),
     ("Act", "switchover takeover standby failback maintenance start stop reload"),
-    ("Data", "sync drbd"),
+    ("Data", "volume sync drbd"),
     ("Advanced", "run witness key link advise drill condition trap watchdog fence confirm-dead"),
 ];
 

@@ -3,7 +3,7 @@
 //! In its group, a volume is a DRBD resource, the mount of its file system, and a bind mount for
 //! each directory. The application so never sees `lost+found`, which `initdb` would refuse.
 use crate::write::{TomlEntries, entry};
-use crate::{Mount, ResourceSpec};
+use crate::{GroupConfig, Mount, NodeConfig, ResourceSpec};
 use serde::{Deserialize, Serialize};
 use std::fmt;
 use std::path::{Path, PathBuf};
@@ -113,6 +113,16 @@ pub fn volume_device(name: &str) -> String {
 /// Where a volume that is mounted at `root` keeps the directory `path`.
 pub fn within_volume(root: &Path, path: &Path) -> PathBuf {
     root.join(path.strip_prefix("/").unwrap_or(path))
+}
+
+impl NodeConfig {
+    /// The volumes of which node number `me` has a copy, each with its group.
+    pub fn volumes_on(&self, me: usize) -> impl Iterator<Item = (&VolumeConfig, &GroupConfig)> {
+        self.volumes.iter().filter_map(move |volume| {
+            let group = self.groups.iter().find(|group| group.name == volume.group)?;
+            group.prefer.contains(&me).then_some((volume, group))
+        })
+    }
 }
 
 impl VolumeConfig {

@@ -33,14 +33,12 @@ pub(super) fn start(
     first: bool,
 ) -> io::Result<()> {
     let (waiting, all_reported) = channel();
-    for group in config.groups.iter().filter(|group| group.prefer.contains(&me)) {
-        for volume in config.volumes.iter().filter(|volume| volume.group == group.name) {
+for (volume, group) in config.volumes_on(me) {
             let task =
                 KeeperTask { volume: volume.clone(), uses_host_system: uses_host_system(group) };
             let (reports, waiting) = (reports.clone(), waiting.clone());
             reports.set_volume(&group.name, unknown(&task, None));
             thread::start("volume", STACK, move || supervise(&task, &reports, Some(waiting)))?;
-        }
     }
     drop(waiting);
     if first {

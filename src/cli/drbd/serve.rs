@@ -3,7 +3,7 @@ use latido_api::report::GroupReport;
 use latido_api::{Client, ControlRequest, Order, groups_with};
 use latido_config::Rule;
 use latido_core::io::Phase;
-use latido_resource::drbd::{self, DrbdSettings};
+use latido_resource::drbd::{self, DrbdResource, DrbdSettings};
 use std::fs::{File, TryLockError};
 use std::os::unix::fs::OpenOptionsExt;
 use std::path::{Path, PathBuf};
@@ -25,18 +25,19 @@ pub(super) fn is_running(runtime: &Path, name: &str) -> bool {
 }
 
 pub(super) fn run(runtime: &Path, name: &str, is_confirmed: bool) -> Result<String, String> {
-    let status =
-        || Client::connect(runtime).and_then(|mut it| it.status()).map_err(|it| it.to_string());
-    let report = status()?;
-    let group = groups_with(&report, name).next().ok_or_else(|| {
-        format!("no group has `{{ drbd = \"{name}\" }}`: see `latido drbd status`")
-    })?;
+    serve(runtime, &[name], &|warning| match is_confirmed {
+        true => Ok(true),
+        false => Err(format!(
+            "nothing was done. {warning}, then run: latido drbd serve {name} --yes-really"
+        )),
+    })
+}
+
+/// The state of a resource that waits for its peer, and could be served.
+fn waiting(name: &str) -> Result<DrbdResource, String> {
     let data = drbd::picture()?
         .of(name)
         .ok_or_else(|| format!("{name} is down here: run `drbdadm up {name}`"))?;
-    if let Some(owner) = group.owner.as_ref().filter(|_| group.state == Phase::Running) {
-        return Err(format!("{} is running on {owner}; nothing was done", group.name));
-    }
     if data.primary || data.peers.iter().any(|peer| peer.disks.iter().any(|it| it == "UpToDate")) {
         return Err(format!("{name} is not waiting for its peer: see `latido status`"));
     }
@@ -45,13 +46,33 @@ pub(super) fn run(runtime: &Path, name: &str, is_confirmed: bool) -> Result<Stri
             "the copy of {name} here is incomplete or missing: start the other node"
         ));
     }
-    if !is_confirmed {
-        return Err(format!(
-            "nothing was done. This would serve the local copy of {name}, without anything that \
-             the other node has written alone. If there are such writes and that node returns, \
-             DRBD reports a split brain. Make sure that it is off, then run: latido drbd serve \
-             {name} --yes-really"
-        ));
+    Ok(data)
+}
+
+/// Serves these resources of one group, if `confirm` returns true for the warning.
+pub(in crate::cli) fn serve(
+    runtime: &Path,
+    names: &[&str],
+    confirm: &dyn Fn(&str) -> Result<bool, String>,
+) -> Result<String, String> {
+    let (name, all) = (names[0], names.join(" and "));
+    let status =
+        || Client::connect(runtime).and_then(|mut it| it.status()).map_err(|it| it.to_string());
+    let report = status()?;
+    let group = groups_with(&report, name).next().ok_or_else(|| {
+        format!("no group has `{{ drbd = \"{name}\" }}`: see `latido drbd status`")
+    })?;
+    if let Some(owner) = group.owner.as_ref().filter(|_| group.state == Phase::Running) {
+        return Err(format!("{} is running on {owner}; nothing was done", group.name));
+    }
+    let disks: Vec<_> = names.iter().map(|name| waiting(name)).collect::<Result<_, _>>()?;
+    let warning = format!(
+        "This would serve the local copy of {all}, without anything that the other node has \
+         written alone. If there are such writes and that node returns, DRBD reports a split \
+         brain. Make sure that it is off"
+    );
+    if !confirm(&warning)? {
+        return Ok("nothing was done\n".to_owned());
     }
     let wait_until = |holds: &dyn Fn(&GroupReport) -> bool| {
         let end = Instant::now() + START;
@@ -78,22 +99,25 @@ pub(super) fn run(runtime: &Path, name: &str, is_confirmed: bool) -> Result<Stri
             group.name
         ));
     }
-    // `--force` causes a split brain even with a peer that has written nothing.
-    let calls_latido =
-        DrbdSettings::read(name).is_some_and(|it| it.flaw(Rule::AssumeDead).is_none());
-    promote(runtime, name, !(data.is_consistent() && calls_latido))?;
+    // The first one last: the start is waiting for it.
+    disks.iter().rev().try_for_each(|data| promote(runtime, data))?;
     if wait_until(&|now| now.local == Phase::Running) {
-        return Ok(format!("{} is running on the local copy of {name}\n", group.name));
+        return Ok(format!("{} is running on the local copy of {all}\n", group.name));
     }
     // Demote the disk so that the peer can use it. This fails if the group is using it by now.
-    let _ = drbd::run("drbdadm", &["secondary", name]);
+    names.iter().for_each(|name| drop(drbd::run("drbdadm", &["secondary", name])));
     Err(format!(
         "the local copy now counts as current, but {} has not started: see `latido status`",
         group.name
     ))
 }
 
-fn promote(runtime: &Path, name: &str, force: bool) -> Result<(), String> {
+fn promote(runtime: &Path, data: &DrbdResource) -> Result<(), String> {
+    let name = &*data.name;
+    // `--force` causes a split brain even with a peer that has written nothing.
+    let calls_latido =
+        DrbdSettings::read(name).is_some_and(|it| it.flaw(Rule::AssumeDead).is_none());
+    let force = !(data.is_consistent() && calls_latido);
     let path = lock_file(runtime, name);
     let file = File::options().append(true).create(true).mode(0o600).open(&path);
     let locked = file.and_then(|file| file.lock().map(|()| file));

@@ -6,15 +6,20 @@ use std::path::Path;
 use toml::Spanned;
 use toml::de::{DeTable, DeValue};
 
+/// Whether the text has any volume.
+pub fn has_volume(text: &str) -> bool {
+    span_in(text, None, |volume| Some(volume.span())).is_some()
+}
+
 /// The text with a new size for the volume that holds `path`; `None`: there is no such size.
 pub fn resize_volume(text: &str, path: &Path, size: VolumeSize) -> Option<String> {
-    let span = span_in(text, path, |volume| Some(volume.get_ref().get("size")?.span()))?;
+    let span = span_in(text, Some(path), |volume| Some(volume.get_ref().get("size")?.span()))?;
     Some(format!("{}\"{size}\"{}", &text[..span.start], &text[span.end..]))
 }
 
 /// The text without the volume that holds `path`; `None`: there is no such volume.
 pub fn remove_volume(text: &str, path: &Path) -> Option<String> {
-    let span = span_in(text, path, |volume| {
+    let span = span_in(text, Some(path), |volume| {
         // The span of a `[[group.resources]]` is only its header.
         let ends = volume.get_ref().as_table()?.values().map(|value| value.span().end);
         Some(volume.span().start..ends.fold(volume.span().end, usize::max))
@@ -25,9 +30,10 @@ pub fn remove_volume(text: &str, path: &Path) -> Option<String> {
     Some([before, next_line.filter(|_| before.ends_with('\n')).unwrap_or(after)].concat())
 }
 
+/// The span of a part of the volume that holds `path`, or else of the first volume.
 fn span_in(
     text: &str,
-    path: &Path,
+    path: Option<&Path>,
     part: impl Fn(&Spanned<DeValue<'_>>) -> Option<Range<usize>>,
 ) -> Option<Range<usize>> {
     // Normalising preserves offsets, so the spans also apply to `text`.
@@ -37,7 +43,7 @@ fn span_in(
     let mut resources = groups.flat_map(|group| items(group.get_ref().get("resources")));
     part(resources.find(|resource| {
         let mut paths = items(resource.get_ref().get("volume")).iter();
-        paths.any(|it| it.get_ref().as_str().map(Path::new) == Some(path))
+        resource.get_ref().get("ocf").is_none() && paths.any(|it| path.is_none() || it.get_ref().as_str().map(Path::new) == path)
     })?)
 }
 

@@ -8,11 +8,8 @@ use latido_resource::volume::VolumeRecord;
 pub(super) fn volumes(config: &NodeConfig) -> Vec<HostFinding> {
     // Only root can read the records.
     let me = config.find_node(None).ok().filter(|_| rustix::process::geteuid().is_root());
-    let found = config.volumes.iter().filter_map(|volume| {
-        let group = config.groups.iter().find(|group| group.name == volume.group)?;
-        me.filter(|me| group.prefer.contains(me))?;
-        let why = VolumeRecord::usable(&volume.name)
-            .map_or_else(Some, |it| it.ignored_setting(volume))?;
+    let found = me.into_iter().flat_map(|me| config.volumes_on(me)).filter_map(|(volume, _)| {
+        let why = VolumeRecord::objection(volume)?;
         let (word, message) =
             (volume.paths[0].to_string_lossy(), format!("volume {}: {why}", volume.name));
         Some(HostFinding::warning(&word, message, "see docs/volumes.md"))

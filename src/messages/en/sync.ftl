@@ -128,7 +128,7 @@ sync-database = a takeover can corrupt the { $kind } database { $path }{ $more -
     }: use a volume (docs/volumes.md), or add "{ $name }" to `exclude` and copy a dump. If it is not in use, add it to
     `no_warn`
 sync-mapped-file = it is unknown whether the copies of { $path } are up to date, because a program writes to it
-    through a memory map: use DRBD (docs/drbd.md), or add "{ $name }" to `exclude` or `no_warn`
+    through a memory map: use a volume (docs/volumes.md), or add "{ $name }" to `exclude` or `no_warn`
 sync-source-missing = none of the `paths` is sent, because { $path } does not exist: create it, or mount its
     disk
 sync-receiver-is-better = { $node } has newer or more complete files than the owner, and keeps them

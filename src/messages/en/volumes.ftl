@@ -50,3 +50,5 @@ volume-notify = Volume { $name } on { $node } { $over ->
         [true] is fine again
        *[false] needs attention
     }
+volume-none = this node has no volume: see `latido volume --help`
+volume-interrupted = interrupted. Run the command again to continue: until then, the group may stay stopped

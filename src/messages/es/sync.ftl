@@ -134,7 +134,7 @@ sync-database = un relevo puede dañar la base de datos { $kind } { $path }{ $mo
     }: use un volumen (docs/volumes.md), o añada "{ $name }" a `exclude` y copie un volcado. Si no está en uso, añádala a
     `no_warn`
 sync-mapped-file = no se sabe si las copias de { $path } están al día, porque un programa lo escribe mediante un
-    mapa de memoria: use DRBD (docs/drbd.md), o añada "{ $name }" a `exclude` o a `no_warn`
+    mapa de memoria: use un volumen (docs/volumes.md), o añada "{ $name }" a `exclude` o a `no_warn`
 sync-source-missing = no se envía ninguno de los `paths`, porque { $path } no existe: créelo o monte su
     disco
 sync-receiver-is-better = { $node } tiene archivos más recientes o completos que el propietario, y los

@@ -52,3 +52,5 @@ volume-notify = El volumen { $name } en { $node } { $over ->
         [true] vuelve a estar bien
        *[false] necesita atención
     }
+volume-none = este nodo no tiene volúmenes: consulte `latido volume --help`
+volume-interrupted = interrumpido. Repita la orden para continuar: hasta entonces, el grupo puede seguir detenido

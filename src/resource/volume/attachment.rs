@@ -136,7 +136,12 @@ impl VolumeRecord {
 
     /// The DRBD resource file. The kernel's calls of the handler need it, too.
     pub fn resource_file(&self) -> PathBuf {
-        format!("/etc/drbd.d/latido-{}.res", self.name).into()
+        Self::resource_file_of(&self.name)
+    }
+
+    /// The resource file of the volume `name`.
+    pub fn resource_file_of(name: &str) -> PathBuf {
+        format!("/etc/drbd.d/latido-{name}.res").into()
     }
 
     /// The files that get loop devices.

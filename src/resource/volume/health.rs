@@ -52,6 +52,11 @@ pub(super) fn replication_problem(
 }
 
 impl VolumeRecord {
+    /// Why this node cannot use a volume as it is configured.
+    pub fn objection(config: &VolumeConfig) -> Option<Message> {
+        VolumeRecord::usable(&config.name).map_or_else(Some, |it| it.ignored_setting(config))
+    }
+
     /// A setting that has no effect, because the volume was created with another.
     pub fn ignored_setting(&self, config: &VolumeConfig) -> Option<Message> {
         let name = &self.name;

@@ -13,6 +13,8 @@ pub struct VolumeRecord {
     pub version: u32,
     /// The volume's name.
     pub name: String,
+    /// Its group at the last `latido volume create`.
+    pub group: String,
     /// How far it has got on this node.
     pub stage: VolumeStage,
     /// DRBD's shared secret, which also identifies the volume. It is not derived from the
@@ -161,11 +163,7 @@ impl VolumeRecord {
 
     /// Whether the configuration names the directories and the storage that it was created with.
     pub fn matches(&self, config: &VolumeConfig) -> bool {
-        self.has_paths_of(config) && self.data() == Self::data_of(&config.name, &config.backing)
-    }
-
-    /// Whether the configuration names the directories that it was created with.
-    pub fn has_paths_of(&self, config: &VolumeConfig) -> bool {
+        self.data() == Self::data_of(&config.name, &config.backing) &&
         self.paths.len() == config.paths.len()
             && self.paths.iter().all(|path| config.paths.contains(path))
     }

@@ -58,7 +58,7 @@ fn set_up_names_a_database_unless_it_is_excluded() {
     let (code, said) = files.scene.latido("pi", &["sync", "setup", "--dry-run"]);
     assert!(
         code == 0
-            && said.contains("SQLite database /srv/ftp/notes: use DRBD")
+            && said.contains("SQLite database /srv/ftp/notes: use a volume")
             && said.contains("on all nodes: ftp ("),
         "{said}"
     );

@@ -16,7 +16,7 @@ fn databases_and_mapped_files_are_named_unless_they_are_silenced() {
              3<>counter >/dev/null 2>&1",
     );
     files.start();
-    files.has_problem("pi", "SQLite database /srv/ftp/notes: use DRBD");
+    files.has_problem("pi", "SQLite database /srv/ftp/notes: use a volume");
     files.has_problem("pi", "notes*");
     files.has_problem("pi", "unknown whether the copies of /srv/ftp/counter are up to date");
     files.sh("pi", "rm ftp/notes ftp/counter");

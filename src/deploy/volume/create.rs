@@ -1,0 +1,98 @@
+//! `latido volume create`: makes the configured volumes exist on their nodes.
+use super::creation::VolumeCreation;
+use super::node::VolumeRequest;
+use super::plan::VolumeWork;
+use super::site::{DRY_RUN, VolumeSite, ask, proceeds};
+use crate::apply::{self, ApplyOptions};
+use crate::remote::{AgentSession, ConfigDraft, progress};
+use latido_resource::volume::VolumeStage;
+
+/// Creates or repairs all volumes, applies the configuration, and returns the closing message.
+///
+/// # Errors
+/// It was refused or has failed; the message says how to go on.
+pub fn create(args: &ApplyOptions) -> Result<String, String> {
+    let (machines, mut draft) = apply::connect_all(args)?;
+    let mut site = VolumeSite::survey(&machines, &draft)?;
+    // A rollout that fails or is interrupted restores the old file.
+    let mut orphans = site.surveys[0].copies.iter().filter(|copy| copy.config.is_none());
+    let edited = format!("{}.edited", draft.path);
+    if orphans.any(|copy| copy.stage() == Some(VolumeStage::Starting))
+        && let Some(file) = machines[0].read(&edited)?
+    {
+        progress(format_args!("Continuing with your edits in {edited}"));
+        draft.file = file;
+        site = VolumeSite::survey(&machines, &draft)?;
+    }
+    let unchanged = |why| format!("{why}\nNothing was changed.");
+    let plans = plan_all(&site).map_err(unchanged)?;
+    if plans.is_empty() {
+        let entry = "{ volume = \"/srv/data\", size = \"4GiB\" }";
+        return Err(format!("{} has no volume: add `{entry}` to a group", draft.path));
+    }
+    plans.iter().try_for_each(VolumeCreation::check).map_err(unchanged)?;
+    apply::review(&machines, &draft, args).map_err(unchanged)?;
+    plans.iter().try_for_each(VolumeCreation::show)?;
+    if !proceeds(args)? {
+        return Ok(DRY_RUN.to_owned());
+    }
+    let carry_out = || {
+        plans.iter().try_for_each(VolumeCreation::connect)?;
+        plans.iter().try_for_each(|plan| plan.move_data(args.wait))?;
+        apply::roll_out(&machines, &draft, args)?;
+        plans.iter().try_for_each(|plan| plan.start(args.wait))
+    };
+    carry_out().map_err(|why| {
+        format!(
+            "{why}\nNo data was deleted. Run `latido volume create` here again to continue. \
+             `latido volume remove NAME` returns to plain directories."
+        )
+    })?;
+    plans.iter().try_for_each(|plan| plan.ends[0].wait_for_sync())?;
+    let done = plans.iter().map(|plan| format!("{} is in sync on both nodes", plan.config.name));
+    Ok(Vec::from_iter(done).join("; "))
+}
+
+/// Whether a file has a volume. This spares other clusters, and older programs, the requests.
+fn has_volume(draft: &ConfigDraft) -> bool {
+    latido_config::has_volume(&draft.file.text())
+}
+
+/// Fails if a configuration needs a volume that one of these nodes does not have.
+pub(crate) fn refuse_missing(machines: &[AgentSession], file: &ConfigDraft) -> Result<(), String> {
+    for machine in machines.iter().filter(|_| has_volume(file)) {
+        let draft = ConfigDraft { node: machine.name.clone(), ..file.clone() };
+        if let Some(why) = ask::<Vec<String>>(machine, &VolumeRequest::Missing(draft))?.first() {
+            return Err(machine.error(why));
+        }
+    }
+    Ok(())
+}
+
+/// Gives a new node its copies of the volumes that the other one has. DRBD then fills them.
+pub(crate) fn fill_replaced_node(pair: &[AgentSession], file: &ConfigDraft) -> Result<(), String> {
+    if !has_volume(file) {
+        return Ok(());
+    }
+    let fill = || {
+        let site = VolumeSite::survey(pair, file)?;
+        for plan in plan_all(&site)?.iter().filter(|it| matches!(it.work, VolumeWork::Replace(_))) {
+            plan.check().and_then(|()| plan.show()).and_then(|()| plan.connect())?;
+            plan.ends[0].note("syncing; `latido volume status` shows the progress");
+        }
+        Ok(())
+    };
+    fill().map_err(|why: String| {
+        format!("the pair runs, but a volume has one copy: {why}\nThen run `latido volume create`.")
+    })
+}
+
+fn plan_all<'a>(site: &'a VolumeSite<'_>) -> Result<Vec<VolumeCreation<'a>>, String> {
+    let mut plans = Vec::new();
+    for ends in site.configured() {
+        let plan = VolumeCreation::new(ends, &plans);
+        plans.push(plan.map_err(|why| format!("volume {}: {why}", ends[0].copy.name))?);
+    }
+    Ok(plans)
+}
+

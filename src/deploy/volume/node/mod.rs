@@ -1,0 +1,142 @@
+//! `latido volume step`: one node's part in a command. It reads a request and prints a reply, in
+//! JSON.
+mod directories;
+mod disk;
+mod survey;
+mod usage;
+
+use crate::remote::ConfigDraft;
+use latido_config::VolumeSize;
+use latido_messages::Message;
+use latido_resource::volume::{VolumeLock, VolumeRecord, VolumeStage};
+use serde::{Deserialize, Serialize};
+use serde_json::{Value, json};
+use std::path::PathBuf;
+pub(super) use survey::{CopyFacts, CopyStatus, ReplicationAddress, VolumeSurvey};
+
+/// A request. The reply is a `Result<T, String>` with the `T` named here, or `()`.
+#[derive(Serialize, Deserialize)]
+pub(super) enum VolumeRequest {
+    /// [`VolumeSurvey`], for this configuration.
+    Survey(ConfigDraft),
+    /// `Vec<String>`: the problems of the volumes that this configuration needs here.
+    Missing(ConfigDraft),
+    /// [`CopyStatus`]
+    Status(String),
+    /// Creates an empty copy, in place of one that is empty or whose storage is gone.
+    Allocate(Box<VolumeRecord>),
+    /// Takes the hosts and the data's needs from this record, and attaches the volume.
+    Attach(Box<VolumeRecord>),
+    /// A step for the volume of this name.
+    Step(String, VolumeStep),
+}
+
+/// A step for an existing volume.
+#[derive(Serialize, Deserialize)]
+pub(super) enum VolumeStep {
+    /// [`VolumeStage`]
+    Stage,
+    /// Fails if a process uses the directories.
+    CheckUnused,
+    /// Renames the directories, and copies them into a new file system.
+    Fill,
+    /// Renames the directories of the node that gets its data from DRBD.
+    Follow,
+    /// Makes DRBD replicate the filled copy.
+    Activate,
+    /// Records that the group has been started.
+    Finish,
+    /// Fails unless the store has room for this size.
+    CheckGrowth(VolumeSize),
+    /// Enlarges the data file.
+    Enlarge(VolumeSize),
+    /// Makes DRBD and the mounted file system use all the space.
+    Resize,
+    /// Saves this copy in a directory, then lets the peer's overwrite it. `PathBuf`: the file.
+    GiveWay(Option<PathBuf>),
+    /// Connects DRBD, unless it is connecting.
+    Connect,
+    /// Disconnects DRBD, which also withdraws the consent to be overwritten.
+    Disconnect,
+    /// Fails unless the plain directories have room for this many bytes.
+    CheckRoom(u64),
+    /// Ends the use of the volume.
+    Retire,
+    /// Copies the data back to plain directories.
+    Extract,
+    /// Puts the renamed directories of a volume back that was never used.
+    Abandon,
+    /// Deletes the record. `Vec<PathBuf>`: what is kept.
+    Forget,
+}
+
+/// Carries out the request on standard input, and returns the reply.
+pub fn run_step() -> String {
+    let request = serde_json::from_reader(std::io::stdin().lock());
+    let request = request.map_err(|_| "the nodes need the same version of Latido".into());
+    json!(request.and_then(answer).map_err(String::from)).to_string()
+}
+
+fn answer(request: VolumeRequest) -> Result<Value, Message> {
+    Ok(match request {
+        VolumeRequest::Survey(draft) => json!(survey::survey(&draft)?),
+        VolumeRequest::Missing(draft) => json!(survey::missing(&draft)?),
+        VolumeRequest::Status(name) => json!(CopyStatus::read(&name)?),
+        VolumeRequest::Allocate(record) => {
+            let _lock = VolumeLock::take(&record.name)?;
+            disk::allocate(*record).map(|()| Value::Null)?
+        }
+        VolumeRequest::Attach(new) => {
+            let _lock = VolumeLock::take(&new.name)?;
+            let VolumeRecord { name, group, own, peer, needs, .. } = *new;
+            let record = VolumeRecord { group, own, peer, needs, ..VolumeRecord::read(&name)? };
+            record.save()?;
+            directories::unmount_leftover(&record);
+            record.attach().map(|()| Value::Null)?
+        }
+        VolumeRequest::Step(name, step) => {
+            let _lock = VolumeLock::take(&name)?;
+            carry_out(step, &mut VolumeRecord::read(&name)?)?
+        }
+    })
+}
+
+fn carry_out(step: VolumeStep, record: &mut VolumeRecord) -> Result<Value, Message> {
+    use VolumeStage::{Allocating, Empty, Filled, Filling, Ready, Removed, Removing, Starting};
+    let done = match (step, record.stage) {
+        (VolumeStep::Stage, stage) => return Ok(json!(stage)),
+        (VolumeStep::CheckUnused, Empty) => usage::TreeUsage::of(&record.paths)?.refuse_users(),
+        (VolumeStep::Fill, Empty | Filling) => directories::fill(record),
+        (VolumeStep::Follow, Empty) => {
+            directories::cover(record).and_then(|()| record.advance(Ready))
+        }
+        (VolumeStep::Activate, Filled) => disk::activate(record),
+        (VolumeStep::Finish, Starting) => record.advance(Ready),
+        (VolumeStep::CheckGrowth(size), _) => disk::set_size(record, size),
+        (VolumeStep::Enlarge(size), Starting | Ready) => disk::enlarge(record, size),
+        (VolumeStep::Resize, Starting | Ready) => disk::resize(record),
+        (VolumeStep::GiveWay(directory), Starting | Ready) => {
+            return Ok(json!(disk::give_way(record, directory)?));
+        }
+        (VolumeStep::Connect, _) => disk::connect(record),
+        (VolumeStep::Disconnect, _) => record.drbdadm(&["disconnect"]).map(drop),
+        (VolumeStep::CheckRoom(bytes), _) => {
+            let mut parents = record.paths.iter().filter_map(|path| path.parent());
+            parents.try_for_each(|parent| usage::check_room(parent, bytes))
+        }
+        (VolumeStep::Retire, Starting | Ready) => {
+directories::clear_mount_points(record).and_then(|()| record.advance(Removing))
+}
+        (VolumeStep::Extract, Removing) => directories::extract(record),
+        (VolumeStep::Abandon, Allocating | Empty | Filling | Filled | Ready) => disk::discard(record),
+        (VolumeStep::Forget, Allocating | Removed) => return Ok(json!(disk::forget(record)?)),
+        // An earlier run has done these.
+        (VolumeStep::CheckUnused, Filling | Filled | Starting | Ready)
+        | (VolumeStep::Fill, Filled)
+        | (VolumeStep::Follow | VolumeStep::Finish, Ready)
+        | (VolumeStep::Retire, Removing | Removed)
+        | (VolumeStep::Extract, Removed) => Ok(()),
+        (_, stage) => Err(stage.unfinished().unwrap_or("it is in use; nothing was done".into())),
+    };
+    done.map(|()| Value::Null)
+}
