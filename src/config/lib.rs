@@ -87,7 +87,7 @@ pub use latido::witness::is_witness_file;
 pub use latido::{
     ETHERTYPE, PORT, link_of, load_text, own_place, parse_route, plan_of, virtual_services_of,
 };
-pub use latido::{has_volume, remove_volume, resize_volume};
+pub use latido::{has_volume, remove_volume, resize_volume, synced_paths};
 pub use line::{Bus, BusTiming, Direction, Flow, Modem, SerialLine};
 pub use loading::{KeyRing, Loaded, check_keys, load_draft, load_for_another, load_toml};
 pub use locate::about;

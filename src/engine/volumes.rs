@@ -33,12 +33,11 @@ pub(super) fn start(
     first: bool,
 ) -> io::Result<()> {
     let (waiting, all_reported) = channel();
-for (volume, group) in config.volumes_on(me) {
-            let task =
-                KeeperTask { volume: volume.clone(), uses_host_system: uses_host_system(group) };
-            let (reports, waiting) = (reports.clone(), waiting.clone());
-            reports.set_volume(&group.name, unknown(&task, None));
-            thread::start("volume", STACK, move || supervise(&task, &reports, Some(waiting)))?;
+    for (volume, group) in config.volumes_on(me) {
+        let task = KeeperTask { volume: volume.clone(), uses_host_system: uses_host_system(group) };
+        let (reports, waiting) = (reports.clone(), waiting.clone());
+        reports.set_volume(&group.name, unknown(&task, None));
+        thread::start("volume", STACK, move || supervise(&task, &reports, Some(waiting)))?;
     }
     drop(waiting);
     if first {

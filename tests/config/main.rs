@@ -28,6 +28,7 @@ mod sync;
 mod toml;
 mod tracking;
 mod uplink;
+mod volumes;
 mod watchdog;
 mod witness;
 mod written;

@@ -45,7 +45,7 @@ use std::time::Duration;
 pub use sync::own_place;
 use table::{TOP, TomlTable, keys_of};
 use toml::de::{DeTable, DeValue};
-pub use volume_edits::{has_volume, remove_volume, resize_volume};
+pub use volume_edits::{has_volume, remove_volume, resize_volume, synced_paths};
 
 /// Longest cluster name, in bytes; enough for a name derived from eight node names.
 const CLUSTER_MAX: usize = 640;

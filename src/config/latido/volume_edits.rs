@@ -1,14 +1,22 @@
-//! The edits of `latido volume grow` and `remove` in the text of a `latido.toml`.
+//! The searches and edits of `latido volume` in the text of a `latido.toml`.
 use crate::VolumeSize;
 use crate::characters::{self, Syntax};
 use std::ops::Range;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use toml::Spanned;
 use toml::de::{DeTable, DeValue};
 
 /// Whether the text has any volume.
 pub fn has_volume(text: &str) -> bool {
     span_in(text, None, |volume| Some(volume.span())).is_some()
+}
+
+/// The `paths` of all `[[sync]]` tables.
+pub fn synced_paths(text: &str) -> Vec<PathBuf> {
+    let plain = characters::plain(text, Syntax::Toml).text;
+    let document = DeTable::parse_recoverable(&plain).0.into_inner();
+    let paths = items(document.get("sync")).iter().flat_map(|it| items(it.get_ref().get("paths")));
+    paths.filter_map(|path| path.get_ref().as_str().map(PathBuf::from)).collect()
 }
 
 /// The text with a new size for the volume that holds `path`; `None`: there is no such size.
@@ -43,7 +51,8 @@ fn span_in(
     let mut resources = groups.flat_map(|group| items(group.get_ref().get("resources")));
     part(resources.find(|resource| {
         let mut paths = items(resource.get_ref().get("volume")).iter();
-        resource.get_ref().get("ocf").is_none() && paths.any(|it| path.is_none() || it.get_ref().as_str().map(Path::new) == path)
+        resource.get_ref().get("ocf").is_none()
+            && paths.any(|it| path.is_none() || it.get_ref().as_str().map(Path::new) == path)
     })?)
 }
 

@@ -87,7 +87,8 @@ impl<'a> VolumeCreation<'a> {
         self.ends[1].machine.report()?;
         let (group, bytes) = (&self.config.group, source.copy.plain_bytes.unwrap_or(0));
         let owner = source.group()?.and_then(|it| it.owner).filter(|it| *it != report.node);
-        let mut synced = report.syncs.iter().flat_map(|sync| &sync.paths).map(std::path::Path::new);
+        let loaded = source.machine.loaded_config()?.unwrap_or_default().text();
+        let synced = latido_config::synced_paths(&loaded);
         let why = if source.machine.destination.is_some() {
             "this node gets no copy: run this command on the node that has the data".to_owned()
         } else if let Some(owner) = owner.filter(|_| self.ends[1].copy.plain_bytes.is_some()) {
@@ -96,7 +97,7 @@ impl<'a> VolumeCreation<'a> {
                  this command there. To take this node's files, run `latido stop --group {group}` \
                  first"
             )
-        } else if synced.any(|synced| self.config.paths.iter().any(|it| synced.starts_with(it))) {
+        } else if synced.iter().any(|synced| self.config.paths.iter().any(|it| synced.starts_with(it))) {
             "[[sync]] still copies its directory: take it out there, and run `latido apply` \
              before you add the volume"
                 .to_owned()

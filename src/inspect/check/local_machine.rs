@@ -88,10 +88,8 @@ fn obstacles(config: &NodeConfig, node: usize) -> Vec<HostFinding> {
 /// Warnings about this machine that do not keep a node from working.
 pub fn advice(config: &NodeConfig) -> Vec<Diagnostic> {
     let Some(here) = interfaces::LocalNetwork::current(config) else { return Vec::new() };
-    let found = super::address_readers::check(config, &here)
-        .into_iter()
-        .chain(leases(config, &here))
-        .chain(drbd::volumes(config));
+    let found =
+        super::address_readers::check(config, &here).into_iter().chain(leases(config, &here));
     found.map(|one| one.into_diagnostic(config)).collect()
 }
 

@@ -95,6 +95,9 @@ impl CheckedConfigs {
                     local_machine::look(config, node, DuplicateSearch::UnlessRunning);
                 loaded.diagnostics.extend(found);
                 loaded.diagnostics.extend(machine_advice(config));
+                loaded
+                    .diagnostics
+                    .extend(drbd::volumes(config).into_iter().map(|it| it.into_diagnostic(config)));
                 loaded.diagnostics.extend(mon::look_here(config));
                 self.notes.extend(notes);
                 loaded.diagnostics.sort_by_key(|found| !found.is_error());

@@ -163,8 +163,8 @@ impl VolumeRecord {
 
     /// Whether the configuration names the directories and the storage that it was created with.
     pub fn matches(&self, config: &VolumeConfig) -> bool {
-        self.data() == Self::data_of(&config.name, &config.backing) &&
-        self.paths.len() == config.paths.len()
+        self.data() == Self::data_of(&config.name, &config.backing)
+            && self.paths.len() == config.paths.len()
             && self.paths.iter().all(|path| config.paths.contains(path))
     }
 }

@@ -72,6 +72,7 @@ impl Recipe {
             disk: 64 << 20,
             systemd: true,
             third: true,
+            ..Kit::default()
         });
         site.both(&page.commands("Disable these services at boot"));
         join_new_disks(&site);

@@ -14,7 +14,7 @@ use std::cell::Cell;
 use std::fs::{self, File, Permissions};
 use std::io::Read;
 use std::os::unix::fs::PermissionsExt;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Stdio};
 use std::time::Duration;
 
@@ -23,6 +23,8 @@ pub(super) const THIRD: usize = 2;
 const NAMES: [&str; 3] = [NODES[0], NODES[1], "third"];
 const NETWORKS: [&str; 2] = ["lan", "crossover"];
 const ENDS: [CableEnd; 2] = [CableEnd::First, CableEnd::Second];
+/// The size of each node's /dev/ubdb and /dev/ubdc.
+const SPARE_BYTES: u64 = 64 << 20;
 const CLUSTER: &str = r#"
 [cluster]
 name = "test"
@@ -52,6 +54,8 @@ pub(super) struct Kit<'a> {
     pub(super) script: &'a str,
     /// Bytes of each node's /dev/ubda, which keeps what is written when the power is cut.
     pub(super) disk: u64,
+    /// The memory of each machine; by default 512 MiB.
+    pub(super) memory_mib: Option<u32>,
     /// Whether systemd is the nodes' first process.
     pub(super) systemd: bool,
     /// Whether there is a [`THIRD`] machine.
@@ -65,6 +69,7 @@ pub(super) struct Site {
     switches: Child,
     cable: NullModem,
     systemd: bool,
+    memory_mib: u32,
     jobs: Cell<u32>,
     dir: TempDir,
 }
@@ -79,6 +84,7 @@ impl Site {
             switches: namespace(),
             cable: cable.expect("a null-modem cable"),
             systemd: kit.systemd,
+            memory_mib: kit.memory_mib.unwrap_or(512),
             jobs: Cell::new(0),
             dir,
         };
@@ -92,11 +98,28 @@ impl Site {
             }
         }
         for node in NODES {
-            File::create(site.dir.path(node)).and_then(|it| it.set_len(kit.disk)).expect("a disk");
+            for (disk, bytes) in [kit.disk, SPARE_BYTES, SPARE_BYTES].into_iter().enumerate() {
+                site.new_disk(node, disk, bytes);
+            }
         }
         (0..site.kernels.len()).for_each(|number| site.switch_on(number));
         (0..site.kernels.len()).for_each(|number| site.until_started(number));
         site
+    }
+
+    fn disk(&self, node: &str, disk: usize) -> PathBuf {
+        self.dir.path(&format!("{node}{disk}"))
+    }
+
+    fn new_disk(&self, node: &str, disk: usize, bytes: u64) {
+        let _ = fs::remove_file(self.disk(node, disk));
+        File::create(self.disk(node, disk)).and_then(|it| it.set_len(bytes)).expect("a disk");
+    }
+
+    /// Erases the first disk and Latido's state of a node that is off.
+    pub(super) fn erase(&self, node: usize) {
+        self.new_disk(NODES[node], 0, self.disk(NODES[node], 0).metadata().expect("a disk").len());
+        fs::remove_dir_all(self.kernels[node].shared().join("state")).expect("its state");
     }
 
     /// A file that a machine has written to /run/shared.
@@ -170,7 +193,7 @@ impl Site {
 
     fn switch_on(&mut self, number: usize) {
         let mut options = vec![
-            "mem=512M".to_owned(),
+            format!("mem={}M", self.memory_mib),
             "selinux=0".to_owned(),
             format!("name={}", NAMES[number]),
             format!("number={}", number + 1),
@@ -182,7 +205,8 @@ impl Site {
                 .push(format!("vec{card}:transport=tap,gro=1,ifname={network}{number},mac={mac}"));
         }
         if let Some(end) = ENDS.get(number) {
-            options.push(format!("ubd0={}", self.dir.path(NODES[number]).display()));
+            let disk = |disk| format!("ubd{disk}={}", self.disk(NODES[number], disk).display());
+            options.extend((0..3).map(disk));
             options.push(format!("ssl0=tty:{}", self.cable.path(*end).display()));
         }
         let options: Vec<&str> = options.iter().map(String::as_str).collect();
@@ -258,7 +282,8 @@ fn namespace() -> Child {
 
 fn kernel(kit: &Kit<'_>, number: usize) -> Kernel {
     let kernel = Kernel::new(&[], include_str!("machine.sh"));
-    let link = format!("ln -sf {} /usr/bin/latido\n", quoted(PROGRAM));
+    let program = std::env::var("LATIDO_PROGRAM").unwrap_or(PROGRAM.to_owned());
+    let link = format!("ln -sf {} /usr/bin/latido\n", quoted(&program));
     let more = link + if number == THIRD { "" } else { kit.script };
     write(&kernel.shared().join("more"), &more);
     let (config, keys) = (format!("{CLUSTER}{}", kit.config), key_file());

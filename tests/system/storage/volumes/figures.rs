@@ -1,0 +1,65 @@
+//! The measurements of volumes in docs/performance.md.
+use super::scene::*;
+use crate::storage::drbd::join_new_disks;
+use crate::storage::pair::Pair;
+use crate::storage::recipe::drbd_conf;
+use std::time::Instant;
+
+const COMMITS: u32 = 2000;
+const RUNS: usize = 5;
+
+fn median(mut values: Vec<f64>) -> f64 {
+    values.sort_by(f64::total_cmp);
+    values[values.len() / 2]
+}
+
+#[test]
+#[ignore = "a measurement: benches/figures volumes"]
+fn figures_of_commits() {
+    let site = pair(&without_witness());
+    let resource = drbd_conf().replace("ubda", "ubdc").replace("global {", "# global {");
+    site.both(&format!("modprobe drbd; cat >/etc/drbd.d/r0.res <<'END'\n{resource}END"));
+    join_new_disks(&site);
+    site.does(0, "drbdadm primary r0 && mkfs.ext4 -q -b 4096 -E nodiscard /dev/drbd0");
+    site.does(0, "mkdir /srv/hand && mount -o noatime /dev/drbd0 /srv/hand");
+    let volumes = r#"resources = [
+        { volume = "/srv/device", device = "/dev/ubdb" }, { volume = "/srv/file", size = "64MiB" }]"#;
+    set_resources(&site, volumes);
+    site.does(0, CREATE);
+    let rate = |name: &str| {
+        let settings = "pragma journal_mode = wal; pragma synchronous = full; \
+                        create table if not exists rows(row)";
+        let rows = format!("yes 'insert into rows values (randomblob(200));' | head -n {COMMITS}");
+        let begun = Instant::now();
+        site.does(0, &format!("{rows} | sqlite3 -bail -cmd '{settings}' /srv/{name}/db"));
+        f64::from(COMMITS) / begun.elapsed().as_secs_f64()
+    };
+    let runs = Vec::from_iter((0..RUNS).map(|_| ["hand", "device", "file"].map(rate)));
+    let rates = [0, 1, 2].map(|kind| median(runs.iter().map(|run| run[kind]).collect()));
+    let names = ["DRBD set up by hand on a disk", "a volume on a `device`", "a volume in a file"];
+    for (name, rate) in names.iter().zip(rates) {
+        println!("| {name} | {rate:.0} | {:.2} |", rate / rates[0]);
+    }
+}
+
+#[test]
+#[ignore = "a measurement: benches/figures volumes"]
+fn figures_of_outages() {
+    for (rule, kit) in [("assume-dead", without_witness()), ("majority", with_witness())] {
+        let mut database = before_create(&kit, IN_A_FILE);
+        database.site.does(0, "sed -i 's/, kill_timeout = \"15s\"//' /etc/latido/latido.toml");
+        database.site.does(0, CREATE);
+        let outages = (0..3).map(|_| {
+            let owner = database.healthy();
+            let (site, begun) = (&mut database.site, Instant::now());
+            let before = site.read(1 - owner, "acknowledged");
+            site.cut_power(owner);
+            let has_committed = || (site.read(1 - owner, "acknowledged") != before).then_some(());
+            latido_testing::wait_for(crate::storage::pair::LONG, "a commit", has_committed);
+            let outage = begun.elapsed().as_secs_f64();
+            database.boot(owner);
+            outage
+        });
+        println!("| `{rule}` | {:.1} |", median(outages.collect()));
+    }
+}

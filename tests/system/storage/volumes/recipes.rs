@@ -1,0 +1,77 @@
+//! The manual's recipes with volumes, each through a power cut of the owner.
+use super::scene::*;
+use crate::storage::pair::Pair;
+use crate::storage::recipe::{Page, RUNS};
+use crate::storage::site::{Kit, Site, THIRD};
+
+/// The page's group, with a size that fits on these machines.
+fn group(page: &Page) -> String {
+    page.block("## The group").replace("4GiB", "160MiB")
+}
+
+fn create(site: &Site, page: &Page) {
+    println!("{}", site.does(0, &page.commands("Create the volume")));
+}
+
+#[test]
+fn a_container_keeps_its_sqlite_database() {
+    let page = Page::read("docs/vaultwarden.md");
+    let mut site = pair(&Kit { third: true, memory_mib: Some(1024), ..without_witness() });
+    site.both(&page.commands("## On both nodes"));
+    site.both(include_str!("docker.sh"));
+    set_resources(&site, &group(&page));
+    create(&site, &page);
+    let add = |site: &Site, row: &str| {
+        let get = "busybox wget -qO- 192.168.0.20";
+        site.does(THIRD, &format!("until {get}/alive; do sleep 1; done; {get}/cgi-bin/add?{row}"))
+    };
+    add(&site, "one");
+    site.until(0, "a ready standby", &|it| it["groups"][0]["health"]["not_ready"].is_null());
+    site.does(0, "latido switchover --wait 2m && [ -z \"$(docker ps -q)\" ]");
+    add(&site, "two");
+    site.cut_power(1);
+    assert!(add(&site, "three").ends_with("one,two,three"));
+}
+
+#[test]
+fn dns_knows_the_leases_that_the_dead_node_gave() {
+    let page = Page::read("docs/dns-dhcp.md");
+    let mut site = pair(&Kit { third: true, ..without_witness() });
+    site.does(0, &page.commands("## On one node"));
+    set_resources(&site, &group(&page));
+    create(&site, &page);
+    let lease = |site: &Site| {
+        let client = "busybox udhcpc -f -q -i eth0 -s /bin/true -x hostname:printer 2>&1";
+        site.does(THIRD, &format!("{client} | sed -n 's/.*lease of \\([0-9.]*\\) .*/\\1/p'"))
+    };
+    let address = lease(&site);
+    assert!(address.starts_with("192.168.0.1"), "{address}");
+    site.cut_power(0);
+    site.logged(1, 0, RUNS);
+    assert!(site.does(THIRD, &page.commands("## Test it")).ends_with(&address));
+    assert_eq!(lease(&site), address);
+}
+
+#[test]
+fn postgresql_keeps_a_committed_row() {
+    let page = Page::read("docs/postgresql.md");
+    let mut site = pair(&Kit {
+        files: &[("/group", &group(&page))],
+        script: "cp -a /var/lib/postgresql /card/; mount --bind /card/postgresql /var/lib/postgresql",
+        systemd: true,
+        third: true,
+        ..without_witness()
+    });
+    site.both(&page.commands("## On both nodes"));
+    site.does(0, "cat /group >>/etc/latido/latido.toml");
+    create(&site, &page);
+    site.does(0, &page.commands("## Test it"));
+    site.does(THIRD, &page.commands("write a row:"));
+    // On the standby, the server's PID happens to be that of the process that checks it.
+    let pid = site.does(1, "until pgrep --newest latido-watch; do sleep 1; done");
+    let change = format!("sed -i 1c{pid} postmaster.pid && sync postmaster.pid .");
+    site.does(0, &format!("cd /var/lib/postgresql/15/main && {change}"));
+    site.cut_power(0);
+    site.logged(1, 0, &format!("db{RUNS}"));
+    assert!(site.does(THIRD, &page.commands("read the row:")).contains("coffee"));
+}
