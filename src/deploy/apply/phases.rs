@@ -1,0 +1,57 @@
+//! `apply` in three phases, for commands that do their own work between the checks and the rollout.
+use super::{ApplyOptions, ApplyTarget, connect, open, preflight, rollout};
+use crate::remote::{AgentSession, ConfigDraft, KnownHosts, lock_all, test_ports};
+
+/// Locks all nodes. Returns them, this one first, and the file to apply.
+pub(crate) fn connect_all(args: &ApplyOptions) -> Result<(Vec<AgentSession>, ConfigDraft), String> {
+    let local = open(None, args)?;
+    let summary = local.summarise(&ApplyTarget::read(&local)?.new_file(args)?)?;
+    let (machines, names) = connect(local, &summary, args, |why| {
+        format!("{why}. All nodes must be running. To name a destination: `--host USER@HOST`")
+    })?;
+    lock_all(&machines)?;
+    for (machine, node) in machines.iter().zip(&names).filter(|_| !args.dry_run) {
+        KnownHosts::remember(&machines[0], node, machine);
+    }
+    // The previous holder of the lock may have changed it.
+    let new = ApplyTarget::read(&machines[0])?.new_file(args)?;
+    Ok((machines, new))
+}
+
+/// `None`: all nodes have the file.
+fn targets<'a>(
+    machines: &'a [AgentSession],
+    new: &ConfigDraft,
+) -> Result<Option<Vec<ApplyTarget<'a>>>, String> {
+    let targets: Vec<_> = machines.iter().map(ApplyTarget::read).collect::<Result<_, _>>()?;
+    Ok(Some(targets).filter(|all| !all.iter().all(|target| target.is_current(&new.file))))
+}
+
+/// Shows the changes, and checks the file on every node.
+pub(crate) fn review(
+    machines: &[AgentSession],
+    new: &ConfigDraft,
+    args: &ApplyOptions,
+) -> Result<(), String> {
+    let Some(mut targets) = targets(machines, new)? else { return Ok(()) };
+    if args.file.is_none() {
+        // `new` was made from this node's file, so it overwrites no edits there.
+        targets[0].on_disk = new.file.clone();
+    }
+    preflight::show_changes(&targets, &new.file)?;
+    let owned = preflight::compare(&targets, &new.file, &machines[0].summarise(new)?, args)?;
+    preflight::check(&targets, &new.file, owned, args.force)?;
+    test_ports(&Vec::from_iter(machines), new)?;
+    preflight::warn_if_diverged(&targets, &new.file).map(drop)
+}
+
+/// Reloads this node and then the others, so that a new group starts here.
+pub(crate) fn roll_out(
+    machines: &[AgentSession],
+    new: &ConfigDraft,
+    args: &ApplyOptions,
+) -> Result<(), String> {
+    let Some(targets) = targets(machines, new)? else { return Ok(()) };
+    let is_local = |target: &ApplyTarget<'_>| target.machine.destination.is_none();
+    rollout::run(&targets, &new.file, &machines[0].summarise(new)?, args, is_local)
+}
