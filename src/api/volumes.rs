@@ -35,6 +35,8 @@ pub enum VolumeState {
     Syncing,
     /// The peer is not connected, or a disk has failed.
     OneCopy,
+    /// They are connected, but neither is known to be current.
+    NoCurrentCopy,
     /// Both have writes that the other lacks.
     SplitBrain,
     /// It is not created or not attached on this node.
@@ -58,6 +60,7 @@ impl VolumeReport {
             VolumeState::Syncing => msg!(volume_syncing, left = byte_size(self.behind_bytes)),
             VolumeState::OneCopy => msg!(volume_one_copy),
             VolumeState::SplitBrain => msg!(volume_split_brain),
+            VolumeState::NoCurrentCopy => msg!(volume_no_current_copy),
             VolumeState::Down => msg!(volume_down),
             VolumeState::Unknown => msg!(volume_unknown),
         };

@@ -90,6 +90,9 @@ enum VolumeCommand {
     Remove {
         /// The volume or its group
         name: String,
+        /// Keep a volume whose removal has failed or was interrupted
+        #[arg(long)]
+        cancel: bool,
         #[command(flatten)]
         change: VolumeChangeArgs,
     },
@@ -141,8 +144,9 @@ pub(super) fn run(args: VolumeArgs) -> ExitCode {
         VolumeCommand::Resolve { name, keep, save_to, change } => {
             volume::resolve(&change.options(runtime, None), &name, &keep, save_to)
         }
-        VolumeCommand::Remove { name, change } => {
-            volume::remove(&change.options(runtime, None), &name)
+        VolumeCommand::Remove { name, cancel, change } => {
+            let run = if cancel { volume::cancel_removal } else { volume::remove };
+            run(&change.options(runtime, None), &name)
         }
     };
     conclude_as("volume", outcome.map_err(CommandError::Failed))

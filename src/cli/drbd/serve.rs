@@ -33,20 +33,20 @@ pub(super) fn run(runtime: &Path, name: &str, is_confirmed: bool) -> Result<Stri
     })
 }
 
-/// The state of a resource that waits for its peer, and could be served.
-fn waiting(name: &str) -> Result<DrbdResource, String> {
+/// The state of a resource if it waits for its peer. Fails if it cannot be served.
+fn waiting(name: &str) -> Result<Option<DrbdResource>, String> {
     let data = drbd::picture()?
         .of(name)
         .ok_or_else(|| format!("{name} is down here: run `drbdadm up {name}`"))?;
     if data.primary || data.peers.iter().any(|peer| peer.disks.iter().any(|it| it == "UpToDate")) {
-        return Err(format!("{name} is not waiting for its peer: see `latido status`"));
+        return Ok(None);
     }
     if !data.is_complete() {
         return Err(format!(
             "the copy of {name} here is incomplete or missing: start the other node"
         ));
     }
-    Ok(data)
+    Ok(Some(data))
 }
 
 /// Serves these resources of one group, if `confirm` returns true for the warning.
@@ -65,7 +65,11 @@ pub(in crate::cli) fn serve(
     if let Some(owner) = group.owner.as_ref().filter(|_| group.state == Phase::Running) {
         return Err(format!("{} is running on {owner}; nothing was done", group.name));
     }
-    let disks: Vec<_> = names.iter().map(|name| waiting(name)).collect::<Result<_, _>>()?;
+    let disks = names.iter().filter_map(|name| waiting(name).transpose());
+    let disks: Vec<_> = disks.collect::<Result<_, _>>()?;
+    if disks.is_empty() {
+        return Err(format!("{all} is not waiting for its peer: see `latido status`"));
+    }
     let warning = format!(
         "This would serve the local copy of {all}, without anything that the other node has \
          written alone. If there are such writes and that node returns, DRBD reports a split \

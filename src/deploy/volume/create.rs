@@ -4,7 +4,7 @@ use super::node::VolumeRequest;
 use super::plan::VolumeWork;
 use super::site::{DRY_RUN, VolumeSite, ask, proceeds};
 use crate::apply::{self, ApplyOptions};
-use crate::remote::{AgentSession, ConfigDraft, progress};
+use crate::remote::{AgentSession, ConfigDraft, FileContents, progress};
 use latido_resource::volume::VolumeStage;
 
 /// Creates or repairs all volumes, applies the configuration, and returns the closing message.
@@ -26,6 +26,10 @@ pub fn create(args: &ApplyOptions) -> Result<String, String> {
     }
     let unchanged = |why| format!("{why}\nNothing was changed.");
     let plans = plan_all(&site).map_err(unchanged)?;
+    let mut orphans = site.ends().filter(|end| end.copy.config.is_none());
+    if let Some(end) = orphans.find(|end| end.copy.stage().is_some_and(VolumeStage::is_usable)) {
+        return Err(unchanged(end.machine.error(&still_in_use(&end.copy.name))));
+    }
     if plans.is_empty() {
         let entry = "{ volume = \"/srv/data\", size = \"4GiB\" }";
         return Err(format!("{} has no volume: add `{entry}` to a group", draft.path));
@@ -54,13 +58,25 @@ pub fn create(args: &ApplyOptions) -> Result<String, String> {
 }
 
 /// Whether a file has a volume. This spares other clusters, and older programs, the requests.
-fn has_volume(draft: &ConfigDraft) -> bool {
-    latido_config::has_volume(&draft.file.text())
+fn has_volume(file: &FileContents) -> bool {
+    latido_config::has_volume(&file.text())
 }
 
-/// Fails if a configuration needs a volume that one of these nodes does not have.
+/// The refusal of a configuration that would leave a service with an empty mount point.
+pub(super) fn still_in_use(name: &str) -> String {
+    format!(
+        "the volume {name} holds data, but this file does not give it to this node: put its entry \
+         back, or run `latido volume remove {name}`"
+    )
+}
+
+/// Fails unless a configuration has just the volumes that these nodes have.
 pub(crate) fn refuse_missing(machines: &[AgentSession], file: &ConfigDraft) -> Result<(), String> {
-    for machine in machines.iter().filter(|_| has_volume(file)) {
+    for machine in machines {
+        let loaded = machine.loaded_config()?.unwrap_or_default();
+        if !has_volume(&file.file) && !has_volume(&loaded) {
+            continue;
+        }
         let draft = ConfigDraft { node: machine.name.clone(), ..file.clone() };
         if let Some(why) = ask::<Vec<String>>(machine, &VolumeRequest::Missing(draft))?.first() {
             return Err(machine.error(why));
@@ -71,7 +87,7 @@ pub(crate) fn refuse_missing(machines: &[AgentSession], file: &ConfigDraft) -> R
 
 /// Gives a new node its copies of the volumes that the other one has. DRBD then fills them.
 pub(crate) fn fill_replaced_node(pair: &[AgentSession], file: &ConfigDraft) -> Result<(), String> {
-    if !has_volume(file) {
+    if !has_volume(&file.file) {
         return Ok(());
     }
     let fill = || {
@@ -95,4 +111,3 @@ fn plan_all<'a>(site: &'a VolumeSite<'_>) -> Result<Vec<VolumeCreation<'a>>, Str
     }
     Ok(plans)
 }
-

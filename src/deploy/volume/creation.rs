@@ -21,14 +21,18 @@ pub(super) struct VolumeCreation<'a> {
 }
 
 impl<'a> VolumeCreation<'a> {
-    pub(super) fn new(ends: [VolumeEnd<'a>; 2], earlier: &[VolumeCreation<'_>]) -> Result<Self, String> {
+    pub(super) fn new(
+        ends: [VolumeEnd<'a>; 2],
+        earlier: &[VolumeCreation<'_>],
+    ) -> Result<Self, String> {
         let (surveys, copies) = (ends.map(|end| end.survey), ends.map(|end| end.copy));
         let [Some(config), Some(theirs)] = copies.map(|copy| copy.config.as_ref()) else {
             return Err("it is not configured".to_owned());
         };
         for (end, config) in ends.iter().zip([config, theirs]) {
             let record = end.copy.record.as_ref().filter(|_| end.copy.holds_data);
-            let differs = record.and_then(|it| it.ignored_setting(config).filter(|_| !it.matches(config)));
+            let differs =
+                record.and_then(|it| it.ignored_setting(config).filter(|_| !it.matches(config)));
             if let Some(why) = end.copy.obstacle.clone().or(differs.map(String::from)) {
                 return Err(end.machine.error(&why));
             }
@@ -46,13 +50,17 @@ impl<'a> VolumeCreation<'a> {
         });
         let (minor, port) = tried.or(free).ok_or("there are too many volumes: remove one")?;
         let random = latido_config::keys::random_key()?;
-        let secret = random[..24].iter().map(|byte| format!("{byte:02x}")).collect();
+        let [secret, copy_id] = [&random[..24], &random[28..]]
+            .map(|bytes| String::from_iter(bytes.iter().map(|byte| format!("{byte:02x}"))));
         let shared = VolumeRecord {
             version: VolumeRecord::VERSION,
             name: config.name.clone(),
             group: config.group.clone(),
             stage: VolumeStage::Allocating,
             secret: present.map_or(secret, |record| record.secret.clone()),
+            copy_id,
+            is_replacement: work != VolumeWork::Fill,
+            interface: None,
             minor,
             own: plan::host(surveys[0], link[0], port),
             peer: plan::host(surveys[1], link[1], port),
@@ -80,7 +88,15 @@ impl<'a> VolumeCreation<'a> {
                 _ => source.note(&format!("warning: {why}")),
             }
         }
-        if self.work != VolumeWork::Fill || source.copy.holds_data {
+        if let VolumeWork::Replace(new) = self.work
+            && let VolumeBacking::Device(device) = &self.records[new].backing
+            && self.ends[new].copy.capacity < self.ends[1 - new].copy.capacity
+        {
+            let why = format!("{} is too small for {name}: use a larger one", device.display());
+            return Err(self.ends[new].machine.error(&why));
+        }
+        // While the other node has its plain directory, the group can run there.
+        if self.work != VolumeWork::Fill || self.ends[1].copy.holds_data {
             return Ok(());
         }
         let report = source.machine.report()?;
@@ -97,12 +113,19 @@ impl<'a> VolumeCreation<'a> {
                  this command there. To take this node's files, run `latido stop --group {group}` \
                  first"
             )
-        } else if synced.iter().any(|synced| self.config.paths.iter().any(|it| synced.starts_with(it))) {
+        } else if synced
+            .iter()
+            .any(|synced| self.config.paths.iter().any(|it| synced.starts_with(it)))
+        {
             "[[sync]] still copies its directory: take it out there, and run `latido apply` \
              before you add the volume"
                 .to_owned()
-        } else if matches!(record.backing, VolumeBacking::File { size, .. } if bytes > size.bytes() / 10 * 8) {
-            format!("its files take {}: choose a `size` of at least a quarter more", byte_size(bytes))
+        } else if matches!(record.backing, VolumeBacking::File { size, .. } if bytes > size.bytes() / 10 * 8)
+        {
+            format!(
+                "its files take {}: choose a `size` of at least a quarter more",
+                byte_size(bytes)
+            )
         } else {
             return Ok(());
         };
@@ -130,21 +153,25 @@ impl<'a> VolumeCreation<'a> {
                 line(format!("warning: {address} is a DHCP lease: reserve it in the router"));
             }
         }
+        if !self.link.iter().all(|end| end.is_direct) {
+            line("warning: DRBD does not encrypt, and this link is not a direct cable".to_owned());
+        }
         if self.work != VolumeWork::Fill {
             return Ok(());
         }
         let source = self.ends[0];
         let size = source.copy.plain_bytes.map(|it| format!(" ({})", byte_size(it)));
         let (node, size) = (&source.machine.name, size.unwrap_or_default());
-        line(format!("stop {group}, copy the files of {node}{size} into the volume, start {group}"));
-        if !self.link.iter().all(|end| end.is_direct) {
-            line("warning: DRBD does not encrypt, and this link is not a direct cable".to_owned());
-        }
+        line(format!(
+            "stop {group}, copy the files of {node}{size} into the volume, start {group}"
+        ));
         if source.machine.report()?.quorum.rule == latido_config::Rule::AssumeDead {
             let fix = "add one with `latido pair --witness HOST`";
             line(format!("warning: without a witness, both nodes write if all links fail: {fix}"));
         }
-        if let Some(path) = source.copy.wal_database.as_ref().filter(|_| *flush == VolumeFlush::Second) {
+        if let Some(path) =
+            source.copy.wal_database.as_ref().filter(|_| *flush == VolumeFlush::Second)
+        {
             line(format!(
                 "warning: {} is in WAL mode. Unless the application sets `synchronous = FULL`, a \
                  power cut loses its last second: see `flush` in docs/volumes.md",
@@ -170,10 +197,12 @@ impl<'a> VolumeCreation<'a> {
             ask::<()>(end.machine, &VolumeRequest::Attach(record.clone().into()))?;
         }
         let Err(mut why) = self.ends[0].wait_for_connection() else { return Ok(()) };
-        let port = ServicePort { transport: Transport::Tcp, number: self.records[0].own.address.port() };
+        let port =
+            ServicePort { transport: Transport::Tcp, number: self.records[0].own.address.port() };
         why += &format!(". See `latido status` and `dmesg`, or open {port}:");
         for (end, link) in self.ends.iter().zip(self.link) {
-            let fix = opening_command(end.machine, port, (&link.address.to_string(), &link.interface))?;
+            let fix =
+                opening_command(end.machine, port, (&link.address.to_string(), &link.interface))?;
             why += &format!("\n  {}", end.machine.error(&fix));
         }
         Err(why)
@@ -194,7 +223,9 @@ impl<'a> VolumeCreation<'a> {
         if let Err(why) = fill() {
             let is_untouched = source.step(VolumeStep::Stage) == Ok(VolumeStage::Empty);
             let restarted = (was_running && is_untouched).then(|| source.start_group(seconds));
-            return Err(Vec::from_iter([why].into_iter().chain(restarted.and_then(Result::err))).join("\n"));
+            return Err(
+                Vec::from_iter([why].into_iter().chain(restarted.and_then(Result::err))).join("\n")
+            );
         }
         other.run(VolumeStep::Follow)?;
         source.wait_for_connection()?;
@@ -211,7 +242,8 @@ impl<'a> VolumeCreation<'a> {
         for end in &self.ends {
             wait_until(seconds, &mut || {
                 let conditions = end.machine.report()?.conditions;
-                let is_known = conditions.iter().any(|it| it.name == name && it.state != Quality::Unknown);
+                let is_known =
+                    conditions.iter().any(|it| it.name == name && it.state != Quality::Unknown);
                 Ok((!is_known).then(|| end.machine.error("its daemon does not see the volume")))
             })?;
         }

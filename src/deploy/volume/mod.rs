@@ -15,5 +15,5 @@ pub use create::create;
 pub(crate) use create::{fill_replaced_node, refuse_missing};
 pub use grow::grow;
 pub use node::run_step;
-pub use remove::remove;
+pub use remove::{cancel_removal, remove};
 pub use resolve::resolve;

@@ -34,6 +34,9 @@ impl CopyHistory {
     fn of(copy: &CopyFacts) -> CopyHistory {
         use VolumeStage::{Allocating, Empty, Filled, Filling, Ready, Removed, Removing, Starting};
         match copy.stage() {
+            Some(Allocating | Empty) if copy.record.iter().any(|it| it.is_replacement) => {
+                CopyHistory::Lost
+            }
             None | Some(Allocating | Empty) => CopyHistory::New,
             Some(Removing | Removed) => CopyHistory::Removing,
             Some(_) if !copy.holds_data => CopyHistory::Lost,
@@ -46,16 +49,18 @@ impl CopyHistory {
 fn choose(copies: [CopyHistory; 2]) -> Result<VolumeWork, &'static str> {
     use CopyHistory::{Lost, New, Removing, Source, Used};
     match copies {
-        [Removing, _] | [_, Removing] => Err("it is being removed: repeat `latido volume remove`"),
+        [Removing, _] | [_, Removing] => {
+            Err("it is being removed: repeat `latido volume remove`, or add --cancel")
+        }
         [_, Source] => Err("its creation was begun on the other node: run this command there"),
         [New, New] | [Source, _] => Ok(VolumeWork::Fill),
         [Used(_), Used(_)] => Ok(VolumeWork::Refresh),
         [Used(true), _] => Ok(VolumeWork::Replace(1)),
         [_, Used(true)] => Ok(VolumeWork::Replace(0)),
-        [Used(false), _] | [_, Used(false)] => Err(
-            "the only remaining copy is not known to be current. If the other one is lost for \
-             good, run `latido volume serve` on the node that has it, and then `latido volume create`",
-        ),
+        [Used(false), _] | [_, Used(false)] => {
+            Err("the only remaining copy is not known to be current. If the other one is lost for \
+             good, run `latido volume serve` on the node that has it, and then `latido volume create`")
+        }
         [Lost, _] | [_, Lost] => Err("its storage is missing: connect or mount the disk"),
     }
 }
@@ -78,7 +83,7 @@ pub(super) fn work(copies: [&CopyFacts; 2]) -> Result<VolumeWork, String> {
     Ok(work)
 }
 
-/// The two ends of the replication link. The present ones are kept while they are usable.
+/// The two ends of the replication link. Usable ones are replaced only by a direct cable.
 pub(super) fn link<'a>(
     surveys: [&'a VolumeSurvey; 2],
     configs: [&VolumeConfig; 2],
@@ -100,7 +105,8 @@ pub(super) fn link<'a>(
             ends.iter().all(|end| used.contains(&end.address))
         });
         let [first, second] = ends.map(|end| TableRoute::new(end.address, end.prefix).to());
-        (!is_present, first != second)
+        let is_direct = first == second && ends.iter().all(|end| end.is_direct);
+        (!is_direct, !is_present, first != second)
     });
     let fix = "check the cable, and give each node its own address on the volume's `interface`";
     best.ok_or_else(|| format!("the nodes have no addresses for replication: {fix}"))
@@ -122,7 +128,13 @@ pub(super) fn records(
         {
             *size = *actual;
         }
-        VolumeRecord { own, peer, backing, ..shared.clone() }
+        VolumeRecord {
+            own,
+            peer,
+            backing,
+            interface: configs[node].interface.clone(),
+            ..shared.clone()
+        }
     })
 }
 

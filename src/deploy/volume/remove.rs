@@ -14,7 +14,7 @@ enum RemovalKind {
     Abandon,
     /// They are copied from the volume.
     Extract,
-    /// An earlier run has found the copies equal, and has begun to copy.
+    /// An earlier run has begun to do that.
     Continue,
 }
 
@@ -47,7 +47,8 @@ pub fn remove(args: &ApplyOptions, word: &str) -> Result<String, String> {
         return Err(format!("the nodes have different volumes called {name}: see docs/volumes.md"));
     }
     let kind = kind(&Vec::from_iter(records.iter().map(|record| record.stage)));
-    if kind == RemovalKind::Extract {
+    let was_used = records.iter().any(|record| record.is_replacement);
+    if kind == RemovalKind::Extract || kind == RemovalKind::Abandon && was_used {
         check_extraction(site.find_pair(word)?)?;
     }
     let paths = first.copy.config.as_ref().map_or(&records[0].paths, |config| &config.paths);
@@ -64,7 +65,9 @@ pub fn remove(args: &ApplyOptions, word: &str) -> Result<String, String> {
     let carry_out = || {
         match kind {
             RemovalKind::Abandon => ends.iter().try_for_each(|it| it.run(VolumeStep::Abandon))?,
-            _ => extract(&ends, kind, args.wait)?,
+            _ => extract(&ends, args.wait).map_err(|why| {
+                format!("{why}\nTo keep the volume: `latido volume remove {name} --cancel`")
+            })?,
         }
         apply::roll_out(&machines, &draft, args)?;
         let started = first.start_group(args.wait);
@@ -81,6 +84,28 @@ pub fn remove(args: &ApplyOptions, word: &str) -> Result<String, String> {
     Ok(format!("{name} is removed. Each node has its own directory, and NOTHING replicates it"))
 }
 
+/// Puts a volume whose removal is unfinished back into use, and returns the closing message.
+///
+/// # Errors
+/// It was refused or has failed.
+pub fn cancel_removal(args: &ApplyOptions, word: &str) -> Result<String, String> {
+    let (machines, draft) = apply::connect_all(args)?;
+    let site = VolumeSite::survey(&machines, &draft)?;
+    let mut ends = site.find(word)?;
+    // Once both nodes have plain directories, the group may have written to them.
+    let is_copying = |end: &VolumeEnd<'_>| end.copy.stage() == Some(VolumeStage::Removing);
+    if !ends.iter().any(is_copying) {
+        return Err(format!("the removal of {word} has not begun, or can only be finished"));
+    }
+    ends.sort_by_key(is_copying);
+    ends[0].note("attach it again, and start its group");
+    if !proceeds(args)? {
+        return Ok(DRY_RUN.to_owned());
+    }
+    ends.iter().try_for_each(|end| end.run(VolumeStep::Revive))?;
+    ends[0].start_group(args.wait).map(|()| format!("{word} is in use again"))
+}
+
 fn check_extraction(ends: [VolumeEnd<'_>; 2]) -> Result<(), String> {
     let name = &ends[0].copy.name;
     let reports = [ends[0].machine.report()?, ends[1].machine.report()?];
@@ -89,12 +114,14 @@ fn check_extraction(ends: [VolumeEnd<'_>; 2]) -> Result<(), String> {
         return Err(format!("{name} is not in sync: see `latido volume status`"));
     }
     let used = seen().find_map(|volume| volume.size_bytes?.checked_sub(volume.free_bytes?));
-    ends.iter().try_for_each(|end| end.run(VolumeStep::CheckRoom(used.unwrap_or(0))))
+    ends.iter()
+        .try_for_each(|end| end.run(VolumeStep::CheckRoom(used.unwrap_or(end.copy.capacity))))
 }
 
-fn extract(ends: &[VolumeEnd<'_>], kind: RemovalKind, seconds: u32) -> Result<(), String> {
+fn extract(ends: &[VolumeEnd<'_>], seconds: u32) -> Result<(), String> {
     ends[0].stop_group(seconds)?;
-    if kind == RemovalKind::Extract {
+    // A copy that is still usable may have been written to since an earlier run.
+    if ends.iter().any(|end| end.copy.stage().is_some_and(VolumeStage::is_usable)) {
         // No daemon attaches a volume that has already left the configuration.
         ends.iter().try_for_each(|end| end.run(VolumeStep::Connect))?;
         ends[0].wait_for_sync()?;

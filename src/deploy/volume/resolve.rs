@@ -1,11 +1,12 @@
 //! `latido volume resolve`: ends a split brain, and saves the copy that is overwritten.
 use super::node::VolumeStep;
-use super::site::{DRY_RUN, VolumeSite, proceeds};
+use super::site::{DRY_RUN, VolumeEnd, VolumeSite, proceeds};
 use crate::apply::{self, ApplyOptions};
-use latido_api::volumes::{VolumeState, volumes_of};
+use latido_api::volumes::VolumeState;
 use std::path::PathBuf;
 
-/// Keeps the copy of the node `keep`, and returns the closing message.
+/// Keeps the copies of the node `keep` for all diverged volumes of a group, which must not run on
+/// a mixture of both histories. Returns the closing message.
 ///
 /// # Errors
 /// It was refused or has failed; the message says how to go on.
@@ -21,36 +22,52 @@ pub fn resolve(
     let (name, nodes) = (&ends[0].copy.name, ends.map(|end| end.survey.node.clone()));
     let kept = latido_config::position_of(&nodes, keep);
     let kept = kept.ok_or_else(|| format!("--keep {keep}: choose {}", nodes.join(" or ")))?;
-    let (winner, loser) = (ends[kept], ends[1 - kept]);
     // Only a daemon knows it: DRBD reports a split brain as an event.
-    let reports = [winner.machine.report()?, loser.machine.report()?];
-    let mut seen = reports.iter().flat_map(volumes_of).filter(|volume| volume.name == *name);
-    if !seen.any(|volume| volume.state == VolumeState::SplitBrain) {
-        return Err(format!("{name} has no split brain: see `latido volume status`"));
+    let groups = Vec::from_iter(ends[0].group()?.into_iter().chain(ends[1].group()?));
+    let volumes = groups.iter().flat_map(|group| &group.health.volumes);
+    let split = volumes.filter(|it| it.state == VolumeState::SplitBrain).map(|it| &it.name);
+    let split = std::collections::BTreeSet::from_iter(split).into_iter();
+    let split: Vec<_> = split.map(|name| site.find_pair(name)).collect::<Result<_, _>>()?;
+    if split.is_empty() {
+        let next = match groups.iter().find(|group| group.stopped_by_hand) {
+            Some(group) => format!("run `latido start --group {}`", group.name),
+            None => "see `latido volume status`".to_owned(),
+        };
+        return Err(format!("{name} has no split brain: {next}"));
     }
-    let stops_group = loser.copy.status.is_primary;
+    let stops_group = ends[1 - kept].copy.status.is_primary;
     let stop = if stops_group { "stop its group, " } else { "" };
-    loser.note(&format!("{stop}save this copy in a file, and overwrite it with that of {keep}"));
+    for ends in &split {
+        ends[1 - kept].note(&format!("{stop}save this copy, and overwrite it with that of {keep}"));
+    }
     if !proceeds(args)? {
         return Ok(DRY_RUN.to_owned());
     }
     if stops_group {
-        loser.stop_group(args.wait)?;
+        ends[kept].stop_group(args.wait)?;
     }
-    let carry_out = || {
-        loser.note("saving this copy");
-        let saved: PathBuf = loser.step(VolumeStep::GiveWay(save_to))?;
-        loser.note(&format!("saved as {}", saved.display()));
-        let connected = winner.run(VolumeStep::Connect).and_then(|()| winner.wait_for_connection());
-        connected.map(|()| saved).inspect_err(|_| drop(loser.run(VolumeStep::Disconnect)))
-    };
-    let saved = carry_out().map_err(|why| format!("{why}\nRun this command again to continue."))?;
+    let mut done = format!("both nodes have the data of {keep}");
+    for ends in &split {
+        let saved = overwrite(ends[kept], ends[1 - kept], save_to.clone()).map_err(|why| {
+            format!("{why}\nRun this command again: until then, the group may stay stopped.")
+        })?;
+        let (node, file) = (&nodes[1 - kept], saved.display());
+        done += &format!("\nTo read the other copy, run on {node}: mount -o loop {file} /mnt");
+    }
     // An earlier attempt may have stopped it.
-    winner.start_group(args.wait)?;
-    winner.wait_for_sync()?;
-    Ok(format!(
-        "both nodes have the data of {keep}. To read the other copy, run on {}: mount -o loop {} /mnt",
-        loser.machine.name,
-        saved.display()
-    ))
+    ends[kept].start_group(args.wait)?;
+    split.iter().try_for_each(|ends| ends[kept].wait_for_sync()).map(|()| done)
+}
+
+/// Returns the file with the loser's copy.
+fn overwrite(
+    winner: VolumeEnd<'_>,
+    loser: VolumeEnd<'_>,
+    save_to: Option<PathBuf>,
+) -> Result<PathBuf, String> {
+    loser.note("saving this copy");
+    let saved: PathBuf = loser.step(VolumeStep::GiveWay(save_to))?;
+    loser.note(&format!("saved as {}", saved.display()));
+    let connected = winner.run(VolumeStep::Connect).and_then(|()| winner.wait_for_connection());
+    connected.map(|()| saved).inspect_err(|_| drop(loser.run(VolumeStep::Disconnect)))
 }

@@ -62,7 +62,7 @@ impl<'a> VolumeSite<'a> {
         Ok(VolumeSite { machines, surveys: machines.iter().map(survey).collect::<Result<_, _>>()? })
     }
 
-    fn ends(&self) -> impl Iterator<Item = VolumeEnd<'_>> {
+    pub(super) fn ends(&self) -> impl Iterator<Item = VolumeEnd<'_>> {
         self.machines.iter().zip(&self.surveys).flat_map(|(machine, survey)| {
             survey.copies.iter().map(move |copy| VolumeEnd { machine, survey, copy })
         })
@@ -102,7 +102,8 @@ impl<'a> VolumeSite<'a> {
     pub(super) fn find_pair(&self, word: &str) -> Result<[VolumeEnd<'_>; 2], String> {
         let mut ends = self.find(word)?;
         ends.retain(|end| end.copy.stage().is_some_and(|stage| stage.is_usable()));
-        ends.try_into().map_err(|_| format!("{word} lacks a copy: run `latido volume create` first"))
+        ends.try_into()
+            .map_err(|_| format!("{word} lacks a copy: run `latido volume create` first"))
     }
 }
 
@@ -151,18 +152,24 @@ impl VolumeEnd<'_> {
             self.machine.test(&["latido", "resource", "clear", &daemon, "--", &name])?;
         }
         let (group, wait) = (format!("--group={name}"), format!("--wait={seconds}"));
-        self.machine.start(&["latido", verb, &daemon, &group, &wait], seconds.saturating_add(30))?;
+        self.machine
+            .start(&["latido", verb, &daemon, &group, &wait], seconds.saturating_add(30))?;
         progress(format_args!("{}", self.machine.wait()?));
         Ok(())
     }
 
     pub(super) fn wait_for_connection(&self) -> Result<(), String> {
+        use VolumeState::{InSync, NoCurrentCopy, Syncing};
+        self.wait_for_state(&[NoCurrentCopy, Syncing, InSync], "do not connect")
+    }
+
+    fn wait_for_state(&self, states: &[VolumeState], otherwise: &str) -> Result<(), String> {
         wait_until(CONNECT_SECONDS, &mut || {
-            if matches!(self.status()?.state, VolumeState::Syncing | VolumeState::InSync) {
+            if states.contains(&self.status()?.state) {
                 return Ok(None);
             }
             std::thread::sleep(POLL_INTERVAL);
-            Ok(Some(format!("the copies of {} do not connect", self.copy.name)))
+            Ok(Some(format!("the copies of {} {otherwise}", self.copy.name)))
         })
     }
 
@@ -173,13 +180,17 @@ impl VolumeEnd<'_> {
             let status = self.status()?;
             match status.state {
                 VolumeState::InSync => return Ok(()),
-                VolumeState::Syncing if shown.is_some_and(|at| at.elapsed() < PROGRESS_INTERVAL) => {}
+                VolumeState::Syncing
+                    if shown.is_some_and(|at| at.elapsed() < PROGRESS_INTERVAL) => {}
                 VolumeState::Syncing => {
                     let hint = if shown.is_none() { " (it continues after Ctrl-C)" } else { "" };
                     self.note(&format!("syncing, {} left{hint}", byte_size(status.behind_bytes)));
                     shown = Some(Instant::now());
                 }
-                _ => self.wait_for_connection()?,
+                _ => self.wait_for_state(
+                    &[VolumeState::Syncing, VolumeState::InSync],
+                    "do not sync: see `latido volume status`",
+                )?,
             }
             std::thread::sleep(POLL_INTERVAL);
         }

@@ -52,3 +52,7 @@ volume-notify = Volume { $name } on { $node } { $over ->
     }
 volume-none = this node has no volume: see `latido volume --help`
 volume-interrupted = interrupted. Run the command again to continue: until then, the group may stay stopped
+volume-no-current-copy = no current copy
+volume-no-source = neither copy is known to be current. Run `latido volume serve { $name }` on a node whose copy is
+    complete (`latido drbd status`), or see "Rescue" in docs/volumes.md
+volume-interface-differs = its `interface` has changed: run `latido volume create`

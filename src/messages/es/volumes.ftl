@@ -54,3 +54,7 @@ volume-notify = El volumen { $name } en { $node } { $over ->
     }
 volume-none = este nodo no tiene volúmenes: consulte `latido volume --help`
 volume-interrupted = interrumpido. Repita la orden para continuar: hasta entonces, el grupo puede seguir detenido
+volume-no-current-copy = sin copia al día
+volume-no-source = no consta que alguna copia esté al día. Ejecute `latido volume serve { $name }` en un nodo cuya copia
+    esté completa (`latido drbd status`), o consulte "Rescue" en docs/volumes.md
+volume-interface-differs = su `interface` ha cambiado: ejecute `latido volume create`

@@ -146,7 +146,7 @@ impl VolumeRecord {
 
     /// The files that get loop devices.
     pub fn files(&self) -> Vec<PathBuf> {
-        self.metadata().map_or(Vec::new(), |metadata| vec![self.data(), metadata])
+        self.metadata().map_or(Vec::new(), |metadata| vec![metadata, self.data()])
     }
 
     /// Runs `drbdadm` for this volume, with no global settings of this machine. By default it
@@ -183,8 +183,13 @@ impl VolumeRecord {
         if drbd::picture()?.of(&self.name).is_some() {
             return self.drbdadm(&["adjust"]).map(drop);
         }
+        // This moves the metadata to the end of a device that has grown since the last call.
+        let follow_growth = || self.metadata().is_none().then(|| self.drbdadm(&["check-resize"]));
+        follow_growth();
         // Left half up, it would look like a failed disk, which is not retried.
-        self.drbdadm(&["up"]).map(drop).inspect_err(|_| drop(self.take_down()))
+        self.drbdadm(&["up"]).inspect_err(|_| drop(self.take_down()))?;
+        follow_growth();
+        Ok(())
     }
 
     /// Takes DRBD down, and keeps the loop devices. Fails while the volume is mounted.

@@ -20,8 +20,10 @@ pub fn state_of(data: Option<&DrbdResource>) -> VolumeState {
         VolumeState::OneCopy
     } else if data.is_up_to_date() && theirs.all(|disk| disk == "UpToDate") {
         VolumeState::InSync
-    } else {
+    } else if data.is_usable() {
         VolumeState::Syncing
+    } else {
+        VolumeState::NoCurrentCopy
     }
 }
 
@@ -46,8 +48,10 @@ pub(super) fn replication_problem(
         Some(msg!(volume_disconnected, peer = peer.node, address = peer.address))
     } else if !data.has_disk() {
         Some(msg!(volume_disk_failed, node = own.node))
+    } else if peer_has_no_disk(data) {
+        Some(msg!(volume_disk_failed, node = peer.node))
     } else {
-        peer_has_no_disk(data).then(|| msg!(volume_disk_failed, node = peer.node))
+        (!data.is_usable()).then(|| msg!(volume_no_source, name))
     }
 }
 
@@ -62,6 +66,7 @@ impl VolumeRecord {
         let name = &self.name;
         match (&self.backing, &config.backing) {
             _ if !self.matches(config) => Some(msg!(volume_settings_differ, name)),
+            _ if self.interface != config.interface => Some(msg!(volume_interface_differs)),
             (VolumeBacking::File { size, .. }, VolumeBacking::File { size: wanted, .. }) => {
                 let [size, wanted, larger] =
                     [size, wanted, size.max(wanted)].map(|it| it.to_string());
@@ -76,7 +81,7 @@ impl VolumeRecord {
 mod tests {
     use super::*;
     use crate::drbd::DrbdState;
-    use VolumeState::{InSync, OneCopy, SplitBrain, Syncing};
+    use VolumeState::{InSync, NoCurrentCopy, OneCopy, SplitBrain, Syncing};
 
     #[test]
     fn only_two_current_copies_are_in_sync_and_only_a_harmless_disconnect_is_undone() {
@@ -86,6 +91,7 @@ mod tests {
             ("UpToDate", "Connected", "UpToDate", "", InSync, false),
             ("UpToDate", "Connected", "Inconsistent", "", Syncing, false),
             ("Inconsistent", "Connected", "UpToDate", "", Syncing, false),
+            ("Inconsistent", "Connected", "Outdated", "", NoCurrentCopy, false),
             ("UpToDate", "Connected", "Diskless", "", OneCopy, false),
             ("Diskless", "Connected", "UpToDate", "", OneCopy, false),
             ("UpToDate", "Connecting", "Outdated", "", OneCopy, false),

@@ -20,6 +20,12 @@ pub struct VolumeRecord {
     /// DRBD's shared secret, which also identifies the volume. It is not derived from the
     /// cluster's key, so that a key rotation does not interrupt replication.
     pub secret: String,
+    /// Part of the metadata file's name. A disk that returns with an earlier copy lacks that file.
+    pub copy_id: String,
+    /// This copy was made for a volume that already had data.
+    pub is_replacement: bool,
+    /// The `interface` that was configured when the addresses were chosen.
+    pub interface: Option<String>,
     /// The number in `/dev/drbdN`.
     pub minor: u32,
     /// This node.
@@ -158,7 +164,7 @@ impl VolumeRecord {
     /// misplace it. A device keeps its own, so that another disk never passes for it.
     pub fn metadata(&self) -> Option<PathBuf> {
         let is_file = matches!(self.backing, VolumeBacking::File { .. });
-        is_file.then(|| self.data().with_extension("meta"))
+        is_file.then(|| self.data().with_extension(format!("{}.meta", self.copy_id)))
     }
 
     /// Whether the configuration names the directories and the storage that it was created with.

@@ -111,10 +111,8 @@ fn copy_tree(from: &Path, to: &Path) -> Result<(), Message> {
 /// The size that DRBD has agreed on with the peer, in blocks.
 fn agreed_blocks(record: &VolumeRecord) -> Result<u64, Message> {
     let is_connected = drbd::picture()?.of(&record.name).is_some_and(|it| it.is_connected());
-    let sectors = fs::read_to_string(format!("/sys/block/drbd{}/size", record.minor)).ok();
-    let sectors = sectors.and_then(|text| text.trim().parse::<u64>().ok());
-    let sectors = sectors.filter(|sectors| is_connected && *sectors > 0);
-    Ok(sectors.ok_or("DRBD has lost its connection")? * 512 / BLOCK)
+    let blocks = Some(super::disk::drbd_size(record) / BLOCK).filter(|it| is_connected && *it > 0);
+    blocks.ok_or("DRBD has lost its connection".into())
 }
 
 /// Moves the directories into the volume. They are renamed first: after a power cut, a service that

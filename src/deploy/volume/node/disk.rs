@@ -7,6 +7,7 @@ use latido_resource::drbd::{self, DrbdResource, run};
 use latido_resource::volume::{VolumeRecord, VolumeStage, about};
 use rustix::fs::{FallocateFlags, OFlags};
 use std::fs::{self, File};
+use std::io::{Seek, SeekFrom};
 use std::os::unix::fs::{FileTypeExt, MetadataExt, OpenOptionsExt};
 use std::path::{Path, PathBuf};
 use std::process::Command;
@@ -23,7 +24,9 @@ fn signature(device: &Path) -> Result<Option<String>, Message> {
     let opened = File::options().read(true).custom_flags(exclusive).open(device);
     let found = opened.and_then(|file| file.metadata()).map_err(about(device))?;
     if !found.file_type().is_block_device() {
-        return Err(format!("{} is no block device: for a file, set `size`", device.display()).into());
+        return Err(
+            format!("{} is no block device: for a file, set `size`", device.display()).into()
+        );
     }
     let mut command = Command::new("blkid");
     command.args(["--probe", "--no-part-details", "-sTYPE", "-sPTTYPE", "-ovalue"]).arg(device);
@@ -40,11 +43,34 @@ pub(super) fn holds_data(record: &VolumeRecord) -> bool {
         && record.metadata().map_or_else(|| signature(&record.data()) != Ok(None), |it| it.exists())
 }
 
+/// Whether the data file is this record's. Its metadata file is created first and deleted last.
+fn owns_files(record: &VolumeRecord) -> bool {
+    record.metadata().is_none_or(|file| file.exists())
+}
+
+fn delete_unused_files(record: &VolumeRecord) {
+    if record.stage <= VolumeStage::Empty && owns_files(record) {
+        let _ = record.files().iter().rev().filter(|it| it.exists()).try_for_each(fs::remove_file);
+    }
+}
+
+/// The size of a file or device; 0 if it cannot be opened.
+pub(super) fn size_of(path: &Path) -> u64 {
+    File::open(path).and_then(|mut file| file.seek(SeekFrom::End(0))).unwrap_or(0)
+}
+
+/// The size of the DRBD device in bytes; 0 while it is down.
+pub(super) fn drbd_size(record: &VolumeRecord) -> u64 {
+    let sectors = fs::read_to_string(format!("/sys/block/drbd{}/size", record.minor));
+    sectors.unwrap_or_default().trim().parse().unwrap_or(0) * 512
+}
+
 /// Fails if a new copy in this place would overwrite something, or would not be safe.
 pub(super) fn check_place(name: &str, backing: &VolumeBacking) -> Result<(), Message> {
     let data = VolumeRecord::data_of(name, backing);
     let earlier = VolumeRecord::read(name).ok();
-    let is_ours = earlier.is_some_and(|it| it.stage <= VolumeStage::Empty && it.data() == data);
+    let is_ours = earlier
+        .is_some_and(|it| it.stage <= VolumeStage::Empty && it.data() == data && owns_files(&it));
     let shown = data.display();
     let VolumeBacking::File { store, .. } = backing else {
         if is_ours && drbd::picture()?.of(name).is_some() {
@@ -88,7 +114,7 @@ pub(super) fn check_space(name: &str, backing: &VolumeBacking) -> Result<(), Mes
 /// Allocates every block of the files, so that a full card cannot fail a write.
 pub(super) fn reserve_space(record: &VolumeRecord) -> Result<(), Message> {
     let VolumeBacking::File { size, .. } = &record.backing else { return Ok(()) };
-    for (path, bytes) in record.files().iter().zip([size.bytes(), METADATA_BYTES]) {
+    for (path, bytes) in record.files().iter().zip([METADATA_BYTES, size.bytes()]) {
         let reserve = || {
             let file = File::options().append(true).create(true).mode(0o600).open(path)?;
             rustix::fs::fallocate(&file, FallocateFlags::empty(), 0, bytes)?;
@@ -107,9 +133,7 @@ pub(super) fn allocate(mut record: VolumeRecord) -> Result<(), Message> {
             return Err("it has a copy of this volume already; nothing was done".into());
         }
         earlier.detach()?;
-        if earlier.stage <= VolumeStage::Empty {
-            earlier.files().iter().for_each(|file| drop(fs::remove_file(file)));
-        }
+        delete_unused_files(&earlier);
         // The directories may have been renamed already.
         if earlier.paths == record.paths {
             record.suffix = earlier.suffix;
@@ -209,7 +233,7 @@ pub(super) fn discard(record: &mut VolumeRecord) -> Result<(), Message> {
     }
     super::directories::uncover(record)?;
     record.advance(VolumeStage::Allocating)?;
-    record.files().iter().for_each(|file| drop(fs::remove_file(file)));
+    delete_unused_files(record);
     Ok(())
 }
 
@@ -217,7 +241,7 @@ pub(super) fn forget(record: &VolumeRecord) -> Result<Vec<PathBuf>, Message> {
     record.detach()?;
     let mut kept = Vec::from_iter(record.paths.iter().map(|it| with_suffix(it, &record.suffix)));
     let data = record.data();
-    if let Some(metadata) = record.metadata().filter(|_| data.exists()) {
+    if let Some(metadata) = record.metadata().filter(|it| it.exists() && data.exists()) {
         let _ = fs::remove_file(metadata);
         let renamed = with_suffix(&data, &unused_suffix(std::slice::from_ref(&data), ".removed"));
         fs::rename(&data, &renamed).map_err(about(&data))?;

@@ -62,6 +62,8 @@ pub(super) enum VolumeStep {
     CheckRoom(u64),
     /// Ends the use of the volume.
     Retire,
+    /// Undoes `Retire` and `Extract`.
+    Revive,
     /// Copies the data back to plain directories.
     Extract,
     /// Puts the renamed directories of a volume back that was never used.
@@ -88,8 +90,9 @@ fn answer(request: VolumeRequest) -> Result<Value, Message> {
         }
         VolumeRequest::Attach(new) => {
             let _lock = VolumeLock::take(&new.name)?;
-            let VolumeRecord { name, group, own, peer, needs, .. } = *new;
-            let record = VolumeRecord { group, own, peer, needs, ..VolumeRecord::read(&name)? };
+            let VolumeRecord { name, group, interface, own, peer, needs, .. } = *new;
+            let record =
+                VolumeRecord { group, interface, own, peer, needs, ..VolumeRecord::read(&name)? };
             record.save()?;
             directories::unmount_leftover(&record);
             record.attach().map(|()| Value::Null)?
@@ -105,7 +108,12 @@ fn carry_out(step: VolumeStep, record: &mut VolumeRecord) -> Result<Value, Messa
     use VolumeStage::{Allocating, Empty, Filled, Filling, Ready, Removed, Removing, Starting};
     let done = match (step, record.stage) {
         (VolumeStep::Stage, stage) => return Ok(json!(stage)),
-        (VolumeStep::CheckUnused, Empty) => usage::TreeUsage::of(&record.paths)?.refuse_users(),
+        (VolumeStep::CheckUnused, Empty | Filling) => {
+            let both =
+                |path: &PathBuf| [path.clone(), directories::with_suffix(path, &record.suffix)];
+            usage::TreeUsage::of(&Vec::from_iter(record.paths.iter().flat_map(both)))?
+                .refuse_users()
+        }
         (VolumeStep::Fill, Empty | Filling) => directories::fill(record),
         (VolumeStep::Follow, Empty) => {
             directories::cover(record).and_then(|()| record.advance(Ready))
@@ -125,15 +133,22 @@ fn carry_out(step: VolumeStep, record: &mut VolumeRecord) -> Result<Value, Messa
             parents.try_for_each(|parent| usage::check_room(parent, bytes))
         }
         (VolumeStep::Retire, Starting | Ready) => {
-directories::clear_mount_points(record).and_then(|()| record.advance(Removing))
-}
+            directories::clear_mount_points(record).and_then(|()| record.advance(Removing))
+        }
+        (VolumeStep::Revive, Removing | Removed) => {
+            directories::unmount_leftover(record);
+            directories::clear_mount_points(record).and_then(|()| record.advance(Ready))
+        }
         (VolumeStep::Extract, Removing) => directories::extract(record),
-        (VolumeStep::Abandon, Allocating | Empty | Filling | Filled | Ready) => disk::discard(record),
+        (VolumeStep::Abandon, Allocating | Empty | Filling | Filled | Ready) => {
+            disk::discard(record)
+        }
         (VolumeStep::Forget, Allocating | Removed) => return Ok(json!(disk::forget(record)?)),
         // An earlier run has done these.
-        (VolumeStep::CheckUnused, Filling | Filled | Starting | Ready)
+        (VolumeStep::CheckUnused, Filled | Starting | Ready)
         | (VolumeStep::Fill, Filled)
         | (VolumeStep::Follow | VolumeStep::Finish, Ready)
+        | (VolumeStep::Revive, Starting | Ready)
         | (VolumeStep::Retire, Removing | Removed)
         | (VolumeStep::Extract, Removed) => Ok(()),
         (_, stage) => Err(stage.unfinished().unwrap_or("it is in use; nothing was done".into())),

@@ -55,6 +55,8 @@ pub(crate) struct CopyFacts {
     pub(crate) obstacle: Option<String>,
     /// The size of the plain directories that it would replace; `None`: they have no files.
     pub(crate) plain_bytes: Option<u64>,
+    /// The size of the DRBD device or, for a new copy, what its `device` would allow.
+    pub(crate) capacity: u64,
     pub(crate) needs: DataNeeds,
     pub(crate) wal_database: Option<PathBuf>,
 }
@@ -91,7 +93,16 @@ pub(super) fn missing(draft: &ConfigDraft) -> Result<Vec<String>, Message> {
     let problems = config.volumes_on(me).filter_map(|(volume, _)| {
         Some(format!("volume {}: {}", volume.name, VolumeRecord::objection(volume)?))
     });
-    Ok(problems.collect())
+    let mut dropped = VolumeRecord::names();
+    dropped.retain(|name| {
+        config.volumes_on(me).all(|(volume, _)| volume.name != *name)
+            && VolumeRecord::usable(name).is_ok()
+    });
+    Ok(dropped
+        .iter()
+        .map(|name| crate::volume::create::still_in_use(name))
+        .chain(problems)
+        .collect())
 }
 
 pub(super) fn survey(draft: &ConfigDraft) -> Result<VolumeSurvey, Message> {
@@ -104,6 +115,9 @@ pub(super) fn survey(draft: &ConfigDraft) -> Result<VolumeSurvey, Message> {
         if !copy.holds_data && copy.obstacle.is_none() {
             let usage = check_new(volume).and_then(|()| TreeUsage::of(&volume.paths));
             copy.plain_bytes = usage.as_ref().ok().filter(|it| it.has_files).map(|it| it.bytes);
+            // DRBD's metadata takes 36 KiB, and a bit for every 4 KiB.
+            let bytes = disk::size_of(&VolumeRecord::data_of(&volume.name, &volume.backing));
+            copy.capacity = bytes.saturating_sub((36 << 10) + bytes / 32_768);
             copy.obstacle = usage.err().map(String::from);
         }
         if !copy.holds_data || copy.status.is_primary {
@@ -135,6 +149,7 @@ fn existing(name: &str) -> Result<CopyFacts, Message> {
         holds_data: record.as_ref().is_some_and(disk::holds_data),
         status: CopyStatus::read(name).unwrap_or_default(),
         needs: record.as_ref().map(|record| record.needs.clone()).unwrap_or_default(),
+        capacity: record.as_ref().map_or(0, disk::drbd_size),
         record,
         ..CopyFacts::default()
     })
@@ -145,6 +160,15 @@ fn check_new(volume: &VolumeConfig) -> Result<(), Message> {
     let is_ours = VolumeRecord::resource_file_of(name).exists();
     if !is_ours && drbd::run("drbdadm", &["dump", name]).is_ok() {
         return Err(format!("a DRBD resource {name} exists: give the volume another `name`").into());
+    }
+    let others = VolumeRecord::names().into_iter().filter(|other| other != name);
+    for VolumeRecord { name, paths, .. } in others.filter_map(|it| VolumeRecord::read(&it).ok()) {
+        let overlaps =
+            |own: &PathBuf| paths.iter().any(|it| it.starts_with(own) || own.starts_with(it));
+        if volume.paths.iter().any(overlaps) {
+            let fix = format!("set `name = \"{name}\"`, or run `latido volume remove {name}`");
+            return Err(format!("its directory belongs to the volume {name}: {fix}").into());
+        }
     }
     let mounts = MountTable::read()?;
     for path in &volume.paths {

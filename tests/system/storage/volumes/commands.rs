@@ -30,6 +30,11 @@ fn a_directory_becomes_a_volume_fills_up_grows_and_becomes_a_directory_again() {
     assert_eq!(site.does(0, "stat -c '%U %a' /srv/app"), "daemon 750");
     site.does(1, "grep own /srv/app.before-volume/file && ! touch /srv/app/stray");
 
+    site.does(0, "grep -v volume /etc/latido/latido.toml >/without");
+    refused(site, 0, "latido apply --file /without", "latido volume remove app");
+    site.does(0, "sed 's/size =/name = \"new\", &/' /etc/latido/latido.toml >/renamed");
+    refused(site, 0, &format!("{CREATE} --file /renamed"), "belongs to the volume app");
+
     // A full card has no effect, even after `fstrim`.
     site.both("fstrim /srv/app; fallocate -l 2G /card/full; cat /dev/zero >/card/more; true");
     let free = until_state(site, 0, "in-sync")["free_bytes"].as_u64().expect("its free space");
@@ -110,6 +115,9 @@ fn grow_and_remove_are_resumed_after_a_power_cut() {
         }
     }
     database.site.does(0, &format!("{grow} && fallocate -l 60M /srv/app/big && rm /srv/app/big"));
+    cut_after(&mut database, remove, "cp", "");
+    database.site.does(1, &format!("{remove} --cancel"));
+    database.healthy();
     cut_after(&mut database, remove, "cp", "");
     database.site.does(0, remove);
     database.writer();
