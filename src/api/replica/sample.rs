@@ -138,6 +138,13 @@ impl Sample {
         self.spread.truncate(SPREAD_MAX);
     }
 
+    /// Drops the files that are about to be deleted on purpose.
+    pub fn forget(&mut self, deleted: &BTreeSet<&Path>) {
+        for list in [&mut self.spread, &mut self.latest] {
+            list.retain(|known| !deleted.contains(&*known.path));
+        }
+    }
+
     /// Whether it has this file, or one below this directory.
     pub fn concerns(&self, path: &Path) -> bool {
         self.all().any(|known| known.path.starts_with(path))

@@ -174,6 +174,11 @@ impl Applier<'_> {
         let failed = |error: io::Error| fault_of(&error, first.parent()).for_all();
         installations.iter().for_each(|step| watcher.expect(&step.path.0));
         deletions.iter().for_each(|step| watcher.expect_gone(&step.path.0));
+        // First, or after a power cut these deletions would look like the loss of the copy.
+        let deleted = deletions.iter().map(|step| step.path.0.as_path()).collect();
+        if !deletions.is_empty() {
+            self.copy.recorder.update(|record| record.sample.forget(&deleted));
+        }
         let installed = installations.iter().map(|step| step.path.0.clone()).collect();
         let is_atomic = deletions.len() + versions.len() <= 1;
         let journal =

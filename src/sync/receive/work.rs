@@ -102,7 +102,7 @@ impl ReceiverShared {
         self.flush(applier)?;
         self.notice_local_changes();
         let done = applier.commit();
-        // At once, or a takeover would mistake the commit's deletions for damage.
+        // At once, or a takeover would mistake the commit for changes by hand.
         let (sample, roots) = (std::mem::take(&mut applier.sample), &self.sync.paths);
         if done.is_ok() && self.copy.recorder.replica().integrity != Integrity::Damaged {
             self.copy.recorder.update(|record| {

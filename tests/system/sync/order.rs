@@ -109,3 +109,22 @@ fn a_bulk_change_arrives_while_another_file_keeps_changing() {
     });
     files.has("laptop", "last", Some("x"));
 }
+
+#[test]
+fn a_standby_that_loses_power_while_it_deletes_most_files_still_serves() {
+    let files = Files::stopped("manual", "");
+    files.sh("pi", "mkdir ftp/old; seq 3000 | split -l1 -a3 - ftp/old/; echo kept >ftp/index");
+    files.start();
+    files.sh("pi", "(sleep 0.5; mv ftp/old old) >/dev/null 2>&1 &");
+    let (old, begun) = (files.disk("laptop", "old"), std::time::Instant::now());
+    while fs::read_dir(&old).is_ok_and(|entries| entries.count() > 600) {
+        assert!(begun.elapsed().as_secs() < 60, "the deletion does not arrive");
+    }
+    files.scene.lab.node("laptop").freeze();
+    files.blackout();
+    // The state just after a commit, and during one on a full disk: there is no journal.
+    let _ = fs::remove_dir_all(files.disk("laptop", ".latido-sync"));
+    files.boot("laptop");
+    files.scene.settled("ftp", "laptop");
+    files.has("laptop", "index", Some("kept\n"));
+}
