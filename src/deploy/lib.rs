@@ -16,6 +16,7 @@ pub mod port_test;
 mod remote;
 pub mod uninstall;
 pub mod upgrade;
+pub mod volume;
 
 pub use console::{Console, set_console};
 pub use remote::SshTarget;

@@ -1,4 +1,5 @@
 //! `latido apply`: copies this node's configuration file to all nodes and reloads them.
+mod phases;
 mod preflight;
 mod rollout;
 
@@ -10,6 +11,7 @@ use crate::remote::{
 use latido_api::report::Report;
 use latido_config::LATIDO_TOML;
 use latido_messages::msg;
+pub(crate) use phases::{connect_all, review, roll_out};
 use std::path::PathBuf;
 
 /// The list of nodes that `--without` skipped, one per line.
@@ -113,7 +115,8 @@ pub fn run(args: &ApplyOptions) -> Result<String, String> {
         }
     };
     let unchanged = |why: String| localized(msg!(deploy_unchanged, why));
-    let (machines, names) = connect(local, &summary, args).map_err(unchanged)?;
+    let unreachable = |why: String| localized(msg!(apply_unreachable, why));
+    let (machines, names) = connect(local, &summary, args, unreachable).map_err(unchanged)?;
     lock_all(&machines)?;
     let mut targets = Vec::new();
     for (machine, node) in machines.iter().zip(&names) {
@@ -128,6 +131,7 @@ pub fn run(args: &ApplyOptions) -> Result<String, String> {
     if targets.iter().all(|target| target.is_current(&new.file)) {
         return up_to_date(&targets, args);
     }
+    crate::volume::refuse_missing(&machines, &new).map_err(unchanged)?;
     preflight::show_changes(&targets, &new.file)?;
     let owned = preflight::compare(&targets, &new.file, &summary, args).map_err(unchanged)?;
     preflight::check(&targets, &new.file, owned, args.force)
@@ -140,7 +144,8 @@ pub fn run(args: &ApplyOptions) -> Result<String, String> {
     if !args.yes && (console().is_some_and(|it| it.is_interactive()) || diverged && !args.force) {
         confirm()?;
     }
-    rollout::run(&targets, &new.file, &summary, args)?;
+    // Owners first: they show whether the file works while the standby still has the old one.
+    rollout::run(&targets, &new.file, &summary, args, rollout::owns_a_group)?;
     for node in &args.without {
         say(msg!(apply_skipped, node));
     }
@@ -173,6 +178,7 @@ fn connect(
     local: AgentSession,
     summary: &ConfigSummary,
     args: &ApplyOptions,
+    unreachable: fn(String) -> String,
 ) -> Result<(Vec<AgentSession>, Vec<String>), String> {
     let (status, known) = (local.status()?, KnownHosts::read(&local)?);
     if let Some(node) = args.without.iter().find(|node| !summary.nodes.contains(node)) {
@@ -187,8 +193,7 @@ fn connect(
             (None, Some(node)) => known.get_or_guess(node, status.as_ref())?,
             (None, None) => return Ok((machines, names)),
         };
-        let machine = open(Some(&destination), args)
-            .map_err(|why| localized(msg!(apply_unreachable, why)))?;
+        let machine = open(Some(&destination), args).map_err(unreachable)?;
         let node = latido_config::position_of(&summary.nodes, &machine.name);
         let node = node.map(|index| &summary.nodes[index]).filter(wanted).cloned();
         let Some(node) = node else {

@@ -27,15 +27,15 @@ pub(super) fn run(
     new: &FileContents,
     summary: &ConfigSummary,
     args: &ApplyOptions,
+    goes_first: fn(&ApplyTarget<'_>) -> bool,
 ) -> Result<(), String> {
     let saved = save_edits(targets, new).map_err(|why| localized(msg!(apply_still_edited, why)))?;
     let (local, edited) = (&targets[0], targets[0].edited_path());
     if saved {
         say(msg!(apply_applying, edited));
     }
-    // Owners first: they show whether the file works while the standby still has the old one.
     let mut order: Vec<&ApplyTarget<'_>> = targets.iter().collect();
-    order.sort_by_key(|target| !target.status.as_ref().is_some_and(owns_a_group));
+    order.sort_by_key(|target| !goes_first(target));
     let update_all = || {
         for target in &order {
             keep_records(target, new, &args.without)?;
@@ -69,7 +69,8 @@ pub(super) fn run(
     Err(why)
 }
 
-fn owns_a_group(status: &Report) -> bool {
+pub(super) fn owns_a_group(target: &ApplyTarget<'_>) -> bool {
+    let Some(status) = &target.status else { return false };
     status.groups.iter().any(|group| group.owner.as_ref() == Some(&status.node))
 }
 

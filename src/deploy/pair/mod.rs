@@ -99,5 +99,6 @@ pub fn run(args: &PairOptions) -> Result<String, String> {
     if let Some(witness) = machines.get(2) {
         KnownHosts::remember(&machines[0], &witness.name, witness);
     }
+    crate::volume::fill_replaced_node(&machines[..2], &plan.draft(0))?;
     verification::summary(&plan)
 }

@@ -218,7 +218,17 @@ impl AgentSession {
 
     /// Like `test`, with `input` as standard input.
     pub(super) fn test_with(&self, command: &[&str], input: &[u8]) -> Result<RemoteOutput, String> {
-        self.call(&AgentRequest::Run(owned(command), input.to_vec(), COMMAND_SECONDS))
+        self.test_for(command, input, COMMAND_SECONDS)
+    }
+
+    /// Like `test_with`, with another timeout.
+    pub(crate) fn test_for(
+        &self,
+        command: &[&str],
+        input: &[u8],
+        seconds: u32,
+    ) -> Result<RemoteOutput, String> {
+        self.call(&AgentRequest::Run(owned(command), input.to_vec(), seconds))
     }
 
     /// The unified diff from the file at `path` to `new`.

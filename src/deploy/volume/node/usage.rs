@@ -3,7 +3,7 @@ use latido_api::volumes::byte_size;
 use latido_messages::{Message, printable};
 use latido_platform::mount_table::MountTable;
 use latido_resource::volume::about;
-use std::collections::HashSet;
+use std::collections::BTreeSet;
 use std::fs;
 use std::io::ErrorKind;
 use std::os::unix::fs::MetadataExt;
@@ -19,7 +19,7 @@ pub(super) struct TreeUsage {
     /// Whether there is anything besides directories.
     pub(super) has_files: bool,
     /// Device and inode numbers.
-    inodes: HashSet<(u64, u64)>,
+    inodes: BTreeSet<(u64, u64)>,
 }
 
 impl TreeUsage {
@@ -51,8 +51,8 @@ impl TreeUsage {
     /// Fails if a process could go on writing to the files after their directory is renamed.
     pub(super) fn refuse_users(&self) -> Result<(), Message> {
         let entries = |path: PathBuf| fs::read_dir(path).into_iter().flatten().flatten();
-        let devices: HashSet<u64> = self.inodes.iter().map(|(device, _)| *device).collect();
-        let mut namespaces = HashSet::new();
+        let devices: BTreeSet<u64> = self.inodes.iter().map(|(device, _)| *device).collect();
+        let mut namespaces = BTreeSet::new();
         for entry in entries("/proc".into()) {
             let Ok(pid) = entry.file_name().to_string_lossy().parse::<i32>() else { continue };
             let process = entry.path();
