@@ -397,8 +397,9 @@ impl Worker {
         family.iter().for_each(|family| family.enter());
         let launch = Launch { family, ..Launch::default() };
         let mut command = self.prepare(program.command(action), action, limit);
-        command
-            .envs(program.compose().and(self.runtime_dir()).map(|dir| (compose::RUNTIME_DIR, dir)));
+        if let Some(dir) = program.compose().and(self.runtime_dir()) {
+            command.env(compose::RUNTIME_DIR, std::path::absolute(dir)?);
+        }
         // The status of a running resource is polled repeatedly.
         let watched = index.filter(|_| action == "status");
         spawn_as(self.with_agent_env(command, program, watched, limit), &launch)

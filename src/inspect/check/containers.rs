@@ -24,6 +24,11 @@ pub(super) fn check(config: &NodeConfig, node: usize) -> Vec<HostFinding> {
                 );
                 warn(&text, "use a `compose` resource instead (docs/containers.md)");
             }
+            // Other users cannot reach Docker, and have their own images under Podman.
+            if resource.compose().is_some() && !rustix::process::geteuid().is_root() {
+                warn(&format!("{word} was not checked"), "run `latido check` as root");
+                continue;
+            }
             let survey = surveyor.survey(config, (index, place), false);
             for why in &survey.obstacles {
                 warn(why, "until this is fixed, a takeover fails on this node");
