@@ -73,6 +73,8 @@ fn set_up(node: &Machine, engine: &str) {
             "default-address-pools": [{ "base": base, "size": 24 }],
         });
         node.write("/etc/docker/daemon.json", &settings.to_string());
+        // With an unused port, Docker would wait two minutes for this target.
+        node.does("systemctl start --job-mode=ignore-dependencies network-online.target");
         node.does("systemctl enable --now docker");
     } else {
         node.write("/etc/containers/containers.conf", PODMAN_SETTINGS);
