@@ -347,7 +347,7 @@ mod tests {
             "HTTP/2 200\r\n\r\nwelcome",
             "HTTP/1.0 200OK\n\nwelcome",
             "HTTP/1.1 200 OK\r\nno colon\r\nContent-Length: unknown\r\n\r\nwelcome",
-            "HTTP/1.1 200 OK\r\nContent-Length: 0\r\nContent-Length: 7\r\n\r\nwelcome",
+            "HTTP/1.1 200 OK\r\nContent-Length: 7\r\nContent-Length: 9\r\n\r\nwelcome",
             "HTTP/1.0 200 OK\nTransfer-Encoding: chunked\n\n3\nwel\n4\ncome\n0\n\n",
         ] {
             let steps = [MockStep::Receive, MockStep::Send(response)];

@@ -261,13 +261,7 @@ impl HarshRun {
             12 if world.setup.rule == Rule::Fencing && self.random.chance(400_000) => {
                 self.alternate_owners(world, one, other);
             }
-            12 => {
-                world.apply(Fault::PowerOff(one));
-                let back = self.random.between(world.setup.dead / 2, 3 * self.lease);
-                world
-                    .plan(world.now + self.random.between(0, back), Fault::ConfirmDead(other, one));
-                world.plan(world.now + back, Fault::PowerOn(one));
-            }
+            12 => self.confirm_dead(world, one, other),
             13 => {
                 let id = NodeId::new(one).expect("nodes are few");
                 world.apply(Fault::Command(other, Command::Fence(id)));
@@ -296,6 +290,14 @@ impl HarshRun {
             16 => self.restart_isolated(world, one),
             _ => self.lag(world, one, span),
         }
+    }
+
+    /// Cuts the power of `one`, which an operator on `other` confirms before it returns.
+    fn confirm_dead(&mut self, world: &mut World, one: usize, other: usize) {
+        world.apply(Fault::PowerOff(one));
+        let back = self.random.between(world.setup.dead / 2, 3 * self.lease);
+        world.plan(world.now + self.random.between(0, back), Fault::ConfirmDead(other, one));
+        world.plan(world.now + back, Fault::PowerOn(one));
     }
 
     /// Reloads one node with another configuration, sometimes followed by all the others.
