@@ -150,13 +150,14 @@ impl PlacementTable {
         let (now, me) = (cx.now, cx.config.me);
         let elsewhere = cx.owner(id).filter(|owner| *owner != me);
         let runs_elsewhere = elsewhere.is_some_and(|node| cx.phase_at(id, node) == Phase::Running);
-        let expire = |failure: &mut FailureRecord| {
-            failure.expire(now, elsewhere.is_some());
-            if runs_elsewhere {
-                failure.end_pause();
-            }
-        };
-        self.entries[id.index()].failure.update(FailureRecord::is_remembered, expire, fx);
+        let failure = self.entries[id.index()].failure.quietly();
+        let before = failure.is_remembered();
+        failure.expire(now, elsewhere.is_some());
+        if runs_elsewhere {
+            failure.end_pause();
+        }
+        // Unlike a new failure, an expired one can wait for the next heartbeat.
+        fx.save_if(before != failure.is_remembered());
         self.watch_order(cx, id, fx);
         self.watch_wish(cx, id, fx);
         if let Some(node) = self.entry(id).damping.flapping() {
