@@ -9,11 +9,11 @@ use toml::{Table, Value};
 
 const HIDDEN: &str = "<hidden>";
 /// The keys whose values are shown.
-const HARMLESS: &str = "address agent ca certificate dead device dns drbd ethernet events every \
-    exclude failback failback_delay fstype gateway group host hosts initial_dead interface \
+const HARMLESS: &str = "address agent ca certificate compose dead device dns drbd ethernet events \
+    every exclude failback failback_delay fstype gateway group host hosts initial_dead interface \
     interval listen method mode mount name names needs node nodes ocf on paths peers ping prefer \
-    process protocol provider rule scheduler script serial servers service settle smtp source \
-    start_timeout stop_failure stop_timeout tcp timeout type udp volume warn when_unsure \
+    process protocol provider rule scheduler script serial servers service settle size smtp \
+    source start_timeout stop_failure stop_timeout tcp timeout type udp volume warn when_unsure \
     witness";
 /// The tables in which the user chooses the keys.
 const FREE_TABLES: [&str; 5] = ["env", "environment", "headers", "options", "params"];

@@ -6,6 +6,7 @@ use crate::console::{confirm, localized, say};
 use crate::members::{self, ClusterMember, MemberRole};
 use crate::remote::{AgentSession, SshTarget, finish, lock_all};
 use latido_api::orders::forecast;
+use latido_config::VOLUMES_DIR;
 use latido_messages::{Message, msg};
 use removal::MachineRemoval;
 use standalone::StandaloneService;
@@ -74,6 +75,7 @@ fn affected<'a>(
 ) -> Result<Vec<ClusterMember<'a>>, String> {
     let mut members = Vec::new();
     for machine in machines {
+        refuse_volumes(machine)?;
         let member = ClusterMember::read(machine)?;
         let clusters = member.witness_report()?.map_or(0, |it| it.clusters.len());
         match member.role {
@@ -91,6 +93,19 @@ fn affected<'a>(
         (it.role == MemberRole::Witness, keeps_serving, it.groups().len())
     });
     Ok(members)
+}
+
+/// Without Latido, nothing would attach a volume, and its data would be out of reach.
+fn refuse_volumes(machine: &AgentSession) -> Result<(), String> {
+    let volumes: Vec<String> = match members::config_of(machine)?.map(|draft| draft.load()) {
+        Some(Ok((config, _))) => config.volumes.into_iter().map(|volume| volume.name).collect(),
+        // An invalid file may have volumes too.
+        Some(Err(why)) if machine.has(VOLUMES_DIR)? => return Err(machine.error(&why)),
+        Some(Err(_)) | None => Vec::new(),
+    };
+    volumes
+        .first()
+        .map_or(Ok(()), |name| Err(machine.error(&localized(msg!(uninstall_volume, name)))))
 }
 
 /// What happens to the clients and to the machines that stay.

@@ -78,3 +78,5 @@ bug-report-needs-root = only root can read the secrets that must be hidden: use 
 bug-report-failed = cannot create { $path }: { $error }; name another file
 bug-report-written = wrote { $path }. Read it before you share it: it has names, addresses and the
     output of your scripts
+uninstall-volume = only Latido can mount the volume { $name }: run `latido volume remove { $name }`
+    first

@@ -77,3 +77,5 @@ bug-report-needs-root = solo root puede leer los secretos que hay que ocultar: u
 bug-report-failed = no se puede crear { $path }: { $error }; indique otro archivo
 bug-report-written = se ha escrito { $path }. Léalo antes de compartirlo: contiene nombres,
     direcciones y la salida de sus scripts
+uninstall-volume = solo Latido puede montar el volumen { $name }: ejecute antes `latido volume
+    remove { $name }`

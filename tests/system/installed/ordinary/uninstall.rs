@@ -63,6 +63,10 @@ fn one_node_leaves_and_returns_and_then_serves_without_latido() {
     let (laptop, pi) = (site.node(0), site.node(1));
     laptop.succeeds("latido uninstall");
     site.until_served_by(1);
+    let volume = "resources = [{ volume = \"/srv/vault\", size = \"1GiB\" },";
+    laptop.write(FILE, &pi.config().replace("resources = [", volume));
+    laptop.fails("latido uninstall", "latido volume remove");
+    laptop.write(FILE, &pi.config());
     laptop.succeeds(PAIR);
     site.until_served_by(0);
     site.until_all_is_well();
