@@ -38,21 +38,28 @@ jobs:
         # release.yml builds the release itself, one target in each job.
         exclude:
           - stage: ${{ inputs.all && 'release' || '' }}
+    env:
+      # Stages that deny warnings use a fixed release, so that a new lint blocks nothing.
+      RUSTUP_TOOLCHAIN: >-
+        ${{ contains(fromJSON('["merge-check", "format", "lint", "docs"]'), matrix.stage)
+        && '1.95.0' || 'stable' }}
     steps:
+      - name: Add loop devices, because new ones do not appear in a container's /dev
+        run: for n in $(seq 0 127); do [ -e "/dev/loop$n" ] || mknod "/dev/loop$n" b 7 "$n"; done
       - run: apt-get update && apt-get install -y --no-install-recommends ca-certificates git
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v6
         with:
           # The upgrade tests build the earlier releases.
           fetch-depth: 0
       - run: git config --global safe.directory "$GITHUB_WORKSPACE"
       - run: .ci/run ${{ matrix.stage != 'merge-check' && format('--all {0}', matrix.stage) || '' }}
-      - uses: actions/upload-artifact@v4
+      - uses: actions/upload-artifact@v7
         if: ${{ !cancelled() }}
         with:
           name: junit-${{ matrix.stage }}
           path: target/nextest/*/junit.xml
           if-no-files-found: ignore
-      - uses: actions/upload-artifact@v4
+      - uses: actions/upload-artifact@v7
         if: ${{ matrix.stage == 'docs' }}
         with:
           name: book
@@ -64,12 +71,14 @@ jobs:
     if: ${{ inputs.all || github.event_name == 'schedule' }}
     runs-on: ubuntu-24.04
     timeout-minutes: 30
+    # A fault of the beta fails the nightly run, but not a release.
+    continue-on-error: ${{ matrix.rust == 'beta' && github.event_name != 'schedule' }}
     strategy:
       fail-fast: false
       matrix:
         rust: [oldest, beta]
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v6
       - name: Install Rust
         env:
           RUST: ${{ matrix.rust }}

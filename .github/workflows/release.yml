@@ -27,11 +27,11 @@ jobs:
           - arm-unknown-linux-musleabihf
           - firmware
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v6
       - run: packaging/release --tag "$GITHUB_REF_NAME"
       - run: rustup update --no-self-update stable && rustup default stable
       - run: packaging/release ${{ matrix.part }}
-      - uses: actions/upload-artifact@v4
+      - uses: actions/upload-artifact@v7
         with:
           name: dist-${{ matrix.part }}
           path: target/dist
@@ -43,8 +43,8 @@ jobs:
     permissions:
       contents: write
     steps:
-      - uses: actions/checkout@v4
-      - uses: actions/download-artifact@v4
+      - uses: actions/checkout@v6
+      - uses: actions/download-artifact@v8
         with:
           pattern: dist-*
           merge-multiple: true
