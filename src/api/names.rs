@@ -52,7 +52,12 @@ impl Names {
 
     /// Like [`Self::voter`], as a translatable message.
     pub fn voter_message(&self, node: NodeId) -> Message {
-        msg!(voter_name, witness = node.index() >= self.nodes.len(), name = self.node(node))
+        msg!(voter_name, witness = self.is_witness(node), name = self.node(node))
+    }
+
+    /// Whether a voter is a witness.
+    pub fn is_witness(&self, node: NodeId) -> bool {
+        node.index() >= self.nodes.len()
     }
 
     /// A link's name.

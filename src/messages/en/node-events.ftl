@@ -9,6 +9,8 @@ event-node-alive = { $voter } is alive
 event-node-late = { $voter } is late: no heartbeat for { $silence }; if this repeats, `dead` is too short for
     these links
 event-node-dead = { $voter } is dead: no heartbeat on any link for { $silence }; check its power and cables
+event-witness-dead = { $voter } is dead: no heartbeat on any link for { $silence }; check that it is running and
+    reachable, and that it has this cluster's key (`latido witness status` there)
 event-node-deaf = { $voter } does not hear us, but we receive its heartbeats: check our outgoing traffic and
     its firewall
 event-node-left = node { $node } said goodbye: it left the cluster and owns no groups

@@ -60,8 +60,9 @@ problem-a-while = a while
 problem-witness = witness { $name } { $state ->
         [dead] is dead: no heartbeat on any link for { $silence }.
         [seen] is sending heartbeats, but not receiving ours.
-       *[unknown] has never been seen: is it running, with this cluster's key and name, on one of these links?
-    } Check its power and cables; { $spare ->
+       *[unknown] has never been seen.
+    } It answers only if it has this cluster's key and name: see `latido witness status` there. If it has
+    them, or is a board, check the network and its power; { $spare ->
         [none] too few voters are left: every group is stopped, or about to be
         [0] another failure stops every group
        *[other] { $left } of { $voters } voters are left, { $spare } more may fail

@@ -10,6 +10,8 @@ event-node-late = { $voter } se retrasa: sin latidos desde hace { $silence }; si
     demasiado corto para estos enlaces
 event-node-dead = { $voter } ha caído: sin latidos en ningún enlace desde hace { $silence }; revise su
     alimentación y sus cables
+event-witness-dead = { $voter } ha caído: sin latidos en ningún enlace desde hace { $silence }; compruebe que
+    está en marcha y accesible, y que tiene la clave de este clúster (allí, `latido witness status`)
 event-node-deaf = { $voter } envía latidos, pero no recibe los nuestros: revise nuestro tráfico saliente y su
     cortafuegos
 event-node-left = el nodo { $node } ha salido del clúster y no tiene grupos

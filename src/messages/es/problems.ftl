@@ -61,9 +61,9 @@ problem-a-while = un rato
 problem-witness = el testigo { $name } { $state ->
         [dead] ha caído: sin latidos en ningún enlace desde hace { $silence }.
         [seen] envía latidos, pero no recibe los nuestros.
-       *[unknown] no se ha detectado nunca: ¿está en marcha, con la clave y el nombre de este clúster, en uno
-            de estos enlaces?
-    } Revise su alimentación y sus cables; { $spare ->
+       *[unknown] no se ha detectado nunca.
+    } Solo responde si tiene la clave y el nombre de este clúster: consulte allí `latido witness status`. Si
+    los tiene, o es una placa, revise la red y su alimentación; { $spare ->
         [none] quedan muy pocos votantes: todos los grupos están detenidos, o a punto de estarlo
         [0] con otro fallo se paran todos los grupos
        *[other] quedan { $left } de { $voters } votantes, pueden fallar { $spare } más

@@ -46,6 +46,9 @@ fn describe(event: Event, names: &Names) -> (Level, Message) {
         Event::NodeLate(id, time) => {
             (Warning, msg!(event_node_late, voter = v(id), silence = span(time)))
         }
+        Event::NodeDead(id, time) if names.is_witness(id) => {
+            (Error, msg!(event_witness_dead, voter = v(id), silence = span(time)))
+        }
         Event::NodeDead(id, time) => {
             (Error, msg!(event_node_dead, voter = v(id), silence = span(time)))
         }

@@ -22,6 +22,8 @@ const PREFIX: &str = "/latido/seats/";
 const RELEASED: &str = "released";
 /// etcd refuses requests of more than 1.5 MiB.
 const VOTES_MAX: usize = 1_400_000;
+/// The gRPC status code for a token that has expired.
+const UNAUTHENTICATED: u64 = 16;
 
 /// What the next swap does with the key of the votes.
 #[derive(Default)]
@@ -103,7 +105,7 @@ impl EtcdClient {
             return SeatReply::Unknown;
         };
         let limit = Duration::from_micros(REQUEST_TIMEOUT.micros());
-        let why = match tokio::time::timeout(limit, self.transact(&url, request)).await {
+        let why = match tokio::time::timeout(limit, self.transact_or_log_in(&url, request)).await {
             Ok(Ok(reply)) => {
                 self.errors.clear();
                 return reply;
@@ -111,11 +113,24 @@ impl EtcdClient {
             Ok(Err(why)) => why,
             Err(_) => format!("no reply within {limit:?} (unreachable, or without a leader)"),
         };
-        // Tokens expire, and do not survive a restore.
+        // A token may be valid only on its member, and does not survive a restore.
         (self.turn, self.token) = (self.turn.wrapping_add(1), None);
         self.errors.push(format!("{url}: {why}"));
         self.errors.drain(..self.errors.len().saturating_sub(self.config.endpoints.len()));
         SeatReply::Unknown
+    }
+
+    /// Repeats a request once if its token was refused. etcd has then not carried it out.
+    async fn transact_or_log_in(
+        &mut self,
+        url: &str,
+        request: SeatRequest,
+    ) -> Result<SeatReply, String> {
+        let had_token = self.token.is_some();
+        match self.transact(url, request).await {
+            Err(_) if had_token && self.token.is_none() => self.transact(url, request).await,
+            outcome => outcome,
+        }
     }
 
     async fn transact(&mut self, url: &str, request: SeatRequest) -> Result<SeatReply, String> {
@@ -205,10 +220,11 @@ impl EtcdClient {
         if reply.status == 200 {
             return Ok(json);
         }
+        self.token.take_if(|_| json["code"] == UNAUTHENTICATED);
         // gRPC status codes.
         let fix = match (json["code"].as_u64(), reply.status) {
             (Some(7), _) => format!("give the user read and write permission for {PREFIX}"),
-            (Some(3 | 9 | 16), _) => "check `user` and `password_file`".to_owned(),
+            (Some(3 | 9 | UNAUTHENTICATED), _) => "check `user` and `password_file`".to_owned(),
             (Some(8), _) => "compact etcd, and clear its alarm".to_owned(),
             (None, 404) => "use a client URL of etcd, with its gRPC gateway enabled".to_owned(),
             _ => "see etcd's log".to_owned(),

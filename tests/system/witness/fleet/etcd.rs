@@ -11,6 +11,8 @@ pub(super) const MEMBERS: [&str; 3] = ["e1", "e2", "e3"];
 #[derive(Clone, Copy, PartialEq)]
 pub(super) enum EtcdAccess {
     Password,
+    /// A password, for tokens that expire after three seconds even if they are in use.
+    ExpiringToken,
     Certificate,
 }
 
@@ -33,7 +35,7 @@ impl Etcd<'_> {
         etcd.set_password("s3\"cret");
         MEMBERS.iter().for_each(|member| etcd.start(member));
         etcd.leader();
-        if access == EtcdAccess::Password {
+        if access != EtcdAccess::Certificate {
             for command in [
                 "user add root:root",
                 "user add 'latido:s3\"cret'",
@@ -55,15 +57,23 @@ impl Etcd<'_> {
 
     /// The table `[etcd]`, which lists `first` first.
     pub(super) fn table(&self, first: &str) -> String {
-        let (dir, mut members) = (&self.dir, MEMBERS);
+        let mut members = MEMBERS;
         members.sort_by_key(|member| *member != first);
+        self.table_of(&members)
+    }
+
+    /// The table `[etcd]` with these endpoints.
+    pub(super) fn table_of(&self, members: &[&str]) -> String {
+        let dir = &self.dir;
         let access = match self.access {
-            EtcdAccess::Password => format!("user = 'latido'\npassword_file = '{dir}/password'"),
+            EtcdAccess::Password | EtcdAccess::ExpiringToken => {
+                format!("user = 'latido'\npassword_file = '{dir}/password'")
+            }
             EtcdAccess::Certificate => {
                 format!("certificate = '{dir}/etcd.crt'\nkey = '{dir}/etcd.key'")
             }
         };
-        let urls = members.map(client_url);
+        let urls = Vec::from_iter(members.iter().copied().map(client_url));
         format!("[etcd]\nseat = 'shops'\nendpoints = {urls:?}\nca = '{dir}/etcd.crt'\n{access}\n")
     }
 
@@ -94,6 +104,9 @@ impl Etcd<'_> {
         }
         let access = match self.access {
             EtcdAccess::Password => "",
+            EtcdAccess::ExpiringToken => {
+                "--bcrypt-cost 4 --auth-token jwt,priv-key=etcd.key,sign-method=HS256,ttl=3s"
+            }
             EtcdAccess::Certificate => "--client-cert-auth --trusted-ca-file etcd.crt",
         };
         let script = format!(

@@ -37,6 +37,17 @@ fn a_killed_holder_is_replaced() {
 }
 
 #[test]
+fn an_expired_token_is_renewed_without_a_complaint() {
+    let chain = Chain::new(QUICK);
+    let etcd = Etcd::new(&chain, EtcdAccess::ExpiringToken);
+    chain.start_witness("w1", &etcd.table_of(&[etcd.leader()]));
+    chain.voting(&["w1"]);
+    etcd.wait_for_writes(3);
+    let log = chain.log("w1");
+    assert!(!log.contains("`password_file`"), "{log}");
+}
+
+#[test]
 fn a_frozen_holder_is_replaced_and_stays_silent_when_it_wakes() {
     let chain = Chain::new(QUICK);
     let etcd = Etcd::new(&chain, EtcdAccess::Certificate);

@@ -67,6 +67,19 @@ fn reloads_and_bad_files_do_not_disturb_the_other_clusters() {
 }
 
 #[test]
+fn a_site_whose_key_is_missing_is_sent_to_the_witness_status() {
+    let chain = Chain::new(QUICK);
+    chain.start_witness("w1", "");
+    chain.voting(&["w1"]);
+    std::fs::remove_file(chain.key_path("shop")).unwrap();
+    chain.latido_ok("w1", &["witness", "reload"]);
+    let advice = ["this cluster's key", "latido witness status"];
+    chain.logged("pi", 0, &advice);
+    let problems = chain.status("pi")["problems"].to_string();
+    assert!(advice.iter().all(|it| problems.contains(it)), "{problems}");
+}
+
+#[test]
 fn a_vote_only_key_works_through_nat_and_can_be_rotated() {
     let chain = Chain::new(QUICK);
     chain.start_witness("w1", "");
