@@ -17,6 +17,8 @@ pub struct BalanceReport {
     pub services: Vec<VirtualServiceReport>,
     /// The interface on which connections are synchronised; none if they are not.
     pub sync: Option<String>,
+    /// Whether a peer is running, and sync messages pass to and from each one; none without sync.
+    pub sync_confirmed: Option<bool>,
     /// Running nodes that have not confirmed the current set of drained servers.
     pub unconfirmed: Vec<String>,
     /// Open connections to all drained servers through other directors; none if one is unknown.
@@ -69,6 +71,8 @@ pub struct RealServerReport {
     pub active: u32,
     /// Closing and closed TCP connections, and UDP flows.
     pub inactive: u32,
+    /// It has no active connection, but a half-closed one may still be carrying data.
+    pub finishing: bool,
     /// Connections since it was added to the kernel's table.
     pub connections: u64,
     /// Bytes from clients since then.

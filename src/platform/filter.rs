@@ -193,6 +193,18 @@ const PACKET_HOST: u32 = 0;
 const PACKET_BROADCAST: u32 = 1;
 const PACKET_LOOPBACK: u32 = 5;
 
+/// Makes a UDP socket accept only datagrams that have `word` at this offset.
+pub(crate) fn require_word(
+    socket: &socket2::Socket,
+    at: u32,
+    word: [u8; 4],
+) -> std::io::Result<()> {
+    let mut code = FilterBuilder::default();
+    code.load(WORD, UDP_HEADER_LEN + at);
+    code.drop_unless(JEQ, u32::from_be_bytes(word));
+    socket.attach_filter(&code.finish())
+}
+
 /// A filter under construction; every test either goes on or ends in "drop".
 #[derive(Default)]
 struct FilterBuilder {

@@ -52,6 +52,7 @@ fn mistakes_in_a_service() {
         "netmask = 24 | only to persistence | persistence =",
         "fallback = { address = '127.0.0.1', check = false } | not checked | remove",
         "[[balance]]\nservers = []\nlisten = '192.168.0.20:80' | already defined | merge",
+        "[ipvs]\ntcp_timeout = '500ms' | out of range | 1s",
         "[ipvs]\nmaintenance_dir = 'down' | not an absolute path | `/`",
     ];
     refuses(&format!("{LISTEN}\n{SERVERS}"), &settings);
@@ -94,7 +95,8 @@ const SETTINGS: &[&str] = &[
     "fallback = '127.0.0.1'",
     r#"check = { https = '{host}/a', matches = '"\d', host = 'a.example', every = '10s' }"#,
 ];
-const IPVS: &[&str] = &["sync = false", "sync_id = 0", "maintenance_dir = '/down'"];
+const IPVS: &[&str] =
+    &["sync = false", "sync_id = 0", "maintenance_dir = '/down'", "tcp_timeout = '8h'"];
 
 proptest! {
     #![proptest_config(ProptestConfig {

@@ -2,17 +2,22 @@
 use crate::cli::command::CommandError;
 use crate::cli::show;
 use latido_config::{Durability, replace_file};
+use latido_inspect::PROGRAM;
 use latido_platform::netlink::{Flags, IfAddress, NetlinkSocket, Scope};
-use latido_platform::permissions::admit;
+use latido_platform::permissions::{admit, reject_untrusted};
+use latido_platform::process::printed_by;
 use latido_platform::sysctl;
 use latido_platform::systemd;
 use std::io;
 use std::net::{IpAddr, Ipv4Addr};
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::process::Command;
+use std::time::Duration;
 
 const LOOPBACK: u32 = 1;
 const UNITS: &str = "/etc/systemd/system";
+/// Directories that are emptied at boot, or may not be mounted by then.
+const TRANSIENT: [&str; 7] = ["/tmp", "/var/tmp", "/run", "/dev", "/home", "/media", "/mnt"];
 /// Even a loose reverse path filter drops all packets on an interface that has no address.
 const TUNNEL_ADDRESS: Ipv4Addr = Ipv4Addr::new(127, 0, 4, 1);
 
@@ -39,10 +44,12 @@ pub(super) fn run(args: &RealServerArgs) -> Result<String, CommandError> {
     let has_systemd = systemd::is_running();
     let done = NetlinkSocket::open().and_then(|mut socket| {
         refuse_own(&mut socket, args)?;
+        let has_units = has_systemd && !args.temporary;
+        let program = (has_units && !args.remove).then(program_for_boot).transpose()?;
         for address in &args.addresses {
             configure(&mut socket, *address, args)?;
-            if has_systemd && !args.temporary {
-                update_unit(*address, args)?;
+            if has_units {
+                update_unit(*address, program.as_deref(), args)?;
             }
         }
         Ok(())
@@ -122,13 +129,43 @@ fn accept_tunnels(socket: &mut NetlinkSocket, is_ipv4: bool) -> io::Result<()> {
     Ok(())
 }
 
-/// Installs or removes the unit that repeats the command at each boot.
-fn update_unit(ip: IpAddr, args: &RealServerArgs) -> io::Result<()> {
+/// A program that exists at boot and that only root can change. Installs this one if necessary.
+fn program_for_boot() -> io::Result<PathBuf> {
+    let (own, installed) = (std::env::current_exe()?, Path::new(PROGRAM));
+    let lasts = |path: &Path| {
+        path.canonicalize().is_ok_and(|real| !TRANSIENT.iter().any(|dir| real.starts_with(dir)))
+    };
+    if lasts(&own) && reject_untrusted(&own).is_ok() {
+        return Ok(own);
+    }
+    let refused = |why: String| {
+        io::Error::other(format!(
+            "root cannot rely on {} at boot, and {PROGRAM} {why}. Install this program in a \
+             directory that only root can change, and run it from there; or add --temporary",
+            own.display()
+        ))
+    };
+    if !installed.exists() {
+        replace_file(installed, &std::fs::read("/proc/self/exe")?, 0o755, Durability::PowerCut)
+            .map_err(|error| refused(format!("cannot be written: {error}")))?;
+        show(&format!("installed this program as {PROGRAM}\n"));
+    }
+    reject_untrusted(installed).map_err(|why| refused(why.to_string()))?;
+    let mut help = Command::new(installed);
+    help.args(["balance", "real-server", "--help"]);
+    if !lasts(installed) || printed_by(help, Duration::from_secs(30)).is_none() {
+        return Err(refused("is too old, or a link to a temporary file".to_owned()));
+    }
+    Ok(installed.to_owned())
+}
+
+/// Installs the unit in which `program` repeats the command at each boot; `None` removes it.
+fn update_unit(ip: IpAddr, program: Option<&Path>, args: &RealServerArgs) -> io::Result<()> {
     let name = format!("latido-real-server-{ip}.service");
     let path = Path::new(UNITS).join(&name);
     let failed = |error| io::Error::other(format!("cannot update {}: {error}", path.display()));
-    if !args.remove {
-        let program = std::env::current_exe()?.to_string_lossy().replace('%', "%%");
+    if let Some(program) = program {
+        let program = program.to_string_lossy().replace('%', "%%");
         let tunnel = if args.tunnel { " --tunnel" } else { "" };
         let unit = format!(
             "[Unit]\nDescription=Real server for {ip}\nBefore=network.target\n\n\

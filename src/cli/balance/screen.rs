@@ -46,5 +46,9 @@ pub(super) fn screen(report: &BalanceReport, language: Language) -> String {
         }
         text.push('\n');
     }
-    text + &msg!(balance_sync, interface = report.sync).render(language) + "\n"
+    text += &msg!(balance_sync, interface = report.sync).render(language);
+    if let Some(confirmed) = report.sync_confirmed {
+        text += &format!(" ({})", msg!(balance_sync_confirmed, confirmed).render(language));
+    }
+    text + "\n"
 }

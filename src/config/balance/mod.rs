@@ -11,6 +11,10 @@ use std::time::Duration;
 pub const SERVERS_MAX: usize = 2000;
 /// Maximum number of virtual services.
 pub const SERVICES_MAX: usize = 256;
+/// The keys of [`BalanceConfig::timeouts`] in `[ipvs]`.
+pub const TIMEOUT_KEYS: [&str; 3] = ["tcp_timeout", "tcp_fin_timeout", "udp_timeout"];
+/// The longest of these timeouts, in seconds. The kernel counts its ticks in 31 bits.
+pub const TIMEOUT_MAX_S: u32 = 24 * 86_400;
 /// The default scheduler.
 pub(super) const SCHEDULER: &str = "wlc";
 /// The default interval and timeout of a real server's check. It is short, because clients are sent
@@ -26,6 +30,9 @@ pub struct BalanceConfig {
     pub sync: Option<ConnectionSync>,
     /// The directory of maintenance files: a file named after a server drains that server.
     pub maintenance_dir: Option<PathBuf>,
+    /// The seconds after which the kernel forgets an idle TCP connection, a half-closed one, and a
+    /// UDP flow; `None`: unchanged.
+    pub timeouts: [Option<u32>; 3],
 }
 
 /// Settings of the kernel's connection sync daemons.

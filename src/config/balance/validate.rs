@@ -25,6 +25,8 @@ pub struct RawBalance {
     pub sync_id: Option<u8>,
     /// ldirectord's `maintenancedir`: a file in it drains a server.
     pub maintenance_dir: Option<PathBuf>,
+    /// See [`BalanceConfig::timeouts`].
+    pub timeouts: [Option<u32>; 3],
 }
 
 /// Where the connection sync daemons run.
@@ -54,7 +56,7 @@ pub struct RawVirtualService {
 
 /// Validates the services and assigns them to their groups, each of which gets an `ipvs` resource.
 pub(crate) fn complete(raw: &mut Raw, report: &mut Diagnostics) -> BalanceConfig {
-    let RawBalance { mut services, sync, sync_id, maintenance_dir } =
+    let RawBalance { mut services, sync, sync_id, maintenance_dir, timeouts } =
         std::mem::take(&mut raw.balance);
     for written in &mut services {
         join_group(written, &mut raw.groups, report);
@@ -74,6 +76,7 @@ pub(crate) fn complete(raw: &mut Raw, report: &mut Diagnostics) -> BalanceConfig
         services: services.into_iter().map(|written| written.service).collect(),
         sync: interface.map(|interface| ConnectionSync { interface, id }),
         maintenance_dir,
+        timeouts,
     }
 }
 

@@ -1,5 +1,5 @@
 //! Serialisation of load balancing as `[[balance]]` and `[ipvs]`.
-use super::{BalanceConfig, VirtualService, server_check};
+use super::{BalanceConfig, TIMEOUT_KEYS, VirtualService, server_check};
 use crate::Check;
 use crate::write::{OrFalse, RawToml, ToToml, TomlEntries, entry};
 use latido_platform::ipvs::{Forwarding, IpvsServer, ServiceKey};
@@ -9,10 +9,13 @@ impl BalanceConfig {
     /// Its tables in `latido.toml`.
     pub fn tables(&self) -> String {
         let sync = self.sync.as_ref();
-        let ipvs = TomlEntries::default()
+        let mut ipvs = TomlEntries::default()
             .put_if(self.is_used(), "sync", OrFalse(sync.map(|sync| &sync.interface)))
             .optional("sync_id", sync.map(|sync| sync.id))
             .optional("maintenance_dir", self.maintenance_dir.as_ref());
+        for (key, seconds) in TIMEOUT_KEYS.into_iter().zip(self.timeouts) {
+            ipvs = ipvs.optional(key, seconds.map(|it| Duration::from_secs(it.into())));
+        }
         let services: String = self.services.iter().map(VirtualService::table).collect();
         services + &ipvs.under_if_any("[ipvs]")
     }

@@ -2,7 +2,9 @@
 use super::checks;
 use super::table::{TomlTable, TomlValue, keys_of};
 use crate::balance::validate::{RawBalance, RawVirtualService, SyncChoice};
-use crate::balance::{RealServer, SCHEDULER, VirtualService, default_check};
+use crate::balance::{
+    RealServer, SCHEDULER, TIMEOUT_KEYS, TIMEOUT_MAX_S, VirtualService, default_check,
+};
 use crate::diagnostic::{At, Diagnostics, Located};
 use crate::suggest::did_you_mean;
 use crate::{IpvsPart, ResourceSpec, values};
@@ -74,6 +76,14 @@ pub(super) fn read(document: &TomlTable, report: &mut Diagnostics) -> RawBalance
     raw.sync_id = table.integer("sync_id", 0..=255, report).and_then(|id| id.try_into().ok());
     let dir = table.string("maintenance_dir", report);
     raw.maintenance_dir = dir.map(|dir| super::resource_kinds::full_path(dir, report));
+    raw.timeouts = TIMEOUT_KEYS.map(|key| {
+        let span = table.duration(key, report)?;
+        let seconds = u32::try_from(span.value.as_secs()).unwrap_or(u32::MAX);
+        if !(1..=TIMEOUT_MAX_S).contains(&seconds) {
+            report.error(span.at, format!("`{key}` is out of range"), "from 1s to 576h");
+        }
+        Some(seconds)
+    });
     raw
 }
 

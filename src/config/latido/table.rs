@@ -185,7 +185,10 @@ const KEYS: [(&str, &[&str]); 25] = [
     ),
     ("[log]", &["file", "debug_file", "syslog", "debug", "format"]),
     ("[[balance]]", &super::balance::KEYS),
-    ("[ipvs]", &["sync", "sync_id", "maintenance_dir"]),
+    (
+        "[ipvs]",
+        &["sync", "sync_id", "maintenance_dir", "tcp_timeout", "tcp_fin_timeout", "udp_timeout"],
+    ),
 ];
 
 /// Top-level keys.

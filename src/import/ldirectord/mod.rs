@@ -27,7 +27,11 @@ pub fn read_ldirectord_cf(
     let mut report = Diagnostics::default();
     let raw = read(&[(path, "")], lookup, &mut report);
     let services = raw.services.into_iter().map(|written| written.service).collect();
-    let config = BalanceConfig { services, sync: None, maintenance_dir: raw.maintenance_dir };
+    let config = BalanceConfig {
+        services,
+        maintenance_dir: raw.maintenance_dir,
+        ..BalanceConfig::default()
+    };
     ((report.errors() == 0).then_some(config), report.finish())
 }
 

@@ -14,6 +14,14 @@ balance-sync-failed = connection sync on { $interface } is not running, so a tak
     { $error }; check the interface, or change `sync` in [ipvs]
 balance-sync-foreign = another program runs an IPVS sync daemon on { $interface } with ID { $id }: use these
     values in [ipvs], or stop it with `ipvsadm --stop-daemon`
+balance-sync-not-from = no test message of connection sync arrives from { $node } on { $interface }, so moving a
+    group may break its open connections: let multicast to 224.0.0.81, UDP port 8848, pass the switch and the
+    firewalls, or change `sync` in [ipvs]. If { $node } runs Latido 0.2.0, which sends none, upgrade it
+balance-sync-not-to = connection sync on { $interface } does not reach { $node }, so moving a group there breaks
+    its open connections: let multicast to 224.0.0.81, UDP port 8848, pass the switch and the firewalls, or
+    change `sync` in [ipvs]
+balance-sync-untested = cannot test connection sync on { $interface }: { $error }; check that no other program
+    uses UDP port 8848
 balance-repaired = { $service } was changed by another program, and has been restored
 balance-drains-lost = cannot read { $path }: { $error }; drained servers are enabled unless a peer knows them
 balance-drains-unsaved = cannot save the drained servers in { $path }: { $error }; free space or make it writable
@@ -82,4 +90,8 @@ balance-state = { $state }
 balance-sync = Connection sync: { $interface ->
         [none] off
        *[other] { $interface }
+    }
+balance-sync-confirmed = { $confirmed ->
+        [true] confirmed by every running peer
+       *[other] not confirmed
     }

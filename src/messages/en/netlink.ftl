@@ -16,6 +16,7 @@ netlink-connect-ipvs = connect to IPVS
 netlink-edit-service = { $verb } IPVS service { $key }
 netlink-edit-server = { $verb } server { $address } of { $key }
 netlink-sync-daemon = { $verb } an IPVS sync daemon
+netlink-ipvs-timeouts = set the IPVS timeouts
 netlink-read-ipvs = read the IPVS table
 netlink-list-interfaces = list the network interfaces
 netlink-find-interface = look up the interface { $name }

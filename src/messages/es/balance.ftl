@@ -14,6 +14,15 @@ balance-sync-failed = la sincronización de conexiones por { $interface } no fun
     conexiones abiertas: { $error }; revise la interfaz, o cambie `sync` en [ipvs]
 balance-sync-foreign = otro programa ejecuta un demonio de sincronización de IPVS en { $interface } con el ID
     { $id }: use esos valores en [ipvs], o deténgalo con `ipvsadm --stop-daemon`
+balance-sync-not-from = no llegan mensajes de prueba de la sincronización de conexiones de { $node } por
+    { $interface }, y mover un grupo puede cortar sus conexiones abiertas: permita el multicast a 224.0.0.81,
+    puerto UDP 8848, en el switch y los cortafuegos, o cambie `sync` en [ipvs]. Si { $node } ejecuta Latido
+    0.2.0, que no los envía, actualícelo
+balance-sync-not-to = la sincronización de conexiones por { $interface } no llega a { $node }, y mover un grupo
+    allí cortará sus conexiones abiertas: permita el multicast a 224.0.0.81, puerto UDP 8848, en el switch y
+    los cortafuegos, o cambie `sync` en [ipvs]
+balance-sync-untested = no se puede probar la sincronización de conexiones por { $interface }: { $error };
+    compruebe que ningún otro programa usa el puerto UDP 8848
 balance-repaired = otro programa modificó { $service }, y se ha restaurado
 balance-drains-lost = no se puede leer { $path }: { $error }; los servidores drenados vuelven al servicio si
     ningún otro nodo los conoce
@@ -93,4 +102,8 @@ balance-state = { $state ->
 balance-sync = Sincronización de conexiones: { $interface ->
         [none] desactivada
        *[other] { $interface }
+    }
+balance-sync-confirmed = { $confirmed ->
+        [true] confirmada por todos los demás nodos en marcha
+       *[other] sin confirmar
     }

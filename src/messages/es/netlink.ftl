@@ -25,6 +25,7 @@ netlink-connect-ipvs = conectar con IPVS
 netlink-edit-service = { $verb } el servicio IPVS { $key }
 netlink-edit-server = { $verb } el servidor { $address } de { $key }
 netlink-sync-daemon = { $verb } un demonio de sincronización de IPVS
+netlink-ipvs-timeouts = fijar los tiempos de espera de IPVS
 netlink-read-ipvs = leer la tabla de IPVS
 netlink-list-interfaces = listar las interfaces de red
 netlink-find-interface = consultar la interfaz { $name }

@@ -155,6 +155,13 @@ impl IpvsConnection {
     }
 }
 
+/// `struct ip_vs_sync_mesg`, followed by a body that starts with `count` connections.
+pub(super) fn sync_message(id: u8, count: u8, body: &[u8]) -> Vec<u8> {
+    const VERSION: u8 = 1;
+    let [.., high, low] = (8 + body.len()).to_be_bytes();
+    [&[0, id, high, low, count, VERSION, 0, 0], body].concat()
+}
+
 /// A sender of sync messages.
 pub struct ConnectionSender {
     socket: Socket,
@@ -215,12 +222,9 @@ impl ConnectionSender {
     /// # Errors
     /// The interface is down, or a firewall rejects the message.
     pub fn flush(&mut self) -> io::Result<()> {
-        const VERSION: u8 = 1;
         if self.count > 0 {
-            let [.., high, low] = (8 + self.entries.len()).to_be_bytes();
-            let count = std::mem::take(&mut self.count);
-            let mut message = vec![0, self.id, high, low, count, VERSION, 0, 0];
-            message.append(&mut self.entries);
+            let message = sync_message(self.id, std::mem::take(&mut self.count), &self.entries);
+            self.entries.clear();
             self.socket.send_to(&message, &SocketAddr::from(SYNC_GROUP).into())?;
             std::thread::sleep(PAUSE);
         }

@@ -21,10 +21,12 @@ const GET_SERVER: u8 = 8;
 const NEW_DAEMON: u8 = 9;
 const DELETE_DAEMON: u8 = 10;
 const GET_DAEMON: u8 = 11;
+const SET_CONFIG: u8 = 12;
 /// `IPVS_CMD_ATTR_*`.
 const SERVICE: u16 = 1;
 const SERVER: u16 = 2;
 const DAEMON: u16 = 3;
+const TIMEOUTS: [u16; 3] = [4, 5, 6];
 /// `IP_VS_SVC_F_*`.
 const PERSISTENT: u32 = 1;
 const ONE_PACKET: u32 = 4;
@@ -216,6 +218,19 @@ impl IpvsSocket {
         }
         request.end(nest);
         self.socket.command(request, || msg!(netlink_sync_daemon, verb = msg!(netlink_verb, verb)))
+    }
+
+    /// Sets the seconds after which an idle TCP connection, a half-closed one and a UDP flow are
+    /// forgotten, like `ipvsadm --set`. `None` leaves a value unchanged.
+    ///
+    /// # Errors
+    /// `INVAL`: a value is too large.
+    pub fn set_timeouts(&mut self, seconds: [Option<u32>; 3]) -> NetlinkResult<()> {
+        let mut request = request(self.family, SET_CONFIG, NLM_F_ACK);
+        for (attribute, seconds) in TIMEOUTS.into_iter().zip(seconds) {
+            request.number(attribute, seconds.unwrap_or(0));
+        }
+        self.socket.command(request, || msg!(netlink_ipvs_timeouts))
     }
 
     fn dump(

@@ -7,6 +7,7 @@ use super::peers::{PeerExchange, PeerNotes};
 use super::persistence::PersistenceRenewal;
 use super::plan::{Exclusion, WantedEntry};
 use super::record::IpvsRecord;
+use super::sync_confirmation::SyncConfirmation;
 use super::table::{ServiceTable, TableUpdate};
 use super::{BalanceState, Balancer, DirectorRole, half_open, kernel, report};
 use latido_api::Level;
@@ -118,6 +119,7 @@ struct Director {
     /// `None`: the kernel has no IPVS.
     socket: Option<IpvsSocket>,
     daemons: SyncDaemons,
+    confirmation: Option<SyncConfirmation>,
     peers: PeerExchange,
     note: BalanceNote,
     /// The hashes of this machine's addresses that are real servers.
@@ -164,6 +166,7 @@ pub(super) fn start(
         tables: services.iter().map(|_| ServiceTable::default()).collect(),
         socket: None,
         daemons: SyncDaemons { ours: record.daemons, index: None },
+        confirmation: SyncConfirmation::new(config, shared.me),
         peers: PeerExchange::new(config.timing.interval, record.dead_servers.clone()),
         note: BalanceNote {
             rules: shared.rules_digest,
@@ -224,7 +227,10 @@ fn inherit(shared: &Balancer, record: &IpvsRecord, drains: &DrainCounters) {
 
 impl Director {
     fn turn(&mut self) {
-        let shared = self.shared.clone();
+        let (shared, peers) = (self.shared.clone(), *lock(&self.shared.peers));
+        if let Some(confirmation) = &mut self.confirmation {
+            confirmation.exchange(&peers, self.daemons.index);
+        }
         if Instant::now() >= self.next_inspection {
             self.inspect_machine();
             half_open::inspect(&shared);
@@ -233,6 +239,7 @@ impl Director {
         let maintenance = shared.config.maintenance_dir.as_deref().map(in_maintenance);
         let peers = *lock(&shared.peers);
         let mut state = lock(&shared.state);
+        state.sync_confirmed = self.confirmation.as_ref().map(SyncConfirmation::is_confirmed);
         if self.peers.receive(&peers, &mut state.drains) {
             for group in &mut self.groups {
                 // Also resend now, because a failback may come before the second attempt.
@@ -292,7 +299,14 @@ impl Director {
         self.socket = IpvsSocket::open().ok();
         if let Some(socket) = &mut self.socket {
             problems.extend(kernel::apply_settings(config).err());
-            problems.extend(self.daemons.update(socket, config.sync.as_ref()).err());
+            if config.timeouts != [None; 3] {
+                problems.extend(socket.set_timeouts(config.timeouts).err().map(|it| it.message()));
+            }
+            match (self.daemons.update(socket, config.sync.as_ref()), &self.confirmation) {
+                (Err(problem), _) => problems.push(problem),
+                (Ok(()), Some(probes)) => problems.extend(probes.problems(&self.shared.nodes)),
+                (Ok(()), None) => {}
+            }
         }
         let own = kernel::own_servers(config);
         self.own_servers = own.iter().map(|ip| name_hash(&ip.to_string())).collect();
@@ -425,10 +439,9 @@ impl Director {
                     let deleted = found.map(|it| socket.edit_service(TableEdit::Delete, it));
                     deleted.transpose().map(|_| TableUpdate::default())
                 }
-                DirectorRole::Unknown | DirectorRole::Standby => found
-                    .map_or(Ok(TableUpdate::default()), |it| {
-                        TableUpdate::unchanged(socket, it.key)
-                    }),
+                DirectorRole::Unknown | DirectorRole::Standby => {
+                    found.map_or(Ok(TableUpdate::default()), |it| table.unchanged(socket, it.key))
+                }
                 DirectorRole::Director => {
                     let state = lock(&self.shared.state);
                     let plan = &state.services[at];
@@ -441,8 +454,8 @@ impl Director {
                     table.update(socket, (&service.rule, found), wanted, &failed)
                 }
             };
-            outcome = outcome.and(updated.map(|TableUpdate { servers, repaired }| {
-                lock(&self.shared.state).services[at].observe(service, servers);
+            outcome = outcome.and(updated.map(|TableUpdate { servers, finishing, repaired }| {
+                lock(&self.shared.state).services[at].observe(service, servers, finishing);
                 if repaired {
                     let message = msg!(balance_repaired, service = service.rule.key.to_string());
                     log_event(Level::Warning, &format!("{}/balance", group.name), &message);

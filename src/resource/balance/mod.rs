@@ -16,6 +16,7 @@ mod persistence;
 mod plan;
 mod record;
 mod report;
+mod sync_confirmation;
 mod table;
 
 pub use director::{BalanceEvent, BalancePlaces};
@@ -85,6 +86,8 @@ struct BalanceState {
     inherited: Vec<usize>,
     /// A bit for each group that has a director.
     directed: u32,
+    /// `None` without connection sync.
+    sync_confirmed: Option<bool>,
 }
 
 /// The load balancer of this node.

@@ -134,6 +134,8 @@ pub(super) struct ServicePlan {
     /// Servers that had failed when a reload removed them. Their connections are not waited for.
     pub(super) failed_and_removed: Vec<SocketAddr>,
     pub(super) kernel: KernelServers,
+    /// The servers with only half-closed connections that may be in use, sorted.
+    finishing: Vec<SocketAddr>,
 }
 
 impl ServicePlan {
@@ -147,11 +149,22 @@ impl ServicePlan {
             is_full: false,
         };
         let servers = service.servers.iter().map(server).collect();
-        ServicePlan { group, servers, failed_and_removed: Vec::new(), kernel: Vec::new() }
+        ServicePlan {
+            group,
+            servers,
+            failed_and_removed: Vec::new(),
+            kernel: Vec::new(),
+            finishing: Vec::new(),
+        }
     }
 
     /// Records the kernel's table.
-    pub(super) fn observe(&mut self, service: &VirtualService, kernel: KernelServers) {
+    pub(super) fn observe(
+        &mut self,
+        service: &VirtualService,
+        kernel: KernelServers,
+        finishing: Vec<SocketAddr>,
+    ) {
         for (plan, RealServer { rule, .. }) in self.servers.iter_mut().zip(&service.servers) {
             let counts = position(&kernel, rule.address).map(|at| kernel[at].1).unwrap_or_default();
             let limit = match (plan.is_full, rule.resume_connections) {
@@ -162,6 +175,13 @@ impl ServicePlan {
             plan.is_full = limit > 0 && counts.active.saturating_add(counts.inactive) >= limit;
         }
         self.kernel = kernel;
+        // In other services, the traffic may be that of UDP flows, which have no end.
+        self.finishing =
+            if matches!(service.rule.key, ServiceKey::Tcp(_)) { finishing } else { Vec::new() };
+    }
+
+    pub(super) fn is_finishing(&self, address: SocketAddr) -> bool {
+        self.finishing.binary_search(&address).is_ok()
     }
 
     /// The servers that are down or drained, and the fallback while a server is up.
@@ -256,7 +276,8 @@ impl ServicePlan {
     }
 
     fn connections(&self, address: SocketAddr) -> u32 {
-        position(&self.kernel, address).map_or(0, |at| self.kernel[at].1.active)
+        position(&self.kernel, address)
+            .map_or(0, |at| self.kernel[at].1.active.max(self.is_finishing(address).into()))
     }
 }
 

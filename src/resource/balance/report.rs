@@ -190,6 +190,7 @@ impl Balancer {
             node: self.nodes[self.me].clone(),
             services,
             sync: self.config.sync.as_ref().map(|sync| sync.interface.clone()),
+            sync_confirmed: state.sync_confirmed,
             unconfirmed: behind.filter_map(|(node, _)| self.nodes.get(node).cloned()).collect(),
             draining_elsewhere: is_directed.then_some(elsewhere),
             problems: messages.add_all(obstacles.chain(&self.problems(&state))),
@@ -212,7 +213,7 @@ fn service_report(
         let weight = if director { 0 } else { entry.rule().weight };
         let absent = (IpvsServer { weight, ..entry.rule() }, TrafficCounts::default());
         let mut report =
-            server_report(at.map_or(absent, |at| plan.kernel[at]), RealServerState::Fallback);
+            server_report(plan, at.map_or(absent, |at| plan.kernel[at]), RealServerState::Fallback);
         if let Some(known) = plan.servers.get(index) {
             (report.state, report.healthy) = (known.state().into(), known.healthy());
             report.why = messages.add(&known.why());
@@ -220,7 +221,7 @@ fn service_report(
         servers.push(report);
     }
     let removed = plan.kernel.iter().zip(is_listed).filter(|(_, is_listed)| !is_listed);
-    servers.extend(removed.map(|(entry, _)| server_report(*entry, RealServerState::Removed)));
+    servers.extend(removed.map(|(entry, _)| server_report(plan, *entry, RealServerState::Removed)));
     VirtualServiceReport {
         name: service.rule.key.to_string(),
         group: service.group.clone(),
@@ -233,6 +234,7 @@ fn service_report(
 }
 
 fn server_report(
+    plan: &ServicePlan,
     (rule, counts): (IpvsServer, TrafficCounts),
     state: RealServerState,
 ) -> RealServerReport {
@@ -246,6 +248,7 @@ fn server_report(
         weight: rule.weight,
         active,
         inactive,
+        finishing: plan.is_finishing(rule.address),
         connections,
         bytes_in,
         bytes_out,

@@ -2,38 +2,44 @@
 use super::plan::{KernelServers, WantedEntry, can_drain, position};
 use latido_platform::ipvs::{IpvsServer, IpvsService, ServiceKey, TrafficCounts};
 use latido_platform::netlink::{IpvsSocket, NetlinkResult, TableEdit};
+use std::collections::BTreeMap;
 use std::net::SocketAddr;
 use std::time::{Duration, Instant};
 
-/// A removed server is deleted after this long without established connections and without packets:
-/// the kernel counts half-closed connections as inactive.
-const QUIET: Duration = Duration::from_secs(2);
+/// The kernel counts a half-closed connection as inactive, so only traffic reveals one.
+/// It has ended after this long without any. The kernel sums its counters about every two seconds.
+const QUIET: Duration = Duration::from_secs(5);
 
 /// What the director remembers of a service between two updates.
 #[derive(Default)]
 pub(super) struct ServiceTable {
     /// The entries of the last complete update.
     installed: Option<Vec<WantedEntry>>,
-    /// Servers that are not configured, with their byte count and the time of its last change.
-    leaving: Vec<(SocketAddr, u64, Instant)>,
+    /// Each server's last counters, and when they last showed that it was in use.
+    usage: BTreeMap<SocketAddr, (TrafficCounts, Instant)>,
 }
 
 /// The result of an update.
 #[derive(Default)]
 pub(super) struct TableUpdate {
     pub(super) servers: KernelServers,
+    /// The servers with only half-closed connections that may be in use, sorted.
+    pub(super) finishing: Vec<SocketAddr>,
     /// Another program had changed the service.
     pub(super) repaired: bool,
 }
 
-impl TableUpdate {
-    /// Only reads the service.
-    pub(super) fn unchanged(socket: &mut IpvsSocket, key: ServiceKey) -> NetlinkResult<Self> {
-        Ok(TableUpdate { servers: read(socket, key)?, repaired: false })
-    }
-}
-
 impl ServiceTable {
+    /// Only reads the service.
+    pub(super) fn unchanged(
+        &mut self,
+        socket: &mut IpvsSocket,
+        key: ServiceKey,
+    ) -> NetlinkResult<TableUpdate> {
+        let servers = read(socket, key)?;
+        Ok(TableUpdate { finishing: self.finishing(&servers), servers, repaired: false })
+    }
+
     /// Makes the kernel's service match `rule` and `wanted`. Other servers drain, unless `failed`.
     pub(super) fn update(
         &mut self,
@@ -60,11 +66,11 @@ impl ServiceTable {
             });
         }
         let mut differs = found != Some(rule) || !edits.is_empty();
-        let before = std::mem::take(&mut self.leaving);
+        let finishing = self.finishing(&servers);
         for ((old, counts), _) in servers.iter().zip(is_configured).filter(|(_, known)| !known) {
             differs |= old.weight > 0;
             let drains = can_drain(rule.key) && !failed.contains(&old.address);
-            if !drains || self.is_idle(old.address, counts, &before) {
+            if !drains || (counts.active == 0 && finishing.binary_search(&old.address).is_err()) {
                 edits.push((TableEdit::Delete, *old));
             } else if old.weight > 0 {
                 edits.push((TableEdit::Change, IpvsServer { weight: 0, ..*old }));
@@ -86,19 +92,23 @@ impl ServiceTable {
             servers = read(socket, rule.key)?;
         }
         self.installed = Some(wanted);
-        Ok(TableUpdate { servers, repaired: is_settled && differs })
+        Ok(TableUpdate { servers, finishing, repaired: is_settled && differs })
     }
 
-    fn is_idle(
-        &mut self,
-        address: SocketAddr,
-        counts: &TrafficCounts,
-        before: &[(SocketAddr, u64, Instant)],
-    ) -> bool {
-        let unchanged = before.iter().find(|it| (it.0, it.1) == (address, counts.bytes_in));
-        let since = unchanged.map_or_else(Instant::now, |it| it.2);
-        self.leaving.push((address, counts.bytes_in, since));
-        counts.active == 0 && (counts.inactive == 0 || since.elapsed() >= QUIET)
+    /// Records the counters, and returns [`TableUpdate::finishing`].
+    fn finishing(&mut self, servers: &KernelServers) -> Vec<SocketAddr> {
+        let (before, mut finishing) = (std::mem::take(&mut self.usage), Vec::new());
+        for (IpvsServer { address, .. }, counts) in servers {
+            let idle = before.get(address).filter(|(old, _)| {
+                old.bytes_in == counts.bytes_in && old.inactive >= counts.inactive
+            });
+            let used = idle.map_or_else(Instant::now, |it| it.1);
+            self.usage.insert(*address, (*counts, used));
+            if counts.active == 0 && counts.inactive > 0 && used.elapsed() < QUIET {
+                finishing.push(*address);
+            }
+        }
+        finishing
     }
 }
 

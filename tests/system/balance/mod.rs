@@ -16,6 +16,7 @@ macro_rules! scenes {
 mod adoption;
 mod both;
 mod client;
+mod connections;
 mod drain;
 mod failures;
 mod ldirectord;

@@ -198,6 +198,25 @@ fn a_package_is_installed_serves_is_upgraded_and_removed() {
     assert_eq!(kept, ["/etc/latido/keys", "/etc/latido/latido.toml"], "the keys are yours");
 }
 
+#[test]
+fn a_real_server_starts_no_temporary_or_foreign_program_at_boot() {
+    let lan = lan::Lan::new();
+    let server = lan.install(lan::Model { cables: None, ..lan::LAPTOP });
+    for (dir, owner) in [("/tmp", "root"), ("/opt", "ana")] {
+        server.does(&format!(
+            "set -e; mv /usr/bin/latido {dir}; chown {owner} {dir}/latido
+             {dir}/latido balance real-server 192.168.0.20; rm {dir}/latido
+             ip address delete 192.168.0.20/32 dev lo
+             systemctl restart latido-real-server-192.168.0.20
+             ip address show lo | grep 192.168.0.20"
+        ));
+        assert_eq!(server.does("stat -c '%U %a' /usr/bin/latido").trim(), "root 755");
+    }
+    server.does("mv /usr/bin/latido /tmp; cp /bin/false /usr/bin/latido");
+    server.fails("sudo /tmp/latido balance real-server 192.168.0.21", "is too old");
+    server.does("! ip address show lo | grep 192.168.0.21");
+}
+
 fn a_real_server_is_prepared_at_each_boot(server: &Machine) {
     let is_ready = || server.does("ip address show lo").contains("2001:db8::20/128");
     server.does("latido balance real-server 2001:db8::20");
