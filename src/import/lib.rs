@@ -12,8 +12,8 @@ mod ldirectord;
 pub use copiers::{Copied, Copier, read_copier};
 pub use heartbeat::for_reload;
 pub use keepalived::{
-    HostFiles, KeepalivedConversion, KeepalivedNode, LocalFiles, convert_keepalived,
-    keepalived_addresses,
+    HostFiles, KeepalivedConversion, KeepalivedNode, KeepalivedVersion, LocalFiles,
+    convert_keepalived, keepalived_addresses,
 };
 pub use ldirectord::{HostLookup, read_ldirectord_cf, remember_host_names, system_lookup};
 

@@ -2,21 +2,25 @@
 //! address that both manage gets two owners.
 use latido_config::{ConfigSource, HA_DIR, NodeConfig};
 use latido_import::{
-    HostFiles, KeepalivedNode, LocalFiles, keepalived_addresses, load_without_keys,
+    HostFiles, KeepalivedNode, KeepalivedVersion, LocalFiles, keepalived_addresses,
+    load_without_keys,
 };
 use latido_messages::{Message, msg};
+use latido_platform::process::printed_by;
 use latido_platform::process_list::ListedProcess;
 use latido_platform::systemd;
 use serde::{Deserialize, Serialize};
+use std::io::{BufRead, BufReader};
 use std::net::IpAddr;
 use std::path::{Path, PathBuf};
+use std::process::Command;
 use std::time::Duration;
 
 const KEEPALIVED_CONF: &str = "/etc/keepalived/keepalived.conf";
-const SYSTEMCTL_LIMIT: Duration = Duration::from_secs(5);
+const COMMAND_LIMIT: Duration = Duration::from_secs(5);
 const PROGRAM_DIRS: [&str; 5] = [
-    "/usr/sbin",
     "/usr/local/sbin",
+    "/usr/sbin",
     "/usr/lib/heartbeat",
     "/usr/lib64/heartbeat",
     "/usr/libexec/heartbeat",
@@ -38,7 +42,7 @@ impl OldProgram {
     /// All detected programs.
     pub const ALL: [OldProgram; 3] = [Self::Keepalived, Self::Heartbeat, Self::Ucarp];
 
-    /// The name of its processes and of its service.
+    /// The name of its executable and of its service.
     pub fn name(self) -> &'static str {
         match self {
             Self::Keepalived => "keepalived",
@@ -51,7 +55,17 @@ impl OldProgram {
     /// evidence, because they remain after the package is removed.
     pub fn is_installed(self) -> bool {
         let unit = Path::new(ENABLED_UNITS).join(self.name()).with_extension("service");
-        unit.exists() || PROGRAM_DIRS.iter().any(|dir| Path::new(dir).join(self.name()).exists())
+        unit.exists() || self.executable().is_some()
+    }
+
+    fn executable(self) -> Option<PathBuf> {
+        PROGRAM_DIRS.iter().map(|dir| Path::new(dir).join(self.name())).find(|it| it.exists())
+    }
+
+    /// The program of a process that could own an address. Its name is no evidence: any user can
+    /// choose one, and keepalived has settings for it.
+    fn of(process: &ListedProcess) -> Option<OldProgram> {
+        Self::ALL.into_iter().find(|it| process.runs(it.name()) && process.may_configure_network())
     }
 
     /// The drop-in by which `latido adopt` keeps its service from starting.
@@ -70,7 +84,7 @@ impl OldProgram {
     pub fn is_enabled(self) -> bool {
         let (name, is_installed) = (self.name(), self.is_installed());
         if is_installed && systemd::is_running() {
-            let state = systemd::run(&["is-enabled", name], SYSTEMCTL_LIMIT).unwrap_or_default();
+            let state = systemd::run(&["is-enabled", name], COMMAND_LIMIT).unwrap_or_default();
             return state.lines().any(|line| line == "enabled");
         }
         let starts =
@@ -147,16 +161,46 @@ fn words_of(path: &Path) -> Vec<String> {
     words
 }
 
+/// The version of this machine's keepalived.
+pub fn installed_keepalived() -> Option<KeepalivedVersion> {
+    let program = OldProgram::Keepalived;
+    [program.name().into()].into_iter().chain(program.executable()).find_map(|path: PathBuf| {
+        let mut command = Command::new(path);
+        command.arg("--version");
+        KeepalivedVersion::printed_in(&printed_by(command, COMMAND_LIMIT)?)
+    })
+}
+
+/// The file that keepalived reads without `-f`: the one chosen at its build, or else the usual one.
+/// The executable is searched and not run, because it may belong to a container.
+fn default_keepalived_conf(executable: &Path, files: &dyn HostFiles) -> String {
+    let file = std::fs::File::open(executable).into_iter();
+    let strings = file.flat_map(|file| BufReader::new(file).split(0).map_while(Result::ok));
+    strings
+        .filter(|it| it.starts_with(b"/") && it.ends_with(b"/keepalived.conf"))
+        .filter_map(|it| String::from_utf8(it).ok())
+        .find(|path| path != KEEPALIVED_CONF && files.read(Path::new(path)).is_ok())
+        .unwrap_or(KEEPALIVED_CONF.into())
+}
+
 impl OldDaemon {
-    fn new(program: OldProgram, pid: Option<i32>, words: &[String]) -> OldDaemon {
+    fn new(
+        program: OldProgram,
+        pid: Option<i32>,
+        executable: &Path,
+        words: &[String],
+    ) -> OldDaemon {
         let mut daemon =
             OldDaemon { program, pid, path: String::new(), id: None, addresses: Vec::new() };
         match program {
             OldProgram::Keepalived => {
                 const FLAGS: &str = "PCBlDGXVIRndmxe";
-                daemon.id = option(words, ('i', "--config-id"), FLAGS);
-                daemon.path =
-                    option(words, ('f', "--use-file"), FLAGS).unwrap_or(KEEPALIVED_CONF.into());
+                // A unit's command line may have variables, whose values are unknown.
+                daemon.id =
+                    option(words, ('i', "--config-id"), FLAGS).filter(|id| !id.contains('$'));
+                daemon.path = option(words, ('f', "--use-file"), FLAGS)
+                    .filter(|path| !path.contains('$'))
+                    .unwrap_or_else(|| default_keepalived_conf(executable, &ProcessFiles(pid)));
                 let name = rustix::system::uname().nodename().to_string_lossy().into_owned();
                 let short = name.split('.').next().unwrap_or_default();
                 daemon.id.get_or_insert(short.to_owned());
@@ -177,12 +221,13 @@ impl OldDaemon {
         daemon
     }
 
-    /// This daemon as an input of the keepalived importer.
+    /// This daemon as an input of the keepalived importer, without a version.
     pub fn as_node<'a>(&self, name: &str, files: &'a dyn HostFiles) -> KeepalivedNode<'a> {
         KeepalivedNode {
             name: name.to_owned(),
             id: self.id.clone(),
             path: (&self.path).into(),
+            version: None,
             files,
         }
     }
@@ -191,15 +236,17 @@ impl OldDaemon {
     pub fn running() -> Vec<OldDaemon> {
         let mut found = Vec::new();
         for process in ListedProcess::all() {
-            if let Some(program) = OldProgram::ALL.into_iter().find(|it| it.name() == process.name)
-                && ListedProcess::of(process.parent).is_none_or(|it| it.name != process.name)
+            if let Some(program) = OldProgram::of(&process)
+                && ListedProcess::of(process.parent)
+                    .is_none_or(|it| OldProgram::of(&it) != Some(program))
             {
                 let words =
                     process.arguments().into_iter().map(|it| it.to_string_lossy().into_owned());
                 let words: Vec<String> = words.collect();
                 // Other programs are also named `heartbeat`; Linux-HA's sets a process title.
                 if program != OldProgram::Heartbeat || words.concat().starts_with("heartbeat:") {
-                    found.push(OldDaemon::new(program, Some(process.pid), &words));
+                    let executable = PathBuf::from(format!("/proc/{}/exe", process.pid));
+                    found.push(OldDaemon::new(program, Some(process.pid), &executable, &words));
                 }
             }
         }
@@ -209,7 +256,16 @@ impl OldDaemon {
     /// The instance that its service would start.
     pub fn configured(program: OldProgram) -> OldDaemon {
         let options = |dir| words_of(&Path::new(dir).join(program.name()));
-        OldDaemon::new(program, None, &["/etc/default", "/etc/sysconfig"].map(options).concat())
+        let unit = systemd::is_running().then(|| systemd::show("ExecStart", &[program.name()]));
+        let command = unit.iter().flatten().flat_map(|it| it.words("ExecStart"));
+        let mut words = Vec::from_iter(command.map(str::to_owned));
+        let started = words.iter().find_map(|it| it.strip_prefix("path=")).map(PathBuf::from);
+        // A program in /etc is an init script.
+        let executable = started.filter(|it| !it.starts_with("/etc")).or(program.executable());
+        words.extend(
+            ["/etc/default", "/etc/sysconfig", "/usr/local/etc/sysconfig"].map(options).concat(),
+        );
+        OldDaemon::new(program, None, &executable.unwrap_or_default(), &words)
     }
 
     /// The running instances, followed by those that start at boot.

@@ -4,6 +4,10 @@ use super::process_tree::WatchedProcess;
 use latido_core::time::Instant;
 use std::fs;
 use std::os::unix::ffi::OsStrExt;
+use std::path::PathBuf;
+
+/// Its number in capabilities(7).
+const CAP_NET_ADMIN: u32 = 12;
 
 /// One process, as it was a moment ago.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -12,7 +16,7 @@ pub struct ListedProcess {
     pub pid: i32,
     /// Its parent's PID.
     pub parent: i32,
-    /// The first 15 bytes of its program's name.
+    /// The first 15 bytes of its program's name, or any name that it has given itself.
     pub name: String,
     /// When it was started.
     pub started: Instant,
@@ -44,6 +48,33 @@ impl ListedProcess {
     /// All, including those of containers. This needs no privileges.
     pub fn in_all_namespaces() -> impl Iterator<Item = ListedProcess> {
         pids().filter_map(ListedProcess::of)
+    }
+
+    /// The path from which its executable was loaded; for a script, that of the interpreter.
+    pub fn executable(&self) -> Option<PathBuf> {
+        let link = fs::read_link(format!("/proc/{}/exe", self.pid)).ok()?;
+        let path = link.as_os_str().as_bytes();
+        Some(std::ffi::OsStr::from_bytes(path.strip_suffix(b" (deleted)").unwrap_or(path)).into())
+    }
+
+    /// Whether its executable has this file name, perhaps with a version or an extension.
+    pub fn runs(&self, program: &str) -> bool {
+        let path = self.executable().unwrap_or_default();
+        let rest = path.file_name().unwrap_or_default().as_bytes().strip_prefix(program.as_bytes());
+        matches!(rest, Some([] | [b'.', ..] | [b'-', b'0'..=b'9', ..]))
+    }
+
+    /// Whether it can change this machine's addresses: as root, or with `CAP_NET_ADMIN`.
+    pub fn may_configure_network(&self) -> bool {
+        let status = fs::read(format!("/proc/{}/status", self.pid)).unwrap_or_default();
+        let status = String::from_utf8_lossy(&status);
+        let field = |name| status.lines().find_map(|it| it.strip_prefix(name)).unwrap_or_default();
+        let permitted = u64::from_str_radix(field("CapPrm:").trim(), 16).unwrap_or(0);
+        // Anybody gets all capabilities in a new user namespace, but they count only there.
+        let users = |process: &str| fs::read_link(format!("/proc/{process}/ns/user")).ok();
+        field("Uid:").split_whitespace().any(|id| id == "0")
+            || (permitted >> CAP_NET_ADMIN & 1 == 1
+                && users(&self.pid.to_string()) == users("self"))
     }
 
     /// Its command line.

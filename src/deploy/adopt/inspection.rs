@@ -226,8 +226,9 @@ fn heartbeat_groups(config: &NodeConfig, me: usize) -> Result<GroupSet, String> 
     wait_until(TRANSITION_SECONDS, &mut || {
         held = output_of(&["cl_status", "rscstatus"])?;
         let scripts = ["ResourceManager", "mach_down", "req_resource", "harc"];
-        let is_busy =
-            held == "transition" || ListedProcess::all().any(|it| scripts.contains(&&*it.name));
+        let is_busy = held == "transition"
+            || ListedProcess::all()
+                .any(|it| scripts.contains(&&*it.name) && it.may_configure_network());
         Ok(is_busy.then(|| "Heartbeat is starting or stopping resources".to_owned()))
     })?;
     let mut owned = GroupSet::EMPTY;

@@ -9,7 +9,7 @@ use latido_config::{
 };
 use latido_core::id::GroupId;
 use latido_engine::Adoption;
-use latido_import::{HostFiles, convert_keepalived};
+use latido_import::{HostFiles, KeepalivedNode, KeepalivedVersion, convert_keepalived};
 use latido_inspect::old_daemons::OldProgram;
 use latido_platform::systemd;
 use std::path::Path;
@@ -49,9 +49,23 @@ impl HostFiles for AgentSession {
         self.run(&["test", "-f", &path, "-a", "-x", &path]).is_ok()
     }
 
+    fn is_private(&self, path: &Path) -> bool {
+        let has = |path: &Path, mode| {
+            let found = self.run(&["find", "-L", &path.to_string_lossy(), "-prune", "-perm", mode]);
+            found.is_ok_and(|found| !found.is_empty())
+        };
+        !has(path, "-004") || path.parent().is_some_and(|dir| !has(dir, "-001"))
+    }
+
     fn has_user(&self, name: &str) -> bool {
         self.run(&["id", "--", name]).is_ok()
     }
+}
+
+/// The version of a node's running keepalived; `None` if its executable has been replaced since.
+fn running_version(node: &AgentSession, old: &OldNode) -> Option<KeepalivedVersion> {
+    let executable = node.run(&["readlink", &format!("/proc/{}/exe", old.daemon.pid?)]).ok()?;
+    KeepalivedVersion::printed_in(&node.run(&[executable.trim_end(), "--version"]).ok()?)
 }
 
 impl AdoptPlan {
@@ -118,7 +132,10 @@ impl AdoptPlan {
     }
 
     fn convert(&mut self, nodes: &BothNodes, olds: &[OldNode; 2]) -> Result<FileContents, String> {
-        let both = [0, 1].map(|at| olds[at].daemon.as_node(&nodes[at].name, &nodes[at]));
+        let both = [0, 1].map(|at| KeepalivedNode {
+            version: running_version(&nodes[at], &olds[at]),
+            ..olds[at].daemon.as_node(&nodes[at].name, &nodes[at])
+        });
         let converted = convert_keepalived(&both, Path::new(KEYS_FILE));
         print_all(&converted.diagnostics);
         let text = converted.toml.ok_or(
@@ -127,7 +144,7 @@ impl AdoptPlan {
         )?;
         progress(format_args!("\n{LATIDO_TOML}:\n\n{text}"));
         self.losses = converted.losses;
-        Ok(FileContents::new(&text, 0o644))
+        Ok(FileContents::new(&text, if converted.is_private { 0o600 } else { 0o644 }))
     }
 
     /// Gives both nodes the key that one of them has, or a new one.

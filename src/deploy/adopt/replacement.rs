@@ -83,7 +83,7 @@ impl FrozenDaemon {
             let is_part = |it: &ListedProcess| {
                 frozen.processes.contains(&it.parent)
                     && !frozen.processes.contains(&it.pid)
-                    && (program == OldProgram::Heartbeat || it.name == program.name())
+                    && (program == OldProgram::Heartbeat || it.runs(program.name()))
             };
             let children: Vec<i32> =
                 ListedProcess::all().filter(is_part).map(|it| it.pid).collect();

@@ -3,6 +3,7 @@ use super::host::KeepalivedHost;
 use super::instance::VrrpInstance;
 use super::syntax::ConfStatement;
 use super::tables::NodeTable;
+use super::virtual_mac;
 use latido_config::parse_route;
 use latido_platform::neighbour;
 use std::net::{IpAddr, Ipv4Addr};
@@ -41,17 +42,45 @@ pub(super) fn address_in(line: &ConfStatement) -> Option<(IpAddr, u8, usize)> {
     prefixed(line.word(index)).map(|(address, bits)| (address, bits, index))
 }
 
+/// Whether an instance uses IPv6. The first statement that implies an IP version decides.
+pub(super) fn is_ipv6_instance(block: &ConfStatement) -> bool {
+    let implied = |line: &ConfStatement| match line.word(0) {
+        "native_ipv6" => Some(true),
+        "unicast_src_ip" | "mcast_src_ip" | "mcast_dst_ip" => {
+            Some(prefixed(line.word(1))?.0.is_ipv6())
+        }
+        "virtual_ipaddress" | "unicast_peer" => {
+            Some(line.body.iter().find_map(address_in)?.0.is_ipv6())
+        }
+        _ => None,
+    };
+    block.body.iter().find_map(implied).unwrap_or(false)
+}
+
+/// Whether keepalived uses an address in one of the [`LISTS`] of an instance.
+pub(super) fn fits(list: &str, address: IpAddr, is_ipv6_instance: bool) -> bool {
+    list == "virtual_ipaddress_excluded" || address.is_ipv6() == is_ipv6_instance
+}
+
 /// Adds the addresses and routes to an instance.
 pub(super) fn read(instance: &mut VrrpInstance) {
     let (host, block) = (instance.host, instance.block);
-    if let Some(line) = block.last("use_vmac") {
-        let problem = "the virtual MAC address stays the same, but its interface gets a name that \
-                       starts with `latido`";
-        let fix = "update firewall rules and services that use the old name";
-        host.notes.warn(line.at, problem, fix);
-    }
+    instance.vmac = virtual_mac::read(instance);
+    let is_ipv6 = is_ipv6_instance(block);
     for &list in LISTS {
-        host.items(block, list).into_iter().for_each(|line| address(instance, line));
+        for line in host.items(block, list) {
+            match address_in(line) {
+                Some((ip, ..)) if !fits(list, ip, is_ipv6) => {
+                    let problem = format!(
+                        "{ip} is not converted: keepalived ignores it, because the instance has \
+                         the other IP version"
+                    );
+                    let fix = "to use it, move it to `virtual_ipaddress_excluded`";
+                    host.quirk(line.at, problem, fix);
+                }
+                _ => address(instance, line),
+            }
+        }
     }
     for line in host.items(block, "virtual_routes") {
         match route(instance, line) {
@@ -68,16 +97,18 @@ pub(super) fn read(instance: &mut VrrpInstance) {
 
 /// Whether this is the name of the instance's macvlan interface.
 fn is_vmac(instance: &VrrpInstance, name: &str) -> bool {
-    instance.block.last("use_vmac").is_some_and(|line| match line.word(1) {
-        "" => name == format!("vrrp.{}", instance.id),
-        own => name == own,
-    })
+    instance.vmac.as_ref().is_some_and(|vmac| vmac.name == name)
 }
 
 fn address<'a>(instance: &mut VrrpInstance<'a>, line: &'a ConfStatement) {
     let (host, block) = (instance.host, instance.block);
     let Some((address, bits, own)) = address_in(line) else { return host.invalid(line) };
     let mut table = NodeTable::new(host, &address.to_string(), line.at);
+    if let Some((_, prefix)) = line.word(own).split_once('/').filter(|it| it.1.parse() != Ok(bits))
+    {
+        let problem = format!("the prefix length `{prefix}` is not understood, and becomes {bits}");
+        host.notes.loss(line.at, problem, "write the number of bits");
+    }
     let (mut device, mut label, mut broadcast) = (instance.interface, "", String::new());
     let (mut has_vmac, mut index) = (block.has("use_vmac_addr"), 0);
     while let Some(word) = line.words.get(index) {
@@ -95,7 +126,7 @@ fn address<'a>(instance: &mut VrrpInstance<'a>, line: &'a ConfStatement) {
             ("scope", "global", _) | ("nodad", ..) => {}
             ("use_vmac", ..) => has_vmac = true,
             _ if OPTIONS_LOST.contains(&word.as_str()) => lose_option(host, &table, word),
-            _ => report_extra_word(host, line, word),
+            _ => host.unknown_word(line, word),
         }
         index += 1 + usize::from(OPTIONS_WITH_VALUE.contains(&word.as_str()));
     }
@@ -106,11 +137,12 @@ fn address<'a>(instance: &mut VrrpInstance<'a>, line: &'a ConfStatement) {
     table.text("address", &format!("{}/{bits}", table.subject));
     table.text("interface", device);
     table.text("broadcast", &broadcast);
-    has_vmac |= block.has("use_vmac") && device == instance.interface;
+    has_vmac |= instance.vmac.is_some() && device == instance.interface;
     if has_vmac {
         // RFC 5798, section 7.3.
         let usual = [0, 0, 0x5e, 0, 1 + u8::from(instance.is_ipv6()), instance.id];
-        table.text("virtual_mac", &neighbour::show(usual));
+        let own = instance.vmac.as_ref().and_then(|vmac| vmac.mac);
+        table.text("virtual_mac", &neighbour::show(own.unwrap_or(usual)));
     }
     if !has_vmac && address.is_ipv4() && label.starts_with(&format!("{device}:")) {
         table.text("label", label);
@@ -124,11 +156,6 @@ fn address<'a>(instance: &mut VrrpInstance<'a>, line: &'a ConfStatement) {
     let refresh = host.millis(block, "garp_master_refresh").or(refresh);
     table.millis("reannounce", refresh.unwrap_or(60_000).max(1000), 60_000);
     instance.resources.push(table);
-}
-
-pub(super) fn report_extra_word(host: &KeepalivedHost, line: &ConfStatement, word: &str) {
-    let problem = format!("keepalived ignores the `{word}` on this line");
-    host.notes.warn(line.at, problem, "remove it; each address needs its own line");
 }
 
 fn lose_option(host: &KeepalivedHost, table: &NodeTable, option: &str) {

@@ -73,9 +73,11 @@ fn links(hosts: &[KeepalivedHost], routers: &[VirtualRouter]) -> String {
         let (mut peers, mut tables, mut is_new) = (BTreeSet::new(), Vec::new(), true);
         for instance in router {
             peers.extend(instance.peers.iter().cloned());
-            let own = instance.block.value(["unicast_src_ip", "mcast_src_ip"]);
-            if let Some(own) = own.and_then(|own| own.parse::<std::net::IpAddr>().ok()) {
-                peers.insert(own.to_string());
+            if let Some(line) = instance.block.last(["unicast_src_ip", "mcast_src_ip"]) {
+                match line.word(1).parse::<std::net::IpAddr>() {
+                    Ok(own) => _ = peers.insert(own.to_string()),
+                    Err(_) => instance.host.invalid(line),
+                }
             }
         }
         let peers = Vec::from_iter(peers);

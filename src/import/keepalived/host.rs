@@ -1,7 +1,8 @@
 //! One node's files and the values in their statements.
 use super::notes::ConversionNotes;
 use super::syntax::{self, ConfStatement, KeywordSet};
-use super::{KeepalivedNode, lines};
+use super::{KeepalivedNode, KeepalivedVersion, lines};
+use latido_config::diagnostic::At;
 use latido_config::files;
 use std::os::unix::fs::PermissionsExt;
 use std::path::Path;
@@ -22,6 +23,10 @@ pub trait HostFiles {
     fn list(&self, dir: &Path) -> Vec<String>;
     /// Whether this is an executable file.
     fn is_program(&self, path: &Path) -> bool;
+    /// Whether the mode of a file or of its directory keeps other users from reading it.
+    fn is_private(&self, _: &Path) -> bool {
+        false
+    }
     /// Whether this user exists.
     fn has_user(&self, name: &str) -> bool;
 }
@@ -44,6 +49,12 @@ impl HostFiles for LocalFiles {
         path.metadata().is_ok_and(|it| it.is_file() && it.permissions().mode() & 0o111 != 0)
     }
 
+    fn is_private(&self, path: &Path) -> bool {
+        let lacks =
+            |it: &Path, bit: u32| it.metadata().is_ok_and(|it| it.permissions().mode() & bit == 0);
+        lacks(path, 0o004) || path.parent().is_some_and(|dir| lacks(dir, 0o001))
+    }
+
     fn has_user(&self, name: &str) -> bool {
         latido_platform::user::User::lookup(name, None).is_ok()
     }
@@ -52,6 +63,7 @@ impl HostFiles for LocalFiles {
 pub(super) struct KeepalivedHost<'a> {
     /// The node's name in lower case.
     pub(super) name: String,
+    pub(super) version: Option<KeepalivedVersion>,
     pub(super) files: &'a dyn HostFiles,
     pub(super) notes: &'a ConversionNotes,
     pub(super) root: ConfStatement,
@@ -61,19 +73,46 @@ pub(super) struct KeepalivedHost<'a> {
 
 impl<'a> KeepalivedHost<'a> {
     pub(super) fn read(node: &KeepalivedNode<'a>, notes: &'a ConversionNotes) -> Self {
-        let mut root = syntax::nest(lines::read(node, notes), notes);
+        let mut root = syntax::nest(lines::read(node, notes), node.version, notes);
         let mut globals = ConfStatement::default();
         for block in root.body.iter_mut().filter(|block| block.is("global_defs")) {
             globals.body.append(&mut block.body);
             block.mark_read();
         }
-        Self { name: node.name.to_ascii_lowercase(), files: node.files, notes, root, globals }
+        let (name, version) = (node.name.to_ascii_lowercase(), node.version);
+        Self { name, version, files: node.files, notes, root, globals }
     }
 
+    /// Reports a statement that cannot be parsed. keepalived may use it, or a part of it.
     pub(super) fn invalid(&self, line: &ConfStatement) {
-        let problem =
-            format!("keepalived ignores the invalid `{}`, and so does the conversion", line.text);
-        self.notes.warn(line.at, problem, "correct or remove it");
+        let problem = format!("`{}` is not understood, so it is not converted", line.text);
+        self.notes.loss(line.at, problem, "correct or remove it");
+    }
+
+    pub(super) fn unknown_word(&self, line: &ConfStatement, word: &str) {
+        let problem = format!("`{word}` after `{}` is not understood", line.word(0));
+        self.notes.loss(line.at, problem, "correct or remove it, or give it its own line");
+    }
+
+    /// Reports the word at `index`, if the statement is that long.
+    pub(super) fn expect_end(&self, line: &ConfStatement, index: usize) {
+        if let Some(word) = line.words.get(index) {
+            self.unknown_word(line, word);
+        }
+    }
+
+    /// See [`ConversionNotes::quirk`].
+    pub(super) fn quirk(&self, at: At, problem: impl AsRef<str>, fix: &str) {
+        self.notes.quirk(self.version, at, problem.as_ref(), fix);
+    }
+
+    /// Reports a statement that is converted as written, unless this keepalived supports it.
+    pub(super) fn requires(&self, first: KeepalivedVersion, line: &ConfStatement) {
+        if self.version < Some(first) {
+            let problem =
+                format!("`{}` is converted as keepalived {first} and later read it", line.text);
+            self.notes.loss(line.at, problem, "make sure that this is what you want");
+        }
     }
 
     /// The last valid integer value of any of the `keywords`.
@@ -113,7 +152,7 @@ impl<'a> KeepalivedHost<'a> {
     ) -> Vec<&'s ConfStatement> {
         let mut items = Vec::new();
         for list in block.all(keywords) {
-            list.mark_read();
+            list.body.iter().for_each(ConfStatement::mark_read);
             items.extend(&list.body);
             if items.len() > ITEMS_MAX {
                 let problem = format!("`{}` has more than 256 entries", list.word(0));

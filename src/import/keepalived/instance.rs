@@ -4,6 +4,7 @@ use super::host::KeepalivedHost;
 use super::syntax::ConfStatement;
 use super::tables::NodeTable;
 use super::trackers::{self, VrrpTracker};
+use super::virtual_mac::VmacInterface;
 use std::collections::BTreeSet;
 use std::net::IpAddr;
 
@@ -20,6 +21,7 @@ pub(super) struct VrrpInstance<'a> {
     /// Its `virtual_router_id`.
     pub(super) id: u8,
     pub(super) interface: &'a str,
+    pub(super) vmac: Option<VmacInterface>,
     pub(super) priority: u32,
     pub(super) starts_as_master: bool,
     pub(super) preempts: bool,
@@ -56,6 +58,7 @@ impl<'a> VrrpInstance<'a> {
             sync: sync_group(host, block.word(1)),
             id: host.number(block, "virtual_router_id", (1, 255)).unwrap_or(0) as u8,
             interface: block.value("interface").unwrap_or_default(),
+            vmac: None,
             priority: priority.unwrap_or(if is_owner { ADDRESS_OWNER } else { 100 }),
             starts_as_master,
             preempts: block.last(["preempt", "nopreempt"]).is_none_or(|line| line.is("preempt")),
@@ -68,8 +71,9 @@ impl<'a> VrrpInstance<'a> {
             trackers: Vec::new(),
         };
         for line in host.items(block, "unicast_peer") {
-            if line.word(1).parse::<IpAddr>().is_ok() {
-                addresses::report_extra_word(host, line, line.word(1));
+            let mut options = line.words.iter().skip(1).step_by(2);
+            if let Some(word) = options.find(|it| !matches!(it.as_str(), "min_ttl" | "max_ttl")) {
+                host.unknown_word(line, word);
             }
             match line.word(0).parse::<IpAddr>() {
                 Ok(peer) => _ = instance.peers.insert(peer.to_string()),
@@ -107,13 +111,13 @@ impl<'a> VrrpInstance<'a> {
             self.preempts = true;
             let problem = "`nopreempt` never worked with `state MASTER` or priority 255";
             let fix = "to keep the group where it is, set `failback = \"manual\"`";
-            notes.warn(block.at, problem, fix);
+            self.host.quirk(block.at, problem, fix);
         }
         if self.preempt_delay_ms > 0 && (self.starts_as_master || is_strict || !self.preempts) {
             self.preempt_delay_ms = 0;
             let problem =
                 "`preempt_delay` never worked with `state MASTER`, `nopreempt` or strict mode";
-            notes.warn(block.at, problem, "to delay the failback, set `failback_delay`");
+            self.host.quirk(block.at, problem, "to delay the failback, set `failback_delay`");
         }
     }
 
@@ -149,7 +153,7 @@ fn sync_group<'a>(host: &'a KeepalivedHost, name: &str) -> Option<&'a ConfStatem
     let mut groups = host.root.body.iter().filter(|block| block.is("vrrp_sync_group"));
     let lists_it = |line: &&ConfStatement| line.words.iter().any(|word| word == name);
     let found = groups.find(|group| host.items(group, "group").iter().any(lists_it));
-    found.inspect(|group| group.was_read.set(true))
+    found.inspect(|group| group.mark_keyword())
 }
 
 fn instances<'a>(host: &'a KeepalivedHost) -> Vec<VrrpInstance<'a>> {
@@ -166,7 +170,7 @@ fn instances<'a>(host: &'a KeepalivedHost) -> Vec<VrrpInstance<'a>> {
             block.mark_read();
             let problem =
                 format!("keepalived ignores this second instance named {}", block.word(1));
-            host.notes.warn(block.at, problem, "rename or remove it");
+            host.quirk(block.at, problem, "rename or remove it");
         } else {
             all.push(VrrpInstance::read(host, block));
         }

@@ -1,8 +1,10 @@
 //! The report of statements that the conversion has not read, so that none is dropped silently.
 //!
 //! The entries of `LOSSES`, `WARNINGS` and `UNNEEDED` are patterns for [`matches_any`].
-use super::notes::ConversionNotes;
-use super::syntax::ConfStatement;
+use super::arguments;
+use super::host::KeepalivedHost;
+use super::syntax::{ConfStatement, StatementUse, opens_block};
+use super::version::KeepalivedVersion;
 
 /// Unconverted keywords that affect group ownership or clients, with advice.
 const LOSSES: &[(&[&str], &str)] = &[
@@ -54,7 +56,15 @@ const LOSSES: &[(&[&str], &str)] = &[
 const WARNINGS: &[(&[&str], &str)] = &[
     (&["enable_snmp*", "enable_traps", "enable_dbus"], "use the metrics: see docs/metrics.md"),
     (&["init_file"], "create the file yourself; a missing file counts as 0"),
-    (&["*down_timer_adverts", "vrrp_startup_delay", "interface_up_down_delays"], "review [timing]"),
+    (
+        &[
+            "*down_timer_adverts",
+            "vrrp_startup_delay",
+            "vrrp_delay_after_boot",
+            "interface_up_down_delays",
+        ],
+        "review [timing]",
+    ),
     (
         &["notify_deleted", "*notify_priority_changes"],
         "Latido calls only master, backup, fault and stop",
@@ -93,6 +103,8 @@ const UNNEEDED: &[&str] = &[
     "*skip_check_adv_addr",
     "*check_unicast_src",
     "old_unicast_checksum",
+    "v3_checksum_as_v2",
+    "no_virtual_ipaddress",
     "unicast_ttl",
     "unicast_fault_no_peer",
     "*_prio_no_advert",
@@ -129,6 +141,8 @@ const UNNEEDED: &[&str] = &[
     "*_rcv_bufs_force",
     "vrrp_rx_bufs_*",
     "kernel_rx_buf_size",
+    "*_dump_file",
+    "json_version",
     "umask",
     "random_seed",
     "reload_*",
@@ -171,24 +185,31 @@ fn matches_any(keyword: &str, patterns: &[&str]) -> bool {
     })
 }
 
-pub(super) fn report(block: &ConfStatement, notes: &ConversionNotes) {
-    for line in &block.body {
+pub(super) fn report(host: &KeepalivedHost, block: &ConfStatement) {
+    let notes = host.notes;
+    for line in block.body.iter().filter(|line| line.used.get() != StatementUse::Whole) {
+        let was_read = line.used.get() == StatementUse::Keyword;
         let keyword = line.word(0);
         let advice = |table: &[(&[&str], &'static str)]| {
             table.iter().find(|row| matches_any(keyword, row.0)).map(|row| row.1)
         };
         let is_default = matches!((keyword, line.word(1)), ("quorum", "1") | ("hysteresis", "0"));
-        if line.is("authentication") && line.was_read.get() {
+        if line.is("authentication") && was_read {
             notes.unneeded(keyword);
             // Its lines are not shown, because any of them may be the password.
             if line.body.iter().any(|inner| !inner.is(["auth_type", "auth_pass"])) {
-                let problem =
-                    "keepalived ignores all but `auth_type` and `auth_pass` in this block";
-                notes.warn(line.at, problem, "check its spelling and braces");
+                let problem = "only `auth_type` and `auth_pass` are understood in this block";
+                notes.loss(line.at, problem, "check its spelling and braces");
             }
-        } else if line.was_read.get() {
-            report(line, notes);
-        } else if is_default || matches_any(keyword, UNNEEDED) {
+        } else if was_read {
+            if let Some(word) = arguments::unknown_word(line, opens_block(line, Some(block))) {
+                host.unknown_word(line, word);
+            }
+            report(host, line);
+        } else if is_default
+            || (line.is("auth_hmac") && host.version >= Some(KeepalivedVersion::HMAC))
+            || matches_any(keyword, UNNEEDED)
+        {
             notes.unneeded(keyword);
         } else if let Some(advice) = advice(LOSSES) {
             notes.loss(line.at, format!("`{keyword}` is not converted"), advice);
@@ -198,8 +219,8 @@ pub(super) fn report(block: &ConfStatement, notes: &ConversionNotes) {
             let problem = format!("`{}` is not used, so it is not converted", line.text);
             notes.warn(line.at, problem, "remove it, or refer to it");
         } else {
-            let problem = format!("`{keyword}` is not converted: keepalived 2.2.7 ignores it here");
-            notes.warn(line.at, problem, "check its spelling and the block that it is in");
+            let problem = format!("`{keyword}` is not understood here, so it is not converted");
+            notes.loss(line.at, problem, "check its spelling and the block that it is in");
         }
     }
 }

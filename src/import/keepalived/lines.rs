@@ -85,6 +85,9 @@ impl Preprocessor<'_> {
         if let Err(why) = &content {
             self.notes.error(At::file(file), why, "name a readable keepalived.conf");
         }
+        if self.node.files.is_private(path) {
+            self.notes.set_private();
+        }
         let dir = path.parent().unwrap_or(path);
         let (mut offset, mut pending) = (0, String::new());
         for line in text.split('\n').chain([""]) {
@@ -310,7 +313,7 @@ fn without_secrets(text: &str) -> String {
     let mut shown = String::new();
     for line in text.split('\n') {
         let (lower, mut public) = (line.to_ascii_lowercase(), line.len());
-        for hint in ["auth", "pass", "$"] {
+        for hint in ["auth", "pass", "key", "$"] {
             if let Some(place) = lower.find(hint).filter(|_| hint != "$" || line.contains('=')) {
                 public = public.min(line.len() - identifier(&line[place + 1..]).1.len());
             }

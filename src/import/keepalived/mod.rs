@@ -1,9 +1,10 @@
-//! The converter of `keepalived.conf`, as keepalived 2.2.7 reads it (docs/from-keepalived.md).
+//! The converter of `keepalived.conf` (docs/from-keepalived.md).
 //!
 //! `lines` and `syntax` turn each node's files into statements. The other modules convert them to
 //! the tables that this node would need, and `tables` merges those of all nodes. Whatever no module
 //! has read by then is reported by `leftovers`.
 mod addresses;
+mod arguments;
 mod cluster;
 mod election;
 mod groups;
@@ -17,6 +18,8 @@ mod server_checks;
 mod syntax;
 mod tables;
 mod trackers;
+mod version;
+mod virtual_mac;
 mod virtual_server;
 
 use host::KeepalivedHost;
@@ -27,6 +30,7 @@ use std::net::IpAddr;
 use std::path::{Path, PathBuf};
 
 pub use host::{HostFiles, LocalFiles};
+pub use version::KeepalivedVersion;
 
 /// One node's keepalived configuration.
 pub struct KeepalivedNode<'a> {
@@ -36,6 +40,8 @@ pub struct KeepalivedNode<'a> {
     pub id: Option<String>,
     /// Its `keepalived.conf`.
     pub path: PathBuf,
+    /// The version of its keepalived; `None`: unknown.
+    pub version: Option<KeepalivedVersion>,
     /// Access to that node's files.
     pub files: &'a dyn HostFiles,
 }
@@ -51,6 +57,8 @@ pub struct KeepalivedConversion {
     pub diagnostics: Vec<Diagnostic>,
     /// The warnings about differences that affect group ownership or clients, one line each.
     pub losses: Vec<String>,
+    /// Not everybody may read the files. The result may contain their passwords, in commands.
+    pub is_private: bool,
 }
 
 /// Converts the files of all nodes to one `latido.toml` that names `keys` as its key file. The
@@ -59,6 +67,7 @@ pub fn convert_keepalived(nodes: &[KeepalivedNode], keys: &Path) -> KeepalivedCo
     let notes = ConversionNotes::default();
     let text = convert(nodes, keys, &notes).filter(|_| !notes.has_errors());
     let mut toml = text.map(|text| notes.header() + &text);
+    let is_private = notes.is_private();
     let (mut diagnostics, losses) = notes.finish();
     let mut invalid = None;
     if let Some(text) = &toml {
@@ -67,15 +76,17 @@ pub fn convert_keepalived(nodes: &[KeepalivedNode], keys: &Path) -> KeepalivedCo
         invalid = toml.take_if(|_| !errors.is_empty());
         diagnostics.extend(errors);
     }
-    KeepalivedConversion { toml, invalid, diagnostics, losses }
+    KeepalivedConversion { toml, invalid, diagnostics, losses, is_private }
 }
 
 /// The virtual addresses of all VRRP instances, as far as the files can be read.
 pub fn keepalived_addresses(node: &KeepalivedNode) -> Vec<IpAddr> {
     let (notes, mut found) = (ConversionNotes::default(), Vec::new());
     for block in KeepalivedHost::read(node, &notes).root.all("vrrp_instance") {
+        let is_ipv6 = addresses::is_ipv6_instance(block);
         for list in block.all(addresses::LISTS) {
-            found.extend(list.body.iter().filter_map(|line| Some(addresses::address_in(line)?.0)));
+            let all = list.body.iter().filter_map(|line| Some(addresses::address_in(line)?.0));
+            found.extend(all.filter(|it| addresses::fits(list.word(0), *it, is_ipv6)));
         }
     }
     found
@@ -114,8 +125,8 @@ fn convert(nodes: &[KeepalivedNode], keys: &Path, notes: &ConversionNotes) -> Op
     text += &virtual_server::tables(&hosts, &groups);
     text += &cluster::mail(&hosts);
     for host in &hosts {
-        leftovers::report(&host.globals, notes);
-        leftovers::report(&host.root, notes);
+        leftovers::report(host, &host.globals);
+        leftovers::report(host, &host.root);
     }
     Some(text)
 }

@@ -1,4 +1,5 @@
 //! The errors, warnings and losses of a conversion.
+use super::version::KeepalivedVersion;
 use latido_config::diagnostic::{At, Diagnostic, Diagnostics};
 use latido_messages::printable;
 use std::cell::RefCell;
@@ -26,6 +27,7 @@ struct CollectedNotes {
     by_kind: BTreeMap<NoteKind, NoteTally>,
     losses: Vec<String>,
     unneeded: Vec<String>,
+    is_private: bool,
 }
 
 #[derive(Default)]
@@ -65,6 +67,23 @@ impl ConversionNotes {
         self.add(NoteKind::Warning, at, problem.as_ref(), fix.as_ref());
     }
 
+    /// Reports a mistake that the conversion treats as [`KeepalivedVersion::MODEL`] does. Another
+    /// version may give it an effect, so there it is a loss.
+    pub(super) fn quirk(
+        &self,
+        version: Option<KeepalivedVersion>,
+        at: At,
+        problem: &str,
+        fix: &str,
+    ) {
+        let model = KeepalivedVersion::MODEL;
+        if version == Some(model) {
+            return self.warn(at, problem, fix);
+        }
+        let own = version.map_or("your version".to_owned(), |it| format!("version {it}"));
+        self.loss(at, format!("if {own} behaves like {model}: {problem}"), fix);
+    }
+
     fn add(&self, kind: NoteKind, at: At, mut problem: &str, mut fix: &str) {
         let notes = &mut *self.0.borrow_mut();
         let tally = notes.by_kind.entry(kind).or_default();
@@ -91,6 +110,15 @@ impl ConversionNotes {
     /// Records a keyword that has no purpose in Latido.
     pub(super) fn unneeded(&self, keyword: &str) {
         add_once(&mut self.0.borrow_mut().unneeded, &excerpt(keyword));
+    }
+
+    /// Records that not everybody may read one of the files.
+    pub(super) fn set_private(&self) {
+        self.0.borrow_mut().is_private = true;
+    }
+
+    pub(super) fn is_private(&self) -> bool {
+        self.0.borrow().is_private
     }
 
     pub(super) fn has_errors(&self) -> bool {

@@ -24,7 +24,7 @@ pub(super) fn command(
     if !rest.is_empty() && !line.word(0).starts_with("notify") {
         let problem =
             format!("keepalived runs {program} without the unquoted arguments, and so will Latido");
-        notes.warn(line.at, problem, "put the whole command in quotes");
+        host.quirk(line.at, problem, "put the whole command in quotes");
     }
     if program.starts_with('<') {
         let problem = "this command runs in /bin/sh, which knows /dev/tcp only if it is bash";
@@ -118,7 +118,7 @@ pub(super) fn notify<'a>(
         let Some(line) = lines.first() else { continue };
         if let Some(second) = lines.get(1) {
             let problem = format!("keepalived runs only the first `{keyword}`");
-            host.notes.warn(second.at, problem, "Latido can run several: add this one to `notify`");
+            host.quirk(second.at, problem, "Latido can run several: add this one to `notify`");
         }
         let Some((command, rest)) = command(host, line) else { continue };
         let (user, user_group) = account(host, &rest);
@@ -130,6 +130,9 @@ pub(super) fn notify<'a>(
             let fix = "put the whole command in quotes, or create the user";
             host.notes.loss(line.at, problem, fix);
             continue;
+        }
+        if let Some(word) = rest.get(2) {
+            host.unknown_word(line, word);
         }
         let mut table = NodeTable::new(host, &format!("{keyword} of {source}"), line.at);
         table.text("on", keyword.strip_prefix("notify_").unwrap_or_default());

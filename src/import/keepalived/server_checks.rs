@@ -151,6 +151,9 @@ fn http(
     }
     if let Some(line) = url.last("regex") {
         let words = super::syntax::split_words(&line.text, true);
+        if let Some(word) = words.get(2) {
+            host.unknown_word(line, word);
+        }
         let has_options = || !url.all_where(|keyword| keyword.starts_with("regex_")).is_empty();
         match words.get(1).filter(|it| !has_options() && PerlRegex::new(it, "").is_ok()) {
             Some(regex) => table.text("matches", regex),

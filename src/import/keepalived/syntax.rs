@@ -1,5 +1,6 @@
 //! Statements and their nesting. As in keepalived, the keyword opens a block, not the brace.
 use super::notes::ConversionNotes;
+use super::version::KeepalivedVersion;
 use latido_config::diagnostic::At;
 use std::cell::Cell;
 
@@ -37,6 +38,7 @@ const INNER_BLOCKS: &[(&[&str], &[&str])] = &[
         &["vrrp_instance"],
         &[
             "authentication",
+            "auth_hmac",
             "unicast_peer",
             "virtual_ipaddress",
             "virtual_ipaddress_excluded",
@@ -87,6 +89,17 @@ impl<const N: usize> KeywordSet for [&str; N] {
     }
 }
 
+/// How much of a statement the conversion has accounted for.
+#[derive(Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum StatementUse {
+    #[default]
+    Unread,
+    /// Its keyword and the usual words after it.
+    Keyword,
+    /// All its words, and its block.
+    Whole,
+}
+
 /// A keyword with its words and its block, or an entry of a list.
 #[derive(Default)]
 pub(super) struct ConfStatement {
@@ -98,7 +111,7 @@ pub(super) struct ConfStatement {
     /// Its position among all statements of the node.
     pub(super) position: usize,
     pub(super) body: Vec<ConfStatement>,
-    pub(super) was_read: Cell<bool>,
+    pub(super) used: Cell<StatementUse>,
 }
 
 /// Splits text into words. Single quotes and backslashes are special only in commands.
@@ -159,7 +172,7 @@ impl ConfStatement {
     /// Like [`Self::all`], for the keywords that pass a test.
     pub(super) fn all_where(&self, is_wanted: impl Fn(&str) -> bool) -> Vec<&Self> {
         let found = self.body.iter().filter(|line| is_wanted(line.word(0)));
-        found.inspect(|line| line.was_read.set(true)).collect()
+        found.inspect(|line| line.mark_keyword()).collect()
     }
 
     pub(super) fn last(&self, keywords: impl KeywordSet) -> Option<&Self> {
@@ -183,25 +196,32 @@ impl ConfStatement {
     /// The first block of this kind and name.
     pub(super) fn named(&self, keywords: impl KeywordSet, name: &str) -> Option<&Self> {
         let found = self.body.iter().find(|block| block.word(1) == name && block.is(keywords));
-        found.inspect(|block| block.was_read.set(true))
+        found.inspect(|block| block.mark_keyword())
+    }
+
+    pub(super) fn mark_keyword(&self) {
+        self.used.set(self.used.get().max(StatementUse::Keyword));
     }
 
     /// Marks this statement and all nested ones as read.
     pub(super) fn mark_read(&self) {
-        self.was_read.set(true);
-        self.body.iter().for_each(Self::mark_read);
+        self.used.set(StatementUse::Whole);
     }
 }
 
 /// Moves statements into the blocks that they belong to.
-pub(super) fn nest(mut root: ConfStatement, notes: &ConversionNotes) -> ConfStatement {
+pub(super) fn nest(
+    mut root: ConfStatement,
+    version: Option<KeepalivedVersion>,
+    notes: &ConversionNotes,
+) -> ConfStatement {
     root.body.reverse();
-    root.body = body_of(None, &mut root.body, notes);
+    root.body = body_of(None, &mut root.body, version, notes);
     root
 }
 
 /// Whether `line` opens a block within `parent`, or at the top level if there is none.
-fn opens_block(line: &ConfStatement, parent: Option<&ConfStatement>) -> bool {
+pub(super) fn opens_block(line: &ConfStatement, parent: Option<&ConfStatement>) -> bool {
     match parent {
         None => line.is(TOP_LEVEL_BLOCKS),
         Some(parent) => {
@@ -214,6 +234,7 @@ fn opens_block(line: &ConfStatement, parent: Option<&ConfStatement>) -> bool {
 fn body_of(
     block: Option<&ConfStatement>,
     rest: &mut Vec<ConfStatement>,
+    version: Option<KeepalivedVersion>,
     notes: &ConversionNotes,
 ) -> Vec<ConfStatement> {
     let mut body = Vec::new();
@@ -223,25 +244,44 @@ fn body_of(
         } else if line.is(["{", "}"]) {
             let problem =
                 format!("keepalived ignores this `{}`, so a block may end too early", line.word(0));
-            notes.warn(line.at, problem, "check the braces and the keywords before it");
+            notes.quirk(version, line.at, &problem, "check the braces and the keywords before it");
             continue;
         }
-        if opens_block(&line, block) {
+        // A later release may know more blocks. Theirs must not end the enclosing one.
+        if version > Some(KeepalivedVersion::MODEL) && !opens_block(&line, block) {
+            skip_block(&line, rest, notes);
+        } else if opens_block(&line, block) {
             if rest.pop_if(|next| next.is("{")).is_none() {
                 let problem = format!(
                     "`{}` has no `{{`, so keepalived takes the lines up to the next `}}` as its \
                      content",
                     line.word(0)
                 );
-                notes.warn(line.at, problem, "add the braces");
+                notes.quirk(version, line.at, &problem, "add the braces");
             }
-            line.body = body_of(Some(&line), rest, notes);
+            line.body = body_of(Some(&line), rest, version, notes);
         }
         body.push(line);
     }
     if let Some(block) = block {
         let problem = format!("`{}` has no `}}`, so it ends with the file", block.word(0));
-        notes.warn(block.at, problem, "add the brace");
+        notes.quirk(version, block.at, &problem, "add the brace");
     }
     body
+}
+
+/// Drops the block after `line`, if there is one. Its lines are not shown: they may be secret.
+fn skip_block(line: &ConfStatement, rest: &mut Vec<ConfStatement>, notes: &ConversionNotes) {
+    if rest.pop_if(|next| next.is("{")).is_none() {
+        return;
+    }
+    let mut depth = 1;
+    while depth > 0
+        && let Some(inner) = rest.pop()
+    {
+        depth += i32::from(inner.is("{")) - i32::from(inner.is("}"));
+    }
+    line.mark_read();
+    let problem = format!("the block `{}` is not understood, so it is not converted", line.word(0));
+    notes.loss(line.at, problem, "check its spelling, and that you can do without it");
 }

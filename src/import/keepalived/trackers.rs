@@ -4,6 +4,7 @@ use super::instance::{ADDRESS_OWNER, VrrpInstance};
 use super::scripts;
 use super::syntax::ConfStatement;
 use super::tables::NodeTable;
+use super::version::KeepalivedVersion;
 
 #[derive(Clone, Copy, PartialEq)]
 enum TrackerKind {
@@ -117,7 +118,7 @@ fn tracker<'a>(
                 table.subject
             );
             let fix = "to use it, define it above this block and convert again";
-            host.notes.warn(item.at, problem, fix);
+            host.quirk(item.at, problem, fix);
             return None;
         };
         let plain = |c: char| if c.is_ascii_alphanumeric() || ".-".contains(c) { c } else { '_' };
@@ -180,8 +181,10 @@ fn read_weight(
     match line.word(index + 1) {
         "reverse" => *reverse = true,
         "noreverse" => *reverse = false,
-        _ => {}
+        "" => {}
+        word => host.unknown_word(line, word),
     }
+    host.expect_end(line, index + 2);
 }
 
 /// The weight after keepalived's rules for sync groups and priority 255. `None`: not tracked.
@@ -212,7 +215,7 @@ fn effective_weight(
         "{} never moved anything and is not converted: keepalived ignores weighted tracking {why}",
         table.subject
     );
-    instance.host.notes.warn(table.at, problem, "to use it, remove its weight and convert again");
+    instance.host.quirk(table.at, problem, "to use it, remove its weight and convert again");
     None
 }
 
@@ -227,10 +230,9 @@ fn check(
     if kind == TrackerKind::Script {
         table.set("exec", &scripts::command(host, block.last("script")?)?.0);
         scripts::set_user(host, block, table);
-        let seconds = |keyword: &str| host.number(block, keyword, (1, 86_400)).map(|it| it * 1000);
-        let every = seconds("interval").unwrap_or(1000);
+        let every = script_millis(host, block, "interval").unwrap_or(1000);
         table.millis("every", every, 1000);
-        table.millis("timeout", seconds("timeout").unwrap_or(every), 2000);
+        table.millis("timeout", script_millis(host, block, "timeout").unwrap_or(every), 2000);
         [fall, rise] =
             ["fall", "rise"].map(|it| host.number(block, it, (1, u32::MAX)).unwrap_or(1));
     } else if kind == TrackerKind::Process {
@@ -243,6 +245,16 @@ fn check(
     table.number("fall", fall, 2);
     table.number("rise", rise, 1);
     Some(())
+}
+
+/// The `interval` or `timeout` of a `vrrp_script`, in which 0 stands for a second.
+fn script_millis(host: &KeepalivedHost, block: &ConfStatement, keyword: &str) -> Option<u32> {
+    let line = block.last(keyword)?;
+    let millis = host.millis(block, keyword).or((line.word(1) == "0").then_some(1000))?;
+    if line.word(1).contains('.') {
+        host.requires(KeepalivedVersion::SCRIPT_FRACTIONS, line);
+    }
+    Some(millis.max(100))
 }
 
 fn process(block: &ConfStatement, table: &mut NodeTable) -> Option<()> {

@@ -4,14 +4,14 @@ use super::host::KeepalivedHost;
 use super::server_checks;
 use super::syntax::ConfStatement;
 use super::tables::{AllowedDifferences, NodeTable, merge};
-use latido_config::balance::SERVICES_MAX;
+use latido_config::balance::{SERVICES_MAX, TIMEOUT_KEYS, TIMEOUT_MAX_S};
 use latido_config::files::FILE_MAX;
 use latido_config::multiline_array;
 use latido_platform::ipvs::ServiceKey;
 use std::net::{IpAddr, Ipv6Addr, SocketAddr};
 
 pub(super) fn tables(hosts: &[KeepalivedHost], groups: &[ConvertedGroup]) -> String {
-    let (mut services, mut syncs, mut text) = (Vec::new(), Vec::new(), String::new());
+    let (mut services, mut text) = (Vec::new(), String::new());
     for host in hosts {
         let (before, mut bytes) = (services.len(), 0);
         for block in host.root.all("virtual_server") {
@@ -30,19 +30,39 @@ pub(super) fn tables(hosts: &[KeepalivedHost], groups: &[ConvertedGroup]) -> Str
     if services.is_empty() {
         return text;
     }
-    for host in hosts {
-        let mut table = NodeTable::new(host, "lvs_sync_daemon", host.root.at);
-        table.raw("sync", "false");
-        for block in host.root.body.iter().chain([&host.globals]) {
-            let interface = block.value(["lvs_sync_daemon", "lvs_sync_daemon_interface"]);
-            table.text("sync", interface.unwrap_or_default());
-        }
-        syncs.push(table);
-    }
+    let settings = Vec::from_iter(hosts.iter().map(ipvs_table));
     for service in merge(hosts, &services, hosts.len(), AllowedDifferences::Keys(&[])) {
         text += &service.under("[[balance]]");
     }
-    text + &merge(hosts, &syncs, 0, AllowedDifferences::Keys(&["sync"]))[0].under("[ipvs]")
+    text + &merge(hosts, &settings, 0, AllowedDifferences::Keys(&["sync"]))[0].under("[ipvs]")
+}
+
+fn ipvs_table<'a>(host: &'a KeepalivedHost) -> NodeTable<'a> {
+    let mut table = NodeTable::new(host, "lvs_sync_daemon or lvs_timeouts", host.root.at);
+    table.raw("sync", "false");
+    for block in host.root.body.iter().chain([&host.globals]) {
+        let Some(line) = block.last(["lvs_sync_daemon", "lvs_sync_daemon_interface"]) else {
+            continue;
+        };
+        table.text("sync", line.word(1));
+        // Latido chooses the other settings itself. The instance's name may come without `inst`.
+        let mut options = line.words.iter().skip(2 + line.words.len() % 2).step_by(2);
+        if let Some(word) = options.find(|it| !matches!(it.as_str(), "inst" | "id" | "maxlen")) {
+            host.unknown_word(line, word);
+        }
+    }
+    for line in host.globals.all("lvs_timeouts") {
+        for index in (1..line.words.len()).step_by(2) {
+            let kind = ["tcp", "tcpfin", "udp"].iter().position(|it| *it == line.word(index));
+            match (kind, line.word(index + 1).parse()) {
+                (Some(kind), Ok(seconds @ 0..=TIMEOUT_MAX_S)) => {
+                    table.millis(TIMEOUT_KEYS[kind], seconds * 1000, 0)
+                }
+                _ => host.unknown_word(line, line.word(index)),
+            }
+        }
+    }
+    table
 }
 
 fn socket(address: &str, port: &str) -> Option<SocketAddr> {
@@ -56,7 +76,8 @@ fn service_keys(host: &KeepalivedHost, block: &ConfStatement) -> Vec<ServiceKey>
     let complete = if block.word(1) == "group" {
         host.root.named("virtual_server_group", block.word(2)).and_then(|group| {
             group.mark_read();
-            let mut lines = group.body.iter().take(SERVICES_MAX + 1);
+            let mut lines =
+                group.body.iter().take(SERVICES_MAX + 1).inspect(|line| host.expect_end(line, 2));
             lines.try_for_each(|line| add_keys(block, line, 0, &mut keys))
         })
     } else {

@@ -19,8 +19,8 @@ struct DnsmasqOptions(Vec<String>);
 impl DnsmasqOptions {
     /// The options of each running dnsmasq, and of one that a group would start.
     fn all(config: &NodeConfig) -> Vec<DnsmasqOptions> {
-        let running =
-            ListedProcess::all().filter(|it| ["dnsmasq", "pihole-FTL"].contains(&&*it.name));
+        let running = ListedProcess::all()
+            .filter(|it| ["dnsmasq", "pihole-FTL"].iter().any(|name| it.runs(name)));
         let text = |words: Vec<std::ffi::OsString>| {
             words.iter().map(|it| it.to_string_lossy().into_owned()).collect()
         };

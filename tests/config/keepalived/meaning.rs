@@ -14,6 +14,12 @@ fn instances_become_groups() {
     - | virtual_ipaddress { 10.1.0.9/16 brd + dev e1 label e1:x } | "10.1.255.255", label = "e1:x"
     - | virtual_ipaddress { 10.0.0.9 scope host } | # Warning: 10.0.0.9 is converted without
     - | use_vmac;garp_master_refresh 5 | "00:00:5e:00:01:07", reannounce = "5s"
+    - | use_vmac v 02:11:22:33:44:55;virtual_ipaddress { 10.0.0.9 dev v }
+        | "10.0.0.9/32", interface = "eth0", virtual_mac = "02:11:22:33:44:55" | !00:00:5e
+    - | use_vmac 2:11:22:33:44 | virtual_mac = "02:11:22:33:44:07"
+    - | use_vmac 2:11:22:33:44: v | virtual_mac = "02:11:22:33:44:07"
+    - | virtual_ipaddress { fd00::9 } | the other IP version | !fd00::9/128
+    - | virtual_ipaddress_excluded { fd00::9 } | "fd00::9/128" | !warning
     - | virtual_routes { src 10.0.0.20 to 10.8.0.0/24 gw 10.0.0.1;blackhole 10.9.0.0/24 }
         | "10.8.0.0/24 via 10.0.0.1 src 10.0.0.20" | "blackhole 10.9.0.0/24"
     - | virtual_routes { default via 10.0.0.1 or 10.0.0.2 } | # Warning: the route
@@ -99,6 +105,8 @@ fn virtual_servers_become_balance_tables() {
         SMTP_CHECK { host { connect_port 26 } } } } | - | smtp = "{host}:26" | sync = "e1"
     virtual_server 10.0.0.20 80 {;@a real_server 10.0.0.1 80 {};@b real_server 10.0.0.2 80 {};}
         | - | # Warning | differing definitions
+    global_defs { lvs_timeouts tcp 7200 udp 9 };virtual_server 10.0.0.20 80 {
+        real_server 10.0.0.31 80 {} } | - | tcp_timeout = "2h" | udp_timeout = "9s" | !warning
     virtual_server 10.0.0.20 80 { protocol SCTP } | - | # Warning | ![[balance]]
     "#,
     );

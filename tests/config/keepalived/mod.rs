@@ -2,9 +2,12 @@
 mod election;
 mod meaning;
 mod reading;
+mod versions;
 
 use super::*;
-use latido_import::{HostFiles, KeepalivedConversion, KeepalivedNode, convert_keepalived};
+use latido_import::{
+    HostFiles, KeepalivedConversion, KeepalivedNode, KeepalivedVersion, convert_keepalived,
+};
 
 /// Files by their path. All programs exist, except in `/usr/local`, `/usr/sbin` and `/missing`.
 struct MemoryFiles<'a>(&'a [(&'a str, &'a str)]);
@@ -31,7 +34,8 @@ impl HostFiles for MemoryFiles<'_> {
 }
 
 fn node<'a>(name: &str, files: &'a MemoryFiles) -> KeepalivedNode<'a> {
-    KeepalivedNode { name: name.into(), id: None, path: files.0[0].0.into(), files }
+    let version = Some(KeepalivedVersion::MODEL);
+    KeepalivedNode { name: name.into(), id: None, path: files.0[0].0.into(), version, files }
 }
 
 /// All nodes read the first file; `@` lines make the differences.
@@ -63,6 +67,11 @@ fn shown(result: &KeepalivedConversion) -> String {
 /// (or, after `!`, not see), separated by ` | `. A case has a loss only if it expects `# Warning`.
 #[track_caller]
 fn assert_cases(cases: &str) {
+    assert_cases_with(convert, cases);
+}
+
+#[track_caller]
+fn assert_cases_with(convert: impl Fn(&str) -> KeepalivedConversion, cases: &str) {
     let mut failures = String::new();
     for case in cases.replace("\n        ", " ").trim().lines() {
         let parts =
@@ -122,7 +131,8 @@ fn the_number_of_nodes_matters_but_not_their_order() {
 
 #[test]
 fn addresses_are_found_even_in_a_file_that_cannot_be_converted() {
-    let text = instance("~SEQ(i, 2) x", "virtual_ipaddress_excluded { dev eth1 fd00::1/64 }");
+    let lists = "virtual_ipaddress_excluded { dev eth1 fd00::1/64 } virtual_ipaddress { fd00::2 }";
+    let text = instance("~SEQ(i, 2) x", lists);
     let found = latido_import::keepalived_addresses(&node("a", &MemoryFiles(&[("/k", &text)])));
     assert_eq!(format!("{found:?}"), "[10.0.0.20, fd00::1]");
 }

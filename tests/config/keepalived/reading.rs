@@ -8,14 +8,15 @@ fn odd_files_mean_what_they_mean_to_keepalived() {
     - | - | prefer = ["a", "b"] | dead = "3s" | !warning | !failback =
     - | @b priority 120#0 | prefer = ["b", "a"]
     - | @^a priority 120!0 | prefer = ["b", "a"]
-    - | priority 300 | invalid `priority 300` | failback = "manual"
-    - | state master;nopreempt | invalid `state master` | failback = "manual"
+    - | priority 300 | # Warning: `priority 300` | failback = "manual"
+    - | state master;nopreempt | # Warning: `state master` | failback = "manual"
     - | state MASTER;nopreempt | `nopreempt` never worked
-    - | virtual_ipaddress{10.0.0.21 10.0.0.22} | "10.0.0.21/32" | ignores the `10.0.0.22`
+    - | virtual_ipaddress{10.0.0.21 10.0.0.22} | "10.0.0.21/32" | # Warning: `10.0.0.22`
     - | virtual_ipaddress;{;10.0.0.21;} | "10.0.0.21/32" | !warning
     - | unicast_peer 10.0.0.2;nopreempt | has no `{` | has no `}` | "multicast" | !manual
-    - | typo {;};nopreempt | `typo` is not converted | `nopreempt` is not converted
-    $A=10.0.0.21 | virtual_ipaddress { ${A}/24;$A/8 } | "10.0.0.21/24" | invalid `$A/8`
+        | # Warning: `10.0.0.2` after
+    - | typo {;};nopreempt | # Warning: `typo` is not understood | `nopreempt` is not understood
+    $A=10.0.0.21 | virtual_ipaddress { ${A}/24;$A/8 } | "10.0.0.21/24" | # Warning: `$A/8`
     $A= \;advert_int $B \;nopreempt;$B=2 | $A | dead = "6s" | manual
     - | notify_stop ${_PWD}/${_INSTANCE} | exec = { a = ["/k/a"], b = ["/k/b"] }
     ~SEQ(i, 2) x | - | error: ~SEQ is not supported
@@ -31,6 +32,29 @@ fn odd_files_mean_what_they_mean_to_keepalived() {
     - | notify_master /n MASTER | # Warning: `notify_master` is not converted
     include none/* | - | matches no file
     vrrp_instance W { interface eth0 } | - | error: an instance needs
+    "#,
+    );
+}
+
+#[test]
+fn every_word_that_is_not_understood_is_a_loss() {
+    assert_cases(
+        r#"
+    - | novel 1 | # Warning: `novel` is not understood | !ignores
+    - | advert_int 2s | # Warning: `advert_int 2s` is not understood | !ignores
+    - | advert_int 2 nopreempt | # Warning: `nopreempt` after `advert_int`
+    - | nopreempt off | # Warning: `off` after `nopreempt`
+    - | smtp_alert never | # Warning: `never` after `smtp_alert`
+    - | unicast_src_ip me | # Warning: `unicast_src_ip me`
+    - | virtual_ipaddress { 10.0.0.9/255.0.0.0 } | # Warning: the prefix length `255.0.0.0`
+    - | virtual_ipaddress x { 10.0.0.9 } | # Warning: `x` after `virtual_ipaddress`
+    - | track_interface { e1 weight 0 inverse } | # Warning: `inverse` after `e1`
+    - | notify_stop /n ana staff now | # Warning: `now` after `notify_stop`
+    - | @a unicast_peer { 10.0.0.2 min_ttl 9 };@b unicast_peer { 10.0.0.1 } | !warning
+    - | use_vmac v group 3 | # Warning: `group` after `use_vmac`
+    - | use_vmac v 01:11:22:33:44:55 | # Warning: `01:11:22:33:44:55` after | "00:00:5e:00:01:07"
+    global_defs { lvs_sync_daemon e1 V port 9;lvs_timeouts sctp 5 };virtual_server 10.0.0.20 80 {
+        real_server 10.0.0.31 80 {} } | - | # Warning: `port` after | # Warning: `sctp` after
     "#,
     );
 }
@@ -54,11 +78,11 @@ fn passwords_are_compared_but_never_shown() {
         "
     - | authentication { auth_type PASS;@a auth_pass hunter22a;@b auth_pass hunter22b;} | !warning
     - | authentication { auth_type PASS;@a auth_pass hunter;@b auth_pass x;} | disagree | !hunter
-    - | authentication { auth_pas hunter } | warning | !hunter
-    - | authentication { auth_pass;hunter } | warning | !hunter
-    - | authentication { auth_pass a}hunter } | warning | !hunter
-    - | auth_pass hunter#hunter | warning | !hunter
-    $P=hunter | unicast_peer x;authentication { auth_type PASS auth_pass $P } | warning | !hunter
+    - | authentication { auth_pas hunter } | # Warning | !hunter
+    - | authentication { auth_pass;hunter } | # Warning | !hunter
+    - | authentication { auth_pass a}hunter } | # Warning | !hunter
+    - | auth_pass hunter#hunter | # Warning | !hunter
+    $P=hunter | unicast_peer x;authentication { auth_type PASS auth_pass $P } | # Warning | !hunter
     ",
     );
 }
@@ -89,6 +113,6 @@ fn limits_are_errors_that_name_the_limit() {
         let is_it = |one: &Diagnostic| one.is_error() && one.message.contains(limit);
         assert!(result.toml.is_none() && result.diagnostics.iter().any(is_it), "{limit}");
     }
-    let flooded = convert(&instance(&each(500, "typoN;"), "virtual_rules {}"));
+    let flooded = convert(&instance(&each(500, "enable_snmpN;"), "virtual_rules {}"));
     assert_eq!(flooded.losses, ["`virtual_rules` is not converted"]);
 }

@@ -1,5 +1,7 @@
 //! The fuzz target for `keepalived.conf`. Files are in memory, because the input can name any path.
-use latido_import::{HostFiles, KeepalivedNode, convert_keepalived, keepalived_addresses};
+use latido_import::{
+    HostFiles, KeepalivedNode, KeepalivedVersion, convert_keepalived, keepalived_addresses,
+};
 use std::path::Path;
 
 /// The parts of the input between form feeds are the files `a`, `b` and `c` of every directory.
@@ -29,8 +31,15 @@ impl HostFiles for InputFiles<'_> {
 /// Converts arbitrary bytes for one, two and three nodes.
 pub(crate) fn keepalived_conf(data: &[u8]) {
     let files = InputFiles(data.split(|byte| *byte == 0x0c).collect());
-    let node =
-        |it: &str| KeepalivedNode { name: it.into(), id: None, path: it.into(), files: &files };
+    let newer = KeepalivedVersion::printed_in("Keepalived v2.4.0");
+    let version = |name: &str| if name == "b" { newer } else { Some(KeepalivedVersion::MODEL) };
+    let node = |it: &str| KeepalivedNode {
+        name: it.into(),
+        id: None,
+        path: it.into(),
+        version: version(it),
+        files: &files,
+    };
     let nodes = NAMES.map(node);
     keepalived_addresses(&nodes[0]);
     for count in 1..=3 {

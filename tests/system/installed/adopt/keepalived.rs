@@ -1,11 +1,12 @@
 //! The adoption of typical keepalived pairs.
 use super::site::{ADOPT, CONF, MODELS, OldSite, UNDO, assert_served, client_of, instance};
 use crate::installed::install_package;
-use crate::installed::lan::{ADDRESS, LAPTOP};
+use crate::installed::lan::{ADDRESS, FILE, LAPTOP};
 use crate::world::safety::Overlap;
 use std::time::Instant;
 
 const CHECK: &str = "vrrp_script db {\n script \"/usr/bin/test ! -e /run/broken\"\n}\n";
+const RENAMED: &str = "global_defs {\n process_names\n process_name guardian\n}\n";
 const DATABASE: &str = "nopreempt\n track_script {\n db\n }
     notify_master \"/etc/init.d/app start\"\n notify_backup \"/etc/init.d/app stop\"
     notify_fault \"/etc/init.d/app stop\"\n notify_stop \"/etc/init.d/app stop\"";
@@ -13,12 +14,12 @@ const DATABASE: &str = "nopreempt\n track_script {\n db\n }
 #[test]
 fn a_database_stays_on_the_less_preferred_node_and_is_not_restarted() {
     let site = OldSite::new("keepalived", |index, node| {
-        node.write(CONF, &format!("{CHECK}include conf.d/*.conf\n"));
+        node.write(CONF, &format!("{RENAMED}{CHECK}include conf.d/*.conf\n"));
         node.write(
             "/etc/keepalived/conf.d/db.conf",
             &instance(index, 20, [100, 90][index], DATABASE),
         );
-        node.does(["touch /run/broken", "true"][index]);
+        node.does(["touch /run/broken", "chmod 600 /etc/keepalived/conf.d/*"][index]);
     });
     let [laptop, pi] = &site.nodes;
     site.until_in_charge("keepalived", 1);
@@ -28,6 +29,10 @@ fn a_database_stays_on_the_less_preferred_node_and_is_not_restarted() {
     pi.does("test ! -e /usr/bin/latido -a ! -e /etc/latido");
     let said = site.adopt(1);
     assert!(shown.contains(&pi.config()) && pi.config() == laptop.config(), "{said}");
+    for node in &site.nodes {
+        assert_eq!(node.does(&format!("stat -c %a {FILE}")).trim(), "600");
+        node.does("! pgrep 'keepalived|guardian'");
+    }
     assert!(site.adopt(1).contains("already"));
     let repair = site.break_unit(0, "keepalived", "false");
     laptop.fails(UNDO, "reverted: Latido");
@@ -51,10 +56,13 @@ fn a_database_stays_on_the_less_preferred_node_and_is_not_restarted() {
     pi.until("a takeover", || pi.has(ADDRESS));
 }
 
+/// The installed keepalived ignores this address, so leaving it out does not stop the adoption.
+const IGNORED: &str = "virtual_ipaddress {\n fd00::21\n }";
+
 #[test]
 fn each_node_keeps_its_own_address() {
     let site = OldSite::keepalived(|node| {
-        instance(node, 20, [150, 100][node], "") + &instance(node, 21, [100, 150][node], "")
+        instance(node, 20, [150, 100][node], "") + &instance(node, 21, [100, 150][node], IGNORED)
     });
     let second = client_of(&site.outside, "192.168.0.21");
     site.nodes[1].until("an answer", || second.last_answer().is_some_and(|(by, _)| by == "pi"));
@@ -62,6 +70,8 @@ fn each_node_keeps_its_own_address() {
     let since = Instant::now();
     site.adopt(0);
     assert_served(&second, since, 1);
+    assert_eq!(site.nodes[1].does(&format!("stat -c %a {FILE}")).trim(), "644");
+    site.nodes[1].does("! ip address | grep fd00::21");
     // keepalived's own preemption briefly has two owners.
     site.lan.safety.set(Overlap::Allowed);
     site.undo(0);

@@ -19,6 +19,9 @@ fn a_failed_test_or_step_leaves_the_running_daemon_in_charge() {
         pi.block("udp dport 694");
         laptop.fails(&format!("{ADOPT} --force"), "would not hear each other");
         pi.does("nft flush ruleset");
+        pi.does(&format!("echo novel >>{CONF}"));
+        laptop.fails(ADOPT, "problem: `novel` is not understood");
+        pi.does(&format!("sed -i /novel/d {CONF}"));
         laptop.does("touch /run/broken");
         laptop.fails(ADOPT, "laptop: problem: track:x fails");
         laptop.does("rm /run/broken");
@@ -81,6 +84,15 @@ fn latido_does_not_start_beside_a_daemon_that_has_its_address() {
     refused("systemctl disable keepalived; systemctl start keepalived", "keepalived is running");
     node.does("rm /etc/default/keepalived; systemctl restart keepalived");
 
+    // A build with another default path, which has the length of the usual one.
+    node.does(
+        "set -e; mkdir /opt/keepalived; cd /opt/keepalived; cp /etc/other.conf keepalived.conf
+         sed s,/etc/keepalived/,/opt/keepalived/,g /usr/sbin/keepalived >keepalived-2.2
+         chmod +x keepalived-2.2; systemctl stop keepalived",
+    );
+    refused("systemd-run -u own /opt/keepalived/keepalived-2.2 -n", "/opt/keepalived/");
+    node.does("systemctl stop own; systemctl start keepalived");
+
     let ucarp = format!("ucarp -i enp0s25 -s 192.168.0.2 -v 1 -p x --addr={ADDRESS}");
     refused(&format!("systemd-run -u carp {ucarp}"), "ucarp is running");
     node.write(
@@ -95,6 +107,13 @@ fn latido_does_not_start_beside_a_daemon_that_has_its_address() {
     refused("systemctl enable heartbeat", "heartbeat starts at boot");
     refused("systemctl disable heartbeat; systemctl start heartbeat", "heartbeat is running");
 
+    // Neither a script nor an ordinary user's program of that name is keepalived.
+    node.write("/opt/script/keepalived", "#!/bin/sh\nsleep 999\n");
+    node.does(
+        "set -e; chmod +x /opt/script/keepalived; install -D /usr/bin/tail /opt/user/keepalived
+         systemd-run -p Type=exec /opt/script/keepalived -f /etc/other.conf
+         systemd-run -p Type=exec --uid nobody /opt/user/keepalived -f /etc/other.conf",
+    );
     // keepalived is still running, with another address.
     node.does("systemctl kill -s KILL heartbeat; systemctl stop heartbeat; systemctl start latido");
     node.does(&format!("sed -i s/{ADDRESS}/192.168.0.21/ {FILE}"));
