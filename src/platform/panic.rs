@@ -52,7 +52,7 @@ struct LoadedProgram {
 fn build_id_in(mut notes: &[u8]) -> Option<&[u8]> {
     const BUILD_ID: usize = 3;
     loop {
-        let header = notes.as_chunks().0.first_chunk::<3>()?;
+        let header = notes.as_chunks::<4>().0.first_chunk::<3>()?;
         let [name_len, len, kind] = header.map(|word| u32::from_ne_bytes(word) as usize);
         let (name, rest) =
             notes.get(12..)?.split_at_checked(name_len.checked_next_multiple_of(4)?)?;

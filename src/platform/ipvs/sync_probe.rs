@@ -61,7 +61,7 @@ impl SyncProbeSocket {
         let (mut buffer, mut probes) = ([0; 16 + 4 * VOTERS_MAX], Vec::new());
         for _ in 0..BATCH {
             let Ok(length) = self.socket.recv(&mut buffer) else { break };
-            if let [[_, id, ..], _, MARK, sender, hears @ ..] = buffer[..length].as_chunks().0
+            if let [[_, id, ..], _, MARK, sender, hears @ ..] = buffer[..length].as_chunks::<4>().0
                 && [0, *id].contains(&self.id)
             {
                 let hears = hears.iter().map(|it| u32::from_be_bytes(*it)).collect();
