@@ -90,7 +90,7 @@ pub fn advice(config: &NodeConfig) -> Vec<Diagnostic> {
     let Some(here) = interfaces::LocalNetwork::current(config) else { return Vec::new() };
     let found =
         super::address_readers::check(config, &here).into_iter().chain(leases(config, &here));
-    found.map(|one| one.into_diagnostic(config)).collect()
+    found.chain(super::containers::advice(config)).map(|one| one.into_diagnostic(config)).collect()
 }
 
 /// Warns about unicast `peers` that are dynamic (DHCP or autoconfigured) addresses of this machine.
