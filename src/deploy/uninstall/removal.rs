@@ -86,7 +86,11 @@ impl<'a> MachineRemoval<'a> {
         for path in &self.files {
             machine.run(&["rm", "-f", "--", path])?;
         }
-        machine.run(&["rm", "-rf", DEFAULT_DIR])?;
+        if machine.has(DEFAULT_DIR)? {
+            // The directory itself belongs to the package.
+            let depth = if machine.packaged { "1" } else { "0" };
+            machine.run(&["find", DEFAULT_DIR, "-xdev", "-mindepth", depth, "-delete"])?;
+        }
         machine.test(&[&["rmdir"], &DIRECTORIES[..]].concat())?;
         let reloads: [(_, &[&str]); 2] = [
             (NETWORKD_FILES, &["networkctl", "reload"]),
