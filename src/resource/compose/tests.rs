@@ -84,7 +84,9 @@ fn both_versions_of_compose_give_the_same_data_places() {
 
 proptest::proptest! {
     #[test]
-    fn no_output_makes_the_reader_panic(text in "( {0,4}(- )?[aé&*'\":]{0,3}(: )?[a&*]{0,2}\n){0,20}") {
+    fn no_output_makes_the_reader_panic(
+        text in "( {0,4}(- )?[aé&*'\":]{0,3}(: )?[a&*]{0,2}\n){0,20}"
+    ) {
         yaml::parse(&text);
     }
 }
