@@ -159,6 +159,10 @@ fn the_example_survives_a_power_cut_and_stays_off_on_the_old_owner() {
     laptop.succeeds(PAIR);
     laptop.does("sed -i 's/\"auto\"/\"manual\"/' /etc/latido/latido.toml");
     set_up(&laptop, "docker");
+    // On a real machine, udev keeps NetworkManager away from the containers' interfaces.
+    let rule = "[keyfile]\nunmanaged-devices+=interface-name:veth*\n";
+    pi.write("/etc/NetworkManager/conf.d/veth.conf", rule);
+    pi.does("nmcli general reload conf");
     set_up(&pi, "docker");
     follow(&page("containers.md"), &[&laptop, &pi]);
     let get = "curl -sm 2 http://192.168.0.20/";
