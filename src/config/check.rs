@@ -559,13 +559,10 @@ fn check_unique(
     let name = resource.name();
     let owner = groups.get(*other).map_or("", |group| &group.name.value);
     match resource.kind {
-        ResourceSpec::Address(_) => {
+        ResourceSpec::Address(_) | ResourceSpec::Compose(_) => {
             let message = format!("{name} already belongs to group {owner} (line {line})");
-            report.error(resource.at, message, "an address can be in only one group");
-        }
-        ResourceSpec::Compose(_) => {
-            let message = format!("{name} already belongs to group {owner} (line {line})");
-            report.error(resource.at, message, "list a Compose file only once");
+            let cure = "a Compose file or an address can be in only one group";
+            report.error(resource.at, message, cure);
         }
         // Heartbeat configurations are exempt, for compatibility.
         ResourceSpec::Mount(_) | ResourceSpec::Drbd(_)

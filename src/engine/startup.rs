@@ -73,7 +73,8 @@ impl Startup<'_> {
         notices: logging::NoticeSender,
         started: Instant,
     ) -> Result<(Box<Engine>, Server), String> {
-        let (parts, server) = self.parts(in_force, remembered, noted, signals, notices, started)?;
+        let (parts, server) =
+            self.parts(in_force, remembered, noted, (signals, notices), started)?;
         let engine = Engine::new(parts);
         let engine = engine.map_err(|error| format!("cannot start the event loop: {error}"))?;
         Ok((Box::new(engine), server))
@@ -86,8 +87,7 @@ impl Startup<'_> {
         in_force: bool,
         remembered: Option<Vec<u8>>,
         (voters, leases): (std::sync::mpsc::SyncSender<()>, leases::LeaseNote),
-        signals: Signals,
-        notices: logging::NoticeSender,
+        (signals, notices): (Signals, logging::NoticeSender),
         started: Instant,
     ) -> Result<(EngineParts, Server), String> {
         let Startup { options, config, me, runtime, logger, .. } = *self;
@@ -111,13 +111,12 @@ impl Startup<'_> {
         self.observers(&facts, &resources, inputs.clone())?;
         facts.balancer = self.balancer(&resources, inputs.clone())?;
         let Facts { files, copy, balancer, link_witnesses, obstacles: seen, .. } = facts.clone();
-        let containers = seen.containers().clone();
         let (ring, clerk) = keys::connect().map_err(ctx("cannot create a queue"))?;
         let control = control((options, config, me), runtime, logger, facts, clerk, running);
         let (server, control, troubles) = control.map_err(ctx("cannot open the control socket"))?;
         let deadlines = runtime.vouch().map_err(|error| error.to_string())?;
         let (cluster, leases) = self.born(settings, remembered.as_deref(), &deadlines, leases)?;
-        let (cluster, wishes, flight) = self.take_charge(cluster, &resources, &inputs, seen)?;
+        let (cluster, wishes, flight) = self.take_charge(cluster, &resources, &inputs, &seen)?;
         let parts = EngineParts {
             cluster,
             groups: config.groups.len(),
@@ -158,7 +157,7 @@ impl Startup<'_> {
             copier,
             disks,
             balancer,
-            containers,
+            containers: seen.containers().clone(),
             roles: programs::notified_groups(config, me),
         };
         Ok((parts, server))
@@ -303,14 +302,14 @@ impl Startup<'_> {
         mut cluster: Cluster,
         resources: &Resources,
         sender: &Sender<SensorEvent>,
-        observations: Observations,
+        observations: &Observations,
     ) -> Result<(RecordedCluster, AdminStopWriter, DumpSender), String> {
         let describe = |error: io::Error| format!("cannot start a thread: {error}");
         let wishes = self.wishes(&mut cluster).map_err(describe)?;
         if let Some(adoption) = self.adoption {
             adoption.accept(self.config, self.runtime.path(), &mut cluster)?;
         }
-        let senses = (sender.clone(), observations);
+        let senses = (sender.clone(), observations.clone());
         // Not earlier: until they are adopted, the addresses look like the machine's own.
         interfaces::watch(self.config, &self.options.state_dir, resources.orders(), senses)
             .map_err(|error| format!("cannot monitor interfaces: {error}"))?;

@@ -26,7 +26,7 @@ fn mistakes_are_reported_at_their_line() {
         ("compose = 'a.yaml'", "absolute path", "/"),
         ("compose = '/a.yaml,/b.yaml'", "not a valid Compose file", "one file"),
         ("compose = '/a.yaml', engine = 'lxc'", "engine cannot be", "podman"),
-        ("compose = '/a.yaml' }, { compose = '/a.yaml'", "already belongs", "only once"),
+        ("compose = '/a.yaml' }, { compose = '/a.yaml'", "already belongs", "one group"),
     ] {
         only_error(&with(resource).1, LINE, what, fix);
     }

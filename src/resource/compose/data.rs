@@ -14,7 +14,7 @@ const SYSTEM_PATHS: [&str; 9] = [
     "/var/run",
     "/tmp",
     "/lib/modules",
-    "/etc/localtime",
+    "/usr/share/zoneinfo",
     "/etc/timezone",
 ];
 
@@ -68,7 +68,11 @@ fn read_mount(mount: &Value) -> (&str, &str, bool) {
 
 fn bind(path: &str) -> Option<DataPlace> {
     let path = PathBuf::from(path);
-    SYSTEM_PATHS.iter().all(|it| !path.starts_with(it)).then_some(DataPlace::Bind(path))
+    let real = crate::readiness::resolved(&path);
+    SYSTEM_PATHS
+        .iter()
+        .all(|it| !path.starts_with(it) && !real.starts_with(it))
+        .then_some(DataPlace::Bind(path))
 }
 
 fn named(name: &str, definition: &Value) -> Option<DataPlace> {

@@ -159,8 +159,8 @@ fn the_example_survives_a_power_cut_and_stays_off_on_the_old_owner() {
     laptop.succeeds(PAIR);
     laptop.does("sed -i 's/\"auto\"/\"manual\"/' /etc/latido/latido.toml");
     set_up(&laptop, "docker");
-    // On a real machine, udev keeps NetworkManager away from the containers' interfaces.
-    let rule = "[keyfile]\nunmanaged-devices+=interface-name:veth*\n";
+    // These machines make NetworkManager take every interface, which would break Docker's.
+    let rule = "[keyfile]\nunmanaged-devices+=type:bridge;interface-name:veth*\n";
     pi.write("/etc/NetworkManager/conf.d/veth.conf", rule);
     pi.does("nmcli general reload conf");
     set_up(&pi, "docker");
@@ -274,7 +274,7 @@ fn a_standby_reports_missing_and_different_images_and_local_data() {
     until_says(&laptop, "latido status", "app.yaml differs from the owner's");
     assert!(says(&pi, "latido switchover data", "not ready"));
     is_restarted_after(&pi, "latido resource restart data/app.yaml");
-    laptop.until("ready", || !says(&laptop, "latido status", "cannot take over"));
+    laptop.until("ready", || !says(&laptop, "latido status --json", "not the release"));
 
     // A hung Docker neither interrupts the containers nor keeps them from moving.
     let before = processes(&pi);
