@@ -298,6 +298,11 @@ fn group_report(
                 .obstacles
                 .by(group.index(), Observation::NotReady, Observer::Resources)
                 .iter()
+                .chain(&facts.obstacles.by(
+                    group.index(),
+                    Observation::NotReady,
+                    Observer::Containers,
+                ))
                 .chain(&facts.balancer.as_ref().and_then(|it| it.obstacle_of(group))),
         ),
         copies: super::copies::report(&known.copies, names),

@@ -271,10 +271,11 @@ fn a_standby_reports_missing_and_different_images_and_local_data() {
     import(&pi, "docker", 2);
     laptop.does("echo >>/etc/latido/app.yaml");
     until_says(&laptop, "latido status", "not the release that web last ran");
+    until_says(&laptop, "latido status", "laptop cannot take over data: app.yaml: the image");
     until_says(&laptop, "latido status", "app.yaml differs from the owner's");
     assert!(says(&pi, "latido switchover data", "not ready"));
     is_restarted_after(&pi, "latido resource restart data/app.yaml");
-    laptop.until("ready", || !says(&laptop, "latido status --json", "not the release"));
+    laptop.until("ready", || !says(&laptop, "latido status", "cannot take over"));
 
     // A hung Docker neither interrupts the containers nor keeps them from moving.
     let before = processes(&pi);
