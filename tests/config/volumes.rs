@@ -10,7 +10,7 @@ fn volumes_are_written_back_as_they_were_read() {
     let (_dir, loaded) = with(
         r#"{ volume = "/srv/vault/", size = "4 GB", store = "/ssd", kill_timeout = "9s" },
            { volume = ["/srv/a", "/srv/b"], device = "/dev/sda3", flush = "always", compare = false },
-           { ocf = "heartbeat:x", volume = "a parameter" }"#,
+           { ocf = "heartbeat:x", volume = "a parameter", compose = "another" }"#,
     );
     let config = good(&loaded);
     assert_eq!(Vec::from_iter(config.volumes.iter().map(|it| &it.name)), ["vault", "a"]);

@@ -166,8 +166,8 @@ fn read_resource(
     report: &mut Diagnostics,
 ) -> Option<RawResource> {
     let mut found: Vec<_> = KINDS.iter().filter(|(key, ..)| table.has(key)).collect();
-    // Beside `ocf`, this key is a parameter of the agent.
-    found.retain(|(key, ..)| *key != "volume" || !table.has("ocf"));
+    // Beside `ocf`, these keys are parameters of the agent.
+    found.retain(|(key, ..)| !["volume", "compose"].contains(key) || !table.has("ocf"));
     let common = common();
     if !table.has("ocf") {
         let own = KINDS.iter().flat_map(|(key, _, keys)| std::iter::once(key).chain(*keys));
