@@ -58,8 +58,7 @@ pub fn run(args: &UninstallOptions) -> Result<String, String> {
         confirm()?;
     }
     standalone.iter().try_for_each(StandaloneService::gather)?;
-    stop_all(&members, standalone.as_ref())
-        .map_err(|why| localized(msg!(uninstall_failed, why)))?;
+    stop_all(&members, standalone.as_ref())?;
     // This machine last, so that the command can be repeated after an error.
     let (here, others): (Vec<_>, Vec<_>) = removals.iter().partition(|it| it.is_local());
     others.into_iter().chain(here).try_for_each(MachineRemoval::carry_out)?;
@@ -128,11 +127,22 @@ fn stop_all(
     // Read now: without the other nodes, it may lose its quorum and the addresses.
     let addresses =
         standalone.map(StandaloneService::placed_addresses).transpose()?.unwrap_or_default();
+    // Once a node may serve without Latido, starting Latido again would make a second owner.
+    let mut alone = None;
     for member in members {
-        match standalone.filter(|it| it.node.name() == member.name()) {
-            Some(service) => finish(&[member.machine], service.take_over(&addresses))?,
-            None => removal::stop(member)?,
-        }
+        let stopped = match standalone.filter(|it| it.node.name() == member.name()) {
+            Some(service) => {
+                let done = finish(&[member.machine], service.take_over(&addresses));
+                let is_undone = done.is_err() && matches!(member.machine.status(), Ok(Some(_)));
+                alone = Some(member.name()).filter(|_| !is_undone);
+                done
+            }
+            None => removal::stop(member),
+        };
+        stopped.map_err(|why| match alone {
+            Some(node) => localized(msg!(uninstall_failed_alone, why, node)),
+            None => localized(msg!(uninstall_failed, why)),
+        })?;
     }
     Ok(())
 }

@@ -33,9 +33,12 @@ pub(super) fn run(
     let mut is_safe = true;
     for step in changed.into_iter().rev() {
         let machine = step.member.machine;
-        let outcome = match is_safe {
+        let mut others = members.iter().filter(|it| it.name() != step.member.name());
+        let is_needed =
+            others.any(|it| it.main_pid.is_some() && !answers(it)) && answers(step.member);
+        let outcome = match is_safe && !is_needed {
             true => step.go_back(members, seconds),
-            false => Err(machine.error(&localized(msg!(upgrade_left)))),
+            false => machine.commit().and(Err(machine.error(&localized(msg!(upgrade_left))))),
         };
         is_safe = outcome.is_ok();
         let state = match outcome {
@@ -50,6 +53,11 @@ pub(super) fn run(
         why += &format!("\n  {}", machine.error(&localized(state)));
     }
     Err(why)
+}
+
+/// Whether a machine's daemon or witness is running now.
+fn answers(member: &ClusterMember<'_>) -> bool {
+    matches!(member.machine.status(), Ok(Some(_))) || matches!(member.witness_report(), Ok(Some(_)))
 }
 
 impl MachineUpgrade<'_> {

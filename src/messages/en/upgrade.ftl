@@ -44,6 +44,8 @@ upgrade-unreachable = unreachable; it goes back by itself if its upgrade was unf
     command again when it is back
 uninstall-failed = { $why }{"\u000A"}No file was removed. Where Latido was stopped, `systemctl
     enable --now latido` (or `latido-witness`) starts it again.
+uninstall-failed-alone = { $why }{"\u000A"}{ $node } may already serve without Latido, so do NOT
+    start Latido again. To finish, run `latido uninstall` on each machine.
 uninstall-done = Latido is removed from { $names }, except for what the plan keeps
 uninstall-both-roles = it runs both a node and a witness: stop the one that belongs to another
     cluster first

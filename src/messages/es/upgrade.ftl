@@ -44,6 +44,8 @@ upgrade-unreachable = inaccesible; vuelve atrás por sí sola si su actualizaci�
     Repita la orden cuando vuelva
 uninstall-failed = { $why }{"\u000A"}No se ha borrado ningún archivo. Donde se detuvo Latido,
     `systemctl enable --now latido` (o `latido-witness`) lo arranca de nuevo.
+uninstall-failed-alone = { $why }{"\u000A"}Puede que { $node } ya dé servicio sin Latido: NO vuelva
+    a arrancar Latido. Para terminar, ejecute `latido uninstall` en cada máquina.
 uninstall-done = Latido se ha quitado de { $names }, salvo lo que el plan conserva
 uninstall-both-roles = ejecuta un nodo y un testigo: detenga antes el que pertenece a otro clúster
 uninstall-others-stay = Las otras máquinas conservan Latido, asumen lo que pueden e indican que
