@@ -34,6 +34,11 @@ pub fn collect(args: &BugReportOptions) -> String {
             &files[0],
             latido_config::migrate_with_keys(&config, &source.path().join("authkeys")),
         ));
+    } else if !is_toml {
+        // Files that do not load can have a password in any word.
+        for name in ["ha.cf", "haresources"] {
+            redactor.learn_file(&source.path().join(name));
+        }
     }
     let dir = latido_config::directory(source.path());
     for (index, (path, text)) in texts.iter().enumerate() {

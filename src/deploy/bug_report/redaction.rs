@@ -37,7 +37,9 @@ impl Secrecy {
         let names_a_secret = ["pass", "secret", "token"].iter().any(|it| key.contains(it));
         match key {
             _ if self == Secrecy::Secret || FREE_TABLES.contains(&key) => Secrecy::Secret,
-            "file" | "keys" | "users" | "password_file" | "secret_file" => Secrecy::SecretFile,
+            "file" | "keys" | "users" | "password_file" | "secret_file" | "params_file" => {
+                Secrecy::SecretFile
+            }
             _ if names_a_secret => Secrecy::Secret,
             _ if HARMLESS.split(' ').any(|it| it == key) => Secrecy::Harmless,
             _ => Secrecy::Unknown,
