@@ -146,7 +146,7 @@ impl<'a> VolumeCreation<'a> {
             };
             line(format!("{node}: {action} {}; replicate on TCP {address}", data.display()));
             if !end.copy.holds_data {
-                line(format!("{node}: keep the present directory as DIRECTORY.before-volume"));
+                line(format!("{node}: keep the present {paths} with the suffix .before-volume"));
             }
             if link.is_leased {
                 let address = link.address;

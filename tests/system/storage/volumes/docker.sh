@@ -16,4 +16,4 @@ END
 chmod +x www/cgi-bin/add
 until docker version >/dev/null 2>&1; do sleep 1; kill -0 $! || { cat /run/shared/docker; exit 1; }; done
 tar -c --sort=name --mtime=@0 . | docker import -c 'CMD ["/bin/busybox", "httpd", "-f", "-h", "/www"]' \
-    -c 'STOPSIGNAL SIGKILL' - "$(awk '$1 == "image:" { print $2 }' /etc/latido/vault.yaml)"
+    - "$(awk '$1 == "image:" { print $2 }' /etc/latido/vault.yaml)"
