@@ -3,7 +3,7 @@
 //! The exhaustive search copies nodes millions of times, so it uses smaller tables.
 
 const SEARCH: bool = cfg!(feature = "_search");
-/// For a microcontroller with one serial line to each of two nodes.
+/// Whether tables are sized for a microcontroller with one serial line to each of two nodes.
 const SMALL: bool = cfg!(feature = "small");
 
 /// The maximum number of voters (nodes and witnesses).

@@ -27,7 +27,7 @@ const STACK: usize = 256 << 10;
 pub struct Adoption {
     /// The groups that run on this node.
     pub owned: GroupSet,
-    /// Those that must not fail back by themselves.
+    /// The groups that must not fail back automatically.
     pub pinned: GroupSet,
 }
 
@@ -62,7 +62,7 @@ impl Adoption {
         (self.owned, clock::now() + OFFER_LASTS)
     }
 
-    /// The point of no return: from here on, the addresses expire unless this engine renews them.
+    /// Accepts the offer. From here on, the addresses expire unless this engine renews them.
     pub(super) fn accept(
         self,
         config: &NodeConfig,

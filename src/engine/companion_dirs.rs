@@ -58,7 +58,8 @@ fn chown_contents(dir: BorrowedFd<'_>, (uid, gid): (Uid, Gid), depth: usize) -> 
         let found = rustix::fs::fstat(&file)?;
         match FileType::from_raw_mode(found.st_mode) {
             FileType::Directory if depth > 0 => {
-                // Under hardening.conf root cannot read the directories of others.
+                // Give the directory to root first: under hardening.conf, root cannot read those of
+                // others.
                 give(Uid::ROOT)?;
                 let flags = OFlags::DIRECTORY | OFlags::CLOEXEC;
                 let inner = rustix::fs::openat(&file, c".", flags, Mode::empty())?;

@@ -353,17 +353,18 @@ impl Companion {
         runtime: &Path,
     ) -> Result<(Child, ScriptOutput), Message> {
         let CompanionSpec { command: name, level, limits, outlives, .. } = *self.spec;
-        // The companion would report the same error, but only in English.
+        // Look up the user here: the companion would report a failure only in English.
         self.user.as_ref().map(|name| User::lookup(name, None)).transpose()?;
         if let Some(state_dir) = &self.state_dir {
             let role = if self.is(&WEB) { CompanionRole::Web } else { CompanionRole::Monitor };
-            // Without the directory, a restart loses the record of sent notifications.
+            // Only warn: without the directory, a restart just forgets which notifications were
+            // sent.
             if let Err(error) = super::companion_dirs::prepare(state_dir, role) {
                 warn!("{}: {error}: make it writable, or use --state-dir", state_dir.display());
             }
         }
         let mut command = own_command(name);
-        // For the checks, monitors and alerts that it starts.
+        // Pass on the runtime directory for the companion's checks, monitors and alerts.
         command.env(super::RUNTIME_DIR, runtime);
         command.env_remove(CHECK_USER).envs(self.user.iter().map(|user| (CHECK_USER, user)));
         let launch = Launch { limits, outlives, ..Launch::default() };

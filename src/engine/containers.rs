@@ -19,7 +19,7 @@ use std::sync::mpsc::{RecvTimeoutError, channel};
 use std::time::{Duration, Instant};
 
 const STACK: usize = 256 << 10;
-/// Interval between queries of the container engine.
+/// Interval between queries of the container runtime, such as Docker.
 pub(super) const INTERVAL: Duration = Duration::from_secs(15);
 /// Interval between comparisons with the owner's notes.
 const TURN: Duration = Duration::from_secs(1);
@@ -79,7 +79,7 @@ pub(super) fn find_strays(config: &NodeConfig, facts: &Facts) {
 struct SurveyedResource {
     /// The indices of the group and the resource.
     place: (usize, usize),
-    /// The number of its start, if it ran here at the last survey.
+    /// Which start of the resource was running here at the last survey, if any.
     run: Option<u64>,
     survey: ComposeSurvey,
     next: Instant,
@@ -190,7 +190,7 @@ impl ContainerInspection {
             let labelled = |text: &Message| msg!(labelled, label, text);
             let differs = |(note, _): &&(ImageNote, Message)| findings.differs(note);
             let images = survey.images.iter().filter(differs).map(|it| &it.1);
-            // On the owner, these affect only the next start.
+            // On the owner these are only warnings, since they affect just the next start.
             let list = if one.run.is_some() { &mut warnings } else { &mut obstacles };
             list.extend(survey.obstacles.iter().chain(images).map(labelled));
             let file = survey.file.iter().filter(differs).map(|it| &it.1);

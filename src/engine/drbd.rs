@@ -139,7 +139,7 @@ impl DrbdWatcher {
             } else if let Err(why) = self.follow() {
                 self.logger.say(Level::Warning, format!("cannot monitor DRBD: {why}"));
                 for name in self.names.keys() {
-                    // An unknown condition moves no group, and is shown in the status.
+                    // Make the condition unknown: that moves no group, and shows in the status.
                     self.conditions.forget(&drbd_condition(name));
                 }
                 self.names.values_mut().for_each(|known| (known.flaw, known.apart) = (None, None));
@@ -248,7 +248,7 @@ impl DrbdWatcher {
             else {
                 continue;
             };
-            // `drbdadm outdate` fails with DRBD 9: it passes a name where a number is expected.
+            // Use `drbdsetup`: with DRBD 9, `drbdadm outdate` passes a name instead of a number.
             let failed = data.volumes.iter().find(|volume| {
                 let mut command = Command::new("drbdsetup");
                 command.args(["outdate", &volume.minor]);
@@ -308,7 +308,7 @@ fn writer(report: &Report, name: &str, since: Instant) -> Option<String> {
 
 /// The remedy when DRBD refuses to reconnect: one sentence for each possible choice.
 fn separation(name: &str, data: &DrbdResource, nodes: &[String]) -> Option<Message> {
-    // DRBD also stays standalone when it could not attach the disk.
+    // Require a disk: DRBD also stays standalone when it could not attach one.
     let apart = data.split || data.is_alone() && data.has_disk();
     if !apart || data.is_connected() {
         return None;

@@ -224,7 +224,7 @@ impl Engine {
         self.senses();
         self.take_opened(memory);
         self.feed(Input::Tick, memory);
-        // The previous engine's deadlines expire soon.
+        // Renew the deadlines now: those of the previous engine expire soon.
         self.set_deadlines();
         self.parts.notify.ready();
         loop {

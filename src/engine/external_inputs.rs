@@ -73,7 +73,7 @@ fn start(
     let (conditions, tracked) = (facts.conditions.clone(), facts.tracked.clone());
     let observations = facts.obstacles.clone();
     let mut reported = (vec![(true, Tracking::Passing); needs.len()], false);
-    // Before the first group is claimed.
+    // Forward the conditions once now, before the first group is claimed.
     pass_on(&conditions, (&needs, &tracked), &orders, (&sender, &observations), &mut reported);
     thread::start("conditions", STACK, move || {
         let mut seen = 0;

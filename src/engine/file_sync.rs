@@ -45,8 +45,8 @@ fn members(config: &NodeConfig, group: &str) -> Vec<String> {
     prefer.filter_map(|node| config.nodes.get(*node).cloned()).collect()
 }
 
-/// After a boot, files copied from another node make this node a poor choice for their group. This
-/// decides placement if the peer's release has no generation records.
+/// After a boot, sets a bad condition for each group whose files were copied from another node.
+/// This decides placement if the peer's release has no generation records.
 pub(super) fn recall(
     config: &NodeConfig,
     (state_dir, me): (&Path, usize),
@@ -233,11 +233,11 @@ impl LocalCopies {
 
     fn begins(&self, copied: &LocalCopy, limit: Duration, given_up: &dyn Fn() -> bool) {
         let _ = std::fs::remove_file(uncopied_file(&self.runtime, &copied.name));
-        // The owner's files are never behind, and the companion may not have started yet.
+        // Clear the condition here: an owner is never behind, and the companion may not be up yet.
         let _ = self.conditions.tell(&FileSync::condition(&copied.name), false, "", None);
         let line = format!("begins {} {}", limit.as_millis(), copied.name);
         if self.ask(&line, limit, given_up).is_err() {
-            // Without the companion, no peer's files are being written here either.
+            // Update the record directly: without the companion, no peer's files are being written.
             let record = copied.record.clone();
             within(DISK, move || _ = record.update(|it| it.serve(FileTime::now())));
         }

@@ -12,19 +12,19 @@ use latido_platform::netlink::{Interface, NetlinkSocket};
 use std::net::IpAddr;
 use std::path::Path;
 
-/// The gate, if the kernel supports it. Otherwise only the address lifetimes protect.
+/// The gate, if the kernel supports it. Without it, only address lifetimes enforce the lease.
 pub(super) struct LeaseGate {
     gate: Option<Gate>,
     fact: GateFact,
     silencer: Silencer,
     /// Address renewal stops this long before a group's deadline.
     lifetime: Duration,
-    /// The messages of the texts in `fact`.
+    /// The translatable messages behind the texts in `fact`.
     messages: MessageTable,
 }
 
 impl LeaseGate {
-    /// Opens the gate for all groups' addresses, replacing that of the previous engine in this
+    /// Installs the gate for all groups' addresses, replacing that of the previous engine in this
     /// runtime directory. Never fails: problems are logged and shown in the status.
     pub(super) fn open(
         config: &NodeConfig,
@@ -74,7 +74,8 @@ impl LeaseGate {
             }
             GateFact::On { .. } | GateFact::Off(_) => Silencer::Lifetime,
         };
-        // The other rules have no lease that could be extended to cover it.
+        // Stop renewing one address lifetime early, but only under `majority`: the other rules have
+        // no lease that could be extended by that time.
         let waits = silencer == Silencer::Lifetime && config.rule == Rule::Majority;
         let lifetime = if waits { latido_config::span(KERNEL_LIFETIME) } else { Duration::ZERO };
         LeaseGate { gate, fact, silencer, lifetime, messages }
@@ -102,12 +103,12 @@ impl LeaseGate {
         until - self.lifetime
     }
 
-    /// For the status report.
+    /// The gate's state, for the status report.
     pub(super) fn fact(&self) -> GateFact {
         self.fact.clone()
     }
 
-    /// The messages of the texts in [`LeaseGate::fact`].
+    /// The translatable messages behind the texts in [`LeaseGate::fact`].
     pub(super) fn messages(&self) -> MessageTable {
         self.messages.clone()
     }
@@ -202,7 +203,7 @@ fn place<'a>(
     }
     let index = match socket.route_to(wanted.address, None).ok()?? {
         route if !route.local => route.index,
-        // While this node has the address, its route is local.
+        // Find the interface that has the address: while it is here, its route is only local.
         _ => {
             let all = socket.addresses().ok()?;
             all.iter().find(|there| there.address == wanted.address)?.index

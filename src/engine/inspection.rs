@@ -112,7 +112,8 @@ impl NodeInspection {
         }
     }
 
-    /// A group's own checks are better evidence than the exit code of its notify program.
+    /// Reports failed notify programs, but only for groups without checks, which are better
+    /// evidence.
     fn follow_notify_programs(&mut self) {
         let was_cleared = self.facts.obstacles.take_notify_cleared();
         for (index, group) in self.config.groups.iter().enumerate() {

@@ -42,7 +42,7 @@ pub(super) enum SensorEvent {
     OwnAddress(GroupId, bool),
     /// An observation about a group holds, or has ended.
     Observed(GroupId, Observation, bool),
-    /// The new end of the list of container images that run here.
+    /// Truncates the list of container images that run here at this index, and appends the note.
     Image(usize, Option<latido_core::images::ImageNote>),
     /// Whether the kernel can run a group's virtual services.
     Ipvs(GroupId, bool),
@@ -250,7 +250,8 @@ impl CarrierWatcher {
                 all &= now || place.0.spare;
                 any |= now;
             }
-            // A routed address looks the same as one whose LAN has never been connected, so warn.
+            // Warn if the interface was guessed from a route: the address's real LAN may simply
+            // never have been connected.
             let guessed = addresses.iter().filter_map(|(it, found)| {
                 let card = &known.iter().find(|link| Some(link.index) == *found)?.name;
                 (!homes.contains(it.address))

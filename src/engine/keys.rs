@@ -27,20 +27,21 @@ const NONE: u32 = u32::MAX;
 struct KeyStatus {
     /// For each node, the key of its last frame.
     sealing: [AtomicU32; VOTERS_MAX],
-    /// The key tried last << 8 | the set of nodes that accepted it.
+    /// The last key trial: the key's number above the low byte, which is the set of accepting
+    /// nodes.
     trial: AtomicU32,
     /// The set of nodes that announce their heartbeat interval. These nodes also honour the
     /// intervals that their peers announce.
     telling: AtomicU32,
 }
 
-/// The loop's end.
+/// The event loop's end of the channel for key changes.
 pub(super) struct KeyInbox {
     letters: Mailbox<Keys>,
     board: Arc<KeyStatus>,
 }
 
-/// The other threads' end.
+/// The other threads' end of the channel for key changes.
 #[derive(Clone)]
 pub(super) struct KeyHandle {
     letters: Sender<Keys>,

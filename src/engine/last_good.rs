@@ -11,10 +11,11 @@ use std::path::{Path, PathBuf};
 const FILE: &str = "last-good.toml";
 /// In the runtime directory: `latido.toml` exactly as it was loaded, for `latido apply`.
 pub const LOADED_FILE: &str = "loaded.toml";
-/// The copy has only this node's values, so a shared digest cannot be computed from it.
+/// The prefix of the line that stores the shared digest. The digest cannot be computed from the
+/// copy, which has only this node's values.
 const DIGEST_LINE: &str = "# shared digest: ";
 const KEYS: &str = "last-good.keys";
-/// Enough for reading a whole configuration.
+/// The stack size in bytes: enough for reading a whole configuration.
 const STACK: usize = 512 << 10;
 
 fn paths(runtime: &RuntimeDir) -> (PathBuf, PathBuf) {

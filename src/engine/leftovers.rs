@@ -23,7 +23,7 @@ use std::time::Duration;
 const FILE: &str = "leftover.toml";
 /// Interval between attempts to stop a group that is no longer configured.
 const AGAIN: Duration = Duration::from_secs(30);
-/// Enough for starting the threads of some groups.
+/// The stack size in bytes: enough for starting the threads of some groups.
 const STACK: usize = 256 << 10;
 
 /// Records the resources that a killed daemon left running and that `new` lacks. Called before the
@@ -61,7 +61,7 @@ pub(super) fn clear_up(
         return Ok(leftovers);
     }
     let orphans = Orphans::new(orphans, who, leftovers.clone())?;
-    // Their processes are identified by this directory.
+    // Use the same output directory, by which the orphans' processes are identified.
     orphans.resources.keep_output(&runtime.path().join("output"));
     let defects = defects.clone();
     let insist = move || orphans.insist(&defects);
@@ -163,7 +163,7 @@ fn write(base: &NodeConfig, groups: &[GroupConfig], place: &Path) -> io::Result<
     let config = NodeConfig {
         groups: once(groups.to_vec(), Vec::new()).into_iter().map(group).collect(),
         keys: ClusterKeys { authenticated: false, active: 0, keys: Vec::new() },
-        // These refer to groups that may not be among the leftovers.
+        // Leave these out: they may refer to groups that are not among the leftovers.
         balance: Default::default(),
         syncs: Vec::new(),
         volumes: Vec::new(),
@@ -173,7 +173,7 @@ fn write(base: &NodeConfig, groups: &[GroupConfig], place: &Path) -> io::Result<
         ..base.clone()
     };
     file.write(&format!("{}{}", boot(), latido_config::migrate(&config)))?;
-    // A file that cannot be read back would lose the leftovers.
+    // Check that the file can be read back, or the leftovers would be lost.
     match read(place).is_empty() {
         true => Err(io::Error::other("too many for one configuration")),
         false => Ok(()),
@@ -183,7 +183,7 @@ fn write(base: &NodeConfig, groups: &[GroupConfig], place: &Path) -> io::Result<
 fn read(place: &Path) -> Vec<GroupConfig> {
     let file = place.join(FILE);
     let text = last_good::text_file(file.clone()).load().unwrap_or_default();
-    // Nothing from an earlier boot is running.
+    // Ignore a file from an earlier boot: nothing in it is still running.
     if text.is_empty() || !text.starts_with(&boot()) {
         return Vec::new();
     }

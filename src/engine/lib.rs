@@ -109,7 +109,7 @@ pub struct EngineOptions {
 pub fn run(options: &EngineOptions) -> u8 {
     let started = clock::now();
     latido_platform::watchdog::inherit();
-    // It was started as /proc/self/exe, and `pgrep`, `top` and `killall` would know it as "exe".
+    // Rename the process: started as /proc/self/exe, it would be "exe" to `pgrep` and `top`.
     let _ = rustix::thread::set_name(c"latido");
     let again = supervisor::is_started_again();
     latido_import::remember_host_names(&options.state_dir);
@@ -133,10 +133,10 @@ pub fn run(options: &EngineOptions) -> u8 {
     };
     let me = match config.local_node(options.node.as_deref()) {
         Ok(me) => me,
-        // The host name may be set by the next attempt.
+        // Report a temporary failure: the host name may be set before the next attempt.
         Err(error) => return refuse(supervisor::EXIT_BUSY, &error),
     };
-    // A restarted engine keeps its addresses.
+    // Only the first engine checks for a rival daemon: a restarted one keeps its addresses.
     if !again
         && let Some((other, address)) =
             run_dir::rival(runtime.path(), &supervisor::addresses(&config))
@@ -178,7 +178,7 @@ pub fn run(options: &EngineOptions) -> u8 {
         }
         Err(error) => {
             if !kept && !again {
-                // It was never active.
+                // Discard the saved configuration, which never became active.
                 last_good::forget(&runtime);
             }
             refuse(final_at_first(again, supervisor::EXIT_REFUSED), &error)
@@ -210,7 +210,7 @@ fn read_first(options: &EngineOptions) -> Option<NodeConfig> {
     while waits && config.find_node(None).is_err() && begun.elapsed() < TIMEOUT {
         std::thread::sleep(POLL_INTERVAL);
     }
-    // The host name selects the per-node values.
+    // Reread the file if the host name has changed, since that selects the per-node values.
     let renamed = rustix::system::uname().nodename() != before.nodename();
     if renamed { read_file(options) } else { Some(config) }
 }
@@ -222,19 +222,19 @@ fn read_file(options: &EngineOptions) -> Option<NodeConfig> {
     loaded.config
 }
 
-/// The configuration for a restarted engine. The file may be half edited, and needs a reload.
+/// The configuration for a restarted engine. Prefers the saved copy: the file may be half edited.
 fn in_force(options: &EngineOptions, runtime: &RuntimeDir) -> Option<NodeConfig> {
     last_good::recall(&options.source, runtime).or_else(|| {
         eprintln!("latido: the saved configuration is missing: reading the file instead");
         let config = read_file(options)?;
-        // One warning is enough.
+        // Save the configuration, so that the next engine does not warn again.
         let _ = last_good::keep(&config, runtime);
         Some(config)
     })
 }
 
-/// If the first engine fails, so would the next, and `code` stops the supervisor too. If an engine
-/// has run before, a retry is worthwhile.
+/// The exit code after a failed start. A first engine returns `code`, which ends the supervisor
+/// too, since the next would also fail. If an engine has run before, a retry is worthwhile.
 fn final_at_first(again: bool, code: u8) -> u8 {
     if again { 1 } else { code }
 }

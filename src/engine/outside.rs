@@ -79,7 +79,8 @@ impl OutsideChecks {
         }
         let node = config.nodes[me].clone();
         let path = state_dir.join(format!("confirmed-{}-{node}", config.cluster.replace('/', "_")));
-        // A URL may contain a password. The control socket's thread must not wait for the disk.
+        // Keep the file private (a URL may contain a password), and do not sync it (the control
+        // socket's thread must not wait for the disk).
         let file = StateFile::text(path, 0o600, Durability::Process);
         let saved = file.load().unwrap_or_default();
         let confirmed = saved.lines().filter(|line| checks.iter().any(|it| it.name == *line));

@@ -57,7 +57,8 @@ const STACK: usize = 256 << 10;
 /// The file in the runtime directory with the number of programs, so that the next engine can find
 /// their leftover processes.
 const NOTE: &str = "programs";
-/// The condition that every group needs. It is bad while a `failfast` program has just died.
+/// A condition that every group needs. It is bad from the death of a `failfast` program until all
+/// such programs are stable again.
 pub(super) const FAILFAST: &str = "failfast";
 
 /// The context passed to scripts.
@@ -136,7 +137,7 @@ impl Programs {
         Ok((programs, shared))
     }
 
-    /// Starts them, if there are any.
+    /// Starts the configured programs, if any.
     ///
     /// # Errors
     /// Cannot start a thread.
@@ -168,7 +169,8 @@ impl Programs {
         Ok(())
     }
 
-    /// On an `orderly` shutdown, stops them and waits. Otherwise the next engine does so, sooner.
+    /// On an `orderly` shutdown, stops the programs and waits. Otherwise leaves that to the next
+    /// engine, which can then start sooner.
     pub(super) fn end(self, orderly: bool, logger: &Logger) {
         if !orderly {
             return;
@@ -295,7 +297,7 @@ impl ProgramJob {
             ChildExit::Signalled(signal) => msg!(program_exit_signal, signal),
         });
         if !self.family.is_empty() {
-            // Otherwise a restart would create a second instance.
+            // Kill the processes left behind, or a restart would create a second instance.
             self.family.kill();
             how = msg!(program_daemonized, how);
         }

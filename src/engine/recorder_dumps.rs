@@ -18,7 +18,7 @@ use std::path::{Path, PathBuf};
 use std::sync::mpsc::{Receiver, SyncSender, sync_channel};
 use std::time::SystemTime;
 
-/// Decoding frames needs stack space, all of which is locked into memory.
+/// The stack size in bytes: enough to decode frames. All of it is locked into memory.
 const STACK: usize = 256 << 10;
 /// Queue length: enough for the events of all groups at once.
 const WAITING: usize = 128;
@@ -28,7 +28,7 @@ const AFTER_S: [u64; 4] = [1, 4, 16, 30];
 const TOGETHER: Duration = Duration::from_millis(60_000);
 /// A recurring event is recorded again only after a pause of this length.
 const REPEATED: Duration = Duration::from_millis(3_600_000);
-/// How often it is recorded before that: for automatic retries, and for other events.
+/// How often an event is recorded before [`REPEATED`] applies: automatic retries, other events.
 const FIRST: [u32; 2] = [1, 4];
 /// How long a clean shutdown waits for a pending record.
 const LAST: std::time::Duration = std::time::Duration::from_secs(2);

@@ -93,7 +93,7 @@ impl Reload {
         if me != self.me || !keeps_voters && !super::voters::gains_witness(&self.config, &new) {
             return Err(self.refuse_other_voters(&new));
         }
-        // A node that has not heard any other has no connection that the new file could cut.
+        // Check reachability only if a peer was heard: otherwise there is no connection to cut.
         let wary = self.peers().any(|(node, _)| self.key_handle.key_of(node).is_some());
         if wary {
             self.peers_are_reached(&new)?;
@@ -105,7 +105,8 @@ impl Reload {
         let trial = move || is_tried.then(|| reload_trial::run(place.path())).flatten();
         let is_same = (NodeConfig { keys: self.config.keys.clone(), ..new.clone() }) == self.config;
         let change = match (!is_same).then(|| self.change(new.clone())).transpose() {
-            // The trial may find the cause, such as another daemon that has a new address.
+            // Run the trial anyway: it may find the cause, such as another daemon with a new
+            // address.
             Err(refusal) if is_tried => {
                 return Ok(Reloaded::Rest(Box::new(move || trial().unwrap_or(refusal))));
             }
@@ -138,7 +139,7 @@ impl Reload {
                               everywhere, and start it again";
         let at_once = "fix this file if it is wrong; otherwise stop Latido on all nodes, \
                  change the list everywhere, and start it again";
-        // Under the majority rule, two different lists could each have a majority.
+        // Under `majority`, advise one change at a time, or two lists could each have a majority.
         let counted = [&self.config, new].iter().all(|it| it.rule == Rule::Majority);
         let apart = self.config.voters_apart(new);
         ControlReply::no(
@@ -182,7 +183,7 @@ impl Reload {
                  the old one",
             ));
         }
-        // Older releases ignore the timing that we announce.
+        // Find peers with an older release, which ignore the timing that we announce.
         let older = |node: NodeId| {
             self.key_handle.key_of(node).is_some() && !self.key_handle.waits_by_our_times(node)
         };
@@ -197,7 +198,7 @@ impl Reload {
         Ok(())
     }
 
-    /// A key that the peer does not have yet would partition a healthy pair.
+    /// Refuses a key that the peer does not have yet, which would partition a healthy pair.
     fn keys_reach_the_peer(&self, new: &NodeConfig) -> Result<(), ControlReply> {
         let key = |keys: &latido_config::ClusterKeys, number: u8| {
             keys.keys.iter().find(|key| key.0 == number).map(|key| key.1)

@@ -7,7 +7,7 @@ use std::path::Path;
 use std::process::Command;
 use std::time::Duration;
 
-/// Longer than any check should take. A trial that times out does not block the reload.
+/// The trial's timeout, longer than any check should take. Exceeding it does not block the reload.
 const LIMIT: Duration = Duration::from_secs(50);
 
 /// Whether the new configuration has checks, real servers or addresses that the old one has not.

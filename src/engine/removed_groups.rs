@@ -68,7 +68,7 @@ impl DismissedGroups {
         let mut pause = PAUSES.first;
         while !self.left.is_empty() {
             std::thread::sleep(pause);
-            // A node may return after a long absence and still report them as stopped.
+            // Poll ever more slowly: a node may return much later and report the groups as stopped.
             pause = PAUSES.after(pause);
             // This engine may not answer yet.
             let ask = || -> Result<Report, ClientError> { Client::connect(place)?.status() };

@@ -313,6 +313,6 @@ fn closest<'a>(
     };
     let free = |one: &&GroupConfig| others.iter().all(|other| other.name != one.name);
     let alike = groups.iter().filter(free).filter(|one| shared(one) > 0);
-    // On a tie, `max_by_key` returns the last.
+    // Reverse to get the first of a tie: `max_by_key` returns the last.
     alike.rev().max_by_key(|one| shared(one))
 }

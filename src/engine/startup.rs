@@ -331,7 +331,8 @@ impl Startup<'_> {
         let guards = Guards::start_noting(config, Some(notes), move |one| _ = sender.put(one));
         let guards = guards.map_err(describe)?;
         let board = guards.board();
-        // The old daemon never gives way. The core ignores this once the peer has been heard.
+        // Always yield to the old daemon, which never gives way. The core ignores such conflicts
+        // once the peer has been heard.
         let yields = adoption::awaits_peer(&options.state_dir);
         resources.tell_contests(move |contest| {
             let AddressConflict { group, interface, ours, holder, heard } = contest;
@@ -491,7 +492,7 @@ fn become_real_time(config: &NodeConfig, logger: &Logger, messages: &mut Message
     let mut realtime = Realtime::default();
     let lend = |priority| supervisor::guardian_pid().map(|pid| sched::lend(pid, priority));
     let Some(priority) = config.realtime else {
-        // The engine before this one may have had another configuration.
+        // Drop any real-time priority inherited from an engine with another configuration.
         sched::ordinary();
         lend(None);
         return realtime;

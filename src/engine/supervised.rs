@@ -53,7 +53,7 @@ impl FinishedRun {
 
 /// The command `latido SUBCOMMAND`, whose words are separated by spaces.
 pub(crate) fn own_command(subcommand: &str) -> Command {
-    // Not the path: a package upgrade may have replaced the file.
+    // Use /proc/self/exe, not the program's path: an upgrade may have replaced that file.
     let mut command = Command::new("/proc/self/exe");
     command.arg0("latido").args(subcommand.split(' '));
     command

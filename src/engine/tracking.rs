@@ -89,7 +89,7 @@ pub(super) fn take_result(request: &ControlRequest, facts: &Facts) -> ControlRep
     ControlReply::done(None)
 }
 
-/// `bad_for_ms`: for how long it has been failing; `None`: it passes.
+/// Records a check's result. `bad_for_ms`: how long it has been failing; `None` if it passes.
 fn record(
     check: &TrackedCheck,
     bad_for_ms: Option<u64>,

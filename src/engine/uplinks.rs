@@ -129,7 +129,7 @@ pub(super) fn settings_hook(
         let is_there = |name: &String| uplinks.iter().any(|known| known.name == *name);
         let by_hand = wanted.clone().filter(is_there);
         if wanted.is_some() && by_hand.is_none() {
-            // Otherwise the stale selection would apply to a future uplink of this name.
+            // Remove the stale selection, or it would apply to a future uplink of this name.
             let _ = place.remove();
         }
         Ok(UplinkSettings { ok: true, node, uplinks, by_hand })

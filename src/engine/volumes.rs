@@ -59,7 +59,7 @@ fn spawn(task: &KeeperTask, keeper: &mut SupervisedChild) -> io::Result<()> {
     Ok(())
 }
 
-/// `waiting` is dropped at the first report.
+/// Runs and restarts a volume's keeper. `waiting` is dropped at its first report.
 fn supervise(task: &KeeperTask, reports: &CompanionReports, mut waiting: Option<Sender<()>>) {
     let (mut keeper, mut last_heard) = (SupervisedChild::new(RESTART), Instant::now());
     let mut logged = Vec::new();

@@ -57,7 +57,8 @@ impl WatchdogFeeder {
         let here = |left: &Path| wanted.as_ref().is_some_and(|one| one.device == left);
         let left = std::fs::read_to_string(&note).ok().map(PathBuf::from);
         if let Some(left) = left.filter(|left| !here(left)) {
-            // It is no longer configured, and nothing else would feed it.
+            // Stop a device that was left armed: it is no longer configured, so nothing would feed
+            // it.
             match stop(&left) {
                 Ok(()) => drop(std::fs::remove_file(&note)),
                 Err(error) => logger.say(Level::Error, format!("watchdog: {error}")),

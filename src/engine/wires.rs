@@ -25,7 +25,7 @@ impl Wires {
     pub(super) fn beat(&mut self) {
         for (pin, level) in &mut self.0 {
             *level = !*level;
-            // A wire that cannot be driven is one that the other node sees as silent.
+            // Ignore a failure: the peer then just sees a silent wire.
             let _ = pin.set(*level);
         }
     }

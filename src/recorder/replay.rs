@@ -103,7 +103,7 @@ fn restore(state: &[u8], text_len: u16) -> Option<Box<Cluster>> {
     static BLANKS: OnceLock<String> = OnceLock::new();
     let blanks = BLANKS.get_or_init(|| " ".repeat(usize::from(u16::MAX)));
     let blanks = blanks.get(..usize::from(text_len))?;
-    // Deserialisation puts many copies of the large `Cluster` on the stack.
+    // Use a thread with a big stack: deserialisation makes many copies of the large `Cluster`.
     std::thread::scope(|scope| {
         let read = || Cluster::restore(state, blanks).map(Box::new);
         let reader = std::thread::Builder::new().stack_size(STACK).spawn_scoped(scope, read);

@@ -161,7 +161,7 @@ impl TapeWriter {
         let slot = header.map_or(SLOTS as u8 - 1, |header| header.node.into());
         let short = &bytes[..bytes.len().min(HEADER_LEN)];
         self.changes.write(slot, if opened { &self.text } else { short }, &mut self.change);
-        // The core treats all oversized frames alike.
+        // Cap the length: the core treats all oversized frames alike.
         let len = bytes.len().min(FRAME_MAX + 1) as u16;
         let recorded = RecordedFrame {
             link,

@@ -8,10 +8,10 @@ use std::path::{Path, PathBuf};
 
 /// How often the paths are inspected again, if they change during the inspection.
 const ATTEMPTS: usize = 8;
-/// The most paths in a cut, and the most bytes of their names.
+/// Maximum number of paths in a cut, and the maximum total length of their names.
 const PATHS_MAX: usize = 4096;
 const NAMES_MAX: usize = 256 << 10;
-/// The largest file that is frozen, and the most bytes of all that are.
+/// Maximum size of one frozen file, and of all frozen files together.
 pub const FROZEN_FILE_MAX: u64 = 4 << 20;
 const FROZEN_MAX: u64 = 32 << 20;
 
@@ -173,7 +173,7 @@ impl Cut {
             self.frozen_bytes += bytes;
             CutVersion::Frozen(stamp)
         });
-        // A file that was there before this attempt can only have been written to since.
+        // Track the path unless it is still the same file, which can only have been written to.
         let earlier = before.and_then(CutVersion::stamp);
         if found.zip(earlier).is_none_or(|(now, then)| now.identity != then.identity) {
             inspected.insert(path.to_owned());

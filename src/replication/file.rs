@@ -56,7 +56,7 @@ pub struct FileDecision {
     pub install: bool,
 }
 
-/// `diverged`: the standby has writes that the owner lacks.
+/// Decides what to do with one path. `diverged`: the standby has writes that the owner lacks.
 pub fn decide(existing: Existing, arriving: Arriving, diverged: bool) -> FileDecision {
     let save = match existing {
         Existing::Nothing | Existing::Directory => None,
@@ -80,9 +80,9 @@ pub struct FileCounts {
     pub here: u64,
     /// Those on the owner.
     pub theirs: u64,
-    /// The bytes of those that would be deleted.
+    /// The total size of the files that would be deleted.
     pub deleted_bytes: u64,
-    /// The bytes of those that only the owner has, if the copies have a common history.
+    /// The total size of the files that only the owner has, if the copies have a common history.
     pub added_bytes: u64,
 }
 
@@ -91,7 +91,7 @@ impl FileCounts {
     /// the owner saw its directory being replaced, for example by a restore.
     pub fn is_mass_deletion(self, files: u64, on_purpose: bool) -> bool {
         const MANY: u64 = 10;
-        // `git gc` or an archiver may have run just before a power cut.
+        // Allow for packed files: `git gc` or an archiver may have run just before a power cut.
         let is_packed = self.added_bytes > self.deleted_bytes / 2;
         files >= MANY && files * 2 > self.here && !on_purpose && !is_packed
             || files > 0 && self.theirs == 0

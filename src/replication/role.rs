@@ -22,7 +22,7 @@ pub struct RoleFacts<N> {
 pub enum CopyRole<N> {
     /// It sends.
     Send,
-    /// It receives from this node.
+    /// It receives from the given node.
     Receive(N),
     /// Services may be writing here, so it must not receive. It may continue to send.
     StopReceiving,
@@ -30,7 +30,7 @@ pub enum CopyRole<N> {
     Unchanged,
 }
 
-/// The owner sends. While there is none, the node with the best copy does.
+/// Chooses this node's role. The owner sends; without one, the node with the best copy does.
 pub fn choose<N: Copy + Eq>(facts: RoleFacts<N>, is_alive: impl Fn(N) -> bool) -> CopyRole<N> {
     match facts.owner.or(facts.better) {
         Some(source) if source == facts.me => CopyRole::Send,

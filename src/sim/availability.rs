@@ -41,7 +41,7 @@ impl World {
         };
         let can_decide = match self.setup.rule {
             Rule::AssumeDead => true,
-            // A node that is off may not have been fenced.
+            // Require all nodes to run: one that is off may not have been fenced.
             Rule::Fencing => running.len() == self.setup.nodes,
             Rule::Majority if self.setup.relays => running.len() == self.machines.len(),
             Rule::Majority => 2 * running.len() > self.setup.nodes + self.setup.witnesses,
@@ -68,7 +68,7 @@ impl World {
         self.checker.availability.unserved_since.clear();
     }
 
-    /// An administrator has ordered a move, which may go to a node where the group has failed.
+    /// Forgets failures after an ordered move, which may go to a node where the group has failed.
     pub(super) fn forget_failures(&mut self) {
         self.checker.availability.failed.clear();
     }
@@ -88,7 +88,8 @@ impl World {
                 continue;
             }
             let lasts = self.now - *unserved.entry((group, node)).or_insert(self.now);
-            // Time does not count while the status shows a reason. Computing that is slow.
+            // Restart the timer while the status shows a reason. That check is slow, so it is made
+            // only after `dead`.
             if lasts > self.setup.dead && self.is_explained(node, group) {
                 self.checker.availability.unserved_since.remove(&(group, node));
             } else if lasts > self.availability_bound(group) {

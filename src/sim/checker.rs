@@ -90,7 +90,7 @@ impl World {
             for group in (0..self.setup.groups).filter(|_| !excused).map(super::Setup::group) {
                 for (voter, machine) in self.machines.iter().take(self.setup.nodes).enumerate() {
                     let id = NodeId::new(voter).expect("nodes are few");
-                    // For a cloned voter, it is unknown which copy gave the vote.
+                    // Skip a cloned voter: it is unknown which copy gave the vote.
                     let copied = voter < self.setup.clones || voter == node;
                     let Some(engine) = machine.engine.as_ref().filter(|_| !copied) else {
                         continue;
@@ -190,7 +190,7 @@ impl World {
         // Voters that lost their state may be blind for this long.
         let longest = self.setup.longest_lease();
         let known = good + 2 * longest.max(self.setup.blackout);
-        // A blocked stop is tried again for the same reason.
+        // Excuse a blocked stop: each retry reports the expired lease again.
         let blocked = self.machines[node].services[group].stuck;
         // After two quick restarts, the engine names a predecessor that no peer knows.
         let [before, last] = self.machines[node].starts;

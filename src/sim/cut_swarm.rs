@@ -18,7 +18,7 @@ const NAMES: [&str; 9] = ["/a", "/b", "/c", "/d", "/d/a", "/d/b", "/d/e", "/d/e/
 const LOG: &str = "/log";
 const INDEX: &str = "/index";
 const ROUNDS: usize = 60;
-/// The most cuts without a commit.
+/// Maximum number of cuts without a commit.
 const UNCOMMITTED_MAX: usize = 30;
 
 type SimTree = BTreeMap<PathBuf, FileStamp>;

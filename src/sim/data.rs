@@ -108,7 +108,7 @@ impl World {
             DataFault::Empty(node) => {
                 let disk = &mut self.data.disks[node];
                 if disk.files != 0 && disk.record.integrity.is_whole() {
-                    // The check at the next start would detect this.
+                    // Mark it as damaged now, as the check at the next start would.
                     disk.record.integrity = Integrity::Damaged;
                     self.lose_disk(node);
                 }
@@ -141,7 +141,7 @@ impl World {
         let found = if kept == 0 { Replacement::Empty } else { Replacement::SameDisk };
         if found.has_vanished(removed != 0, false) {
             disk.record.integrity = Integrity::Damaged;
-            // Its sessions end, and a new one compares the records first.
+            // End all sessions; a new one compares the records first.
             self.data.disks.iter_mut().for_each(|disk| disk.source = None);
             self.lose_disk(node);
             self.report_replica(node);
@@ -170,7 +170,7 @@ impl World {
         }
     }
 
-    /// Before the group's services start.
+    /// Updates the copy's record before the group's services start.
     pub(super) fn data_begins(&mut self, node: usize) {
         let epoch = self.epoch();
         let disk = &mut self.data.disks[node];

@@ -236,7 +236,7 @@ impl World {
         self.hears(node, other) && able && long_ago(self.data.disks[other].recorded_at)
     }
 
-    /// A forced move may wait for a node that is away, so it counts until the end of the round.
+    /// Whether a move was forced in this round. It counts that long, as it may wait for a node.
     fn is_forced(&self) -> bool {
         self.data.ledger.forced_at.is_some()
     }

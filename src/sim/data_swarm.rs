@@ -51,7 +51,7 @@ fn play(world: &mut World, seed: u64) -> Result<(), Violation> {
         world.apply(Fault::Data(Block(false)));
         world.apply(Fault::RepairAll);
         world.run_until(world.now + 2 * unit)?;
-        // A node that was still shutting down has ended by now.
+        // Repair again, to restart any node that was still shutting down the first time.
         world.apply(Fault::RepairAll);
         world.run_until(world.now + 8 * unit + 2_000_000)?;
         settle(world, unit)?;

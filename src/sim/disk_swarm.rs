@@ -253,7 +253,7 @@ pub fn run(seed: u64) -> Result<Summary, Violation> {
         let mut day = DiskDay { world, copies: Default::default(), acknowledged: 0, requests: 0 };
         for _ in 0..4 {
             for _ in 0..2 {
-                // A node that was shutting down has ended by the second time.
+                // Repair twice, to restart any node that was still shutting down the first time.
                 day.world.apply(Fault::RepairAll);
                 for node in 0..nodes {
                     let service = day.world.service(node, 0);

@@ -305,7 +305,7 @@ impl World {
         let machine = &mut self.machines[copy];
         (machine.clock, machine.memory, machine.services) = (clock, memory, services);
         machine.engine = engine;
-        // Real machines would not keep waking in the same microsecond.
+        // Delay the clone's timers: real machines would not wake in the same microsecond.
         machine.late = 35;
         machine.on = true;
         machine.awake_since = self.now;

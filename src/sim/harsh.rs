@@ -183,7 +183,7 @@ fn play(world: &mut World, seed: u64) -> Result<(), Violation> {
     weights.fill_with(|| if random.chance(500_000) { random.between(1, 4) } else { 0 });
     weights[0] += 1;
     if world.setup.rule == Rule::Majority && !world.setup.is_strict() {
-        // Without a watchdog or a fence, nothing would clean up after a failed stop.
+        // Disable failing stops: without a watchdog or a fence, nothing would clean up.
         weights[FAILING_STOP] = 0;
     }
     let mut troubles = Random::new(seed ^ 0x7206_b1e5);

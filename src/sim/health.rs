@@ -97,7 +97,7 @@ impl World {
 
     /// Reschedules the agreement check, because a group's health may have changed.
     pub(super) fn expect_agreement(&mut self) {
-        // Lost reference hosts change it only after the settle time.
+        // Lost reference hosts change a group's health only after the settle time.
         let is_isolated = self.machines[..self.setup.nodes].iter().any(|it| it.references == 0);
         let changed_at = self.now + self.setup.settle.filter(|_| is_isolated).unwrap_or(0);
         self.checker.agreed_at = Some(changed_at + QUIET * self.setup.dead);

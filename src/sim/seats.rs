@@ -17,7 +17,7 @@ use latido_core::witness::seat::{
 const SECOND: u64 = 1_000_000;
 const STEP: u64 = 20_000;
 const T: u64 = SEAT_TIME.micros();
-/// A minute, less the ten seconds for which a new witness is blind.
+/// The time allowed to replace a witness: a minute, less the new one's ten blind seconds.
 pub const REPLACED_WITHIN: u64 = 50 * SECOND;
 
 /// A fault that lasts for some time. The numbers are candidates.
@@ -344,7 +344,7 @@ pub fn run(seed: u64) -> Result<u64, Violation> {
         world.run(pause)?;
         let fault = world.random_fault();
         if let SeatFault::Restore(_) = fault {
-            // Alternating between snapshots amounts to running two etcd clusters.
+            // Skip rapid restores: alternating snapshots would act like two etcd clusters.
             if world.now < restores[0] + 4 * T {
                 continue;
             }

@@ -45,7 +45,7 @@ impl Cluster {
         self.memory_writer().wishes()
     }
 
-    /// Restores those orders. Call it before the first input.
+    /// Restores the orders from [`wishes`](Self::wishes). Call it before the first input.
     pub fn recall_wishes(&mut self, noted: &Wishes) {
         self.memory_reader().recall_wishes(noted)
     }
@@ -74,7 +74,7 @@ impl Cluster {
         self.quorum.longest_lease(group)
     }
 
-    /// Whether that record is from the present configuration.
+    /// Whether the record of the longest leases is from the present configuration.
     pub fn leases_settled(&self) -> bool {
         self.quorum.leases_settled()
     }
@@ -379,7 +379,7 @@ impl Cluster {
             && self.quorum.votes(group)[voter.index()].is_some_and(|until| at < until)
     }
 
-    /// Whether at `at` this node can vote for no other node than `holder`.
+    /// Whether, at time `at`, this node is unable to vote for anyone but `holder`.
     pub fn is_true_to(&self, group: GroupId, holder: (NodeId, Incarnation), at: Instant) -> bool {
         let blind = self.quorum.blind_until(&self.cx(), group, self.config.lease(group));
         match self.quorum.binding(group, at) {

@@ -132,7 +132,7 @@ fn nothing_is_claimed_before_the_disk_is_marked_even_if_the_writer_dies() {
     for restarts in [false, true] {
         let mut pair = Pair::apart();
         if restarts {
-            // Its first frames lack the request.
+            // The restarted node's first frames lack the request.
             pair.boot(0, true);
             pair.step(0, Step::Ask(DISK, node(1), None));
             pair.run(50);

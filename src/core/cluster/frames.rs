@@ -157,7 +157,7 @@ impl Cluster {
 
     /// The frame that is due, if any.
     pub(super) fn transmit(&mut self, frame: &mut FrameBuf) -> Option<Output> {
-        // A sequence number must not repeat, as it could in a clone or within one microsecond.
+        // Send nothing if a sequence number could repeat: in a clone, or within one microsecond.
         if self.local.is_cloned() || self.now.micros() <= self.schedule.last_sequence() {
             return None;
         }
@@ -178,7 +178,7 @@ impl Cluster {
             self.schedule.set_next_beat(self.now + self.config.interval.ratio(1, 4));
         }
         if links.is_empty() {
-            // The watchdog must still be petted now.
+            // There is no link to send on, but the watchdog must still be petted.
             return self.poll_watchdog();
         }
         self.seal_frame(frame, self.config.keys.sealing(), links)

@@ -133,7 +133,7 @@ fn a_trial_finds_the_peers_with_the_same_key_without_losing_a_heartbeat() {
 fn a_test_of_a_link_is_answered_and_never_taken_for_the_node() {
     let (mut pair, now) = met(keys(1, &[1]), keys(1, &[1]));
     let us = pair[0].status().incarnation;
-    // It echoes our latest frame, which would normally let it replace the known incarnation.
+    // The frame echoes our latest one, so it would normally replace the known incarnation.
     let frame_of = |sequence: u64, testing: bool| {
         let header =
             Header { key: 1, tag: 1, node: node(1), incarnation: Incarnation(4711), sequence };

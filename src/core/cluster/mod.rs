@@ -143,7 +143,8 @@ impl Cluster {
         self.handle(now, Input::Tick);
     }
 
-    /// Ends the list of images that this node announces with `note` at `place`, or before `place`.
+    /// Truncates this node's list of announced images at index `place`, then appends `note`, if
+    /// any.
     pub fn share_image(&mut self, place: usize, note: Option<ImageNote>) {
         self.images.set(place, note);
     }
@@ -317,7 +318,8 @@ impl Cluster {
     /// Lets each part act on the current state and time.
     fn turn(&mut self) {
         if self.peers.watch_peers(&peer_context!(self), &mut self.fx) {
-            // While the peer was not heard, it may have announced our addresses.
+            // Announce our addresses again: the peer may have announced them while it was not
+            // heard.
             self.groups.announce_all();
         }
         self.peers.watch_names(&peer_context!(self), &mut self.fx);
@@ -339,7 +341,7 @@ impl Cluster {
         served.iter().for_each(|id| self.placement.note_served(id));
         self.turn_shutdown();
         self.due = self.next_due();
-        // The simulator must catch a mutation by its effects, not by these assertions.
+        // Skip the assertions in mutation builds: the simulator must catch a bug by its effects.
         if cfg!(debug_assertions) && !cfg!(feature = "_mutate") {
             for id in self.config.group_ids() {
                 self.groups.check_invariants(id, self.schedule.last_sequence());
@@ -414,7 +416,7 @@ impl Cluster {
     /// When [`Input::Tick`] is due, and why.
     pub fn deadline(&self) -> Deadline {
         let at = self.schedule.next_frame_at(self.now, self.fx.is_urgent());
-        // A clone sends nothing.
+        // A clone sends nothing, so it has no heartbeat deadline.
         if self.local.is_cloned() || self.due.at < at {
             self.due
         } else {

@@ -49,7 +49,7 @@ pub struct Exchange {
     pub theirs: Option<Request>,
     /// What we answer.
     pub answer: Answer,
-    /// Our last frame without our present request.
+    /// The sequence number of our last frame before the present request.
     before: u64,
     /// The peer has restarted since its request, and may not have looked at its disk yet.
     inherited: bool,
@@ -74,7 +74,7 @@ struct DiskEntry {
     disk: NameHash,
     to: NodeId,
     request: Option<Request>,
-    /// With the number of the request.
+    /// The number of the request being answered, and the answer.
     answer: Option<(u32, Answer)>,
 }
 
@@ -149,7 +149,7 @@ impl DiskTable {
         match (step, disk) {
             (Step::Disk(_, groups), Some(disk)) => disk.groups = groups,
             (Step::Disk(_, groups), None) => {
-                // The caller knows the limit.
+                // Ignore disks beyond `DISKS_MAX`; the caller knows that limit.
                 let _ = self.disks.push(Disk { name, groups, peers: Default::default() });
             }
             (Step::Ask(_, node, request), Some(disk)) => {
@@ -284,7 +284,7 @@ impl DiskTable {
             exchange.theirs.is_some() && !good && (exchange.is_owed() || there())
         };
         let mut disks = self.disks.iter().filter(|disk| disk.groups.contains(group));
-        // A running group stays: its disk answers that it is in use.
+        // Do not bar a group that is already active here: its disk answers that it is in use.
         disks.any(|disk| NodeId::all().zip(&disk.peers).any(bars))
             && matches!(cx.groups.get(group).phase(), Phase::Stopped | Phase::Unknown)
     }

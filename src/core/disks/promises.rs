@@ -55,7 +55,7 @@ impl Assurance {
 pub struct CopyVotes {
     /// From the peer's last frame. Under `majority` that proves nothing once the peer is silent.
     pub direct: Assurance,
-    /// From the voters' last frames: what a request would get.
+    /// The expected result of a request, judging by the voters' last frames.
     pub expected: Assurance,
     /// From the voters that have received this node's present request.
     pub granted: Assurance,
@@ -89,10 +89,10 @@ pub(crate) struct PromiseFrame<'a> {
 /// The promises that this node has heard of.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub(crate) struct Promises {
-    /// Our last frame without the section. `None` in a cluster that does not use promises.
+    /// The sequence number of our last frame without promises. `None` if the cluster uses none.
     unused_until: Option<u64>,
     voters: [VoterPromises; VOTERS_MAX],
-    /// The newest of our frames that each had received by then.
+    /// For each voter, the newest of our sequence numbers that its last frame echoed.
     echoed: [u64; VOTERS_MAX],
 }
 
@@ -111,7 +111,7 @@ impl Promises {
                 *nodes = section.of(group.name);
             }
         }
-        // A full frame may lack the section.
+        // A full frame may omit the section, so remember whether this incarnation has sent one.
         let had_section = matches!(known, VoterPromises::Has(_)) && !frame.has_restarted;
         self.echoed[frame.sender.index()] = frame.echoed;
         *known = if !frame.has_same_voters {
@@ -149,12 +149,14 @@ impl Promises {
     ) -> CopyVotes {
         let heard = self.assurance(peer, group, peer);
         let direct = heard.max(Assurance::MaybeStale);
-        // A withdrawal for a failed disk does not wait for the voters, so they may have missed it.
+        // Trust the voters less if the peer has withdrawn its promise. After a disk failure it does
+        // so without waiting for them, so they may have missed it.
         let best =
             if heard == Assurance::MaybeStale { Assurance::Unchecked } else { Assurance::Current };
         let agreed_by = |voters: NodeSet| {
             if !config.rule.counts_majority() {
-                // Under `fencing`, the peer writes alone only after this daemon has ended.
+                // Ask no voters: under `fencing`, the peer writes alone only after this daemon has
+                // ended.
                 return direct;
             }
             let mut all = [Assurance::Unanswered; VOTERS_MAX];

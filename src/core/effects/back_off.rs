@@ -8,7 +8,7 @@ pub(super) struct BackOff(u64);
 
 impl BackOff {
     pub(super) fn new(seed: u64) -> BackOff {
-        // Zero would stay zero.
+        // Force a nonzero seed: xorshift never leaves the state zero.
         BackOff(seed | 1)
     }
 

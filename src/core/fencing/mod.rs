@@ -217,7 +217,8 @@ impl FenceTable {
         if cx.now.since(heard_at) <= hears && self.proof(node) == Some(Proof::Goodbye) {
             let fence = &mut self.fences[node.index()];
             fence.proof.set(None, fx);
-            // The next engine must not fence it either: only an operator knows whether it is off.
+            // Forget the node, so that the next engine does not fence it: only an operator knows
+            // whether it is off.
             fence.seen.set(None, fx);
         }
     }
@@ -261,7 +262,7 @@ impl FenceTable {
         delay: impl FnOnce() -> Option<Duration>,
     ) -> Option<Instant> {
         let fence = &self.fences[node.index()];
-        // A device that gave a wrong answer may be switching the wrong machine.
+        // Never fence automatically with a distrusted device: it may switch the wrong machine.
         let wanted = fence.wanted.filter(|_| fence.request.is_none() && !fence.distrusted)?;
         let at = wanted + delay().unwrap_or_default();
         Some(at.max(fence.retry_at.unwrap_or(at)))
@@ -319,7 +320,7 @@ impl FenceTable {
             Fenced::Confirmed if request.outlived && !on(Mutation::LateFence) => {
                 fx.emit(Event::FenceLate(node));
             }
-            // The device was found to be wrong while this request was under way.
+            // Ignore the confirmation: the device was found to be wrong during this request.
             Fenced::Confirmed if fence.distrusted && !request.by_hand => {}
             Fenced::Confirmed => {
                 fence.distrusted = false;

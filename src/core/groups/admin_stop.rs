@@ -85,7 +85,7 @@ impl GroupTable {
         for id in cx.config.group_ids() {
             let theirs = peers.get(node).group(id);
             if *theirs == (GroupPart { name: theirs.name, ..GroupPart::NONE }) {
-                // It does not have this group.
+                // The peer does not have this group.
                 continue;
             }
             let mut stops = self.get(id).stops.get();

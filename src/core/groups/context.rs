@@ -57,7 +57,7 @@ impl GroupContext<'_> {
     /// A second owner with its term, and whether the group is up there. Never under `majority`.
     pub(crate) fn rival(&self, id: GroupId) -> Option<(Term, NodeId, bool)> {
         if self.config.rule.counts_majority() {
-            // One of the two leases has ended, and the votes say which.
+            // Of two apparent owners, one has an expired lease; the votes decide which.
             return None;
         }
         let owner = |node| self.owns(id, node).map(|(term, up)| (term, node, up));

@@ -397,7 +397,7 @@ impl GroupTable {
         fx.emit(Event::NobodyAble(id));
     }
 
-    /// Returns whether that is a change.
+    /// Records the group's second owner, if any. Returns whether that is a change.
     pub(crate) fn set_rival(&mut self, id: GroupId, rival: Option<NodeId>) -> bool {
         core::mem::replace(&mut self.groups[id.index()].rival, rival) != rival
     }

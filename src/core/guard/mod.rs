@@ -29,7 +29,7 @@ const WIRE_DELAY_MAX: u64 = 3;
 pub(crate) struct Guard {
     /// How many reference hosts this node reaches.
     references: Urgent<u8>,
-    /// The numbers of reachable and configured reference hosts, excluding the two nodes.
+    /// How many reference hosts are reachable and how many are configured, excluding the two nodes.
     apart: Option<(u8, u8)>,
     /// Since when the addresses and reference hosts are probed.
     asking: Option<Instant>,
@@ -164,7 +164,7 @@ impl Guard {
         }
     }
 
-    /// This node's connectivity has improved, so the addresses' silence until now proves nothing.
+    /// Restarts the probe window after connectivity improves: the earlier silence proves nothing.
     fn restart_probes(&mut self, cx: &GroupContext<'_>) {
         for probe in &mut self.probes {
             probe.asked_since = probe.asked_since.map(|_| cx.now);

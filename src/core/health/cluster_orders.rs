@@ -42,7 +42,7 @@ impl HealthMonitor {
         self.obey(cx, order, fx)
     }
 
-    /// This node has entered or left maintenance.
+    /// Records that this node has entered or left maintenance.
     pub(crate) fn note_maintenance(&mut self, on: bool, fx: &mut Effects) {
         if !on {
             self.table.orders.maintenance_until = None;

@@ -17,13 +17,13 @@ use serde::{Deserialize, Serialize};
 
 /// The end of an outage is dated back to the first good answer, by at most this time.
 const END_SENT: Duration = Duration::from_millis(3_000);
-/// Most entries in one frame.
+/// The maximum number of entries per frame.
 const ENTRIES: usize = 4;
 /// Each frame starts this many 65,536ths further into the list. With the golden ratio, a link that
 /// carries every n-th frame gets all entries, for any n.
 const GOLDEN_STEP: u64 = 40_503;
 
-/// The sets refer to positions in the sender's body.
+/// The start of the health section. Its bit sets index the groups in the sender's body.
 #[derive(Default, PartialEq, Serialize, Deserialize)]
 struct HealthSummary {
     maintained: bool,
@@ -40,7 +40,7 @@ struct HealthSummary {
 struct HealthItem {
     place: u8,
     fault: Option<HealthReason>,
-    /// Its cause, its beginning and its end.
+    /// The outage's cause, beginning and end.
     outage: Option<(HealthReason, u64, Option<u64>)>,
 }
 
@@ -97,7 +97,7 @@ impl HealthMonitor {
         let fresh = |ended| cx.now.since(ended) < cx.config.dead + END_SENT;
         let is_sent = |downtime: &Downtime| match downtime.ended {
             Some(ended) => cx.groups.get(id).is_up() && fresh(ended),
-            // A group may be stopped for months, and every node knows why.
+            // Omit a manual stop: it may last for months, and every node knows of it.
             None => !self.table.cut_off && downtime.cause != HealthReason::ByHand,
         };
         self.table.groups[id.index()].downtime.filter(is_sent)
@@ -121,7 +121,7 @@ impl HealthMonitor {
         for id in cx.config.group_ids() {
             let entry = &mut self.table.groups[id.index()];
             let fault = &mut entry.faults[node.index()];
-            // The exact reason may come in a later frame.
+            // Use `Unchecked` until a later frame brings the exact reason.
             *fault = fault.or(Some(HealthReason::Unchecked)).filter(|_| faulty.contains(id));
             entry.stuck.set(node, stuck.contains(id));
         }

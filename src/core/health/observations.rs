@@ -34,7 +34,7 @@ pub(super) struct ObservationTable {
     isolated_since: Option<Instant>,
     /// The groups whose owner answers from outside.
     confirmed: GroupSet,
-    /// When each group last left that set.
+    /// When each group last left `confirmed`.
     confirmed_until: [Instant; GROUPS_MAX],
 }
 

@@ -23,7 +23,7 @@ impl HealthMonitor {
         let heard = entry.heard.take().filter(|downtime| downtime.ended.is_some());
         let mut outage = entry.outage();
         if entry.state != HealthState::Serving || entry.served_by != Some(owner) {
-            // The local checks passed throughout such an outage, so they cannot date its end.
+            // These outages end now: local checks passed throughout, so they cannot date the end.
             let cut = matches!(
                 entry.reason.map(HealthReason::for_frames),
                 Some(HealthReason::Unreachable | HealthReason::CutOff | HealthReason::Tracking)
@@ -47,7 +47,7 @@ impl HealthMonitor {
         self.report_health(id, Reported::Serving(owner), change, fx);
     }
 
-    /// The group is not serving, or this node cannot know.
+    /// Records that the group is not serving, or that this node cannot know whether it is.
     pub(super) fn note_fault(
         &mut self,
         cx: &GroupContext<'_>,
@@ -65,7 +65,8 @@ impl HealthMonitor {
                     self.own_fault(cx, id).map(|cause| self.new_outage(cx, id, Some(cause), None));
                 entry.outage().or(own)
             }
-            // The others remember a failure that this daemon has lost with its restart.
+            // Fall back on the peers' report of a failure that this daemon forgot when it
+            // restarted.
             Some(HealthReason::Unchecked) => {
                 let fails = |it: &Downtime| it.cause.state() == HealthState::Failing;
                 entry.outage().or(entry.heard.filter(|it| it.ended.is_none() && fails(it)))
@@ -85,7 +86,7 @@ impl HealthMonitor {
         } else if let Some(outage) = outage.filter(|_| state != HealthState::Unknown) {
             let Downtime { cause, since, .. } = outage;
             let (planned, by_hand) = (cause.is_planned(), cause == HealthReason::ByHand);
-            // A node that is already starting the group is not the one that has lost it.
+            // Do not name the new owner in an outage that the previous owner caused.
             let owner = owner.filter(|_| fault == Some(cause) || !cause.is_of_last_owner());
             let change = HealthChange::Outage(cause, since.until(cx.now), owner);
             self.report_health(id, Reported::Outage { planned, by_hand }, change, fx);

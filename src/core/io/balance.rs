@@ -7,7 +7,7 @@ use serde::{Deserialize, Serialize};
 pub struct BalanceNote {
     /// The digest of its configured services and servers.
     pub rules: u32,
-    /// A byte for each group; see [`served_in`](Self::served_in). Words are sent as varints.
+    /// A byte for each group, packed into varint-encoded words; see [`served_in`](Self::served_in).
     pub served: [u64; 4],
     /// A bit for each group whose director it is.
     pub directed: u32,

@@ -14,7 +14,7 @@ const RECENT: usize = 4;
 struct Epoch {
     /// Random, or zero if unknown.
     id: u32,
-    /// Changed files, counted again in each batch of writes. Release 0.2.0 counts only batches.
+    /// The number of changed files, summed over all batches. Release 0.2.0 counts only batches.
     writes: u32,
 }
 

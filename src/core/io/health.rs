@@ -71,7 +71,7 @@ pub enum HealthReason {
     CutOff,
     /// That node is silent, and may be running it.
     Silent(NodeId),
-    /// A tracked check fails on its owner, or did when that stopped it.
+    /// A tracked check fails on its owner, or failed when the owner stopped the group.
     Tracking,
     /// Its checks pass on the owner, but fail from outside.
     Outside,
@@ -143,7 +143,7 @@ pub struct GroupHealth {
     pub unconfirmed_by: NodeSet,
     /// The nodes that repeat its checks from outside while they do not own it.
     pub checked_by: NodeSet,
-    /// Those whose checks from outside pass for the present owner.
+    /// The nodes whose checks from outside pass for the present owner.
     pub confirmed_by: NodeSet,
     /// Each node in the ranking.
     pub nodes: [NodePlacement; VOTERS_MAX],
@@ -160,7 +160,7 @@ pub struct NodePlacement {
     pub handicaps: Handicaps,
     /// Why the group is not there, if another node has it.
     pub why_not: Option<WhyNot>,
-    /// Why an order on this node to send it there would be refused.
+    /// Why a local order to move the group to that node would be refused.
     pub objection: Option<Handicap>,
     /// Its version, if that differs from this node's.
     pub other_version: Option<crate::io::version::NodeVersion>,

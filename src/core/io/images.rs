@@ -1,7 +1,7 @@
 //! The description of a container image that a group's owner sends to the standbys.
 use serde::{Deserialize, Serialize};
 
-/// The most notes that one node sends.
+/// The maximum number of image notes per node.
 pub const IMAGES_MAX: usize = crate::limits::GROUPS_MAX;
 
 /// The release that one service runs.

@@ -97,7 +97,7 @@ impl LocalNode {
     pub(crate) fn watch_renewal(&mut self, cx: &Context<'_>, is_shut_out: bool, fx: &mut Effects) {
         self.identity.renewal = match self.identity.renewal {
             IncarnationRenewal::NotNeeded if is_shut_out => {
-                // Two machines of one name must not renew at the same moment.
+                // Add a random delay, so that two machines of one name do not renew together.
                 let delay = fx.random_delay(cx.config.dead);
                 IncarnationRenewal::Due((self.started + RENEWED_AFTER).max(cx.now) + delay)
             }

@@ -68,7 +68,7 @@ impl LocalNode {
         self.in_maintenance
     }
 
-    /// Returns whether that is a change.
+    /// Enters or leaves maintenance. Returns whether that is a change.
     pub(crate) fn set_maintenance(&mut self, on: bool) -> bool {
         core::mem::replace(&mut self.in_maintenance, on) != on
     }
@@ -97,7 +97,7 @@ impl LocalNode {
             shutdown,
         } = self;
         (identity, standby, in_maintenance, ready, shutdown).hash(hasher);
-        // Times that have passed no longer matter.
+        // Hash only times that are still ahead; past ones affect no decision.
         (now < *silence_counts_from).then_some(silence_counts_from).hash(hasher);
         ((!ready.get()).then_some(started), startup.relevant(ready.get())).hash(hasher);
     }

@@ -3,14 +3,14 @@ use crate::effects::Effects;
 use crate::io::Output;
 use crate::local::LocalNode;
 
-/// The goodbye is repeated because a frame may be lost.
+/// How many goodbye frames are sent, in case some are lost.
 const GOODBYES: u8 = 3;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub(super) enum ShutdownStep {
     Running,
     StoppingGroups,
-    /// With the number of frames that are left.
+    /// Sending goodbyes, with the number of frames that are left.
     Goodbyes(u8),
     Exited,
 }
@@ -55,7 +55,7 @@ impl LocalNode {
         }
     }
 
-    /// The request to exit, once, after the last goodbye.
+    /// Returns the request to exit exactly once, after the last goodbye.
     pub(crate) fn poll_exit(&mut self) -> Option<Output> {
         if *self.shutdown != ShutdownStep::Goodbyes(0) {
             return None;

@@ -28,7 +28,7 @@ use crate::wire::NameHash;
 use heapless::Vec;
 use serde::{Deserialize, Serialize};
 
-/// Bytes of the largest memory.
+/// The maximum size of the encoded memory, in bytes.
 pub const MEMORY_MAX: usize = 2048;
 
 const FORMAT: u8 = 3;
@@ -256,7 +256,8 @@ impl MemoryReader<'_> {
         let (wishes, rest) = postcard::take_from_bytes::<Wishes>(rest).unwrap_or_default();
         self.recall_wishes(&wishes);
         if memory.voters != self.config.voters_digest {
-            // Votes under another list do not count. But no term may be used twice.
+            // Votes under another voter list do not count. Restore the terms, so that none is
+            // reused.
             for (id, name) in self.config.group_ids().zip(self.config.names()) {
                 if let Some(old) = memory.groups.iter().find(|old| old.name == name) {
                     self.groups.restore_ownership(id, old.term, None);
@@ -273,7 +274,7 @@ impl MemoryReader<'_> {
         });
         self.local.restore_startup(extension, known_predecessor, keeps_votes);
         self.recall_groups(&memory, &postcard::from_bytes(rest).unwrap_or_default(), held_until);
-        // While no group ran here, a peer may have taken over with a proof that this node was off.
+        // Drop the proofs if no group ran here: a peer may have taken over in the meantime.
         if GroupId::all().all(|id| self.groups.get(id).adoptable().is_none())
             && !on(Mutation::OldProofs)
         {

@@ -194,7 +194,7 @@ impl OwnershipRules<'_> {
     fn survives_rival(&mut self, id: GroupId) -> bool {
         let Some((term, rival, is_up)) = self.cx().rival(id) else {
             if self.groups.set_rival(id, None) {
-                // Clients that went to the former rival must learn that the address is here.
+                // Announce the addresses, so that the former rival's clients come back here.
                 self.groups.announce(id);
             }
             self.replicas.end_duel(id);
@@ -246,7 +246,7 @@ impl OwnershipRules<'_> {
         if !self.local.is_ready() || unwanted || backing_off || self.health.awaits_tracking(id) {
             return false;
         }
-        // The most common case is also the cheapest to check.
+        // Check first for a peer's claim: that is the most common case, and the cheapest.
         let has = |node: NodeId| {
             let claims = cx.peers.get(node).group(id).claim.is_some();
             claims && cx.peers.lists(id, node) && !cx.peers.counts_as_gone(node)

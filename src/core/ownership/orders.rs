@@ -97,7 +97,7 @@ impl OwnershipRules<'_> {
         }
         let is_sending = |node: &NodeId| self.cx().peers.is_sending_within(*node, self.config.dead);
         let alone = !self.config.others().any(|node| is_sending(&node));
-        // A node of an older version would go on running the group, or take it once it is free.
+        // Refuse if a peer's version is too old: it would keep running the group, or take it.
         let older =
             |node: &NodeId| is_sending(node) && !self.cx().peers.get(*node).body().flags.heeds();
         if let Some(node) = self.config.others().find(older) {
@@ -198,7 +198,7 @@ impl OwnershipRules<'_> {
         }
         self.local.set_standby(false, self.fx);
         for id in groups.iter() {
-            // If the group is blocked, the administrator was asked to stop its resource first.
+            // Retry a blocked stop now: the administrator was asked to stop the resource first.
             self.groups.retry_stop_now(id, self.now);
             self.assume_repaired(id);
             match preferred(id)
@@ -217,7 +217,7 @@ impl OwnershipRules<'_> {
         Ok(())
     }
 
-    /// An order for this node implies that its faults were fixed.
+    /// Treats this node's faults as fixed, as an order to move the group here implies.
     fn assume_repaired(&mut self, id: GroupId) {
         self.groups.forget_failed_stop(id);
         self.clear_failures(GroupSet::EMPTY.with(id));

@@ -44,7 +44,7 @@ impl OwnershipRules<'_> {
             let peer = self.cx().peers.get(node);
             let part = peer.group(id);
             let claim = part.claim.filter(|_| self.cx().peers.is_sending(node))?;
-            // First a node that owns the group already, then the best placed one.
+            // Prefer a node that already owns the group, then the highest-ranked one.
             let rank = self.placement.ranking(&self.cx(), id).rank(node);
             Some(((part.phase == Phase::Stopped, rank), node, claim, part.phase))
         };
@@ -59,7 +59,7 @@ impl OwnershipRules<'_> {
     fn yield_to(&mut self, id: GroupId, node: NodeId, phase: Phase) -> bool {
         let group = self.groups.get(id);
         if !self.config.rule.votes_expire() && group.phase() != Phase::Stopped {
-            // Without leases, nothing would stop the resources that may still run here.
+            // Do not yield: without leases, nothing would stop resources that may still run here.
             return false;
         }
         if group.claim().is_some() {

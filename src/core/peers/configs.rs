@@ -86,7 +86,7 @@ pub(super) struct PeerConfig {
     count: usize,
     /// Our groups that it has, too.
     lists: GroupSet,
-    /// Those of them that are the same there.
+    /// The groups in `lists` that are configured identically there.
     same: GroupSet,
     /// Our groups of which a resource certainly runs there under another name.
     runs: GroupSet,
@@ -247,7 +247,7 @@ impl PeerPresence<'_> {
         self.shows_another(node) && self.is_sending(node)
     }
 
-    /// Whether the node's configuration differs in a way that matters, unlike an interface name.
+    /// Whether the node's configuration differs in a way that matters (an interface name does not).
     pub(super) fn disagrees(&self, node: NodeId) -> bool {
         let (peer, theirs) = (self.get(node), &self.table.configs.theirs[node.index()]);
         if !self.differs(node) {
@@ -255,7 +255,7 @@ impl PeerPresence<'_> {
         }
         let groups = GroupSet::first(self.config.groups.len());
         let complete = theirs.dead > Duration::ZERO && theirs.groups.len() == theirs.count;
-        // Early releases send no details. Later ones have sent all of them by then.
+        // Wait three times `dead` for the details to arrive. Early releases never send them.
         let settled =
             peer.renewed_at().is_none_or(|at| self.now.since(at) > self.dead(node).times(3));
         let same = theirs.count == self.config.groups.len()

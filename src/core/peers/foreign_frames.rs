@@ -30,7 +30,7 @@ pub(super) struct ForeignFrames {
     namesakes: RepeatCounter,
     /// The link and time of the last undecryptable frame in each node's name.
     unsealed: [Option<(LinkId, Instant)>; VOTERS_MAX],
-    /// How many of those came while the node was not alive.
+    /// How many undecryptable frames arrived while the node was not alive.
     unopened: [RepeatCounter; VOTERS_MAX],
     /// When the last frame with another key or cluster name arrived.
     heard: Option<Instant>,
@@ -88,7 +88,7 @@ impl PeerTable {
             // It is newer than our last frame, or it would not have been decrypted.
             return DiscardedFrame::FromClone;
         }
-        // What our predecessor sent may still be under way.
+        // Do not report our predecessor's frames, which may still be in transit.
         if Some(header.incarnation) != cx.local.predecessor()
             && self.foreign.namesakes.again(cx.now).is_some()
         {

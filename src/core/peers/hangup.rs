@@ -27,7 +27,7 @@ impl HungUp {
         LinkId::all().filter(hung).fold(LinkSet::EMPTY, LinkSet::with)
     }
 
-    /// The lines are up again, or the link is lost altogether.
+    /// Clears the hang-up, because the lines are up again or the link is lost altogether.
     pub(super) fn end(&mut self, link: LinkId) {
         self.0[link.index()] = None;
     }
@@ -98,9 +98,9 @@ impl PeerTable {
         let mut ends = cx.config.voters().filter(|node| {
             *node != cx.config.me && self.peers[node.index()].heard_on(now, dead).contains(link)
         });
-        // Two peers on the link mean a switch, whose carrier says nothing about them.
+        // Require exactly one peer: two imply a switch, whose carrier says nothing about them.
         let end = ends.next().filter(|_| ends.next().is_none());
-        // A line that is too slow for every heartbeat is too slow for an answer in time.
+        // Exclude links that skip heartbeats: they are too slow for an answer in time.
         let every = |link: LinkId| cx.config.every.get(link.index()).copied().unwrap_or(1);
         let slow =
             LinkId::all().filter(|link| every(*link) > 1).fold(LinkSet::EMPTY, LinkSet::with);

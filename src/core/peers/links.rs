@@ -31,7 +31,7 @@ impl PeerTable {
             let state = self.presence(cx).link_state(node, link);
             let path = &mut self.reported.links[node.index()][link.index()];
             if !alive {
-                // The silence of a node says nothing about its links.
+                // Report no link state for a silent node: its silence says nothing about its links.
                 path.present = None;
                 continue;
             }

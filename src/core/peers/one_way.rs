@@ -48,7 +48,7 @@ impl UnprovenSenders {
         if let Some(sender) = self.0.iter_mut().find(|sender| sender.incarnation == incarnation) {
             if sender.newest.0 < at.0 {
                 sender.newest = at;
-                // It may qualify only with a later frame.
+                // A known sender may qualify as an heir only with a later frame.
                 sender.heir |= heir;
             }
             return;

@@ -206,7 +206,7 @@ impl Peer {
         });
         let old = self.replaced.iter_mut().find(|old| old.incarnation == header.incarnation);
         if let Some(old) = old {
-            // Frames that were under way when it ended have arrived by then.
+            // After `dead`, all frames that the old incarnation sent before it ended have arrived.
             let over = check.now > old.since + check.dead;
             if !timely || !over || header.sequence <= old.sequence {
                 return Freshness::Replaced;
@@ -416,7 +416,7 @@ impl Peer {
             }
             return Freshness::Unproven;
         }
-        // It replaces the one that has been silent for longer.
+        // Replace the candidate that has been silent for longer.
         let age = |slot: &Option<Candidate>| slot.map_or(Instant::default(), |known| known.at);
         let [first, second] = &mut self.candidates;
         *(if age(first) <= age(second) { first } else { second }) = Some(candidate);
@@ -588,7 +588,7 @@ impl Peer {
         identify_body(body, hasher);
         replaced.iter().for_each(|old| old.hash(hasher));
         for link in links.iter() {
-            // The round trip is only displayed.
+            // Leave out the round trip, which is only displayed.
             paths[link.index()].heard.hash(hasher);
         }
     }

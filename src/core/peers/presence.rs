@@ -67,7 +67,7 @@ impl<'a> PeerPresence<'a> {
         self.get(node).is_candidate(self.now, span)
     }
 
-    /// This node itself is always present.
+    /// Whether the node is sending and was not off since. This node itself is always present.
     pub(crate) fn is_present(&self, node: NodeId) -> bool {
         node == self.config.me || self.is_sending(node) && !self.was_off(node)
     }
@@ -100,7 +100,7 @@ impl<'a> PeerPresence<'a> {
     pub(crate) fn counts_as_gone(&self, node: NodeId) -> bool {
         match self.config.rule {
             Rule::Fencing => self.is_proven_off(node),
-            // Under `majority` our vote still stays bound to it.
+            // Under `majority`, a node that counts as gone may still hold our vote.
             Rule::AssumeDead | Rule::Majority => {
                 self.is_proven_off(node) || self.has_gone_silent(node)
             }

@@ -15,7 +15,8 @@ use crate::witness::health::Health;
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum DiscardedFrame {
     Ignored,
-    /// A partition may have ended, during which the sender took our addresses.
+    /// The first unexpected frame after a long silence. A partition may have ended, during which
+    /// the sender took our addresses.
     FirstAfterSilence,
     /// A copy of this process has sent it.
     FromClone,
@@ -63,7 +64,7 @@ impl PeerTable {
         };
         let is_own = header.node == cx.config.me && header.incarnation == cx.local.incarnation();
         if is_own && header.sequence <= sent {
-            // Broadcasts come back to their sender.
+            // Ignore our own frame: broadcasts come back to their sender.
             fx.counters_mut().own += 1;
             return Err(DiscardedFrame::Ignored);
         }

@@ -5,7 +5,7 @@ use crate::io::handicap::{Handicap, Handicaps};
 use crate::time::{Duration, Instant};
 use serde::{Deserialize, Serialize};
 
-/// How long a failure counts for which no `failure_timeout` is known.
+/// How long a failure is remembered if no `failure_timeout` is known.
 pub(crate) const REMEMBERED: Duration = Duration::from_millis(300_000);
 /// The first pause after a failed start. It doubles with each failure.
 const FIRST_PAUSE: Duration = Duration::from_millis(5_000);
@@ -33,7 +33,7 @@ pub(crate) enum FailureKind {
 /// A group's last failure on this node.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub(crate) struct FailureRecord {
-    /// When it may be forgotten; `None`: there is none.
+    /// When the failure may be forgotten; `None` if there is no failure.
     until: Option<Instant>,
     kind: FailureKind,
     /// The failed starts in a row, and when the next one may follow.
@@ -76,14 +76,14 @@ impl FailureRecord {
         self.turn_at = Instant::default();
     }
 
-    /// All conditions are good.
+    /// Records that all of the group's conditions are good.
     pub(super) fn conditions_are_good(&mut self) {
         if self.kind == FailureKind::Condition {
             *self = FailureRecord::default();
         }
     }
 
-    /// Forgets a failure that is old enough. `is_owned`: by another node.
+    /// Forgets a failure that is old enough. `is_owned`: another node owns the group.
     pub(super) fn expire(&mut self, now: Instant, is_owned: bool) {
         if !is_owned || self.kind == FailureKind::Resource && now >= self.turn_at {
             self.until.take_if(|until| now >= *until);
@@ -117,17 +117,17 @@ pub(crate) struct Damping {
 }
 
 impl Damping {
-    /// This node gives the group away without an order.
+    /// Records that this node gives the group away without an order.
     pub(super) fn given(&mut self, now: Instant, to: NodeId) {
         (self.given, self.node) = (Some((to, now)), None);
     }
 
-    /// The target of that move.
+    /// The target of this node's last automatic switchover.
     pub(super) fn given_to(&self) -> Option<NodeId> {
         self.given.map(|(node, _)| node)
     }
 
-    /// This node takes the group. `lost_by`: the node that has lost it by a failure.
+    /// Records that this node takes the group. `lost_by`: the node that lost it by a failure.
     pub(super) fn taken(&mut self, now: Instant, lost_by: Option<NodeId>, failback: Duration) {
         let Some((_, given_at)) = self.given.take() else { return };
         let is_soon = now.since(given_at) < failback.times(10).max(REMEMBERED);
@@ -139,7 +139,7 @@ impl Damping {
         self.node.map(|(node, _)| node)
     }
 
-    /// The flapping node has the group again, by an order or as the last resort.
+    /// Ends the damping: the flapping node has the group again, by an order or as the last resort.
     pub(crate) fn end(&mut self) {
         self.node = None;
     }

@@ -34,7 +34,7 @@ pub(super) struct PeerPlacement {
     pub(super) sends_to: Option<NodeId>,
 }
 
-/// One entry of the section. Groups are places in the sender's body.
+/// One entry of the section. Groups are identified by their index in the sender's body.
 #[derive(Serialize, Deserialize)]
 enum PlacementItem {
     /// Makes sure that there is a section, for a sender that declines a group.

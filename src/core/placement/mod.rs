@@ -122,7 +122,7 @@ impl PlacementTable {
         timeout: Option<Duration>,
         fx: &mut Effects,
     ) -> bool {
-        // A late report for a stopped group says nothing about its next start.
+        // Ignore a late report for a stopped group: it says nothing about the next start.
         self.entries[id.index()].failing.set(timeout.filter(|_| cx.groups.get(id).is_up()), fx)
     }
 
@@ -207,7 +207,7 @@ impl PlacementTable {
         Some((next, reason))
     }
 
-    /// This node is about to stop the group for a move.
+    /// Records that this node is about to stop the group for a move.
     pub(crate) fn note_move(
         &mut self,
         cx: &PlacementContext<'_>,
@@ -226,7 +226,8 @@ impl PlacementTable {
         } else {
             *self.entries[id.index()].damping.edit(fx) = Damping::default();
             if self.entry(id).order.is_none() {
-                // The node that has asked sets the new wish, unless it runs an earlier release.
+                // End the old wish. The requesting node sets the new one, unless it runs an earlier
+                // release.
                 self.set_wish(cx, id, self.wish(id).ended(), fx);
             }
         }
@@ -245,7 +246,7 @@ impl PlacementTable {
         }
     }
 
-    /// This node claims the group.
+    /// Records that this node claims the group.
     pub(crate) fn note_takeover(
         &mut self,
         cx: &PlacementContext<'_>,
@@ -270,7 +271,7 @@ impl PlacementTable {
         }
     }
 
-    /// The group has failed here.
+    /// Records that the group has failed here.
     fn note_failure(
         &mut self,
         cx: &PlacementContext<'_>,
@@ -308,7 +309,7 @@ impl PlacementTable {
         self.entries[id.index()].failure.set(FailureRecord::default(), fx);
     }
 
-    /// The group is served, on any node.
+    /// Records that some node serves the group.
     pub(crate) fn note_served(&mut self, id: GroupId) {
         self.entries[id.index()].failure.quietly().end_outage();
     }

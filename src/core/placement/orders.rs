@@ -51,7 +51,7 @@ impl PlacementTable {
             .filter(|it| owner != Some(target) && (owner.is_some() || Handicaps::VETOES.has(*it)))
     }
 
-    /// Unlike a switchover, a failback does not choose a node with a bad condition.
+    /// Why a failback would be refused. Unlike a switchover, it avoids a node with a bad condition.
     pub(crate) fn failback_objection(
         &self,
         cx: &PlacementContext<'_>,
@@ -94,7 +94,7 @@ impl PlacementTable {
         *self.entries[id.index()].order.edit(fx) = None;
     }
 
-    /// The owner has refused the switchover, so it needs no notice.
+    /// Drops an order that the owner has refused, without notifying the owner.
     pub(crate) fn drop_refused_order(&mut self, id: GroupId) {
         *self.entries[id.index()].order.quietly() = None;
     }
@@ -142,7 +142,7 @@ impl PlacementTable {
 
     /// Whether an order's target has since developed a fault for which the order would be refused.
     fn has_become_unfit(&self, cx: &PlacementContext<'_>, id: GroupId, target: NodeId) -> bool {
-        // During the move there is no owner, and a fault that both nodes have must still not count.
+        // Mid-move there is no owner, so compare with the last one: a shared fault must not count.
         let source = cx.owner(id).or(cx.groups.get(id).last_owner()).unwrap_or(target);
         let objection = self.ranking(cx, id).objection(Some(source), target);
         let is_fault = |it| Handicaps::FAULTS.has(it) && it != Handicap::NotReady;
@@ -153,8 +153,8 @@ impl PlacementTable {
         *self.entry(id).wish
     }
 
-    /// A wish ends when the group fails on its target, and tolerates a handicap only while that
-    /// lasts.
+    /// Ends the wish if the group fails on its target, and stops tolerating handicaps that are
+    /// gone.
     pub(super) fn watch_wish(&mut self, cx: &PlacementContext<'_>, id: GroupId, fx: &mut Effects) {
         let wish = self.wish(id);
         let is_new = |node: NodeId| cx.peers.get(node).renewed_at() == Some(cx.now);

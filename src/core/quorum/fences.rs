@@ -82,7 +82,8 @@ impl VoteTable {
     pub(crate) fn waits_for_power(&self, cx: &GroupContext<'_>, id: GroupId) -> bool {
         let runs = |node: NodeId| {
             let peer = cx.peers.get(node);
-            // A peer stays alive during our stall, but its report from before is outdated.
+            // Require a recent report: a peer stays alive during our stall, but its report grows
+            // old.
             let is_stopped = cx.peers.is_alive(node)
                 && cx.now.since(peer.heard_at()) < cx.peers.dead(node)
                 && peer.group(id).phase == Phase::Stopped;
@@ -110,7 +111,8 @@ impl VoteTable {
 
 /// Under `fencing`: whether a node is silent or deaf, or cannot stop a group.
 fn blocks_takeover(cx: &GroupContext<'_>, node: NodeId, is_able: impl Fn(GroupId) -> bool) -> bool {
-    // With a duplicate name, the ignored machine may be the owner. A booting node runs nothing.
+    // Do not fence a node with a duplicate name (the ignored machine may be the owner), or one that
+    // is booting (it runs nothing).
     if cx.peers.is_disputed(node) || cx.peers.is_booting(node) {
         return false;
     }

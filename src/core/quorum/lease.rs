@@ -90,7 +90,7 @@ impl VoteTable {
 
     /// Continues the predecessor's lease, which ends at `held`.
     pub(crate) fn inherit_lease(&mut self, cx: &GroupContext<'_>, id: GroupId, held: Instant) {
-        // Our claim may ask for a shorter lease, and then binds the voters only for that.
+        // Cap the inherited lease at our own: our claim binds the voters only for that long.
         let whole = cx.now + cx.config.counted(id);
         let end = if on(Mutation::AdoptsAfresh) { whole } else { held.min(whole) };
         self.ballots[id.index()].inherited = cx.config.rule.counts_majority().then_some(end);

@@ -42,7 +42,7 @@ crate::snapshot::snapshot_fields! {
 struct GroupVotes {
     /// This node's vote.
     grant: Saved<Option<Grant>>,
-    /// The start time, if the record of the last vote is missing.
+    /// Since when this node's last vote is unknown, after a start without a record of it.
     forgotten: Saved<Option<Instant>>,
     /// The end of the predecessor's lease, after an adoption.
     inherited: Option<Instant>,
@@ -121,7 +121,7 @@ impl VoteTable {
         // Like every vote, our own counts only once it is saved.
         let saved = state.grant.is_some_and(|grant| grant.saved) || on(Mutation::GrantsUnsaved);
         let saved = match cx.config.rule {
-            // Saving it first would not prevent a second owner here.
+            // Do not wait for the save: under this rule it would not prevent a second owner.
             Rule::AssumeDead => true,
             Rule::Fencing | Rule::Majority => saved,
         };

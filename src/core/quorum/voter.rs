@@ -223,7 +223,7 @@ impl VoteTable {
             Some(old) => *grant.quietly() = Some(Grant { saved: old.saved, ..new }),
             None => *grant.edit(fx) = Some(new),
         }
-        // The claimant is waiting for the first grant of its claim.
+        // Send the first grant of a claim at once: the claimant is waiting for it.
         let claim = |grant: Grant| (grant.incarnation, grant.number);
         fx.send_if(bound.map(claim) != Some(claim(new)));
     }

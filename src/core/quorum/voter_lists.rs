@@ -63,7 +63,7 @@ impl VoteTable {
         let claim = cx.groups.get(group).claim().and_then(|claim| claim.number);
         let heard = claim.is_some_and(|number| peer.echoed() >= number);
         let part = peer.group(group);
-        // It sees our claim, and waits for it to end.
+        // Whether the peer holds back its own claim until ours ends.
         let waits = cx.config.rule.counts_majority()
             && (!cx.peers.counts_majority_there(node) || cx.config.me.index() < node.index());
         let free = part.phase == Phase::Stopped && (part.claim.is_none() || waits);
@@ -115,7 +115,7 @@ impl VoteTable {
         }
     }
 
-    /// A node has this list of voters, or an administrator has confirmed that it is dead.
+    /// Records that a node has our voter list, or that an administrator has confirmed it dead.
     pub(crate) fn accepts_list(&mut self, cx: &GroupContext<'_>, node: NodeId, fx: &mut Effects) {
         self.list.showing = self.list.showing.with(node);
         if cx.config.others().all(|node| self.list.showing.contains(node)) {

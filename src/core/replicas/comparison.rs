@@ -77,7 +77,7 @@ impl Replicas {
             beaten.set(node, matches!(bar, Some(Bar::Better(_))));
             all.set(node, true);
         }
-        // Three copies that have diverged can each lose against another one.
+        // Bar no node if all are beaten: three diverged copies can each lose to another.
         self.copies_mut(id).barred = if beaten == all { NodeSet::EMPTY } else { barred };
     }
 
@@ -112,7 +112,7 @@ impl Replicas {
         let own = self.replica(id, node)?;
         let others = self.members_except(cx, id, node);
         let bars = |other: &NodeId| {
-            // The old owner cannot serve: that is a takeover, for which a copy may lag a little.
+            // If the node with better files cannot serve, this is a takeover: allow a little lag.
             let lags = || own.follows || self.has_same_files(id, node, *other);
             let better = self.outranks(cx, id, *other, node) && !on(Mutation::StartsOnOlderFiles);
             let counts = better && !(failing.contains(*other) && lags());
@@ -124,7 +124,8 @@ impl Replicas {
         let whole = heard().any(|copy| copy.integrity.is_whole());
         let away =
             heard().any(|it| it.replicated) && others.iter().any(|it| !cx.peers.is_present(it));
-        // An incomplete copy must not spread, because it would then pass for complete.
+        // Defer to no incomplete copy while a whole one may be away: it would spread, and then pass
+        // for complete.
         if let Some(other) = others.iter().find(bars).filter(|_| whole || !away) {
             return Some(Bar::Better(other));
         }
@@ -162,7 +163,7 @@ impl Replicas {
             return Duel::Loses;
         }
         if !cx.peers.is_alive(rival) {
-            // A rival that stays deaf would never stop.
+            // Wait only briefly: a rival that stays deaf would never stop.
             let since = *self.copies_mut(id).rival_since.get_or_insert(now);
             // Its next heartbeat may take a whole interval, and a little more to arrive.
             let waits = now.since(since) < cx.config.interval.times(2);

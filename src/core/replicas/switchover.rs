@@ -103,7 +103,7 @@ impl Replicas {
                 self.copies_mut(id).switchover.step = SwitchoverStep::Handed { to };
                 FilesVerdict::Allowed
             }
-            // The fault that causes the move may also prevent the copy.
+            // Move even if the copy failed: the fault behind the move may also prevent copying.
             SwitchoverStep::Copied { to: known, .. }
                 if known == to && reason != StopReason::HandOver && lags_little && is_intact =>
             {
@@ -125,7 +125,7 @@ impl Replicas {
         }
     }
 
-    /// There is no reason to move the group, or no longer.
+    /// Ends any switchover, because there is no longer a reason to move the group.
     pub(crate) fn end_switchover(&mut self, cx: &GroupContext<'_>, id: GroupId, fx: &mut Effects) {
         if self.copies(id).switchover.step != SwitchoverStep::Idle {
             self.copies_mut(id).switchover.step = SwitchoverStep::Idle;
@@ -163,7 +163,7 @@ impl Replicas {
                 own.copying &= phase == Phase::Running;
                 own.yields = match phase {
                     Phase::Starting | Phase::Running => forced,
-                    // Until it has the new owner's files.
+                    // Keep yielding until this node has the new owner's files.
                     _ => own.yields && !own.replica.follows,
                 };
             },

@@ -3,7 +3,7 @@ use crate::io::images::{IMAGES_MAX, ImageNote};
 use crate::wire::appendix;
 use crate::wire::appendix::Mark;
 
-/// This node's notes, of which each frame has one.
+/// This node's image notes. Each frame carries one of them.
 #[derive(Clone, Default)]
 #[cfg_attr(feature = "_record", derive(serde::Serialize, serde::Deserialize))]
 pub(crate) struct ImageNotes {
@@ -23,7 +23,7 @@ impl ImageNotes {
         self.heard
     }
 
-    /// Ends the list with `note` at `place`, or before `place` if there is none.
+    /// Truncates the list at index `place`, then appends `note`, if any.
     pub(crate) fn set(&mut self, place: usize, note: Option<ImageNote>) {
         if let Some([slot, rest @ ..]) = self.own.get_mut(place..) {
             rest.fill(ImageNote::default());

@@ -40,7 +40,7 @@ impl NodeVersions {
         }
         if self.own.is_some() && count.is_multiple_of(PERIOD) {
             let numbers = appendix::read(Mark::Version, rest).and_then(<[u8]>::first_chunk);
-            // A full frame has no room for the section.
+            // Keep the known version if the section is missing: a full frame has no room for it.
             let said = numbers.copied().map(NodeVersion::Numbers).or(*known);
             *known = Some(said.unwrap_or(NodeVersion::Unsaid));
         }

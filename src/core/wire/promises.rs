@@ -5,8 +5,8 @@ use crate::wire::appendix::{self, Mark};
 use crate::witness::health::Health;
 use crate::witness::power::SwitchAnswer;
 
-/// Starts the content. It is no valid report of a board, which earlier releases look for at this
-/// place in a witness's frame. It also keeps a section without entries from being left out.
+/// The first bytes of the content. Earlier releases expect a board's report here in a witness's
+/// frame, so these must not parse as one. They also keep an empty section from being left out.
 const PREFIX: [u8; 3] = [0, 0, 0x7f];
 
 /// For each group, the nodes whose promise the sender has.
@@ -14,12 +14,12 @@ const PREFIX: [u8; 3] = [0, 0, 0x7f];
 pub(crate) struct PromiseSection<'a>(&'a [u8]);
 
 impl<'a> PromiseSection<'a> {
-    /// Finds it in the bytes after a node's body.
+    /// Finds the section in the bytes after a node's body.
     pub(crate) fn of_node(rest: &'a [u8]) -> Option<Self> {
         appendix::read(Mark::Promises, rest)?.strip_prefix(&PREFIX).map(Self)
     }
 
-    /// Finds it in the bytes after a witness's body, where the report of a board comes first.
+    /// Finds the section in the bytes after a witness's body, skipping a board's report.
     pub(crate) fn of_witness(mut rest: &'a [u8]) -> Option<Self> {
         if let Some((_, after)) = Health::behind(rest) {
             rest = after;

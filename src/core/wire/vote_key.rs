@@ -89,7 +89,8 @@ impl VoteKeyFilter<'_> {
                 return None;
             }
             if heard.node == self.config.me && heard.incarnation != own {
-                // The report of a namesake could restart this node too, so it only gets an answer.
+                // Drop the echo of a namesake, which could also restart this node. Only request an
+                // answer.
                 votes.flags = flags.with_asks(true);
             } else {
                 votes.heard.push(Heard { links: LinkSet::EMPTY, ..*heard }).ok()?;

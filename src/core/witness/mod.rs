@@ -350,7 +350,7 @@ impl<const CLUSTERS: usize> Witness<CLUSTERS> {
         self.advance();
     }
 
-    /// Not inlined, so that other inputs do not need stack space for the copy.
+    /// Receives a copy of the frame. Not inlined, so that other inputs need no stack for the copy.
     #[inline(never)]
     fn receive_copy(&mut self, link: LinkId, bytes: &[u8]) {
         let mut copy = [0; FRAME_MAX];
@@ -432,7 +432,7 @@ impl<const CLUSTERS: usize> Witness<CLUSTERS> {
             return;
         };
         if header.incarnation == self.incarnation {
-            // Broadcasts come back to their sender.
+            // Ignore our own frame: broadcasts come back to their sender.
             self.counters.own += 1;
             return;
         }
@@ -483,7 +483,7 @@ impl<const CLUSTERS: usize> Witness<CLUSTERS> {
         if verdict == FrameVerdict::Fresh && table.uses_promises {
             table.record_promises(header.node, body.voters, promises);
         }
-        // With several clusters, one could cut the power of another's nodes.
+        // Allow relays only with one cluster: otherwise one could cut the power of another's nodes.
         if verdict == FrameVerdict::Fresh && CLUSTERS == 1 {
             // The sender must already have held the vote, so a delayed frame cannot cut power.
             let holds = held && table.is_bound_to(self.now, &header);

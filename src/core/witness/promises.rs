@@ -17,7 +17,8 @@ impl Table {
             for voter in &mut self.voters {
                 let applies = match voter.address.voters == list {
                     true => voter.node == node,
-                    // It may be the same machine under its number in an earlier list.
+                    // Apply a withdrawal to other lists too: the sender may have another number
+                    // there.
                     false => !promises,
                 };
                 if applies && (promises || !on(DiskMutation::IgnoresWithdrawal)) {

@@ -175,7 +175,7 @@ impl WitnessGrant {
 }
 
 impl Table {
-    /// A constant, so that a table is initialised in place rather than on the stack.
+    /// An empty table. A constant, so that it is initialised in place rather than on the stack.
     pub(super) const EMPTY: Table = Table {
         tag: 0,
         ciphers: Ciphers::new(),

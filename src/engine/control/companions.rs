@@ -70,7 +70,7 @@ impl CompanionReports {
         volumes.collect()
     }
 
-    /// The companion `monitor` rereads its files and keys when the count changes.
+    /// Counts a reload, which makes the companion `monitor` reread its files and keys.
     pub(super) fn count_reload(&self) {
         self.lock().reloads += 1;
     }
@@ -145,7 +145,8 @@ pub(super) fn store_report(
     if let Some(watches) = &request.watches {
         let mut reports = facts.told.lock();
         reports.watches = Some((watches.clone(), Instant::now()));
-        // These counters show it when to fetch the status and when to reread its files.
+        // Reply with counters that show the companion when to fetch the status and reread its
+        // files.
         return ControlReply::done(Some(format!(
             "{} {}",
             journal.map_or(0, Journal::last),

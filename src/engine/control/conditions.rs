@@ -137,7 +137,7 @@ impl Conditions {
             .map(|it| Instant::from_micros(it.since))
     }
 
-    /// `None`: it was never set.
+    /// Whether the condition is bad; `None` if it was never set.
     pub(crate) fn is_bad(&self, name: &str) -> Option<bool> {
         self.lock().conditions.get(name).map(|entry| entry.bad)
     }

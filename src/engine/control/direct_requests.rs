@@ -226,7 +226,7 @@ pub(super) fn conditions(
     messages: &mut latido_messages::MessageTable,
 ) -> Vec<ConditionReport> {
     let mut all = facts.conditions.report_with(&facts.needs, clock::now(), messages);
-    // Already reported as `unfit`.
+    // Omit `health`, which is already reported as `unfit`.
     all.retain(|condition| condition.name != "health");
     all.retain(|it| it.name != crate::own_network::CONDITION || it.state == Quality::Bad);
     for condition in &mut all {

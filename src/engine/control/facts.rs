@@ -102,7 +102,7 @@ pub struct Facts {
     pub told: CompanionReports,
     /// The load balancer, if it is configured.
     pub balancer: Option<std::sync::Arc<latido_resource::balance::Balancer>>,
-    /// The messages of the texts in `gate` and `realtime`.
+    /// The translatable messages behind the texts in `gate` and `realtime`.
     pub messages: MessageTable,
 }
 
@@ -257,7 +257,7 @@ fn times(config: &NodeConfig) -> latido_api::link_stats::CurrentTiming {
     }
 }
 
-/// The kind in a report. `ResourceKind` is released, so newer kinds are plain words.
+/// A resource's kind for reports. `ResourceKind` is frozen, so newer kinds are plain strings.
 fn kind_of(spec: &ResourceSpec) -> StateWord<ResourceKind> {
     StateWord::Known(match spec {
         ResourceSpec::Address(_) => ResourceKind::Address,

@@ -61,7 +61,7 @@ fn uses(pid: u32, device: &Path) -> bool {
     let open: Vec<_> =
         entries.filter_map(|it| Some((fs::read_link(it.path()).ok()?, it))).collect();
     let identity = |path: &Path| fs::metadata(path).ok().map(|it| (it.dev(), it.ino()));
-    // A program that provides the port, such as socat, keeps it open without reading it.
+    // Skip a program that provides the port, such as socat: it holds it open without reading.
     !open.iter().any(|(name, _)| name.ends_with("ptmx"))
         && open.iter().any(|(name, fd)| name == device && identity(&fd.path()) == identity(device))
 }

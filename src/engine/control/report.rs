@@ -133,7 +133,7 @@ fn trial(snapshot: &Snapshot, facts: &Facts) -> Option<TrialReport> {
 
 fn maintenance(snapshot: &Snapshot, facts: &Facts) -> Option<MaintenanceReport> {
     let left = facts.conditions.maintained(snapshot.at)?.micros() / 1_000_000;
-    // Such a long time means that there is no limit.
+    // Treat 400 days or more as unlimited.
     Some(MaintenanceReport { left_s: (left < 400 * 86_400).then_some(left) })
 }
 

@@ -34,7 +34,7 @@ pub struct Basis {
     pub cycled: bool,
     /// Fence devices whose confirmation does not prove that a node is off, each with the reason.
     pub hollow: Vec<(String, &'static str)>,
-    /// The messages of `hollow`.
+    /// The translatable messages behind the texts in `hollow`.
     pub messages: MessageTable,
 }
 
@@ -186,7 +186,7 @@ pub struct Evidence<'a> {
     pub in_force: bool,
     /// State that must survive a restart could not be saved.
     pub unsaved: bool,
-    /// The messages of `gate`.
+    /// The translatable messages behind the texts in `gate`.
     pub messages: MessageTable,
 }
 
@@ -201,7 +201,7 @@ pub struct Judgement {
     pub warnings: Vec<String>,
     /// The warnings that need immediate attention.
     pub urgent: Vec<String>,
-    /// The messages of these texts.
+    /// The translatable messages behind the texts above.
     pub messages: MessageTable,
 }
 

@@ -40,7 +40,7 @@ const NOTED: Duration = Duration::from_secs(5);
 const SOCKET_CHECK_INTERVAL: Duration = Duration::from_secs(3);
 /// Keep-alive interval for clients that follow events.
 const ALIVE: Duration = Duration::from_secs(10);
-/// Enough for reading a whole configuration.
+/// The stack size in bytes: enough for reading a whole configuration.
 const STACK: usize = 512 << 10;
 /// Number of recent events examined for a report.
 const HISTORY: usize = 64;
@@ -513,7 +513,7 @@ impl ServerLoop {
         let journal = self.logger.journal().cloned();
         let work = move || {
             let answer = rest();
-            // The engine then exits immediately, and unwritten events would be lost.
+            // Flush the events before a restart: the engine exits at once, and would lose them.
             if let Some(journal) = journal.filter(|_| answer.restarts) {
                 journal.finish(NOTED);
             }

@@ -45,7 +45,7 @@ const USABLE: [&str; 2] = ["UpToDate", "Consistent"];
 
 /// Marks the disks of a resource that is up as outdated.
 pub(super) fn mark(data: &DrbdResource) -> Result<(), String> {
-    // `drbdadm outdate` fails with DRBD 9: it passes a name where a number is expected.
+    // Use `drbdsetup`: with DRBD 9, `drbdadm outdate` passes a name instead of a number.
     let mut usable = data.volumes.iter().filter(|volume| USABLE.contains(&volume.disk.as_str()));
     Ok(usable
         .try_for_each(|volume| drbd::run("drbdsetup", &["outdate", &volume.minor]).map(drop))?)
@@ -57,7 +57,7 @@ pub(super) fn mark_down(name: &str, request: Request) -> Result<Answer, String> 
         return Ok(answer);
     }
     if !request.written {
-        // The metadata does not always show that this is the newest data.
+        // Refuse to mark it: this may be the newest data, even if the metadata does not say so.
         return Err(format!("{name} is down here: drbdadm up {name}"));
     }
     drbd::run("drbdadm", &["outdate", name])?;

@@ -18,7 +18,8 @@ pub(super) const UNREACHABLE: u8 = 5;
 const PRIMARY: u8 = 6;
 const FENCED: u8 = 7;
 
-/// A peer that has just started echoes our frames shortly before it acts on them.
+/// How long a peer may seem to ignore a request. Just after its start, it echoes our frames before
+/// it acts on them.
 const IGNORED: Duration = Duration::from_secs(3);
 /// The voters get this long to agree before a call is refused.
 const VOTING: Duration = Duration::from_secs(1);
@@ -71,13 +72,14 @@ impl HandlerCall {
         if reply != DiskReply::Ignored {
             self.ignored = None;
         }
-        // The peer's disk may have failed after writes that this node never received.
+        // Do not trust `Inconsistent` alone: the peer's disk may have failed after writes that this
+        // node never received.
         let is_known =
             self.rule == Rule::AssumeDead || votes.direct.permits(solo_write(data, true));
         if reply == DiskReply::Given(Answer::Inconsistent) && !is_known {
             return Some(self.maybe_stale());
         }
-        // A standby that cannot mark its data must not stop the owner.
+        // Fall back on the voters: a standby that cannot mark its data must not stop the owner.
         let is_recorded = self.rule == Rule::Majority
             && now >= self.begun + IGNORED
             && matches!(
@@ -162,7 +164,7 @@ impl HandlerCall {
             return Some(if !data.is_up_to_date() {
                 HandlerResult::new(OUTDATED, format!("{node} is known to have no newer data"))
             } else if self.rule == Rule::Fencing && is_fenced && data.suspended.is_some() {
-                // DRBD logs an error for 7 unless it is waiting for fencing.
+                // Return `FENCED` only while DRBD waits for fencing; otherwise it logs an error.
                 HandlerResult::new(FENCED, format!("{node} was fenced"))
             } else {
                 self.unreachable()

@@ -194,7 +194,7 @@ impl DrbdFencing {
         let drbd_state = drbd::picture().map_err(String::from);
         for conn in conns {
             match drbd_state.as_ref().map(|drbd_state| self.place(&conn, drbd_state)) {
-                // A request would make the peer mark its own data, which may be newer.
+                // Refuse the call: a request would outdate the peer's data, which may be newer.
                 Ok(Ok((index, data))) if !may_ask(&data, &states[index]) => {
                     let why = "the local data is not known to be up to date".to_owned();
                     self.end(conn, &HandlerResult::new(UNFENCED, why));
@@ -334,7 +334,7 @@ impl DrbdFencing {
                 self.end(conn, &HandlerResult::new(UNFENCED, why));
                 continue;
             };
-            // The core may still show the reply to an earlier request.
+            // Use the reply only if it is for this request: the core may still show an earlier one.
             let present = exchange.ours.is_some_and(|ours| ours.number == request.number);
             let reply = if present { (exchange.reply, *votes) } else { Default::default() };
             let Some(verdict) = call.evaluate(data, reply, report.as_ref(), Instant::now()) else {
@@ -396,7 +396,7 @@ impl DrbdFencing {
             )),
         };
         text.into_iter().for_each(|text| self.logger.say(Level::Warning, text));
-        // Even if unchanged: the core may have dropped the request and received it again.
+        // Report even an unchanged answer: the core may have dropped and re-received the request.
         self.report_step(Step::Answer(hash(name), pair.node.0, request.number, answer));
         self.pairs[index].served = Some((request.number, since, answer));
     }
@@ -438,7 +438,7 @@ impl DrbdFencing {
     }
 
     fn report_step(&self, step: Step) {
-        // False: the engine is exiting, and this thread with it.
+        // Ignore a failure: the engine is exiting, and this thread with it.
         let _ = self.sender.put(SensorEvent::Disk(step));
     }
 }

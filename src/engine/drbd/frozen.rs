@@ -82,7 +82,7 @@ impl FreezeState {
         };
     }
 
-    /// A disk that an administrator uses by hand stays frozen until its peer returns.
+    /// Whether to release the disk now. One used by hand stays frozen until its peer returns.
     fn is_due(self, runtime: &Path, name: &str) -> bool {
         let Some(report) = super::status(runtime) else { return false };
         let is_in = |phases: [Phase; 2]| {

@@ -14,7 +14,7 @@ pub(super) type PairState = (Exchange, CopyVotes);
 pub(crate) struct DiskRequests {
     pairs: Vec<(NameHash, NodeId)>,
     states: Mutex<Vec<PairState>>,
-    /// Set when the states or DRBD's own have changed.
+    /// Set when the core's state or DRBD's state has changed.
     pub(super) wake: Wake,
 }
 

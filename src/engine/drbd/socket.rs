@@ -90,7 +90,7 @@ impl HandlerConn {
     }
 
     pub(super) fn answer(mut self, code: u8, text: &str) {
-        // The handler may have exited.
+        // Ignore a failure: the handler may have exited.
         let _ = self.stream.write_all(format!("{code} {text}\n").as_bytes());
     }
 }

@@ -11,7 +11,7 @@ impl Engine {
         let serial = self.parts.ports.get(link).filter(|port| port.is_serial());
         let Some(damaged) = serial.map(|port| port.tally().damaged) else { return };
         let (before, at) = &mut self.noise[link.index()];
-        // The counter restarts when the port is reopened.
+        // Count only an increase as noise: the counter restarts when the port is reopened.
         if damaged > std::mem::replace(before, damaged) {
             *at = Some(self.now);
         }
@@ -25,7 +25,7 @@ impl Engine {
             Event::NodeDead(node, Duration::ZERO) => (node, dead, false),
             // A peer may be declared dead before `dead` has elapsed.
             Event::NodeDead(node, silence) => (node, silence.min(dead), false),
-            // The peer responds now, so the earlier diagnosis may be outdated.
+            // Diagnose again: the peer responds now, so the earlier result may be outdated.
             Event::HeldBack(_, node, Doubt::Answers) => (node, dead, true),
             _ => return,
         };

@@ -24,7 +24,7 @@ impl Engine {
             return;
         }
         self.armed = at;
-        // Zero would disarm it.
+        // Use at least 1 µs: zero would disarm the timer.
         let micros = at.micros().max(1);
         let value = Timespec {
             tv_sec: i64::try_from(micros / 1_000_000).unwrap_or(i64::MAX),

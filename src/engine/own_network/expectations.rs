@@ -103,7 +103,7 @@ impl Expectations {
         state: &NetworkState,
         Learning { routes, only_leased }: Learning,
     ) {
-        // Another daemon may have left a floating address with a long lifetime.
+        // Skip floating addresses: another daemon may have left one with a long lifetime.
         let is_floating = |address| floating.iter().any(|it| it.config.address == address);
         if state
             .addresses

@@ -222,8 +222,8 @@ impl NetworkWatcher {
         }
     }
 
-    /// Addresses and routes added by a group's programs would be learnt as the machine's own, and
-    /// reported as lost after a stop.
+    /// Whether a group's programs may be running here. Addresses and routes that they add must not
+    /// be learnt as the machine's own, or they would be reported as lost after a stop.
     fn runs_programs(&self) -> bool {
         let is_stopped = |group| {
             let known = self.facts.resource_board.of(group);
@@ -283,7 +283,7 @@ impl NetworkWatcher {
     fn report_losses(&mut self, now: Instant) {
         let lasting = self.losses.iter().filter(|(_, loss)| loss.has_lasted(LOSS, now));
         let lasting: Vec<&(String, NetworkPart)> = lasting.map(|(key, _)| key).collect();
-        // A route is lost with its address.
+        // Do not report a lost route if the loss of its address explains it.
         let explains = |name, part: NetworkPart| lasting.contains(&&(name, part.address()));
         let each = lasting
             .iter()

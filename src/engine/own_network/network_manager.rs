@@ -9,7 +9,8 @@ const RUNTIME: &str = "/run/NetworkManager";
 const LIMIT: Duration = Duration::from_secs(2);
 /// `NMDeviceState`: unavailable, disconnected, deactivating and failed.
 const INACTIVE: [&str; 4] = ["20", "30", "110", "120"];
-/// Both forms, because a setting in /etc can override either of them.
+/// Configuration that makes NetworkManager ignore our interfaces. It says so in two ways, because a
+/// setting in /etc can override either.
 const UNMANAGED: &str = "# Written by Latido: these interfaces carry its virtual MAC addresses.
 [keyfile]
 unmanaged-devices+=interface-name:latido????????
@@ -50,7 +51,7 @@ pub(super) fn exclude_virtual_macs() -> bool {
         );
         return true;
     }
-    // If it has been stopped, it reads the file at its next start.
+    // Make NetworkManager read the file now. If it is stopped, it does so at its next start.
     let mut command = Command::new("nmcli");
     command.args(["general", "reload", "conf"]);
     if printed_by(command, LIMIT).is_none() {

@@ -10,7 +10,7 @@ use std::collections::BTreeMap;
 use std::net::{IpAddr, Ipv4Addr};
 use std::path::Path;
 
-/// The card then uses only its own addresses, in replies and in requests.
+/// The settings that make a card use only its own addresses in ARP replies and requests.
 const SETTINGS: [(Ipv4Setting, u32); 2] =
     [(Ipv4Setting::ArpIgnore, 1), (Ipv4Setting::ArpAnnounce, 2)];
 /// Kinds of interfaces that may be plugged into the LAN. Hardware has no kind.

@@ -56,8 +56,8 @@ impl LeaseGuard {
                 if let Some(slice) = ContainerSlice::named(name, &self.release.runtime_dir) {
                     return slice.families().iter().for_each(Family::kill);
                 }
-                // Without a stop, systemd would restart the killed unit. The server may be in one
-                // of its parts, as with PostgreSQL.
+                // Stop the unit first, or systemd would restart it. Also kill the units that are
+                // part of it: the server may run in one of them, as with PostgreSQL.
                 let script = "systemctl stop --no-block -- \"$1\"; \
                               systemctl kill --signal=KILL -- \"$1\"; \
                               systemctl kill --signal=KILL -- \
@@ -136,7 +136,7 @@ impl SupervisorHooks for LeaseGuard {
                 0 => 0,
                 _ => until.saturating_sub(ahead).saturating_sub(now),
             };
-            // A lease that begins after this check lasts at least a full lease period.
+            // With no lease running, wait almost a full lease: a new one cannot expire sooner.
             next = next.min(match left {
                 0 => service.lease.saturating_sub(service.ahead),
                 left => Duration::from_micros(left),

@@ -166,7 +166,7 @@ pub fn run(plan: &SupervisorPlan, signals: &Signals, hands: &mut dyn SupervisorH
         stopping: false,
         again: false,
     };
-    // Parsing the command line needed more memory than waiting does.
+    // Release the stack that parsing the command line used; waiting needs less.
     sched::give_back_stack(32 << 10);
     loop {
         let started = Instant::now();
@@ -240,7 +240,8 @@ impl Supervisor<'_> {
         let after = |span| Instant::now() + span;
         let mut next = self.hands.begin().map(after);
         loop {
-            // Before the first wait, too: it may have died before the descriptor was opened.
+            // Check before the first wait too: the engine may have died before its pidfd was
+            // opened.
             match child.try_wait() {
                 Ok(Some(status)) => return status,
                 Ok(None) => {}
@@ -375,7 +376,7 @@ impl Supervisor<'_> {
         }
         let until = Instant::now() + wait;
         while let Some(left) = until.checked_duration_since(Instant::now()) {
-            // Leases expire even while no engine is running.
+            // Keep enforcing leases: they expire even while no engine is running.
             let next_check = self.hands.look().unwrap_or(left);
             self.wait(&[], Some(left.min(next_check)));
             while let Some(number) = self.signals.take() {

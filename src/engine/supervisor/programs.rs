@@ -10,10 +10,10 @@ pub const ENGINE_INTERFACE: u32 = 1;
 /// In the runtime directory: a link to the program that the engine is to run after SIGUSR2.
 pub const NEXT_PROGRAM: &str = "next-program";
 
-/// The programs are kept open, because a package manager may replace their files.
+/// The engine's executables, kept open because a package manager may replace their files.
 #[derive(Default)]
 pub(super) struct EnginePrograms {
-    /// `None`: the supervisor's own.
+    /// The program that is known to work; `None`: the supervisor's own.
     proven: Option<File>,
     /// The program of the first engine after a change.
     on_trial: Option<File>,

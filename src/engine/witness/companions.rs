@@ -64,7 +64,7 @@ fn etcd(control: &WitnessControl, child: &mut SupervisedChild) {
         let settings = &lock(&control.settings).etcd;
         Ok(serde_json::to_string(&SeatOrders { settings, heard, predecessor })?)
     });
-    // The last permit stays valid until it expires.
+    // Only report the error: the last permit stays valid until it expires.
     *lock(&control.seat) = SeatReport { error: Some(error), ..SeatReport::default() };
 }
 
@@ -101,7 +101,7 @@ fn metrics(control: &WitnessControl, child: &mut SupervisedChild) {
     let error = supervise(child, "metrics", &mut |request| match request {
         STATUS => Ok(serde_json::to_string(&control.status())?),
         PING => {
-            // The companion binds its addresses after the first ping.
+            // Clear the error at the second ping: the companion binds only after the first.
             pings = pings.saturating_add(1);
             lock(&control.metrics_error).take_if(|_| pings > 1);
             Ok(serde_json::to_string(&lock(&control.settings).metrics)?)
@@ -123,7 +123,7 @@ fn supervise(
         let (process, pipe) = spawn_connected(command, theirs.into(), &Launch::default())?;
         child.started(process, ScriptOutput::new(pipe, name, name.to_owned(), log::Level::Debug));
         while answer(&ours, SILENT, reply).is_ok() {}
-        // It prints its error after closing the connection.
+        // Wait for the companion's error, which it prints after closing the connection.
         wait_readable(&[child.output_fd()], Some(Duration::from_secs(1)));
         let run = child.kill().inspect(|run| _ = child.reset_if_stable(run.uptime));
         Ok(match run {

@@ -16,9 +16,9 @@ use std::sync::mpsc::{self, channel};
 use std::sync::{Arc, Mutex, OnceLock};
 use std::time::Duration;
 
-/// Clusters in one job for the event loop.
+/// Maximum number of clusters in one job for the event loop.
 const CHUNK: usize = 32;
-/// Refused files that a reload reports one by one.
+/// Maximum number of refused files that a reload reports individually.
 const ERRORS_MAX: usize = 20;
 /// How long a stop waits for etcd.
 const RELEASE: Duration = Duration::from_secs(4);
@@ -38,7 +38,7 @@ pub(super) struct WitnessControl {
     pub(super) stopping: Mutex<Option<(HandOver, mpsc::Sender<bool>)>>,
 }
 
-/// Both lists are ordered by name.
+/// The served clusters and the refused ones, each ordered by name.
 struct LoadedClusters {
     served: Vec<Arc<ServedCluster>>,
     refused: Vec<RefusedCluster>,
@@ -80,7 +80,7 @@ impl LoadedClusters {
 }
 
 impl WitnessControl {
-    /// Also gives `fleet` its clusters.
+    /// Creates the control state, and gives `fleet` its clusters.
     pub(super) fn new(
         mut config: WitnessConfig,
         load: WitnessLoader,

@@ -115,7 +115,7 @@ pub(super) fn run(mut engine: WitnessLoop) -> io::Result<Fleet> {
 }
 
 impl WitnessLoop {
-    /// Returns the number of frames.
+    /// Handles the pending frames of `source`, and returns their number.
     fn read(&mut self, source: FrameSource) -> io::Result<u32> {
         let mut buffer = [0; FRAME_MAX];
         for count in 0..FRAMES_PER_TURN {
@@ -152,7 +152,7 @@ impl WitnessLoop {
     }
 }
 
-/// Rearming the timer also clears its readiness.
+/// Sets the timer to `at`, which also clears its readiness.
 fn arm(timer: &OwnedFd, at: Instant) -> io::Result<()> {
     let at = std::time::Duration::from_micros(at.micros().max(1));
     let it_value = Timespec::try_from(at).map_err(io::Error::other)?;

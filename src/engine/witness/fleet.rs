@@ -24,7 +24,7 @@ const UNKNOWN_SENDERS_KEPT: Duration = Duration::from_millis(30_000);
 
 pub(super) struct Fleet {
     name: NameHash,
-    /// `None`: it needs no seat.
+    /// The gate of this witness's seat; `None` if it needs no seat.
     gate: Option<SeatGate>,
     /// Ordered by tag; tags may collide.
     sites: Vec<(u32, Box<Site>)>,
@@ -70,7 +70,7 @@ impl Fleet {
         }
     }
 
-    /// `votes`: the predecessor's, which come only with the first permit of a tenure.
+    /// Updates the seat's permit. The predecessor's `votes` come only with a tenure's first permit.
     pub(super) fn permit(&mut self, permit: Option<SeatPermit>, votes: FleetVotes) {
         let now = clock::now();
         if let Some(gate) = &mut self.gate {
@@ -187,7 +187,7 @@ impl Fleet {
         Ok(())
     }
 
-    /// Senders that are still unknown are noted again at their next frame.
+    /// Clears the unknown senders. Any that are still unknown are noted again at their next frame.
     pub(super) fn forget_unknown_senders(&mut self) {
         self.unknown_senders.clear();
     }

@@ -11,12 +11,12 @@ use std::net::SocketAddr;
 /// This many wasted frames within a second start a flood; as many within `REVIEW` prolong it.
 const WASTED_MAX: u32 = 1_000;
 const REVIEW: Duration = Duration::from_millis(10_000);
-/// Ports of one host that are throttled one by one.
+/// Maximum number of one host's ports that are throttled individually.
 const PORTS_MAX: usize = 4;
 /// Hosts share this many counters, so that forged addresses take no memory.
 const COUNTERS: u16 = 1_024;
 
-/// The value of a received frame.
+/// Whether a received frame was useful.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum FrameWorth {
     Useful,

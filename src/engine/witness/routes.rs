@@ -24,7 +24,7 @@ struct NodeRoute {
     /// The sequence number of its newest frame.
     sequence: u64,
     sent: u16,
-    /// Each with the number of frames that it has missed.
+    /// The return paths, each with the number of frames that it has missed.
     paths: Vec<((usize, ReturnPath), u8)>,
 }
 

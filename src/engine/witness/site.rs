@@ -17,9 +17,9 @@ use report::SiteHistory;
 use std::io;
 use std::sync::Arc;
 
-/// More frames per second are a flood. A pair with `interval = "10ms"` sends 200.
+/// Maximum frames per second; more are a flood. A pair with `interval = "10ms"` sends 200.
 const RATE_MAX: u32 = 1_000;
-/// Log lines per minute.
+/// Maximum number of log lines per minute.
 const LINES_MAX: u32 = 30;
 /// Timers are set at most this far ahead, so that obsolete ones cannot accumulate.
 const HORIZON: Duration = Duration::from_millis(20_000);

@@ -30,7 +30,7 @@ pub(super) fn name(kind: &DeviceKind) -> Option<&str> {
 /// Resolves a program's name like execvp(3), preferring the first executable file.
 pub(super) fn locate(name: &str) -> Option<PathBuf> {
     let dirs = if name.contains('/') { String::new() } else { search_path() };
-    // Programs start in `/`.
+    // Resolve relative directories against `/`, where programs start.
     let paths = dirs.split(':').map(|dir| Path::new("/").join(dir).join(name));
     let mut files = paths.filter(|path| path.is_file());
     let runs =
@@ -184,7 +184,8 @@ impl FenceProgram {
         (command, input)
     }
 
-    /// Parameters go through the environment or standard input: others may see a command line.
+    /// Builds a `stonith` call. Parameters go through the environment or standard input, because
+    /// other users can see a command line.
     fn stonith(&self, plugin: &str, from: &Parameters, action: FenceAction) -> (Command, Vec<u8>) {
         let mut command = located("stonith");
         command.args(["-t", plugin]);

@@ -28,7 +28,8 @@ pub(super) struct GpioRelay {
 }
 
 impl GpioRelay {
-    /// The first action acquires the pins, because another program may still hold them now.
+    /// Creates the relay without its pins, which another program may still hold. The first action
+    /// acquires them.
     pub(super) fn new(settings: Settings) -> GpioRelay {
         GpioRelay { settings, pins: None }
     }
@@ -73,7 +74,7 @@ impl GpioRelay {
                 let end = Instant::now() + self.settings.pulse.unwrap_or_default();
                 let cut = self.cut(deadline, aborts);
                 if let Ok(ActionResult::Done(_)) = cut {
-                    // Already confirmed. Do not abort, or the node would stay off.
+                    // The cut is confirmed. Finish the pulse: an abort would leave the node off.
                     std::thread::sleep(end.saturating_duration_since(Instant::now()));
                 }
                 self.drive(false).and(cut)

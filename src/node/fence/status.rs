@@ -35,7 +35,7 @@ pub struct DeviceState {
     pub tested: Option<Instant>,
     /// Whether the node has power, if the device reports it.
     pub power: Option<bool>,
-    /// The message of a failed `test`.
+    /// The translatable message behind a failed `test`.
     pub messages: MessageTable,
 }
 
@@ -60,7 +60,7 @@ pub struct LastFence {
     pub outcome: Result<String, String>,
     /// Why the node could not be switched on again.
     pub dark: Option<String>,
-    /// The messages of `outcome` and `dark`.
+    /// The translatable messages behind the texts in `outcome` and `dark`.
     pub messages: MessageTable,
 }
 

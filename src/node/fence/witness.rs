@@ -96,7 +96,7 @@ impl WitnessRelay {
                 Some(SwitchOutcome::StillOn | SwitchOutcome::NoRelay | SwitchOutcome::Yourself) => {
                     break ActionResult::Failed(why(latest));
                 }
-                // The other outcomes may be temporary.
+                // Keep waiting after any other outcome, which may be temporary.
                 _ if aborts() => break ActionResult::Aborted,
                 _ if Instant::now() >= deadline => break ActionResult::Failed(why(latest)),
                 _ => std::thread::sleep(POLL_INTERVAL),

@@ -294,7 +294,7 @@ impl HookProcess {
     fn start(calls: &HookSettings, lines: &str) -> std::io::Result<HookProcess> {
         let (input, events) = pipe_with(PipeFlags::CLOEXEC)?;
         let (words, output) = pipe_with(PipeFlags::CLOEXEC)?;
-        // Not the path: a package upgrade may have replaced the file.
+        // Use /proc/self/exe, not the program's path: an upgrade may have replaced that file.
         let mut command = Command::new("/proc/self/exe");
         command.arg("hooks");
         let process = spawn_to_stay(command, input, output)?;
@@ -312,7 +312,7 @@ impl HookProcess {
         Ok(HookProcess { events: Some(events), words: Arc::new(words), process })
     }
 
-    /// A line is short enough to be written atomically (pipe(7)).
+    /// Sends a line to the runner. It is short enough to be written atomically (pipe(7)).
     fn send(&self, line: &[u8]) -> Result<(), Errno> {
         let events = self.events.as_ref().ok_or(Errno::PIPE)?;
         rustix::io::write(events, line).map(drop)

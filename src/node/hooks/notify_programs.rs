@@ -1,7 +1,7 @@
 //! The groups' notify programs, as the hooks' runner process calls them.
 //!
 //! Each group has a thread, so its programs run in order and delay no other group's. The last role
-//! is kept in the runtime directory: a new engine repeats it, and that must call nothing.
+//! is kept in the runtime directory, so that no program runs when a new engine repeats that role.
 use super::{HookSettings, await_exit};
 use latido_config::{NodeConfig, name_hash};
 use latido_core::tracking::GroupRole;
@@ -16,7 +16,7 @@ use std::path::{Path, PathBuf};
 use std::sync::{Arc, Condvar, Mutex, PoisonError, mpsc};
 use std::time::Duration;
 
-/// If more changes are waiting, the oldest is dropped: the present role matters most.
+/// Maximum number of queued role changes. Beyond it the oldest is dropped: the latest matters most.
 const WAITING_MAX: usize = 8;
 const STACK: usize = 256 << 10;
 /// A placeholder role: the previous daemon has called the programs for BACKUP or FAULT.
@@ -78,7 +78,7 @@ impl NotifyCall {
         let _ = std::fs::remove_file(failure_file(runtime, group));
     }
 
-    /// `readers` gets the process that reads the output of services which the program starts.
+    /// Runs the program. The process that reads its services' output is added to `readers`.
     fn run(&self, settings: &HookSettings, readers: &mut Vec<Child>) -> Result<(), String> {
         let (program, arguments) = self.command.split_first().ok_or("no program")?;
         let name = self.user.as_deref().or(self.user_group.as_ref().map(|_| "root"));
@@ -117,8 +117,8 @@ impl RoleQueue {
     /// Returns whether the oldest role was dropped.
     fn push(&self, role: Option<GroupRole>) -> bool {
         let mut waiting = lock(&self.0);
-        // A stale MASTER call would promote a database or take an address while a peer is the
-        // owner.
+        // Drop stale MASTER calls: they would promote a database or take an address while a peer is
+        // the owner.
         waiting.retain(|old| role.is_none() || *old != Some(GroupRole::Master));
         waiting.push(role);
         self.1.notify_one();
@@ -164,7 +164,8 @@ fn follow(group: &str, queue: &RoleQueue, settings: &HookSettings) {
         let word = role.word();
         let is_standby = matches!(role, GroupRole::Backup | GroupRole::Fault);
         if last != word && !(last == NOT_MASTER && is_standby) {
-            // If this process is killed now, its successor makes the calls for any role.
+            // Remove the saved role first: if this process is killed, its successor repeats the
+            // calls.
             let _ = std::fs::remove_file(&file);
             NotifyCall::clear_failure(runtime, group);
             // The helper thread exits at the end of this block.

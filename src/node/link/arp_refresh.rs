@@ -12,14 +12,15 @@ use std::net::IpAddr;
 use std::time::Duration;
 
 const STACK: usize = 128 << 10;
-/// An announcement only updates existing entries, and a peer may open its link a moment later.
+/// The number of announcements. Each only updates existing ARP entries, and a peer may open its
+/// link a moment later.
 const ANNOUNCEMENTS: usize = 8;
 const INTERVAL: Duration = Duration::from_millis(250);
 
 /// Announces, in the background, the IPv4 addresses from which the interface `index` sends to
 /// `peers`.
 pub(super) fn start(index: u32, peers: Vec<IpAddr>) {
-    // The kernel's own requests have the same effect, but may come a minute later.
+    // Only log a failure: the kernel's own requests do the same, if perhaps a minute later.
     let failed = |error: &dyn Error| log::debug!("cannot announce a link's address: {error}");
     let work = move || repeat(index, &peers).unwrap_or_else(|error| failed(&*error));
     if let Err(error) = thread::start("arp-refresh", STACK, work) {

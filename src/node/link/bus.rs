@@ -97,7 +97,7 @@ impl BusAccess {
             return Some(left.max(200));
         }
         self.raised = false;
-        // A device that is gone sends nothing any more.
+        // Ignore a failure: a device that is gone no longer occupies the bus.
         let _ = modem::set(port, modem::OwnLines::Rts, false);
         None
     }

@@ -19,9 +19,9 @@ use rustix::net::{netdevice, sockopt};
 use smoltcp::wire::{EthernetAddress, EthernetFrame, EthernetProtocol};
 use std::io;
 
-/// Two addresses and a type.
+/// The length of an Ethernet header: two addresses and a type.
 const HEADER: usize = 14;
-/// A VLAN's tag: its own type and 16 bits.
+/// The length of a VLAN tag: its own type and 16 bits.
 const TAG: usize = 4;
 /// A subtype and a version, as IEEE Std 802 requires, because other protocols may share the
 /// experimental EtherType.
@@ -73,8 +73,8 @@ impl std::fmt::Debug for Ethernet {
 }
 
 impl Ethernet {
-    /// `peers`: the destinations, among which this interface's address is skipped. If empty, frames
-    /// are broadcast.
+    /// Opens the link. Frames go to `peers` except this interface's own address, or are broadcast
+    /// if the list is empty.
     pub(super) fn open(
         place: &EthernetSpec<'_>,
         peers: &[Mac],
@@ -210,7 +210,7 @@ pub(super) fn suitable(interface: &str) -> Result<u32, OpenFailure> {
     }
     let master = link.master.and_then(|index| netlink.link_by_index(index).ok().flatten());
     match master {
-        // These consume incoming frames before they reach our socket.
+        // Refuse a port of such a master: it consumes frames before they reach our socket.
         Some(master)
             if matches!(
                 master.kind.as_deref(),
@@ -389,7 +389,7 @@ mod tests {
             let mut whole = built(vlan, &frame).expect("fits");
             prop_assert!(whole.len() >= SHORTEST);
             if vlan.is_some() {
-                // As the kernel does.
+                // Strip the VLAN tag, as the kernel does.
                 whole.drain(12..16);
             }
             whole.resize(whole.len() + more, 0x5A);

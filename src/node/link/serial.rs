@@ -29,7 +29,7 @@ use std::fmt;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-/// The most reads in one call of `receive`. At 3 Mbaud, 10 ms bring 3 KiB.
+/// Maximum number of reads per call of `receive`. At 3 Mbaud, 3 KiB arrive in 10 ms.
 const READS_MAX: usize = 8;
 const READ_LEN: usize = 512;
 /// Start bit, eight data bits, stop bit.
@@ -90,7 +90,7 @@ impl fmt::Debug for Serial {
 }
 
 impl Serial {
-    /// `priority`: the real-time priority of the reader thread.
+    /// Opens the line. `priority`: the real-time priority of the reader thread.
     pub(super) fn open(
         device: &Path,
         baud: u32,
@@ -107,14 +107,14 @@ impl Serial {
         let port = open_tty(serialport::new(path, baud), line.flow)
             .map_err(|error| explain(device, baud, &error))?;
         let real = port.baud_rate().unwrap_or(baud);
-        // Beyond 3 % the stop bit is missed.
+        // Refuse a baud rate that is off by more than 3 %: the stop bit would be missed.
         if u64::from(real.abs_diff(baud)) * 100 > u64::from(baud) * 3 {
             return Err(OpenFailure::new(
                 msg!(link_baud_inexact, device, baud, real),
                 msg!(link_baud_inexact_fix),
             ));
         }
-        // Pseudo-terminals have no modem lines.
+        // Raise DTR and RTS, ignoring errors: pseudo-terminals have no modem lines.
         let _ = modem::set(tty::descriptor(&port), modem::OwnLines::Both, true);
         let bus = line.bus.map(|bus| BusAccess::new(&bus, baud, tty::descriptor(&port)));
         let port = Arc::new(port);
@@ -401,7 +401,7 @@ pub(super) fn open_tty(builder: SerialPortBuilder, flow: Flow) -> serialport::Re
     Ok(port)
 }
 
-/// The kernel drops DTR and RTS when the port is closed: the peer knows at once.
+/// Makes the kernel drop DTR and RTS when the port is closed, so that the peer notices at once.
 fn hang_up_on_close(port: BorrowedFd<'_>) -> rustix::io::Result<()> {
     let mut settings = rustix::termios::tcgetattr(port)?;
     settings.control_modes |= rustix::termios::ControlModes::HUPCL;
@@ -410,7 +410,7 @@ fn hang_up_on_close(port: BorrowedFd<'_>) -> rustix::io::Result<()> {
 
 /// Monitors the peer's modem lines if possible. The link also works without them.
 fn watch_lines(port: &Arc<TTYPort>, line: &SerialLine, ready: &OwnedFd) -> Option<LineWatcher> {
-    // With flow control, CTS does not indicate the peer's presence.
+    // Ignore CTS under flow control, where it does not indicate the peer's presence.
     let flow = if line.flow == Flow::RtsCts { Lines::CTS } else { Lines::NONE };
     let watch = match &line.modem {
         Modem::Off => return None,

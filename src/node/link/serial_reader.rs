@@ -87,7 +87,7 @@ impl SerialReader {
 impl Drop for SerialReader {
     fn drop(&mut self) {
         let _ = rustix::io::write(&*self.stop, &1_u64.to_ne_bytes());
-        // The device must be closed before it is reopened.
+        // Wait for the thread, so that the device is closed before it is reopened.
         if let Some(thread) = self.thread.take() {
             let _ = thread.join();
         }

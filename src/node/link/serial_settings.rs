@@ -11,7 +11,7 @@ use rustix::termios::{
 };
 use std::time::{Duration, Instant};
 
-/// The kernel does not report such a change, so the settings are compared at this interval.
+/// Interval between checks of the settings, since the kernel does not report changes to them.
 pub(super) const CHECK_SECONDS: u8 = 2;
 /// The shortest time between two warnings.
 const WARNING_PAUSE: Duration = Duration::from_secs(60);

@@ -134,7 +134,7 @@ impl BusArbiter {
             return SendTime::At(self.since.saturating_add(first));
         };
         let into = into % period;
-        // After a later start, the next node might not notice us before its own slot.
+        // Start only early in our slot, so that the next node notices us before its own.
         if into <= self.pace.window() {
             SendTime::Now
         } else {

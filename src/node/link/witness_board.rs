@@ -12,7 +12,7 @@ use std::time::{Duration, Instant};
 
 /// Retry interval for unanswered requests.
 const AGAIN: Duration = Duration::from_millis(300);
-/// Timeout for a board to boot and reply. An old vote does not delay this.
+/// Timeout for a board to boot and reply. It replies even while it may not vote yet.
 const TIMEOUT: Duration = Duration::from_secs(10);
 const PIECE: usize = 256;
 

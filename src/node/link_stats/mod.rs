@@ -196,7 +196,7 @@ fn store(histogram: &Histogram, gaps: &Gaps, start: usize, bucket: usize) {
     pair(bucket / 2);
     let before = gaps.get(start + BUCKETS / 2);
     if histogram.sum() < before {
-        // All counts were halved.
+        // All counts were halved, so store every bucket again.
         (0..BUCKETS / 2).for_each(pair);
     }
     gaps.set(start + BUCKETS / 2, histogram.sum());

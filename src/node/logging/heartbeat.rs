@@ -84,7 +84,7 @@ pub(super) struct HeartbeatLog {
     taken: [Option<NodeId>; GROUPS_MAX],
     /// Groups that were claimed and do not run yet.
     begun: GroupSet,
-    /// Those of them that were handed over.
+    /// The groups in `begun` that were handed over.
     handed: GroupSet,
     /// Since when this node may claim groups, until the first ones run.
     ready: Option<Instant>,
@@ -117,7 +117,7 @@ impl HeartbeatLog {
                 let id = node(id);
                 vec![
                     HeartbeatLine::new("info", format!("Received shutdown notice from '{id}'.")),
-                    // Alerts match this line, even after a clean shutdown.
+                    // Log "is dead" even after a clean shutdown, because alerts match this line.
                     HeartbeatLine::new("WARN", format!("node {id}: is dead")),
                     HeartbeatLine::new("info", format!("Dead node {id} gave up resources.")),
                 ]

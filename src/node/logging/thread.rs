@@ -296,7 +296,7 @@ impl LoggerShared {
     }
 }
 
-/// The default of 2 MiB would be locked in memory with the rest.
+/// The stack size in bytes. Small, because stacks are locked into memory.
 const STACK: usize = 192 << 10;
 
 /// Starts the thread.
@@ -414,7 +414,7 @@ impl LogWriter {
         while let Ok(record) = self.records.try_recv() {
             let LogRecord { level, source, message: text, keep, cause, subject } = record;
             let written = level <= self.sinks.wanted() && self.put(level, source, &text, uptime());
-            // Suppressed lines would push real events out of the list.
+            // Keep only lines that were written: suppressed ones would crowd out real events.
             if keep && written {
                 let names =
                     self.shared.names.lock().unwrap_or_else(PoisonError::into_inner).clone();
@@ -486,7 +486,7 @@ impl LogWriter {
         self.keep(Level::Warning, text, None);
     }
 
-    /// Whether the line was written.
+    /// Writes a line unless the rate limit suppresses it. Returns whether it was written.
     fn put(&mut self, level: Level, source: u64, text: &str, uptime: Duration) -> bool {
         match self.limit.evaluate(std::time::Instant::now(), source, text.len() + 40) {
             RateDecision::Suppress => false,
@@ -507,7 +507,7 @@ impl LogWriter {
     }
 }
 
-/// Lines with the same prefix count as one source; digits and what follows are ignored.
+/// A line's rate limit key: a hash of its first 40 characters, without the digits.
 fn source_key(text: &str) -> u64 {
     let mut hasher = DefaultHasher::new();
     let head = text.chars().take(40).filter(|c| !c.is_ascii_digit());

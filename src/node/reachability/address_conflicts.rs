@@ -10,10 +10,10 @@ const RETENTION: Duration = Duration::from_millis(150_000);
 /// How long after a split brain the loser's claims are expected: its kernel answers for the address
 /// until the group's services have stopped, and a claim is noted up to ten seconds after it came.
 const LETTING_GO: Duration = Duration::from_millis(150_000);
-/// The most rivals that are kept.
+/// Maximum number of rivals that are kept.
 const MOST: usize = 32;
 
-/// A machine that claims such an address.
+/// Another machine that claims an address which is in service here.
 #[derive(Clone, Copy, Debug)]
 pub struct Rival {
     /// The group.
@@ -52,7 +52,7 @@ impl Rivals {
         }
     }
 
-    /// The other node is back, and may have our addresses.
+    /// Records that the other node is back, and may still have our addresses.
     pub(super) fn note_reunion(&self, now: Instant) {
         self.letting_go.store(now.micros() + LETTING_GO.micros(), Ordering::Relaxed);
     }

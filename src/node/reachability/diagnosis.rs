@@ -139,7 +139,7 @@ impl Diagnoser {
 
 struct DiagnosisWorker {
     cases: Receiver<SilentPeer>,
-    /// Peers that were heard since, a bit for each.
+    /// A bit for each peer that was heard again after its diagnosis was requested.
     back: Arc<AtomicU32>,
     board: Diagnoses,
     names: Names,
@@ -217,7 +217,7 @@ impl DiagnosisWorker {
         evidence.asked = peers.iter().map(|(address, _)| address.ip()).collect();
         evidence.references = references.len();
         evidence.no_route = has_no_route(&evidence.asked);
-        // A reply for a floating address comes from a node.
+        // Probe no floating address for a witness: only a node would reply.
         let moving = if evidence.witness { &[][..] } else { &self.moving };
         let questions = PeerProbes::new(&peers, moving, &references, &self.references);
         let answers = match questions {
@@ -232,8 +232,8 @@ impl DiagnosisWorker {
         // Checked last: a network card reports carrier loss some time after heartbeats stop.
         let dark = case.no_carrier.0 | self.dark_now().0;
         evidence.no_carrier = self.names_of(LinkSet(dark));
-        // A single cable may be unplugged at either end, and a direct cable has no carrier when the
-        // peer has no power.
+        // Blame this node only if several links are down and one leads to a switch. A single cable
+        // may be unplugged at either end, and a direct one has no carrier when the peer is off.
         let all = networks.iter().all(|link| LinkSet(dark).contains(*link));
         let switched = networks.iter().any(|link| !self.links[link.index()].direct);
         evidence.all_carriers = all && networks.len() > 1 && switched;

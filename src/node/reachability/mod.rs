@@ -62,7 +62,7 @@ pub enum GuardFinding {
     Reached(u8),
     /// Reachable and total references, excluding the two nodes.
     Apart(u8, u8),
-    /// How many of those answered a request sent in this probe round.
+    /// How many references, excluding the two nodes, have answered in this probe round.
     Confirmed(ProbeId, u8),
     /// Another machine on the LAN says that it has an address of this group.
     Answered(GroupId),
@@ -247,7 +247,7 @@ impl Guards {
         if *noted != origin && peer_addresses.note(link, origin, opened) {
             (*noted, is_new) = (origin, is_new || opened);
         }
-        // After a silence the other node may have another network card.
+        // Repeat the discovery: after a silence, the other node may have another network card.
         if is_new {
             peer_addresses.renew();
             self.shared.prober.set();
@@ -255,8 +255,7 @@ impl Guards {
         }
     }
 
-    /// The other node is back, and may have owned our groups meanwhile. Never blocks, never
-    /// allocates.
+    /// Records that the peer is back, and may have owned our groups. Never blocks or allocates.
     pub fn note_reunion(&self, now: Instant) {
         self.board.rivals.note_reunion(now);
     }

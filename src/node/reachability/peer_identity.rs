@@ -238,7 +238,7 @@ pub(super) fn proxies(claims: &[SeenClaim]) -> Vec<MacBytes> {
     let mut found: Vec<MacBytes> = claims.iter().map(|one| one.mac).collect();
     found.sort();
     found.dedup();
-    // One must be unused, because a cloned machine could have all of our addresses.
+    // Require an answer for an unused address: a clone could really have all of ours.
     found.retain(|mac| {
         count(*mac, &[AddressRole::Free]) > 0
             && count(*mac, &[AddressRole::Free, AddressRole::Own]) > 1

@@ -401,7 +401,8 @@ impl<T: Fn(GuardFinding)> Pinger<T> {
         };
         let count = (0..self.references.len()).filter(confirmed).count();
         let mut count = u8::try_from(count).unwrap_or(u8::MAX);
-        // A peer that has reached those hosts may still do so, through another router.
+        // Count the router only if the peer was never heard: a peer that has reached the hosts may
+        // still reach them through another router.
         if self.board.peer_addresses.heard_at() == 0 {
             count = count.max(self.substitutes(since));
         }

@@ -77,8 +77,8 @@ impl<T: Fn(GuardFinding)> Prober<T> {
             peer_addresses: board.peer_addresses.clone(),
             warn: settings.warn,
             planner: Planner::new(settings, board)?,
-            // Any address change may affect the interface of an address configured without one. But
-            // our own addresses change several times a second, so they are looked up on demand.
+            // Monitor only links, and look addresses up on demand. They can affect which interface
+            // is probed, but ours change several times a second.
             monitor: NetlinkMonitor::links_only()?,
             places: Vec::new(),
             asked: 0,
@@ -274,7 +274,7 @@ impl<T: Fn(GuardFinding)> Prober<T> {
         let there = self.peer_addresses.heard_at() + self.warn > began;
         let (mut warnings, mut found) = (Vec::new(), Vec::new());
         for place in &mut self.places {
-            // A conflict over one of our addresses is reported by the code that holds the address.
+            // Drop claims to our own addresses: the code that holds them reports such conflicts.
             place
                 .claims
                 .retain(|one| one.role != AddressRole::Group || !own.contains(&one.address));
@@ -297,7 +297,7 @@ impl<T: Fn(GuardFinding)> Prober<T> {
             found.sort();
             found.dedup();
             self.peer_addresses.note_found(found);
-            // Wake the pinger: what the survey just found needs no separate probes.
+            // Wake the pinger, so that it uses the peer addresses just found.
             self.shared.pinger.set();
         }
         warnings.sort_by(|one, other| one.as_str().cmp(other));

@@ -16,7 +16,7 @@ pub(super) struct ReferenceNotes {
 impl ReferenceNotes {
     /// Reads the saved addresses; an unreadable file counts as empty.
     pub(super) fn read(path: Option<PathBuf>) -> ReferenceNotes {
-        // The pinger thread must not wait for the disk.
+        // Do not sync the file: the pinger thread must not wait for the disk.
         let file = path.map(|path| StateFile::lines(path, 0o644, Durability::Process));
         ReferenceNotes { noted: file.as_ref().and_then(StateFile::load).unwrap_or_default(), file }
     }

@@ -31,8 +31,7 @@ impl Gaps {
         let boot = u128::from_be_bytes(boot.0);
         let header = [boot as u64, (boot >> 64) as u64, layout];
         if (0..HEADER).any(|index| mapped.get(index) != header[index]) {
-            // Clear before writing the header, so that they are cleared again after a kill in
-            // between.
+            // Write the header last, so that an interrupted clearing is repeated next time.
             (0..HEADER + words).for_each(|index| mapped.set(index, 0));
             (0..HEADER).rev().for_each(|index| mapped.set(index, header[index]));
         }

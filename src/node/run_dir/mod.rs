@@ -287,8 +287,7 @@ impl SharedDeadlines {
         let boot = u128::from_be_bytes(boot.0);
         let halves = [boot as u64, (boot >> 64) as u64];
         if [words.get(0), words.get(1)] != halves {
-            // Clear before writing the boot id, so that they are cleared again after a kill in
-            // between.
+            // Write the boot id last, so that an interrupted clearing is repeated next time.
             words.set(0, 0);
             words.set(1, 0);
             (Self::HEADER..Self::HEADER + Self::WORDS).for_each(|index| words.set(index, 0));
@@ -332,7 +331,7 @@ fn lock_within(file: &rustix::fd::OwnedFd, timeout: Duration) -> io::Result<()> 
     loop {
         match rustix::fs::flock(file, FlockOperation::NonBlockingLockExclusive) {
             Ok(()) => return Ok(()),
-            // The lock may be held by an engine that was just killed, or by its half-started child.
+            // Retry: a just-killed engine, or its half-started child, may still hold the lock.
             Err(rustix::io::Errno::WOULDBLOCK) if Instant::now() < until => {
                 std::thread::sleep(Duration::from_millis(2));
             }

@@ -94,7 +94,7 @@ pub fn rival(dir: &Path, addresses: &[NotedAddress]) -> Option<(RunningDaemon, I
     }
 }
 
-/// Any user can create such a directory, so only root's and our own are trusted.
+/// Whether the directory belongs to root or to us. Any user could create one that looks alike.
 fn is_trusted(dir: &Path) -> bool {
     let me = rustix::process::geteuid().as_raw();
     std::fs::metadata(dir).is_ok_and(|known| [0, me].contains(&known.uid()))

@@ -215,9 +215,9 @@ pub struct PathQuality {
     total: Loss,
     /// The last frame's arrival time (our clock) minus its send time (the peer's clock).
     transit: Option<u64>,
-    /// In sixteenths of a microsecond.
+    /// The jitter, in sixteenths of a microsecond.
     jitter: u64,
-    /// In eighths of a microsecond.
+    /// The smoothed round trip, in eighths of a microsecond.
     rtt: Option<u64>,
     gaps: Histogram,
 }
@@ -229,7 +229,7 @@ pub struct LinkQuality {
     pub silence: Option<Duration>,
     /// The loss over the last 30 to 60 seconds.
     pub recent: Loss,
-    /// Since the start.
+    /// The loss since the start.
     pub total: Loss,
     /// The interarrival jitter, as defined in RFC 3550, section 6.4.1.
     pub jitter: Option<Duration>,
@@ -295,7 +295,7 @@ impl PathQuality {
         let [present, _] = &mut self.halves;
         if count > self.newest {
             let step = count - self.newest;
-            // At least this one was sent here.
+            // Count at least one frame as sent on this link: the one that has just arrived.
             let sent = step.checked_div(every).unwrap_or(step).max(1);
             for loss in [&mut present.loss, &mut self.total] {
                 loss.add(sent);
@@ -364,7 +364,7 @@ impl PeerQuality {
     pub fn heard(&mut self, now: Instant, frame: &Reception, every: u8) -> Counted {
         let every = u64::from(every.max(1));
         let same = self.incarnation.replace(frame.incarnation) == Some(frame.incarnation);
-        // After a long silence the counter may have wrapped any number of times.
+        // Restart the count after a restart or a long silence, in which it may have wrapped.
         if !same || now.since(self.heard) >= OUTAGE {
             self.count = u64::from(frame.count) + (1 << 32);
             for path in &mut self.paths {

@@ -70,7 +70,7 @@ fn loss_is_counted_by_the_senders_numbers_over_the_wrap() {
     let mut peer = PeerQuality::default();
     talk(&mut peer, 65_000..66_001, |count| !count.is_multiple_of(10));
     let quality = peer.link(link(0), at(66_000 * 100 * MS + 500), 1);
-    // From the first that came to the last.
+    // Only frames between the first and the last received one are counted.
     assert_eq!(quality.total, Loss { sent: 998, lost: 99 });
     assert_eq!(quality.total.ppm(), Some(99_198));
     assert!((300..=600).contains(&quality.recent.sent), "{quality:?}");

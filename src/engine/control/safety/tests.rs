@@ -227,7 +227,7 @@ fn fencing_is_as_safe_as_its_devices() {
     let hollow = vec![("stonith null".to_owned(), "it is a test agent and does not cut power")];
     let dummy = Basis { hollow, ..basis.clone() };
     unsafe_because(&fenced(&dummy), "stonith null cannot confirm power-off", "outlet", false);
-    // Fence devices exist to handle a silent node.
+    // A silent node does not make the cluster unsafe: that is what fence devices are for.
     let mut silent = fenced(&basis);
     silent.voters[0].state = NodeState::Dead;
     assert!(judge(&silent).safe);

@@ -11,7 +11,7 @@ use std::net::SocketAddr;
 
 /// After this long without a frame, a symptom has ended, or a new cluster is overdue.
 const QUIET: Duration = Duration::from_millis(10_000);
-/// Shorter symptoms are normal during restarts.
+/// How long a symptom must last to be reported. Shorter ones are normal during restarts.
 const PERSISTENT: Duration = Duration::from_millis(3_000);
 
 /// A cluster that did not hear this candidate counts as unreached for this long.
@@ -172,7 +172,7 @@ impl Site {
 
     fn state(&self, now: Instant, report: &SiteReport, is_starting: bool) -> SiteState {
         let (seen, nodes) = (&self.history, &report.nodes);
-        // Anybody can send frames that do not decrypt, or replay old ones.
+        // Count bad frames only while a node is missing: anybody can forge or replay them.
         let is_missing = nodes.iter().any(|node| !node.heard);
         let is_deaf = self.voter.iter().flat_map(Witness::nodes).any(|it| it.alive && it.deaf);
         let states = [

@@ -18,7 +18,7 @@ impl Node {
         let (jobs, todo) = channel::<Box<dyn FnOnce() + Send>>();
         let (send, receive) = channel();
         std::thread::spawn(move || {
-            // Deprecated for what it does to descriptor tables; a network namespace is harmless.
+            // `unshare` is deprecated because of descriptor tables; `NEWNET` is harmless.
             #[allow(deprecated)]
             let made = rustix::thread::unshare(rustix::thread::UnshareFlags::NEWNET);
             send.send(made.map(|()| rustix::thread::gettid().as_raw_nonzero().get()))
@@ -82,7 +82,7 @@ pub(super) fn cable(one: &Node, two: &Node) {
     }
 }
 
-/// A cable carries nothing until the kernel has noticed that both its ends are plugged in.
+/// Waits until the cable works, which is only once the kernel has noticed both ends.
 fn wait_until_heard(from: &Node, to: &Node, address: &'static str) {
     let any = if address.starts_with('[') { "[::]:0" } else { "0.0.0.0:0" };
     let listener = to.run(move || UdpSocket::bind(address)).expect("binds");
@@ -170,7 +170,7 @@ fn a_unicast_link_works_if_the_peer_has_learned_another_card() {
         two.ip("neigh replace 10.77.0.1 lladdr 02:00:00:00:00:01 dev eth0 nud permanent");
         one.ip("addr add 10.78.0.1/32 dev lo");
         two.ip("route add default via 10.77.0.1");
-        // Nor does `one` ever verify it.
+        // Keep `one` from ever verifying its ARP entry.
         one.ip("ntable change name arp_cache dev eth0 base_reachable 3600000");
         let sender = one.run(|| UdpSocket::bind("10.77.0.1:0")).expect("a socket");
         one.ip("neigh replace 10.77.0.2 lladdr 02:00:00:00:01:02 dev eth0 nud reachable");
