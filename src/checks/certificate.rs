@@ -31,7 +31,7 @@ pub(super) enum ServerCertificate {
     /// Its expiry, in seconds since 1970.
     #[cfg(feature = "tls")]
     Expires(i64),
-    /// `curl` made the request, so reading it takes another connection.
+    /// Not known: `curl` made the request, so reading the certificate takes another connection.
     BehindCurl,
 }
 
@@ -111,7 +111,7 @@ pub(super) fn of_server(
     limit: CheckLimit,
 ) -> Option<i64> {
     let target = HttpTarget::parse(url).filter(|_| url.starts_with("https://"))?;
-    // A server may have a certificate for each name.
+    // Include the name in the key: a server may have a certificate for each name.
     let key = format!("{url} {}", name.unwrap_or_default());
     let known = lock(&READ).get(&key).copied();
     let before = known.and_then(|known| known.expires);

@@ -83,7 +83,7 @@ impl TimedStream {
             let rest = u32::try_from(addresses.len() - tried).unwrap_or(u32::MAX);
             match connect(address, limit.remaining()? / rest, limit) {
                 Ok(stream) => {
-                    // Otherwise the records of a TLS handshake wait for delayed acknowledgements.
+                    // Send at once, or the TLS handshake would wait for delayed acknowledgements.
                     let _ = stream.set_nodelay(true);
                     return Ok(TimedStream { stream, limit });
                 }

@@ -100,7 +100,7 @@ fn command(url: &str, name: Option<&str>, limit: CheckLimit) -> Result<Command, 
     Ok(command)
 }
 
-/// `curl` must encode an international name, and resolves `*.localhost` itself.
+/// Whether the host is resolved here. International names and `*.localhost` are left to `curl`.
 fn needs_lookup(HttpTarget { host, site, .. }: &HttpTarget<'_>) -> bool {
     let is_address = site.starts_with('[') || host.parse::<IpAddr>().is_ok();
     !is_address && host.is_ascii() && !host.ends_with(".localhost")

@@ -83,7 +83,7 @@ pub(super) fn check(
             bad(msg!(answer_not_wanted, said = summary, wanted = address))
         }
         (DnsRcode::NoError, _) => {
-            // A truncated response may lack the record.
+            // Skip the pattern for a truncated response, which may lack the record.
             let Some(pattern) = pattern.filter(|_| !reply.truncated) else { return Ok(summary) };
             let regex = regex(pattern)?;
             let is_found = named.iter().any(|address| regex.is_in(address.as_bytes()));

@@ -97,8 +97,8 @@ fn continuation(
     bad(msg!(answer_endless, said = first))
 }
 
-/// Postfix's postscreen(8) sends the first line of the greeting and makes unknown clients wait for
-/// the rest.
+/// Adds a hint about Postfix's postscreen(8), which sends the greeting's first line and makes
+/// unknown clients wait for the rest.
 fn add_postscreen_hint(error: CheckError) -> CheckError {
     match error {
         CheckError::Bad(why) if why.is(ids::answer_timeout) => {

@@ -74,7 +74,7 @@ pub(super) fn check(
             return bad(msg!(answer_redirect_loop, said = summary, count));
         }
         (next, count) = (hop.redirected(&location, &first), count + 1);
-        // The server chose this name, so a failed lookup is its failure.
+        // If the host of a redirect cannot be resolved, count that as the server's failure.
         let target = next.as_ref().and_then(|hop| HttpTarget::parse(&hop.url));
         let own = HttpTarget::parse(page.url).map(|it| it.host);
         if target.is_none_or(|to| {
@@ -121,8 +121,8 @@ fn send(
         return match tls::send(connection, site, page.verify, &request, certificate) {
             Ok(response) => Ok(Box::new(response)),
             Err(TlsFailure::Connection(error)) => Err(limit.failure(&error)),
-            // rustls lacks old ciphers and certificate formats. A server that works for its
-            // clients must not be restarted for that.
+            // Retry with `curl`: rustls lacks old ciphers and certificate formats, which is no
+            // reason to restart a working server.
             Err(TlsFailure::Handshake(_)) if curl::is_installed() => {
                 curl::send(page, hop, user, limit, certificate)
             }

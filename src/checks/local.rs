@@ -45,7 +45,7 @@ pub(super) fn interface(name: &str) -> CheckResult {
 pub(super) fn file(path: &str) -> CheckResult {
     let mut bytes = [0; 64];
     let flags = OFlags::RDONLY | OFlags::NONBLOCK | OFlags::NOCTTY | OFlags::CLOEXEC;
-    // A trial by root must have the same result as the unprivileged companion.
+    // Check the permissions explicitly, so that root gets the same result as the companion.
     let is_private =
         |it: std::fs::Metadata| it.mode() & if it.is_dir() { 0o001 } else { 0o004 } == 0;
     let file = match Path::new(path).ancestors().any(|it| it.metadata().is_ok_and(is_private)) {

@@ -52,7 +52,7 @@ impl Read for CheckProcess {
         let check = |(): &(), _| read().map_or(Ok(self.limit.deadline()), Err);
         match self.child.supervise(&mut (), Some(self.pipe.as_fd()), check) {
             Err(result) => result,
-            // Its own children may keep the pipe open.
+            // The program has exited. Do not wait for the pipe, which its children may keep open.
             Ok(Some(_)) => read().unwrap_or(Ok(0)),
             Ok(None) => Err(io::ErrorKind::TimedOut.into()),
         }

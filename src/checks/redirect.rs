@@ -46,12 +46,12 @@ impl HttpHop {
         let public =
             format!("{}://{}", checked.scheme, self.name.as_deref().unwrap_or(checked.site));
         let public = HttpTarget::parse(&public)?;
-        // The name resolves to the load balancer, which could pick another server.
+        // Keep redirects to the public name on this server: the balancer could pick another.
         let is_named = to.host.eq_ignore_ascii_case(public.host);
         if !is_named && to.host != checked.host {
             return Some(HttpHop { url: url.to_owned(), name: None });
         }
-        // With NAT, the server's port differs from the public one.
+        // Accept either port: with NAT, the server's differs from the public one.
         let is_same = to.scheme == checked.scheme && [public.port, checked.port].contains(&to.port);
         let (login, port) = if is_same { (checked.login, checked.port) } else { ("", to.port) };
         Some(HttpHop {

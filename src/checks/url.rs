@@ -20,7 +20,8 @@ pub(super) struct HttpTarget<'a> {
 }
 
 impl HttpTarget<'_> {
-    /// Whether it is an `http` URL in ASCII without credentials. That is requested as written.
+    /// Whether it is an ASCII `http` URL without credentials, which is requested exactly as
+    /// written.
     pub(super) fn is_plain(&self) -> bool {
         self.scheme == "http"
             && self.login.is_empty()
@@ -51,7 +52,7 @@ impl HttpTarget<'_> {
     pub(super) fn request(&self, method: &str, name: Option<&str>) -> String {
         let root = if self.path.starts_with('/') { "" } else { "/" };
         let (mut path, mut site) = (format!("{root}{}", self.path), name.unwrap_or(self.site));
-        // As `curl` does, so that a server gets the same request from every build.
+        // Normalise the path as `curl` does, so that every build sends the same request.
         if !self.is_plain() {
             path = utf8_percent_encode(&remove_dot_segments(&path), ESCAPED).to_string();
             let default_port = if self.scheme == "https" { ":443" } else { ":80" };

@@ -7,7 +7,7 @@ use latido_platform::thread::lock;
 use std::sync::Mutex;
 use std::time::{Duration, Instant};
 
-/// Further checks are not listed.
+/// Maximum number of checks listed.
 const LISTED_MAX: usize = 8;
 /// A check that is this much overdue no longer runs on this node.
 const OVERDUE: Duration = Duration::from_secs(2);

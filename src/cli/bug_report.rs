@@ -48,7 +48,7 @@ fn write(
     let text = bug_report::collect(&BugReportOptions { runtime_dir: place.runtime_dir, state_dir });
     file.write_all(text.as_bytes()).map_err(failed)?;
     let id = |name| std::env::var(name).ok()?.parse().ok();
-    // The user of sudo needs to attach it. Some file systems have no owners.
+    // Give the file to the user who ran sudo. This fails on file systems without owners.
     let _ = fchown(&file, id("SUDO_UID"), id("SUDO_GID"));
     Ok(msg!(bug_report_written, path))
 }

@@ -200,7 +200,8 @@ pub(super) fn move_groups(
         Err(ClientError::Refused(ControlReply { why: Some(why), cure: None, .. })) => {
             Err(CommandError::Failed(why))
         }
-        // The daemon is of an earlier release, or its engine has restarted.
+        // Follow the order from here: the daemon is an earlier release, or its engine has
+        // restarted.
         Ok(_) | Err(ClientError::Lost(..)) => {
             follow(PendingOrder::new(&request, &before), begun, timeout)
         }
@@ -223,7 +224,7 @@ fn follow(
             Ok((OrderState::Done(text), _)) => return Ok(text),
             Ok((OrderState::Overdue(why), _)) => return Err(CommandError::Failed(why)),
             Ok((OrderState::Failed(why, undo), mut client)) => {
-                // A daemon that does not answer has forgotten the order.
+                // Ignore errors: a daemon that does not answer has forgotten the order anyway.
                 undo.iter().for_each(|request| _ = client.send(request));
                 return Err(CommandError::Failed(Message::join(why, "\n").into()));
             }

@@ -102,7 +102,7 @@ fn write(args: &InitArgs) -> Result<String, String> {
     }
     let mut file = fs::File::create_new(&args.file).map_err(describe)?;
     if let Err(error) = file.write_all(text.as_bytes()).and_then(|()| file.sync_all()) {
-        // A partial file would block the next attempt.
+        // Remove the partial file, which would block the next attempt.
         let _ = fs::remove_file(&args.file);
         return Err(describe(error));
     }

@@ -126,7 +126,7 @@ pub(super) fn run(args: &KeyArgs) -> ExitCode {
     };
     let (text, code) = match done {
         Ok(text) => {
-            // The other commands have done their work, even if their report is lost.
+            // A failed print is an error only for `key witness`, whose output is the key itself.
             let done = super::show(&text) || !matches!(args.deed, KeyCommand::Witness(_));
             return ExitCode::from(if done { super::DONE } else { super::FAILED });
         }
@@ -261,7 +261,7 @@ fn add(
     let note = match done {
         Ok(note) => note,
         Err(why) => {
-            // The file was just created, and its key was never added.
+            // Remove the exported file again, since its key was not added.
             out.map(std::fs::remove_file);
             return Err(why);
         }
@@ -428,7 +428,7 @@ fn list(json: bool, place: &KeySourceArgs) -> Result<String, CommandError> {
             match client.who_accepts(number) {
                 Ok(Some(opened)) => (accepted, known) = (opened, true),
                 Ok(None) => return Err(CommandError::Failed(ENDLESS.to_owned())),
-                // The daemon has not read it yet.
+                // The daemon has not loaded this key yet.
                 Err(ClientError::Refused(_)) => {}
                 Err(other) => return Err(other.into()),
             }

@@ -130,7 +130,7 @@ pub(crate) fn converted_text(
     }
     text.extend(note.map(|note| format!("#\n# {}\n", printable(&note))));
     let keys = keys.unwrap_or(Path::new(KEYS_FILE));
-    // A relative path would start at the directory of latido.toml, wherever that will be.
+    // Make the path absolute: a relative one would depend on where latido.toml is saved.
     let keys = std::path::absolute(keys).unwrap_or_else(|_| keys.to_path_buf());
     text.push('\n');
     text.push_str(&migrate_with_keys(&config, &keys));

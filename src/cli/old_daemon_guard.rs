@@ -24,8 +24,8 @@ fn find(source: &ConfigSource, daemons: Vec<OldDaemon>) -> Option<Message> {
 #[inline(never)]
 pub(super) fn start(source: &ConfigSource, runtime: &Path) -> Result<(), Message> {
     if !supervisor::is_started_again() && Adoption::offered(runtime).is_none() {
-        // A service with the guard cannot start at boot. If Latido refused too, nothing would
-        // serve.
+        // Ignore stopped services that the guard drop-in blocks. If Latido refused too, nothing
+        // would serve.
         let mut daemons = OldDaemon::all();
         daemons.retain(|it| it.pid.is_some() || !it.program.guard_file().exists());
         find(source, daemons).map_or(Ok(()), Err)?;

@@ -6,7 +6,7 @@ use latido_web::hash;
 use std::path::PathBuf;
 use std::process::ExitCode;
 
-/// Shorter passwords are too easy to guess.
+/// Minimum length of a password.
 const SHORTEST: usize = 8;
 
 const AFTER: &str = "\

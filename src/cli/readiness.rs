@@ -3,7 +3,7 @@ use latido_api::Client;
 use std::path::Path;
 use std::time::{Duration, Instant};
 
-/// A node that is not ready inspects itself every three seconds.
+/// How long to wait: a node that is not ready inspects itself every three seconds.
 const INSPECTION: Duration = Duration::from_secs(5);
 const POLL: Duration = Duration::from_millis(100);
 

@@ -75,7 +75,7 @@ pub(super) fn read_again(
 /// new resources.
 fn send(runtime_dir: &Path, request: &ControlRequest, wait: u32) -> Result<String, CommandError> {
     let before = Client::connect(runtime_dir)?.status()?;
-    // A daemon of an earlier release makes no trial.
+    // Test the new file here too, because a daemon of an earlier release does not.
     if request.state.is_none()
         && !request.sure
         && !is_ranked(&before)

@@ -11,7 +11,7 @@ use std::os::unix::fs::DirBuilderExt;
 use std::path::PathBuf;
 use std::process::ExitCode;
 
-/// Set by the unit.
+/// The variable in which the unit sets the exit code for configuration errors.
 const CONFIG_CODE: &str = "LATIDO_CONFIG_CODE";
 
 const AFTER: &str = "\
@@ -108,8 +108,8 @@ pub(super) fn run(args: &RunArgs) -> ExitCode {
         }
     };
     let plan = SupervisorPlan {
-        // Not the path: a package upgrade may have replaced the file, and a crash is not the
-        // moment to change versions.
+        // Use /proc/self/exe, so that a restart after a crash keeps this version even if a package
+        // upgrade has replaced the file.
         program: "/proc/self/exe".into(),
         args: args.engine(),
         hold_back: true,
@@ -121,7 +121,7 @@ pub(super) fn run(args: &RunArgs) -> ExitCode {
     let code = supervisor::run(&plan, &signals, &mut hands);
     latido_api::watched::wait_for_last_alerts(&args.runtime_dir);
     if code != 0 && reboots_on_failure() {
-        // systemd treats any exit before readiness as a failure, whatever the exit code, which
+        // Report readiness before exiting: systemd treats any earlier exit as a failure, which
         // would cause a reboot loop.
         SdNotify::from_env().ready();
     }
@@ -143,8 +143,8 @@ fn reboots_on_failure() -> bool {
 /// Advertises that the runtime directory is in use. If that fails, only its lock keeps other
 /// daemons out.
 fn show(args: &RunArgs, part: ProcessRole) -> Option<Presence> {
-    // The tag depends on the resolved path. If the directory cannot be created, the engine reports
-    // it.
+    // Create the directory first, because the tag depends on its resolved path. The engine reports
+    // a failure.
     let _ = std::fs::DirBuilder::new().recursive(true).mode(0o755).create(&args.runtime_dir);
     Presence::show(Tag::of_directory(&args.runtime_dir), part).ok()
 }

@@ -52,7 +52,7 @@ pub(super) fn stop(args: &StopArgs) -> ExitCode {
         report_uncopied(&args.patience.place.runtime_dir, groups);
         return conclude(Order::StopGroup, outcome);
     }
-    // The runtime directory may be removed when the daemon exits.
+    // Compute the tag now: the runtime directory may be removed when the daemon exits.
     let gate = Tag::of_directory(&args.patience.place.runtime_dir);
     let outcome = match end_daemon(&args.patience, args.yes) {
         Err(CommandError::Client(ClientError::NotRunning(path))) => {
@@ -121,7 +121,7 @@ fn confirm(status: &Report, is_confirmed: bool) -> Result<(), CommandError> {
 fn end_daemon(timeout: &WaitArgs, is_confirmed: bool) -> Result<String, CommandError> {
     let mut client = Client::connect(&timeout.place.runtime_dir)?;
     confirm(&client.status()?, is_confirmed)?;
-    // The question may have taken longer than the daemon keeps an idle connection.
+    // Reconnect: the daemon may have closed the idle connection during the prompt.
     client = Client::connect(&timeout.place.runtime_dir)?;
     let before = client.status()?;
     // Open the pidfds while the processes are still running: the kernel reuses PIDs.

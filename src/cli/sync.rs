@@ -189,7 +189,7 @@ fn pending(runtime: &Path, group: Option<&str>, json: bool) -> Result<String, Co
         listed.map_err(CommandError::Failed)?;
     }
     if !json {
-        // The list only has changes that the owner has seen; the rest is in these lines.
+        // Add the status lines: the list has only the changes that the owner has seen.
         text = format!("{sum} listed\n{}", lines(&cluster.report));
     }
     Ok(text)
@@ -295,7 +295,7 @@ fn line(sync: &SyncReport, peer: &SyncPeerReport) -> Message {
         (false, true, 0) => msg!(sync_line_comparing),
         (false, true, _) => msg!(sync_line_comparing_left, left),
         (false, false, 0) => msg!(sync_line_uncompared),
-        // Files missing from before the owner began counting are found on reconnection.
+        // A lower bound: older differences are found only on reconnection.
         (false, false, _) => msg!(sync_line_behind_at_least, lag, left),
     };
     msg!(

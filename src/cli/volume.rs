@@ -179,7 +179,7 @@ fn serve(runtime: &Path, word: &str, dry_run: bool, yes: bool) -> Result<String,
     let report = Client::connect(runtime)?.status()?;
     let holder = report.groups.iter().find(|it| it.health.volumes.iter().any(|it| it.name == word));
     let group = holder.or(report.groups.iter().find(|group| group.name == word));
-    // The group cannot start with only some of its volumes.
+    // Serve all of the group's volumes: it cannot start with only some.
     let names = Vec::from_iter(group.iter().flat_map(|it| &it.health.volumes).map(|it| &*it.name));
     if names.is_empty() {
         let why = format!("this node has no volume {word}: see `latido volume status`");

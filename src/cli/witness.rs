@@ -86,7 +86,7 @@ enum WitnessCommand {
 
 fn cluster(text: &str) -> Result<(String, PathBuf), String> {
     let wrong = "expected NAME=KEYFILE, such as ftp=/etc/latido/keys";
-    // A name may contain `=`; a path rarely does.
+    // Split at the last `=`: a name may contain one, and a path rarely does.
     let (name, file) = text.rsplit_once('=').ok_or(wrong)?;
     if name.is_empty() || file.is_empty() {
         return Err(wrong.to_owned());
@@ -109,7 +109,7 @@ fn udp(text: &str) -> Result<Medium, String> {
 }
 
 fn serial(text: &str) -> Result<Medium, String> {
-    // Names in /dev/serial/by-path contain colons.
+    // Only a final number is the speed: names in /dev/serial/by-path contain colons.
     let speed = text.rsplit_once(':').and_then(|(device, baud)| Some((device, baud.parse().ok()?)));
     let (device, baud) = speed.filter(|_| !Path::new(text).exists()).unwrap_or((text, 115_200));
     if !device.starts_with('/') {

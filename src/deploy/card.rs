@@ -51,7 +51,8 @@ pub fn add(
     put(UNIT.as_bytes(), "etc/systemd/system/latido.service", 0o644)?;
     put(SYSUSERS.as_bytes(), "etc/sysusers.d/latido.conf", 0o644)?;
     put(TMPFILES.as_bytes(), "etc/tmpfiles.d/latido.conf", 0o644)?;
-    // This stamp would stop systemd creating the users at the next boot (ConditionNeedsUpdate=).
+    // Remove this stamp, so that systemd creates the users at the next boot
+    // (ConditionNeedsUpdate=).
     let _ = fs::remove_file(root.join("etc/.updated"));
     if let Some(config) = cargo.config {
         put(&read(config)?, "etc/latido/latido.toml", 0o644)?;

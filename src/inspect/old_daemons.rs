@@ -278,7 +278,7 @@ impl OldDaemon {
     }
 }
 
-/// Debian starts ucarp with an interface, Red Hat with the unit `ucarp@ID`.
+/// The ucarp instances that start at boot: with an interface on Debian, as `ucarp@ID` on Red Hat.
 fn enabled_ucarps() -> Vec<OldDaemon> {
     if !OldProgram::Ucarp.is_installed() {
         return Vec::new();

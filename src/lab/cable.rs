@@ -218,7 +218,7 @@ fn pseudo_terminal(path: &Path) -> LabResult<Arc<OwnedFd>> {
         rustix::fs::fcntl_setfl(&master, nonblocking)?;
         let name = rustix::pty::ptsname(&master, Vec::new())?;
         let name = PathBuf::from(name.to_string_lossy().into_owned());
-        // A terminal echoes by default, unlike an idle UART.
+        // Switch to raw mode: unlike a UART, a terminal echoes by default.
         let slave = fs::File::options()
             .read(true)
             .write(true)

@@ -8,8 +8,8 @@ use std::time::Duration;
 
 /// The maximum size of a reply, in bytes.
 const REPLY_MAX: u64 = 1 << 20;
-/// Long, because a command is answered only when it finishes, and a switchover may run slow
-/// scripts.
+/// The reply timeout. Long, because a command is answered only when it finishes, and a switchover
+/// may run slow scripts.
 const TIMEOUT: Duration = Duration::from_secs(60);
 
 impl Node {

@@ -195,7 +195,7 @@ fn set_up(machine: &NodeSetup) -> LabResult<Vec<String>> {
     if let Err(why) = rustix::mount::mount_bind(&machine.boot_id, boot_id) {
         warnings.push(format!("a reboot keeps the boot id ({why})"));
     }
-    // sysfs shows the interfaces of the namespace that mounted it.
+    // Mount a new sysfs: it shows the interfaces of the namespace that mounted it.
     if let Err(why) = rustix::mount::mount("sysfs", "/sys", "sysfs", proc_flags, None) {
         warnings.push(format!("/sys shows the host's interfaces ({why})"));
     }
@@ -210,7 +210,7 @@ fn set_up(machine: &NodeSetup) -> LabResult<Vec<String>> {
     Ok(warnings)
 }
 
-/// A node must not control the host's services or arm its watchdog.
+/// Hides the host's services, configuration and watchdog, so that a node cannot use them.
 fn hide_host(warnings: &mut Vec<String>) {
     for dir in [
         "/run/systemd",

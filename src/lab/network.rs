@@ -172,7 +172,7 @@ impl LabNetwork {
         Ok(())
     }
 
-    /// A cable from machine to machine has a carrier at both ends, or at none.
+    /// Gives a direct cable a carrier at both ends or at neither.
     fn propagate_carrier(&self, ports: &BTreeMap<String, SwitchPort>) {
         if !self.is_direct() {
             return;

@@ -66,7 +66,7 @@ pub(super) struct LinkProbe {
     sent: u64,
     count: u16,
     every: Duration,
-    /// Other tests, to be echoed.
+    /// The link tests heard from other nodes, whose frames we acknowledge.
     tests: Vec<Heard>,
     /// False without a configuration: nothing can be decrypted.
     keyed: bool,
@@ -82,7 +82,7 @@ impl LinkProbe {
             Some((config, _)) => Keys::new(config.keys.active, &config.keys.keys),
             None => Keys::new(UNAUTHENTICATED_ID, &public),
         };
-        // A line of 9600 baud carries ten of our frames a second.
+        // Send slowly enough for a line of 9600 baud, which carries ten of our frames a second.
         let slow = Duration::from_millis(250);
         let every = config.map_or(slow, |(config, _)| config.timing.interval);
         let least = u64::from(plan.link.medium.every(Duration::from_millis(50))) * 50;
@@ -119,7 +119,7 @@ impl LinkProbe {
             self.take(port, &mut found, next.min(end))?;
             if found.both_ways() && !proven {
                 proven = true;
-                // A test at the other end still needs our acknowledgement.
+                // Continue briefly: a test at the other end still needs our acknowledgement.
                 end = end.min(Instant::now() + LINGER.max(self.every * 3));
             }
         }

@@ -36,7 +36,7 @@ static ZONE: LazyLock<TimeZone> = LazyLock::new(|| {
         let name = std::env::var("TZ").unwrap_or_else(|_| "/etc/localtime".into());
         read_zone(name.trim_start_matches(':'))
     };
-    // Unoptimised, jiff's parser needs more stack than the logger's thread has.
+    // Parse on a new thread: unoptimised, jiff needs more stack than the logger's thread has.
     let reader = std::thread::Builder::new().stack_size(1 << 20).spawn(read);
     reader.map_or_else(|_| read(), |reader| reader.join().ok()?).unwrap_or(TimeZone::UTC)
 });

@@ -17,7 +17,8 @@ pub struct ConnLimiter {
 
 #[derive(Default)]
 struct ConnTable {
-    /// Never reused: an evicted connection drops its permit after its successor was admitted.
+    /// The next connection's ID. IDs are never reused, because an evicted connection may drop its
+    /// permit after its successor was admitted.
     next_id: u64,
     /// Oldest first.
     slots: Vec<ConnSlot>,

@@ -24,7 +24,7 @@ pub fn throttled() -> Option<u32> {
     parse_reply(&message)
 }
 
-/// The value must be 0, because other values clear the firmware's sticky flags.
+/// Builds the request. Its value must be 0: any other clears the firmware's sticky flags.
 fn request() -> FirmwareMessage {
     [size_of::<FirmwareMessage>() as u32, 0, GET_THROTTLED, 4, 0, 0, 0]
 }

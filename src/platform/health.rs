@@ -140,7 +140,7 @@ impl HealthSensors {
         (!counts.is_empty()).then(|| counts.iter().sum())
     }
 
-    /// The kernel remounts a file system read-only after errors.
+    /// The paths in `writable` that are mounted read-only, as happens after disk errors.
     fn read_only(&self, writable: &[String]) -> Vec<String> {
         // Prefer the mounts of process 1: a hardened unit sees nearly everything as read-only.
         let mounts = self.text("proc/1/mounts").or_else(|| self.text("proc/mounts"));
@@ -226,7 +226,7 @@ mod tests {
         pi.write("sys/class/thermal/thermal_zone0/temp", "48312\n");
         pi.write("sys/class/thermal/thermal_zone1/temp", "61000\n");
         pi.write("sys/class/thermal/cooling_device0/temp", "99000\n");
-        // Since the boot, not now.
+        // These flags record past events, not the current state.
         pi.write(THROTTLED[0], "50000\n");
         pi.write("sys/class/hwmon/hwmon1/name", "rpi_volt\n");
         pi.write("sys/class/hwmon/hwmon1/in0_lcrit_alarm", "0\n");

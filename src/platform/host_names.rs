@@ -10,7 +10,7 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::mpsc;
 use std::time::Duration;
 
-/// Avahi gives up after five seconds.
+/// Timeout of `getent`; longer than the five seconds after which Avahi gives up.
 const GETENT_TIMEOUT: Duration = Duration::from_secs(6);
 
 /// The addresses of a host, which may be an address itself. It blocks for as long as name servers
@@ -22,7 +22,8 @@ pub fn resolve(host: &str, port: u16) -> io::Result<Vec<SocketAddr>> {
     Ok(resolve_and_trace(host, port)?.0)
 }
 
-/// As [`resolve`], and whether it took `getent`: a library that looks names up itself would fail.
+/// Like [`resolve`], and also returns whether `getent` was needed. If so, a library that looks the
+/// name up itself would fail.
 ///
 /// # Errors
 /// As [`resolve`].
@@ -32,7 +33,7 @@ pub fn resolve_and_trace(host: &str, port: u16) -> io::Result<(Vec<SocketAddr>, 
         let switch = std::fs::read_to_string("/etc/nsswitch.conf").ok()?;
         Some((getent(&other_sources(&switch, host), host, port)?, true))
     };
-    // Such a name is not for DNS (RFC 6762, 3), where a dead router would use up the caller's time.
+    // Try `getent` first for an mDNS name (RFC 6762, 3): DNS could hang on a dead router.
     if is_multicast_name(host) && super::local_addresses::listed(host).is_empty() {
         return by_getent().map_or_else(by_library, Ok);
     }
@@ -62,9 +63,9 @@ pub fn resolve_within(
     port: u16,
     limit: Duration,
 ) -> Result<Vec<SocketAddr>, LookupError> {
-    // `getaddrinfo` needs much of this stack.
+    // A large stack, for `getaddrinfo`.
     const STACK: usize = 256 << 10;
-    // An unresponsive name server holds each thread for half a minute.
+    // Limit the threads: an unresponsive name server holds each for half a minute.
     const THREADS_MAX: usize = 32;
     static THREADS: AtomicUsize = AtomicUsize::new(0);
     let release = || THREADS.fetch_sub(1, Ordering::AcqRel);
@@ -94,7 +95,7 @@ fn is_multicast_name(host: &str) -> bool {
 fn other_sources<'a>(switch: &'a str, host: &str) -> Vec<&'a str> {
     let mut lines = switch.lines().filter_map(|line| line.split('#').next()?.split_once(':'));
     let line = lines.find(|(database, _)| database.trim() == "hosts").unwrap_or_default().1;
-    // Actions stand in brackets: `[NOTFOUND=return]`.
+    // Skip the actions in brackets, such as `[NOTFOUND=return]`.
     let outside = line.split('[').filter_map(|part| part.rsplit(']').next());
     let is_useful = |source: &&str| {
         !["files", "dns"].contains(source)
@@ -109,7 +110,7 @@ fn getent(sources: &[&str], host: &str, port: u16) -> Option<Vec<SocketAddr>> {
     command.args(["-s", &format!("hosts:{}", sources.join(" ")), "--", "ahosts", host]);
     let text = process::printed_by(command, GETENT_TIMEOUT)?;
     let mut found = Vec::new();
-    // Each address comes once for each type of socket.
+    // Remove duplicates: each address is listed once per socket type.
     for address in text.lines().filter_map(|line| line.split(' ').next()?.parse::<IpAddr>().ok()) {
         let address = SocketAddr::new(address, port);
         found.extend((!found.contains(&address)).then_some(address));

@@ -28,7 +28,8 @@ use std::time::Duration;
 /// An allowed command line: exactly as given, or with any further arguments.
 const EXACT: u8 = b'=';
 const PREFIX: u8 = b'+';
-/// Ends that list. Other programs run without new privileges (`OPEN`) or are refused (`CLOSED`).
+/// Ends the list of allowed commands. Unlisted ones run without new privileges (`OPEN`) or are
+/// refused (`CLOSED`).
 const OPEN: u8 = b'o';
 const CLOSED: u8 = b'c';
 /// A request: environment variables, an empty word, and the command line. The reply socket and
@@ -182,7 +183,7 @@ fn command_of(request: &[u8], listed: &[LauncherMessage]) -> (Option<Command>, b
     let fits =
         |it: &LauncherMessage| line == it.body || (it.tag == PREFIX && line.starts_with(&it.body));
     let is_listed = listed.iter().any(fits);
-    // Variables such as `LD_PRELOAD` could inject code into a listed program.
+    // Pass only `LATIDO_` variables to a listed program: `LD_PRELOAD` could inject code.
     variables.retain(|(name, _)| !is_listed || name.as_bytes().starts_with(b"LATIDO_"));
     let mut command = words.next().map(user_program::command);
     command.iter_mut().for_each(|it| _ = it.args(words.clone()).envs(variables.clone()));

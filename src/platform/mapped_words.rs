@@ -77,7 +77,7 @@ fn reserve(file: &OwnedFd, len: usize) -> io::Result<()> {
         Err(Errno::OPNOTSUPP | Errno::NOSYS) => {}
         other => return Ok(other?),
     }
-    // Writing back what is there fills the holes too.
+    // Without fallocate, fill the holes by rewriting the file's content.
     let mut content = vec![0u8; len];
     let mut done = 0;
     while done < len {

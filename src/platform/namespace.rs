@@ -20,8 +20,8 @@ pub fn new_machine() -> io::Result<()> {
     unshare(UnshareFlags::NEWNS | UnshareFlags::NEWUTS | UnshareFlags::NEWIPC)
 }
 
-/// Moves the calling process into a new user namespace, where it may make the others. The process
-/// must have one thread only (`EINVAL` otherwise).
+/// Moves the calling process into a new user namespace, where it may create other namespaces. The
+/// process must have one thread only (`EINVAL` otherwise).
 pub fn new_user() -> io::Result<()> {
     unshare(UnshareFlags::NEWUSER)
 }

@@ -25,7 +25,7 @@ const FRAME_MAX: usize = 96;
 /// Only a neighbour sends with this hop limit (RFC 4861).
 const HOP_LIMIT: u8 = 255;
 
-/// The sender of a machine that has no address (RFC 7600, section 4.8).
+/// The source address for a machine that has none (RFC 7600, section 4.8).
 const DUMMY_SENDER: Ipv4Addr = Ipv4Addr::new(192, 0, 0, 8);
 
 /// How long the kernel may take to learn an Ethernet address.
@@ -144,7 +144,7 @@ fn solicitation(
     // The solicited-node multicast address (RFC 4291, section 2.7.1).
     let group = Ipv6Address::from([0xff, 2, 0, 0, 0, 0, 0, 0, 0, 0, 0, 1, 0xff, b, c, d]);
     let group_mac = EthernetAddress([0x33, 0x33, 0xff, b, c, d]);
-    // From `::` it names no hardware address, and the answer goes to all nodes.
+    // A solicitation from `::` has no hardware address, and is answered to all nodes.
     let lladdr = (!sender.is_unspecified()).then(|| mac.into());
     let message = NdiscRepr::NeighborSolicit { target_addr: address, lladdr };
     discovery(buffer, (mac, sender), (group_mac, group), message)

@@ -106,7 +106,7 @@ impl PacketSocket {
         const JUMP: u16 = 0x05;
         const RETURN: u16 = 0x06;
         const VALUES_MAX: usize = 2000;
-        /// A jump goes over 255 instructions at most.
+        /// Comparisons per chunk; a jump can skip at most 255 instructions.
         const CHUNK: usize = 250;
         let mut program = Vec::new();
         for (at, byte) in also {

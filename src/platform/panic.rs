@@ -5,7 +5,7 @@
 use std::io::Write;
 use std::slice::from_raw_parts;
 
-/// Enough for any call chain; an endless recursion must not flood the log.
+/// Maximum number of frames printed, so that an endless recursion cannot flood the log.
 const FRAMES_MAX: usize = 64;
 
 /// Makes every panic print a backtrace after its message. `version` and the build ID select the
@@ -31,7 +31,7 @@ pub fn print_backtraces(version: &'static str) {
 fn call_sites(load_bias: usize) -> Vec<String> {
     let mut sites = Vec::new();
     backtrace::trace(|frame| {
-        // A return address points behind the call, possibly into another line or function.
+        // Subtract 1: a return address points after the call, possibly into another function.
         if let Some(site) = frame.ip().addr().checked_sub(load_bias + 1) {
             sites.push(format!("{site:#x}"));
         }

@@ -16,7 +16,7 @@ unsafe extern "C" {
 /// Whether `password` matches the crypt(3) `hash`.
 #[allow(unsafe_code)]
 pub fn fits(password: &str, hash: &str) -> bool {
-    /// The function has one buffer for all its results.
+    /// Serialises the calls: crypt(3) returns every result in the same buffer.
     static ONE_AT_A_TIME: Mutex<()> = Mutex::new(());
     let (Ok(word), Ok(setting)) = (CString::new(password), CString::new(hash)) else {
         return false;

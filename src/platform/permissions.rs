@@ -181,7 +181,7 @@ fn script_among(arguments: &[&OsStr], directory: &Path) -> Option<PathBuf> {
 /// The program that a file's `#!` line names.
 fn interpreter(path: &Path) -> Option<PathBuf> {
     let mut head = Vec::new();
-    // Not a FIFO, which would block.
+    // Open only a regular file: a FIFO would block.
     path.is_file().then(|| fs::File::open(path))?.ok()?.take(256).read_to_end(&mut head).ok()?;
     let line = head.strip_prefix(b"#!")?.split(|byte| *byte == b'\n').next()?;
     let word = line.trim_ascii().split(u8::is_ascii_whitespace).next()?;
@@ -233,7 +233,7 @@ fn is_trusted(owner: u32) -> bool {
     owner == 0 || owner == geteuid().as_raw() || (owner == UNMAPPED && !is_mapped(UNMAPPED))
 }
 
-/// In the user namespace of `latido demo`, the files of the real root have no owner.
+/// Whether a UID is mapped in this user namespace. In `latido demo`, the real root's is not.
 fn is_mapped(uid: u32) -> bool {
     let Ok(map) = fs::read_to_string("/proc/self/uid_map") else { return true };
     map.lines().any(|line| {

@@ -32,7 +32,7 @@ impl Prepared {
         // `Command` would substitute a placeholder for a name with a NUL byte, instead of failing.
         CString::new(program.as_str()).map_err(zero)?;
         let mut start = super::user_program::command(program);
-        // A missing program shows in the exit code.
+        // Accept a missing program here: running it then exits with 127.
         if let Err(error) = super::permissions::admit(start.args(args))
             && error.get_ref().is_some()
         {
@@ -122,7 +122,7 @@ impl RunningCommand {
 
     /// Kills it and its process group. Do not call this after it has been reaped.
     pub fn kill(&self) {
-        // The group exists only after the child has called setsid.
+        // Kill the process too: its group exists only after it has called setsid.
         let _ = kill_process_group(self.0, Signal::KILL);
         let _ = kill_process(self.0, Signal::KILL);
     }

@@ -588,7 +588,7 @@ mod tests {
         #[test]
         #[allow(unsafe_code)]
         fn children_inherit_neither_priority_nor_blocked_signals() {
-            // Read by the program itself: a shell blocks signals while it starts others.
+            // Let grep read its own masks: a shell blocks signals while it starts programs.
             let status =
                 "cut -d' ' -f41 /proc/$$/stat; exec grep -E '^Sig(Blk|Ign)' /proc/self/status";
             let text = std::thread::spawn(move || {

@@ -70,7 +70,7 @@ impl ListedProcess {
         let status = String::from_utf8_lossy(&status);
         let field = |name| status.lines().find_map(|it| it.strip_prefix(name)).unwrap_or_default();
         let permitted = u64::from_str_radix(field("CapPrm:").trim(), 16).unwrap_or(0);
-        // Anybody gets all capabilities in a new user namespace, but they count only there.
+        // Count the capability only in our user namespace: anybody can get it in a new one.
         let users = |process: &str| fs::read_link(format!("/proc/{process}/ns/user")).ok();
         field("Uid:").split_whitespace().any(|id| id == "0")
             || (permitted >> CAP_NET_ADMIN & 1 == 1

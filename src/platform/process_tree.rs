@@ -134,7 +134,8 @@ impl Family {
         if write("cgroup.kill", b"1").is_some() {
             return;
         }
-        // Before Linux 5.14: frozen processes cannot fork, but can still be killed.
+        // Before Linux 5.14, freeze the processes so that they cannot fork, and kill them one by
+        // one.
         let _ = write("cgroup.freeze", b"1");
         for _ in 0..ROUNDS {
             let all = self.processes();
@@ -212,7 +213,7 @@ fn mount() -> Option<&'static Path> {
     let find = || {
         let table = MountTable::read().ok()?;
         let cgroup = table.iter().find(|one| one.fs == "cgroup2").map(|one| one.directory.clone());
-        // Another mount may hide it.
+        // Check that the mount is usable: another one may hide it.
         cgroup.filter(|cgroup| cgroup.join("cgroup.procs").exists()).or_else(mount_detached)
     };
     MOUNT.get_or_init(find).as_deref()
@@ -279,7 +280,7 @@ fn marked(mark: &str, first: i32) -> Vec<i32> {
     };
     let mut family: BTreeSet<i32> =
         all.iter().copied().filter(|pid| *pid == first || has_limit(pid) || has(pid)).collect();
-    // Some daemons clear their environment.
+    // Add the descendants: some daemons clear their environment and so lose the marker.
     loop {
         let child = |pid: &&i32| {
             !family.contains(pid) && state_of(**pid).is_some_and(|(_, up)| family.contains(&up))

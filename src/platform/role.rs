@@ -90,9 +90,9 @@ pub fn hide_memory() {
     let _ = set_dumpable_behavior(DumpableBehavior::NotDumpable);
 }
 
-/// Set-user-ID bits and file capabilities have no effect for this thread and all that it starts.
+/// Disables set-user-ID bits and file capabilities for this thread and all that it starts.
 pub fn forbid_new_privileges() {
-    // Every kernel since 3.5 has it.
+    // This cannot fail since Linux 3.5.
     let _ = rustix::thread::set_no_new_privs(true);
 }
 

@@ -58,7 +58,7 @@ pub fn start<T: Send + 'static>(
 
 /// The parts of all stacks that were not used when their threads began.
 pub(super) fn unused() -> Vec<Range<usize>> {
-    // If the caller has real-time priority, its newest thread may not have run yet.
+    // Wait for new threads to register: a real-time caller may have kept them from running.
     let begun = Instant::now();
     while STARTING.load(Ordering::Acquire) > 0 && begun.elapsed() < START_WAIT {
         std::thread::sleep(START_WAIT / 50);
@@ -66,7 +66,7 @@ pub(super) fn unused() -> Vec<Range<usize>> {
     let range = |slot: &UnusedStack| {
         let to = slot.to.load(Ordering::Acquire);
         let from = slot.from.load(Ordering::Acquire);
-        // Another thread may be reusing the slot concurrently.
+        // Read the end again: another thread may be reusing the slot concurrently.
         let same = slot.to.load(Ordering::Acquire) == to;
         (same && from > 0 && from < to).then_some(from..to)
     };
@@ -77,7 +77,7 @@ pub(super) fn unused() -> Vec<Range<usize>> {
 struct StackSlot(Option<&'static UnusedStack>);
 
 impl StackSlot {
-    /// `stack`: how large the calling thread's stack is.
+    /// Registers the calling thread's stack, which has `stack` bytes.
     fn take(stack: usize) -> StackSlot {
         let here = 0u8;
         let here = std::ptr::from_ref(&here).addr();

@@ -12,7 +12,7 @@ use std::net::{IpAddr, Ipv6Addr, SocketAddr};
 
 /// Senders that can be steered at once. The program must fit into `net.core.optmem_max`.
 pub const STEERED_MAX: usize = 64;
-/// Bytes of each buffer: about a second of a full witness's frames.
+/// The size of each receive buffer in bytes: about a second of frames at a fully loaded witness.
 const BUFFER: usize = 8 << 20;
 /// Room for one control message with an `in6_pktinfo`.
 const CONTROL: usize = 40;
@@ -22,9 +22,9 @@ const CONTROL_HEADER: usize = size_of::<libc::cmsghdr>();
 /// One of the two receive queues.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum UdpQueue {
-    /// For all other senders.
+    /// For senders that are not steered.
     Main,
-    /// For those given to [`UdpServer::steer`].
+    /// For the senders passed to [`UdpServer::steer`].
     Overflow,
 }
 
@@ -123,7 +123,8 @@ impl UdpServer {
         let step = |code, jf, k| libc::sock_filter { code, jt: 0, jf, k };
         let mut code = Vec::new();
         if !senders.is_empty() {
-            // IP options and extension headers would hide the port, and nodes send none.
+            // Steer packets with IP options or extension headers to the overflow queue: these hide
+            // the port, and nodes send none.
             let (at, plain) = if self.ipv6 { (6, 17) } else { (0, 0x45) };
             let skip = libc::sock_filter { code: JEQ, jt: 1, jf: 0, k: plain };
             code.extend([step(LD | BYTE | ABS, 0, NETWORK_OFF + at), skip, step(RET, 0, 1)]);
@@ -175,7 +176,7 @@ fn socket(address: SocketAddr, filter: &HeaderFilter) -> io::Result<Socket> {
     }
     // This option applies to both families.
     set_option(&socket, libc::IPPROTO_IP, libc::IP_FREEBIND, &on)?;
-    // Not locked: that would lock the steering program too.
+    // Do not lock this filter: that would lock the steering program too.
     socket.attach_filter(&filter.program(Cast::Unicast))?;
     Ok(socket)
 }

@@ -53,8 +53,8 @@ fn rules(uplinks: &[UplinkRules], ipv4: bool, steers: bool) -> Vec<RoutingRule> 
     if ipv4 {
         rules.extend((0..uplinks.len()).map(|uplink| marked(table(uplink), uplink)));
     }
-    // `wg-quick down` removes every such rule that is "from all", so match all packets by negating
-    // a mark that none has.
+    // Match all packets by negating an unused mark: `wg-quick down` would remove a plain "from all"
+    // rule of this kind.
     let all = RoutingRule { mark: Some(USED), inverted: true, ..to_table(TableRoute::MAIN) };
     rules.push(RoutingRule { longer_than: Some(0), ..all });
     let forwarding = uplinks.iter().enumerate().filter(|(_, uplink)| uplink.forwards);
@@ -74,7 +74,7 @@ fn rules(uplinks: &[UplinkRules], ipv4: bool, steers: bool) -> Vec<RoutingRule> 
     }
     rules.extend(steers.then(|| to_table(USED)));
     if rules.len() == 1 {
-        // The main table decides everything anyway.
+        // No rules are needed: the main table decides everything.
         rules.clear();
     }
     rules

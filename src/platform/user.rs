@@ -40,7 +40,7 @@ const SET_GROUP: libc::c_long = libc::SYS_setresgid;
 #[cfg(not(any(target_arch = "arm", target_arch = "x86")))]
 const SET_USER: libc::c_long = libc::SYS_setresuid;
 
-/// Most groups of one user.
+/// Maximum number of groups per user.
 const GROUPS_MAX: usize = 1024;
 /// The account that the package creates for external programs.
 pub(super) const PROGRAMS: &str = "latido-exec";
@@ -65,7 +65,8 @@ impl User {
         User::by_library(name, None)
     }
 
-    /// musl has no nsswitch.conf(5), so the users of LDAP, sssd or systemd are found only this way.
+    /// Looks a user up with `getent`. musl ignores nsswitch.conf(5), so it cannot find the users of
+    /// LDAP, sssd or systemd itself.
     fn by_getent(name: &str, gid: Option<u32>) -> Option<User> {
         let entry = getent("passwd", name)?;
         let [name, _, uid, own, _, home, ..] = entry.split(':').collect::<Vec<_>>()[..] else {
@@ -221,7 +222,7 @@ pub(super) fn is_taken(id: u32) -> bool {
 
 /// The entry of a database of nsswitch.conf(5).
 fn getent(database: &str, key: &str) -> Option<String> {
-    // Without a key it lists everything, and not every `getent` knows `--`.
+    // Reject an empty key, which lists everything, and one that looks like an option.
     if key.is_empty() || key.starts_with('-') {
         return None;
     }

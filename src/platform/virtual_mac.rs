@@ -120,7 +120,8 @@ fn set_up(
     } else {
         socket.set_alias(index, &alias).map_err(text)?;
     }
-    // Also for IPv6, or it would answer for every IPv4 address of this machine.
+    // Apply the IPv4 settings even for an IPv6 address, or the macvlan would answer ARP for every
+    // IPv4 address of this machine.
     socket.set_ipv4(index, &MACVLAN_SETTINGS).map_err(text)?;
     if let Err(error) = restrict_ipv6(name, address) {
         log::warn!(
@@ -209,7 +210,7 @@ pub fn set_back(socket: &mut NetlinkSocket, link: &Interface) -> Result<(), Mess
     }
     for (setting, wanted) in PARENT_SETTINGS {
         let Some(before) = before(changed, setting) else { continue };
-        // It may have been changed externally.
+        // Restore the setting only if nobody else has changed it since.
         if socket.ipv4_setting(parent, setting).map_err(text)? == Some(wanted) {
             socket.set_ipv4(parent, &[(setting, before)]).map_err(text)?;
         }

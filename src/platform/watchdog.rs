@@ -66,7 +66,7 @@ pub trait Driver: Send {
     /// Restarts the timer. Does not allocate.
     #[allow(clippy::missing_errors_doc)]
     fn pet(&self) -> io::Result<()>;
-    /// The next close stops it (where `nowayout` is not set).
+    /// Makes the next close stop the watchdog, unless `nowayout` is set.
     #[allow(clippy::missing_errors_doc)]
     fn allow_close(&self) -> io::Result<()>;
 }
@@ -113,7 +113,7 @@ pub struct ArmedInfo {
     pub bitten: bool,
     /// Deviations from the requested settings.
     pub remarks: Vec<String>,
-    /// The messages of `remarks`.
+    /// The translatable messages behind `remarks`.
     pub messages: MessageTable,
 }
 

@@ -142,8 +142,9 @@ impl Worker {
             }
             Ok(ran) => {
                 if unable == Some(ran.end) {
-                    // `start` failed like `status`, as when the script's tools are missing. It has
-                    // started nothing, and this node must be able to release the group.
+                    // `start` failed in the same way as `status`, for example because a tool is
+                    // missing. Treat the resource as not started, so that this node can release the
+                    // group.
                     self.started[index] = was_started;
                 }
                 Err(ran.message())
@@ -318,8 +319,8 @@ impl Worker {
         abort: ScriptAbort,
     ) -> Result<ActionOutput, ActionError> {
         let limit = deadline.saturating_duration_since(Instant::now());
-        // An agent's `notify` may wait for a server that has died, and nothing else is monitored
-        // meanwhile. Other actions may stop the server themselves.
+        // Abort `notify` if the resource's server dies: the agent may keep waiting for it, which
+        // blocks all monitoring. Other actions are allowed to stop the server.
         let notified = index.filter(|_| action == "notify").and_then(|it| self.watched.get(it));
         let servers = notified.map(|watched| watched.family.heads()).unwrap_or_default();
         let (mut child, pipe) = self
@@ -331,7 +332,7 @@ impl Worker {
         let level = if matches!(action, "status" | "notify") { Level::Debug } else { Level::Info };
         let mut output = program.output(pipe, label, level);
         let (slots, starts) = (self.slots.clone(), matches!(action, "start" | "promote"));
-        // Scripts and agents may start units, too.
+        // Whether the action may wait for a systemd job. Scripts and agents may start units too.
         let may_queue = action == "start"
             && (program.compose().is_some() || !matches!(program, ScriptKind::Native(_)));
         let mut check_at = may_queue.then(|| Instant::now() + QUEUED_START);
@@ -400,7 +401,7 @@ impl Worker {
         if let Some(dir) = program.compose().and(self.runtime_dir()) {
             command.env(compose::RUNTIME_DIR, std::path::absolute(dir)?);
         }
-        // The status of a running resource is polled repeatedly.
+        // Tell agents that this status is a recurring monitor, not an initial probe.
         let watched = index.filter(|_| action == "status");
         spawn_as(self.with_agent_env(command, program, watched, limit), &launch)
     }

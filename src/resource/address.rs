@@ -16,7 +16,7 @@ const LOOPBACK: u32 = 1;
 #[derive(Clone, Debug)]
 pub(super) struct AddressPlan {
     pub(super) address: IfAddress,
-    /// The interface that has it.
+    /// The interface that carries the address.
     pub(super) link: Interface,
     /// The underlying interface. It differs from `link` only with a virtual MAC.
     pub(super) lan: Interface,
@@ -206,7 +206,8 @@ pub(super) fn resolve(
     };
     let flags = match ip {
         IpAddr::V6(_) => Flags::NODAD,
-        // A more specific route would make this the source address for connections to that range.
+        // Add no prefix route: being more specific than the machine's own route, it would make the
+        // floating address the source of connections to that range.
         IpAddr::V4(_) if prefix < bits && is_in_wider_subnet(socket, ip, prefix, link.index) => {
             Flags::NOPREFIXROUTE
         }

@@ -33,8 +33,8 @@ impl AddressKeeper {
         any
     }
 
-    /// The interfaces on which a floating address is in front of the machine's own, if that may
-    /// have changed.
+    /// The interfaces on which a floating address precedes the machine's own; `None` if the order
+    /// cannot have changed.
     pub(super) fn out_of_order(&mut self) -> Option<Vec<u32>> {
         if !self.shared.check_order.swap(false, Ordering::AcqRel) {
             return None;
@@ -73,7 +73,7 @@ impl AddressKeeper {
                 index != lan
             }
             NetChange::Link { index, .. } if index == ours && ours != lan => {
-                // Its other attributes may have changed too.
+                // Read the interface again: its other attributes may have changed too.
                 let Ok(Some(link)) = self.socket.link_by_index(ours) else { return false };
                 held.off = !link.up;
                 held.plan.link = link;

@@ -164,7 +164,7 @@ impl AddressKeeper {
             && !held.moved
             && !self.may_add(held)
         {
-            // It was restored in the middle of a reset of the interface.
+            // The address was restored while the interface was being reset, so take it off again.
             self.suspend(group, held, now);
         }
         let address = &held.plan.address;
@@ -174,7 +174,8 @@ impl AddressKeeper {
         {
             return false;
         }
-        // With `promote_secondaries` the next address takes its place. `keep` adds it again.
+        // Delete the address, so that `promote_secondaries` makes the next one primary. `keep` then
+        // adds ours again.
         held.refresh_at = 0;
         let removed = self.socket.delete_address(address).map_err(kernel_error);
         removed.inspect_err(|why| log_error(group, why)).is_ok()
@@ -400,8 +401,8 @@ impl AddressKeeper {
     }
 }
 
-/// Called after each address: the engine has the same real-time priority, and its heartbeat must
-/// not wait for hundreds of addresses.
+/// Yields the CPU after each address. The engine has the same real-time priority, and its heartbeat
+/// must not wait for hundreds of addresses.
 pub(super) fn yield_to_engine() {
     std::thread::yield_now();
 }

@@ -63,8 +63,8 @@ impl AddressClaims {
     }
 }
 
-/// Ignores this machine's own frames, which can return through a bridge or a switch loop. A virtual
-/// MAC is shared with the peer, so a frame with it counts as the peer's.
+/// Whether a frame is another machine's claim. Our own frames can return through a bridge or a
+/// switch loop, and are ignored. A frame with the shared virtual MAC counts as the peer's.
 fn is_claim(
     holder: AddressHolder,
     plan: &AddressPlan,

@@ -66,7 +66,7 @@ pub(super) fn start(name: &str, limit: ActionDeadline) -> NativeResult {
         }
         let waited = begun.elapsed() >= TIMEOUT;
         let (why, lasts) = match data.ready(young && !waited) {
-            // The advice for old data does not apply.
+            // The data is current, so report the obstacle instead of the advice for outdated data.
             _ if obstacle.is_some() && (data.primary || data.is_up_to_date()) => {
                 (unwritable(name, &obstacle.unwrap_or_default()), waited)
             }

@@ -14,7 +14,7 @@ pub(super) const REFRESH: u64 = 400_000;
 const ALONE: Duration = Duration::from_secs(10);
 /// Minimum interval between warnings about the same address, in microseconds.
 const COMPLAIN: u64 = 5_000_000;
-/// The longest time between two rounds of a flush, in microseconds.
+/// The longest time between two rounds of `ip address flush`, in microseconds.
 const FLUSH: u64 = 50_000;
 pub(super) const NEVER: u64 = u64::MAX;
 
@@ -129,8 +129,8 @@ impl HeldAddress {
         (self.check, self.check_wanted) = (None, false);
     }
 
-    /// Schedules the next announcement. `alone`: there is no contact with the peer, which may also
-    /// hold the address behind a switch that is not forwarding yet, and should detect us soon.
+    /// Schedules the next announcement. `alone` (no contact with the peer) caps the interval, so
+    /// that a peer that also holds the address soon detects the conflict.
     pub(super) fn announced(&mut self, now: u64, alone: bool) {
         let every = self.plan.wanted.announcing.every;
         let every = if alone { every.min(ALONE) } else { every };

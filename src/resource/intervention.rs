@@ -21,7 +21,7 @@ const POLL_INTERVAL: Duration = Duration::from_millis(250);
 /// The actions of init scripts, `service`, `invoke-rc.d` and `systemctl` that stop a service.
 const ACTIONS: [&str; 6] =
     ["stop", "restart", "try-restart", "condrestart", "force-reload", "reload-or-restart"];
-/// Package managers may stop a service before unpacking its files, and start it much later.
+/// The package managers. They may stop a service before unpacking it, and start it much later.
 const PACKAGE_MANAGERS: [&str; 6] = ["dpkg", "rpm", "dnf", "zypper", "apk", "pacman"];
 
 /// The cause of an external restart.
@@ -53,7 +53,7 @@ impl Intervention {
         }
         let mut upgrade = None;
         for process in ListedProcess::all().filter(|process| process.started <= begun) {
-            // A script's background processes inherit its command line.
+            // Ignore old processes: a script's background jobs inherit its command line.
             let is_recent = begun.since(process.started) < limit(resource);
             if is_recent && is_command(&process.arguments(), name) {
                 return Some(Intervention::Command);

@@ -39,13 +39,13 @@ impl Worker {
 
     pub(super) fn remove_table(&self) {
         let Some(balancer) = self.shared.balancer.get() else { return };
-        // The stop must be reported before the lease ends.
+        // Limit the wait, so that the stop is reported before the lease ends.
         let lease = self.shared.lease_until(self.id.index()).unwrap_or(u64::MAX);
         let spare = Duration::from_micros(lease.saturating_sub(clock::now().micros()) / 2);
         balancer.set_role(self.id, DirectorRole::Standby, STOP_WAIT.min(spare));
     }
 
-    /// The table follows the other resources, so it counts in a probe only if there are none.
+    /// The table's status in a probe; `None` if the group has other resources, which then decide.
     pub(super) fn probe_table(&self) -> Option<ScriptStatus> {
         let is_there = self.shared.balancer.get().is_some_and(|it| it.has_inherited(self.id));
         let status = if is_there { ScriptStatus::Running } else { ScriptStatus::Stopped };

@@ -72,7 +72,8 @@ impl Worker {
         for index in 0..self.watched.len() {
             if self.find_containers(index) {
                 self.watched[index].kill();
-                // Even if none ran, the rest of the lease is not spent on the container engine.
+                // Mark it as killed even if no container ran, so that the rest of the lease is not
+                // spent waiting for the container engine.
                 self.watched[index].hit = true;
             }
         }
@@ -81,7 +82,7 @@ impl Worker {
         if units.iter().all(Option::is_none) {
             return;
         }
-        // Otherwise the service manager restarts the killed services.
+        // Stop the units too, or systemd would restart the killed services.
         let mut arguments = vec!["stop", "--no-block", "--"];
         arguments.extend(units.iter().flatten().map(String::as_str));
         if systemd::run(&arguments, GONE).is_none() {
@@ -93,13 +94,14 @@ impl Worker {
         }
     }
 
-    /// Ends the effects of a kill after the group's stop: a later stray needs a real stop.
+    /// Clears the killed state after the group's stop, so that a resource found running later gets
+    /// a real stop.
     pub(super) fn end_kill(&mut self) {
         if !std::mem::take(&mut self.killed) {
             return;
         }
         for (watched, resource) in self.watched.iter_mut().zip(&self.group.resources) {
-            // The container engine may still complete an aborted start.
+            // Query the status again: the container engine may still complete an aborted start.
             if resource.compose().is_some() && resource.monitoring.every.is_some() {
                 watched.query_within(Duration::ZERO);
             }
@@ -214,8 +216,8 @@ impl Worker {
             return Ok(());
         }
         if self.shared.rule == Rule::AssumeDead && !self.up {
-            // It may be a helper that should stay, or is about to exit. But a restarted service
-            // would find its port in use.
+            // Only log these processes: they may be helpers that should stay, or about to exit. A
+            // restart does end them, because they could hold the service's port.
             let count = left.len();
             info!(target: "resource", "{label}: {count} of its processes are still running");
             return Ok(());

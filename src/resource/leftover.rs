@@ -133,7 +133,7 @@ pub fn is_same(old: &Resource, new: &Resource) -> bool {
             old.file == new.file && old.engine == new.engine
         }
         (is, becomes) if is == becomes => true,
-        // ldirectord must stop, or both would manage the table.
+        // `ipvs` never equals the ldirectord that it replaces, or both would manage the table.
         (ResourceSpec::Ipvs(_), _) | (_, ResourceSpec::Ipvs(_)) => false,
         _ => (old.replaces.is_some() || new.replaces.is_some()) && old.name == new.name,
     }

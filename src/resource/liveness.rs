@@ -21,11 +21,11 @@ pub(super) enum StatusSource {
     Program,
     Systemd,
     Agent,
-    /// Old scripts may never report "running".
+    /// A script's `status` action. Old scripts may never report "running".
     Script,
     /// A script that starts a daemon: without a process, the service is down.
     DaemonScript,
-    /// A script without the action `status`.
+    /// The processes of a script that has no `status` action.
     Processes,
 }
 
@@ -94,7 +94,7 @@ pub(super) fn evaluate(
     match (status, source) {
         (LastStatus::Runs, _) => Liveness::Running,
         (LastStatus::Starting, _) => Liveness::Starting(STARTING_POLL),
-        // systemd does not answer while it is being upgraded.
+        // Without a status, trust the processes: systemd does not answer during its own upgrade.
         (LastStatus::Missing, Systemd) if has_processes => Liveness::Running,
         _ if record.bad < tries => Liveness::Starting(PAUSES.nth(record.bad)),
         (_, Agent | Script | DaemonScript) if record.is_useless() && !has_died => Liveness::Unknown,

@@ -148,7 +148,8 @@ impl<'a> MountTarget<'a> {
             Some(MountSource::Directory(path)) => {
                 part_shown_by(path, table) == Some((one.disk, one.root.clone()))
             }
-            // FUSE shows an arbitrary source, and a share the name resolved by its server.
+            // The source cannot be compared: FUSE shows an arbitrary one, and a network share shows
+            // the name as its server resolved it.
             Some(MountSource::Elsewhere) => {
                 one.fs.starts_with("fuse") || self.ran && share::is_share(one)
             }
@@ -169,8 +170,8 @@ impl<'a> MountTarget<'a> {
         })
     }
 
-    /// Any mount of the file system, if a stop must remove all its mounts because another node may
-    /// own the disk next. This applies even if the configured directory is already unmounted.
+    /// A mount of this disk, if a stop must unmount the disk everywhere because another node may
+    /// own it next. This applies even if the configured directory is already unmounted.
     fn whole(&self, setting: &MountContext, table: &MountTable) -> Option<Mounted> {
         if self.is_part_of_another(setting, table) {
             return None;
@@ -309,7 +310,7 @@ fn mount_disk(disk: &Path, it: &Mount, directory: &Path) -> NativeResult {
         println!("mounted {} on {} as {fs}", disk.display(), directory.display());
         return Ok(());
     };
-    // An option unknown to the file system may be one that mount(8) handles itself.
+    // Retry with mount(8), which may itself handle the option that the file system rejected.
     if errno == Errno::INVAL && !data.is_empty() && mount_by_program(it, directory).is_ok() {
         return Ok(());
     }
@@ -363,7 +364,7 @@ fn is_mounted_soon(directory: &Path) -> Result<bool, Message> {
     }
 }
 
-/// For network shares, images, bind mounts, and types with a mount helper.
+/// Mounts with mount(8): for network shares, images, bind mounts, and types with a mount helper.
 fn mount_by_program(it: &Mount, directory: &Path) -> NativeResult {
     let mut command = Command::new("mount");
     if let Some(fs) = &it.fs {

@@ -15,7 +15,7 @@ use std::time::{Duration, Instant};
 
 /// The variable that passes the resource to the process; a command line is visible to all users.
 const VARIABLE: &str = "LATIDO_RESOURCE";
-/// Set by the worker: the reason of a failure is also printed as a record, in JSON.
+/// The variable by which the worker asks for a failure's reason as a JSON record too.
 const RECORDS: &str = "LATIDO_RECORDS";
 /// Exit codes, as defined by LSB for `status`.
 const DONE: u8 = 0;
@@ -80,7 +80,7 @@ impl Native {
 
     /// The process for an action.
     pub(super) fn command(&self, action: &str) -> Command {
-        // Not the path: a package upgrade may have replaced the file.
+        // Use /proc/self/exe: a package upgrade may have replaced the file at our path.
         let mut command = Command::new("/proc/self/exe");
         let json = serde_json::to_string(self).unwrap_or_default();
         command.args(["resource-action", action]).env(VARIABLE, json).env(RECORDS, "1");

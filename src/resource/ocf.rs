@@ -74,7 +74,8 @@ impl Agent {
             .env("OCF_RESKEY_CRM_meta_name", action)
             .env("OCF_RESKEY_crm_feature_set", FEATURES)
             .env("HA_RSCTMP", STATE)
-            // The log already has timestamps. An empty value would select the agents' default.
+            // Turn off the agents' timestamps, as the log has its own. An empty value would select
+            // their default format.
             .env("HA_DATEFMT", " ");
         for (name, value) in &self.ocf.params {
             match name.as_str() {
@@ -147,7 +148,7 @@ impl Worker {
         limit: Duration,
     ) -> Command {
         let ScriptKind::Agent(agent) = program else { return command };
-        // It is missing if the agents were installed after boot.
+        // Create the agents' state directory, which is missing if they were installed after boot.
         let _ = std::fs::create_dir_all(STATE);
         let instance = agent.instance(&self.group.name);
         let watched = watched.and_then(|index| self.group.resources.get(index));

@@ -8,7 +8,7 @@ use latido_platform::thread::lock;
 use std::collections::VecDeque;
 use std::sync::{Arc, Mutex};
 
-/// Queue limit; the oldest requests are obsolete by then.
+/// Maximum number of queued requests; beyond it the oldest are dropped.
 const WAITING_MAX: usize = 4096;
 
 /// A request. The numbers are resource indices within the group.
@@ -134,7 +134,7 @@ impl Worker {
                     let first = self.waits(index).unwrap_or(index);
                     match self.restart_on_request(first) {
                         Ok(()) => {}
-                        // The engine's job comes first.
+                        // Aborted for an engine job or the daemon's exit: not a failure.
                         Err(_) if self.slots.job_waits() || self.slots.quits() => {}
                         Err(why) => self.failed(first, ResourceFailure::now(why)),
                     }
@@ -158,7 +158,7 @@ impl Worker {
         }
     }
 
-    /// A failed check counts as a failed status.
+    /// Handles a check's result. A failed check counts as a failed status.
     fn take_check(&mut self, index: usize, check: usize, answer: CheckAnswer) {
         if self.suspended {
             return;

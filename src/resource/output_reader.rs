@@ -34,7 +34,7 @@ impl OutputReader {
         pipe: &OwnedFd,
     ) -> io::Result<OutputReader> {
         let (waits, turn) = rustix::pipe::pipe_with(rustix::pipe::PipeFlags::CLOEXEC)?;
-        // Not the path: a package upgrade may have replaced the file.
+        // Use /proc/self/exe: a package upgrade may have replaced the file at our path.
         let mut command = Command::new("/proc/self/exe");
         command.arg("output").arg(dir.join(file_name(group, resource)));
         let process = spawn_to_stay(command, pipe.try_clone()?, waits)?;
@@ -86,7 +86,7 @@ impl OutputTail {
     fn write(&mut self, bytes: &[u8]) -> io::Result<()> {
         let full = |file: &OwnedFd| {
             let known = rustix::fs::fstat(file);
-            // A deleted file would keep using space.
+            // Treat a deleted file as full, so that it is closed and its space freed.
             known.is_ok_and(|known| known.st_nlink == 0 || known.st_size as u64 >= FILE_MAX)
         };
         if self.file.as_ref().is_some_and(full) {

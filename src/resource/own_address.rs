@@ -20,7 +20,7 @@ pub fn is_own_address(address: &IfAddress) -> bool {
         && !address.flags.contains(Flags::TENTATIVE)
 }
 
-/// The own address that an interface normally has.
+/// The machine's own address that an interface is expected to have.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct ExpectedAddress {
     /// It is an IPv4 address; otherwise IPv6.

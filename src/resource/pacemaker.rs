@@ -267,7 +267,7 @@ impl CrmCall {
         if let Some(node) = node.filter(|node| !cluster && !self.is_me(node)) {
             return Err((NO_SUCH, format!("attributes of {node} are local to that node")));
         }
-        // A name may contain anything.
+        // Escape the attribute's name, which may contain any character.
         let safe = |c: char| c.is_ascii_alphanumeric() || "-_.".contains(c);
         let mut file = String::from(if cluster { "cluster-" } else { "node-" });
         for letter in name.chars() {
@@ -287,7 +287,7 @@ impl CrmCall {
         }
         if let Some(value) = update {
             std::fs::create_dir_all(&self.notes).map_err(failed)?;
-            // Two agents may run concurrently.
+            // Replace the file atomically: two agents may run concurrently.
             let new = NewFile::write(&file, value.as_bytes(), 0o644).map_err(failed)?;
             new.replace(Durability::Process).map_err(failed)?;
             return Ok(String::new());

@@ -92,7 +92,7 @@ impl GroupChanger {
             *lock(&slots.part) = Some(ChangeOrder { task, done });
             slots.wake.set();
             if slots.quits() {
-                // The worker may already have exited.
+                // Withdraw the task: the worker may already have exited.
                 lock(&slots.part).take();
             }
             outcome
@@ -160,7 +160,7 @@ impl Worker {
         }
         self.become_group(next);
         for index in marked(new) {
-            // Even a failed start may leave something behind.
+            // Record the start beforehand: even a failed one must be rolled back.
             self.changed.iter_mut().for_each(|done| done.started.push(index));
             self.start_one(index)?;
         }
@@ -190,7 +190,7 @@ impl Worker {
         outcome
     }
 
-    /// Resources keep running unless explicitly started or stopped.
+    /// Switches to the group's new configuration, without starting or stopping any resource.
     fn become_group(&mut self, group: GroupConfig) {
         self.started = vec![self.up; group.resources.len()];
         let mut before: Vec<_> =

@@ -10,11 +10,11 @@ use latido_platform::systemd::{self, QUERY_TIMEOUT, UnitProperties, show};
 use std::path::Path;
 use std::time::Duration;
 
-/// A start that takes longer may be waiting for a target.
+/// A start that takes longer than this may be waiting for a systemd target.
 pub const QUEUED_START: Duration = Duration::from_millis(300);
 /// Targets that provide nothing, and only wait: for every configured port, or for the Internet.
 const WAITING_TARGETS: [&str; 2] = ["network-online.target", "time-sync.target"];
-/// Services that every node may run. Any other service may be meant only for the owner.
+/// The services that a standby may start in advance. Any other may be meant only for the owner.
 const CONTAINER_ENGINES: [&str; 2] = ["docker.service", "containerd.service"];
 /// The most units that are inspected for one resource.
 const UNITS_MAX: usize = 128;
@@ -35,11 +35,12 @@ enum Prerequisite {
     Down,
     /// An administrator has stopped it.
     Stopped,
-    /// It starts with the service. Its own prerequisites count.
+    /// Do not start it in advance, but examine its own prerequisites.
     Indirect,
 }
 
-/// `pulled`: the service's start would start it. `on_group_disk`: it may need the group's storage.
+/// Decides what to do about `unit`. `pulled`: starting the service would start it too.
+/// `on_group_disk`: it may need the group's storage.
 fn classify(unit: &UnitProperties, pulled: bool, on_group_disk: bool) -> Prerequisite {
     let id = unit.value("Id");
     let was_skipped =
@@ -169,14 +170,15 @@ pub fn end_waits(unit: Option<&str>) -> Vec<Message> {
     queued().filter(|name| WAITING_TARGETS.contains(name)).map(end).collect()
 }
 
-/// systemctl(1) appends `.service` to a name without a unit type.
+/// The unit's full name. Like systemctl(1), appends `.service` if it has no unit type.
 fn full_name(unit: String) -> String {
     const TYPES: [&str; 7] = ["service", "socket", "target", "mount", "automount", "timer", "path"];
     let has_type = unit.rsplit_once('.').is_some_and(|(_, ending)| TYPES.contains(&ending));
     if has_type { unit } else { unit + ".service" }
 }
 
-/// A failure is not reported here: the next inspection finds the unit unchanged.
+/// Runs `systemctl` and returns its output. A failure is ignored; the next inspection finds the
+/// unit unchanged.
 fn systemctl(arguments: &[&str]) -> String {
     systemd::run(arguments, QUERY_TIMEOUT).unwrap_or_default()
 }

@@ -283,7 +283,7 @@ impl Worker {
                     self.notify(index, &node);
                 }
             }
-            // The engine's job comes first.
+            // Aborted for an engine job or the daemon's exit: not a failure.
             Err(_) if self.slots.job_waits() || self.slots.quits() => {}
             Err(why) => self.unpromoted_failed(index, &why),
         }

@@ -73,12 +73,12 @@ impl Restarts {
         left
     }
 
-    /// The group was stopped here. Recent failures still count when it returns.
+    /// Records the stop of the group. Recent failures still count when it returns.
     pub(super) fn rest(&mut self) {
         (self.again, self.failed_restarts) = (None, 0);
     }
 
-    /// An administrator has fixed it: a pending restart runs immediately.
+    /// Clears the failures at an administrator's request; a pending restart runs immediately.
     pub(super) fn clear(&mut self) {
         *self = Restarts { again: self.again.map(|_| Instant::now()), ..Restarts::default() };
     }
@@ -185,7 +185,7 @@ impl Worker {
         let label = self.label(&self.group.resources[index]);
         match self.restart_from(index, true) {
             Ok(()) => info!(target: "resource", "{label}: restarted"),
-            // The engine's job comes first.
+            // Aborted for an engine job or the daemon's exit: not a failure.
             Err(_) if self.slots.job_waits() || self.slots.quits() => {}
             Err(why) => self.failed(index, ResourceFailure::now(why)),
         }

@@ -7,7 +7,7 @@ use latido_platform::netlink::{Lifetime, NetlinkSocket, TableRoute};
 use rustix::io::Errno;
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr};
 
-/// The metric of a default route that leaves the metric 0 to a DHCP client.
+/// The metric of our default route when metric 0 must stay free for a DHCP client.
 const AFTER_DHCP: u32 = 1;
 
 pub(super) fn start(it: &Route) -> NativeResult {
@@ -53,7 +53,7 @@ pub(super) fn stop(it: &Route) -> NativeResult {
             println!("{}: removed", it.text());
         }
     }
-    // The kernel merges it with appended IPv6 routes; this removes only our next hop.
+    // The kernel may have merged our IPv6 route with others; this removes only our next hop.
     if !is_ipv4(it) && it.via.is_some() && socket.delete_route(&wanted).map_err(kernel_error)? {
         println!("{}: removed", it.text());
     }

@@ -29,7 +29,7 @@ fn limit_number(name: &str) -> Option<u32> {
         "cpu" => libc::RLIMIT_CPU,
         _ => return None,
     };
-    // Its type differs between C libraries.
+    // The constants' type differs between C libraries.
     #[allow(clippy::unnecessary_cast)]
     Some(number as u32)
 }

@@ -28,7 +28,8 @@ pub(super) enum ScriptKind {
         args: Vec<String>,
         /// Written for Heartbeat, so its output decides the status.
         heartbeat: bool,
-        /// The unit that it passes its actions to. Its own status would print the journal.
+        /// The unit to which the script delegates. It is queried directly, because the script's
+        /// `status` would print the journal.
         unit: Option<String>,
     },
     /// A systemd unit.
@@ -152,7 +153,7 @@ impl ScriptKind {
 
     fn own_command(&self, action: &str) -> Command {
         match self {
-            // A placeholder, made with touch(1): each action succeeds.
+            // An empty script is a placeholder: each action succeeds.
             ScriptKind::Script { path, .. } if path.metadata().is_ok_and(|it| it.len() == 0) => {
                 Command::new("true")
             }
@@ -260,8 +261,8 @@ pub(super) fn controls_daemon(path: &Path) -> bool {
     mentions(path, &["start-stop-daemon", "pidfile", ".pid", "pidof", "pgrep", "kill"])
 }
 
-/// Whether its status can also report on that process. Some always report "stopped", so that they
-/// are always started.
+/// Whether a script's `status` can report on its daemon. Some scripts always report "stopped", so
+/// that they are always started.
 pub(super) fn reports_on_daemon(path: &Path) -> bool {
     controls_daemon(path)
         && mentions(path, &["status"])
@@ -350,7 +351,7 @@ mod tests {
 
     fn program(path: &str) -> ScriptKind {
         let mut script = ScriptKind::script(path.into(), &[]);
-        // This machine may have an init script of that name.
+        // Ignore the unit: the test machine may have an init script of that name.
         if let ScriptKind::Script { unit, .. } = &mut script {
             *unit = None;
         }

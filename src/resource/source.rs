@@ -12,15 +12,16 @@ use latido_platform::netlink::{
 use rustix::io::Errno;
 use std::net::IpAddr;
 
-/// The metric of a second, unused copy. It exists while the first shares metric 0 with the
-/// original, and identifies the route that `ip route replace default` was meant to replace.
+/// The metric of a second copy that serves only as a marker. While the first copy shares metric 0
+/// with the original, `ip route replace default` may replace it by mistake; the marker then
+/// identifies the original.
 const REMINDER: u32 = u32::MAX;
 /// Lifetime of an IPv6 copy, in seconds. When its address is removed, the kernel keeps the route
 /// and only clears its source.
 const LIFETIME: u32 = 300;
 /// The copy is renewed when fewer seconds than this remain.
 const RENEW: u32 = 240;
-/// Earlier releases changed the route itself, and added this to the original's metric.
+/// The amount that earlier releases added to the original route's metric when they replaced it.
 const BEHIND: u32 = 1 << 30;
 
 /// The copies required by the machine's routes.
@@ -68,7 +69,8 @@ impl DefaultRoutes {
         let below = link.parent.filter(|_| latido_platform::virtual_mac::is_ours(&link));
         let lan = below.unwrap_or(link.index);
         if let Some(own) = self.machines.iter().find(|route| route.index() == Some(lan)) {
-            // Among IPv6 routes with one metric the kernel has no fixed order.
+            // With IPv6, an equal metric is enough: the kernel has no fixed order among such
+            // routes.
             let counts = own == best || address.is_ipv6() && own.metric() == best.metric();
             return Ok(if counts { self.copies_of(own) } else { SourcePlan::Yield });
         }
@@ -119,7 +121,7 @@ impl DefaultRoutes {
         if let Some((new, old)) = self.half_replaced() {
             socket.delete_route(old)?;
             if new.leads_like(old) {
-                // The kernel may have deleted the new route instead of the old one.
+                // Add the new route again: the kernel may have deleted it instead of the old one.
                 socket.replace_route(new)?;
             }
             return Ok(true);
@@ -224,7 +226,7 @@ pub(super) fn status(it: IpAddr) -> Result<NativeState, Message> {
         SourcePlan::Copies(wanted) => {
             wanted.len() == defaults.copies.len() && wanted.iter().all(|it| defaults.has(it))
         }
-        // The address shows whether the group is here.
+        // No copy is expected, so judge by whether the floating address is here.
         SourcePlan::Yield => {
             defaults.copies.is_empty() && defaults.place().is_some_and(|it| !it.is_the_machines())
         }

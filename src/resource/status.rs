@@ -140,7 +140,7 @@ impl ResourceTable {
         why.to_string()
     }
 
-    /// Discards the checks that are under way, as after a restart.
+    /// Records a new run, so that the results of checks already under way are discarded.
     pub(super) fn note_run(&self, place: (usize, usize), run: u64) {
         self.change(place, |known| known.run = run);
     }

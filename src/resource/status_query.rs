@@ -67,7 +67,8 @@ impl Worker {
         };
         let watched = &mut self.watched[index];
         if watched.heads.iter().any(WatchedProcess::has_ended) {
-            // Only systemd knows whether a unit still works with its remaining processes.
+            // Query the status now. For a unit, also forget the remaining processes: only systemd
+            // knows whether it still works.
             watched.heads.retain(|head| !head.has_ended() && watched.units.is_empty());
             watched.next = Some(Instant::now());
         }

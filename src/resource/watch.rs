@@ -126,7 +126,7 @@ impl WatchedResource {
             (monitoring.every.is_some(), self.record.seen != SeenRunning::Never);
         let will_speak = has_spoken || self.source == StatusSource::DaemonScript;
         self.serving.begin(resource.checks.len(), is_asked && will_speak);
-        // A unit's start succeeds even if its program exits at once.
+        // Wait for the first status: a unit's start succeeds even if its program exits at once.
         if is_asked && self.source == StatusSource::Systemd {
             self.serving.runs = self.serving.state == ServingState::Adopted;
         }
@@ -445,7 +445,7 @@ impl Worker {
         }
         let is_compose = self.group.resources[index].compose().is_some();
         match self.poll_status(index) {
-            // Its status fails if only some of its containers run.
+            // For `compose`, a failed status means that some of its containers run.
             Some(StatusResult::Runs | StatusResult::Failed(_)) if is_compose => {
                 self.found_stray(index)
             }

@@ -457,7 +457,8 @@ impl Worker {
             );
             states.push((self.label(resource), state));
         }
-        // Only after all were probed: an expired lease would kill them and their probes.
+        // Mark them as started only now: with an expired lease, that would kill the remaining
+        // probes.
         self.started.iter_mut().zip(found).for_each(|(started, found)| *started |= found);
         let (probed, mut running, mut stopped) = (states.len(), 0, 0);
         for (label, state) in states {
@@ -474,7 +475,8 @@ impl Worker {
             }
         }
         match probed {
-            // Once this node reports that the group is stopped, another node may start it.
+            // Report "stopped" only if the leftovers are gone too: another node may then start the
+            // group.
             all if all == stopped && cleared => Outcome::Stopped,
             all if all == running + spare => Outcome::Running,
             _ => Outcome::Partial,
@@ -495,7 +497,8 @@ impl Worker {
             there.retain(|place| !place.is_the_machines());
         }
         if there.is_empty() {
-            // A crash may have left its interface, which must not receive another node's traffic.
+            // Remove a virtual MAC interface left by a crash: it must not receive another node's
+            // traffic.
             if let Some(mac) = wanted.virtual_mac
                 && virtual_mac::remove_unused(&mut self.socket, mac)?
             {

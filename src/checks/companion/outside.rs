@@ -15,7 +15,7 @@ use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
 
 const STACK: usize = 256 << 10;
-/// Between two readings of the status, and between two runs of a check that has just failed.
+/// The interval between status readings, and between runs of a check that has just failed.
 const POLL: Duration = Duration::from_secs(2);
 /// How long a host in the LAN may take to answer a packet. That allows for one retransmission.
 const LAN_REPLY: Duration = Duration::from_millis(1_500);
@@ -125,7 +125,7 @@ impl OutsideLoop {
         };
         let progress = &mut self.progress[index];
         progress.count.count(answer.is_none(), (check.rise, check.fall), false);
-        // The first success ends an outage.
+        // Repeat a failed check sooner during an outage, which its first success ends.
         let is_urgent = progress.count.failed
             && self.status.get(POLL).is_some_and(|report| {
                 report.groups.iter().any(|it| it.name == self.task.group && it.health.is_outage())
@@ -140,7 +140,7 @@ impl OutsideLoop {
                 (progress.is_reported, progress.has_passed) = (false, true);
                 self.report(index, "good", &Message::default());
             }
-            // If more bad answers follow, the outage counts from this one.
+            // Report the first failure as unknown, so that an outage would count from now.
             Some(_) if std::mem::take(&mut progress.has_passed) => {
                 self.report(index, "unknown", &Message::default());
             }
@@ -207,7 +207,7 @@ impl OutsideLoop {
 /// fails only after `fall` timeouts.
 fn probe(check: &Check, target: IpAddr) -> Result<(), CheckError> {
     match check.question.port() {
-        // The kernel accepts a connection even if the server is slow.
+        // A short timeout is enough: the kernel accepts a connection even if the server is slow.
         Some(ServicePort { transport: Transport::Tcp, number }) => {
             TimedStream::open(&target.to_string(), number, CheckLimit::within(LAN_REPLY)).map(drop)
         }

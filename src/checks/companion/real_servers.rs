@@ -60,8 +60,8 @@ struct CheckQueue {
 }
 
 impl CheckQueue {
-    /// How many more threads should work. Lateness alone must add few: on a busy CPU, each one
-    /// makes it worse.
+    /// How many more threads are needed. Lateness alone adds only a few, because on a busy CPU more
+    /// threads make it worse.
     fn threads_needed(&self, now: Instant, interval_of: impl Fn(usize) -> Duration) -> usize {
         let Some((due, index)) = self.ready.front() else { return 0 };
         match now - self.taken.max(*due) >= STALL {
@@ -181,7 +181,7 @@ impl ServerChecks {
                 bad_for_ms,
                 ..CheckFinding::default()
             });
-            // The main thread notices a lost connection.
+            // Ignore a lost connection; the main thread handles it.
             let sent = lock(&self.client).send(&request);
             history.reported = sent.ok().map(|_| ((verdict, failed), message, Instant::now()));
         }

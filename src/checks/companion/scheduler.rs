@@ -13,8 +13,8 @@ use std::time::{Duration, Instant};
 const REFRESH: Duration = Duration::from_secs(1);
 /// Response times are reported after this time, if nothing else has changed.
 const REPORT_EVERY: Duration = Duration::from_secs(10);
-/// While waiting for success, a check is repeated after a tenth of the time it has been failing,
-/// but no sooner than this and no later than usual: its first success ends an outage.
+/// The shortest interval of a failing check. To see the end of an outage early, it is repeated
+/// after a tenth of the time it has been failing, at most its usual interval.
 const QUICKEST: Duration = Duration::from_millis(250);
 /// The first runs of all checks are spread over at most this time.
 const SPREAD: Duration = Duration::from_millis(250);

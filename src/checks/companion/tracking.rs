@@ -45,7 +45,7 @@ fn run(task: &TrackingTask, client: &Mutex<Client>) {
             request.name = Some(task.condition.clone());
             request.for_ms = bad_since.map(|it| it.elapsed().as_millis() as u64);
             request.why = Some(request.messages.add(&text));
-            // The main thread notices a lost connection.
+            // Ignore a lost connection; the main thread handles it.
             reported = lock(client).send(&request).ok().map(|_| (state.failed, text, begun));
         }
         std::thread::sleep(check.every.saturating_sub(begun.elapsed()));

@@ -76,7 +76,7 @@ fn client(
         .dangerous()
         .with_custom_certificate_verifier(verifier)
         .with_no_client_auth();
-    // A resumed session has no certificate to check.
+    // Disable resumption: a resumed session has no certificate to check.
     config.resumption = Resumption::disabled();
     config.alpn_protocols = vec![b"http/1.1".to_vec()];
     ClientConnection::new(Arc::new(config), name)

@@ -12,7 +12,7 @@ use std::time::{Duration, Instant};
 const POLL_INTERVAL: Duration = Duration::from_millis(100);
 /// How long the other nodes may take to confirm a command, and the engine to restart.
 const TIMEOUT: Duration = Duration::from_secs(20);
-/// The count must stay 0 for this long: it is up to a second old.
+/// How long the connection count must stay 0; it can be a second out of date.
 const SETTLE: Duration = Duration::from_millis(1500);
 
 #[derive(clap::Args, Debug)]

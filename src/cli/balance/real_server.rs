@@ -18,7 +18,8 @@ const LOOPBACK: u32 = 1;
 const UNITS: &str = "/etc/systemd/system";
 /// Directories that are emptied at boot, or may not be mounted by then.
 const TRANSIENT: [&str; 7] = ["/tmp", "/var/tmp", "/run", "/dev", "/home", "/media", "/mnt"];
-/// Even a loose reverse path filter drops all packets on an interface that has no address.
+/// A dummy address for the tunnel interface. Without one, even a loose reverse path filter drops
+/// all its packets.
 const TUNNEL_ADDRESS: Ipv4Addr = Ipv4Addr::new(127, 0, 4, 1);
 
 #[derive(clap::Args, Debug)]
@@ -89,7 +90,7 @@ fn configure(socket: &mut NetlinkSocket, ip: IpAddr, args: &RealServerArgs) -> i
         accept_tunnels(socket, ip.is_ipv4())?;
     }
     if ip.is_ipv4() {
-        // Before the address exists: a single ARP reply would take the clients from the director.
+        // Restrict ARP before adding the address: one reply would divert the director's clients.
         if sysctl::get("net/ipv4/conf/all/arp_ignore")? != "2" {
             set("net/ipv4/conf/all/arp_ignore", "1")?;
         }

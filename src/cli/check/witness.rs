@@ -4,7 +4,7 @@ use latido_config::{Diagnostic, Severity, WitnessConfig, colours};
 use std::path::Path;
 use std::process::ExitCode;
 
-/// The same outcome as for a node's file.
+/// Checks the file, and reports the result as for a node's file.
 pub(super) fn run(path: &Path, json: bool) -> ExitCode {
     let (mut config, mut diagnostics) = WitnessConfig::diagnose(path);
     if let Some(why) = config.as_ref().and_then(crate::cli::witness::unsupported) {

@@ -190,7 +190,7 @@ impl Scenario<'_> {
         (self.announce)(&format!("All daemon processes on {} are killed.", node.name()));
         self.step("all killed", &self.to_peer(), |_| {
             let daemon = node.daemon().ok_or_else(|| LabError::new("no daemon is running"))?;
-            // Stopped first, so that none of them can start another.
+            // Freeze all processes first, so that none can restart another.
             node.signal_family(daemon.pid, Signal::STOP);
             node.signal_family(daemon.pid, Signal::KILL);
             Ok(())
@@ -348,7 +348,7 @@ impl Scenario<'_> {
         (self.announce)(&format!(
             "auto_failback is off: the address is moved back to {owner} manually."
         ));
-        // Refused until the nodes have exchanged heartbeats.
+        // Retry: the command is refused until the nodes have exchanged heartbeats.
         self.step("failback", &self.to_owner(), |pair| {
             wait::until(limit, format!("{owner} to take over"), || {
                 pair.command(&owner, "takeover").ok()

@@ -136,7 +136,7 @@ pub(super) fn text(runs: &[DemoRun]) -> String {
     text
 }
 
-/// During a split brain, the responding node may alternate hundreds of times.
+/// Shortens the list of responding nodes, which can alternate hundreds of times in a split brain.
 fn shortened(order: &str) -> String {
     let names: Vec<&str> = order.split(" → ").collect();
     match names.as_slice() {

@@ -88,7 +88,8 @@ pub(in crate::cli) fn serve(
         }
         true
     };
-    // A node tries to start the group only if it has quorum, and hears no peer with newer data.
+    // Let the daemon retry the start, as a safety check: it does so only if it has quorum and hears
+    // no peer with newer data.
     let retry = ControlRequest {
         name: Some(group.name.clone()),
         ..ControlRequest::of(Order::ClearResource)
@@ -103,7 +104,7 @@ pub(in crate::cli) fn serve(
             group.name
         ));
     }
-    // The first one last: the start is waiting for it.
+    // Promote the first disk last: the group's start continues as soon as that is ready.
     disks.iter().rev().try_for_each(|data| promote(runtime, data))?;
     if wait_until(&|now| now.local == Phase::Running) {
         return Ok(format!("{} is running on the local copy of {all}\n", group.name));
@@ -118,7 +119,7 @@ pub(in crate::cli) fn serve(
 
 fn promote(runtime: &Path, data: &DrbdResource) -> Result<(), String> {
     let name = &*data.name;
-    // `--force` causes a split brain even with a peer that has written nothing.
+    // Avoid `--force` if possible: it causes a split brain even if the peer has written nothing.
     let calls_latido =
         DrbdSettings::read(name).is_some_and(|it| it.flaw(Rule::AssumeDead).is_none());
     let force = !(data.is_consistent() && calls_latido);

@@ -68,7 +68,7 @@ fn listen(drill: &Drill, group: &GroupReport) -> Option<OutageMeter> {
     group.resources.iter().find_map(|one| address(&one.kind)).and_then(OutageMeter::start)
 }
 
-/// An engine crash must not cause a takeover: the new engine finds everything still running.
+/// Kills the engine, and checks that no group moves.
 pub(super) fn engine(drill: &Drill, report: &Report) -> DrillOutcome {
     if !drill.means(Disruption::Engine) {
         return DrillOutcome::LeftOut(

@@ -12,7 +12,7 @@ pub(super) fn cables(drill: &Drill, report: &Report) -> DrillOutcome {
     if !drill.args.hands {
         return DrillOutcome::LeftOut(HANDS.into());
     }
-    // Not the links that lead only to a witness.
+    // Test only the links to the peer, not those that lead only to a witness.
     let peer = report.nodes.iter().find(|node| !node.me);
     let links = peer.map_or(&[][..], |peer| &peer.links);
     if links.len() < 2 {

@@ -138,7 +138,7 @@ struct Explanation<'a> {
     version: &'a str,
     boot: &'a str,
     reasons: Vec<EventLine>,
-    /// The last heartbeats received before the first reason.
+    /// The last heartbeats received before the event being explained.
     heard: Vec<HeardLine<'a>>,
     rules: Vec<String>,
     events: Vec<EventLine>,

@@ -84,7 +84,7 @@ impl StateAtEvent {
 pub(super) struct Timeline {
     pub(super) names: Names,
     pub(super) events: Vec<(Instant, Event)>,
-    /// Which of the record's reasons is explained.
+    /// The index of the event being explained, among those that triggered the record.
     pub(super) about: usize,
     pub(super) known: Option<StateAtEvent>,
     pub(super) replayed: Replayed,
@@ -94,7 +94,7 @@ pub(super) struct Timeline {
 }
 
 impl Timeline {
-    /// `about`: which of the record's reasons is explained.
+    /// Replays a record. `about` selects which of its triggering events is explained.
     pub(super) fn of(record: &Dump, about: usize) -> Result<Timeline, Unreadable> {
         let mut timeline = Timeline { about, ..Timeline::begin(record) };
         let replayed = record.replay(|step, node| _ = timeline.take(record, step, node))?;
@@ -152,7 +152,7 @@ impl Timeline {
         None
     }
 
-    /// Whether the record was written because of this.
+    /// Whether this event triggered the record.
     fn is_reason(&self, record: &Dump, at: Instant, event: Event) -> bool {
         let reason = record.head.reasons.get(self.about);
         reason.is_some_and(|reason| {

@@ -1,4 +1,4 @@
-//! Clock times: a record counts from its machine's start.
+//! Conversion of a record's times, which count from boot, to wall-clock times.
 use latido_core::time::Instant;
 use latido_platform::calendar::Calendar;
 use latido_recorder::DumpHeader;

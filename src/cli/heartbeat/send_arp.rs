@@ -109,7 +109,7 @@ fn send(request: &SendArpArgs) -> std::io::Result<()> {
 fn end_other(file: &Path) {
     let text = std::fs::read_to_string(file).unwrap_or_default();
     let Some(pid) = text.trim().parse().ok().and_then(Pid::from_raw) else { return };
-    // The PID may have been reused.
+    // Check the command line, because the PID may have been reused.
     let command = std::fs::read(format!("/proc/{}/cmdline", pid.as_raw_nonzero()));
     let command = command.unwrap_or_default();
     let program = command.split(|byte| *byte == 0).next().unwrap_or_default();

@@ -31,7 +31,7 @@ impl GroupSelection {
     }
 }
 
-/// `failback`: what returns to the preferred node.
+/// Parses the arguments. `failback` is the selection that the word "failback" stands for.
 fn read(
     called: &str,
     args: &[String],

@@ -20,7 +20,7 @@ pub(super) fn output(status: &Result<Report, ClientError>) -> (u8, String) {
         Err(error) => (PluginState::Unknown, error.to_string()),
     };
     let word = ["OK", "WARNING", "CRITICAL", "UNKNOWN"][state as usize];
-    // A `|` would begin the performance data.
+    // Remove `|`, which Nagios takes as the start of performance data.
     (state as u8, format!("LATIDO {word} - {}\n", text.replace(['|', '\n'], " ")))
 }
 
@@ -29,7 +29,7 @@ fn evaluate(report: &Report) -> (PluginState, String) {
     let mut texts = report.problems.clone();
     let paused = report.nodes.iter().filter(|node| node.maintenance);
     texts.extend(paused.map(|node| format!("{} is in maintenance", node.name)));
-    // For a while after a start or a reload, a missing peer is not listed as a problem.
+    // Check for a missing peer here: just after a start or reload it is not yet a listed problem.
     let absent = report.nodes.iter().chain(&report.witnesses).find(|it| !it.me && !it.is_heard());
     if let Some(node) = absent.filter(|_| texts.is_empty()) {
         texts.push(format!("no heartbeats arrive from {}", node.name));

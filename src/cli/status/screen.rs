@@ -199,7 +199,7 @@ fn witness_line(witness: &NodeReport, report: &Report, language: Language) -> St
 fn group_lines(group: &GroupReport, report: &Report, language: Language) -> String {
     let render = |message: Message| message.render(language);
     let GroupReport { name, health, term, pinned, .. } = group;
-    // "running" promises that clients are served.
+    // Show "running" only if clients are served.
     let is_unserved = !health.is_unsaid() && health.state != HealthState::Serving;
     let state = if is_unserved && group.state == Phase::Running {
         health.state.as_str()

@@ -61,7 +61,7 @@ fn plan(files: &GroupFiles<'_>) -> bool {
     replaces
 }
 
-/// Asks at a terminal. A script continues, because nothing is lost by that.
+/// Asks for confirmation at a terminal. Without one it continues, because no data is lost.
 pub(super) fn confirm() -> Result<(), CommandError> {
     if terminal::is_interactive() {
         terminal::confirm().map_err(CommandError::Failed)

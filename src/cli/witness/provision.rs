@@ -47,7 +47,7 @@ pub(super) struct IdentifyArgs {
     device: Medium,
 }
 
-/// A board's flash is written within milliseconds.
+/// How long to wait for the board to write its flash, which normally takes milliseconds.
 const WRITTEN: Duration = Duration::from_secs(2);
 
 pub(super) fn run(args: &ProvisionArgs) -> ExitCode {

@@ -61,7 +61,7 @@ pub(super) fn run(args: &WitnessStatusArgs, witness: &UnixStream) -> io::Result<
     Ok(show(&text))
 }
 
-/// File names may contain characters that control a terminal.
+/// Makes text safe to print: file names may contain terminal control characters.
 pub(super) fn printable(text: &str) -> String {
     printable_with(text, "?")
 }

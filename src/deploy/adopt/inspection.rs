@@ -105,7 +105,7 @@ fn try_revert(program: OldProgram) -> Result<(), String> {
     if let Some(address) = ours.find(|it| !addresses.contains(it)) {
         return Err(format!("{address} would have no owner: {path} does not configure it"));
     }
-    // keepalived starts despite the other errors that `-t` reports.
+    // Only a missing interface counts: keepalived starts despite other errors from `-t`.
     if program == OldProgram::Keepalived
         && let Err(text) = output_of(&["keepalived", "-t", "-f", &path])
         && text.contains("Non-existent interface")
@@ -180,7 +180,8 @@ fn without_status(config: &NodeConfig, owned: GroupSet) -> Vec<String> {
     problems
 }
 
-/// Firewall rules for the interface of a virtual MAC would stop matching when its group moves.
+/// Finds firewall rules that name a virtual MAC's interface. They would stop matching when its
+/// group moves.
 fn renamed_in_firewall(config: &NodeConfig) -> Vec<String> {
     let mut links = LocalNetwork::read(&[]).unwrap_or_default().links;
     links.retain(|link| {
@@ -189,7 +190,7 @@ fn renamed_in_firewall(config: &NodeConfig) -> Vec<String> {
     let commands = [&["nft", "list", "ruleset"][..], &["iptables-save"], &["ip6tables-save"]];
     let listings =
         commands.iter().filter(|_| !links.is_empty()).filter_map(|it| output_of(it).ok());
-    // keepalived's own tables are removed.
+    // Ignore keepalived's own tables, which will be removed.
     let is_own =
         |table: &&str| table.lines().next().is_some_and(|it| it.ends_with(" keepalived {"));
     let rules: String =

@@ -200,7 +200,7 @@ impl AdoptPlan {
             super::undo::write_record(node, self.program, planned.old.enabled, peer)?;
             write(&replacement::awaiting_peer(), "")?;
             write(&replacement::drop_in(self.program), DROP_IN)?;
-            // Without these accounts Latido uses spare user ids.
+            // Ignore a failure: without these accounts, Latido uses spare user IDs.
             let _ = node.test(&["systemd-sysusers", "latido.conf"]);
             node.on_rollback(&systemd::command_line(&["disable", "latido"]))?;
             node.run(&systemd::command_line(&["enable", "latido"]))?;
@@ -210,7 +210,7 @@ impl AdoptPlan {
 }
 
 impl AdoptedNode {
-    /// Without a `file`, Latido runs Heartbeat's files.
+    /// Plans one node. Without a `file`, Latido runs from Heartbeat's files.
     fn new(
         node: &AgentSession,
         mut old: OldNode,

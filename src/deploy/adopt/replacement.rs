@@ -79,7 +79,7 @@ impl FrozenDaemon {
         let mut frozen = FrozenDaemon { program, processes: vec![main] };
         loop {
             frozen.signal(Signal::STOP);
-            // Heartbeat's other children are its `respawn` programs, which Latido starts itself.
+            // For Heartbeat, include every child: Latido starts its `respawn` programs itself.
             let is_part = |it: &ListedProcess| {
                 frozen.processes.contains(&it.parent)
                     && !frozen.processes.contains(&it.pid)
@@ -153,7 +153,8 @@ fn make_way(old: &mut FrozenDaemon, config: &NodeConfig, groups: Adoption) -> Re
     match (old.program, groups.owned.is_empty()) {
         // Stop cleanly, or the peer would fence this node.
         (OldProgram::Heartbeat, true) => old.end(Signal::CONT)?,
-        // Its watchdog would reset the machine, and its `respawn` programs would run twice.
+        // Kill Heartbeat now if it has a watchdog, which would reset the machine, or `respawn`
+        // programs, which would run twice.
         (OldProgram::Heartbeat, false) => {
             let files = load(&ConfigSource::Heartbeat(latido_config::HA_DIR.into())).config;
             if let Some(files) = files.filter(|it| it.watchdog.is_some() || !it.programs.is_empty())

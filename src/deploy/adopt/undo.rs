@@ -15,7 +15,7 @@ const KEEPALIVED_SECONDS: u32 = 45;
 const HEARTBEAT_SECONDS: u32 = 180;
 /// The default time after which keepalived takes over if it receives no advertisements.
 const ELECTION: Duration = Duration::from_secs(4);
-/// The owner's head start over the standby: for Latido, and below for keepalived.
+/// The owner's head start over the standby, for Latido; the next constant is for keepalived.
 const HEAD_START_SECONDS: u32 = 6;
 const FIRST_ELECTION_SECONDS: u32 = 16;
 /// The time within which two owners that can communicate resolve their conflict.
@@ -156,7 +156,7 @@ fn attempt(nodes: &BothNodes, program: OldProgram) -> Result<(), String> {
         Ok::<_, String>(())
     };
     if standby.status()?.is_some() {
-        // After a reboot it joins the owner if that still runs Latido, and otherwise waits.
+        // If the standby reboots now, this marker makes it wait for Latido on the owner.
         standby.write(&awaiting_peer(), &FileContents::new("", 0o644))?;
         standby.commit()?;
         standby.run(&systemd::command_line(&["stop", "latido"]))?;
@@ -165,7 +165,8 @@ fn attempt(nodes: &BothNodes, program: OldProgram) -> Result<(), String> {
     if is_due(owner)? {
         revert(owner)?;
     }
-    // With `nopreempt`, the first to start keeps the addresses. Heartbeat waits for its peer.
+    // Give keepalived's owner a head start: with `nopreempt`, the first to start keeps the
+    // addresses. Heartbeat waits for its peer anyway.
     let is_keepalived = program == OldProgram::Keepalived;
     if is_keepalived && both_ran {
         let _ = await_one_owner(std::slice::from_ref(owner), FIRST_ELECTION_SECONDS);

@@ -166,7 +166,7 @@ fn up_to_date(targets: &[ApplyTarget<'_>], args: &ApplyOptions) -> Result<String
 fn open(destination: Option<&SshTarget>, args: &ApplyOptions) -> Result<AgentSession, String> {
     let mut machine = AgentSession::open(destination, &[])?;
     machine.runtime_dir = args.runtime_dir.display().to_string();
-    // A daemon may have been started with --node.
+    // Use the running daemon's name, which `--node` may have set.
     if let Some(status) = machine.status()? {
         machine.name = status.node;
     }

@@ -13,12 +13,12 @@ pub(crate) fn connect_all(args: &ApplyOptions) -> Result<(Vec<AgentSession>, Con
     for (machine, node) in machines.iter().zip(&names).filter(|_| !args.dry_run) {
         KnownHosts::remember(&machines[0], node, machine);
     }
-    // The previous holder of the lock may have changed it.
+    // Read the file again: the previous holder of the lock may have changed it.
     let new = ApplyTarget::read(&machines[0])?.new_file(args)?;
     Ok((machines, new))
 }
 
-/// `None`: all nodes have the file.
+/// The nodes to update; `None` if all already have the file.
 fn targets<'a>(
     machines: &'a [AgentSession],
     new: &ConfigDraft,

@@ -73,7 +73,7 @@ pub(super) fn compare(
         if !same && target.status.is_some() {
             return Err(machine.error(&localized(msg!(apply_other_voters))));
         }
-        // Replicas are matched by group name.
+        // While a node is skipped, a synced group must keep its name: replicas are matched by it.
         if let Some(group) = old.synced.iter().find(|group| !summary.synced.contains(group))
             && !args.without.is_empty()
             && !args.force

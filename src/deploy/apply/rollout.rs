@@ -149,7 +149,7 @@ fn update(
         return Ok(());
     };
     let (daemon, wait) = (format!("--runtime-dir={}", machine.runtime_dir), seconds.to_string());
-    // Failures that the new file causes must not count against the old one.
+    // On a rollback, clear the failures that the new file has caused.
     for group in status.groups.iter().filter(|group| is_serving(group) && !has_failed(group)) {
         machine.on_rollback(&["latido", "resource", "clear", &daemon, "--", &group.name])?;
     }

@@ -46,7 +46,7 @@ pub fn collect(args: &BugReportOptions) -> String {
             sections.push((path.display().to_string(), redactor.configuration(text, dir)));
         }
     }
-    // The log may quote earlier versions of the file.
+    // Learn the secrets of earlier versions of the file too: the log may quote them.
     for ending in ["previous", "edited"] {
         let text = fs::read_to_string(source.path().with_added_extension(ending));
         redactor.configuration(&text.unwrap_or_default(), dir);

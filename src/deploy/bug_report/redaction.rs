@@ -17,7 +17,7 @@ const HARMLESS: &str = "address agent ca certificate compose dead device dns drb
     witness";
 /// The tables in which the user chooses the keys.
 const FREE_TABLES: [&str; 5] = ["env", "environment", "headers", "options", "params"];
-/// A shorter part of a secret is too likely to be an ordinary word.
+/// Minimum length of a secret's part that is hidden by itself; shorter ones may be ordinary words.
 const PART_MIN: usize = 6;
 const FILE_MAX: u64 = 64 << 10;
 
@@ -110,7 +110,7 @@ impl Redactor {
         };
         let is_shown = match secrecy {
             Secrecy::Harmless => true,
-            // A password that was written in place of its file is not shown.
+            // Show the value only if it names an existing file: it may be the password itself.
             Secrecy::SecretFile => self.learn_file(&dir.join(&text)),
             Secrecy::Unknown => !value.is_str(),
             Secrecy::Secret => value.is_bool(),
@@ -172,7 +172,7 @@ fn without_url_secrets(mut text: &str) -> String {
         let url;
         (url, text) = rest.split_at(rest.find([' ', '\n', '"', '`']).unwrap_or(rest.len()));
         let (authority, path) = url.split_at(url.find(['/', '?', '#']).unwrap_or(url.len()));
-        // An `@` in the path may be the end of a password that contains a `/`.
+        // Hide the host if the path has an `@`: both may be part of a password that contains a `/`.
         let host = authority.rsplit('@').next().filter(|_| !path.contains('@')).unwrap_or(HIDDEN);
         let path = if path.len() > 1 { &format!("/{HIDDEN}") } else { path };
         clean += &format!("{before}://{host}{path}");

@@ -17,7 +17,7 @@ struct LinkCandidate<'a> {
 }
 
 fn ethernet(device: &str) -> LinkCandidate<'_> {
-    // IEEE's second experimental EtherType: a running daemon listens to the first.
+    // Use IEEE's second experimental EtherType, because a running daemon listens to the first.
     let table = format!("[[link]]\nethernet = {}\nethertype = 0x88b6\n", toml_string(device));
     LinkCandidate { device, table }
 }
@@ -272,7 +272,8 @@ pub(super) fn renamed_ports(
                 };
                 let free = survey.serial.iter().filter(|port| !taken(port));
                 candidates[me].extend(free.map(|port| serial(port, baud)));
-                // A running daemon holds its port, and sends on it.
+                // Open the peer's port only if no daemon runs there; a daemon holds it and sends by
+                // itself.
                 if machines[peer].status()?.is_none() {
                     candidates[peer].push(serial(&other.device, baud));
                 }

@@ -47,7 +47,7 @@ pub(super) fn reload_nodes(plan: &PairPlan<'_>) -> Result<(), String> {
     // Reload the standby first, to test the connection to the witness without risk.
     nodes.sort_by_key(|(is_owner, _)| *is_owner);
     if nodes.first().is_some_and(|(is_owner, _)| *is_owner) {
-        // Until the other node has reloaded too, this one depends on the witness's vote.
+        // Wait until the witness votes: this node depends on that until its peer has reloaded too.
         let (config, _) = plan.draft(0).load()?;
         let leases = config.groups.iter().map(|it| config.takeover(it, Silencer::Lifetime).total);
         let blind = leases.fold(BLIND, Duration::max).mul_f32(1.05);

@@ -13,7 +13,7 @@ pub(crate) const LINKS_DROP_IN: &str = "/etc/systemd/system/latido.service.d/lin
 pub(super) fn links_drop_in(interfaces: &[String]) -> FileContents {
     let mut text = "# Written by `latido pair` for heartbeat links.\n[Service]\n".to_owned();
     for name in interfaces {
-        // systemd.service(5), "Command lines".
+        // Escape the name as in systemd.service(5), "Command lines".
         let name = name.replace('\\', "\\\\").replace('"', "\\\"");
         let name = name.replace('%', "%%").replace('$', "$$");
         text += &format!("ExecStartPre=-ip link set dev \"{name}\" up\n");
@@ -21,7 +21,8 @@ pub(super) fn links_drop_in(interfaces: &[String]) -> FileContents {
     FileContents::new(&text, 0o644)
 }
 
-/// `adds_witness`: a running node gets its configuration only after the witness has started.
+/// Writes the planned files. With `adds_witness`, a running node's configuration is left until the
+/// witness has started.
 pub(super) fn write_files(plan: &MachinePlan<'_>, adds_witness: bool) -> Result<(), String> {
     let machine = plan.machine;
     let is_deferred = |path: &str| adds_witness && plan.running && path == LATIDO_TOML;
@@ -53,7 +54,7 @@ pub(super) fn start_all(plan: &PairPlan<'_>) -> Result<(), String> {
             reaches_peer(machine, &plan.summaries[joiner].links)?;
         }
         if !next.is_witness {
-            // Without these accounts Latido uses spare user ids.
+            // Ignore a failure: without these accounts, Latido uses spare user IDs.
             let _ = machine.test(&["systemd-sysusers", "latido.conf"]);
         }
         // A new pair has no data yet, so its state may be removed.

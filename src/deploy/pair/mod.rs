@@ -90,7 +90,7 @@ pub fn run(args: &PairOptions) -> Result<String, String> {
         install::start_all(&plan)?;
         first_witness::reload_nodes(&plan)?;
         verification::verify(&plan)?;
-        // Last, so that an unfinished node does not start after a power cut.
+        // Enable the units last, so that an unfinished node does not start after a power cut.
         plan.machines.iter().try_for_each(install::enable)
     };
     let order: Vec<&AgentSession> = plan.start_order().iter().map(|it| it.machine).collect();

@@ -21,7 +21,7 @@ pub(super) struct CableSettings {
 }
 
 impl CableSettings {
-    /// `cards`: the ends of direct cables that have no IP address.
+    /// The settings for `cards`, which are the ends of direct cables without an IP address.
     pub(super) fn for_cards(
         machine: &AgentSession,
         cards: &[&str],
@@ -39,7 +39,8 @@ impl CableSettings {
                 .split_whitespace()
                 .nth(4)
                 .is_some_and(|it| it.starts_with("configur") || it == "failed");
-            // Both managers would interpret other characters as patterns or separators.
+            // Write no settings for an unusual name: the managers could read it as a pattern or a
+            // list.
             if !card.bytes().all(|c| c.is_ascii_alphanumeric() || b"._-".contains(&c)) {
                 let is_managed = by_network_manager || by_networkd;
                 settings.advice.extend(is_managed.then(|| localized(msg!(pair_fix_manager, card))));

@@ -380,14 +380,14 @@ impl<'a> PairPlan<'a> {
         [2, source, 1 - source].into_iter().filter_map(|index| self.machines.get(index)).collect()
     }
 
-    /// A pair that is already in service is not interrupted for a test.
+    /// Whether to test a switchover. A pair that is already in service is not interrupted.
     pub(super) fn tests_switchover(&self) -> bool {
         let in_service =
             self.source.is_some() && self.machines[..2].iter().any(|it| it.enabled || it.running);
         !in_service && !self.summaries[0].syncs_files()
     }
 
-    /// Replication is set up only for a node that joins, or whose joining was interrupted.
+    /// Whether to set up replication: only for a node that joins, or whose joining was interrupted.
     pub(super) fn sets_up_sync(&self) -> bool {
         let joins = |node: &MachinePlan<'_>| !node.running || !node.enabled;
         self.summaries[0].syncs_files()

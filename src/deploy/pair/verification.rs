@@ -6,7 +6,8 @@ use latido_api::health::HealthState;
 use latido_api::report::NodeReport;
 use latido_messages::msg;
 
-/// Shorter than the default `initial_dead`, after which a node would act alone.
+/// How long the nodes may take to hear each other. Shorter than the default `initial_dead`, after
+/// which a node would act alone.
 const MEET_SECONDS: u32 = 20;
 const SERVE_SECONDS: u32 = 90;
 

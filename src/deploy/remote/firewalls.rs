@@ -45,7 +45,7 @@ fn skipped(machine: &AgentSession, why: &str) {
     say(msg!(deploy_firewall_untested, node = machine.name, why));
 }
 
-/// Each machine sends to the next one.
+/// Tests the ports in a ring: each machine sends to the next one.
 fn test_ring(ends: &[LanEnd<'_>], ports: &[ServicePort]) -> Result<(), String> {
     let previous = |at: usize| (at + ends.len() - 1) % ends.len();
     let words: Vec<String> = ports.iter().map(|port| word(*port)).collect();
@@ -68,7 +68,8 @@ fn test_ring(ends: &[LanEnd<'_>], ports: &[ServicePort]) -> Result<(), String> {
         }
         for (port, word) in ports.iter().zip(&words) {
             let arrived = own.text.lines().any(|line| line == format!("arrived {word}"));
-            // A container's port is forwarded, and never arrives at the machine itself.
+            // A successful connection counts too: packets for a container are forwarded, not
+            // received.
             if !arrived && !sender.text.lines().any(|line| line == format!("connected {word}")) {
                 say(msg!(
                     deploy_port_closed,

@@ -9,14 +9,15 @@ use std::num::NonZeroU16;
 pub struct SshTarget(String);
 
 impl SshTarget {
-    /// Shell characters are refused, because ssh may paste the name into a `ProxyCommand`.
+    /// Parses a destination. Refuses shell characters, because ssh may paste it into a
+    /// `ProxyCommand`.
     pub fn parse(text: &str) -> Result<SshTarget, String> {
         let plain = |c: char| c.is_ascii_alphanumeric() || "-_.:/%[]".contains(c);
         let valid =
             |part: &str| !part.is_empty() && !part.starts_with('-') && part.chars().all(plain);
         let bare = text.strip_prefix("ssh://").unwrap_or(text);
         let host = bare.rsplit('@').next().unwrap_or_default().trim_end_matches('/');
-        // An IPv6 address has a port only behind brackets.
+        // An IPv6 address can have a port only if it is in brackets.
         let port = host.rsplit_once(':').filter(|(it, _)| !it.contains(':') || it.ends_with(']'));
         match (text.split('@').all(valid), port) {
             (true, None) => Ok(SshTarget(text.to_owned())),

@@ -91,7 +91,7 @@ struct LoadedDraft {
 fn load(draft: &ConfigDraft) -> Result<LoadedDraft, String> {
     let file = latido_platform::process::file_of(&draft.file.bytes)
         .map_err(|error| format!("cannot create a temporary file: {error}"))?;
-    // The loader warns about a readable file that contains a password.
+    // Use the draft's permissions, so that the loader's warning about readable passwords is right.
     let _ = rustix::fs::fchmod(&file, draft.file.mode.into());
     let path = format!("/proc/self/fd/{}", file.as_raw_fd());
     let loaded = latido_config::load_draft(Path::new(&path), &draft.node);

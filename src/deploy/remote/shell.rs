@@ -13,8 +13,8 @@ use std::os::unix::process::CommandExt;
 use std::path::{Path, PathBuf};
 use std::process::{Child, ChildStdin, ChildStdout, Command, Stdio};
 
-/// Evaluates only marked lines, so a password that sudo does not read is never run. It contains
-/// nothing that fish or csh, as login shells, would treat specially inside single quotes.
+/// The remote shell's command loop. It evaluates only marked lines, so a password that sudo does
+/// not read is never run. Its quoting also works if the login shell is fish or csh.
 const LOOP: &str = "sh -c 'echo; echo latido-done 0; while read -r mark line; do \
                     case $mark in latido-run) eval \"$line\"; echo latido-done $?;; esac; done'";
 /// Opens an unlinked file as `$p`, and prints its directory. Running the empty file fails on a file

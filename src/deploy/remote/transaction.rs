@@ -6,7 +6,7 @@ use std::os::unix::fs::MetadataExt;
 use std::path::{Path, PathBuf};
 use std::{fs, io};
 
-/// Longer than the unit's `TimeoutStopSec`.
+/// Timeout of an undo command; longer than the unit's `TimeoutStopSec`.
 pub(crate) const UNDO_SECONDS: u32 = 330;
 
 enum UndoStep {

@@ -94,7 +94,7 @@ fn affected<'a>(
     Ok(members)
 }
 
-/// Without Latido, nothing would attach a volume, and its data would be out of reach.
+/// Fails if the machine has a volume: without Latido, its data would be out of reach.
 fn refuse_volumes(machine: &AgentSession) -> Result<(), String> {
     let volumes: Vec<String> = match members::config_of(machine)?.map(|draft| draft.load()) {
         Some(Ok((config, _))) => config.volumes.into_iter().map(|volume| volume.name).collect(),
@@ -124,7 +124,7 @@ fn stop_all(
     members: &[ClusterMember<'_>],
     standalone: Option<&StandaloneService<'_>>,
 ) -> Result<(), String> {
-    // Read now: without the other nodes, it may lose its quorum and the addresses.
+    // Read the addresses now: once its peers stop, the node may lose its quorum and remove them.
     let addresses =
         standalone.map(StandaloneService::placed_addresses).transpose()?.unwrap_or_default();
     // Once a node may serve without Latido, starting Latido again would make a second owner.

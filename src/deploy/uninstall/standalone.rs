@@ -52,7 +52,7 @@ impl<'a> StandaloneService<'a> {
         Ok(plan)
     }
 
-    /// Returns whether systemd can run this resource.
+    /// Adds a resource, and returns whether systemd can run it.
     fn add(&mut self, resource: ResourceSpec) -> Result<bool, String> {
         match resource {
             ResourceSpec::Address(it) if it.virtual_mac.is_none() => self.addresses.push(it),
@@ -122,12 +122,13 @@ impl<'a> StandaloneService<'a> {
         on_rollback(&["disable", UNIT])?;
         machine.systemctl(&["enable", UNIT])?;
         removal::stop(self.node)?;
-        // Their dependencies ran a moment ago, and `network-online.target` can take minutes.
+        // Start the units without their dependencies, which ran a moment ago:
+        // `network-online.target` can take minutes.
         for unit in [UNIT].into_iter().chain(self.units.iter().map(String::as_str)) {
             on_rollback(&["stop", "--", unit])?;
             machine.systemctl(&["start", "--job-mode=ignore-dependencies", "--", unit])?;
         }
-        // This adds what was stopped together with them, such as the instances of a service.
+        // Now start the dependencies that were stopped too, such as a service's instances.
         machine.systemctl(&["start", "--no-block", UNIT]).map(drop)
     }
 

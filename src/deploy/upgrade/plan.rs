@@ -53,7 +53,8 @@ impl<'a> MachineUpgrade<'a> {
         if !installs && is_same_file(machine, &old_program, PROGRAM)? {
             return Ok(None);
         }
-        // `sh`, because root starts no program by a path that others could change or that is gone.
+        // Run the old program through `sh`: the permission check would refuse a path that is
+        // deleted or that others can change.
         let ask_old = |words| machine.test(&["sh", "-c", "\"$0\" $1", &old_program, words]);
         let old = ask_old("upgrade-facts interface")?;
         let new = machine.test(&["latido", "upgrade-facts", "interface"])?;
@@ -128,7 +129,7 @@ pub(super) fn steps<'a>(
             }
             let others = group.candidates.iter().filter(|node| Some(*node) != owner);
             let others = others.filter_map(|node| members.iter().find(|it| it.name() == node));
-            // A node that restarts later would interrupt the group again.
+            // Prefer a node that does not restart later, which would interrupt the group again.
             match others
                 .min_by_key(|it| steps[index..].iter().any(|step| restarts(step, Some(it.name()))))
             {

@@ -29,7 +29,7 @@ pub(super) fn run(
     });
     let Err(mut why) = outcome else { return Ok(()) };
     say(msg!(deploy_rolling_back));
-    // While one machine is out of order, a restart of another could end the service.
+    // Stop reverting after a failure: restarting another machine then could cause an outage.
     let mut is_safe = true;
     for step in changed.into_iter().rev() {
         let machine = step.member.machine;
@@ -88,7 +88,7 @@ impl MachineUpgrade<'_> {
     /// The steps that leave the daemon running as it is.
     fn prepare(&self, seconds: u32) -> Result<(), String> {
         self.switch("keep")?;
-        // Unlike a shutdown, an order is verified, and no failback follows it.
+        // Move the groups explicitly: unlike a shutdown, that is verified and causes no failback.
         for (group, owner) in &self.moves {
             let (group, wait) = (format!("--group={group}"), format!("--wait={seconds}"));
             owner

@@ -14,7 +14,7 @@ use latido_resource::volume::VolumeStage;
 pub fn create(args: &ApplyOptions) -> Result<String, String> {
     let (machines, mut draft) = apply::connect_all(args)?;
     let mut site = VolumeSite::survey(&machines, &draft)?;
-    // A rollout that fails or is interrupted restores the old file.
+    // Resume from the saved edits: a failed or interrupted rollout has restored the old file.
     let mut orphans = site.surveys[0].copies.iter().filter(|copy| copy.config.is_none());
     let edited = format!("{}.edited", draft.path);
     if orphans.any(|copy| copy.stage() == Some(VolumeStage::Starting))
@@ -57,7 +57,8 @@ pub fn create(args: &ApplyOptions) -> Result<String, String> {
     Ok(Vec::from_iter(done).join("; "))
 }
 
-/// Whether a file has a volume. This spares other clusters, and older programs, the requests.
+/// Whether a configuration file has a volume. If not, no volume requests are sent, which older
+/// programs would not understand.
 fn has_volume(file: &FileContents) -> bool {
     latido_config::has_volume(&file.text())
 }

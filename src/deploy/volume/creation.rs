@@ -82,7 +82,8 @@ impl<'a> VolumeCreation<'a> {
         let conflicts = record.needs.conflicts(machines, source.copy.uses_host_system);
         if self.config.compare && !conflicts.is_empty() {
             let why = msg!(volume_unlike, why = Message::join(conflicts, "; "));
-            // A second copy is worth having even on a node that cannot serve it yet.
+            // Fail only for a new volume: a second copy is useful even on a node that cannot serve
+            // it yet.
             match self.work {
                 VolumeWork::Fill => return Err(format!("volume {name}: {why}")),
                 _ => source.note(&format!("warning: {why}")),
@@ -237,7 +238,8 @@ impl<'a> VolumeCreation<'a> {
         if self.work != VolumeWork::Fill && !self.ends.iter().any(is_starting) {
             return Ok(());
         }
-        // Until a daemon knows that its copy is incomplete, it could claim the group.
+        // Wait until each daemon knows the state of its copy, or it could claim the group with an
+        // incomplete one.
         let name = drbd_condition(&self.config.name);
         for end in &self.ends {
             wait_until(seconds, &mut || {

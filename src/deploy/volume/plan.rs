@@ -83,7 +83,8 @@ pub(super) fn work(copies: [&CopyFacts; 2]) -> Result<VolumeWork, String> {
     Ok(work)
 }
 
-/// The two ends of the replication link. Usable ones are replaced only by a direct cable.
+/// The two ends of the replication link. An existing link that works is kept, unless a direct cable
+/// can replace it.
 pub(super) fn link<'a>(
     surveys: [&'a VolumeSurvey; 2],
     configs: [&VolumeConfig; 2],
@@ -94,7 +95,7 @@ pub(super) fn link<'a>(
         let all = surveys[node].addresses.iter();
         Vec::from_iter(all.filter(|it| wanted.is_none_or(|name| *name == it.interface)))
     });
-    // Both nodes may have the same address on a container bridge.
+    // Skip an address that both nodes have, such as a container bridge's.
     let pairs = first.iter().flat_map(|first| second.iter().map(move |second| [*first, *second]));
     let pairs = pairs.filter(|[first, second]| {
         first.address != second.address && first.address.is_ipv4() == second.address.is_ipv4()

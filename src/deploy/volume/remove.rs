@@ -92,7 +92,7 @@ pub fn cancel_removal(args: &ApplyOptions, word: &str) -> Result<String, String>
     let (machines, draft) = apply::connect_all(args)?;
     let site = VolumeSite::survey(&machines, &draft)?;
     let mut ends = site.find(word)?;
-    // Once both nodes have plain directories, the group may have written to them.
+    // Too late once both nodes have plain directories: the group may have written to them.
     let is_copying = |end: &VolumeEnd<'_>| end.copy.stage() == Some(VolumeStage::Removing);
     if !ends.iter().any(is_copying) {
         return Err(format!("the removal of {word} has not begun, or can only be finished"));
@@ -120,9 +120,9 @@ fn check_extraction(ends: [VolumeEnd<'_>; 2]) -> Result<(), String> {
 
 fn extract(ends: &[VolumeEnd<'_>], seconds: u32) -> Result<(), String> {
     ends[0].stop_group(seconds)?;
-    // A copy that is still usable may have been written to since an earlier run.
+    // Synchronise first: a copy that is still usable may have changed since an earlier run.
     if ends.iter().any(|end| end.copy.stage().is_some_and(VolumeStage::is_usable)) {
-        // No daemon attaches a volume that has already left the configuration.
+        // Connect it here: no daemon does so for a volume that is no longer configured.
         ends.iter().try_for_each(|end| end.run(VolumeStep::Connect))?;
         ends[0].wait_for_sync()?;
     }

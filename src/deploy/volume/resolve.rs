@@ -22,7 +22,7 @@ pub fn resolve(
     let (name, nodes) = (&ends[0].copy.name, ends.map(|end| end.survey.node.clone()));
     let kept = latido_config::position_of(&nodes, keep);
     let kept = kept.ok_or_else(|| format!("--keep {keep}: choose {}", nodes.join(" or ")))?;
-    // Only a daemon knows it: DRBD reports a split brain as an event.
+    // Ask the daemons: DRBD reports a split brain only as an event, which they have recorded.
     let groups = Vec::from_iter(ends[0].group()?.into_iter().chain(ends[1].group()?));
     let volumes = groups.iter().flat_map(|group| &group.health.volumes);
     let split = volumes.filter(|it| it.state == VolumeState::SplitBrain).map(|it| &it.name);
@@ -54,7 +54,7 @@ pub fn resolve(
         let (node, file) = (&nodes[1 - kept], saved.display());
         done += &format!("\nTo read the other copy, run on {node}: mount -o loop {file} /mnt");
     }
-    // An earlier attempt may have stopped it.
+    // Start the group, which an earlier attempt may have stopped.
     ends[kept].start_group(args.wait)?;
     split.iter().try_for_each(|ends| ends[kept].wait_for_sync()).map(|()| done)
 }

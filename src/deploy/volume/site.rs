@@ -148,7 +148,7 @@ impl VolumeEnd<'_> {
         let Some(GroupReport { name, .. }) = self.group()? else { return Ok(()) };
         let daemon = format!("--runtime-dir={}", self.machine.runtime_dir);
         if verb == "start" {
-            // A start may have failed for lack of the volume.
+            // Clear the failures of starts that lacked the volume.
             self.machine.test(&["latido", "resource", "clear", &daemon, "--", &name])?;
         }
         let (group, wait) = (format!("--group={name}"), format!("--wait={seconds}"));

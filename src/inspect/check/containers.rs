@@ -8,7 +8,7 @@ use rustix::process::geteuid;
 pub(super) fn check(config: &NodeConfig, node: usize) -> Vec<HostFinding> {
     let (mut found, mut surveyor) = (Vec::new(), ComposeSurveyor::default());
     for (place, group, resource) in resources(config) {
-        // Other users cannot reach Docker, and have their own images under Podman.
+        // Only as root: other users cannot reach Docker, and have their own images under Podman.
         if group.prefer.contains(&node) && geteuid().is_root() {
             let fix = "until this is fixed, a takeover fails on this node";
             let obstacles = surveyor.survey(config, place, false).obstacles;

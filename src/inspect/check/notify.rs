@@ -43,7 +43,7 @@ fn sendmail() -> Option<HostFinding> {
     (!there).then(|| HostFinding::warning("mail", message, fix))
 }
 
-/// The web companion is unprivileged, so the program must be world-executable.
+/// Warns unless everybody may execute the program: the web companion is unprivileged.
 fn runnable(program: &str) -> Option<HostFinding> {
     let mode = match std::fs::metadata(program) {
         Ok(metadata) if metadata.is_file() => metadata.mode(),

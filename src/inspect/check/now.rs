@@ -52,7 +52,7 @@ pub fn ask_servers(service: &VirtualService, servers: &[RealServer]) -> Option<S
         }
     }
     let mut failed = ask_all(checks);
-    // Another user may be unable to run checks that the daemon can run.
+    // Unless run by root, ignore checks that could not be run: the daemon may be able to.
     let is_root = rustix::process::geteuid().is_root();
     failed.retain(|it| {
         it.answer.as_ref().is_err_and(|it| is_root || matches!(it, CheckError::Bad(_)))

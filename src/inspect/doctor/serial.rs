@@ -112,7 +112,7 @@ fn console(diagnosis: &mut Diagnosis<'_>, device: &str) -> bool {
     false
 }
 
-/// Suspended USB adapters lose the first bytes when they resume.
+/// Checks for USB autosuspend: a suspended adapter loses the first bytes when it resumes.
 fn asleep(diagnosis: &mut Diagnosis<'_>, device: &str) {
     let path = diagnosis.root.join(device.trim_start_matches('/'));
     let Some(name) = path.canonicalize().ok().and_then(|path| Some(path.file_name()?.to_owned()))

@@ -89,7 +89,7 @@ impl Inotify {
             let (parent, name) = self.watches.get(&at)?;
             names.push(name);
             at = *parent;
-            // While rename events are still queued, the tree may contain a cycle.
+            // Limit the depth: while rename events are queued, the tree may contain a cycle.
             if names.len() > DEPTH_MAX {
                 return None;
             }
@@ -288,7 +288,7 @@ impl Inotify {
         let Some(path) = self.path(watch, &name) else { return };
         let is_directory = what.contains(ReadFlags::ISDIR);
         if what.contains(ReadFlags::MOVED_FROM) {
-            // Another entry of that name may come before the second half.
+            // Free the old name now: it may be reused before the MOVED_TO event arrives.
             let watch = self.entries.remove(&(watch, name));
             return self.moved_from.push(MovedFrom { cookie, from: path, watch });
         }
@@ -302,7 +302,7 @@ impl Inotify {
                 moved_from.map(|moved_from| self.moved_from.remove(moved_from))
         {
             if let Some(renamed) = renamed {
-                // It keeps its watches under another name.
+                // A renamed directory keeps its watches.
                 self.entries.insert((watch, name.clone()), renamed);
                 self.watches.insert(renamed, (watch, name));
             }
@@ -314,7 +314,7 @@ impl Inotify {
         seen.push(path, FsChangeKind::Entry);
     }
 
-    /// The kernel has ended a watch.
+    /// Handles a watch that the kernel has ended.
     fn ended(&mut self, watch: i32) {
         let place = self.path(watch, OsStr::new(""));
         self.unmounted.extend(place.filter(|path| self.places.contains(path)));

@@ -285,7 +285,7 @@ impl FsWatcher {
     fn periodic_check(&mut self, seen: &mut FsChanges, remounted: bool) -> io::Result<()> {
         let result = self.check_roots(seen, remounted);
         if result.is_err() && self.coverage().means == Means::Fanotify {
-            // A newly mounted file system does not support fanotify.
+            // Fall back to inotify: a newly mounted file system does not support fanotify.
             self.watcher = Box::new(inotify::Inotify::new()?);
             seen.lost = true;
             return self.add_watches();

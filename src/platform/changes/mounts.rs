@@ -12,7 +12,7 @@ use std::time::Duration;
 pub(super) struct Mounts(Option<File>);
 
 impl Mounts {
-    /// Without /proc nothing is known of mounts.
+    /// Opens the mount table. Without /proc, no mounts are reported.
     pub(super) fn open() -> Mounts {
         Mounts(File::open(OWN_TABLE).ok())
     }

@@ -126,8 +126,8 @@ impl Attacher {
         errors
     }
 
-    /// Also removes a gate that the previous engine attached with the other method. Its deadlines
-    /// are no longer renewed, so it would block the traffic.
+    /// Attaches to one interface, and removes a gate that the previous engine attached with the
+    /// other method. That gate's deadlines are no longer renewed, so it would block traffic.
     fn attach_to(&mut self, index: u32) -> io::Result<()> {
         match self.method {
             AttachMethod::Tcx => {
@@ -188,7 +188,8 @@ impl Attacher {
     }
 }
 
-/// Linux answers for an address on every interface, not only on the one that has it.
+/// Whether an interface needs the gate. Linux answers for an address on every interface, not only
+/// on the one that has it.
 fn is_gated(link: &Interface, all: &[Interface]) -> bool {
     let master = link.master.and_then(|index| all.iter().find(|other| other.index == index));
     // Members of a VRF have a master but act as independent interfaces.

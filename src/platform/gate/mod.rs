@@ -117,7 +117,7 @@ impl Ungated {
         self.0.lock().unwrap_or_else(PoisonError::into_inner).clone()
     }
 
-    /// Stores them, and returns those that are new.
+    /// Replaces the list, and returns the entries that are new.
     fn set(&self, places: Vec<Message>) -> Vec<Message> {
         let mut known = self.0.lock().unwrap_or_else(PoisonError::into_inner);
         let new = places.iter().filter(|place| !known.contains(place)).cloned().collect();
@@ -175,8 +175,8 @@ impl Gate {
         open: (GroupSet, Instant),
     ) -> Result<Gate, Unavailable> {
         Gate::install(method, identity, groups, open).inspect_err(|_| {
-            // A predecessor's closed gate would silence addresses whose deadlines cannot be
-            // renewed.
+            // Remove the predecessor's gate: nothing renews its deadlines, so it would block the
+            // addresses.
             let _ = sweep_with_ids(identity.0, identity.1);
         })
     }
@@ -228,7 +228,7 @@ impl Gate {
         let ungated = Ungated::default();
         let errors = attacher.attach();
         if errors.is_empty() {
-            // The leftover programs have been removed.
+            // The predecessor's programs are gone, so keep only our own IDs.
             id_file.write(&ids).map_err(failed(msg!(gate_cannot_save_ids)))?;
         }
         ungated.set(errors);
@@ -247,7 +247,7 @@ impl Gate {
         Ok(Gate { deadlines, addresses, tag, quit, cover, thread, ungated, others, clock_ahead })
     }
 
-    /// The interfaces that could not be gated. Failures after opening are also logged.
+    /// The interfaces that could not be gated. Failures after installation are also logged.
     pub fn ungated(&self) -> &Ungated {
         &self.ungated
     }
@@ -441,8 +441,8 @@ impl ExemptAddresses {
     }
 }
 
-/// Our clock and the programs' clock must agree, or the gate would open for too long.
-/// `loaded`: when a program was loaded between `before` and `after`, in nanoseconds.
+/// Checks that our clock agrees with the BPF programs', or traffic could pass after its deadline.
+/// `loaded` is a program's load time in nanoseconds, and must lie between `before` and `after`.
 fn check_clock(before: Instant, loaded: u64, after: Instant) -> Result<(), Unavailable> {
     if (before.micros()..=after.micros()).contains(&(loaded / 1000)) {
         return Ok(());

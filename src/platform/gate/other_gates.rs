@@ -85,7 +85,7 @@ fn shared(gate: &attach::ForeignProgram, addresses: &[IpAddr]) -> io::Result<Opt
 
 type OthersFn = Box<dyn Fn(Others) + Send + Sync>;
 
-/// Looks for such gates from time to time.
+/// Periodically scans for the gates of other runtime directories.
 pub(super) struct GateScanner {
     tag: Tag,
     addresses: Vec<IpAddr>,

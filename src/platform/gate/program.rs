@@ -109,8 +109,8 @@ pub(super) fn program(direction: BpfDirection, maps: ProgramMaps<'_>) -> Option<
     let (arp, ipv4, ipv6) = (build.code.label(), build.code.label(), build.code.label());
     build.code.copy(R6, R1);
     build.code.set(R7, ETHERTYPE_AT);
-    // Without CAP_PERFMON a program may read only stack that was written, and Linux 7.3 does not
-    // count what `bpf_skb_load_bytes` writes there.
+    // Zero the stack first. Without CAP_PERFMON a program may read only initialised stack, and
+    // Linux 7.3 does not count what `bpf_skb_load_bytes` writes.
     build.clear(FIB + FIB_LEN..0);
     build.dispatch(arp, ipv4, ipv6);
     build.ipv4(ipv4);

@@ -13,7 +13,7 @@ use std::time::Duration;
 pub const SYNC_GROUP: (Ipv4Addr, u16) = (Ipv4Addr::new(224, 0, 0, 81), 8848);
 /// A message is sent when it has this many bytes; one more entry still fits an MTU of 1,280.
 const MESSAGE_BYTES: usize = 1100;
-/// After each message, so that the receiver's socket buffer does not overflow.
+/// The pause after each message, so that the receiver's socket buffer does not overflow.
 const PAUSE: Duration = Duration::from_micros(200);
 /// `IP_VS_CONN_F_*`.
 const NO_OUTPUT: u32 = 0x80;

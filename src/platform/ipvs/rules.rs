@@ -199,7 +199,8 @@ pub struct IpvsServer {
     pub weight: u32,
     /// With this many connections it gets no new ones; 0: no limit.
     pub max_connections: u32,
-    /// It then gets new ones again below this number; 0: three quarters of the limit.
+    /// After reaching the limit, it gets new connections again below this number; 0: three quarters
+    /// of the limit.
     pub resume_connections: u32,
 }
 

@@ -80,7 +80,7 @@ pub enum TableEdit {
     Add = 0,
     /// Replaces its settings and keeps its connections.
     Change = 1,
-    /// Only its key or address counts.
+    /// Deletes the entry with this key or address; its other fields are ignored.
     Delete = 2,
 }
 

@@ -47,7 +47,7 @@ const NLMSG_ERROR: u16 = 2;
 const NLMSG_DONE: u16 = 3;
 const NLMSGERR_ATTR_MSG: u16 = 1;
 
-/// The kernel never puts more than 32 KiB into one datagram; it fits its dumps to our buffer.
+/// The size of the receive buffer. The kernel splits its dumps to fit.
 const BUFFER: usize = 16 * 1024;
 /// A safety limit: the kernel normally answers immediately.
 const ANSWER_TIMEOUT: Duration = Duration::from_secs(5);

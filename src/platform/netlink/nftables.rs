@@ -22,7 +22,7 @@ const NLM_F_APPEND: u16 = 0x800;
 const INET: [u8; 4] = [1, 0, 0, 0];
 /// The register that all expressions use.
 const REGISTER: u32 = 1;
-/// After the chains of `mangle` (-150), so that the administrator's own marks are set first.
+/// Our chains' priority: after `mangle` (-150), so that the administrator's marks are set first.
 const PRIORITY: i32 = -140;
 const META_MARK: u32 = 3;
 const META_IIF: u32 = 4;
@@ -88,7 +88,7 @@ impl Nftables {
             let mut all = attributes(payload.get(INET.len()..)?);
             all.any(|(kind, name)| kind == 1 && text(name) == table).then_some(())
         };
-        // With the table's name the kernel leaves out the rules of all others.
+        // Pass the table's name, so that the kernel lists only its rules.
         let mut header = INET.to_vec();
         header.extend((table.len() as u16 + 5).to_ne_bytes());
         header.extend(1u16.to_ne_bytes());

@@ -124,7 +124,7 @@ impl TableRoute {
     pub fn moved(&self, table: u32) -> TableRoute {
         let mut route = self.clone();
         route.header[5] = RTPROT_LATIDO;
-        // A lease's expiry applies only to the original table.
+        // Drop the metric and the expiry, which apply only to the original table.
         [RTA_PRIORITY, RTA_EXPIRES].iter().for_each(|kind| route.set(*kind, None));
         // The copy lists its own next hops: the nexthop object belongs to another program.
         if route.index().is_some() || route.get(RTA_MULTIPATH).is_some() {
@@ -181,7 +181,7 @@ impl TableRoute {
         [RTA_OIF, RTA_GATEWAY, RTA_VIA, RTA_MULTIPATH].into_iter().all(same)
     }
 
-    /// Whether they also have the same source and tuning.
+    /// Whether both routes have the same next hops, source and tuning.
     pub fn is_like(&self, other: &TableRoute) -> bool {
         self.leads_like(other) && self.source() == other.source() && self.tuning() == other.tuning()
     }

@@ -96,7 +96,8 @@ fn from_variable(text: &str) -> Option<FdStore> {
     let mut numbers = text.split(' ').map(str::parse::<RawFd>);
     let mut next = || numbers.next()?.ok();
     let (parent, into, out) = (next()?, next()?, next()?);
-    // In a script that inherited the variable, these numbers name other descriptors.
+    // Check the parent: in a script that inherited the variable, the numbers name other
+    // descriptors.
     let ours = rustix::process::getppid()?.as_raw_nonzero().get() == parent;
     (ours && into != out).then(|| Some(FdStore { into: socket(into)?, out: socket(out)? }))?
 }

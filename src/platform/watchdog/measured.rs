@@ -12,8 +12,8 @@ const NEVER: &str = "never";
 /// The minimum interval between marks. Each is synced to disk.
 pub const APART: Duration = Duration::from_millis(250);
 
-/// There is one file for each kind of device, so that a test of one does not replace the result of
-/// another.
+/// The file with a test's result. Each kind of device has its own, so that results do not overwrite
+/// each other.
 fn file(state_dir: &Path, identity: &str) -> PathBuf {
     let plain = |letter: char| if letter.is_ascii_alphanumeric() { letter } else { '-' };
     let name: String = identity.chars().map(plain).collect();

@@ -31,7 +31,7 @@ pub struct Fact {
     /// The silence after which the service manager restarts the daemon. Leases do not rely on it,
     /// because the machine is not reset.
     pub restarts_after: Option<Duration>,
-    /// The messages of `passed_over`, and of the device's texts.
+    /// The translatable messages behind `passed_over` and the device's texts.
     pub messages: MessageTable,
 }
 

@@ -64,8 +64,8 @@ pub(super) enum ResendFor {
     Peers,
     /// Sends the previous director's connections, so that this kernel links them to their servers.
     Takeover,
-    /// The persistence entries of these servers, so that they expire in this kernel. It would not
-    /// replace them when the director gives their clients another server.
+    /// Sends these servers' persistence entries to this kernel, to make them expire. Otherwise it
+    /// would keep them after the director has moved their clients to another server.
     Expiry(Vec<SocketAddr>),
 }
 
@@ -86,7 +86,8 @@ pub(super) fn resend(balancer: &Arc<Balancer>, group: usize, purpose: ResendFor)
     let work = move || {
         send(&balancer, group, &purpose).unwrap_or_else(failed);
         drop(running);
-        // The kernel's list skips entries while others are deleted, and nothing else links them.
+        // Send twice after a takeover: the kernel's list can skip connections while it is changing,
+        // and those would stay unlinked.
         if purpose == ResendFor::Takeover {
             send(&balancer, group, &purpose).unwrap_or_else(failed);
         }

@@ -33,8 +33,9 @@ const COMPARE: Duration = Duration::from_secs(1);
 const INSPECT: Duration = Duration::from_secs(5);
 /// How long clients wait for connections to be sent when the director changes.
 const RESEND_WAIT: Duration = Duration::from_millis(150);
-/// How long an old director keeps its table for a peer that may lack even the old connections:
-/// deleting it also deletes those not yet sent. Clients wait no longer than the group's stop does.
+/// How long an outgoing director keeps its table while a peer still receives its first copy of the
+/// connections; deleting the table discards the unsent ones. Clients wait only as long as the
+/// group's stop takes.
 const FIRST_COPY_WAIT: Duration = Duration::from_secs(2);
 /// After this time, a peer that has joined or given up the group can receive connections.
 const PEER_READY: Duration = Duration::from_secs(1);
@@ -73,7 +74,7 @@ struct DirectedGroup {
     /// Until when the previous engine's table is kept although the group is stopped. Its addresses
     /// expire during a slow restart, and deleting the table would end all connections.
     keep_until: Option<Instant>,
-    /// It has just become the director, and the inherited connections are being linked.
+    /// Set while this node, as the new director, links inherited connections to their servers.
     linking: Option<(Resending, Instant)>,
     /// When to resend its connections to the peers, and the progress of the last resend.
     resend_at: Option<Instant>,
@@ -84,7 +85,8 @@ struct DirectedGroup {
     no_forwarding: Option<Message>,
     isolation: Isolation,
     resignation: Resignation,
-    /// It was the director at the last inspection too, so scripts have added their addresses.
+    /// This node was already the director at the last inspection, so the group's scripts have had
+    /// time to add their addresses.
     is_settled: bool,
 }
 
@@ -198,7 +200,7 @@ pub(super) fn start(
             shared.wake.clear();
             director.turn();
             drop(ended);
-            // Collect a burst of results from many servers, instead of using a whole CPU.
+            // Pause to batch the check results of many servers, instead of using a whole CPU.
             if lock(&shared.state).groups.iter().all(|group| group.role == group.applied) {
                 std::thread::sleep(began.elapsed().min(Duration::from_millis(20)));
             }
@@ -295,7 +297,7 @@ impl Director {
                 problems.extend(kernel::missing_address(config, &group.name, &managed));
             }
         }
-        // The netlink family gets a new ID if the module is reloaded.
+        // Reopen the socket: the netlink family gets a new ID if the module is reloaded.
         self.socket = IpvsSocket::open().ok();
         if let Some(socket) = &mut self.socket {
             problems.extend(kernel::apply_settings(config).err());
@@ -322,7 +324,8 @@ impl Director {
         for server in state.services.iter_mut().flat_map(|service| &mut service.servers) {
             let is_in = |list: &[u32]| server.hashes.iter().any(|hash| list.contains(hash));
             let dead = self.peers.dead_servers.iter().find(|(_, hash)| *hash == server.hashes[0]);
-            // An address that all nodes have, such as a container bridge's, refers to this node.
+            // Do not exclude a dead node's address if this node has it too, as with a container
+            // bridge.
             let dead = dead.filter(|_| !is_in(&self.own_servers));
             server.exclusion = match dead {
                 _ if is_in(maintenance) => Some(Exclusion::Maintenance),
@@ -370,7 +373,8 @@ impl Director {
             let soon = Instant::now() + PEER_READY;
             if takes_over {
                 let work = resend(&self.shared, id, ResendFor::Takeover);
-                // A new connection discards its client's persistence entry if that is not linked.
+                // With persistence, wait for the linking: a new connection would discard its
+                // client's unlinked persistence entry.
                 let mut all = self.shared.config.services.iter();
                 if all.any(|it| it.group == group.name && it.rule.persistence.is_some()) {
                     work.wait(RESEND_WAIT);
@@ -420,8 +424,8 @@ impl Director {
         }
     }
 
-    /// `links`: absent servers get weight 0 for now, so that their inherited connections are linked
-    /// to them and end when they are deleted.
+    /// Updates the kernel's table for one group. With `links`, absent servers are temporarily added
+    /// with weight 0, so that deleting them later ends their inherited connections.
     fn update_group(
         &mut self,
         index: usize,

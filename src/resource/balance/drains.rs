@@ -37,7 +37,7 @@ pub(super) fn in_maintenance(dir: &Path) -> Vec<u32> {
 pub(super) struct DrainCounters {
     /// Each server's hash and counter, the most recently changed first.
     counters: Vec<(u32, u32)>,
-    /// The servers that were drained while no peer was running, until a peer knows it.
+    /// The servers that were drained while no peer was running, and of which no peer knows yet.
     pub(super) unshared: Vec<u32>,
 }
 
@@ -89,7 +89,7 @@ impl DrainCounters {
         }
     }
 
-    /// Equal on nodes that have the same counters, in any order.
+    /// A hash of the counters that does not depend on their order.
     pub(super) fn digest(&self) -> u32 {
         let hash = |(server, count): &(u32, u32)| name_hash(&format!("{server} {count}"));
         self.counters.iter().map(hash).fold(0, u32::wrapping_add)

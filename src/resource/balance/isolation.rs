@@ -7,7 +7,7 @@ const FIRST_RESULTS: Duration = Duration::from_secs(1);
 const HAND_OVER: Duration = Duration::from_secs(2);
 /// A node that gave a group up takes it again if it has had no director for this long.
 const ORPHANED: Duration = Duration::from_secs(5);
-/// It then keeps the group for this long, unless none of the services works here anyway.
+/// How long a node keeps a group that it took back, unless none of its services works here.
 const RETRY: Duration = Duration::from_secs(1800);
 
 /// How many of a group's virtual services have a healthy server.
@@ -37,7 +37,8 @@ impl Isolation {
         self.reported == Some(true)
     }
 
-    /// Returns the new state if it has changed. Two nodes' checks agree within `spread`.
+    /// Returns whether this node is isolated, if that has changed. `spread` is the longest time
+    /// between two nodes' checks of the same server.
     pub(super) fn update(
         &mut self,
         now: Instant,
@@ -53,7 +54,7 @@ impl Isolation {
         self.is_proven |= !unchecked && (!failing || elsewhere.is_some() && !is_worse);
         self.since = is_behind.then(|| self.since.unwrap_or(now));
         let timeout = match is_standby && !self.is_proven {
-            // A change of role must not clear it, or the group would start and stop endlessly.
+            // Stay isolated across a change of role, or the group would start and stop endlessly.
             _ if was_isolated => Duration::ZERO,
             // No delay, or the group would fail back to a node that has just started.
             true if failing && !unchecked => Duration::ZERO,

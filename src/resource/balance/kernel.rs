@@ -61,7 +61,7 @@ pub fn forwarding_problem(config: &BalanceConfig, group: &str) -> Option<Message
     Some(msg!(balance_no_forwarding, name = name.replace('/', ".")))
 }
 
-/// IPv4 forwarding can also be enabled for single interfaces.
+/// Whether IPv4 forwarding is enabled on any single interface.
 fn an_interface_forwards() -> bool {
     let mut all = std::fs::read_dir("/proc/sys/net/ipv4/conf").into_iter().flatten().flatten();
     all.any(|dir| std::fs::read(dir.path().join("forwarding")).is_ok_and(|value| value != b"0\n"))
@@ -75,7 +75,7 @@ pub(super) fn apply_settings(config: &BalanceConfig) -> Result<(), Message> {
         (balances, "expire_nodest_conn", "1"),
         (balances, "expire_quiescent_template", "1"),
         (hashes, "sloppy_tcp", "1"),
-        // In this order: the threshold alone would stop all sync messages.
+        // Set the refresh period first: without it, this threshold stops all sync messages.
         (syncs, "sync_refresh_period", "200"),
         (syncs, "sync_threshold", "0 0"),
     ];

@@ -86,25 +86,26 @@ struct BalanceState {
     inherited: Vec<usize>,
     /// A bit for each group that has a director.
     directed: u32,
-    /// `None` without connection sync.
+    /// Whether connection sync is known to work; `None` if it is not configured.
     sync_confirmed: Option<bool>,
 }
 
 /// The load balancer of this node.
 pub struct Balancer {
     config: BalanceConfig,
-    /// Peers compare this, because a takeover installs the new owner's servers.
+    /// A hash of the configured rules. Peers compare it, because a takeover installs the new
+    /// owner's rules.
     rules_digest: u32,
     nodes: Vec<String>,
     me: usize,
     state: Mutex<BalanceState>,
-    /// The engine's thread writes this, and never waits for the lock.
+    /// The peers' states and notes. The engine's thread writes them without waiting for the lock.
     peers: Mutex<PeerNotes>,
     /// Wakes the director.
     wake: Wake,
-    /// The director has updated the table.
+    /// Signalled when the director has updated the table.
     applied: Condvar,
-    /// The director holds this while it works. True: the daemon is exiting.
+    /// Whether the daemon is exiting. The director holds this lock while it works.
     ended: Mutex<bool>,
 }
 
@@ -173,7 +174,7 @@ impl Balancer {
         }
     }
 
-    /// Records a check's result. Its place is the index of the service, the server and the check.
+    /// Records a check's result. `finding` identifies the service, server and check by index.
     pub fn checked(&self, finding: &CheckFinding, message: Message) {
         let CheckId(service, server, check) = finding.place;
         let mut state = lock(&self.state);

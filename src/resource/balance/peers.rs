@@ -28,7 +28,7 @@ pub(super) struct PeerExchange {
     pub(super) gone: usize,
     /// A bit for each running peer.
     running: u32,
-    /// Since when a peer has had other drain counters.
+    /// Since when a peer's drain counters have differed from ours.
     differing: Option<Instant>,
     /// How long one sample of the counters is sent.
     turn: Duration,
@@ -53,7 +53,7 @@ impl PeerExchange {
         for (node, (state, note)) in peers.iter().enumerate() {
             let servers = match (state, note) {
                 (NodeState::Dead, Some(note)) => &note.servers[..],
-                // It has removed its table, or is about to.
+                // This peer has removed its table or is about to, so do not exclude its servers.
                 (NodeState::Alive | NodeState::Late | NodeState::Left, _) => &[],
                 _ => continue,
             };

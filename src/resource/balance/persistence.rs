@@ -9,7 +9,7 @@ use std::time::{Duration, Instant};
 
 /// The standby repeats the expiry after this time, because the kernel's messages come late.
 const SECOND_EXPIRY: Duration = Duration::from_secs(4);
-/// By then the entries are gone.
+/// The delay before the director resends its entries; the standby's have expired by then.
 const RESEND: Duration = Duration::from_secs(8);
 
 #[derive(Default)]

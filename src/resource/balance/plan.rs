@@ -12,7 +12,7 @@ use std::net::SocketAddr;
 struct ServerVerdict {
     /// The result after applying `rise` and `fall`; `None`: the check has not run.
     passes: Option<bool>,
-    /// It could not be run the last time.
+    /// The last attempt to run the check failed.
     not_run: bool,
     message: Message,
 }
@@ -115,7 +115,8 @@ pub(super) type KernelServers = Vec<(IpvsServer, TrafficCounts)>;
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum WantedEntry {
     Present(IpvsServer),
-    /// Deleting it ends its connections, so that their clients reconnect to another server.
+    /// Not in the table. Deleting a server ends its connections, so that clients reconnect to
+    /// another one.
     Absent(IpvsServer),
 }
 
@@ -175,7 +176,7 @@ impl ServicePlan {
             plan.is_full = limit > 0 && counts.active.saturating_add(counts.inactive) >= limit;
         }
         self.kernel = kernel;
-        // In other services, the traffic may be that of UDP flows, which have no end.
+        // Only for TCP services: elsewhere the traffic may come from UDP flows, which never end.
         self.finishing =
             if matches!(service.rule.key, ServiceKey::Tcp(_)) { finishing } else { Vec::new() };
     }
@@ -223,7 +224,7 @@ impl ServicePlan {
         !self.has_server_up(service) && self.weights(service).iter().any(|weight| *weight > 0)
     }
 
-    /// The current weight of each server. Unchecked ones are better than none.
+    /// The current weight of each server. Unchecked servers are used if no other is up.
     pub(super) fn weights(&self, service: &VirtualService) -> Vec<u32> {
         use RealServerState::{Unchecked, Up};
         let usable = if self.has_server_up(service) { Up } else { Unchecked };
@@ -234,7 +235,7 @@ impl ServicePlan {
     /// The entries for the table, in the order of the file: `sh` depends on that order.
     pub(super) fn entries(&self, service: &VirtualService) -> Vec<WantedEntry> {
         let (rule, weights) = (&service.rule, self.weights(service));
-        // Deleting a server would change the `sh` hash of all others.
+        // With `sh`, keep failed servers at weight 0: deleting one would rehash all clients.
         let keeps_failed = service.quiescent || rule.scheduler == "sh" && skips_weight_0(rule);
         let mut entries = Vec::new();
         for ((plan, server), weight) in self.servers.iter().zip(&service.servers).zip(&weights) {
@@ -242,13 +243,15 @@ impl ServicePlan {
             let stays = match plan.healthy() {
                 _ if *weight > 0 || plan.state() == RealServerState::Up => true,
                 _ if !can_drain(rule.key) => false,
-                // A mark may carry UDP flows, which are not counted.
+                // Delete an idle, failed server of a firewall mark: it may have UDP flows, which
+                // are not counted and would stay with it.
                 Some(false)
                     if !is_busy && rule.key.listen().is_none() && rule.scheduler != "sh" =>
                 {
                     false
                 }
-                // A graceful shutdown closes the port first, and then finishes its requests.
+                // Keep a drained, busy server although its check fails: a graceful shutdown closes
+                // the port before it finishes its requests.
                 Some(false) => keeps_failed || is_busy && plan.state() == RealServerState::Drained,
                 _ => skips_weight_0(rule) || is_busy,
             };
@@ -286,12 +289,14 @@ pub(super) fn position(kernel: &KernelServers, address: SocketAddr) -> Option<us
     kernel.binary_search_by_key(&address, |(rule, _)| rule.address).ok()
 }
 
-/// Without a fallback flag, a hash scheduler refuses the clients of a server of weight 0.
+/// Whether the scheduler passes over servers of weight 0. A hash scheduler without a fallback flag
+/// refuses their clients instead.
 pub(super) fn skips_weight_0(rule: &IpvsService) -> bool {
     if rule.hashes_source() { rule.flags.0[0] } else { rule.scheduler != "dh" }
 }
 
-/// A steady UDP flow never ends, and stays with a server of weight 0.
+/// Whether weight 0 can drain this service's servers. A steady UDP flow never ends, so it would
+/// stay with its server.
 pub(super) fn can_drain(service: ServiceKey) -> bool {
     !matches!(service, ServiceKey::Udp(_))
 }

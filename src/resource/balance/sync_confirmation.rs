@@ -89,7 +89,7 @@ impl SyncConfirmation {
         if let Some(socket) = socket.filter(|_| now >= self.next_probe) {
             self.next_probe = now + INTERVAL;
             let heard = self.nodes.iter().filter(|it| is_recent(it.1.and_then(|peer| peer.heard)));
-            // After an error the peers acknowledge nothing, which is reported.
+            // Ignore a send error: it is reported as missing acknowledgements.
             let _ = socket.send(&SyncProbe { sender: own, hears: heard.map(|it| it.0).collect() });
         }
     }
@@ -100,7 +100,7 @@ impl SyncConfirmation {
             == Some(true)
     }
 
-    /// `names`: those of all nodes.
+    /// The problems of connection sync. `names` lists all nodes.
     pub(super) fn problems(&self, names: &[String]) -> Vec<Message> {
         let interface = &self.sync.interface;
         if let Some((Err(error), _)) = &self.socket {

@@ -6,8 +6,8 @@ use std::collections::BTreeMap;
 use std::net::SocketAddr;
 use std::time::{Duration, Instant};
 
-/// The kernel counts a half-closed connection as inactive, so only traffic reveals one.
-/// It has ended after this long without any. The kernel sums its counters about every two seconds.
+/// A half-closed connection counts as ended after this long without traffic. The kernel lists it as
+/// inactive, so only the traffic counters, updated about every two seconds, reveal it.
 const QUIET: Duration = Duration::from_secs(5);
 
 /// What the director remembers of a service between two updates.
@@ -30,7 +30,7 @@ pub(super) struct TableUpdate {
 }
 
 impl ServiceTable {
-    /// Only reads the service.
+    /// Reads the service from the kernel without changing it.
     pub(super) fn unchanged(
         &mut self,
         socket: &mut IpvsSocket,
@@ -40,7 +40,8 @@ impl ServiceTable {
         Ok(TableUpdate { finishing: self.finishing(&servers), servers, repaired: false })
     }
 
-    /// Makes the kernel's service match `rule` and `wanted`. Other servers drain, unless `failed`.
+    /// Makes the kernel's service match `rule` and `wanted`. Servers not in `wanted` are drained
+    /// before deletion, unless they are in `failed`.
     pub(super) fn update(
         &mut self,
         socket: &mut IpvsSocket,

@@ -1,4 +1,4 @@
-//! Containers as their engine describes them, and the decision whether one has failed.
+//! Containers as Docker or Podman describes them, and the decision whether one has failed.
 use super::tools::{ContainerTools, items, one_line, text};
 use crate::native::NativeResult;
 use crate::readiness::resolved;
@@ -21,7 +21,7 @@ pub(super) struct Container {
     pub(super) files: Vec<PathBuf>,
     /// It was created by `compose run`.
     pub(super) is_one_off: bool,
-    /// It has processes, or the engine is restarting it.
+    /// It has processes, or the container engine is restarting it.
     pub(super) runs: bool,
     /// It has a restart policy.
     pub(super) restarts: bool,
@@ -34,13 +34,13 @@ pub(super) struct Container {
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(super) enum ContainerState {
-    /// Includes a container whose health check has no result yet.
+    /// Running, and its health check has not failed or has no result yet.
     #[default]
     Working,
-    /// With the output of its health check.
+    /// Its health check fails; holds the check's output.
     Unhealthy(String),
     Exited(i64),
-    /// The engine's word, such as `paused`.
+    /// Any other state, as the container engine names it, such as `paused`.
     Other(String),
 }
 
@@ -54,13 +54,13 @@ pub(super) struct StartedContainer {
 }
 
 impl Container {
-    /// All containers of the engine.
+    /// All containers that the container engine knows.
     pub(super) fn all(tools: &ContainerTools) -> Result<Vec<Container>, Message> {
         let list = || {
             let ids = tools.run(&["ps", "--all", "--quiet", "--no-trunc"])?;
             tools.inspect("container", &ids.split_whitespace().collect::<Vec<_>>())
         };
-        // A container may be removed between the two commands.
+        // Retry once: a container may be removed between listing and inspecting it.
         Ok(list().or_else(|_| list())?.iter().map(Container::parse).collect())
     }
 
@@ -114,7 +114,7 @@ impl Container {
 
     pub(super) fn remove_restart_policy(&self, tools: &ContainerTools) -> NativeResult {
         match tools.run(&["update", "--restart=no", &self.id]) {
-            // Podman 4 cannot change the policy. The container's volumes are kept.
+            // Podman 4 cannot change the policy, so remove the container. Its volumes are kept.
             Err(_) if tools.engine == ContainerEngine::Podman && !self.runs => {
                 tools.run(&["rm", &self.id]).map(drop)
             }

@@ -1,4 +1,4 @@
-//! Container images, and what identifies a release across engines and processor types.
+//! Container images, and what identifies a release across container engines and processor types.
 use super::project::{ComposeProject, ComposeService};
 use super::tools::{ContainerTools, entries, items, text};
 use latido_config::name_hash;
@@ -29,7 +29,7 @@ impl ContainerImage {
             Ok(all) => return Ok(all.into_iter().map(ContainerImage).collect()),
             Err(why) => why,
         };
-        // An engine that does not work fails in the same way.
+        // Before reporting a missing image, check that the container engine works at all.
         tools.run(&["images", "--quiet"])?;
         let is_missing = |it: &&ComposeService| {
             tools.inspect("image", &[&it.image]).is_err_and(|why| why.is(ids::compose_tool_failed))
@@ -40,8 +40,9 @@ impl ContainerImage {
         }))
     }
 
-    /// The same layers mean the same release. So does the same digest in a registry, which covers
-    /// all processor types. An image that each node builds for itself needs the label.
+    /// The note by which nodes compare this image. Two images are the same release if they have the
+    /// same layers or the same registry digest, which covers all processor types. An image that
+    /// each node builds itself can be matched only by its label.
     pub(super) fn note(&self, file: &Path, service: &str) -> ImageNote {
         let layers: String = items(&self.0["RootFS"]["Layers"]).map(text).collect();
         let digests = items(&self.0["RepoDigests"]).filter_map(|it| text(it).split_once('@'));

@@ -39,7 +39,7 @@ pub(crate) const RUNTIME_DIR: &str = "LATIDO_COMPOSE_RUNTIME";
 const GRACE: Duration = Duration::from_secs(10);
 /// Time allowed for killed processes to exit.
 const KILL_TIME: Duration = Duration::from_secs(1);
-/// Time allowed for the engine's own work in stopping a container.
+/// Time allowed for the container engine's own work in stopping a container.
 const STOP_MARGIN: Duration = Duration::from_secs(5);
 
 fn slice_of(compose: &Compose) -> Result<ContainerSlice, Message> {
@@ -53,7 +53,7 @@ pub(crate) fn start(compose: &Compose, limit: ActionDeadline) -> NativeResult {
     let (tools, slice) = (ContainerTools::of(compose, limit), slice_of(compose)?);
     tools.start_engine();
     let project = ComposeProject::read(&tools, &compose.file)?;
-    // Compose 1 ignores `pull_policy`.
+    // Fail here if an image is missing: Compose 1 ignores `pull_policy` and would download it.
     ContainerImage::of_project(&tools, &project)?;
     for other in Container::all(&tools)?.iter().filter(|it| it.runs && !it.is_one_off) {
         let is_replaced =
@@ -77,8 +77,8 @@ pub(crate) fn start(compose: &Compose, limit: ActionDeadline) -> NativeResult {
     }
 }
 
-/// Lists the file's containers, whoever created them. From then on they can be killed without the
-/// engine, and the engine does not start them by itself.
+/// Lists and records the file's containers, whoever created them. Afterwards they can be killed
+/// without the container engine, which no longer restarts them by itself.
 fn take_control(
     tools: &ContainerTools,
     compose: &Compose,
@@ -95,11 +95,11 @@ fn take_control(
     Ok(containers)
 }
 
-/// An error means that some containers run, but not as they were started.
+/// Whether the containers run. An error means that some do, but not as they were started.
 pub(crate) fn status(compose: &Compose, limit: ActionDeadline) -> Result<NativeState, Message> {
     let (tools, slice) = (ContainerTools::quick(compose, limit), slice_of(compose)?);
     let started = slice.started();
-    // The engine learns of an exit later than the kernel, so the kernel is asked first.
+    // Check the control groups first: the kernel sees an exit before the container engine does.
     let groups = slice.control_groups();
     let is_gone =
         |it: &&StartedContainer| !it.may_exit && !groups.iter().any(|path| path.contains(&it.id));
@@ -145,7 +145,7 @@ fn stop_in_order(
     all.retain(|it| it.runs);
     all.sort_by(|a, b| a.started_at.cmp(&b.started_at));
     while let Some(container) = all.pop() {
-        // A container that ignores the signal must leave time for the database behind it.
+        // Keep half the time for the remaining containers, in case this one ignores the signal.
         let share = limit.left() / if all.is_empty() { 1 } else { 2 };
         let grace = container.grace.unwrap_or(GRACE).min(share.saturating_sub(KILL_TIME));
         let end = ActionDeadline::within(limit.left().min(grace + STOP_MARGIN));

@@ -10,7 +10,8 @@ use std::path::{Path, PathBuf};
 #[derive(Clone, Debug)]
 pub(super) struct ComposeProject {
     pub(super) file: PathBuf,
-    /// Compose's own choice, so that existing volumes and `docker compose logs` keep working.
+    /// The project name that Compose would choose, so that existing volumes and
+    /// `docker compose logs` keep working.
     pub(super) name: String,
     pub(super) services: Vec<ComposeService>,
     /// The definitions of the named volumes.
@@ -28,7 +29,7 @@ impl ComposeProject {
     pub(super) fn read(tools: &ContainerTools, file: &Path) -> Result<ComposeProject, Message> {
         file.metadata().map_err(|error| msg!(compose_file_error, file, error))?;
         let variables = file.with_file_name(".env");
-        // Whoever can change them can run anything as root.
+        // Check the permissions of both files: whoever can change them can run anything as root.
         for script in [file, &variables].into_iter().filter(|it| it.exists()) {
             reject_untrusted(script).map_err(|why| msg!(compose_untrusted, file = script, why))?;
         }
@@ -37,8 +38,9 @@ impl ComposeProject {
         if project.services.is_empty() { Err(msg!(compose_no_services, file)) } else { Ok(project) }
     }
 
-    /// Compose 1 prints no project name, and also the services of inactive profiles. Both follow
-    /// from `variables`, the text of `.env`.
+    /// Parses the output of `compose config`. Compose 1 omits the project name and includes
+    /// inactive profiles, so the name and the active profiles are taken from `variables`, the text
+    /// of `.env`.
     pub(super) fn parse(file: &Path, printed: &str, variables: &str) -> ComposeProject {
         let variable = |name: &str| {
             let value = variables.lines().rev().find_map(|it| {
@@ -80,7 +82,7 @@ impl ComposeProject {
         let service = |it: &ComposeService| {
             let mut own =
                 json!({ "restart": "no", "pull_policy": "never", "cgroup_parent": slice });
-            // This takes precedence over `restart`.
+            // Override `deploy.restart_policy` too: it takes precedence over `restart`.
             if it.settings["deploy"]["restart_policy"].is_object() {
                 own["deploy"] =
                     json!({ "restart_policy": { "condition": "none", "max_attempts": 0 } });

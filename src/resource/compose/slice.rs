@@ -1,7 +1,7 @@
-//! The processes of a Compose file's containers, found without their engine.
+//! The processes of a Compose file's containers, found without the container engine.
 //!
-//! Those that Latido starts are below one slice from their first instruction on. Those that were
-//! started by hand are found by their IDs, which each status records in the runtime directory.
+//! Containers that Latido starts run in one slice from the beginning. Manually started ones are
+//! found by their IDs, which each status query records in the runtime directory.
 use super::container::{Container, StartedContainer};
 use crate::native::{ActionDeadline, NativeResult};
 use latido_config::{Compose, Durability, StateFile, name_hash};
@@ -48,7 +48,8 @@ impl ContainerSlice {
         all.collect()
     }
 
-    /// The control group of each running container. Its place depends on the engine's settings.
+    /// The control group of each running container. Its path depends on the container engine's
+    /// settings.
     pub(super) fn control_groups(&self) -> BTreeSet<String> {
         let ids = self.record("ids").load().unwrap_or_default();
         let ids: Vec<&str> = ids.lines().filter(|id| id.len() == ID_LEN).collect();
@@ -59,7 +60,7 @@ impl ContainerSlice {
         };
         let processes = fs::read_dir("/proc").into_iter().flatten().flatten();
         let mut found: BTreeSet<String> = processes.filter_map(of_process).collect();
-        // A hung engine may leave zombies.
+        // Skip control groups with only zombies, which a hung container engine may leave.
         found.retain(|path| Family::at(path).is_some_and(|family| !family.is_empty()));
         found
     }
@@ -76,7 +77,7 @@ impl ContainerSlice {
         true
     }
 
-    /// A failure is only printed, because it must not prevent a stop.
+    /// Records the containers' IDs. A failure is only printed, because it must not prevent a stop.
     pub(super) fn note_containers(&self, all: &[Container]) {
         if let Err(why) = self.write("ids", all.iter().map(|it| it.id.clone() + "\n").collect()) {
             println!("{why}");
@@ -92,7 +93,7 @@ impl ContainerSlice {
         serde_json::from_str(&self.record("started").load().unwrap_or_default()).unwrap_or_default()
     }
 
-    /// Writes the second Compose file, and returns its path.
+    /// Writes the Compose file with Latido's overrides, and returns its path.
     pub(super) fn write_overrides(
         &self,
         overrides: &serde_json::Value,
@@ -118,7 +119,7 @@ pub(super) fn container_group(path: &str, slice: &str, ids: &[&str]) -> Option<S
     let parts: Vec<&str> = path.split('/').collect();
     let is_container = |pair: &[&str]| {
         let id = pair[1].trim_start_matches("docker-").trim_start_matches("libpod-");
-        // Podman's monitor must survive to record the exit.
+        // Exclude Podman's monitor, conmon: it must survive to record the exit.
         !id.starts_with("conmon")
             && (pair[0] == slice || ids.contains(&id.trim_end_matches(".scope")))
     };

@@ -25,9 +25,9 @@ pub struct ComposeSurvey {
     pub obstacles: Vec<Message>,
     /// What would not move with its group.
     pub warnings: Vec<Message>,
-    /// The images that a start would use, each with the message for a difference from the owner's.
+    /// The images that a start would use, each with the message to show if the owner's differs.
     pub images: Vec<(ImageNote, Message)>,
-    /// The same for the Compose file.
+    /// The Compose file's note, with the message to show if the owner's file differs.
     pub file: Option<(ImageNote, Message)>,
     /// The file and the images of the containers, if they run here.
     pub running: Vec<ImageNote>,
@@ -114,7 +114,7 @@ impl ComposeSurvey {
         {
             let (service, image) = (&one.name, &one.image);
             let foreign = found.foreign_architecture(std::env::consts::ARCH);
-            // With `platform`, emulation is intended.
+            // A foreign architecture is no obstacle if `platform` is set: that asks for emulation.
             if let Some(architecture) = foreign.filter(|_| one.settings["platform"].is_null()) {
                 self.obstacles.push(msg!(compose_architecture, image, architecture));
             }
@@ -150,7 +150,7 @@ fn moving_paths(config: &NodeConfig, group: &GroupConfig) -> Vec<PathBuf> {
     mounts.chain(synced).map(|path| resolved(path)).collect()
 }
 
-/// The images of the existing containers. After a pull, their tags name other images.
+/// The images that the existing containers use. After a pull, these differ from the tagged ones.
 fn running_images(
     tools: &ContainerTools,
     project: &ComposeProject,

@@ -23,13 +23,13 @@ const PLUGIN_DIRS: [&str; 5] = [
     "/usr/lib/docker",
     "/usr/libexec/docker",
 ];
-/// An engine that takes longer to list its containers counts as hung.
+/// A container engine that takes longer to list its containers counts as hung.
 pub(super) const QUERY_LIMIT: Duration = Duration::from_secs(5);
 const OUTPUT_MAX: usize = 16 << 20;
 /// How much of a program's error output is quoted, in bytes.
 const QUOTE_MAX: u16 = 400;
 
-/// One engine's programs, and the time by which they must have ended.
+/// One container engine's programs, and the deadline for running them.
 pub(super) struct ContainerTools {
     pub(super) engine: ContainerEngine,
     pub(super) limit: ActionDeadline,
@@ -40,7 +40,7 @@ fn find(program: &str) -> Option<PathBuf> {
 }
 
 fn engine_of(compose: &Compose) -> ContainerEngine {
-    // The command `docker` may be a wrapper for Podman.
+    // Look for `dockerd`, because the command `docker` may be a wrapper for Podman.
     compose.engine.unwrap_or_else(|| match find("dockerd").is_none() && find("podman").is_some() {
         true => ContainerEngine::Podman,
         false => ContainerEngine::Docker,
@@ -58,12 +58,12 @@ impl ContainerTools {
         ContainerTools { engine: engine_of(compose), limit }
     }
 
-    /// For a query that leaves time to do without the engine.
+    /// Tools with a short deadline, which leaves time for a fallback if the container engine hangs.
     pub(super) fn quick(compose: &Compose, limit: ActionDeadline) -> ContainerTools {
         ContainerTools::of(compose, ActionDeadline::within(QUERY_LIMIT.min(limit.left() / 2)))
     }
 
-    /// Starts what Compose connects to. If this fails, the next command reports it.
+    /// Starts Docker's daemon or Podman's socket. If this fails, the next command reports it.
     pub(super) fn start_engine(&self) {
         let unit = match self.engine {
             ContainerEngine::Docker if has_dockerd() => return,
@@ -79,7 +79,8 @@ impl ContainerTools {
     pub(super) fn run(&self, arguments: &[&str]) -> Result<String, Message> {
         let command = self.engine.word();
         let program = find(command).ok_or_else(|| msg!(standby_no_command, command))?;
-        // Through its socket, a query would start a daemon that an administrator has stopped.
+        // Fail if dockerd is not running: a query would start it by socket activation, although an
+        // administrator may have stopped it.
         if self.engine == ContainerEngine::Docker && !has_dockerd() {
             return Err(msg!(compose_no_daemon));
         }
@@ -111,7 +112,7 @@ impl ContainerTools {
             ContainerEngine::Podman => "unix:///run/podman/podman.sock",
         };
         let mut command = Command::new(program);
-        // Root's own settings may point at another machine.
+        // Force the local socket: root's Docker settings may point at another machine.
         command.args(arguments).env("DOCKER_HOST", socket).env("COMPOSE_IGNORE_ORPHANS", "true");
         command.env_remove("DOCKER_CONTEXT").env_remove("CONTAINER_HOST").env("PWD", dir);
         let result = capture(command, dir, self.limit);

@@ -4,7 +4,7 @@
 //! and those of several lines are joined with spaces.
 use serde_json::{Map, Value};
 
-/// Nothing deeper is needed.
+/// Maximum nesting depth that is parsed.
 const DEPTH_MAX: usize = 8;
 
 pub(super) fn parse(text: &str) -> Value {
@@ -18,7 +18,7 @@ pub(super) fn parse(text: &str) -> Value {
 struct YamlReader(Map<String, Value>);
 
 impl YamlReader {
-    /// `lines`: the indentation and the text of each.
+    /// Parses a block. `lines` holds each line's indentation and text.
     fn block(&mut self, lines: &[(usize, &str)], depth: usize) -> Value {
         let Some(&(indent, first)) = lines.first().filter(|_| depth < DEPTH_MAX) else {
             return Value::Null;

@@ -41,7 +41,7 @@ impl DrbdEvents {
                         let line: Vec<u8> = self.rest.drain(..=end).collect();
                         self.state.read(&String::from_utf8_lossy(&line));
                     }
-                    // No valid line is this long.
+                    // Truncate an overlong line; it cannot be valid.
                     self.rest.truncate(part.len());
                     news = Some(true);
                 }

@@ -20,14 +20,14 @@ const POLL: Duration = Duration::from_millis(50);
 /// it without a split brain after [`rejoin`].
 pub fn release(data: &DrbdResource) -> Result<(), Message> {
     let name = &data.name;
-    // Without its disk, it would otherwise write to the peer's as soon as that is reachable.
+    // Disconnect first: a diskless primary would write to the peer's disk once that is reachable.
     run("drbdadm", &["--", "--force", "disconnect", name])?;
     shut_down_file_systems(data);
     for volume in &data.volumes {
         run("drbdsetup", &["detach", &volume.minor, "--force"])?;
     }
-    // Resuming with a disk, even one that is `Failed` and about to go, would start a new generation
-    // of the data, and so a split brain.
+    // Wait until all disks are detached. Resuming with one, even a `Failed` one, would start a new
+    // generation of the data, and so cause a split brain.
     let end = Instant::now() + DETACH;
     while !picture()?.of(name).is_none_or(|data| data.all_disks_are(&["Diskless"])) {
         if Instant::now() >= end {
@@ -44,8 +44,8 @@ pub fn rejoin(name: &str) -> Result<(), Message> {
     super::bring_up(name)
 }
 
-/// DRBD reports success for a pending write that has reached the local disk. This keeps the
-/// application's `fsync` from succeeding too.
+/// Shuts down the file systems on the resource, so that a pending `fsync` fails. DRBD would report
+/// success for a write that has reached only the local disk.
 fn shut_down_file_systems(data: &DrbdResource) {
     let mounts = MountTable::read().unwrap_or_default();
     let (done, all_done) = channel::<()>();
@@ -55,9 +55,10 @@ fn shut_down_file_systems(data: &DrbdResource) {
         disks.extend(devices_on(major, minor));
         for mount in mounts.iter().filter(|mount| mount.disk == (major, minor)) {
             let (directory, done) = (mount.directory.clone(), done.clone());
-            // The release must go on, also for a file system that lacks this call.
+            // Ignore errors: the release must go on even if the file system cannot be shut down.
             let _ = thread::start("drbd-release", STACK, move || {
-                // Another file system may be mounted over it.
+                // Check the device number: another file system may be mounted on the same
+                // directory.
                 let device = rustix::fs::makedev(major, minor);
                 if let Ok(root) = File::open(directory)
                     && root.metadata().is_ok_and(|it| it.dev() == device)

@@ -32,7 +32,8 @@ impl DrbdSettings {
         Some(value.rsplit_once(';')?.0.trim().trim_matches('"'))
     }
 
-    /// With a fencing policy, a disk is `UpToDate` only after it has been compared with its peer.
+    /// Whether a fencing policy is set. A disk is then `UpToDate` only after a comparison with its
+    /// peer.
     pub(super) fn has_policy(&self) -> bool {
         self.value(&["fencing"]).is_some_and(|policy| policy != "dont-care")
     }

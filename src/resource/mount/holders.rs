@@ -23,7 +23,7 @@ impl MountHolder {
 
     pub(super) fn signal(&self, signal: Signal) {
         if let Some(pid) = Pid::from_raw(self.pid).filter(|_| !self.spared) {
-            // It may have just exited.
+            // Ignore errors: the process may have just exited.
             let _ = kill_process(pid, signal);
         }
     }
@@ -40,7 +40,7 @@ pub(super) fn mount_of(path: &Path) -> Option<u64> {
 pub(super) fn of(mounts: &[&Mounted]) -> Vec<MountHolder> {
     let mut ids: BTreeSet<u64> = mounts.iter().map(|one| one.id).collect();
     let processes = Processes::read();
-    // A service with a private mount namespace has a copy of each mount; both must go together.
+    // Include the copies of these mounts in private mount namespaces: they are unmounted together.
     for pid in processes.elsewhere.values().filter_map(|pids| pids.first()) {
         let table = MountTable::of(*pid);
         let same = |one: &&Mounted| {

@@ -129,7 +129,7 @@ fn unmount_one(
     is_silent: bool,
 ) -> Result<(), Errno> {
     let unmount_last = || {
-        // A path refers to the topmost mount, which may be a different one.
+        // Pick a mount that is topmost on its directory, because unmounting goes by path.
         let is_there = |one: &&&Mounted| {
             table.is_bare(one) && holders::mount_of(&one.directory).is_none_or(|id| id == one.id)
         };

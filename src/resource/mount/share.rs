@@ -26,8 +26,8 @@ pub(super) fn answers(directory: &Path, timeout: Duration) -> bool {
     !fails(command, timeout)
 }
 
-/// A program that cannot be started says nothing about the server, and is no reason to discard
-/// writes.
+/// Whether the command fails or times out. False if it cannot be started: that says nothing about
+/// the server, and is no reason to discard writes.
 fn fails(command: Command, timeout: Duration) -> bool {
     let Ok((mut child, _output)) = spawn(command) else { return false };
     let end = child.run_until(Instant::now() + timeout, Duration::ZERO, &mut ());

@@ -76,7 +76,7 @@ pub(super) fn group_provides(earlier: &[Resource], all: &[GroupConfig], path: &P
 fn of_resource(resource: &Resource, earlier: &EarlierResources, how: Inspection) -> Readiness {
     match (&resource.kind, how) {
         (ResourceSpec::Mount(mount), _) => storage::mount(mount, earlier, how),
-        // Its keeper reports everything else about a volume.
+        // For a volume, check only the software; its keeper process reports everything else.
         (ResourceSpec::Drbd(name), Inspection::Programs) if earlier.has_volume(name) => {
             crate::volume::missing_software().map_or(Ok(()), Err)
         }
@@ -119,9 +119,9 @@ struct EarlierResources {
     mounts: Vec<PathBuf>,
     /// Paths among the arguments of scripts and agents: `Filesystem` mounts there.
     named: Vec<PathBuf>,
-    /// One of them can make a device or an interface appear.
+    /// An earlier resource can make a device or an interface appear.
     opaque: bool,
-    /// One of them is a mount.
+    /// An earlier resource is a mount.
     mounted: bool,
 }
 

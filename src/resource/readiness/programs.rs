@@ -79,7 +79,7 @@ pub(super) fn script(
 fn reachable(program: &Path, user: Option<&str>) -> Readiness {
     let uid = user.and_then(User::local).map(|user| user.uid);
     let is_other = |owner| uid.map_or(user.is_none() && owner == 0, |uid| uid != 0 && uid != owner);
-    // The group's bits are also the mask of an access control list.
+    // Any group execute bit counts as access: it may be the mask of an access control list.
     let is_closed = |dir: &&Path| {
         dir.metadata().is_ok_and(|meta| meta.mode() & 0o011 == 0 && is_other(meta.uid()))
     };
@@ -100,7 +100,7 @@ fn script_argument(command: &[String], earlier: &EarlierResources) -> Readiness 
 /// Checks that a required file or directory exists. Relative paths are skipped.
 pub(super) fn file(path: &str, needed_by: &str, earlier: &EarlierResources) -> Readiness {
     let path = Path::new(path);
-    // Files in /run are created when a service starts.
+    // Skip files in /run, which are created when a service starts.
     let is_due = path.is_absolute() && !path.starts_with("/run") && !earlier.may_bring(path);
     match is_due && path.try_exists().is_ok_and(|exists| !exists) {
         true => Err(msg!(standby_no_file, program = needed_by, path)),
@@ -138,7 +138,7 @@ pub(super) fn interpreter(program: &Path, earlier: &EarlierResources) -> Readine
 /// after another resource only a missing command counts.
 fn validate(agent: &Agent, earlier: &EarlierResources) -> Readiness {
     if agent.is_promotable() {
-        // A promotable agent also runs on a standby, and is monitored there.
+        // Skip a promotable agent: it also runs on a standby, and is monitored there.
         return Ok(());
     }
     let mut command = agent.command("validate-all");
@@ -151,7 +151,7 @@ fn validate(agent: &Agent, earlier: &EarlierResources) -> Readiness {
     }
     let text = output.text();
     match text.lines().find_map(|line| Some(line.split_once(NO_COMMAND)?.1.trim())) {
-        // Latido gives a running agent its own versions of Pacemaker's commands.
+        // Pacemaker's commands may be missing: Latido emulates them for a running agent.
         Some(command) if command.contains("crm") || command.ends_with("attrd_updater") => Ok(()),
         Some(command) if earlier.may_bring(Path::new(command)) => Ok(()),
         Some(command) => Err(msg!(standby_no_command, command)),

@@ -27,7 +27,7 @@ const HELPERS: [(&str, &str); 7] = [
 ];
 
 pub(super) fn mount(it: &Mount, earlier: &EarlierResources, how: Inspection) -> Readiness {
-    // Without udev, a disk is found by its UUID or label only by reading all disks.
+    // Look up a UUID or label only in the slower inspection: without udev, that reads all disks.
     let is_named = !it.device.starts_with('/') && it.device.contains('=');
     if is_named == (how == Inspection::Programs) {
         device(it, earlier)?;
@@ -77,7 +77,7 @@ fn device(it: &Mount, earlier: &EarlierResources) -> Readiness {
         Some(MountSource::Disk(disk)) => {
             let table = MountTable::read().unwrap_or_default();
             let mounts: Vec<_> = table.iter().filter(|one| mount::is_of(one, &disk)).collect();
-            // The group may run here, and a subvolume may share the disk of the system.
+            // Accept a mount by our own group, and a subvolume on the system's disk.
             let is_ours = mounts.iter().any(|one| {
                 earlier.mounts.contains(&one.directory)
                     || one.is_anonymous() && one.directory == Path::new("/")
@@ -96,7 +96,7 @@ pub(super) fn drbd(name: &str, how: Inspection) -> Readiness {
         let missing = msg!(drbd_no_program, program = "drbdadm");
         return if how == Inspection::Files { Err(missing) } else { Ok(()) };
     }
-    // The state of a resource that is up is the condition `drbd:NAME`.
+    // Check only a resource that is down; the condition `drbd:NAME` covers one that is up.
     let is_down = || drbd::picture().is_ok_and(|state| state.of(name).is_none());
     if how == Inspection::Files || !rustix::process::geteuid().is_root() || !is_down() {
         return Ok(());
@@ -133,7 +133,7 @@ pub(crate) fn has_module(name: &str) -> bool {
 
 /// Checks that a module can be loaded, without loading it.
 fn module(name: &str, prefix: &str) -> Readiness {
-    // A container has no modprobe, and its host may load the module.
+    // Without modprobe, as in a container, assume that the host can load the module.
     let Some(program) = user_program::find("modprobe".as_ref(), &SYSTEM_DIRS) else {
         return Ok(());
     };

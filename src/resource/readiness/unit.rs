@@ -40,7 +40,7 @@ pub(super) fn evaluate_unit(
         Some("bad-setting" | "error") => return Err(msg!(standby_unit_broken, unit)),
         _ => {}
     }
-    // Such a unit has its own files and users.
+    // Skip a unit with its own root: it has its own files and users.
     if value("RootDirectory").or(value("RootImage")).is_some() {
         return Ok(());
     }

@@ -4,7 +4,8 @@ use std::path::Path;
 
 /// Part of `/lib/lsb/init-functions`: it passes each action of a script in /etc/init.d to systemd.
 const REDIRECTION: &str = "/lib/lsb/init-functions.d/40-systemd";
-/// How many levels of files are read. PostgreSQL's script loads the functions indirectly.
+/// Maximum depth of sourced files that are read. PostgreSQL's script sources the functions
+/// indirectly.
 const LEVELS_MAX: u8 = 3;
 
 /// The unit that a script in /etc/init.d passes its actions to.

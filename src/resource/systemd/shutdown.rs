@@ -27,7 +27,7 @@ pub(crate) fn hold_at_shutdown(unit: &str) -> bool {
             "ExecStop=-/bin/sh -c 'systemctl is-system-running | grep -qx stopping \
              && systemctl stop --job-mode=ignore-dependencies -- {own}'"
         ),
-        // The limit of Latido's own unit applies.
+        // No timeout here: that of Latido's own unit applies.
         "TimeoutStopSec=infinity".to_owned(),
     ];
     let mut command = Command::new("systemd-run");

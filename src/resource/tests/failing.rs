@@ -137,7 +137,7 @@ fn what_others_run_for_a_script_is_stopped_by_it_at_the_end_of_the_lease() {
     family.leave();
 }
 
-/// Moving the group would need the same stop.
+/// The group stays here, because moving it would need the same failing stop.
 #[test]
 fn what_does_not_stop_for_a_restart_is_left_as_it_is() {
     let mut lab = Lab::without_cable();

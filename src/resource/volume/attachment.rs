@@ -39,7 +39,7 @@ pub struct VolumeLock {
 
 impl VolumeLock {
     fn open(name: &str) -> std::io::Result<File> {
-        // Only root may reach the data by this way, whatever the directories' own parents allow.
+        // Restrict the directory to root: it bypasses the permissions of the data's usual parents.
         DirBuilder::new().recursive(true).mode(0o700).create(VOLUMES_RUN_DIR)?;
         File::create(format!("{VOLUMES_RUN_DIR}/{name}.lock"))
     }
@@ -99,11 +99,11 @@ fn attach_loop(path: &Path) -> Result<(), Message> {
     let options = ["--find", "--show", "--nooverlap", "--sector-size=4096", "--direct-io=on"];
     let device = run("losetup", &[&options[..], &[&path.to_string_lossy()]].concat())?;
     let settings = Path::new("/sys/block").join(device.trim().trim_start_matches("/dev/"));
-    // With buffered I/O, an acknowledged write could be only in the standby's memory.
+    // Require direct I/O: otherwise an acknowledged write could be only in the standby's memory.
     if !fs::read_to_string(settings.join("loop/dio")).is_ok_and(|it| it.trim() == "1") {
         return Err(msg!(volume_no_direct_io, path));
     }
-    // `fstrim` would make the file sparse, and a full card could then fail its writes.
+    // Disable discards: `fstrim` would make the file sparse, and writes could fail on a full disk.
     let discards = settings.join("queue/discard_max_bytes");
     fs::write(&discards, "0").map_err(about(&discards))?;
     set_link(&loop_link(path), device.trim())
@@ -149,9 +149,9 @@ impl VolumeRecord {
         self.metadata().map_or(Vec::new(), |metadata| vec![metadata, self.data()])
     }
 
-    /// Runs `drbdadm` for this volume, with no global settings of this machine. By default it
-    /// refuses to start without the node's own address, which a network manager removes from a
-    /// direct cable while the peer is off.
+    /// Runs `drbdadm` for this volume, ignoring this machine's global settings. With the defaults
+    /// it refuses to run while the node's address is missing, as on a direct cable whose peer is
+    /// off.
     pub fn drbdadm(&self, args: &[&str]) -> Result<String, Message> {
         let path = format!("{VOLUMES_RUN_DIR}/{}.conf", self.name);
         let global = "global { usage-count no; disable-ip-verification; }";
@@ -186,7 +186,7 @@ impl VolumeRecord {
         // This moves the metadata to the end of a device that has grown since the last call.
         let follow_growth = || self.metadata().is_none().then(|| self.drbdadm(&["check-resize"]));
         follow_growth();
-        // Left half up, it would look like a failed disk, which is not retried.
+        // Take it down on failure: half up, it would look like a failed disk and not be retried.
         self.drbdadm(&["up"]).inspect_err(|_| drop(self.take_down()))?;
         follow_growth();
         Ok(())

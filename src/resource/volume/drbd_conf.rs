@@ -1,7 +1,7 @@
 //! The DRBD resource file of a volume, for the version of DRBD that this node has.
 use super::{VolumeHost, VolumeRecord};
 
-/// The reasons for the settings are in docs/volumes-design.md.
+/// The text of the resource file. docs/volumes-design.md explains the settings.
 pub(super) fn text(record: &VolumeRecord, host_name: &str, is_drbd_8: bool) -> String {
     let VolumeRecord { name, minor, secret, runtime_dir, .. } = record;
     let fencing = "fencing resource-and-stonith;";
@@ -16,7 +16,7 @@ pub(super) fn text(record: &VolumeRecord, host_name: &str, is_drbd_8: bool) -> S
         let family = if address.is_ipv4() { "ipv4" } else { "ipv6" };
         format!("on \"{host}\" {{ address {family} {address}; }}")
     };
-    // DRBD 9 numbers the hosts, so both nodes must list them alike.
+    // Sort the hosts: DRBD 9 numbers them, so both nodes must use the same order.
     let mut hosts = [on(host_name, &record.own), on(&record.peer.node, &record.peer)];
     if record.own.node > record.peer.node {
         hosts.reverse();

@@ -61,7 +61,8 @@ impl VolumeRecord {
         VolumeRecord::usable(&config.name).map_or_else(Some, |it| it.ignored_setting(config))
     }
 
-    /// A setting that has no effect, because the volume was created with another.
+    /// A warning about a setting that has no effect because the volume was created with another
+    /// value.
     pub fn ignored_setting(&self, config: &VolumeConfig) -> Option<Message> {
         let name = &self.name;
         match (&self.backing, &config.backing) {

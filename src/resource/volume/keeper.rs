@@ -167,11 +167,12 @@ fn open_root(config: &VolumeConfig) -> Option<File> {
     (root.metadata().ok()?.dev() != std::fs::metadata(VOLUMES_RUN_DIR).ok()?.dev()).then_some(root)
 }
 
-/// Many applications do not flush their commits, which then stay in the owner's memory for 30 s.
+/// Flushes the file system periodically. Many applications do not flush their commits, which would
+/// stay in the owner's memory for 30 s.
 fn flush_forever(config: &VolumeConfig, facts: &Mutex<FileSystemFacts>) {
     loop {
         let usage = open_root(config).and_then(|root| {
-            // The monitor of the mount reports a file system that has failed.
+            // Ignore errors: the mount's monitoring reports a failed file system.
             let _ = rustix::fs::syncfs(&root);
             rustix::fs::fstatvfs(&root).ok()
         });
@@ -188,8 +189,8 @@ fn flush_forever(config: &VolumeConfig, facts: &Mutex<FileSystemFacts>) {
     }
 }
 
-/// Compares this machine as it is with the peer as it was recorded. The application may create its
-/// database long after the volume, and a machine may be upgraded.
+/// Periodically compares this machine with the peer's recorded traits. The application may create
+/// its database long after the volume, and a machine may be upgraded.
 fn compare_forever(task: &KeeperTask, facts: &Mutex<FileSystemFacts>) {
     let name = &task.volume.name;
     loop {

@@ -11,10 +11,10 @@ use std::process::Command;
 use std::time::Duration;
 
 const LIMIT: Duration = Duration::from_secs(10);
-/// A search visits the upper directories first, and looks at this many entries in each and in all.
+/// Maximum number of entries that a breadth-first search examines, per directory and in total.
 const PER_DIRECTORY: usize = 200;
 const ENTRIES_MAX: usize = 5000;
-/// PostgreSQL's list of databases is smaller than this.
+/// Upper bound on the size of PostgreSQL's list of databases, in bytes.
 const CATALOGUE_MAX: u64 = 1 << 20;
 
 /// The properties of a machine on which stored data can depend.
@@ -50,7 +50,7 @@ pub fn uses_host_system(group: &GroupConfig) -> bool {
 }
 
 impl MachineTraits {
-    /// Those of this machine.
+    /// Reads this machine's traits.
     pub fn read() -> MachineTraits {
         let printed = |program: &str, argument: &str| {
             let mut command = Command::new(program);
@@ -64,7 +64,7 @@ impl MachineTraits {
             };
             fs::read_to_string(file).unwrap_or_default().lines().filter_map(entry).collect()
         };
-        // 32-bit Raspberry Pi OS runs on a 64-bit kernel.
+        // Check the programs' word size too: 32-bit Raspberry Pi OS runs on a 64-bit kernel.
         let machine = rustix::system::uname().machine().to_string_lossy().into_owned();
         let is_32_bit = printed("getconf", "LONG_BIT").is_some_and(|bits| bits == "32");
         let architecture = match machine.as_str() {
@@ -104,7 +104,8 @@ impl DataNeeds {
         (needs, wal)
     }
 
-    /// The catalogue has each database's locale as text. Its file has no fixed name.
+    /// Finds the locales of PostgreSQL's databases by searching the files in `global` for their
+    /// names. The catalogue that holds them has no fixed file name.
     fn find_locales(&mut self, global: &Path, machines: &[&MachineTraits]) {
         let normalised = |text: &str| text.to_ascii_lowercase().replace('-', "");
         for entry in entries(global) {
@@ -134,7 +135,7 @@ impl DataNeeds {
         if !uses_host_system {
             return found;
         }
-        // The C locale sorts by bytes everywhere.
+        // The C library matters only if a locale is used: the C locale sorts by bytes everywhere.
         if let Some([first, second]) = differing(|it| &it.libc).filter(|_| !self.locales.is_empty())
         {
             found.push(msg!(volume_unlike_libc, first, second));
@@ -148,7 +149,7 @@ impl DataNeeds {
             (false, &self.users, &first.users, &second.users),
             (true, &self.groups, &first.groups, &second.groups),
         ] {
-            // Without an account of that name, only a system account is missed by a service.
+            // An account that the peer lacks matters only if it is a system account.
             let differs = |(name, id): &(&String, &u32)| {
                 used.contains(id) && theirs.get(*name).map_or(**id < 1000, |other| other != *id)
             };
@@ -164,7 +165,7 @@ fn entries(directory: &Path) -> impl Iterator<Item = fs::DirEntry> + use<> {
     fs::read_dir(directory).into_iter().flatten().flatten().take(PER_DIRECTORY)
 }
 
-/// The first bytes of a regular file. The application may have put anything in its place.
+/// The first bytes of a file; empty unless it is a regular file.
 fn head(path: &Path, count: u64) -> Vec<u8> {
     use std::io::Read;
     use std::os::unix::fs::OpenOptionsExt;
@@ -177,7 +178,7 @@ fn head(path: &Path, count: u64) -> Vec<u8> {
     bytes
 }
 
-/// sqlite.org/fileformat.html: the write version at offset 18 is 2 for WAL.
+/// Whether it is an SQLite database in WAL mode: byte 18 is 2 (sqlite.org/fileformat.html).
 fn is_wal_database(path: &Path) -> bool {
     let name = path.to_string_lossy();
     ["db", "sqlite", "sqlite3"].iter().any(|end| name.ends_with(end)) && {

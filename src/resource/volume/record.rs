@@ -20,7 +20,8 @@ pub struct VolumeRecord {
     /// DRBD's shared secret, which also identifies the volume. It is not derived from the
     /// cluster's key, so that a key rotation does not interrupt replication.
     pub secret: String,
-    /// Part of the metadata file's name. A disk that returns with an earlier copy lacks that file.
+    /// Identifies this copy in the metadata file's name, so that a disk with an earlier copy is not
+    /// mistaken for it.
     pub copy_id: String,
     /// This copy was made for a volume that already had data.
     pub is_replacement: bool,
@@ -84,7 +85,7 @@ impl VolumeStage {
         matches!(self, VolumeStage::Starting | VolumeStage::Ready)
     }
 
-    /// The command that has to be repeated, unless it is ready.
+    /// Names the unfinished command that must be repeated; `None` if the volume is ready.
     pub fn unfinished(self) -> Option<Message> {
         let command = if self < VolumeStage::Ready { "create" } else { "remove" };
         (self != VolumeStage::Ready).then(|| msg!(volume_unfinished, command))
@@ -160,8 +161,9 @@ impl VolumeRecord {
         Self::data_of(&self.name, &self.backing)
     }
 
-    /// The file with DRBD's metadata. At the end of the data file, an interrupted growth would
-    /// misplace it. A device keeps its own, so that another disk never passes for it.
+    /// The separate file with DRBD's metadata; inside the data file, an interrupted growth would
+    /// misplace it. `None` for a device, which holds its own so that no other disk is mistaken for
+    /// it.
     pub fn metadata(&self) -> Option<PathBuf> {
         let is_file = matches!(self.backing, VolumeBacking::File { .. });
         is_file.then(|| self.data().with_extension(format!("{}.meta", self.copy_id)))

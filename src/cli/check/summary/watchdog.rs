@@ -21,7 +21,7 @@ pub(super) fn summary(config: &NodeConfig, elsewhere: bool) -> String {
     )
 }
 
-/// Does not open the device, which would arm it.
+/// Describes the device without opening it, which would arm it.
 fn found(device: &Path) -> String {
     if !device.exists() {
         return "MISSING: load its driver".to_owned();

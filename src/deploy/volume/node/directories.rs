@@ -9,11 +9,13 @@ use std::fs::{self, File};
 use std::io;
 use std::path::{Path, PathBuf};
 
-/// A fixed list, because the peer's kernel and e2fsck may be older than this node's defaults.
+/// The ext4 features. They are fixed, because the peer's kernel and e2fsck may not support this
+/// node's defaults.
 const FEATURES: &str = "none,has_journal,ext_attr,resize_inode,dir_index,filetype,extent,64bit,\
                         flex_bg,sparse_super,large_file,huge_file,dir_nlink,extra_isize,\
                         metadata_csum";
-/// Later zeroing by the kernel would punch holes into the preallocated file.
+/// Options that make mkfs zero everything at once. Later zeroing by the kernel would punch holes
+/// into the preallocated file.
 const EXTENDED: &str = "nodiscard,lazy_itable_init=0,lazy_journal_init=0";
 const BLOCK: u64 = 4096;
 
@@ -38,7 +40,8 @@ pub(super) fn flush(path: &Path) -> io::Result<()> {
     Ok(rustix::fs::syncfs(File::open(path)?)?)
 }
 
-/// Where the flag is not supported, only the directory's permissions keep a stray start out.
+/// Sets or clears the immutable flag. Where it is unsupported, only the directory's permissions
+/// keep a wrongly started service from writing.
 fn set_immutable(path: &Path, immutable: bool) {
     if let Ok(directory) = File::open(path)
         && let Ok(mut flags) = rustix::fs::ioctl_getflags(&directory)
@@ -48,7 +51,7 @@ fn set_immutable(path: &Path, immutable: bool) {
     }
 }
 
-/// Renames the directories, and leaves empty mount points in which a stray start cannot write.
+/// Renames the directories, and leaves empty mount points that no service can write to.
 pub(super) fn cover(record: &VolumeRecord) -> Result<(), Message> {
     let cover = |path: &Path| {
         let saved = with_suffix(path, &record.suffix);
@@ -88,7 +91,7 @@ pub(super) fn unmount_leftover(record: &VolumeRecord) {
     let _ = rustix::mount::unmount(work_dir(record), UnmountFlags::empty());
 }
 
-/// Mounts the disk under DRBD, which is down: nothing can freeze the copy or demote the disk.
+/// Mounts DRBD's backing disk directly while DRBD is down, so that nothing can freeze or demote it.
 fn with_mount(
     record: &VolumeRecord,
     flags: MountFlags,

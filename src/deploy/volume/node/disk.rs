@@ -12,7 +12,7 @@ use std::os::unix::fs::{FileTypeExt, MetadataExt, OpenOptionsExt};
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
-/// Enough for the bitmap of the largest [`VolumeSize`].
+/// The size of the metadata file: enough for the bitmap of the largest [`VolumeSize`].
 pub(super) const METADATA_BYTES: u64 = 40 << 20;
 /// blkid's exit code if it finds no signature.
 const NO_SIGNATURE: i32 = 2;
@@ -89,7 +89,7 @@ pub(super) fn check_place(name: &str, backing: &VolumeBacking) -> Result<(), Mes
     }
     let store = existing_store(store);
     let kind = rustix::fs::statfs(store).map_err(about(store))?.f_type;
-    // The magic numbers of ext4 and XFS. Other file systems may need new blocks for an overwrite.
+    // Accept only ext4 and XFS: other file systems may need new blocks to overwrite a file.
     if ![0xef53, 0x5846_5342].contains(&kind) {
         let fix = "set `store` to a directory that is, or use a `device`";
         return Err(format!("{} is not on ext4 or XFS: {fix}", store.display()).into());
@@ -97,7 +97,8 @@ pub(super) fn check_place(name: &str, backing: &VolumeBacking) -> Result<(), Mes
     Ok(())
 }
 
-/// Only the default store is created. Another one that is missing may be an unmounted disk.
+/// The store, or its parent if it is the default one and not created yet. Other stores are never
+/// created: a missing one may be an unmounted disk.
 pub(super) fn existing_store(store: &Path) -> &Path {
     let is_new = store == Path::new(VOLUMES_DIR) && !store.exists();
     store.parent().filter(|_| is_new).unwrap_or(store)
@@ -134,7 +135,7 @@ pub(super) fn allocate(mut record: VolumeRecord) -> Result<(), Message> {
         }
         earlier.detach()?;
         delete_unused_files(&earlier);
-        // The directories may have been renamed already.
+        // Keep the earlier suffix: the directories may have been renamed already.
         if earlier.paths == record.paths {
             record.suffix = earlier.suffix;
         }
@@ -152,12 +153,13 @@ fn state(record: &VolumeRecord) -> Result<DrbdResource, Message> {
     drbd::picture()?.of(&record.name).ok_or("it is not attached: see `latido status`".into())
 }
 
-/// The peer has never had data, so the forced promotion cannot cause a split brain.
+/// Makes DRBD treat the filled copy as current. The peer has never had data, so the forced
+/// promotion cannot cause a split brain.
 pub(super) fn activate(record: &mut VolumeRecord) -> Result<(), Message> {
     if !state(record)?.is_complete() {
         record.drbdadm(&["primary", "--force"])?;
     }
-    // udev opens the device for a moment after a promotion.
+    // Retry the demotion: udev opens the device for a moment after a promotion.
     let mut demote = || Ok(record.drbdadm(&["secondary"]).err().map(String::from));
     crate::remote::wait_until(20, &mut demote)?;
     record.advance(VolumeStage::Starting)
@@ -172,14 +174,15 @@ pub(super) fn set_size(record: &mut VolumeRecord, wanted: VolumeSize) -> Result<
 
 pub(super) fn enlarge(record: &mut VolumeRecord, wanted: VolumeSize) -> Result<(), Message> {
     set_size(record, wanted)?;
-    // The record first: a replacement for the peer must not be smaller than this file.
+    // Save the record first, so that a replacement for the peer is never smaller than this file.
     record.save()?;
     reserve_space(record)?;
     run("losetup", &["--set-capacity", &record.disk().to_string_lossy()]).map(drop)
 }
 
 pub(super) fn resize(record: &VolumeRecord) -> Result<(), Message> {
-    // The new parts of two files are equal, unlike those of two devices.
+    // Skip the resync for files: their new space is identical on both nodes, unlike that of
+    // devices.
     let is_file = record.metadata().is_some();
     record.drbdadm(if is_file { &["--", "--assume-clean", "resize"] } else { &["resize"] })?;
     run("resize2fs", &[&format!("/dev/drbd{}", record.minor)]).map(drop)
@@ -223,7 +226,7 @@ pub(super) fn give_way(record: &VolumeRecord, to: Option<PathBuf>) -> Result<Pat
     Ok(saved)
 }
 
-/// Deletes a copy that was never used, and puts the directories back that have all its data.
+/// Deletes a copy that was never used, and restores the original directories.
 pub(super) fn discard(record: &mut VolumeRecord) -> Result<(), Message> {
     unmount_leftover(record);
     record.detach()?;

@@ -66,7 +66,7 @@ pub(super) enum VolumeStep {
     Revive,
     /// Copies the data back to plain directories.
     Extract,
-    /// Puts the renamed directories of a volume back that was never used.
+    /// Restores the renamed directories of a volume that was never used.
     Abandon,
     /// Deletes the record. `Vec<PathBuf>`: what is kept.
     Forget,

@@ -14,7 +14,8 @@ use serde::{Deserialize, Serialize};
 use std::net::{IpAddr, Ipv4Addr, TcpListener};
 use std::path::{Path, PathBuf};
 
-/// The first DRBD minor and TCP port of volumes, above those that manuals use, and their number.
+/// The first DRBD minor and TCP port for volumes, above those that manuals use, and the number of
+/// such slots.
 const FIRST_SLOT: (u32, u16) = (100, 7800);
 const SLOTS: u16 = 64;
 
@@ -23,7 +24,7 @@ const SLOTS: u16 = 64;
 pub(crate) struct VolumeSurvey {
     pub(crate) node: String,
     pub(crate) traits: MachineTraits,
-    /// The best for replication comes first.
+    /// Its addresses, the best for replication first.
     pub(crate) addresses: Vec<ReplicationAddress>,
     /// The unused pairs of minor and port.
     pub(crate) free_slots: Vec<(u32, u16)>,

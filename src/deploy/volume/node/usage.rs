@@ -23,7 +23,8 @@ pub(super) struct TreeUsage {
 }
 
 impl TreeUsage {
-    /// What is missing is skipped, because the application may still be running.
+    /// Scans the directories. Skips files that vanish, because the application may still be
+    /// running.
     pub(super) fn of(paths: &[PathBuf]) -> Result<TreeUsage, Message> {
         let (mut usage, mut queue) = (TreeUsage::default(), paths.to_vec());
         while let Some(path) = queue.pop() {
@@ -58,7 +59,7 @@ impl TreeUsage {
             let process = entry.path();
             let mut used: Vec<_> = entries(process.join("fd")).map(|it| it.path()).collect();
             used.push(process.join("cwd"));
-            // A container has the directory under another name.
+            // Check each mount namespace: a container sees the directory under another path.
             let is_new = namespaces.insert(fs::read_link(process.join("ns/mnt")).ok());
             for mount in is_new.then(|| MountTable::of(pid)).flatten().unwrap_or_default().iter() {
                 if devices.contains(&rustix::fs::makedev(mount.disk.0, mount.disk.1)) {

@@ -27,7 +27,7 @@ enum FirewallManager {
 }
 
 pub(super) fn check(diagnosis: &mut Diagnosis<'_>) {
-    // The running kernel does not have the rules of a mounted system.
+    // Skip a mounted card: its rules are not in the running kernel.
     if !diagnosis.running() {
         return;
     }
@@ -160,7 +160,7 @@ fn complaints(
             }));
         }
     }
-    // A port may be checked on an IPv4 and an IPv6 address.
+    // Remove duplicates: a port may be checked on both an IPv4 and an IPv6 address.
     found.dedup();
     found
 }
@@ -308,7 +308,7 @@ fn fix_command(
     }
 }
 
-/// Blocked pings to reference hosts make a node consider itself isolated.
+/// Reports blocked pings to reference hosts, which make a node consider itself isolated.
 fn references(config: &NodeConfig, tables: &[FirewallTable]) -> Option<(String, String)> {
     let host = config.references.hosts.iter().flatten().next()?;
     let v6 = matches!(host.parse(), Ok(IpAddr::V6(_)));

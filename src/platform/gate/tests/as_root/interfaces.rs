@@ -297,7 +297,7 @@ fn a_router_between_owner_and_client_forwards() {
         lab.wait_for_answer(V4);
         let gate = lab.gate(method);
         assert!(lab.answers(V4), "{method:?}: closed, but the address is somebody else's");
-        // Now it is this machine's own.
+        // Make the address local to the node.
         lab.node.command("ip route del 192.0.2.20/32");
         add_address(&lab.node, lab.near, V4);
         assert!(!lab.answers(V4));
