@@ -104,11 +104,11 @@ pub enum RealServerState {
 pub struct BalanceSummary {
     /// Configured servers, counted once for each virtual service.
     pub servers: u32,
-    /// Those that accept new connections.
+    /// The number of servers that accept new connections.
     pub available: u32,
-    /// Those that are down.
+    /// The number of servers that are down.
     pub down: u32,
-    /// Those that are drained.
+    /// The number of servers that are drained.
     pub drained: u32,
     /// What needs attention.
     pub problems: Vec<String>,

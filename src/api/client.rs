@@ -325,7 +325,8 @@ impl Client {
             let trial = self.status()?.trial.filter(|trial| trial.key == key);
             match trial {
                 Some(trial) if trial.over => return Ok(Some(trial.opened)),
-                // Another command tries another key, or the engine was started again.
+                // Restart our trial: another command tried a different key, or the engine
+                // restarted.
                 None => self.try_key(key).map(drop)?,
                 Some(_) => {}
             }

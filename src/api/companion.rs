@@ -84,7 +84,7 @@ pub fn main<S>(
     privileges: impl FnOnce(&S) -> Privileges,
     work: impl FnOnce(Client, S) -> CompanionExit,
 ) -> u8 {
-    // It was started as /proc/self/exe, so `top` would show it as "exe".
+    // Name the process: it was started as /proc/self/exe, so `top` would show "exe".
     let _ = rustix::thread::set_name(name);
     role::hide_memory();
     let work = |client, settings| {
@@ -136,7 +136,7 @@ fn run<S>(
     }
 }
 
-/// No engine answers on standard input.
+/// The error message for when no engine answers on standard input.
 const NO_ENGINE: &str = "this command is for internal use: see `latido --help`";
 
 /// Calls `turn` until it fails.

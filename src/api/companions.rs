@@ -28,7 +28,7 @@ pub struct SyncSettings {
     pub nodes: Vec<String>,
     /// The `[[sync]]` tables.
     pub syncs: Vec<FileSync>,
-    /// For each of them: the nodes that may own its group.
+    /// For each `[[sync]]` table, the nodes that may own its group.
     pub members: Vec<Vec<String>>,
     /// Numbered keys with which the nodes authenticate each other; the first is the active key.
     /// Empty if heartbeats are not authenticated.
@@ -89,7 +89,7 @@ pub struct SyncReport {
     /// Set if this node's files are outdated, with the reason. That lowers its rank for the group.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub behind: Option<String>,
-    /// They are `behind` only because they were not compared yet, as after each restart.
+    /// The files are `behind` only because they have not been compared yet, as after each restart.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub unverified: bool,
 }

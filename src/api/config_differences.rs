@@ -26,7 +26,7 @@ pub fn problems(node: &NodeReport, report: &Report) -> Vec<Message> {
         return Vec::new();
     }
     let name = &node.name;
-    // A running node does not change its list of voters.
+    // Advise a restart if the voters differ: a running node does not change its list of them.
     let other_nodes = node.differences.iter().any(|it| it.effect == Cost::Nodes);
     let fix = match other_nodes || node.other_voters {
         true => msg!(differs_fix_restart),
@@ -125,7 +125,7 @@ fn unmatched_group_problems(
         let names: Vec<&str> = groups.iter().filter(alone).map(|one| one.0.as_str()).collect();
         if !names.is_empty() {
             let groups = Message::join(names, ", ");
-            // With more than two nodes, a third may have these groups.
+            // Say "only on one node" just for a pair: a third node may have these groups too.
             problems.push(match pair {
                 true => msg!(differs_only_in_one, node, groups, fix),
                 false => msg!(differs_missing_groups, other, groups, node, fix),

@@ -2,7 +2,7 @@
 use super::report::{GroupReport, Report};
 use latido_config::drbd_condition;
 
-/// They need the condition that tells how its data is.
+/// The groups that use a DRBD resource, recognised by needing the condition for its data.
 pub fn groups_with<'a>(
     report: &'a Report,
     resource: &str,

@@ -21,12 +21,12 @@ pub fn log_event(level: Level, label: &str, message: &Message) {
     log_about(level, label, msg!(labelled, label, text = message));
 }
 
-/// The same for a message that has the label in its own text.
+/// Like [`log_event`], for a message that already contains the label.
 pub fn log_about(level: Level, label: &str, message: Message) {
     log(level, Some(label), message);
 }
 
-/// The same for what concerns the whole node.
+/// Like [`log_event`], for an event about the whole node.
 pub fn log_node_event(level: Level, message: Message) {
     log(level, None, message);
 }

@@ -30,7 +30,7 @@ pub struct ReferenceReport {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(from = "String", into = "String")]
 pub struct HeldBack {
-    /// The evidence; `None` if this release does not recognize the report's message.
+    /// The evidence that the node may be alive; `None` if this release does not know the message.
     pub sign: Option<LifeSign>,
     /// The sentence.
     pub text: String,
@@ -99,7 +99,7 @@ pub(super) fn restore_signs(report: &mut Report) {
     }
 }
 
-/// The references that are not one of the nodes: a silent node is reported as a node.
+/// The references other than cluster nodes, whose silence is reported separately.
 fn external_references(report: &Report) -> impl Iterator<Item = &ReferenceReport> {
     report.references.iter().filter(|one| !one.node)
 }
@@ -151,7 +151,7 @@ fn reference_problem(report: &Report) -> Option<Message> {
 
 fn held_back_problem(group: &GroupReport, report: &Report) -> Option<Message> {
     let why = report.messages.get(group.held_back.as_ref()?);
-    // Only a pair is held back: there is one other node.
+    // Takeovers are held back only in two-node clusters, so there is exactly one other node.
     let other = report.nodes.iter().find(|node| !node.me);
     let owner = other.map_or("NODE", |node| &node.name);
     // With a different node list, the sender may be another cluster with a copied configuration.

@@ -35,7 +35,7 @@ pub struct HealthReport {
     /// The standbys that can repeat its checks from outside.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub checked_by: Vec<String>,
-    /// Those whose checks from outside pass for the present owner.
+    /// The standbys whose checks from outside pass for the present owner.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub confirmed_by: Vec<String>,
     /// The nodes in its `prefer`, each with its handicaps: docs/placement.md.
@@ -156,7 +156,7 @@ pub(super) fn problems(report: &Report) -> impl Iterator<Item = Message> {
     alarming.map(|GroupReport { name, health, owner, .. }| {
         let lasts = span_message(Duration::from_millis(health.since_s.saturating_mul(1000)));
         let (why, node) = (report.messages.get(&health.why), owner.as_deref());
-        // `latido resource list` shows none of these.
+        // Do not point to a node's `latido resource list` for reasons that it does not show.
         let unlisted = [HealthReason::Tracking, HealthReason::Outside, HealthReason::Notify];
         let node = node.filter(|_| !unlisted.map(reason_word).contains(&health.reason.as_str()));
         msg!(health_problem, group = name, lasts, why, node)

@@ -56,7 +56,7 @@ pub(super) fn problem(report: &Report) -> Option<Message> {
     Some(msg!(link_all_down, node, cut_off, others, links = Message::join(down, "; ")))
 }
 
-/// Links that are down here, where others work.
+/// Problems for this node's links that are down while others still work.
 pub(super) fn problems(report: &Report) -> Vec<Message> {
     if all_links_down(report) {
         return Vec::new();

@@ -31,7 +31,8 @@ impl NodeRank {
         among.iter().map(handicap_word).find(|word| self.handicaps.iter().any(|it| it == word))
     }
 
-    /// Why a failback to it would be refused. Unlike other orders, that accepts no bad condition.
+    /// Why a failback to this node would be refused. Unlike other orders, a failback is refused by
+    /// any bad condition.
     pub(crate) fn failback_objection(&self) -> Option<&str> {
         let condition = handicap_word(Handicap::Condition);
         self.objection.as_deref().or(self.why_not.as_deref().filter(|why| *why == condition))
@@ -94,7 +95,7 @@ pub fn describe(reason: &str, node: &str) -> Message {
     msg!(placement_reason, reason, node)
 }
 
-/// What to do about it.
+/// The advice for a reason keyword.
 pub fn advise(reason: &str, node: &str, group: &str) -> Message {
     msg!(placement_fix, reason, node, group)
 }
@@ -125,7 +126,7 @@ pub fn explanations(group: &GroupReport) -> impl Iterator<Item = Message> {
     ordered.chain(group.health.ranking.iter().filter_map(|rank| {
         let unowned = || rank.fault().filter(|_| group.owner.is_none() && !group.stopped_by_hand);
         let (node, reason) = (&rank.node, rank.why_not.as_deref().or_else(unowned)?);
-        // The problem about the failed stop has the advice.
+        // Just say "blocked": the problem reported for the failed stop has the advice.
         let reason = if group.may_still_run_on.contains(node) { "blocked" } else { reason };
         let fix = LASTING.contains(&reason).then(|| advise(reason, node, &group.name));
         Some(msg!(placement_not_on, node, why = describe(reason, node), fix))

@@ -14,8 +14,7 @@ pub const REQUEST_MAX: usize = 32 << 10;
 /// Longest reply that a client accepts, in bytes.
 pub(super) const REPLY_MAX: usize = 4 << 20;
 
-/// The reason for refusing a client that should simply try again; [`Client`](super::Client) knows
-/// it.
+/// The refusal reason that makes [`Client`](super::Client) retry.
 pub const TOO_MANY: &str = "too many clients";
 
 /// A request: `{"command":"standby","groups":["ftp"]}`.
@@ -142,11 +141,11 @@ pub enum Order {
     TryKey,
     /// Stop feeding the watchdog, to see whether it resets this machine.
     WatchdogTest,
-    /// Resume feeding it, because it did not reset this machine.
+    /// Resume feeding the watchdog, after a test in which it did not reset this machine.
     WatchdogResume,
     /// This machine is unhealthy: release all groups, as for a standby.
     Unfit,
-    /// It is healthy again: end that standby, and move nothing.
+    /// This machine is healthy again: end the standby caused by `Unfit`, and move nothing.
     Fit,
     /// Set a condition.
     Condition,
@@ -252,7 +251,7 @@ impl Order {
 pub struct ControlReply {
     /// Done, or begun.
     pub ok: bool,
-    /// Why not.
+    /// Why the request was refused.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub why: Option<String>,
     /// What to do about it.

@@ -163,7 +163,7 @@ pub struct NodeReport {
     pub differences: Vec<DifferenceReport>,
     /// It has another list of voters.
     pub other_voters: bool,
-    /// Groups that only its file has, and that it runs.
+    /// Groups that the node runs and that exist only in its own configuration.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub runs_besides: Vec<String>,
     /// References that it reaches, or reached when it was heard last.
@@ -220,7 +220,7 @@ pub struct PeerLinkReport {
     pub name: String,
     /// down, one-way or up.
     pub state: StateWord<LinkState>,
-    /// The state has not settled yet: the nodes have just met, or one direction came up first.
+    /// The link's state has not settled: the nodes have just met, or one direction came up first.
     pub fresh: bool,
     /// Round trip in microseconds: the last one.
     pub rtt_us: Option<u64>,
@@ -246,7 +246,7 @@ pub struct PeerLinkReport {
 pub struct WhyReport {
     /// us, hung, carrier, lines or silent: docs/how-it-works.md names what each means.
     pub cause: StateWord<SilenceCause>,
-    /// In words.
+    /// The cause as a sentence.
     pub text: String,
 }
 
@@ -258,7 +258,7 @@ pub struct LinkReport {
     pub name: String,
     /// It can carry frames.
     pub up: bool,
-    /// Why not.
+    /// Why the link is down.
     pub error: Option<String>,
     /// It is a cable from machine to machine.
     pub direct: bool,
@@ -291,7 +291,7 @@ pub struct GroupReport {
     pub blind_left_ms: Option<u64>,
     /// This node failed to start it.
     pub failed_here: bool,
-    /// Why this node does not take it from a silent one.
+    /// Why this node does not take the group over from a silent node.
     pub held_back: Option<HeldBack>,
     /// It was moved by hand and does not fail back on its own.
     pub pinned: bool,

@@ -17,7 +17,7 @@ pub(super) fn problems(group: &GroupReport, report: &Report) -> Vec<Message> {
         let why = report.messages.get(one.why.as_deref().unwrap_or("?"));
         let since = Duration::from_millis(one.since_s.unwrap_or(0).saturating_mul(1000));
         Some(match one.state.known()? {
-            // It is never restarted, and the load balancer reports the reason.
+            // Skip IPVS: it is never restarted, and the load balancer reports its own problems.
             _ if one.kind == ResourceKind::Ipvs => return None,
             ResourceState::Failed => {
                 let (lasts, stays) = (span_message(since), group.failing);

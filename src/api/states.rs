@@ -151,7 +151,7 @@ pub enum SelfTest {
     Pending,
     /// The device could switch the node off.
     Passed,
-    /// It could not.
+    /// The self-test failed.
     Failed,
 }
 
@@ -219,7 +219,7 @@ pub enum ResourceState {
     Unknown,
     /// It runs although its group does not.
     Stray,
-    /// It runs without its group, and waits for its promotion.
+    /// It runs on a node that does not own its group, and has not been promoted.
     Unpromoted,
 }
 

@@ -1,4 +1,4 @@
-//! The versions that the nodes run, and the program that waits for a restart.
+//! The versions that the nodes run, and detection of an installed version that needs a restart.
 use crate::placement::rank_of;
 use crate::report::Report;
 use latido_core::io::version::NodeVersion;
@@ -35,8 +35,8 @@ pub fn differences(report: &Report) -> impl Iterator<Item = Message> {
     })
 }
 
-/// A message if this machine's engine does not run the installed program. The caller finds that
-/// out, because the engine may be of a release that cannot.
+/// A message if this machine's engine does not run the installed program. The client checks this
+/// itself, because an older engine cannot.
 pub fn pending_restart(report: &Report) -> Option<Message> {
     let running = format!("/proc/{}/exe", report.pid);
     let link = fs::read_link(&running).ok()?;

@@ -218,14 +218,15 @@ impl WatchReport {
         self.services.iter().any(|service| service.state == ServiceHealth::Failing)
     }
 
-    /// Its services in Minotaur's order: failing, disabled, then by name.
+    /// Its services as Minotaur (a web front end for mon) sorts them: failing, disabled, then by
+    /// name.
     pub fn in_order(&self) -> Vec<&WatchedService> {
         let mut all = Vec::from_iter(&self.services);
         all.sort_by_key(|it| (it.state != ServiceHealth::Failing, it.disabled.is_none(), &it.name));
         all
     }
 
-    /// Minotaur's order: failing, fully disabled, partly disabled, then the rest.
+    /// The sort rank, as in Minotaur: failing, fully disabled, partly disabled, then the rest.
     fn rank(&self) -> usize {
         let in_part = self.services.iter().any(|service| service.disabled.is_some());
         [self.is_failing(), self.disabled.is_some(), in_part].iter().take_while(|it| !**it).count()

@@ -42,9 +42,10 @@ pub struct HandOver {
 pub struct SeatOrders<Settings> {
     /// The present `[etcd]`.
     pub settings: Settings,
-    /// The number of clusters that the witness hears, without those that do not hear it.
+    /// The number of clusters that the witness hears, excluding those that do not hear it in
+    /// return.
     pub heard: usize,
-    /// A witness on this machine had the seat under this incarnation, at that time.
+    /// The incarnation and time at which an earlier witness on this machine held the seat.
     pub predecessor: Option<(Incarnation, Instant)>,
 }
 
@@ -131,7 +132,7 @@ pub struct VoteReport {
     pub group: String,
     /// The node that holds the vote.
     pub node: Option<String>,
-    /// For how long it has held it without interruption.
+    /// How long that node has held the vote without interruption.
     pub held_seconds: Option<u64>,
 }
 
@@ -200,7 +201,7 @@ pub struct SeatUpdate {
     pub votes: FleetVotes,
     /// After an attempt to release the seat: whether it succeeded.
     pub released: Option<bool>,
-    /// It is about to take the seat from a living holder.
+    /// This candidate is about to take the seat from a holder that is still alive.
     pub displaces: bool,
     /// The state to show.
     pub report: SeatReport,

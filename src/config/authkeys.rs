@@ -46,7 +46,7 @@ pub fn read(path: &Path, cluster: &str, report: &mut Diagnostics) -> Option<Clus
     let (active, keys) = parse(&bytes, file, report);
     let faulty = report.errors() > before;
     let secrets = keys.iter().any(|key| matches!(key.method, AuthMethod::Secret(_)));
-    // Without a secret there is nothing to protect from being read.
+    // Others must never write the file, but may read it if it has no secrets.
     if content.mode & if secrets { 0o066 } else { 0o022 } != 0 {
         let message = format!("{} (mode {:04o})", files::NOT_PRIVATE, content.mode);
         report.error(At::file(file), message, format!("chmod 600 {}", path.display()));

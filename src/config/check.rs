@@ -256,7 +256,7 @@ fn check_timing(timing: &RawTiming, report: &mut Diagnostics) {
     }
 }
 
-/// Only the rule `assume-dead` uses heartbeat wires.
+/// Validates heartbeat wires, which only the rule `assume-dead` uses.
 fn check_wires(raw: &Raw, report: &mut Diagnostics) {
     if let Some(first) = raw.wires.first()
         && raw.rule != Rule::AssumeDead

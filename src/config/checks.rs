@@ -175,7 +175,7 @@ impl Protocol {
 impl Check {
     /// A check with the default interval, timeout and thresholds.
     pub fn new(question: Question) -> Check {
-        // Postfix's postscreen(8) delays the end of its greeting by 6 s.
+        // Give SMTP longer: Postfix's postscreen(8) delays the end of its greeting by 6 s.
         let is_smtp = matches!(question, Question::Service { protocol: Protocol::Smtp, .. });
         let timeout = Duration::from_secs(if is_smtp { 10 } else { 5 });
         let every = Duration::from_secs(10);

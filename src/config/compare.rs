@@ -91,7 +91,7 @@ pub fn describe(resource: &Resource) -> String {
         ResourceSpec::Mount(mount) => {
             format!("mount {} on {}", mount.device, mount.directory.display())
         }
-        // `resource.name` may be the name of a replaced script.
+        // Do not use `resource.name`, which may be the name of a replaced script.
         kind @ (ResourceSpec::Drbd(_)
         | ResourceSpec::Route(_)
         | ResourceSpec::Source(_)
@@ -289,7 +289,7 @@ fn another_order(a: &NodeConfig, b: &NodeConfig) -> bool {
         differ && ours == theirs
     };
     let names = |config: &NodeConfig| config.links.iter().map(|link| link.name.clone()).collect();
-    // Interfaces and devices may have different names on the peer.
+    // Ignore the names of interfaces and devices, which may differ on the peer.
     let ends =
         |config: &NodeConfig| config.links.iter().map(|link| both_ends(&link.medium)).collect();
     differ(names(a), names(b)) || differ(ends(a), ends(b))

@@ -324,7 +324,7 @@ impl Diagnostics {
         self.items.into_iter().map(|item| item.1).collect()
     }
 
-    /// `weight`: the severity, and [`Diagnostic::stops_group`].
+    /// Adds a diagnostic. `weight`: the severity, and [`Diagnostic::stops_group`].
     fn add(&mut self, weight: (Severity, bool), at: At, message: String, cure: String) {
         let (severity, stops_group) = weight;
         let is_error = severity == Severity::Error;
@@ -340,7 +340,7 @@ impl Diagnostics {
         }
         let (line, column, length, source) = self.locate(at);
         let file = self.files.get(at.file).map(|file| file.path.clone()).unwrap_or_default();
-        // The cause may be hard to see: look-alike characters or leading zeros.
+        // Look for causes that are hard to see: look-alike characters or leading zeros.
         let written: String = source.chars().skip(column.saturating_sub(1)).take(length).collect();
         let written = written.trim_matches(['"', '\'']);
         let why = characters::explain(written).or_else(|| values::explain_zeros(written));

@@ -38,7 +38,7 @@ pub(super) enum Setting<'a> {
 pub(super) enum SettingValue<'a> {
     /// A name, or a keyword of the configuration file.
     Word(&'a str),
-    /// In the order of the file.
+    /// A list of names, in file order.
     Names(Vec<&'a str>),
     /// Most preferred node first.
     Prefer(Vec<&'a str>),

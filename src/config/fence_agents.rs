@@ -30,7 +30,7 @@ const NO_PROOF: [(&str, Template); 10] = [
     ("external/kdumpcheck", ids::fence_agent_kdump),
     ("suicide", ids::fence_agent_suicide),
 ];
-/// Relies on an administrator's confirmation, which counts like `latido confirm-dead`.
+/// The plug-in that asks an administrator, whose confirmation counts like `latido confirm-dead`.
 const ASKS: (&str, Template) = ("meatware", ids::fence_agent_person);
 
 /// Agents that switch the power of a physical or virtual machine, without the `fence_` prefix.

@@ -110,7 +110,7 @@ pub(super) fn read_except(
         Ok(content) => content,
         Err(message) => {
             let file = report.file(path, "");
-            // Only root may read a key file.
+            // Detect a permission error, which is expected for users other than root.
             let hidden = std::fs::File::open(path)
                 .is_err_and(|error| error.kind() == std::io::ErrorKind::PermissionDenied);
             let cure = match hidden {

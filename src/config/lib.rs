@@ -470,8 +470,8 @@ impl Resource {
         matches!(self.kind, ResourceSpec::Ipvs(_))
     }
 
-    /// Whether it keeps working if the daemon hangs. An address expires, and an IPVS table gets no
-    /// clients without it.
+    /// Whether it keeps working if the daemon hangs. Addresses do not, because they expire, and
+    /// neither does an IPVS table, which gets no clients without its address.
     pub fn outlasts_daemon(&self) -> bool {
         !self.is_address() && !self.is_ipvs()
     }
@@ -505,9 +505,9 @@ impl Resource {
                 return None;
             }
             _ if self.ends_by_kill() => Duration::from_secs(1),
-            // Pending writes must be flushed first.
+            // Allow time for flushing pending writes.
             ResourceSpec::Mount(_) | ResourceSpec::Drbd(_) => Duration::from_secs(5),
-            // Only its script can stop it.
+            // Allow the full timeout: only its script can stop it.
             _ => self.stop_timeout,
         };
         Some(self.monitoring.kill_timeout.unwrap_or(usual))

@@ -254,7 +254,7 @@ mod tests {
     #[test]
     fn a_turn_is_everybodys_frame_and_slot() {
         let bus = Bus { direction: Direction::Auto, slot: None, stations: 3, frame: 150 };
-        // At 9600 baud a byte takes 1.04 ms, a frame 156 ms, a slot 20 + 16 bytes.
+        // At 9600 baud a byte takes 1.04 ms, a frame 156 ms, and a slot 20 ms plus 16 byte times.
         let pace = bus.pace(9600);
         assert_eq!((pace.frame, pace.slot), (156_250, 20_000 + 16 * 1041));
         assert_eq!(pace.turn(), Duration::from_micros(3 * (156_250 + 36_656)));

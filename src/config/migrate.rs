@@ -143,7 +143,7 @@ fn group_table(config: &NodeConfig, group: &GroupConfig) -> String {
         .under("[[group]]")
 }
 
-/// `names` are the cluster's name and the group's name.
+/// The TOML entries specific to a resource type. `names`: the cluster's and the group's name.
 fn kind_fields(kind: &ResourceSpec, names: (&str, &str)) -> TomlEntries {
     match kind {
         ResourceSpec::Address(address) => address_fields(address, names),

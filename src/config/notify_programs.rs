@@ -19,7 +19,7 @@ pub struct NotifyProgram {
     pub timeout: Duration,
     /// The nodes that call it; empty: all.
     pub(super) nodes: Vec<String>,
-    /// The additional arguments, where they differ from the defaults.
+    /// Overrides for the arguments that are appended in keepalived's style.
     pub(super) kind: Option<String>,
     pub(super) name: Option<String>,
     pub(super) priority: Option<u32>,

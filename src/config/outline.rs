@@ -136,7 +136,7 @@ pub fn identity(resource: &Resource) -> String {
         ResourceSpec::Compose(compose) => compose.identity(),
         ResourceSpec::Run(run) => format!("run {}", run.command.join(" ")),
         ResourceSpec::Ocf(ocf) => format!("ocf {}", ocf.identity()),
-        // The device's name may differ between nodes.
+        // Leave out the device, whose name may differ between nodes.
         ResourceSpec::Mount(mount) => format!("mount {}", mount.directory.display()),
         ResourceSpec::Drbd(name) => format!("drbd {name}"),
         ResourceSpec::Route(route) => format!("route {}", route.text()),

@@ -42,7 +42,7 @@ pub struct Raw {
     pub uplinks: Vec<Uplink>,
     pub balance: super::balance::validate::RawBalance,
     pub monitor: super::monitor::MonPlan,
-    /// `None`: they could not be read, which has been reported.
+    /// The cluster keys; `None`: they could not be read, which has been reported.
     pub keys: Option<ClusterKeys>,
     pub links: Vec<Located<Medium>>,
     /// The source locations of the links that are direct cables.

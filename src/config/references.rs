@@ -12,8 +12,8 @@ use std::time::Duration;
 const REFERENCES_MAX: usize = 16;
 /// Maximum number of hosts in all references.
 const HOSTS_MAX: usize = 64;
-/// Routers answer echo requests at low priority, so a shorter silence means little. While a peer is
-/// late, reference hosts are pinged more often regardless.
+/// The minimum for `dead`. Routers answer pings at low priority, so a shorter silence means little.
+/// While a peer is late, reference hosts are pinged more often regardless.
 const DEAD_MIN: Duration = Duration::from_secs(1);
 const INTERVAL_MAX: Duration = Duration::from_secs(1);
 const CURE: &str =
@@ -80,7 +80,7 @@ pub(super) fn check(
     let written = |time: &Option<Located<Duration>>| time.as_ref().map(|time| time.value);
     let dead = written(&raw.dead).unwrap_or(timing.dead.max(DEAD_MIN));
     let interval = written(&raw.interval).unwrap_or((dead / 5).min(INTERVAL_MAX));
-    // Two nodes detect the same loss within `dead` plus one interval of each other.
+    // Default to twice `dead`: two nodes may notice the same loss `dead` plus one interval apart.
     let settle = match &raw.settle {
         Settle::Usual => Some(dead * 2),
         Settle::After(time) => Some(time.value),

@@ -22,7 +22,7 @@ pub enum Durability {
 /// An I/O error; the file is never partly written.
 pub fn replace_file(path: &Path, bytes: &[u8], mode: u32, outlives: Durability) -> io::Result<()> {
     let new = with_suffix(path, ".new");
-    // Left over from a crash before the rename.
+    // Remove a temporary file left by a crash before the rename.
     let _ = fs::remove_file(&new);
     NewFile::create(new, path, bytes, mode)?.replace(outlives)
 }

@@ -57,7 +57,7 @@ pub struct Mount {
 pub struct Compose {
     /// The absolute path of the file.
     pub file: PathBuf,
-    /// `None`: the one that is installed, or Docker if both are.
+    /// The container engine; `None`: whichever is installed, or Docker if both are.
     pub engine: Option<ContainerEngine>,
     /// The volumes and paths whose data need not move with the group.
     pub no_warn: Vec<String>,
@@ -94,7 +94,8 @@ impl Compose {
         directory.or(self.file.file_name()).unwrap_or_default().to_string_lossy().into_owned()
     }
 
-    /// The text that identifies the resource. The engine may differ between nodes.
+    /// The text that identifies the resource. It omits the container engine, which may vary by
+    /// node.
     pub fn identity(&self) -> String {
         format!("compose {}", self.file.display())
     }

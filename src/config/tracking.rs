@@ -40,7 +40,7 @@ pub(super) fn is_label_character(c: char) -> bool {
 pub(super) fn default_check(question: Question) -> Check {
     let mut check = Check::new(question);
     check.every = Duration::from_secs(1);
-    // Mail servers delay their greeting.
+    // Keep the longer timeout for SMTP, because mail servers delay their greeting.
     if !matches!(check.question, Question::Service { protocol: super::Protocol::Smtp, .. }) {
         check.timeout = Duration::from_secs(2);
     }

@@ -1,7 +1,7 @@
 //! Volumes: directories on a DRBD disk that Latido sets up and runs (docs/volumes.md).
 //!
 //! In its group, a volume is a DRBD resource, the mount of its file system, and a bind mount for
-//! each directory. The application so never sees `lost+found`, which `initdb` would refuse.
+//! each directory. That hides `lost+found` from the application; `initdb` would refuse it.
 use crate::write::{TomlEntries, entry};
 use crate::{GroupConfig, Mount, NodeConfig, ResourceSpec};
 use serde::{Deserialize, Serialize};
@@ -65,7 +65,7 @@ pub struct VolumeSize(u32);
 
 impl VolumeSize {
     const MIN_MIB: u32 = 32;
-    /// The bitmap of a larger one would not fit into the metadata file.
+    /// The maximum size. A larger volume's bitmap would not fit into the metadata file.
     const MAX_MIB: u32 = 1 << 20;
 
     /// The size in bytes.

@@ -382,7 +382,7 @@ fn login(login: &Option<Login>) -> TomlEntries {
     login.as_ref().map(fields).unwrap_or_default()
 }
 
-/// Its path, never its contents.
+/// Serialises the file's path, never its contents.
 impl ToToml for InlinedFile {
     fn toml(&self) -> String {
         self.file.toml()

@@ -105,7 +105,7 @@ impl Argument {
     }
 }
 
-// By hand: `untagged` would copy each nested message once for every level above it.
+// Implemented by hand: `untagged` would copy each nested message once for every level above it.
 impl<'de> Deserialize<'de> for Argument {
     fn deserialize<D: Deserializer<'de>>(from: D) -> Result<Argument, D::Error> {
         from.deserialize_any(ArgumentVisitor)

@@ -11,7 +11,7 @@ static SPANISH: LazyLock<Vec<(&str, &str)>> = LazyLock::new(|| {
 /// A language of messages.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Language {
-    /// Also that of the log and of JSON.
+    /// English, which is also the language of the log and of JSON.
     #[default]
     English,
     /// People are addressed as «usted».

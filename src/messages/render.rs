@@ -25,7 +25,7 @@ impl<'a> TextPiece<'a> {
 }
 
 pub(super) struct Renderer<'a> {
-    /// A function, so that a daemon that renders only English does not link the other catalogues.
+    /// Looks up a translation. A function pointer keeps other catalogues out of English-only code.
     pattern: fn(&str) -> Option<&'static str>,
     left: usize,
     out: &'a mut dyn FnMut(TextPiece<'_>),
@@ -48,7 +48,7 @@ impl<'a> Renderer<'a> {
         self.left = self.left.saturating_sub(1);
         let Some(source) = message.source() else { return (self.out)(TextPiece::Value(message)) };
         let pattern = if source.id == JOINED { Some("") } else { (self.pattern)(&source.id) };
-        // Another release may have given the same id other arguments.
+        // Translate only if the arguments fit: another release may use others for the same id.
         match pattern.filter(|pattern| self.left > 0 && fits(source, pattern)) {
             Some(pattern) => self.source(source, pattern),
             None => (self.out)(TextPiece::Words(message)),

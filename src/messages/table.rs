@@ -2,8 +2,8 @@
 use super::Message;
 use serde::{Deserialize, Serialize};
 
-/// Reports and replies have their texts as English strings, which programs rely on. This table
-/// travels with them, and has the id and the arguments of each.
+/// The id and arguments of each text in a report or reply. The text fields themselves stay English
+/// strings, which programs rely on, and this table is sent along with them.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct MessageTable(Vec<Message>);
 

@@ -28,7 +28,7 @@ pub(super) fn count(ledger: &Ledger, wanted: Span) -> Vec<(String, Availability)
         let open = (record.first_failure != 0).then_some((record.first_failure, None));
         let (mut outages, mut counted) = (Vec::new(), known.from);
         for (from, to) in over.chain(open) {
-            // During a partition, two nodes may have recorded overlapping outages.
+            // Trim overlaps: during a partition, two nodes may have recorded the same outage.
             let from = counted.max(from as f64);
             let span = Span { from, to: to.unwrap_or(known.to).min(known.to) };
             if span.to >= span.from {

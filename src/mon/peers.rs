@@ -195,7 +195,7 @@ fn connect(watcher: &Watcher, node: &str) -> io::Result<(TcpStream, SealContext)
     for (tried, address) in found.flatten().enumerate() {
         match handshake(watcher, node, &address) {
             Ok(connection) => return Ok(connection),
-            // The configured addresses may belong to other nodes.
+            // Keep only the first error or a refusal: later addresses may be other nodes'.
             Err(why) if tried == 0 || why.kind() == ErrorKind::ConnectionRefused => error = why,
             Err(_) => {}
         }

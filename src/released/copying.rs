@@ -1,8 +1,9 @@
-//! Macros that connect a released copy with the program's own type.
+//! Macros that connect the released copy of a type with the internal type.
 
-/// `From` inwards and `TryFrom` outwards, for a struct that was copied because of what it contains.
-/// The first fields are moved. Those in `lists` are vectors of other copies. A `new` field is a
-/// vector that the copy lacks, with the table and key that fill it.
+/// Implements `From` (released to internal) and `TryFrom` (back) for a struct that has a released
+/// copy because its fields do. The first fields are moved. Those in `lists` are vectors of other
+/// released copies. A `new` field is a vector that the copy lacks, given with the configuration
+/// table and key that fill it.
 macro_rules! conversions {
     ($copy:ident = $inner:ty { $($same:ident),+ } lists { $($list:ident),+ }
         $(new { $new:ident: $table:literal $key:literal })?) => {

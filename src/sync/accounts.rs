@@ -30,7 +30,7 @@ fn read(path: impl AsRef<Path>) -> String {
 
 /// The fields of each line, by its first one.
 fn records(text: &str) -> BTreeMap<&str, Vec<&str>> {
-    // The first of two lines with one name counts.
+    // Read backwards, so that the first of two lines with the same name wins.
     let lines = text.lines().rev().map(|line| line.split(':').collect::<Vec<_>>());
     lines.map(|fields| (fields[0], fields)).collect()
 }
@@ -73,7 +73,7 @@ pub(super) fn check_replacement(path: &Path, new: Option<&Path>) -> Result<(), M
     if names.is_empty() { Ok(()) } else { Err(msg!(sync_system_accounts, path, names)) }
 }
 
-/// Those of `names` for which two versions of a file differ in these fields.
+/// The `names` whose `fields` differ between two versions of an account file.
 fn changed(names: BTreeSet<String>, versions: [&str; 2], fields: &[usize]) -> Vec<String> {
     let [old, new] = versions.map(records);
     let differs = |name: &String| match (old.get(&**name), new.get(&**name)) {

@@ -16,7 +16,7 @@ pub(super) const OWN: &str = ".latido-sync";
 const TEMPORARY: &str = "new";
 pub(super) const PARTIAL: &str = "begun";
 const STAGED: &str = "staged";
-/// What is being deleted in the background.
+/// The subdirectory for files that are being deleted in the background.
 const TRASH: &str = "trash";
 /// The most staged files that are deleted synchronously, while a takeover waits.
 const DELETED_AT_ONCE: usize = 1000;
@@ -77,7 +77,7 @@ impl StagingArea {
         self.root != self.top
     }
 
-    /// The directory that it lies in.
+    /// The directory that contains the staging area.
     pub(super) fn parent(&self) -> &Path {
         self.own.parent().unwrap_or(&self.own)
     }
@@ -136,7 +136,7 @@ impl StagingArea {
         walk(&self.own.join(PARTIAL), &mut |path, _| _ = fs::remove_file(path));
     }
 
-    /// Removes it, unless it has something to resume.
+    /// Removes the staging area, unless it holds partial files that can be resumed.
     pub(super) fn remove(&self) {
         let (staged, trash) = (self.own.join(STAGED), self.own.join(TRASH));
         if has_more_than(&staged, DELETED_AT_ONCE) {
@@ -167,7 +167,7 @@ impl StagingArea {
         disk.map_or(u64::MAX, |it| it.f_bavail.saturating_mul(it.f_frsize))
     }
 
-    /// Whether its file system ignores case or permissions, as FAT does. It must exist.
+    /// Whether the file system ignores case or permissions, as FAT does. The area must exist.
     pub(super) fn is_lossy(&self) -> bool {
         let mode = fs::metadata(self.temporary()).map(|it| it.permissions().mode() & 0o777);
         mode.is_ok_and(|mode| mode != 0o700) || self.own.join(TEMPORARY.to_uppercase()).exists()

@@ -41,11 +41,11 @@ pub struct Conflicts {
     pub node: String,
     /// Its conflict copies, reviewed ones too.
     pub saved: Vec<ConflictCopy>,
-    /// They come from a damaged or unrelated copy: the other side's changes cannot be undone.
+    /// The node's copy was damaged or unrelated, so the other side's changes cannot be undone.
     pub is_partial: bool,
-    /// Files that it had deleted, and that are back.
+    /// Files that the node had deleted, and that sync has brought back.
     pub undeleted: Vec<PathBuf>,
-    /// The number of files that it does not overwrite or delete yet.
+    /// The number of files that the node will overwrite or delete only after a decision.
     pub held: u64,
     /// The names of some of those files.
     pub held_names: Vec<PathBuf>,
@@ -203,8 +203,8 @@ impl GroupFiles<'_> {
         })
     }
 
-    /// Whether keeping this node means its current files rather than its conflict copies, and those
-    /// files are not already authoritative.
+    /// Whether resolving in favour of this node needs `choose`: its versions are in its current
+    /// files, not in conflict copies, and those files are not authoritative yet.
     pub fn must_choose(&self, conflicts: &Conflicts) -> bool {
         let Some(copy) = self.group.copy_on(&conflicts.node) else { return false };
         match self.group.owner.as_deref() {

@@ -215,12 +215,12 @@ fn restore(batch: &Path, path: &Path, links: &mut LinkedCopies) -> io::Result<()
     let _ = fs::remove_file(&new);
     duplicate(&links.source(&place, path), &new, &|| false)?;
     let done = fs::rename(&new, path);
-    // If both are hard links to one file, the rename does nothing.
+    // Remove the temporary name: a rename leaves it if both names are links to one file.
     let _ = fs::remove_file(&new);
     done
 }
 
-/// A user may have replaced a directory with a symlink, and root would write to its target.
+/// Refuses a path through a user's symlink, which would make root write to the link's target.
 fn refuse_links(dir: &Path) -> io::Result<()> {
     let trusted = [0, rustix::process::geteuid().as_raw()];
     let is_foreign = |meta: fs::Metadata| meta.is_symlink() && !trusted.contains(&meta.uid());

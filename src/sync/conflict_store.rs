@@ -41,7 +41,7 @@ pub(super) struct ConflictStore {
     pub(super) dir: PathBuf,
     /// How long acknowledged copies are kept.
     pub(super) lasts: Duration,
-    /// Bytes of everything together.
+    /// The size limit for the whole store, in bytes.
     pub(super) room: u64,
 }
 
@@ -98,7 +98,7 @@ fn note_state(batch: &Path) -> StateFile<BatchInfo> {
 }
 
 fn note_of(batch: &Path) -> BatchInfo {
-    // The metadata file may have been lost in a power cut.
+    // Rebuild the metadata if its file was lost, for example in a power cut.
     note_state(batch).load().unwrap_or_else(|| {
         let (files, bytes) = measure(batch);
         let time = fs::metadata(batch).and_then(|meta| meta.modified()).unwrap_or(UNIX_EPOCH);
@@ -186,7 +186,7 @@ impl ConflictStore {
         all.map(|(_, note)| note.files).sum()
     }
 
-    /// Counts the batches that were being filled when the companion ended.
+    /// Recounts the files of batches that were still being filled when the companion exited.
     pub(super) fn count_unfinished(&self) {
         for (batch, _) in batches(&self.dir).iter().filter(|(_, note)| note.files == 0) {
             let _ = recount(batch);
@@ -288,7 +288,7 @@ impl Batch<'_> {
         Batch { reviewed: true, ..self.without_limit(true) }
     }
 
-    /// Saves one file, or a directory without its content. It stays where it is, too.
+    /// Saves one file, or a directory without its content. The original stays in place.
     pub(super) fn put(
         &mut self,
         path: &Path,
@@ -339,7 +339,7 @@ impl Batch<'_> {
             // Already saved in this batch.
             Err(error) if error.kind() == io::ErrorKind::AlreadyExists => Ok(()),
             Err(error) => {
-                // Empty directories would count as conflict copies.
+                // Remove the empty directories, which would count as conflict copies.
                 remove_with_parents(&dir, &to);
                 Err(failed(error))
             }
@@ -387,7 +387,7 @@ impl Batch<'_> {
     /// files kept and the first one's path.
     pub(super) fn settle(self, given_up: &dyn Fn() -> bool) -> Option<(usize, PathBuf)> {
         let dir = self.dir?;
-        // Another file may have the same size and time.
+        // Compare the inode too: another file may have the same size and time.
         let stays = |path: &Path, then: (u64, u64)| {
             fs::symlink_metadata(path).is_ok_and(|meta| (meta.ino(), version(path, &meta)) == then)
         };
@@ -439,11 +439,11 @@ pub(super) fn has_same_content(path: &Path, kept: &Path, given_up: &dyn Fn() -> 
 pub(super) fn remove_with_parents(batch: &Path, file: &Path) {
     let _ = fs::remove_file(file).or_else(|_| fs::remove_dir(file));
     let is_inside = |dir: &&Path| *dir != batch && dir.starts_with(batch);
-    // Some may never have been made.
+    // Ignore errors: some of the directories may never have been created.
     file.ancestors().skip(1).take_while(is_inside).for_each(|dir| _ = fs::remove_dir(dir));
 }
 
-/// Where a file of this full path is in a batch.
+/// The location in a batch of the file with this original path.
 pub(super) fn place_in(batch: &Path, path: &Path) -> PathBuf {
     batch.join(path.strip_prefix("/").unwrap_or(path))
 }

@@ -11,7 +11,7 @@ const JOURNALS: [&str; 3] = ["-journal", "-shm", "-wal"];
 const SQLITE_HEADER: [u8; 16] = *b"SQLite format 3\0";
 /// An SQLite file consists of pages of a multiple of this size.
 const SQLITE_PAGE_MIN: u64 = 512;
-/// A file that each data directory of a server has once.
+/// The file names that identify a database server's data directory.
 const MARKERS: [(&str, &str); 4] = [
     ("global/pg_control", "PostgreSQL"),
     ("ibdata1", "MariaDB or MySQL"),
@@ -37,7 +37,7 @@ pub(super) fn directory_of(path: &Path) -> Option<&Path> {
 }
 
 fn header(path: &Path) -> Option<[u8; 16]> {
-    // A user may have replaced the file with a link or a named pipe.
+    // Neither follow nor block: a user may have replaced the file with a symlink or a FIFO.
     let flags = OFlags::RDONLY | OFlags::NOFOLLOW | OFlags::NONBLOCK | OFlags::CLOEXEC;
     let mut header = [0; 16];
     File::from(rustix::fs::open(path, flags, Mode::empty()).ok()?).read_exact(&mut header).ok()?;

@@ -67,7 +67,7 @@ impl Differences {
         if differences.is_empty() {
             return Ok(());
         }
-        // A power cut may have left half a line.
+        // Start with a newline, in case a power cut left half a line.
         let mut lines = vec![b'\n'];
         for difference in differences {
             serde_json::to_writer(&mut lines, difference)?;
@@ -78,8 +78,8 @@ impl Differences {
         file.write_all(&lines).and_then(|()| file.sync_data())
     }
 
-    /// Records that the list is incomplete. Of a copy that was not whole, it is unknown which
-    /// files it had deleted and which it had lost.
+    /// Records that the list is incomplete: for an incomplete copy, deleted files cannot be
+    /// distinguished from lost ones.
     pub(super) fn mark_partial(&self) -> io::Result<()> {
         fs::DirBuilder::new().recursive(true).mode(0o700).create(&self.store.dir)?;
         fs::write(self.partial_mark(), "")
@@ -103,7 +103,7 @@ impl Differences {
         last.into_values().collect()
     }
 
-    /// Changes whenever the list does.
+    /// The list's length, used to detect changes to it.
     pub(super) fn length(&self) -> u64 {
         fs::metadata(&self.file).map_or(0, |meta| meta.len())
     }

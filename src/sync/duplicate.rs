@@ -20,18 +20,18 @@ const ATTRIBUTE_MAX: usize = 1 << 16;
 /// Hard-links `from` to `to`, or copies it if that is impossible. `from` must not be a directory.
 ///
 /// # Errors
-/// The kernel's; [`io::ErrorKind::Interrupted`]: it is not wanted any more. Nothing of it is left.
+/// An I/O error, or [`io::ErrorKind::Interrupted`] if cancelled. No partial copy is left.
 pub(super) fn duplicate(from: &Path, to: &Path, given_up: &dyn Fn() -> bool) -> io::Result<()> {
     match fs::hard_link(from, to) {
         Ok(()) => return Ok(()),
-        // Another file system, one without links, or a file that has too many.
+        // Fall back to a copy: different file systems, no hard link support, or too many links.
         Err(error) if is_for_a_copy(&error) => {}
         Err(error) => return Err(error),
     }
     copy_apart(from, to, given_up)
 }
 
-/// The duplicates of files with several names, which stay hard links on another file system.
+/// The copies made so far of hard-linked files, used to preserve the links on another file system.
 #[derive(Default)]
 pub(super) struct LinkedCopies(BTreeMap<(u64, u64), PathBuf>);
 
@@ -84,7 +84,7 @@ fn copy(from: &Path, to: &Path, meta: &Metadata, given_up: &dyn Fn() -> bool) ->
         let kind = FileType::from_raw_mode(meta.mode());
         return Ok(mknodat(CWD, to, kind, Mode::RUSR | Mode::WUSR, meta.rdev())?);
     }
-    // A user may have replaced the file with a link or a named pipe.
+    // Neither follow nor block: a user may have replaced the file with a symlink or a FIFO.
     let flags = OFlags::RDONLY | OFlags::NOFOLLOW | OFlags::NONBLOCK | OFlags::CLOEXEC;
     let source = File::from(rustix::fs::open(from, flags, Mode::empty())?);
     if source.metadata().map(|it| (it.dev(), it.ino()))? != (meta.dev(), meta.ino()) {
@@ -96,7 +96,7 @@ fn copy(from: &Path, to: &Path, meta: &Metadata, given_up: &dyn Fn() -> bool) ->
     }
     let mut end = 0;
     loop {
-        // Holes stay holes.
+        // Skip holes, so that a sparse file stays sparse.
         let start = match seek(&source, SeekFrom::Data(end)) {
             Err(Errno::NXIO) => {
                 return target.set_len(end.max(source.metadata()?.len().min(meta.len())));

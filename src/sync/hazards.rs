@@ -21,7 +21,7 @@ pub(super) struct FileHazards {
 }
 
 impl FileHazards {
-    /// `mapped`: the result of [`crate::open_files::mapped`].
+    /// Searches the files of `sync`. `mapped`: the result of [`crate::open_files::mapped`].
     pub(super) fn search(sync: &FileSync, mapped: &BTreeSet<(u64, PathBuf)>) -> FileHazards {
         let (roots, silenced) = (&sync.paths, Patterns::new(&sync.no_warn));
         let (mut found, mut maps, mut owners) = (BTreeSet::new(), BTreeSet::new(), BTreeMap::new());

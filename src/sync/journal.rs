@@ -13,7 +13,7 @@ use std::os::unix::fs::DirBuilderExt;
 use std::path::{Path, PathBuf};
 
 const FILE: &str = "commit";
-/// For more changed directories, the whole file system is flushed.
+/// Maximum number of directories flushed one by one. Beyond it, the whole file system is flushed.
 const FLUSHED_MAX: usize = 32;
 
 /// One change to the served files. Repeating it changes nothing.
@@ -26,19 +26,19 @@ pub(super) struct CommitStep {
     pub(super) staged: Option<WirePath>,
 }
 
-/// Deletions, with a directory after its contents; then the others, with a directory before them.
+/// The ordered steps of a commit: deletions (children first), then the rest (parents first).
 #[derive(Debug, Default, Serialize, Deserialize)]
 pub(super) struct CommitJournal {
     pub(super) steps: Vec<CommitStep>,
 }
 
 impl CommitJournal {
-    /// Writes it to the disk. The staged files must be there already.
+    /// Writes the journal to disk. The staged files must have been flushed already.
     pub(super) fn write(&self, area: &StagingArea) -> io::Result<()> {
         replace_file(&area.own.join(FILE), &serde_json::to_vec(self)?, 0o600, Durability::PowerCut)
     }
 
-    /// Removes it. Its steps must not be repeated with what is staged afterwards.
+    /// Removes the journal, so that its steps are not applied to files staged later.
     pub(super) fn remove(area: &StagingArea) -> io::Result<()> {
         match fs::remove_file(area.own.join(FILE)) {
             Err(error) if error.kind() == ErrorKind::NotFound => Ok(()),
@@ -55,7 +55,8 @@ impl CommitJournal {
                 Err(error) => first = first.and(Err((step.path.0.clone(), error))),
             }
         }
-        // Last, because the steps have changed their times. The next comparison repairs a failure.
+        // Set directory attributes last, because the steps change directory times. The next
+        // comparison repairs a failure.
         for (path, (staged, meta)) in directories {
             let path = if roots.contains(path) { &path.join("") } else { path };
             let _ = copy_metadata(staged, path, &meta);
@@ -87,7 +88,7 @@ impl CommitStep {
             let remove =
                 || if meta.is_dir() { fs::remove_dir(path) } else { fs::remove_file(path) };
             return match keeping_time(parent, remove) {
-                // It has excluded files.
+                // Keep a directory that still contains excluded files.
                 Err(error) if error.kind() == ErrorKind::DirectoryNotEmpty => Ok(None),
                 removed => removed.map(|()| None),
             };
@@ -109,7 +110,7 @@ impl CommitStep {
 
 fn move_file(from: &Path, to: &Path) -> io::Result<()> {
     match fs::rename(from, to) {
-        // A btrfs subvolume is no mount, so it has no staging area.
+        // Go through a copy beside the target: a btrfs subvolume has no staging area of its own.
         Err(error) if error.kind() == ErrorKind::CrossesDevices => {
             let beside = to.with_file_name(crate::area::OWN);
             let _ = fs::remove_file(&beside);
@@ -131,7 +132,7 @@ pub(crate) fn recover(roots: &[PathBuf]) -> Option<io::Result<()>> {
             let journal: CommitJournal = serde_json::from_slice(&text)?;
             let mut staged = journal.steps.iter().filter_map(|step| step.staged.as_ref());
             if !staged.all(|it| areas.iter().any(|area| it.0.starts_with(&area.own))) {
-                // One of its disks is missing.
+                // A disk that the commit needs is missing.
                 return Err(ErrorKind::NotFound.into());
             }
             journal.apply(roots).map_err(|(_, error)| error).and(journal.flush(&areas))

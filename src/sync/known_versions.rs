@@ -90,7 +90,7 @@ impl KnownVersions {
         KnownVersions { file: dir.join(FILE), all: Mutex::new(None) }
     }
 
-    /// Whether the other node has had it.
+    /// Whether the other node has had this version.
     pub(super) fn has(&self, version: u64) -> bool {
         let mut all = self.lock();
         all.get_or_insert_with(|| self.read()).has(version)
@@ -137,7 +137,7 @@ impl KnownVersions {
     fn append(&self, bytes: &[u8]) -> std::io::Result<()> {
         self.make_directory()?;
         let mut file = OpenOptions::new().append(true).create(true).mode(0o600).open(&self.file)?;
-        // Half a version, from a power cut, would shift all that follow.
+        // Cut off a partial entry left by a power cut, which would misalign all later ones.
         let length = file.metadata()?.len();
         let half = length % WIDTH as u64;
         if length > LENGTH_MAX {

@@ -78,7 +78,7 @@ const REMIND: Duration = Duration::from_secs(10);
 
 /// The entry point of the process. Returns the exit code.
 pub fn run() -> u8 {
-    // It reads and writes the files of all users.
+    // Run as root, to read and write the files of all users.
     let root = |_: &_| companion::Privileges::Root;
     companion::main(c"latido-sync", AfterEngine::Killed, Client::sync_settings, root, work)
 }

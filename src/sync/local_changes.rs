@@ -21,9 +21,9 @@ use std::time::{Duration, Instant};
 
 /// The intervals for reading the kernel's queue: during a commit, and otherwise.
 const PAUSES: (Duration, Duration) = (Duration::from_millis(50), Duration::from_secs(1));
-/// How long the first comparison waits for the watch. One that begins earlier proves nothing.
+/// How long the first comparison waits for the watch. Without it, local changes could be missed.
 const READY: Duration = Duration::from_secs(5);
-/// How long a takeover waits for a read of that queue.
+/// How long a takeover waits for the last read of the kernel's event queue.
 const LAST_READ_TIMEOUT: Duration = Duration::from_millis(200);
 /// The polling interval while waiting for the watcher thread.
 const POLL_INTERVAL: Duration = Duration::from_millis(2);
@@ -59,13 +59,13 @@ struct LocalWatchState {
     /// The paths that the receiver is changing, with the inode of each directory that should
     /// remain. Events alone would not reveal that another program has moved such a directory.
     own: BTreeMap<PathBuf, Option<u64>>,
-    /// Those of them that it has written. An event does not show who has deleted one.
+    /// The paths in `own` that the receiver has written. Events do not show who deletes a file.
     arrived: BTreeSet<PathBuf>,
     /// Counts the reads that may have found a local change.
     count: u64,
     /// The value of `count` up to which local changes have been repaired.
     repaired: Option<u64>,
-    /// What the receiver has not taken yet.
+    /// The local changes that the receiver has not collected yet.
     found: LocalChanges,
     /// Watching is paused during a first copy, which would flood the kernel's queue.
     paused: bool,
@@ -196,7 +196,7 @@ impl LocalWatcher {
         let end = Instant::now() + LAST_READ_TIMEOUT;
         while Instant::now() < end {
             if let Ok(mut state) = self.state.try_lock() {
-                // This makes it check for replaced directories too.
+                // Waking the watcher makes it check for replaced directories too.
                 state.changes.iter().for_each(|changes| changes.waker().set());
                 self.process_events(&mut state);
                 return (
@@ -215,7 +215,7 @@ impl LocalWatcher {
             return;
         }
         if state.changes.as_ref().is_some_and(|changes| changes.coverage().unwatched > 0) {
-            // A partial watch proves nothing, and would keep rescanning the unwatched directories.
+            // Drop a partial watch: it proves nothing, and keeps rescanning unwatched directories.
             state.changes = None;
         }
         let seen = state.changes.as_mut().and_then(|changes| changes.read(Duration::ZERO).ok());

@@ -22,14 +22,14 @@ pub(super) fn writer_of(path: &Path) -> Option<PathBuf> {
 /// Whether `descriptor` has `path` open for writing.
 pub(super) fn writes(descriptor: &Path, path: &Path) -> bool {
     let identity = |path: &Path| fs::metadata(path).ok().map(|it| (it.dev(), it.ino()));
-    // Names first: `stat` would hang on a dead NFS server's files.
+    // Compare names first: `stat` would hang on a dead NFS server's files.
     fs::read_link(descriptor).is_ok_and(|it| it.file_name() == path.file_name())
         && fs::symlink_metadata(descriptor).is_ok_and(|link| link.mode() & 0o200 != 0)
         && identity(descriptor).is_some_and(|it| Some(it) == identity(path))
 }
 
-/// The inodes and names of the files with a shared, writable memory map. A process in a container
-/// has another path for them.
+/// The inodes and names of the files with a shared, writable memory map. Full paths are not used,
+/// because they differ inside a container.
 pub(super) fn mapped() -> BTreeSet<(u64, PathBuf)> {
     let file = |line: &[u8]| {
         let mut fields = line.splitn(6, |byte| *byte == b' ');

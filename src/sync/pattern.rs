@@ -75,11 +75,11 @@ struct Pattern {
 #[derive(Clone, Debug, PartialEq, Eq)]
 enum PatternToken {
     Byte(u8),
-    /// `?` and `[…]`: one of these.
+    /// `?` and `[…]`: one byte from this set.
     OneOf(ByteSet),
-    /// `*`: any number, but no slash.
+    /// `*`: any number of characters other than a slash.
     Star,
-    /// `**`: any number.
+    /// `**`: any number of characters.
     Stars,
 }
 
@@ -430,7 +430,7 @@ mod tests {
         let output = output.expect("this test needs rsync: install it");
         let text = String::from_utf8(output.stdout).expect("UTF-8");
         let lines = text.lines().map(|line| line.trim_end_matches('/').to_owned());
-        // It writes a backslash before `#` and digits only.
+        // No unescaping is needed: rsync escapes a backslash only before `#` and digits.
         lines.filter(|line| line != "." && !line.starts_with("created ")).collect()
     }
 

@@ -28,7 +28,7 @@ const UNAUTHENTICATED_MAX: usize = 64;
 const SAME_MAX: usize = 8;
 /// The listen(2) backlog.
 const BACKLOG: i32 = 32;
-/// Between two tries to open the port.
+/// The pause between attempts to open the port.
 const PAUSE: Duration = Duration::from_secs(2);
 /// The interval between checks for missing programs and keys.
 const POLL_INTERVAL: Duration = Duration::from_secs(5);
@@ -192,7 +192,8 @@ impl SyncPort {
                 *lock(&self.0.refuses) = None;
                 pass = None;
             } else if text.starts_with(NO_DIRECTORY) {
-                // Stopping the system's sshd removes that directory. The peer will retry.
+                // Recreate the directory, which stopping the system's sshd removes. The peer
+                // retries.
                 self.prepare();
             } else if let Some(why) = obstacle(text.trim()) {
                 *lock(&self.0.refuses) = Some(why);
@@ -200,7 +201,7 @@ impl SyncPort {
             line.clear();
             silent = false;
         }
-        // It logs every client, except those that the system's access lists reject.
+        // If sshd logged nothing, suspect hosts.deny: it logs every client not rejected there.
         let denied = std::fs::read_to_string("/etc/hosts.deny").unwrap_or_default();
         if silent && denies(&denied) {
             let why = msg!(sync_hosts_deny);
@@ -257,7 +258,7 @@ fn shell(accounts: &str) -> Result<(), Message> {
     }
 }
 
-/// Takes IPv4 and IPv6; without IPv6 in the kernel, IPv4 alone.
+/// Listens on IPv4 and IPv6, or only on IPv4 if the kernel has no IPv6.
 fn listener() -> io::Result<TcpListener> {
     let open = |domain, address: IpAddr| -> io::Result<TcpListener> {
         let socket = Socket::new(domain, Type::STREAM, Some(Protocol::TCP))?;

@@ -35,7 +35,7 @@ pub(super) fn find(name: &str) -> Option<PathBuf> {
     latido_platform::user_program::find(name.as_ref(), &PLACES)
 }
 
-/// Those that are missing here, each with the fix.
+/// The required programs that are missing here, each with the fix.
 pub fn missing() -> Vec<Message> {
     let manager = MANAGERS.iter().find(|(program, ..)| find(program).is_some());
     let needed = NEEDED.iter().filter(|(name, _)| find(name).is_none());

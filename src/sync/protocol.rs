@@ -24,7 +24,7 @@ pub(super) const LINE_MAX: u64 = 4 << 20;
 /// The most entries that are taken from the backlog at once.
 pub(super) const ENTRIES_MAX: usize = 4096;
 
-/// A larger file does not hold up the others while it is being written. In bytes.
+/// The size in bytes above which a file that is being written does not delay other files.
 pub(super) const BIG: u64 = 4 << 20;
 /// The most names in a [`HeldFiles`].
 const HELD_MAX: usize = 1000;
@@ -35,11 +35,11 @@ const HELD_MAX: usize = 1000;
 pub(super) struct Hello {
     pub(super) group: String,
     pub(super) node: String,
-    /// Its copy; `None`: its release has no generation records.
+    /// The record of the receiver's copy; `None`: its release has no generation records.
     pub(super) replica: Option<Replica>,
-    /// A person has moved the group away from it, though its copy may be the better one.
+    /// A person has moved the group away from the receiver, though its copy may be the better one.
     pub(super) yields: bool,
-    /// Its release asks for cuts, and compares what diverged copies have written.
+    /// The receiver's release asks for cuts, and compares what diverged copies have written.
     pub(super) cuts: bool,
 }
 
@@ -54,15 +54,15 @@ pub(super) struct Welcome {
     pub(super) messages: MessageTable,
     /// The term in which the sender owns the group.
     pub(super) term: u32,
-    /// Its configuration, which must match the receiver's.
+    /// The owner's configuration, which must match the receiver's.
     pub(super) paths: Vec<WirePath>,
     pub(super) exclude: Vec<String>,
     /// As in [`ChangeBatch`].
     pub(super) unseen: bool,
     pub(super) log: Option<ChangeLog>,
-    /// Its copy; `None`: its release has no generation records.
+    /// The record of the owner's copy; `None`: its release has no generation records.
     pub(super) replica: Option<Replica>,
-    /// `None`: it takes no cuts for this receiver.
+    /// Where the owner keeps its files; `None`: it takes no cuts for this receiver.
     pub(super) layout: Option<OwnerLayout>,
 }
 
@@ -72,7 +72,7 @@ pub(super) struct Welcome {
 pub(super) struct OwnerLayout {
     /// The directory that has the frozen copies under their full paths.
     pub(super) frozen: WirePath,
-    /// Those of the `paths` that are no directories.
+    /// The entries of `paths` that are not directories.
     pub(super) single_files: Vec<WirePath>,
     /// The types of their file systems (statfs(2)).
     pub(super) file_systems: Vec<u32>,
@@ -85,7 +85,7 @@ pub(super) enum AccountKind {
     Group,
 }
 
-/// An account that owns files on the owner.
+/// An account that owns files on the sending node.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) struct UsedAccount {
     pub(super) kind: AccountKind,
@@ -97,9 +97,9 @@ pub(super) struct UsedAccount {
 /// A receiver's request for the next cut, or for permission to commit.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) struct CutRequest {
-    /// The answer repeats it.
+    /// The request's ID, repeated in the answer.
     pub(super) ticket: u64,
-    /// It has staged the last cut, and fetched nothing since.
+    /// The receiver has staged the last cut, and fetched nothing since.
     pub(super) has_cut: bool,
 }
 
@@ -126,7 +126,7 @@ pub(super) enum EntrySource {
     Frozen,
     /// It does not exist.
     Absent,
-    /// The entry is only a rename. Others describe both paths.
+    /// The entry is only a rename hint. The old and the new path have entries of their own.
     Hint,
 }
 
@@ -149,9 +149,9 @@ pub(super) struct ChangeBatch {
     pub(super) number: u64,
     pub(super) entries: Vec<ChangeEntry>,
     pub(super) signal: Option<CutSignal>,
-    /// `None`: they are unchanged.
+    /// The accounts that own the files; `None`: unchanged.
     pub(super) accounts: Option<Vec<UsedAccount>>,
-    /// The bytes of their files.
+    /// The total size of the entries' files, in bytes.
     pub(super) size: u64,
     /// With these entries the receiver has everything that the owner knows of.
     pub(super) last: bool,
@@ -164,11 +164,11 @@ pub(super) struct ChangeBatch {
     pub(super) unseen: bool,
     /// With `unseen` and `whole`: the changes that the owner did observe.
     pub(super) log: Option<ChangeLog>,
-    /// What the receiver's copy is once it has committed all batches up to this one.
+    /// The record of the receiver's copy once it has committed all batches up to this one.
     pub(super) reaches: Option<Replica>,
     /// The age of the oldest change that the receiver lacks, in milliseconds; 0 if there is none.
     pub(super) behind_ms: u64,
-    /// What it lacks, these entries included.
+    /// What the receiver lacks, including this batch's entries.
     pub(super) files: u64,
     pub(super) bytes: u64,
 }
@@ -177,9 +177,9 @@ pub(super) struct ChangeBatch {
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub(super) struct ChangeEntry {
-    /// Its full path. What is not there any more is to be removed.
+    /// Its full path. If that no longer exists on the owner, the receiver removes it.
     pub(super) path: WirePath,
-    /// It is a directory that is new here with all that is in it.
+    /// The entry is a new directory, and covers all its contents.
     pub(super) tree: bool,
     /// Its path before a rename. The receiver can repeat the rename instead of fetching it.
     pub(super) from: Option<WirePath>,
@@ -213,7 +213,7 @@ pub(super) struct ReceiverReport {
     /// The number of the last batch that is on its disk.
     pub(super) done: u64,
     pub(super) request: Option<CutRequest>,
-    /// Everything has been compared, and is as the owner had it when that began.
+    /// A full comparison has finished: the copy matches the owner's files as of its start.
     pub(super) compared: bool,
     /// What a comparison has still to fetch.
     pub(super) left: Amount,
@@ -224,9 +224,9 @@ pub(super) struct ReceiverReport {
     pub(super) messages: MessageTable,
     /// What it lacks besides the batches: files changed by hand, and in release 0.2.0 big files.
     pub(super) deferred: Amount,
-    /// From release 0.2.0: the versions of big files that have arrived since.
+    /// Sent by release 0.2.0: the versions of deferred big files that have now arrived.
     pub(super) fetched: Vec<u64>,
-    /// The generation that its record has, on its disk.
+    /// The generation in the receiver's on-disk record.
     pub(super) reached: Option<Generation>,
 }
 
@@ -235,7 +235,7 @@ pub(super) struct ReceiverReport {
 #[serde(default)]
 pub(super) struct HeldFiles {
     pub(super) files: u64,
-    /// The first ones.
+    /// The names of the first few files.
     pub(super) names: Vec<WirePath>,
 }
 

@@ -36,7 +36,7 @@ use std::time::{Duration, Instant};
 
 /// The owner sends a batch every 2 s. The connection is closed after this much silence.
 const SILENCE: Duration = Duration::from_secs(20);
-/// Before the next attempt to reach the owner.
+/// The back-off between attempts to reach the owner.
 const AGAIN: Backoff = Backoff::millis(500, 3000);
 /// A connection that lasts this long resets the back-off.
 const GOOD: Duration = Duration::from_secs(60);
@@ -77,10 +77,10 @@ struct ReceiverShared {
     /// The owner may send although this copy is the better one.
     yields: AtomicBool,
     halt: Halt,
-    /// There is something to do, perhaps.
+    /// Wakes the worker when there may be work.
     work: Arc<Wake>,
     state: Mutex<ReceiverState>,
-    /// To the owner, while it is connected.
+    /// The pipe to the owner, while it is connected.
     owner: Mutex<Option<Arc<OwnedFd>>>,
     /// The worker is waiting for the disk, and changes nothing meanwhile.
     flushing: Mutex<bool>,
@@ -200,7 +200,7 @@ impl Receiver {
         lock(&self.shared.copy.held).clone()
     }
 
-    /// What has failed, or waits, is tried again at once.
+    /// Retries failed or delayed work at once.
     pub(super) fn retry(&self) {
         *lock(&self.shared.copy.held) = HeldFiles::default();
         lock(&self.shared.state).retry(Instant::now());
@@ -266,7 +266,7 @@ impl ReceiverShared {
         Ok(())
     }
 
-    /// Connects, and listens as long as it lasts. Returns why it has ended.
+    /// Connects to the owner and reads until the session ends. Returns why it ended.
     fn run_session(&self) -> io::Result<Message> {
         let ssh = lock(&self.ssh).clone();
         let Some((program, words)) = ssh.split_first() else {
@@ -316,7 +316,7 @@ impl ReceiverShared {
         if let Some(why) = &welcome.refused {
             return Err(msg!(sync_refused, why = welcome.messages.get(why)));
         }
-        // With a higher term, it is this node's engine that is behind (rule 12).
+        // Refuse only a lower term: a higher one means that our engine is behind (rule 12).
         let (term, present) = (welcome.term, self.term);
         if term < present {
             return Err(msg!(sync_old_term, term, present));
@@ -365,7 +365,7 @@ impl ReceiverShared {
         let report = &ReceiverReport { deferred: lock(&self.state).deferred(), ..report };
         let owner = lock(&self.owner).clone();
         if let Some(owner) = owner {
-            // If it is gone, the other thread notices it.
+            // Ignore errors: the thread that reads from the owner notices a lost connection.
             let _ = send(&owner, &line_of(report));
         }
     }

@@ -90,7 +90,7 @@ pub(super) struct ReceiverState {
     left: Amount,
     waiting: VecDeque<ChangeBatch>,
     entries: usize,
-    /// The numbers of the last batch that was taken, and of the last one that was committed.
+    /// The numbers of the last batch taken from the queue, and of the last one committed.
     taken: u64,
     arrived: u64,
     /// Changes were skipped, so a comparison is required.
@@ -196,7 +196,7 @@ impl ReceiverState {
         (self.files, self.bytes) = (batch.files, batch.bytes);
         self.by_content |= batch.by_content;
         if batch.whole || batch.by_content {
-            // Release 0.2.0 expects a report for each comparison that has begun.
+            // Interrupt only with cuts: release 0.2.0 expects a report for each started comparison.
             if self.takes_cuts {
                 self.cut = CutProgress::Overtaken;
             }
@@ -295,7 +295,7 @@ impl ReceiverState {
             local.more |= before.more;
             local.paths.extend(before.paths.into_iter().take(ENTRIES_MAX));
         }
-        // A comparison repairs all of it.
+        // If the list of changes is incomplete, drop it: a full comparison repairs everything.
         self.repairing += u64::from(local.more && self.repairing == 0);
         self.local = Some(local).filter(|local| !local.more);
     }
@@ -351,14 +351,14 @@ impl ReceiverState {
         (self.comparing, self.covers) = (now, self.needs);
         self.cut = CutProgress::Pending;
         (self.needs_comparison, self.blocked) = (false, false);
-        // Unless another one is requested meanwhile.
+        // Postpone the next comparison indefinitely; a new request brings it forward.
         self.compare_at = now + Duration::from_secs(366 * 86_400);
     }
 
     /// Records how much the comparison has left to fetch.
     pub(super) fn progressed(&mut self, left: Amount) -> ReceiverReport {
         self.left = left;
-        // The connection works again, and the comparison may take hours.
+        // Clear a connection error now, not after the comparison, which may take hours.
         let ended = self.trouble.take_if(|_| self.lost && !self.needs_comparison);
         ReceiverReport { left, trouble: ended.map(|_| String::new()), ..ReceiverReport::default() }
     }
@@ -373,7 +373,8 @@ impl ReceiverState {
         if !self.needs_comparison && self.trouble.is_none() {
             self.arrived = self.taken;
             if self.last && self.waiting.is_empty() && self.deferred().files == 0 {
-                // A takeover reports this backlog, and the owner may die before it confirms it.
+                // Clear the backlog now: a takeover reports it, and the owner may die before
+                // updating it.
                 (self.oldest, self.files, self.bytes) = (None, 0, 0);
             }
         }
@@ -385,7 +386,7 @@ impl ReceiverState {
         self.left = Amount::default();
         if self.needs_comparison || self.is_connected && matches!(self.cut, CutProgress::Overtaken)
         {
-            // The owner would mistake this comparison for the one that it is waiting for.
+            // Do not report this comparison: the owner would take it for the one that it awaits.
             self.compare_at = self.compare_at.min(now + self.pause);
             return ReceiverReport { done: self.arrived, ..ReceiverReport::default() };
         }
@@ -453,7 +454,7 @@ impl ReceiverState {
         let unreached = self.unreached.as_ref().filter(|(since, _)| now - *since >= GRACE_PERIOD);
         let owner = &self.owner;
         let unreached = unreached.map(|(_, why)| msg!(sync_not_receiving, owner, why));
-        // The connection's own error is the better explanation.
+        // While disconnected, hide the transfer's error: the connection's own explains more.
         let trouble = self.trouble.clone().filter(|_| self.is_connected || !self.lost);
         unreached
             .into_iter()

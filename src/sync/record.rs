@@ -22,7 +22,7 @@ impl RecordWriter {
     pub(super) fn open(sync: &FileSync, place: &Path, runtime: &Path) -> RecordWriter {
         let file = RecordFile::new(sync, place, runtime);
         if !file.refresh() {
-            // The engine could not leave it in the runtime directory.
+            // Load the record here, since the engine could not put it in the runtime directory.
             file.load(&[]);
             file.verify();
         }

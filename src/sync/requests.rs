@@ -14,7 +14,7 @@ use std::path::Path;
 use std::process::Command;
 use std::time::Duration;
 
-/// The other node may be restoring many files.
+/// The reply timeout. It is long, because the other node may be restoring many files.
 const TIMEOUT: Duration = Duration::from_secs(86_400);
 
 /// A query about one group's files.
@@ -83,7 +83,7 @@ pub(super) struct SavedFile {
     pub(super) reviewed: bool,
     /// It is undo data for a change by the owner, not a conflict copy.
     pub(super) undo: bool,
-    /// The copy that it comes from was not whole, so that side cannot be restored as a whole.
+    /// The file comes from an incomplete copy, so that node's files cannot all be restored.
     #[serde(default)]
     pub(super) partial: bool,
 }
@@ -96,7 +96,7 @@ pub enum RestoreStep {
     Restore,
     /// The pending deletion is carried out.
     Delete,
-    /// Both have changed it: it stays, and so does the conflict copy.
+    /// Both nodes have changed the file, so it and its conflict copy are both kept.
     Both,
     /// It stays, because the other node's version was not saved for lack of room.
     Unsaved,

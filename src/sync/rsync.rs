@@ -24,7 +24,7 @@ use std::time::Duration;
 /// No output timeout: rsync is silent while it copies a file. Its own timeout is an hour, which
 /// allows for reading a large file to compare its content.
 const SILENCE: Duration = Duration::MAX;
-/// What stands before the numbers of entries, of directories and of bytes in `--stats`.
+/// The labels of the entry, directory and byte counts in the output of `--stats`.
 const STATISTICS: [&str; 3] = ["Number of files: ", "dir: ", "Total file size: "];
 const TIMEOUT: &str = "--timeout=3600";
 
@@ -64,7 +64,7 @@ pub(super) enum RsyncScope<'a> {
     Everything,
     /// These directories with all that is in them.
     Trees(&'a [PathBuf]),
-    /// These alone.
+    /// Only these paths, without recursion.
     These(&'a [PathBuf]),
     /// The directory itself, without what is in it.
     Itself,
@@ -90,7 +90,7 @@ pub(super) struct RsyncItem {
     /// It is a directory on the owner or, if the owner no longer has it, on this node.
     pub(super) is_dir: bool,
     pub(super) bytes: u64,
-    /// When it was modified at the owner's, in seconds since 1970.
+    /// Its modification time on the owner, in seconds since 1970.
     pub(super) modified: Option<i64>,
     /// Relative to the copied directory; empty: that directory.
     pub(super) name: PathBuf,
@@ -133,8 +133,8 @@ impl Rsync<'_> {
         self.run((area, from), scope, (false, exact), each)
     }
 
-    /// Fetches all of a directory but its big files. Returns how much the owner has, without
-    /// directories: a line for each file would cost time on both ends of the pipe.
+    /// Fetches a directory except for its big files. Returns the owner's totals, not counting
+    /// directories. Files are not listed one by one, which would slow both sides.
     pub(super) fn fetch_all(&self, area: &StagingArea) -> Result<Amount, RsyncError> {
         let mut all = Amount::default();
         self.run((area, &area.root), RsyncScope::Everything, (false, false), &mut |line| {
@@ -155,7 +155,7 @@ impl Rsync<'_> {
         Ok(all)
     }
 
-    /// Fetches files of another directory of the other node's into one here.
+    /// Fetches files from a given directory on the other node into a local one.
     pub(super) fn fetch_from(
         &self,
         from: &Path,
@@ -254,7 +254,7 @@ impl Rsync<'_> {
             letters.extend(given.then_some(letter));
         }
         let mut command = self.program(&letters);
-        // Two changes within a second differ in their nanoseconds.
+        // Compare nanoseconds where possible, to distinguish two changes within a second.
         command.arg(format!("--modify-window={}", coarse.map_or(-1, |step| i32::from(step) - 1)));
         command.args(["--outbuf=L", "--8-bit-output", "--no-human-readable"]);
         let afresh = is_afresh(scope, dry);
@@ -267,12 +267,12 @@ impl Rsync<'_> {
         command.args(self.sync.exclude.iter().map(|pattern| format!("--exclude={pattern}")));
         match scope {
             _ if area.is_for_a_file() => command.arg("--ignore-missing-args"),
-            // It touches nothing that has appeared here meanwhile.
+            // A first copy must not overwrite files that have appeared here meanwhile.
             _ if afresh => {
                 command.args(["-r", "--ignore-existing"]).arg(format!("--max-size={BIG}"))
             }
             RsyncScope::Everything | RsyncScope::Trees(_) => command.args(["-r", "--delete"]),
-            // A staged directory makes way for a file.
+            // `--force` lets a file replace a staged directory.
             RsyncScope::These(_) => command.args(["-d", "--force"]),
             RsyncScope::Itself => command.args(["-d", "--exclude=/*"]),
         };
@@ -291,7 +291,7 @@ impl Rsync<'_> {
     }
 }
 
-/// Everything is fetched at once only into an empty directory.
+/// Whether this run is a first copy, the only kind that fetches everything at once.
 fn is_afresh(scope: RsyncScope<'_>, dry: bool) -> bool {
     !dry && matches!(scope, RsyncScope::Everything)
 }
@@ -312,7 +312,7 @@ fn seconds(stamp: &str) -> Option<i64> {
     let mut numbers = stamp.split(['/', '-', ':']).map(|number| number.parse::<i32>().ok());
     let mut next = || numbers.next().flatten().map(i64::from);
     let (year, month, day) = (next()?, next()?, next()?);
-    // Counted from March, a year has its leap day at its end.
+    // Start the year in March, so that the leap day comes last.
     let (year, month) = if month < 3 { (year - 1, month + 9) } else { (year, month - 3) };
     let days = year * 365 + year / 4 - year / 100 + year / 400 + (153 * month + 2) / 5 + day;
     Some((days - 719_469) * 86_400 + next()? * 3600 + next()? * 60 + next()?)
@@ -412,7 +412,7 @@ pub(super) fn item(line: &[u8]) -> Option<RsyncItem> {
     })
 }
 
-/// Undoes `\#012`.
+/// Decodes rsync's octal escapes, such as `\#012`.
 fn unescaped(text: &[u8]) -> PathBuf {
     let mut bytes = Vec::with_capacity(text.len());
     let mut rest = text;

@@ -8,7 +8,7 @@ use std::path::Path;
 /// A list of differences that is being written.
 pub(super) struct DiffListWriter {
     file: BufWriter<File>,
-    /// What differs, and how many bytes of it are to be fetched.
+    /// The number of differing files, and the bytes to fetch.
     pub(super) files: u64,
     pub(super) bytes: u64,
     failed: Option<io::Error>,

@@ -23,10 +23,10 @@ use std::time::Duration;
 
 /// Timeout for the companion's access decision.
 const TIMEOUT: Duration = Duration::from_secs(10);
-/// The options of one letter that a receiver's rsync sends. Not among them: those that follow
-/// links out of the directory (`L`, `k`, `K`), and `s`, which hides the rest.
+/// The allowed single-letter rsync options. Excluded are those that follow links out of the
+/// directory (`L`, `k`, `K`), and `s`, which hides the other arguments.
 const LETTERS: &str = "ACDEHIJNORSUWXbcdglmnopqrtuvxyz@B";
-/// The long ones, without their values. None of them writes here, names a file or removes one.
+/// The allowed long options, without their values. None writes here, names a file or removes one.
 const LONG: &str = " append block-size bwlimit checksum-choice checksum-seed compress-choice \
     compress-level compress-threads debug delete delete-after delete-before delete-delay \
     delete-during delete-excluded delete-missing-args dirs existing force from0 fsync hard-links \
@@ -84,7 +84,7 @@ fn relay(word: &str, node: &str, runtime: &Path) -> Result<(), String> {
     let mut input = own(io::stdin().as_fd().try_clone_to_owned())?;
     let mut output = own(io::stdout().as_fd().try_clone_to_owned())?;
     let mut back = socket.try_clone().map_err(lost)?;
-    // A query's input closes before its reply begins.
+    // For a query, close only the write side: its input ends before its reply begins.
     let how = if word == "ask" { Shutdown::Write } else { Shutdown::Both };
     let sender = std::thread::Builder::new().name("sender".to_owned()).spawn(move || {
         let _ = pass_on(&mut input, &mut back);
@@ -121,7 +121,7 @@ fn send(asked: &str, node: &str, runtime: &Path, place: &Path) -> Result<io::Err
     let program = programs::find("rsync").ok_or("rsync is missing: install it")?;
     let mut command = Command::new(program);
     let has = |option| options.iter().any(|it| it.starts_with(option));
-    // Only a receiver that knows it as a single file asks in this way.
+    // Recognise a deleted single file by the options that receivers use only for single files.
     let is_deleted = !path.exists() && has("--ignore-missing-args") && !has("--files-from");
     let parent = path.parent().filter(|_| is_single_file(&path) || is_deleted);
     if parent.is_some() && has("--files-from") {
@@ -131,7 +131,7 @@ fn send(asked: &str, node: &str, runtime: &Path, place: &Path) -> Result<io::Err
     command.args(options).arg(".").arg(if parent.is_some() { path.clone() } else { path.join("") });
     command.env_clear().env("PATH", "/usr/bin:/bin").current_dir("/");
     latido_platform::permissions::admit(&mut command).map_err(|error| error.to_string())?;
-    // In this order, rsync cannot read a directory that replaces the approved one.
+    // Confine before asking, so that rsync cannot read a directory that replaces the approved one.
     confine(parent.unwrap_or(&path))?;
     may(node, &path, runtime)?;
     Ok(command.exec())
@@ -196,7 +196,7 @@ pub(super) fn read(asked: &str) -> Result<(Vec<String>, PathBuf), String> {
     };
     let path = unescaped(&path).ok_or("invalid path")?;
     let path = Path::new(OsStr::from_bytes(&path));
-    // It is compared literally with the configured paths.
+    // Normalise the path, because it is compared literally with the configured ones.
     let plain: PathBuf = path.components().collect();
     Ok((options, plain))
 }
@@ -222,7 +222,7 @@ fn split(text: &str) -> Vec<String> {
 fn is_harmless(word: &str) -> bool {
     if let Some(long) = word.strip_prefix("--") {
         let (name, value) = long.split_once('=').unwrap_or((long, ""));
-        // The list of files comes over the connection; rsync keeps to the directory then.
+        // Allow a file list only from the connection: rsync then stays inside the directory.
         return is_among(LONG, name) || (name == "files-from" && value == "-");
     }
     let Some(short) = word.strip_prefix('-').filter(|short| !short.is_empty()) else {

@@ -27,7 +27,7 @@ use std::net::TcpStream;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-/// How this protocol begins. ssh begins with `S`.
+/// The first line of this protocol. Its first byte distinguishes it from ssh, which sends `S`.
 const GREETING: &str = "LATIDO-SYNC 1";
 /// Its first byte.
 pub(super) const FIRST: u8 = GREETING.as_bytes()[0];
@@ -303,7 +303,7 @@ fn send(mut stream: &TcpStream, line: &str) -> io::Result<()> {
     stream.write_all(format!("{line}\n").as_bytes())
 }
 
-/// Each side sends one line and waits: nothing follows it.
+/// Reads one line. Nothing can follow it, because the other side then waits for a reply.
 fn read_line(mut stream: &TcpStream, end: Instant) -> io::Result<String> {
     let mut line = Vec::new();
     while line.last() != Some(&b'\n') {

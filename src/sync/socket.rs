@@ -20,12 +20,12 @@ const STACK: usize = 256 << 10;
 /// A client that sends nothing for this long after connecting is dropped.
 const TIMEOUT: Duration = Duration::from_secs(10);
 
-/// Opens it, and serves it on threads of its own.
+/// Opens the socket, and serves it on its own threads.
 ///
 /// # Errors
 /// The socket cannot be created.
 pub(super) fn open(path: &Path, groups: Arc<SyncGroups>) -> io::Result<()> {
-    // The companion before this one is dead: the engine starts one at a time.
+    // Remove any old socket. It is stale, because the engine runs one companion at a time.
     let _ = std::fs::remove_file(path);
     let listener = UnixListener::bind(path)?;
     std::fs::set_permissions(path, std::fs::Permissions::from_mode(0o600))?;
@@ -119,7 +119,7 @@ fn answer(stream: UnixStream, node: &str, groups: &SyncGroups) -> io::Result<()>
     output.flush()
 }
 
-/// `MILLISECONDS GROUP`.
+/// Parses `MILLISECONDS GROUP`.
 fn limit(text: &str) -> (Duration, &str) {
     let (limit, group) = text.split_once(' ').unwrap_or(("0", text));
     (Duration::from_millis(limit.parse().unwrap_or(0)), group)

@@ -115,7 +115,7 @@ pub(super) fn words(
     Ok(words)
 }
 
-/// The same as [`words`] for a connection of its own. The shared one ends with each term.
+/// Like [`words`], but with a separate connection: the shared one closes when the term changes.
 pub(super) fn unshared_words(
     settings: &SyncSettings,
     node: &str,

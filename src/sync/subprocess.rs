@@ -33,7 +33,7 @@ impl Halt {
         self.requested.load(Ordering::Acquire)
     }
 
-    /// Waits for it, for `other`, or until the time is over.
+    /// Waits until cancellation, an event on `other`, or the timeout.
     pub(super) fn wait(&self, other: Option<BorrowedFd<'_>>, limit: Duration) {
         wait_readable(&[Some(self.wake.as_fd()), other], Some(limit));
     }
@@ -84,7 +84,7 @@ pub(super) fn read_lines(
     let mut lines = OutputLines { output, errors, halt, on_line, heard, last };
     let end = child.supervise(&mut lines, Some(halt.wake.as_fd()), |lines, now| {
         let stop = halt.is_requested() || lines.last >= PipeRead::Endless;
-        // `silence` may be `Duration::MAX`.
+        // Guard against overflow: `silence` may be `Duration::MAX`.
         if stop { Err(()) } else { Ok(lines.heard.checked_add(silence).unwrap_or(now + RECHECK)) }
     });
     if matches!(end, Ok(Some(_))) {
@@ -99,7 +99,7 @@ pub(super) fn read_lines(
     };
     if ended != OutputEnd::Exited(0) {
         child.kill(Duration::ZERO);
-        // Child processes that are still running hold these pipes open.
+        // Wait for the pipes to close, which shows that the program's children have exited too.
         let end = Instant::now() + GONE;
         while (output.fd().is_some() || errors.fd().is_some()) && Instant::now() < end {
             output.skip();
@@ -121,8 +121,8 @@ struct OutputLines<'a> {
 }
 
 impl OutputLines<'_> {
-    /// After the program's exit. Its pipes may still be open: a child that another thread has just
-    /// forked holds them until its `exec`.
+    /// Passes on any unterminated last lines after the program's exit. Its pipes may still be open:
+    /// a child that another thread has just forked holds them until its `exec`.
     fn finish(&mut self) {
         let Self { output, errors, halt, on_line, last, .. } = self;
         if halt.is_requested() || *last >= PipeRead::Endless {
@@ -151,7 +151,7 @@ impl ChildOutput for OutputLines<'_> {
     }
 }
 
-/// The result of reading a pipe. Of two results, the later variant counts.
+/// The result of reading a pipe. When two are combined, the variant declared later wins.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 enum PipeRead {
     Nothing,
@@ -161,7 +161,7 @@ enum PipeRead {
 }
 
 struct Pipe {
-    /// `None`: its other end is closed.
+    /// The pipe's read end; `None` once the write end is closed.
     end: Option<OwnedFd>,
     begun: Vec<u8>,
 }

@@ -184,7 +184,7 @@ mod tests {
     fn fails_over_after_fall_and_back_after_hold() {
         let mut pair = Pair::new(5);
         assert_eq!(pair.after("1101001000"), "0000000001");
-        // Two good answers, and then five seconds.
+        // Failback takes two consecutive good answers, plus the hold time of five seconds.
         assert_eq!(pair.after("0001011111111"), "1111111111100");
     }
 

@@ -113,7 +113,7 @@ impl NetSnapshot {
         });
         let mut route = self.own_default(link.index, false, configured).or(fallback)?;
         if shared {
-            // The kernel would choose among the addresses of both providers.
+            // Keep only this router's addresses, or the kernel could pick the other provider's.
             own.retain(is_near);
             let usable = own.iter().find(|own| {
                 !own.flags.contains(Flags::TENTATIVE) && !own.flags.contains(Flags::DEPRECATED)
@@ -181,7 +181,8 @@ impl NetSnapshot {
         let best = own.min_by_key(|route| (route.table() != TableRoute::MAIN, route.metric()))?;
         // Drop the metric and the lifetime, which counts down.
         let mut route = best.moved(TableRoute::MAIN);
-        // Outside the main table, a route outlives its source address and becomes unusable.
+        // Keep the source address only if it is stable: outside the main table, a route outlives
+        // that address and becomes unusable.
         let stays = |source: &IpAddr| {
             let mut all = self.addresses.iter();
             all.any(|own| own.address == *source && own.lifetime == Lifetime::FOREVER)
@@ -208,7 +209,8 @@ impl NetSnapshot {
                     && !self.is_on_link(link, gateway) =>
             {
                 match link.no_arp && link.mac.is_none() {
-                    // The remote address of a point-to-point link may change on every reconnect.
+                    // Use no gateway: a point-to-point link's remote address may change on
+                    // reconnect.
                     true => Ok(direct()),
                     false => Err(msg!(uplink_gateway_elsewhere, name = link.name, gateway)),
                 }

@@ -54,8 +54,8 @@ impl UplinkCheck {
             let ask = move |server, limit| latido_checks::ask_names(server, &name, limit);
             first_reply(&self.sorted(dns), *timeout, egress, ask)
         });
-        // A reply from a remote name server is enough on an uplink that blocks ICMP. But some
-        // routers intercept all DNS, so the targets decide if they have ever replied.
+        // Accept a remote name server's reply alone only if no ping target has ever replied (ICMP
+        // may be blocked). Otherwise the targets decide, because some routers intercept all DNS.
         let remote_dns_replied = matches!(&dns_result, Some(Ok(server)) if !self.is_local(*server));
         // Local hosts prove nothing about the uplink.
         let mut others = self.sorted(targets);

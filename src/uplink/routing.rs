@@ -65,7 +65,7 @@ fn set_route(
         (Some(found), Some(wanted)) if found.is_like(wanted) && lasts(found) => Ok(()),
         (_, Some(wanted)) if ipv4 => socket.replace_route(&wanted.moved(table)),
         (found, Some(wanted)) => {
-            // The kernel replaces an IPv6 route only if both or neither have a gateway.
+            // Delete the old route first if only one has a gateway: IPv6 would not replace it.
             let has_router = wanted.gateway().is_some();
             if let Some(found) = found.filter(|found| found.gateway().is_some() != has_router) {
                 socket.delete_route(found)?;
@@ -144,8 +144,8 @@ impl UplinkLoop {
         self.slots.iter().all(|slot| slot.uplink.interface != link.name).then_some(link)
     }
 
-    /// If all uplinks are down, the last route stays because the probes may be wrong, unless the
-    /// system has a default route through another interface.
+    /// Applies the IPv4 selection. If all uplinks are down, the last route stays because the probes
+    /// may be wrong, unless the system has a default route through another interface.
     fn apply_ipv4(&mut self, snapshot: &NetSnapshot, all: &[UplinkEntrance]) -> NetlinkResult<()> {
         let other = self.foreign_default(snapshot, true);
         let is_known = |found: &&TableRoute| {
@@ -156,7 +156,7 @@ impl UplinkLoop {
             _ if self.are_all_down() && other.is_some() => None,
             // Leave the system's routes alone until the first probe result.
             Some(slot) if found.is_none() && slot.health.state == UplinkState::Unknown => None,
-            // The existing route may belong to an uplink that is no longer configured.
+            // Fall back to the existing route only if its uplink is still configured.
             slot => slot.and_then(|slot| slot.route(true)).or(found.filter(is_known)),
         };
         let route_result = set_route(&mut self.socket, snapshot, (USED, true), wanted);

@@ -25,8 +25,8 @@ impl UplinkVerdict {
         UplinkVerdict { grace: round * 2, bad: None, differs_since: None }
     }
 
-    /// `lost` is the reason if all uplinks are down. `serves` returns whether a group that needs an
-    /// uplink runs on this node.
+    /// Updates the condition. `lost` is the reason if all uplinks are down. `serves` returns
+    /// whether a group that needs an uplink runs on this node.
     pub(super) fn update(
         &mut self,
         lost: Option<&Message>,

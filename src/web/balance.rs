@@ -8,7 +8,7 @@ use tokio::sync::Mutex;
 
 /// Minimum time between two requests to the engine.
 const CACHE_TTL: Duration = Duration::from_secs(1);
-/// A hung engine must not stall an open page, which reconnects after 3 s.
+/// The engine's reply timeout. It is short, because an open page reconnects after 3 s.
 const TIMEOUT: Duration = Duration::from_millis(1500);
 
 /// The last result, and its time.

@@ -134,9 +134,9 @@ pub(super) async fn answer(web: &Arc<WebState>, sealed: &[u8]) -> Option<Vec<u8>
     }
     update.node = web.node().to_owned();
     update.changes = *web.own_changes().borrow();
-    // Until the engine has reported it, echo the peer's value.
+    // Until the engine has reported its last event number, echo the peer's value.
     update.last = web.last_event().unwrap_or(query.since);
-    // The peer's number may refer to a history that has since been removed.
+    // Start over if the peer's number is ahead: it refers to a history that has been removed.
     let since = if query.since > update.last { 0 } else { query.since };
     update.events = web.own_since(since, BATCH);
     if let Some((report, age)) = web.status() {
@@ -183,7 +183,8 @@ async fn ask(web: Arc<WebState>, node: String) {
     }
 }
 
-/// A reinstalled node restarts its numbering, so its earlier records would appear to be new.
+/// Keeps only the records since the numbering last restarted, as it does after a reinstallation.
+/// Earlier records would appear to be new.
 fn latest_history(mut records: Vec<Record>) -> Vec<Record> {
     let again = records.windows(2).rposition(|two| two[1].number < two[0].number);
     records.split_off(again.map_or(0, |before| before + 1))
@@ -252,7 +253,7 @@ async fn addresses(web: &WebState, node: &str) -> Vec<SocketAddr> {
     web.with_peer(node, |other| {
         found.retain(|address| Some(*address) != other.place);
         found.splice(0..0, other.place);
-        // If all belonged to other nodes, retry them: they may have changed.
+        // If every address belonged to another node, try them all again: they may have changed.
         if found.iter().all(|address| other.wrong_addresses.contains(address)) {
             other.wrong_addresses.clear();
         }
@@ -331,7 +332,7 @@ pub(super) fn take(
 ) {
     if web.logouts.merge(std::mem::take(&mut update.logouts)) {
         tokio::spawn(web.logouts.save());
-        // A third node may not reach the one where it happened.
+        // Pass the logouts on: a third node may not reach the node where they happened.
         web.changed();
     }
     // Convert to our clock, so that the records of both nodes can be sorted together.

@@ -21,7 +21,7 @@ pub fn exchange(data: &[u8]) {
     let _ = serde_json::from_slice::<PeerRequest>(data);
     let Ok(update) = serde_json::from_slice::<PeerUpdate>(data) else { return };
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build();
-    // Its tasks never run, so nothing is written.
+    // The runtime's tasks never run, so nothing is written.
     let runtime = runtime.expect("an event loop");
     let _inside = runtime.enter();
     let (connection, _engine) = UnixStream::pair().expect("a socket");

@@ -54,7 +54,7 @@ pub(super) struct HttpCall {
     pub(super) method: Option<&'static str>,
     /// Forces IPv6 or IPv4; `None`: either.
     pub(super) by_ipv6: Option<bool>,
-    /// Redacted from the response, which may quote the request and is shown to users.
+    /// A secret to redact from the response, which may quote the request and is shown to users.
     pub(super) secret: String,
     /// The limit for the response body, in bytes; `None`: [`BODY_MAX`].
     pub(super) answer_max: Option<usize>,
@@ -273,7 +273,7 @@ fn check_status(answer: &HttpReply) -> Result<(), HttpError> {
         return Ok(());
     }
     let text = answer.text.trim();
-    // An HTML page would fill the log.
+    // Omit an HTML body, which would fill the log.
     let said: String = match text.starts_with('<') {
         true => String::new(),
         false => clean(text).chars().take(200).collect(),
@@ -285,7 +285,7 @@ fn check_status(answer: &HttpReply) -> Result<(), HttpError> {
     }
     Err(match answer.status {
         300..400 => match &answer.location {
-            // The rest of that address may be a secret.
+            // Show only the redirect's host: the rest of its URL may be secret.
             Some(to) => {
                 let to = clean(host(to));
                 HttpError::Refused(msg!(http_redirected, why, to))

@@ -62,7 +62,7 @@ use std::os::unix::net::UnixStream;
 use std::sync::Arc;
 use std::time::Duration;
 
-/// The engine treats a companion that prints nothing for too long as dead.
+/// The keep-alive interval. The engine treats a companion that stays silent as dead.
 const ALIVE: Duration = Duration::from_secs(2);
 
 /// Sample status pages for every situation, for visual review in a browser.

@@ -62,7 +62,8 @@ impl Session {
         let text = open(keys, b"session", &from_hex(cookie)?)?;
         let session: Session = serde_json::from_slice(&text).ok()?;
         let (_, hash) = users.iter().find(|(name, _)| *name == session.user)?;
-        // A session created while the clock was far ahead would never expire.
+        // Also reject an expiry too far ahead: a session created with a wrong clock would never
+        // end.
         let lasts = now()..now() + SESSION_LIFETIME.as_secs() + 3600;
         (lasts.contains(&session.until) && salt(hash) == session.hash).then_some(session)
     }
@@ -116,7 +117,7 @@ struct FailedLogins {
 /// Verifies and throttles logins.
 pub(super) struct Authenticator {
     guesses: Mutex<Vec<FailedLogins>>,
-    /// One at a time: hashes take memory.
+    /// Allows one hash computation at a time, to limit memory use.
     hashing: tokio::sync::Semaphore,
     waiting: tokio::sync::Semaphore,
 }

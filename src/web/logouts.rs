@@ -15,7 +15,8 @@ const REMEMBERED: usize = 256;
 /// Longest token of a session, in bytes.
 const TOKEN_MAX: usize = 64;
 
-/// The list. No clock removes an entry: a clock that was ahead for a moment would revive a session.
+/// The ended sessions. Entries never expire by time, because a clock that was briefly ahead would
+/// then revive a session.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub(super) struct EndedSessions {
@@ -42,7 +43,7 @@ impl Logouts {
 
     pub(super) fn has_ended(&self, session: &Session) -> bool {
         let ended = lock(&self.ended);
-        // A time from a clock that was far ahead would end each new session.
+        // Ignore a cut-off from a clock that was far ahead: it would end every new session.
         let is_plausible = ended.all_until < now() + SESSION_LIFETIME.as_secs();
         is_plausible && session.until <= ended.all_until
             || ended.each.contains(&(session.until, session.token.clone()))
@@ -71,13 +72,13 @@ impl Logouts {
     /// What the other nodes need: the sessions that have not expired anyway.
     pub(super) fn current(&self) -> EndedSessions {
         let mut ended = lock(&self.ended).clone();
-        // Their clocks may be behind ours.
+        // Include recently expired sessions too: the peers' clocks may be behind ours.
         let oldest = now().saturating_sub(SESSION_LIFETIME.as_secs());
         ended.each.retain(|(until, _)| *until > oldest);
         ended
     }
 
-    /// Writes the list. It gives up waiting for a disk that hangs; the other nodes have it, too.
+    /// Saves the list, without waiting long for a hung disk: the other nodes have the list too.
     pub(super) fn save(&self) -> impl Future<Output = ()> + use<> {
         let (ended, file) = (self.ended.clone(), self.file.clone());
         let write = move || {

@@ -15,7 +15,7 @@ use std::collections::BTreeMap;
 use std::fmt::Write;
 use std::time::Duration;
 
-/// The route has just refreshed the status, so an older one means an unresponsive engine.
+/// The status age at which the engine counts as unresponsive. Each scrape refreshes it first.
 const UNRESPONSIVE_AFTER: Duration = Duration::from_secs(2);
 /// Events that always have a group (besides `group-…`), and events that may have one.
 const OF_GROUPS: [&str; 4] = ["takeover", "switchover", "split-brain", "health"];
@@ -78,7 +78,7 @@ fn flag(yes: bool) -> f64 {
     f64::from(u8::from(yes))
 }
 
-/// Names may contain any character.
+/// Escapes a label value, since names may contain any character.
 fn escape(text: &str) -> String {
     text.replace('\\', "\\\\").replace('"', "\\\"").replace('\n', "\\n")
 }

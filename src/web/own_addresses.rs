@@ -8,7 +8,7 @@ use std::time::Duration;
 
 /// Maximum number of fallback addresses per node.
 const ADDRESSES_MAX: usize = 6;
-/// Addresses seldom change.
+/// The interval for rereading this node's addresses, which seldom change.
 const REFRESH_INTERVAL: Duration = Duration::from_secs(60);
 
 /// Keeps [`WebState::own_pages`] up to date for a page that listens on `listen`.

@@ -22,13 +22,13 @@ pub(super) struct RequestOrigin {
 }
 
 impl RequestOrigin {
-    /// `port` is the local port that received the request.
+    /// Evaluates a request's headers. `port` is the local port that received it.
     pub(super) fn of(head: &HeaderMap, version: Version, port: u16) -> RequestOrigin {
         let text = |name: &str| head.get_all(name).iter().next_back()?.to_str().ok();
         let last = |name: &str| Some(text(name)?.rsplit(',').next()?.trim());
         let host = text("host").map(split_port);
-        // A bare `proxy_pass` of nginx adds no header, and speaks HTTP/1.0. With `Host $host` it
-        // drops the port.
+        // Also detect an nginx proxy that adds no header: a bare `proxy_pass` speaks HTTP/1.0, and
+        // `Host $host` drops the port.
         let lacks_port =
             host.is_some_and(|(_, named)| named.is_none()) && ![80, 443].contains(&port);
         let is_proxied = MARKS.iter().any(|name| head.contains_key(*name))

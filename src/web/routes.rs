@@ -115,7 +115,7 @@ pub(super) async fn answer(
     }
     let session = match cookie(&head.headers, SESSION) {
         Some(cookie) => match web.session(cookie, USERS_MAX_AGE).await {
-            // The user may have been added, or the password changed, since the last read.
+            // Retry with fresher users: one may have been added, or a password changed.
             None => web.session(cookie, USERS_RETRY_AGE).await,
             session => session,
         },
@@ -230,7 +230,7 @@ impl WebRequest<'_> {
         tokio::spawn(async move {
             let mut last = String::new();
             loop {
-                // It ends with a logout, and when the user is removed.
+                // End the stream after a logout, or when the user is removed.
                 if let Some(key) = &key
                     && web.session(key, USERS_MAX_AGE).await.is_none()
                 {
@@ -258,7 +258,7 @@ impl WebRequest<'_> {
             }
         });
         let mut answer = plain(StatusCode::OK, "text/event-stream", "");
-        // nginx would collect the events until its buffer is full.
+        // Disable nginx's buffering, which would hold events back until its buffer is full.
         set_header(&mut answer, HeaderName::from_static("x-accel-buffering"), "no");
         *answer.body_mut() = ResponseBody::Stream(pieces);
         answer
@@ -318,7 +318,8 @@ impl WebRequest<'_> {
             }
             "/do" => match commands::execute(self.web, &session.user, &action).await {
                 Ok(()) => {
-                    // The next request may be for another node.
+                    // Close the connection: the address may move to another node before the next
+                    // request.
                     let mut answer = self.redirect("/");
                     set_header(&mut answer, CONNECTION, "close");
                     answer
@@ -380,7 +381,7 @@ impl WebRequest<'_> {
 
     fn html(&self, status: StatusCode, text: String) -> WebResponse {
         let mut answer = plain(status, HTML, text);
-        // An open page looks for the other nodes' pages when its own address stops answering.
+        // Let the page connect to other nodes' pages, which it tries if its own address fails.
         let listen = self.web.settings.desk.page.iter().flat_map(|page| &page.listen);
         let ports: String = listen.map(|at| format!(" *:{}", at.port())).collect();
         set_header(&mut answer, CONTENT_SECURITY_POLICY, &format!("{POLICY}{ports}"));

@@ -174,7 +174,7 @@ async fn handle(
     }
     let web = shared.web;
     let by_tls = web.settings.desk.page.as_ref().is_some_and(|page| page.tls.is_some());
-    // Without its certificate the page would expose passwords. Other routes stay available.
+    // Do not serve the page without its certificate, which protects passwords. Other routes stay.
     let usable = !by_tls || web.certificate.is_usable();
     let scope = RouteScope { page: scope.page && usable, ..scope };
     let port = stream.local_addr().map_or(PAGE_PORT, |own| own.port());

@@ -18,9 +18,9 @@ use tokio_rustls::TlsAcceptor;
 
 /// How long before a certificate expires the warning begins, in seconds.
 pub(super) const WARNING_S: i64 = 14 * 86_400;
-/// The engine reads the files again this often.
+/// How often the engine is asked to reread the certificate files.
 const RELOAD: Duration = Duration::from_secs(4);
-/// Its key in the list of reasons why the page is not served.
+/// The key for certificate errors in the list of reasons why the page is not served.
 const SUBJECT: &str = "certificate";
 /// The file of the self-signed certificate, in the web companion's directory.
 const OWN: &str = "page.pem";
@@ -149,7 +149,7 @@ async fn follow(
             files = present;
             error = web.certificate.replace(&files).err();
             if error.is_some() {
-                // A renewal writes two files: the second one may be about to follow.
+                // Wait before reporting: a renewal writes two files, and the second may follow.
                 continue;
             }
         }
@@ -188,8 +188,8 @@ fn expiry_warning(path: &Path, expires: i64) -> Option<Message> {
     }
 }
 
-/// Why the page cannot use these files, or not for much longer, and the fix. `None`: it can, or
-/// this process may not read them.
+/// Why these files are unusable or expire soon, and the fix. `None` if they are fine, or if this
+/// process may not read them.
 pub fn certificate_problem(certificate: &Path, key: &Path) -> Option<[Message; 2]> {
     let read = |path| std::fs::read_to_string(path).ok();
     match PemFiles(Ok((read(certificate)?, read(key)?))).load() {

@@ -10,7 +10,7 @@ use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio_rustls::{TlsAcceptor, TlsConnector};
 
 const HOST: &str = "localhost";
-/// Long enough for the code that handles several blocks at once.
+/// The test data, long enough to exercise the code that handles several blocks at once.
 const MESSAGE: [u8; 4096] = [0x5a; 4096];
 
 /// Makes a connection in memory with each cipher and key exchange of TLS 1.3.

@@ -141,7 +141,7 @@ pub(super) fn refusal(error: &(dyn Error + 'static)) -> Option<HttpError> {
             CertificateError::NotValidForNameContext { presented, .. } if presented.is_empty() => {
                 msg!(tls_no_alt_name)
             }
-            // Version 1 of X.509 has no extensions.
+            // An X.509 version 1 certificate has no extensions, and so no alternative names.
             other if format!("{other:?}").contains("UnsupportedCertVersion") => {
                 msg!(tls_no_alt_name)
             }

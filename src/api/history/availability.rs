@@ -127,7 +127,7 @@ pub fn availability(records: &[Record], group: &str, wanted: Span) -> Availabili
         return Availability::default();
     }
     let (mut tracker, mut moves) = (OutageTracker::new(records), BTreeMap::new());
-    // An outage that has begun within `wanted` may have been noticed only after it.
+    // Read past the end of `wanted`: an outage within it may have been recorded later.
     for record in timed() {
         let about = record.group.as_deref() == Some(group);
         if about
@@ -223,7 +223,7 @@ mod tests {
         late[4].time = T + 190.0;
         let found = of(&late, 200.0);
         assert!((found.down(false) - 90.0).abs() < 1e-3 && found.down(true) == 0.0, "{found:?}");
-        // With the records of one node alone, it knows how long its own part took.
+        // One node's records alone still show how long its own part took.
         let alone = of(&records[..3], 200.0);
         assert!((alone.down(true) - 0.4).abs() < 1e-3, "{alone:?}");
     }
@@ -244,7 +244,7 @@ mod tests {
         ];
         let found = of(&records, 1100.0);
         assert!((found.down(true) - 50.0).abs() < 1e-3, "{found:?}");
-        // Off from 600 to 930, and nowhere since 1000.
+        // The node was off from 600 to 930, and the group has run nowhere since 1000.
         assert!((found.down(false) - 430.0).abs() < 1e-3, "{found:?}");
         assert!(found.outages.last().expect("the last").lasts);
         let day = found.day(Span { from: T + 500.0, to: T + 700.0 });
@@ -303,7 +303,7 @@ mod tests {
     fn a_blackout_lasts_from_the_end_of_the_last_owner() {
         let mut records = vec![
             health(0.0, "a", "serving", "a", 0.0),
-            // It has been off since 100, and boots alone.
+            // Node b has been off since 100, and boots alone.
             booted(500.0, "b", 400.0),
             health(510.0, "b", "boot", "b", 0.0),
             ends(512.0, "b", "b", 2.0),

@@ -8,8 +8,8 @@ use rustix::time::{
 };
 use std::time::{Duration, UNIX_EPOCH};
 
-/// Smaller steps count only once they add up to this. The host of a virtual machine may set its
-/// clock several times a second, and those events would push the takeovers out of the history.
+/// The smallest reported step; smaller ones count once they add up to it. A virtual machine's host
+/// may set its clock several times a second, which would push takeovers out of the history.
 const STEP_MIN: Duration = Duration::from_secs(1);
 
 /// A watch on the system clock.
@@ -21,7 +21,7 @@ pub(super) struct ClockSteps {
 }
 
 impl ClockSteps {
-    /// `None` if the kernel refuses. The times in the history are then less exact.
+    /// Starts watching the clock. `None` if the kernel refuses; history times are then less exact.
     pub(super) fn watch() -> Option<ClockSteps> {
         let flags = TimerfdFlags::CLOEXEC | TimerfdFlags::NONBLOCK;
         let timer = timerfd_create(TimerfdClockId::Realtime, flags).ok()?;

@@ -25,7 +25,8 @@ pub fn present_state(status: &Report, now: f64) -> impl Iterator<Item = Record> 
     status.groups.iter().filter(|group| group.health.state == HealthState::Serving).map(record)
 }
 
-/// Gives the record that ends a blackout its whole length. Its node knew only the time since boot.
+/// Sets the full outage length in each record that ends a blackout. The node that wrote the record
+/// knew only the time since its boot.
 pub fn date_blackouts(records: &mut [Record]) {
     let groups: BTreeSet<String> = records.iter().filter_map(|it| it.group.clone()).collect();
     let to = records.iter().map(|record| record.time).fold(0.0, f64::max);

@@ -17,7 +17,7 @@ pub const BATCH: usize = 100;
 const RECENT: usize = 64;
 /// The capacity of the write queue. Further records are not saved.
 const WAITING_MAX: usize = 256;
-/// The numbers skipped after an unclean exit: more than a power cut can lose.
+/// How many record numbers are skipped after an unclean exit: more than a power cut can lose.
 const GAP: u64 = 300;
 /// The write delay for group events, so that a burst is written at once.
 const GROUP_DELAY: Duration = Duration::from_millis(200);

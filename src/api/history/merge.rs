@@ -20,8 +20,7 @@ pub fn settle_times(records: &mut [Record]) {
         let key = (record.node.clone(), record.boot.clone());
         if let Some((_, began)) = starts.get(&key) {
             let time = ((began + record.up_us as f64 / 1e6) * 1e3).round() / 1e3;
-            // A Raspberry Pi boots with the time of its shutdown, so it underestimated its
-            // downtime.
+            // Correct the downtime too: a Raspberry Pi boots with the time of its shutdown.
             if record.cause.as_deref() == Some("boot") && record.time > 0.0 {
                 let longer = (time - record.time) * 1e3;
                 record.lost_ms = record.lost_ms.map(|lost| (lost + longer).max(0.0));

@@ -96,7 +96,7 @@ impl<'a> OutageTracker<'a> {
                     _ => self.not_serving(record, cause),
                 }
             }
-            // A node that boots without a network records this even if its peer serves.
+            // Ignore it: a node that boots without a network records this even if its peer serves.
             "group-nowhere" if self.records_health(record) => {}
             _ if self.recording_health.contains(record.node.as_str()) => {}
             _ => self.take_legacy(record, cause),
@@ -179,7 +179,7 @@ impl<'a> OutageTracker<'a> {
                     return self.blackout = None;
                 }
                 ServedBy::Nobody { since, planned, cause } => (since.min(from), planned, cause),
-                // It was cut off meanwhile, or another node has noted the same outage.
+                // The recording node was cut off, or another node has recorded the same outage.
                 ServedBy::Unknown | ServedBy::By(_) if is_seen => (from, false, "cut-off".into()),
                 ServedBy::Unknown | ServedBy::By(_) => return,
             };
@@ -208,7 +208,7 @@ impl<'a> OutageTracker<'a> {
             }
             "group-stopped" => {
                 self.stop = seconds(record.took_ms);
-                // Where the other node's records are missing, it has most likely taken the group.
+                // For these causes, assume that the peer took the group, even without its records.
                 let away =
                     ["hand-over", "connected", "failing", "unsuited", "tracking"].contains(&cause);
                 if let ServedBy::Nobody { since, planned, cause } = self.service.clone()
@@ -244,7 +244,7 @@ impl<'a> OutageTracker<'a> {
                 if record.time - since < took + CLOCK_SKEW {
                     self.end(until_now(record.time - took), planned, cause);
                 } else {
-                    // It was to go to another node, and none could take it.
+                    // The group was meant to move, but no other node could take it.
                     self.end(until_now(since), false, "nowhere".to_owned());
                 }
             }

@@ -97,8 +97,7 @@ pub enum Bound {
 /// The tail distribution of a peer's silences.
 struct SilenceTail<'a> {
     gaps: &'a SpanHistogram,
-    /// One fit per threshold: the threshold in µs, how often per second it is exceeded, the tail
-    /// index.
+    /// One fit per threshold: (threshold in µs, exceedances per second, tail index).
     fits: Vec<(f64, f64, f64)>,
 }
 
@@ -124,7 +123,7 @@ impl SilenceTail<'_> {
         SilenceTail { gaps, fits }
     }
 
-    /// How often a second the silence reaches `dead` µs.
+    /// How many times per second a silence reaches `dead` µs.
     fn rate(&self, dead: f64) -> f64 {
         let model = self
             .fits
@@ -191,7 +190,7 @@ pub fn advise(measured: &Measured, now: &CurrentTiming, target: f64) -> Advice {
     advice.alarms_per_year = yearly(dead);
     advice.warnings_per_year = yearly(warn);
     advice.alarms_per_year_now = yearly(now.dead_us as f64);
-    // The statistical rule of three, for a period with no events.
+    // The statistical "rule of three": no event in time T bounds the rate to 3/T (95 %).
     advice.proven_per_year = heard.iter().map(|peer| 3.0 / peer.gaps.observed_s * YEAR).sum();
     let enough = advice.alarms_per_year <= target * 1.000_001;
     advice.verdict = if enough { Confidence::Enough } else { Confidence::Short };

@@ -24,7 +24,7 @@ pub struct PeerStats {
     pub name: String,
     /// Silences between two heartbeats over all links, as the failure detector saw them.
     pub gaps: SpanHistogram,
-    /// How old the echoes in them were.
+    /// The ages of the echoes in those heartbeats.
     pub echoes: SpanHistogram,
     /// The number of silences of 30 s or longer, which the histograms exclude.
     pub outages: u32,

@@ -16,7 +16,7 @@ pub(super) enum Destination {
     Stopped,
 }
 
-/// How far a group has come. Each has a text for the administrator.
+/// A group's progress since an order. Each variant has a text for the administrator.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) enum GroupOutcome {
     /// No progress. The text is the reason to show if the order times out.
@@ -165,7 +165,7 @@ impl OrderedGroup {
         (self.before.copy_on(owner)?.refusals != group.copy_on(owner)?.refusals).then_some(owner)
     }
 
-    /// `: pi is in standby`: why the group is on none of its destinations.
+    /// Why the group is on none of its destinations, as a suffix such as `: pi is in standby`.
     fn why_not(&self, group: &GroupReport, now: &Report) -> Message {
         let ranks = group.health.ranking.iter().filter(|it| self.is_destination(&it.node, now));
         let reasons = ranks.filter_map(|rank| {
@@ -176,7 +176,7 @@ impl OrderedGroup {
         if reasons.is_empty() { reasons } else { msg!(labelled, label = "", text = reasons) }
     }
 
-    /// The group runs on `node`, which is where it was sent.
+    /// The outcome for a group that runs on `node`, its destination.
     fn served(&self, group: &GroupReport, node: &str, now: &Report) -> GroupOutcome {
         let (name, health) = (&group.name, &group.health);
         let unserved = msg!(order_unserved, name, node, why = now.messages.get(&health.why));

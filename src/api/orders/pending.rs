@@ -25,7 +25,7 @@ pub enum OrderState {
     Done(String),
     /// Its time is up, but it is under way and cannot be cancelled. Reported once.
     Overdue(String),
-    /// It has failed, as these sentences explain. Sending the requests cancels it.
+    /// The order has failed: the reasons, and the requests to send in order to cancel it.
     Failed(Vec<Message>, Vec<ControlRequest>),
 }
 
@@ -57,7 +57,7 @@ impl PendingOrder {
         matches!(order, Order::Standby | Order::Takeover | Order::Failback)
     }
 
-    /// `before`: the last report before the request.
+    /// Starts following an order. `before`: the last report before the request.
     pub fn new(request: &ControlRequest, before: &Report) -> PendingOrder {
         let (order, names) = (request.command, &request.groups);
         let is_concerned = |group: &&GroupReport| {
@@ -84,7 +84,7 @@ impl PendingOrder {
         }
     }
 
-    /// Whether both are about one of the same groups.
+    /// Whether the two orders have a group in common.
     pub fn overlaps(&self, other: &PendingOrder) -> bool {
         self.groups
             .iter()
@@ -169,7 +169,7 @@ impl PendingOrder {
         }
     }
 
-    /// Cancels what has not happened.
+    /// Fails the order, with requests that cancel its unfinished moves.
     fn fail(&self, why: Message, now: &Report) -> OrderState {
         let left = self.groups.iter().filter(|group| !group.has_arrived(now));
         let names = left.map(|group| group.before.name.clone());

@@ -87,7 +87,7 @@ fn no_owner_problem(group: &GroupReport, report: &Report) -> Message {
     }
 }
 
-/// The group may run on a node that is not heard.
+/// The problem of a group that may still run on a silent node.
 fn silent_owner(group: &GroupReport, node: &NodeReport, report: &Report) -> Message {
     // Under `majority`, show the time until its lease expires.
     let majority = report.quorum.rule == Rule::Majority;
@@ -130,7 +130,7 @@ fn no_standby_problem(group: &GroupReport, report: &Report) -> Option<Message> {
     })
 }
 
-/// A resource could not be stopped on `node`, and the group was released all the same.
+/// The problem of a group that `node` released although a resource could not be stopped.
 fn left_problem(group: &GroupReport, node: &str, report: &Report) -> Message {
     let owner = group.owner.as_deref().filter(|owner| *owner != node && !report.cut_off);
     let risk = msg!(problem_group_left_over, group = group.name, node, owner);
@@ -140,7 +140,7 @@ fn left_problem(group: &GroupReport, node: &str, report: &Report) -> Message {
     msg!(problem_group_not_stopped, risk, node, here = node == report.node, group = group.name)
 }
 
-/// The votes and the voters, where the votes are too few.
+/// The numbers of votes and voters, if there is no majority.
 fn minority(report: &Report) -> Option<(usize, usize)> {
     let (votes, voters) = votes(report);
     (report.quorum.rule == Rule::Majority && votes <= voters / 2).then_some((votes, voters))

@@ -24,7 +24,7 @@ pub(super) fn problems(report: &Report) -> Vec<Message> {
 }
 
 pub(super) fn standby_problems(report: &Report) -> impl Iterator<Item = Message> {
-    // An unhealthy node enters standby automatically, and a dead node's flag is stale.
+    // Skip an unfit local node (its standby is automatic) and silent peers (their flag is stale).
     let counts =
         |node: &&NodeReport| if node.me { report.unfit.is_empty() } else { node.is_heard() };
     let nodes = report.nodes.iter().filter(|node| node.standby).filter(counts);
@@ -77,13 +77,13 @@ fn refused_problem(peer: &NodeReport, why: Option<Mismatch>, me: &str) -> Messag
     }
 }
 
-/// What its state says, if that needs attention.
+/// The problem for a peer's state, if that needs attention.
 fn state_problem(peer: &NodeReport, report: &Report) -> Option<Message> {
     let (node, silence) = (&peer.name, silence(peer));
     // With Heartbeat's files, the cluster's name and keys depend on the node names.
     let (heartbeat, foreign) = (report.config.heartbeat, report.counters.foreign);
     let hint = (report.counters.unsealed == 0).then(|| msg!(problem_node_if_running, heartbeat));
-    // A machine that answers has power.
+    // Find out whether the silent machine still answers, which rules out a power loss.
     let mut held_back = report.groups.iter().filter_map(|group| group.held_back.as_ref());
     let answers = peer.why.as_ref().is_some_and(|why| why.cause == SilenceCause::Hung)
         || held_back.any(|why| why.sign == Some(LifeSign::Answers));

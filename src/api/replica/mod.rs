@@ -26,22 +26,23 @@ use std::sync::Mutex;
 const BEFORE_RECORDS: u32 = 1;
 /// The maximum number of paths in a [`ChangeLog`].
 const LOG_MAX: usize = 512;
-/// A record's file name is this and the group's name.
+/// The prefix of a record's file name; the group's name follows.
 const RECORD_PREFIX: &str = "generation-";
 
 /// The state of this node's copy of a group's files.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct ReplicaRecord {
-    /// Excludes `live.damaged`, which is not persisted because a disk may merely be mounted late.
+    /// The copy's state without `live.damaged`, which is not saved: a disk may just be mounted
+    /// late.
     replica: Replica,
     /// The configured `paths` that the record covers.
     pub paths: Vec<PathBuf>,
-    /// Those that were single files when they last existed.
+    /// The entries of `paths` that were single files when they last existed.
     pub single_files: Vec<PathBuf>,
     /// A sample of the files, for detecting their loss.
     pub sample: Sample,
-    /// The nodes that have not compared files since these were last unwatched.
+    /// The peers that have not run a comparison since the local files last went unwatched.
     pub unseen_by: Vec<String>,
     /// The local changes that the nodes in `unseen_by` may lack.
     pub log: ChangeLog,
@@ -57,7 +58,7 @@ pub struct ReplicaRecord {
 pub struct LiveState {
     /// Most of the files have gone.
     pub damaged: bool,
-    /// The group runs here, and every change before this moment is in the generation.
+    /// Set while the group runs here: the generation covers every change before this time.
     pub watched_until: Option<FileTime>,
     /// A person has confirmed that the owner's files replace these, however many that deletes.
     pub confirmed: bool,
@@ -226,7 +227,7 @@ impl RecordFile {
     pub fn verify(&self) {
         let (sample, replica) = self.with(|record| (record.sample.clone(), record.replica));
         let found = sample.verify(&self.sync.paths, replica.last_owner);
-        // The deletions of the last moments before a power cut are not in the record.
+        // Allow for packed files: deletions just before a power cut are not in the record.
         let is_packed = found == SampleResult::Damaged
             && replica.last_owner
             && sample.may_be_packed(&self.sync.paths);

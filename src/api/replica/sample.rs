@@ -14,9 +14,9 @@ use std::os::unix::fs::MetadataExt;
 use std::path::{Path, PathBuf};
 
 static CRC: Crc<u32> = Crc::<u32>::new(&CRC_32_ISCSI);
-/// The target number of spread files in total, and the minimum per directory.
+/// How many files are sampled across the directories: the total, and the minimum for each.
 const SPREAD: (usize, usize) = (32, 8);
-/// The hard limit on spread files.
+/// The hard limit on files sampled across the directories.
 const SPREAD_MAX: usize = 48;
 /// The number of recently written files.
 const LATEST: usize = 8;
@@ -26,7 +26,7 @@ const PATH_MAX: usize = 250;
 const MANY: usize = 4;
 /// The maximum number of recorded mount points.
 const DISKS_MAX: usize = 16;
-/// The most entries that are searched for a pack.
+/// Maximum number of entries searched for a pack file (see `may_be_packed`).
 const SEARCHED_MAX: usize = 10_000;
 
 /// The sampled files and the disks that hold them.
@@ -120,7 +120,7 @@ impl Sample {
         self.latest.truncate(LATEST);
     }
 
-    /// `spread` is sorted by hash.
+    /// Considers a file for `spread`, which is kept sorted by hash.
     fn add(&mut self, roots: &[PathBuf], root: &Path, new: SampledFile) {
         let (hash, share) = (hash_of(&new.path), (SPREAD.0 / roots.len()).max(SPREAD.1));
         let place = self.spread.partition_point(|old| hash_of(&old.path) < hash);
@@ -189,7 +189,7 @@ impl Sample {
         self.all().any(|known| known.now().is_some_and(|now| now.modified < known.modified))
     }
 
-    /// Whether so many of its files have gone that it should be filled again.
+    /// Whether the sample has lost so many files that it should be refilled.
     pub fn is_thin(&self) -> bool {
         self.spread.len() < 2 * MANY
     }

@@ -68,7 +68,7 @@ impl SlotFile {
         Ok(())
     }
 
-    /// Keeps other processes from changing it until the result is dropped.
+    /// Locks the file against changes by other processes, until the result is dropped.
     pub(super) fn lock(&self) -> Option<File> {
         self.open().ok().filter(|file| file.lock().is_ok())
     }

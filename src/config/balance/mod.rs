@@ -98,7 +98,7 @@ impl BalanceConfig {
     /// The name of the condition that is bad on a node that cannot reach the group's real servers
     /// while a peer can.
     pub fn condition(group: &str) -> String {
-        // Condition names are short and have no spaces; group names have no such limits.
+        // Check the name: unlike group names, condition names must be short and have no spaces.
         let name = format!("servers:{group}");
         match super::is_condition(&name) {
             true => name,

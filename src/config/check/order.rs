@@ -53,7 +53,8 @@ fn role(kind: &ResourceSpec) -> DiskRole {
     }
 }
 
-/// The kernel removes an IPv4 route together with its source address only in the main table.
+/// Checks a route's source address. Only in the main table does the kernel remove an IPv4 route
+/// together with that address.
 fn check_route_source(resource: &RawResource, before: &[RawResource], report: &mut Diagnostics) {
     const MAIN: u32 = 254;
     let ResourceSpec::Route(route) = &resource.kind else { return };
@@ -71,7 +72,7 @@ fn check_route_source(resource: &RawResource, before: &[RawResource], report: &m
     }
 }
 
-/// A source address must be added before it can be used.
+/// Checks that each source address is added before it is used.
 fn check_sources(resources: &[RawResource], report: &mut Diagnostics) {
     for (place, resource) in resources.iter().enumerate() {
         check_route_source(resource, &resources[..place], report);

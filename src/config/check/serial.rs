@@ -70,7 +70,7 @@ pub(super) fn check(link: &Located<Medium>, raw: &Raw, report: &mut Diagnostics)
     }
 }
 
-/// A missing device may be plugged in later, but an existing path must be a device.
+/// Checks that an existing path is a device. A missing one is accepted: it may be plugged in later.
 fn check_device(link: &Located<Medium>, report: &mut Diagnostics) {
     let Medium::Serial { device, .. } = &link.value else { return };
     let Ok(metadata) = device.metadata() else { return };

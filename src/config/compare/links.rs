@@ -90,7 +90,7 @@ fn ends(medium: &Medium) -> String {
     }
 }
 
-/// Whether both list the same single peer. One of them is that peer, so it sends nothing.
+/// Whether both nodes list the same single peer. One node is then that peer, and sends nothing.
 fn one_peer(a: &Medium, b: &Medium) -> bool {
     match (a, b) {
         (Medium::Unicast { peers, .. }, Medium::Unicast { peers: others, .. }) => {

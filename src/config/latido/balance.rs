@@ -181,7 +181,8 @@ fn rule(table: &TomlTable, key: ServiceKey, report: &mut Diagnostics) -> IpvsSer
     let scheduler = table.string("scheduler", report);
     let mut rule = IpvsService::new(key, scheduler.as_ref().map_or(SCHEDULER, |it| &it.value));
     match table.strings("scheduler_flags", report) {
-        // Without the fallback flag, `sh` and `mh` refuse the clients of a drained server.
+        // Set the fallback flag by default, or `sh` and `mh` refuse the clients of a drained
+        // server.
         None => _ = rule.flags.set(&rule.scheduler, &format!("{}-fallback", rule.scheduler)),
         Some(flags) => {
             for flag in flags.iter().filter(|flag| !rule.flags.set(&rule.scheduler, &flag.value)) {
@@ -240,7 +241,8 @@ fn server(
         report.error(item.at, format!("`{text}` is not an IP address"), fix);
         return None;
     };
-    // The kernel drops packets from other machines that NAT would send to a loopback address.
+    // Use direct routing for a loopback server: the kernel drops other machines' packets that NAT
+    // would send there.
     let method = if address.ip().is_loopback() { Forwarding::Direct } else { usual.method };
     let mut rule = IpvsServer { address, method, ..usual };
     let Some(table) = table else { return Some(RealServer { rule, checks: None }) };

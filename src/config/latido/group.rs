@@ -158,7 +158,7 @@ struct GroupDefaults<'a> {
     monitoring: &'a Monitoring,
 }
 
-/// For a volume, this returns its disk, and adds it to `volumes`.
+/// Reads one resource. A volume is added to `volumes`, and its disk is returned.
 fn read_resource(
     table: &TomlTable,
     usual: &GroupDefaults<'_>,
@@ -310,7 +310,7 @@ fn read_address(
     }))
 }
 
-/// `true` for a generated MAC address, or the address itself.
+/// Reads the virtual MAC: `true` for a generated address, or the address itself.
 fn virtual_mac(
     table: &TomlTable,
     usual: &GroupDefaults<'_>,

@@ -405,7 +405,7 @@ fn read_log(document: &TomlTable, report: &mut Diagnostics) -> Log {
     Log { file, debug_file, syslog, debug: u8::try_from(debug).unwrap_or(u8::MAX), heartbeat }
 }
 
-/// The default is 1, the lowest real-time priority, which still outranks all ordinary processes.
+/// Reads the real-time priority. The default is 1, the lowest, which outranks ordinary processes.
 fn read_realtime(document: &TomlTable, report: &mut Diagnostics) -> Option<u8> {
     let Some(value) = document.value("realtime") else { return Some(1) };
     match value.value {

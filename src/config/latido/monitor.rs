@@ -59,7 +59,7 @@ fn watch(table: &TomlTable, report: &mut Diagnostics) -> Option<Watch> {
     let hosts = hosts.unwrap_or_else(|| vec![name.clone()]);
     let mut watch = Watch { name, hosts, services: Vec::new() };
     if ["check", "monitor", "traptimeout"].iter().any(|key| table.has(key)) {
-        // A watch with one service needs no table for it; both have the same name.
+        // A watch with a single service needs no service table; the service takes the watch's name.
         watch.services.extend(service(table, &MonSettings::default(), &["hosts"], report));
         return Some(watch);
     }
@@ -74,7 +74,8 @@ fn watch(table: &TomlTable, report: &mut Diagnostics) -> Option<Watch> {
     Some(watch)
 }
 
-/// `shared`: the settings inherited from the watch. `others`: further keys allowed in the table.
+/// Reads a service. `shared`: the settings inherited from the watch. `others`: further allowed
+/// keys.
 fn service(
     table: &TomlTable,
     shared: &MonSettings,

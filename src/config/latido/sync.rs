@@ -98,8 +98,8 @@ pub(super) fn read(
     all
 }
 
-/// A group's file systems are mounted only on its owner. On the other nodes the copies would be
-/// written underneath the mount point, and be hidden after a takeover.
+/// Checks that no synced path is on a group's mount, which exists only on the owner. Elsewhere the
+/// copies would be written underneath the mount point, and be hidden after a takeover.
 fn check_mounts(paths: &[PathBuf], groups: &[RawGroup], report: &mut Diagnostics) {
     for resource in groups.iter().flat_map(|group| &group.resources) {
         let ResourceSpec::Mount(mount) = &resource.kind else { continue };

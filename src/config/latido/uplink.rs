@@ -98,7 +98,7 @@ fn read_one(
             }
         }
     }
-    // The router may be listed in `dns`, as long as `targets` test the connection beyond it.
+    // Pick the hosts that must lie beyond the router: `targets`, or `dns` if there are no targets.
     let (key, beyond) = match uplink.targets.is_empty() {
         true => ("dns", &uplink.dns),
         false => ("targets", &uplink.targets),

@@ -12,7 +12,7 @@ pub(super) const KEYS: &[&str] =
     &["size", "device", "store", "name", "interface", "flush", "compare"];
 const NAME_MAX: usize = 32;
 const PATHS_MAX: usize = 16;
-/// A node needs these without its volumes. No volume may contain them, or lie in them.
+/// Directories that a node needs without its volumes. No volume may contain or be inside one.
 const SYSTEM_DIRS: [&str; 11] = [
     "/boot",
     "/dev",
@@ -135,7 +135,7 @@ fn read_name(
     let last = first.file_name().unwrap_or_default().to_string_lossy();
     let default = || last.chars().filter(is_plain).take(NAME_MAX).collect();
     let name: String = table.string("name", report).map_or_else(default, |name| name.value);
-    // drbdadm reads `all` as every resource, and `minor-1` or `1` as a device.
+    // Refuse names that drbdadm misreads: `all` (every resource), `minor-1` or `1` (a device).
     let is_valid = name.len() <= NAME_MAX
         && name.starts_with(|c: char| c.is_ascii_alphabetic())
         && name.chars().all(|c| is_plain(&c))

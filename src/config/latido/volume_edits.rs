@@ -28,7 +28,8 @@ pub fn resize_volume(text: &str, path: &Path, size: VolumeSize) -> Option<String
 /// The text without the volume that holds `path`; `None`: there is no such volume.
 pub fn remove_volume(text: &str, path: &Path) -> Option<String> {
     let span = span_in(text, Some(path), |volume| {
-        // The span of a `[[group.resources]]` is only its header.
+        // Extend the span to the last value: that of a `[[group.resources]]` covers only its
+        // header.
         let ends = volume.get_ref().as_table()?.values().map(|value| value.span().end);
         Some(volume.span().start..ends.fold(volume.span().end, usize::max))
     })?;

@@ -285,7 +285,7 @@ fn mail(table: &TomlTable, report: &mut Diagnostics) -> Option<Mail> {
     })
 }
 
-/// A login, path or query would be taken as a part of the host's name.
+/// Warns if `text` has a login, path or query, which would be taken as part of the host name.
 fn warn_unless_host(text: &str, key: &'static str, table: &TomlTable, report: &mut Diagnostics) {
     if text.contains(['@', '/', '?', '#']) {
         let message = format!("`{key}` contains more than a host and a port: it cannot be reached");

@@ -9,7 +9,7 @@ use std::path::{Path, PathBuf};
 
 /// Maximum file size, enough for one table per cluster.
 const FILE_MAX: u64 = 4 << 20;
-/// Differs from a node's metrics port, because one machine may run a node and a witness.
+/// The witness's metrics port. It differs from a node's, because one machine may run both.
 const METRICS_PORT: u16 = 7697;
 
 /// The settings as written.

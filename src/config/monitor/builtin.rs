@@ -78,9 +78,9 @@ pub enum MonitorKind {
 /// The checks for name servers. If none is set, any response passes.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Dns {
-    /// The zones for which they must be authoritative.
+    /// The zones for which the servers must be authoritative.
     pub zones: Vec<String>,
-    /// The masters whose newest serial number they must have.
+    /// The masters whose newest serial number the servers must have.
     pub masters: Vec<String>,
     /// How far the serial number may lag.
     pub threshold: u64,
@@ -300,7 +300,7 @@ fn dns(options: &MonitorOptions) -> Result<Dns, String> {
         if value.as_ref().is_some_and(|value| value.parse::<std::net::IpAddr>().is_err()) {
             return Err(format!("it compares only addresses, and `{query}` has none"));
         }
-        // Net::DNS turns an address into its name below in-addr.arpa.
+        // Mark addresses as inexact: Net::DNS turns them into names below in-addr.arpa.
         if name.ends_with(|c: char| c.is_ascii_digit()) {
             options.differs(&format!("-query {query}"));
         }

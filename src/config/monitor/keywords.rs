@@ -273,7 +273,7 @@ pub(super) fn flag(text: &str) -> Option<bool> {
     }
 }
 
-/// `2` or `2-5`.
+/// Parses `2` or `2-5`.
 pub(super) fn range(text: &str) -> Option<RangeInclusive<i32>> {
     let (from, to) = text.split_once('-').unwrap_or((text, text));
     Some(from.trim().parse().ok()?..=to.trim().parse().ok()?)

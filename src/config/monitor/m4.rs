@@ -18,7 +18,7 @@ const COMPLAINTS: usize = 2048;
 pub(super) fn expand(path: &Path, largest: u64) -> Result<Vec<u8>, String> {
     let cannot_run = |error| format!("cannot run m4: {error}");
     let errors = File::from(file_of(&[]).map_err(cannot_run)?);
-    // m4's `include` searches the current directory.
+    // Keep the current directory, which m4's `include` searches.
     let directory = std::env::current_dir().ok();
     let launch = Launch {
         directory: directory.as_deref(),

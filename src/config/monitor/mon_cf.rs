@@ -143,7 +143,7 @@ impl MonCfParser {
         }
         let has_services = self.plan.watches[self.own..].iter().any(|it| !it.services.is_empty());
         if self.has_strays && !has_services {
-            // Accepting it as an empty file would remove all watches on reload.
+            // Report an error: treating the file as empty would remove all watches on reload.
             let cure = "is this a mon.cf? Each `service` must follow its `watch`, with no empty \
                         line between them";
             self.report.error(At::file(file), "no valid service found", cure);
@@ -342,7 +342,7 @@ impl MonCfParser {
         }
     }
 
-    /// mon reads a trailing comment as part of the value, and so usually rejects the line.
+    /// Strips a trailing comment. mon reads it as part of the value, and usually rejects the line.
     fn without_comment<'a>(&mut self, kind: ValueKind, value: &'a str, at: At) -> &'a str {
         let is_free = matches!(kind, ValueKind::Text | ValueKind::Command | ValueKind::Alerts);
         let Some((value, _)) = value.split_once('#').filter(|_| !is_free) else { return value };
@@ -407,7 +407,7 @@ impl Service {
 fn text_of(path: &Path, by_root: bool) -> Result<String, String> {
     let files::Content { mut bytes, .. } = files::read_up_to(path, LARGEST)?;
     let is_made = path.extension().is_some_and(|end| end == "m4");
-    // m4 runs the commands of `syscmd`.
+    // Require a trusted file if it runs programs as root, or goes through m4 (`syscmd`).
     if by_root || is_made {
         permissions::reject_untrusted(path)
             .map_err(|why| format!("a program in this file {why}"))?;

@@ -10,7 +10,8 @@ pub(super) struct MonitorOptions {
 }
 
 impl MonitorOptions {
-    /// `known` lists the options, separated by spaces; those that take a value end with `:`.
+    /// Parses `words`. `known` lists the options, separated by spaces; those that take a value end
+    /// with `:`.
     pub(super) fn read(words: &[String], known: &str) -> Result<MonitorOptions, String> {
         let (mut found, mut rest, mut odd) = (Vec::new(), words.iter().peekable(), None);
         let has = |name: &str| known.split(' ').any(|one| one == name);
@@ -61,7 +62,7 @@ impl MonitorOptions {
         self.found.iter().any(|one| one.0 == name)
     }
 
-    /// As `$value || $default` in Perl: `0` and the empty text mean the default.
+    /// An option's value. As with Perl's `$value || $default`, `0` and empty text count as unset.
     pub(super) fn text(&self, name: &str) -> Option<String> {
         self.all(name).pop().filter(|value| !value.is_empty() && value != "0")
     }

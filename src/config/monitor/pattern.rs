@@ -29,7 +29,8 @@ fn skip(text: &str) -> Option<&str> {
     let (first, rest) = split_first(text)?;
     let rest = match first {
         '*' | '+' | '?' | '{' => return None,
-        // Perl's `$` also matches before a final newline, which the rest could then match.
+        // Perl's `$` also matches before a final newline, which the rest of the pattern could
+        // consume.
         '$' if rest.contains(['.', '[', '\\', '{', '\n']) => return None,
         '\\' => skip_escape(rest, "dswbDSWB")?,
         '[' => skip_class(rest.strip_prefix('^').unwrap_or(rest))?,

@@ -31,7 +31,7 @@ pub fn is_in_period(period: &str, now: &Moment) -> bool {
     evaluate(period, now).unwrap_or(true)
 }
 
-/// Always parses the whole text; the error is a hint on how to fix it.
+/// Whether `now` is in the period. Always parses the whole text; the error suggests a fix.
 pub(super) fn evaluate(period: &str, now: &Moment) -> Result<bool, String> {
     let period = period.trim().to_ascii_lowercase();
     if period.is_empty() || period == "none" {

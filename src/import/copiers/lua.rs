@@ -13,7 +13,7 @@ const LIST_MAX: usize = 256;
 pub(super) enum LuaValue {
     Text(String),
     Bool(bool),
-    /// `default.rsync`
+    /// A name, such as `default.rsync`.
     Name(String),
     Table(Vec<LuaField>),
     Number(String),
@@ -42,7 +42,7 @@ enum LuaToken {
     Name(String),
     Text(String),
     Number(String),
-    /// One character, or `..` as `.` twice.
+    /// A punctuation character; `..` becomes two `.` tokens.
     Sign(char),
 }
 
@@ -79,7 +79,7 @@ pub(super) fn calls(
         } else if reader.take('=') {
             match reader.value(0) {
                 LuaValue::Table(fields) if !is_list(&fields) => _ = reader.names.remove(name),
-                // Skipping the expression may also have skipped statements.
+                // Treat the file as a program: skipping the expression may also skip statements.
                 LuaValue::Other => {
                     reader.names.remove(name);
                     program.get_or_insert(at);
@@ -162,7 +162,7 @@ impl LuaParser<'_> {
         fields
     }
 
-    /// `name =` or `["name"] =`
+    /// Parses a key: `name =` or `["name"] =`.
     fn key(&mut self) -> Option<String> {
         let rest = &self.tokens[self.next..];
         let sign = |place: usize, sign: char| {
@@ -217,7 +217,7 @@ impl LuaParser<'_> {
         }
     }
 
-    /// `default.rsync`
+    /// Parses a possibly dotted name, such as `default.rsync`.
     fn name(&mut self, mut name: String) -> LuaValue {
         self.next += 1;
         while let [(LuaToken::Sign('.'), _), (LuaToken::Name(part), _), ..] =
@@ -256,7 +256,7 @@ impl LuaParser<'_> {
                     "function" | "if" | "do" | "repeat" => depth += 1,
                     "end" | "until" if depth == 0 => break,
                     "end" | "until" => depth -= 1,
-                    // The next statement.
+                    // Stop at the start of the next statement.
                     "sync" | "settings" | "local" if depth == 0 => break,
                     _ => {}
                 },

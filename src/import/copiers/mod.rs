@@ -132,7 +132,7 @@ fn gather(sources: Vec<CopiedDir>, report: &mut Diagnostics) -> Vec<FileSync> {
             let fix = "use its parent directory, if all of that should be replicated";
             report.warning(source.at, format!("{shown} is not a directory"), fix);
         } else if let Some(outer) = kept.iter().find(|it| source.path.starts_with(&it.path)) {
-            // Other tools watch each directory separately; Latido is recursive.
+            // Merge into the parent: unlike the other tools, Latido always watches recursively.
             warn_nested(&source, outer, report);
         } else {
             for inner in kept.extract_if(.., |other| other.path.starts_with(&source.path)) {

@@ -221,7 +221,7 @@ fn without_meaning(name: ConfigWord, words: &[ConfigWord], report: &mut Diagnost
                     format!("`hopfudge {}` is not a number, and is not used: {why}", word.text);
                 report.warning(word.at, message, "remove the line");
             }
-            // `use_logd off` matches Latido's behaviour.
+            // Accept `use_logd off` silently: it matches Latido's behaviour.
             ("use_logd", Some(word)) if boolean(name, *word, report) == Some(false) => {}
             _ => {
                 report.warning(

@@ -267,7 +267,8 @@ impl HaCf {
         }
     }
 
-    /// Obsolete: Heartbeat ignores its value; it means `off` after an auto_failback line.
+    /// Handles the obsolete `nice_failback`. Heartbeat ignores its value; after an `auto_failback`
+    /// line it means `off`.
     fn nice_failback(&mut self, name: ConfigWord, report: &mut Diagnostics) {
         let (failback, word) = match self.failback {
             Some(_) => (Failback::Manual, "off"),
@@ -308,8 +309,8 @@ impl HaCf {
     }
 }
 
-/// An unknown facility is only a warning, because the cluster matters more than its log. Heartbeat
-/// refuses to start, but other tools that read the same file accept it.
+/// Parses a syslog facility. An unknown one only causes a warning, because the cluster matters more
+/// than its log. Heartbeat refuses to start, but other readers of the file accept it.
 fn facility(word: ConfigWord, report: &mut Diagnostics) -> Option<String> {
     let name = word.text.to_ascii_lowercase();
     if name == "none" {

@@ -148,7 +148,7 @@ fn logical_lines(text: &str, file: usize, report: &mut Diagnostics) -> Vec<Resou
             let message = "a `\\` continues a line only as its very last character";
             let at = At::span(file, start + end.len() - 1, start + end.len());
             let fix = "remove any spaces or comment after it";
-            // Directly after a word it is valid as part of that word, so only warn.
+            // A backslash attached to a word is a valid part of it, so only warn about that.
             match end.strip_suffix('\\').is_some_and(|rest| rest.trim_end() == rest) {
                 true => report.warning(at, message, fix),
                 false => report.error(at, message, fix),

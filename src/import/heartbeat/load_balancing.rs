@@ -60,7 +60,7 @@ pub(super) fn replace(
 fn arguments<'a>(resource: &'a RawResource, wanted: &str) -> Option<&'a [String]> {
     match &resource.kind {
         ResourceSpec::Service { name, .. } if name == wanted => Some(&[]),
-        // Without arguments, `replaces` could not distinguish the script from the service.
+        // Ignore a script without arguments: `replaces` could not distinguish it from the service.
         ResourceSpec::Script { script, args, .. } if script == Path::new(wanted) => {
             Some(&args[..]).filter(|args| !args.is_empty())
         }

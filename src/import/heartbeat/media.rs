@@ -81,7 +81,7 @@ fn serial(hacf: &mut HaCf, words: &[ConfigWord], report: &mut Diagnostics) {
     }
 }
 
-/// All lines of one interface and port are one link with several peers.
+/// Reads a `ucast` line. Lines with the same interface and port form one link with several peers.
 fn ucast(hacf: &mut HaCf, name: ConfigWord, words: &[ConfigWord], report: &mut Diagnostics) {
     let [interface, peer] = words else {
         let message = format!("{} takes an interface and one peer", name.text);

@@ -108,7 +108,7 @@ pub(super) fn read(
     })
 }
 
-/// Uses Heartbeat's timeout, which expires no sooner than the peer would take over.
+/// The watchdog with Heartbeat's timeout, which expires no sooner than the peer would take over.
 fn watchdog(hacf: &HaCf, dead: Duration) -> Option<RawWatchdog> {
     let device = hacf.watchdog.as_ref()?;
     let seconds = (dead + Duration::from_millis(10)).as_millis().div_ceil(1000);

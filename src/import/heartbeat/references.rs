@@ -60,7 +60,7 @@ impl HaCfReferences {
         }
     }
 
-    /// `deadping`.
+    /// Reads a `deadping` line.
     pub(super) fn read_dead(
         &mut self,
         name: ConfigWord,

@@ -139,7 +139,7 @@ fn address<'a>(instance: &mut VrrpInstance<'a>, line: &'a ConfStatement) {
     table.text("broadcast", &broadcast);
     has_vmac |= instance.vmac.is_some() && device == instance.interface;
     if has_vmac {
-        // RFC 5798, section 7.3.
+        // The standard virtual router MAC address (RFC 5798, section 7.3).
         let usual = [0, 0, 0x5e, 0, 1 + u8::from(instance.is_ipv6()), instance.id];
         let own = instance.vmac.as_ref().and_then(|vmac| vmac.mac);
         table.text("virtual_mac", &neighbour::show(own.unwrap_or(usual)));
@@ -186,7 +186,7 @@ fn route<'a>(instance: &VrrpInstance<'a>, line: &ConfStatement) -> Option<NodeTa
         }
     }
     let mut route = parse_route(format!("{kind} {to}{options}").trim_ascii()).ok()?;
-    // Latido takes the IP version of a default route from its gateway.
+    // Give up without a gateway: Latido takes a default route's IP version from it.
     if is_ipv6 && route.to.is_none() && route.via.is_none() {
         return None;
     }

@@ -9,7 +9,7 @@ const COUNTS: &[(usize, &[&str])] = &[
     (2, &["weight", "user", "script_user", "smtp_server"]),
     (2, &["virtual_server", "real_server", "sorry_server"]),
     (3, &["lb_kind", "lvs_method", "sorry_server_lvs_method"]),
-    // Their readers account for each word.
+    // No limit: the code that converts these keywords checks each word itself.
     (usize::MAX, &["script", "misc_path", "process", "use_vmac", "status_code", "regex"]),
     (usize::MAX, &["notify", "notify_master", "notify_backup", "notify_fault", "notify_stop"]),
     (usize::MAX, &["lvs_sync_daemon", "lvs_sync_daemon_interface", "lvs_timeouts"]),

@@ -83,7 +83,7 @@ fn group(
             group.preempt_delay_ms = Some(instance.preempt_delay_ms);
         }
     }
-    // A route may need any of the addresses.
+    // Put the routes last, because a route may need any of the addresses.
     resources.append(&mut routes);
     if resources.is_empty() && notify.is_empty() {
         let problem =

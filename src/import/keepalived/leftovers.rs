@@ -196,7 +196,7 @@ pub(super) fn report(host: &KeepalivedHost, block: &ConfStatement) {
         let is_default = matches!((keyword, line.word(1)), ("quorum", "1") | ("hysteresis", "0"));
         if line.is("authentication") && was_read {
             notes.unneeded(keyword);
-            // Its lines are not shown, because any of them may be the password.
+            // Never show this block's lines, because any of them may be the password.
             if line.body.iter().any(|inner| !inner.is(["auth_type", "auth_pass"])) {
                 let problem = "only `auth_type` and `auth_pass` are understood in this block";
                 notes.loss(line.at, problem, "check its spelling and braces");

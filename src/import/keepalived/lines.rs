@@ -291,7 +291,7 @@ fn identifier(text: &str) -> (&str, &str) {
     text.split_at(text.bytes().take_while(|c| c.is_ascii_alphanumeric() || *c == b'_').count())
 }
 
-/// `#` and `!` start a comment even within a word, unless they are escaped or in double quotes.
+/// Strips a comment. `#` and `!` start one even within a word, unless escaped or in double quotes.
 fn without_comment(line: &str) -> String {
     let (mut code, mut quoted, mut escaped) = (String::new(), false, false);
     for c in line.chars() {

@@ -67,8 +67,8 @@ impl ConversionNotes {
         self.add(NoteKind::Warning, at, problem.as_ref(), fix.as_ref());
     }
 
-    /// Reports a mistake that the conversion treats as [`KeepalivedVersion::MODEL`] does. Another
-    /// version may give it an effect, so there it is a loss.
+    /// Reports a mistake that is converted the way [`KeepalivedVersion::MODEL`] treats it. For
+    /// other versions, which may treat it differently, it is reported as a loss.
     pub(super) fn quirk(
         &self,
         version: Option<KeepalivedVersion>,

@@ -31,7 +31,7 @@ pub(super) fn command(
         notes.warn(line.at, problem, "use a check such as `{ tcp = \"127.0.0.1:80\" }`");
         return Some((vec!["/bin/sh".to_owned(), "-c".to_owned(), written.to_owned()], rest));
     }
-    // keepalived's working directory is the root.
+    // Resolve relative paths from `/`, which is keepalived's working directory.
     let (dirs, usual) = if program.contains('/') { (&["/"][..], "/") } else { (PATH, "/usr/bin") };
     let path = |dir: &str| Path::new(dir).join(&*program);
     let found = dirs.iter().copied().find(|dir| host.files.is_program(&path(dir)));
@@ -65,7 +65,8 @@ fn is_shell_syntax(word: &str) -> bool {
         || [">", "2>", "&>"].iter().any(|redirection| word.starts_with(redirection))
 }
 
-/// Many scripts cause a failover by stopping keepalived, whatever their exit code and weight.
+/// Whether a script controls keepalived itself. Many cause a failover by stopping it, whatever
+/// their exit code and weight.
 fn controls_keepalived(script: &str) -> bool {
     let names_keepalived = |word: &str| {
         word == "keepalived.service"

@@ -42,7 +42,8 @@ impl<'a> CheckerSettings<'a> {
             "HTTP_GET" | "SSL_GET" => (1, 3000, timeout),
             _ => (1, 1000, timeout),
         };
-        // Latido has no retry interval. Averaging keepalived's two keeps the detection time.
+        // Latido has no retry interval: average keepalived's check and retry intervals, which
+        // preserves the detection time.
         let fall = self.retries.unwrap_or(retries).min(999) + 1;
         let retrying = self.retry_delay.unwrap_or(retry_delay).saturating_mul(fall - 1);
         table.millis("every", (delay.saturating_add(retrying) / fall / 100).max(1) * 100, 2000);

@@ -155,7 +155,7 @@ impl ConfStatement {
         Self { text: text.to_owned(), words, password, at, position, ..Self::default() }
     }
 
-    /// The keyword is word 0. A missing word is empty.
+    /// The word at `index`, or empty if there is none. The keyword is word 0.
     pub(super) fn word(&self, index: usize) -> &str {
         self.words.get(index).map_or("", String::as_str)
     }
@@ -247,7 +247,7 @@ fn body_of(
             notes.quirk(version, line.at, &problem, "check the braces and the keywords before it");
             continue;
         }
-        // A later release may know more blocks. Theirs must not end the enclosing one.
+        // Skip a newer keepalived's unknown block, so that its `}` does not end the enclosing one.
         if version > Some(KeepalivedVersion::MODEL) && !opens_block(&line, block) {
             skip_block(&line, rest, notes);
         } else if opens_block(&line, block) {

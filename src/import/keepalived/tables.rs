@@ -8,7 +8,7 @@ use std::time::Duration;
 #[derive(Clone, Default)]
 pub(super) struct NodeTable<'a> {
     pub(super) node: &'a str,
-    /// Tables of different nodes with the same subject are merged. Messages show it.
+    /// The table's name in messages. Tables of different nodes with the same subject are merged.
     pub(super) subject: String,
     pub(super) at: At,
     entries: TomlEntries,

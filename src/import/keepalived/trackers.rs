@@ -48,7 +48,8 @@ pub(super) struct VrrpTracker<'a> {
     pub(super) name: String,
     /// Its entry in `track`.
     pub(super) table: NodeTable<'a>,
-    /// Positive: added while that entry passes. Negative: added while it fails. Zero: required.
+    /// Added to the priority while the check passes (if positive) or fails (if negative). Zero
+    /// means that the check is required.
     pub(super) weight: i32,
 }
 

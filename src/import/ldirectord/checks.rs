@@ -212,7 +212,7 @@ impl CfChecks<'_> {
             let fix = "write only a name, such as www.example.org";
             report.error(self.section.at("virtualhost"), "invalid `virtualhost`", fix);
         }
-        // ldirectord omits the port.
+        // Leave the port out of the `Host` header, as ldirectord does.
         options.host.get_or_insert_with(|| EACH_HOST.to_owned());
         options.matches = self.receive(report);
         options.head = self.section.text("httpmethod") == Some("head");
@@ -233,7 +233,7 @@ impl CfChecks<'_> {
         let mut check = self.timed(Question::Dns { host, port, name, answer: None }, true);
         check.options.matches = self.receive(report);
         match self.key {
-            // The query uses UDP.
+            // The query uses UDP, so a TCP service also gets a connect check.
             ServiceKey::Tcp(_) => vec![check, self.connect()],
             _ => vec![check],
         }

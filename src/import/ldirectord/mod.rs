@@ -57,7 +57,7 @@ pub(super) fn read(
             }
         }
         for section in &sections {
-            // `check_services` reports the excess.
+            // Stop reading once over a limit; `check_services` reports the error.
             if servers > SERVERS_MAX || raw.services.len() > SERVICES_MAX {
                 break;
             }

@@ -200,7 +200,7 @@ impl MonSession {
                 );
             }
             ("set", _) => {
-                // In mon, access to `set` allows running any program.
+                // Allow only harmless variables: mon's unrestricted `set` can run any program.
                 let ("opstatus", status) = split(service(scheduler, rest)?.1) else {
                     return Err("only opstatus and maxkeep can be set: change the file".to_owned());
                 };

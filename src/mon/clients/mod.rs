@@ -128,7 +128,7 @@ pub(super) fn receive_traps(watcher: &Arc<Watcher>) {
     loop {
         let Ok((length, from)) = socket.recv_from(&mut datagram) else { continue };
         let (text, from) = (String::from_utf8_lossy(&datagram[..length]), from.ip().to_canonical());
-        // A sender's name may have failed to resolve earlier.
+        // Resolve the senders' names again after a refusal: an earlier lookup may have failed.
         let is_stale = refused.is_some_and(|at| at > made.1) && made.1.elapsed() > MINUTE;
         if made.0 != watcher.config_generation() || is_stale {
             made = (watcher.config_generation(), Instant::now());

@@ -71,7 +71,7 @@ fn short_time(alert: &Alert) -> String {
     format_ctime(alert.time).split_whitespace().take(4).collect::<Vec<_>>().join(" ")
 }
 
-/// Uses the format of mon's `mail.alert`, because users filter by its subject.
+/// Formats a mail like mon's `mail.alert`, because users filter by its subject.
 fn mail(alert: &Alert, call: &ServiceCall, (to, headline): (&str, &str)) -> String {
     let Alert { watch, service, .. } = alert;
     let word = if alert.occasion == AlertKind::Up { "UPALERT" } else { "ALERT" };

@@ -137,7 +137,7 @@ pub(super) fn user(plan: &MonPlan, role: ProgramRole) -> Result<Option<User>, Me
     }
     let user = match name {
         Some(name) => User::lookup(name, None)?,
-        // Debian's mon runs as a user of its own, who owns its directories.
+        // Default to the user `mon`, who owns mon's directories on Debian.
         None => User::local("mon").map_or_else(User::unprivileged, Ok)?,
     };
     *cached = Some((name.map(str::to_owned), user.clone(), Instant::now()));

@@ -22,7 +22,7 @@ pub(super) fn ask(
 ) -> RunResult {
     let records = |server: &str, name: &str, kind| {
         let found = latido_checks::records(server, name, kind, CheckLimit::within(timeout))?;
-        // mon's program retries a truncated reply over TCP.
+        // Fall back to mon's program, which retries a truncated reply over TCP.
         if found.is_cut {
             measures.request_fallback();
         }

@@ -9,7 +9,7 @@ use std::path::Path;
 /// Linux truncates process names to this many bytes.
 const NAME_MAX: usize = 15;
 
-/// `ps.monitor` counts these by the name of their script.
+/// Interpreters, whose processes `ps.monitor` counts under the name of their script.
 const INTERPRETERS: [&str; 6] = ["perl", "python", "python3", "python3.9", "lua5.1", "lua5.2"];
 
 /// Checks process counts such as `named:1-2` or `sshd:1-`. With `as_ps`, zombies count and a bound

@@ -13,7 +13,7 @@ const NO_ADDRESS: i32 = 2;
 /// Extra time allowed for the name lookup.
 const LOOKUP_TIMEOUT: Duration = Duration::from_secs(10);
 
-/// With `any`, a reply from one host is enough, however slow.
+/// Pings the hosts. With `any`, a reply from one host is enough, however slow.
 pub(super) fn ask(
     call: &BuiltinCall,
     (any, slowest): (bool, Option<Duration>),

@@ -77,8 +77,8 @@ fn status((mut dialogue, request): (Dialogue, &[u8])) -> CheckResult {
     }
 }
 
-/// As in mon, the check passes if the lines received match the pattern, even after an error status
-/// or a timeout.
+/// Checks a web page. As in mon, it passes if the lines received match the pattern, even after an
+/// error status or a timeout.
 fn page(
     opened: Result<(Dialogue, &[u8]), CheckError>,
     pattern: &str,
@@ -109,7 +109,7 @@ fn page(
     }
 }
 
-/// `prompt` is in Perl syntax, such as `/ogin:/i`.
+/// Waits for a telnet prompt. `prompt` is in Perl syntax, such as `/ogin:/i`.
 fn telnet(
     server: (&str, u16),
     prompt: &str,

@@ -106,7 +106,7 @@ impl Scheduler {
         }
     }
 
-    /// `redistribute` gets every result.
+    /// Passes a result to the service's `redistribute` program, which gets every result.
     pub(super) fn redistribute(
         &mut self,
         slot: usize,

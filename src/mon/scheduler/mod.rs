@@ -113,7 +113,7 @@ impl ServiceSlot {
 }
 
 impl Scheduler {
-    /// `starting` requests the startup alerts. `rng` seeds the random delays.
+    /// Creates the scheduler. `starting` requests the startup alerts; `rng` seeds random delays.
     pub(super) fn new(
         (plan, ledger, cluster): (MonPlan, Ledger, MonCluster),
         starting: bool,
@@ -202,7 +202,7 @@ impl Scheduler {
     /// Reports a problem for `lasts` seconds, or until it is cleared.
     pub(super) fn report_problem(&mut self, about: &str, text: Message, lasts: u64, now: &MonTime) {
         let until = now.monotonic.saturating_add(lasts);
-        // It may quote a file, and has to fit into a request to the engine.
+        // Sanitise and shorten the text: it may quote a file, and must fit into an engine request.
         let plain = latido_checks::plain(&text);
         let text = if text == &*plain { text } else { plain.into() }.one_line(PROBLEM_MAX);
         let before = self.troubles.insert(about.to_owned(), (text.clone(), until));

@@ -77,7 +77,7 @@ impl Scheduler {
         }
     }
 
-    /// Adds the messages that it uses to `translatable`.
+    /// The report of one service. Adds the messages that it uses to `translatable`.
     fn service(
         &self,
         slot: usize,
@@ -160,7 +160,7 @@ impl Scheduler {
         }
     }
 
-    /// `due` is the result of [`Scheduler::due_certificates`].
+    /// The current problems. `due` is the result of [`Scheduler::due_certificates`].
     fn troubles(&self, due: &[(i64, String)], now: &MonTime) -> Vec<Message> {
         let mut all = Vec::from_iter(self.is_stopped().then(|| msg!(watch_stopped)));
         for node in self.cluster.others().filter(|node| node.is_unreachable(now.monotonic)) {

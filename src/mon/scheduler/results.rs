@@ -83,7 +83,7 @@ impl Scheduler {
         let (plan, mut record) = (self.plan.clone(), self.record(slot));
         let (name, known) = (self.slots[slot].name.clone(), self.slots[slot].of(&plan).1);
         record.took = now.monotonic.saturating_sub(running_since.monotonic);
-        // Not computed from `took`: the seconds of the two clocks begin at different moments.
+        // Use the recorded start, not `took`: the wall and monotonic clocks tick over out of step.
         record.last_check = running_since.wall.min(now.wall);
         let label = format!("{watch}/{service}");
         let Some(exit) = outcome.exit else {
@@ -149,7 +149,7 @@ impl Scheduler {
                 summaries.push(format!("{} (on {})", summary(output), node.name));
                 details.push_str(detail(output));
             } else if self.find(name).is_some_and(|slot| self.slots[slot].decides) {
-                // Clear it, or it would count as a new failure when that node returns.
+                // Clear the absent node's result, or it would count as a new failure on its return.
                 self.ledger.put(key, LedgerItem::Seen(0, String::new()), now);
             }
         }

@@ -62,7 +62,7 @@ impl Scheduler {
             if decides != mine {
                 (self.slots[slot].decides, self.claims) = (decides, self.claims + 1);
                 self.reset_trap_timers(slot, now);
-                // The failure may have been acknowledged while there was no decider.
+                // Recheck the flags: the failure may have been acknowledged without a decider.
                 self.ledger.flags_changed = true;
             }
             let checks = (decides || on == On::All) && service.interval(false).is_some();
@@ -196,7 +196,7 @@ impl Scheduler {
             || service.settings.text("monitor").is_some_and(|line| line.ends_with(";;"))
             || service.check.as_ref().is_some_and(|check| !crate::monitors::is_per_host(check));
         if hosts.is_empty() && !needs_none {
-            // Without hosts, no result would ever end the failure.
+            // End the failure now: without hosts, no result would ever end it.
             if has_none && record.is_failing() && self.slots[slot].decides {
                 self.end_quietly(slot, UNTESTED, now);
             }

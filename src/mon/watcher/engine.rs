@@ -71,7 +71,8 @@ fn apply_status(scheduler: &mut Scheduler, status: &Report, now: &MonTime) {
         node.address = known.address.clone().or(node.address.take());
     }
     let groups = status.groups.iter().map(|group| (group.name.clone(), group.owner.clone()));
-    // An engine that has just started waits for its peers: a switch's port may take half a minute.
+    // Use the owners only once the engine is ready. After a start it waits for its peers, because a
+    // switch port may take half a minute to come up.
     if status.ready {
         scheduler.cluster.groups = Some(groups.collect());
     }

@@ -43,8 +43,8 @@ impl ExecutorClient {
         !lock(&self.done.0).gone
     }
 
-    /// Never returns if the executor has exited: this process then exits too, and its successor
-    /// sends any pending alert.
+    /// Runs a job and waits for its result. Never returns if the executor has exited: this process
+    /// then exits too, and its successor sends any pending alert.
     pub(super) fn call(&self, job: ExecJob) -> RunResult {
         let number = {
             let (stream, count) = &mut *lock(&self.writer);

@@ -59,7 +59,7 @@ pub(super) struct Watcher {
 /// Runs the watcher. Its standard input is connected to the engine, and its standard output to the
 /// executor. Returns the exit code.
 pub fn run() -> u8 {
-    // It was started as /proc/self/exe, and `top` would know it as "exe".
+    // Name the process: it was started as /proc/self/exe, so `top` would show "exe".
     let _ = rustix::thread::set_name(c"latido-watcher");
     // The launcher only serves HTTP checks that fall back to `curl`. Monitors and alerts are run
     // by the executor.
@@ -224,7 +224,7 @@ impl Watcher {
         let own = |it| monitors::run_in_process(it, &loaded.builtin, &run.hosts, &program);
         let outcome = service.and_then(own).unwrap_or_else(program);
         let outcome = outcome.or_took(began.elapsed());
-        // Programs run in the executor, which has no connection to the engine.
+        // Note warnings here: the executor, which runs programs, cannot report them to the engine.
         if let Some((mut check, seconds)) =
             service.and_then(|it| it.check.clone().zip(it.interval(false)))
         {

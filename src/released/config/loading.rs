@@ -3,7 +3,7 @@ use super::{ConfigSource, Diagnostic, NewKey, NodeConfig, Severity};
 use latido_config::about;
 use std::path::Path;
 
-/// What came of reading a configuration.
+/// The result of reading a configuration.
 #[derive(Clone, Debug)]
 pub struct Loaded {
     /// The configuration; `None` if there are errors.
@@ -13,7 +13,7 @@ pub struct Loaded {
 }
 
 impl Loaded {
-    /// The result as a replacement for `active`. A node starts despite an unusable
+    /// Validates the result as a replacement for `active`. A node starts despite an unusable
     /// `ldirectord.cf`, but a reload must not end load balancing because of one.
     #[must_use]
     pub fn for_reload(self, active: &NodeConfig) -> Loaded {
@@ -27,7 +27,7 @@ impl From<Loaded> for latido_config::Loaded {
     }
 }
 
-/// A new key becomes an error among the diagnostics.
+/// A key that the released types cannot hold becomes an error among the diagnostics.
 impl From<latido_config::Loaded> for Loaded {
     fn from(loaded: latido_config::Loaded) -> Self {
         let latido_config::Loaded { config, mut diagnostics } = loaded;
@@ -42,14 +42,14 @@ impl From<latido_config::Loaded> for Loaded {
     }
 }
 
-/// Reads and checks a configuration: all of it, whatever is wrong with a part. A key for which
+/// Reads and validates a configuration, continuing after errors to report them all. A key for which
 /// [`NodeConfig`] has no field is an error, even if the `latido` program accepts it.
 pub fn load(source: &ConfigSource) -> Loaded {
     latido_import::load(source).into()
 }
 
-/// Reads and checks a `latido.toml` that is meant for another machine: with `keys` as the key file
-/// that it names, or without one.
+/// Reads and validates another machine's `latido.toml`. `keys` replaces the configured key file;
+/// with `None`, no keys are read.
 pub fn load_for_another(path: &Path, keys: Option<&Path>) -> Loaded {
     latido_config::load_for_another(path, keys).into()
 }

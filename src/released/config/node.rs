@@ -104,7 +104,7 @@ impl NodeConfig {
         self.inner().voters_apart(&other.inner())
     }
 
-    /// The devices that switch `node`, in their order.
+    /// The devices that can fence `node`, in the order in which they are tried.
     pub fn devices_of(&self, node: usize) -> impl Iterator<Item = &FenceDevice> {
         self.fencing.devices.iter().filter(move |device| device.nodes.contains(&node))
     }
@@ -136,8 +136,8 @@ impl NodeConfig {
         self.inner().stop_budget(&group.inner(), silencer)
     }
 
-    /// How long before the end of its lease this machine resets itself if `group` is not
-    /// stopped; `None`: it does not. An address needs no reset.
+    /// How long before its lease expires this machine resets itself if `group` has not stopped.
+    /// `None`: it does not reset, for example because the group has only addresses.
     pub fn reset_budget(&self, group: &GroupConfig) -> Option<Duration> {
         self.inner().reset_budget(&group.inner())
     }
@@ -165,26 +165,27 @@ impl NodeConfig {
         fn voters_digest(&self) -> u32;
         /// Whether `node` is power-cycled under `majority` when no node can reach it.
         fn is_cycled(&self, node: usize) -> bool;
-        /// The longest time that fencing `node` takes, all devices failing but the last.
+        /// The worst-case time to fence `node`, when only the last device succeeds.
         fn fence_time(&self, node: usize) -> Duration;
-        /// The same for the node that takes longest.
+        /// The longest `fence_time` of any node.
         fn longest_fence(&self) -> Duration;
         /// Which node this machine is: an index into [`NodeConfig::nodes`].
         ///
-        /// That is `name` if given; else the first line of Heartbeat's `nodeinfo` file; else `uname
-        /// -n`. One of the two may have a domain that the other lacks. The error names the nodes
-        /// that exist.
+        /// The machine's name is `name` if given, otherwise the first line of Heartbeat's
+        /// `nodeinfo` file, otherwise `uname -n`. Either it or the node's name may omit the domain.
+        /// The error lists the configured nodes.
         fn local_node(&self, name: Option<&str>) -> Result<usize, String>;
         /// As [`NodeConfig::local_node`]; the error is the name and where it comes from.
         fn find_node(&self, name: Option<&str>) -> Result<usize, String>;
-        /// Which of the heartbeats `link` carries: every one, or every n-th if it is too slow.
+        /// Returns n if `link` carries every n-th heartbeat; 1 unless it is too slow.
         fn every(&self, link: &Link) -> u8;
-        /// Bytes of a usual frame on a serial line.
+        /// The encoded size of a typical frame, in bytes.
         fn frame_on_line(&self) -> u64;
-        /// What nodes with another file are told. Its text is kept for as long as the program runs:
-        /// an engine reads one file.
+        /// The outline that is sent to nodes whose configuration differs. Its text is never freed;
+        /// an engine loads only one configuration.
         fn outline(&self) -> Outline;
-        /// Everything cluster-wide, a line each: what it costs, what it is, its value.
+        /// One line for each cluster-wide setting: the consequence of a mismatch, its name and
+        /// value.
         fn outline_text(&self) -> String;
         /// The tracked checks of node number `me`.
         fn tracked_checks(&self, me: usize) -> Vec<TrackedCheck>;
@@ -216,7 +217,7 @@ pub fn migrate(config: &NodeConfig) -> String {
     latido_config::migrate(&config.inner())
 }
 
-/// The same, with the keys in another file.
+/// Like `migrate`, with `keys` as the key file.
 pub fn migrate_with_keys(config: &NodeConfig, keys: &Path) -> String {
     latido_config::migrate_with_keys(&config.inner(), keys)
 }

@@ -12,49 +12,49 @@ pub struct FileSync {
     pub group: String,
     /// Directories, by their full paths.
     pub paths: Vec<PathBuf>,
-    /// What is left out: patterns, as rsync has them.
+    /// Exclude patterns, in rsync syntax.
     pub exclude: Vec<String>,
-    /// How often everything is compared, besides after each takeover.
+    /// The interval between full comparisons. One also runs after each takeover.
     pub full: Duration,
-    /// A node whose files are older than this is a worse place for the group.
+    /// The replication lag beyond which a node is less preferred as the group's owner.
     pub lag: Duration,
-    /// Conflict copies that were reviewed, and deleted files, are kept for so long.
+    /// The retention time for reviewed conflict copies and deleted files.
     pub kept_for: Duration,
-    /// All of that together takes no more room than this, in MiB.
+    /// The total size limit for these saved files, in MiB.
     pub kept_mib: u32,
-    /// Addresses of the nodes, for links from which none is known (raw Ethernet, serial lines).
+    /// The nodes' addresses, for links that do not reveal them (raw Ethernet, serial lines).
     pub hosts: Vec<String>,
-    /// What a node does that starts alone.
+    /// The policy for a node that starts without its peers.
     #[serde(default)]
     pub when_unsure: WhenUnsure,
-    /// Files are sent to each node at no more than so many KiB per second.
+    /// The bandwidth limit per receiving node, in KiB per second.
     #[serde(default)]
     pub bwlimit: Option<u32>,
 }
 
 impl FileSync {
-    /// One directory, of which nothing else is said; it belongs to no group yet.
+    /// One directory with default settings and no group.
     pub fn of(path: PathBuf) -> FileSync {
         FileSync::released_part(latido_config::FileSync::of(path))
     }
 
-    /// The condition that tells how old the files of a group are on a node.
+    /// The name of the condition for how current a group's files are on a node.
     pub fn condition(group: &str) -> String {
         latido_config::FileSync::condition(group)
     }
 
-    /// What the file of [`copies`](Self::copies) contains. Earlier releases show it as it is.
+    /// The content of the [`copies`](Self::copies) marker. Earlier releases display it verbatim.
     pub fn copies_note(owner: &str) -> String {
         latido_config::FileSync::copies_note(owner)
     }
 
-    /// The node that this file names; `None`: there is no such file.
+    /// The owner named in the replica marker; `None` if there is no marker.
     pub fn copied_from(place: &Path, group: &str) -> Option<String> {
         latido_config::FileSync::copied_from(place, group)
     }
 
-    /// The file that says, in the directory of the companion `sync`, that the files of a group are
-    /// copies of another node's.
+    /// The path of the replica marker in `place`, the sync companion's directory. The marker
+    /// records that the group's files are copies of another node's.
     pub fn copies(place: &Path, group: &str) -> PathBuf {
         latido_config::FileSync::copies(place, group)
     }

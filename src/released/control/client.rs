@@ -55,7 +55,7 @@ impl Client {
         self.0.restricted()
     }
 
-    /// The same for the web companion: it can do what the status page offers.
+    /// Restricts the connection to what the status page needs.
     pub fn restricted_to_desk(self) -> Result<OwnedFd, ClientError> {
         self.0.restricted_to_desk()
     }
@@ -65,7 +65,7 @@ impl Client {
         self.0.restricted_to(companion)
     }
 
-    /// The settings of the companion `sync`, without the keys that have no field here.
+    /// The settings of the companion `sync`, without those that the released type cannot hold.
     pub fn sync_settings(&mut self) -> Result<SyncSettings, ClientError> {
         let mut settings = self.0.sync_settings()?;
         settings.syncs.iter_mut().for_each(|sync| sync.no_warn.clear());
@@ -90,7 +90,7 @@ impl Client {
         fn warn(&mut self, problem: &Message) -> Result<(), ClientError>;
         /// Like [`checks`](Self::checks), with the checks of real servers.
         fn all_checks(&mut self) -> Result<ChecksReport, ClientError>;
-        /// The same, with the checks that a standby repeats.
+        /// Like `all_checks`, including the checks that a standby repeats.
         fn companion_checks(&mut self) -> Result<CompanionChecks, ClientError>;
         /// The virtual services and their real servers.
         fn balance(&mut self) -> Result<BalanceReport, ClientError>;
@@ -102,10 +102,10 @@ impl Client {
         /// Reloads the configuration. `sure`: the caller has verified that the peers accept a key
         /// change.
         fn reload(&mut self, sure: bool) -> Result<ControlReply, ClientError>;
-        /// The same with a longer timeout: removed resources may take `patience` to stop.
+        /// Like `reload`, with a longer timeout: removed resources may take `patience` to stop.
         fn reload_within(&mut self, sure: bool, patience: Duration)
             -> Result<ControlReply, ClientError>;
-        /// Sends a request whose reply may take so long; `None`: the daemon sets the limit.
+        /// Sends a request with a custom timeout; `None` waits until the daemon replies.
         fn send_within(&mut self, request: &ControlRequest, patience: Option<Duration>)
             -> Result<ControlReply, ClientError>;
         /// Sends trial frames with this key to see which nodes accept it. The status shows the

@@ -3,12 +3,12 @@ use crate::released::config::FileSync;
 use serde::{Deserialize, Serialize};
 use std::path::PathBuf;
 
-/// Everything that the companion `sync` works by. It has secrets in it: it goes over the control
-/// socket alone.
+/// The settings of the companion `sync`. They contain secrets, so they are only sent over the
+/// control socket.
 #[derive(Clone, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct SyncSettings {
-    /// True.
+    /// Always true. A failure is sent as a `ControlReply` instead.
     pub ok: bool,
     /// The cluster's name.
     pub cluster: String,
@@ -16,14 +16,14 @@ pub struct SyncSettings {
     pub node: String,
     /// All nodes.
     pub nodes: Vec<String>,
-    /// What is carried.
+    /// The `[[sync]]` tables.
     pub syncs: Vec<FileSync>,
-    /// For each of them: the nodes that may own its group.
+    /// For each `[[sync]]` table, the nodes that may own its group.
     pub members: Vec<Vec<String>>,
-    /// Keys by which the nodes know each other when they are set up, each with its number; the
-    /// first one seals. None: heartbeats are not sealed, either.
+    /// Numbered keys with which the nodes authenticate each other; the first is the active key.
+    /// Empty if heartbeats are not authenticated.
     pub keys: Vec<(u8, [u8; 32])>,
-    /// Where it keeps what must outlive a reboot.
+    /// Its state directory, which survives reboots.
     pub place: PathBuf,
     /// The runtime directory.
     pub runtime: PathBuf,

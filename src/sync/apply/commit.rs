@@ -72,7 +72,7 @@ impl Applier<'_> {
     /// Decides on each path, and saves what has to be saved.
     fn plan(&mut self, saved: &mut SavedVersions<'_>) -> Result<CommitPlan, RsyncError> {
         if self.skipped.is_some() {
-            // A file that could not be fetched may be the replacement for the deleted ones.
+            // Postpone deletions: a file that could not be fetched may replace the deleted ones.
             self.stage.removals.retain(|_, why| *why == RemovalCause::Renamed);
         }
         let staged = self.roots().iter().flat_map(|root| self.stage.staged_below(root));
@@ -116,7 +116,7 @@ impl Applier<'_> {
         if file.is_some() {
             if let Some(dir) = served.as_ref().filter(|it| it.is_dir()) {
                 self.refuse_mounts(path)?;
-                // Its excluded files have to go too.
+                // Remove everything below the directory, including excluded files.
                 visit(path, dir, &mut |below, _| {
                     later.extend((below != path).then(|| below.to_owned()));
                     true
@@ -146,7 +146,7 @@ impl Applier<'_> {
         let provenance = self.provenance(path, old, new.map(|(_, new)| (new.len(), new.mtime())));
         let is_renamed =
             self.stage.removals.get(path) == Some(&RemovalCause::Renamed) && old.nlink() > 1;
-        // A file that was copied by hand has the same content, but another time.
+        // Compare contents: a file that was copied by hand differs only in its timestamp.
         let is_alike = |(place, _): &(PathBuf, Metadata)| {
             has_same_content(path, place, &|| self.rsync.halt.is_requested())
         };
@@ -174,7 +174,7 @@ impl Applier<'_> {
         let failed = |error: io::Error| fault_of(&error, first.parent()).for_all();
         installations.iter().for_each(|step| watcher.expect(&step.path.0));
         deletions.iter().for_each(|step| watcher.expect_gone(&step.path.0));
-        // First, or after a power cut these deletions would look like the loss of the copy.
+        // Record the deletions first, or after a power cut they would look like data loss.
         let deleted = deletions.iter().map(|step| step.path.0.as_path()).collect();
         if !deletions.is_empty() {
             self.copy.recorder.update(|record| record.sample.forget(&deleted));
@@ -184,7 +184,7 @@ impl Applier<'_> {
         let journal =
             CommitJournal { steps: deletions.into_iter().rev().chain(installations).collect() };
         match if is_atomic { Ok(()) } else { journal.write(first) } {
-            // Otherwise the owner's deletions could never free a full disk.
+            // Go on without a journal, or the owner's deletions could never free a full disk.
             Err(error) if error.kind() == io::ErrorKind::StorageFull => {}
             written => written.map_err(failed)?,
         }

@@ -19,7 +19,7 @@ use std::os::unix::fs::MetadataExt;
 use std::path::{Path, PathBuf};
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
-/// The kernel dates changes by a clock that ticks at least this often.
+/// The longest tick of the clock that the kernel uses for file timestamps.
 const TICK: Duration = Duration::from_millis(10);
 /// One rsync fetches about this many bytes, so that progress can be reported.
 const STEP_BYTES: u64 = 256 << 20;
@@ -34,7 +34,7 @@ pub(crate) trait CompareHooks {
     fn commit_early(&self, applier: &mut Applier<'_>) -> Result<(), RsyncError>;
 }
 
-/// How some directories in one of the `paths` differ.
+/// The differences found in some directories below one of the `paths`.
 struct TreeDiff {
     top: PathBuf,
     trees: BTreeSet<PathBuf>,
@@ -53,7 +53,7 @@ struct CompareTotals {
     unexplained: HeldFiles,
     /// Some file would be replaced or deleted that the owner may have lost.
     doubtful: bool,
-    /// By device number.
+    /// The space figures of each disk, by device number.
     disks: BTreeMap<u64, DiskRoom>,
     /// The local versions that the owner has had.
     known: Vec<u64>,
@@ -139,7 +139,7 @@ impl Applier<'_> {
         self.catch_up(diffs, short, exact, hooks)
     }
 
-    /// `short`: a disk that has no room for both the old and the new files.
+    /// Fetches the differences. `short`: a disk without room for both the old and the new files.
     fn catch_up(
         &mut self,
         mut diffs: Vec<TreeDiff>,
@@ -170,7 +170,8 @@ impl Applier<'_> {
                 left.bytes = left.bytes.saturating_sub(done.bytes);
                 hooks.progress(left);
                 staged += done.bytes;
-                // A first copy has no state to protect, and should survive an interruption.
+                // Commit in steps if space is short, or if the copy is incomplete: it has no
+                // consistent state to protect, and its progress should survive an interruption.
                 if staged >= step && (short.is_some() || !integrity.is_whole()) {
                     hooks.commit_early(self)?;
                     staged = 0;
@@ -251,14 +252,15 @@ impl Applier<'_> {
     ) -> Result<Amount, RsyncError> {
         let items = diff.fetch.next(ENTRIES_MAX, bytes);
         let items = items.map_err(|error| fault_of(&error, &self.copy.place).for_all())?;
-        // rsync links only the names that it gets in one run.
+        // Add each file's other name: rsync preserves hard links only within one run.
         let names = items.iter().flat_map(|item| item.leader.iter().chain([&item.name]));
         let paths = names.map(|name| diff.top.join(name).components().collect()).collect();
         self.fetch(&paths, EntrySource::Live, exact)?;
         Ok(Amount { files: items.len() as u64, bytes: items.iter().map(|it| it.bytes).sum() })
     }
 
-    /// `began`: a file that has changed here since then is not the one that rsync has compared.
+    /// Adds an item to the totals. A local file that changed after `began` is not the version that
+    /// rsync compared.
     fn count(
         &self,
         totals: &mut CompareTotals,
@@ -267,7 +269,7 @@ impl Applier<'_> {
         began: Duration,
     ) {
         let is_gone = item.change == ItemChange::Gone;
-        // A new, empty disk has `lost+found`.
+        // Do not count `lost+found`, which even a new, empty disk has.
         let is_entry = !["", "lost+found"].map(Path::new).contains(&&*item.name);
         totals.counts.theirs += u64::from(is_entry && !is_gone);
         if meta.is_none() && !item.is_dir && !lock(&self.copy.trust).foreign {
@@ -292,7 +294,7 @@ impl Applier<'_> {
         totals.doubtful |= provenance == Provenance::MaybeLost;
         totals.counts.deleted_bytes += if is_gone { meta.len() } else { 0 };
         totals.deleted += u64::from(is_gone);
-        // What the losing side of a split has created is saved without asking.
+        // Files created by the losing side of a split brain are saved without confirmation.
         let is_foreign = provenance == Provenance::Local && lock(&self.copy.trust).foreign;
         if is_gone && (provenance == Provenance::MaybeLost || is_foreign) {
             totals.unexplained.add(path);

@@ -1,5 +1,5 @@
 //! The first copy into an empty directory. Nothing has to be saved or compared there, so one rsync
-//! fetches all that is not big.
+//! run fetches everything except big files.
 use super::Applier;
 use super::compare::CompareHooks;
 use crate::area::{OWN, StagingArea};
@@ -34,7 +34,7 @@ impl Applier<'_> {
         }
         let is_own = |entry: fs::DirEntry| entry.file_name() == OWN;
         let is_empty = fs::read_dir(root).is_ok_and(|all| all.flatten().all(is_own));
-        // A copy with a history may be empty because of deletions, which should be reported.
+        // Skip a copy that was complete: if it is empty now, the deletions should be reported.
         if !is_empty || self.copy.recorder.replica().integrity.is_whole() {
             return Ok(false);
         }
@@ -62,7 +62,7 @@ impl Applier<'_> {
                 self.sample.offer(&self.rsync.sync.paths, path, meta);
             }
         });
-        // Zero may mean that rsync's statistics have another format.
+        // Do not trust a count of zero: rsync's statistics may have an unknown format.
         let is_all = found == theirs && found.files > 0;
         if is_all {
             known.append(&mut versions);

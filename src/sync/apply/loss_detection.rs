@@ -17,13 +17,13 @@ const EXPLAINED_MAX: usize = 100_000;
 pub(crate) struct OwnerTrust {
     /// The owner's record; `None`: its release has none.
     pub(crate) owner: Option<Replica>,
-    /// Its files may have changed while nobody watched them.
+    /// The owner's files may have changed while nobody watched them.
     unseen: bool,
-    /// They have no history in common with those here.
+    /// The owner's files have no history in common with the local ones.
     pub(super) foreign: bool,
-    /// It has seen one of its directories being replaced.
+    /// The owner has seen one of its directories being replaced.
     pub(super) replaced_on_purpose: bool,
-    /// Hashes of the paths that it has seen change.
+    /// Hashes of the paths that the owner has seen change.
     explained: BTreeSet<u32>,
     /// `explained` covers all of the owner's changes since this copy's generation.
     all_explained: bool,

@@ -43,13 +43,13 @@ pub(super) struct StandbyCopy {
     /// Reports an event that needs an administrator.
     pub(super) notify: Box<dyn Fn(&Message) + Send + Sync>,
     pub(super) trust: Mutex<OwnerTrust>,
-    /// `None`: the owner's release takes no cuts.
+    /// Where the owner keeps its files; `None`: its release does not support cuts.
     pub(super) layout: Mutex<Option<OwnerLayout>>,
     /// The changes that wait for an administrator's decision.
     pub(super) held: Mutex<HeldFiles>,
     /// A file system here that cannot keep the owner's files faithfully.
     pub(super) lossy: Mutex<Option<Message>>,
-    /// Is informed of every change before it is made.
+    /// Detects changes by other programs, so our own must be announced to it in advance.
     pub(super) watcher: LocalWatcher,
 }
 
@@ -71,7 +71,7 @@ pub(super) struct Applier<'a> {
     patterns: Patterns,
     stage: Stage,
     caution: Caution,
-    /// The first error that concerns single files. It does not hold up the others.
+    /// The first error that affected only individual files. The other files are still copied.
     skipped: Option<Message>,
     /// Files that match the owner's, and are not in the record yet.
     pub(super) sample: Sample,
@@ -97,7 +97,7 @@ impl<'a> Applier<'a> {
         (self.skipped, self.caution) = (None, Caution::Usual);
         let (layout, mut areas) = (lock(&self.copy.layout).clone().unwrap_or_default(), Vec::new());
         for root in self.roots() {
-            // The files would be written into the mount point of the missing disk.
+            // Refuse if the disk is missing: the files would end up in its empty mount point.
             if let Some(disk) = missing_mount(root) {
                 return Err(RsyncError::All(msg!(sync_target_unmounted, root, disk)));
             }
@@ -126,7 +126,7 @@ impl<'a> Applier<'a> {
             if !area.exists() {
                 self.copy.watcher.expect(area.parent());
             }
-            // A read-only disk further down matters only when one of its files differs.
+            // Fail only for the top disk: a read-only one below it matters only if a file differs.
             if let (Err(error), true) = (area.create(), area.covers == area.root) {
                 return Err(fault_of(&error, area.parent()).for_all());
             }
@@ -210,7 +210,7 @@ impl<'a> Applier<'a> {
 
     fn remove(&mut self, path: &Path, goes: &dyn Fn(&Path) -> bool) {
         let (roots, patterns) = (self.roots(), &self.patterns);
-        // The owner never deletes a directory of `paths` itself: its disk has vanished.
+        // Keep a directory listed in `paths`: if the owner lacks it, its disk has vanished.
         if !(goes(path) && roots.iter().any(|root| root == path && root.is_dir())) {
             self.stage.remove(path, goes, &|path, meta| patterns.carry(roots, path, meta.is_dir()));
         }
@@ -279,12 +279,13 @@ impl<'a> Applier<'a> {
     ) -> Result<BTreeMap<PathBuf, bool>, RsyncError> {
         let made = area.create().and_then(|()| Stage::make_directory(area, &area.top));
         made.map_err(|error| fault_of(&error, area.parent()))?;
-        // A single file is polled, so a change of its attributes would look like one by hand.
+        // Link no basis for a single file in `paths`: it is polled, and the change to its
+        // attributes would look like a manual edit.
         for path in paths.iter().filter(|_| !area.is_for_a_file()) {
             self.stage.add_basis(path, &|| self.rsync.halt.is_requested());
         }
         let names = paths.iter().map(|path| area.name(path).to_owned());
-        // The directory itself comes with each name.
+        // Leave out the top directory: rsync includes it with any name below it.
         let names: Vec<PathBuf> = names.filter(|name| name != Path::new("")).collect();
         let (mut present, mut unchanged) = (BTreeMap::new(), Vec::new());
         let done = self.rsync.fetch(area, from, &names, exact, &mut |line| {
@@ -296,7 +297,7 @@ impl<'a> Applier<'a> {
             );
             present.insert(path, item.is_dir);
         });
-        // rsync has set the attributes of these in place.
+        // Record the versions of unchanged files, whose attributes rsync has updated in place.
         let shared = |(path, theirs): &(PathBuf, _)| {
             let (served, (_, staged)) = self.stage.served(path).zip(self.stage.staged(path))?;
             let is_theirs = *theirs == (served.len(), Some(served.mtime()));

@@ -46,7 +46,7 @@ impl<'a> SavedVersions<'a> {
         SavedVersions { copy, sync, owner, halt, diverged, local, lost, undo, sides: Vec::new() }
     }
 
-    /// The owner has a file that is missing here.
+    /// Records that the owner has a file that is missing here.
     pub(super) fn note_creation(&mut self, path: &Path) {
         self.sides.extend(self.diverged.then(|| (path.into(), ChangedSide::CreatedThere)));
     }
@@ -83,11 +83,11 @@ impl<'a> SavedVersions<'a> {
         Err(why)
     }
 
-    /// Saves the database of a saved journal, even if both sides have the same. The journal is
-    /// useless once the owner has written to that database.
+    /// Saves the database that belongs to a saved journal, even if it is identical on both sides.
+    /// Otherwise the journal would be useless once the owner writes to that database.
     fn save_database_of(&mut self, journal: &Path) {
         let path = databases::database_of(journal);
-        // Without a divergence, the database may have been replaced without a record of that.
+        // Only for diverged copies: otherwise the database may have been replaced unrecorded.
         if !self.diverged || path == journal || self.sides.iter().any(|(saved, _)| saved == path) {
             return;
         }
@@ -97,7 +97,7 @@ impl<'a> SavedVersions<'a> {
         if databases::kind_of(path, &meta).is_some()
             && !self.copy.differences.read().iter().any(is_replaced)
         {
-            // Without this copy, the journal is not restored.
+            // Ignore a failure: the journal is then left out of a restore.
             let _ = self.undo.put_snapshot(path, &|| self.halt.is_requested());
             self.sides.push((path.into(), ChangedSide::There));
         }
@@ -109,7 +109,7 @@ impl<'a> SavedVersions<'a> {
             let place = &self.copy.place;
             return Err(RsyncError::All(msg!(sync_conflicts_unwritable, error, place)));
         }
-        // The flush may have been slow, and the group may be waiting to start here.
+        // Check for a halt: during a slow flush, the group may have begun waiting to start here.
         if self.halt.is_requested() { Err(RsyncError::Halted) } else { Ok(()) }
     }
 
@@ -129,7 +129,7 @@ impl<'a> SavedVersions<'a> {
         };
         let differences: Vec<FileDifference> =
             self.sides.drain(..).filter_map(difference).collect();
-        // Without an entry, a file counts as changed on both sides and needs a manual choice.
+        // If this fails, the files count as changed on both sides and need a manual choice.
         let _ = self.copy.differences.add(&differences);
         let deleted = || differences.iter().filter(|one| one.side == ChangedSide::DeletedHere);
         if let Some(first) = deleted().next() {

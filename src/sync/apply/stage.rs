@@ -76,7 +76,8 @@ impl Stage {
             if !fs::symlink_metadata(&place).is_ok_and(|it| it.is_dir()) {
                 fs::create_dir(&place)?;
                 if let Some(meta) = here(&area.top, area.name(dir)).filter(Metadata::is_dir) {
-                    // rsync sets them again, unless the directory has vanished.
+                    // Ignore a failure: rsync sets the attributes again if the directory still
+                    // exists.
                     let _ = copy_metadata(&dir.join(""), &place, &meta);
                 }
             }
@@ -93,7 +94,8 @@ impl Stage {
 
     /// Prepares a path for rsync.
     pub(super) fn add_basis(&self, path: &Path, given_up: &dyn Fn() -> bool) {
-        // A renamed file would become a hard link of the one that takes its old name.
+        // Skip a path staged for removal, or a renamed file would end up hard-linked to the new
+        // file that takes its old name.
         let is_there = || self.served(path).is_some_and(|it| !it.is_dir());
         if !self.removals.contains_key(path) && is_there() && self.staged(path).is_none() {
             self.link(path, path, given_up);

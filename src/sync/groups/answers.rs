@@ -88,7 +88,7 @@ impl SyncGroups {
         }
         while_stopped(&self.settings, &sync.group, || {
             let done = job.run(which, false, send_reply);
-            // Without the changes in its record, this copy would not count as the newest one.
+            // Flush to record the changes; otherwise this copy would not count as the newest.
             outbox.flush(SENDING, &|| false);
             done
         })

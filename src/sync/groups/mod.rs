@@ -70,7 +70,7 @@ struct SyncGroupState {
     work: SyncMode,
     /// When a worker last reported that the group starts here.
     began: Option<Instant>,
-    /// When the group was stopped here, and another node had all that was written.
+    /// When the group was stopped here with all its writes delivered to another node.
     handed: Option<Instant>,
     /// The peers that are alive.
     heard: Vec<String>,
@@ -105,7 +105,7 @@ impl SyncGroup {
         if let SyncMode::Sends(outbox, _) = &self.lock().work { Some(outbox.clone()) } else { None }
     }
 
-    /// This node sends from now on. `serves`: the group starts here, or runs.
+    /// Makes this node the sender. `serves`: the group is starting or running here.
     fn send(&self, state: &mut SyncGroupState, term: u32, serves: bool) {
         let is_new = serves && !std::mem::replace(&mut state.owns, true);
         if let SyncMode::Sends(outbox, known) = &mut state.work {
@@ -129,7 +129,8 @@ impl SyncGroup {
             if untouched {
                 record.unseen_by.clear();
             } else if record.live.watched_until.is_none() {
-                // Otherwise only this companion exited, and the services kept running.
+                // Changes may have gone unseen. (If `watched_until` is set, only this companion
+                // restarted, and the services kept running.)
                 record.unseen_by.clone_from(&self.others);
             }
             if serves {
@@ -181,7 +182,7 @@ impl SyncGroups {
 
     fn note(&self, group: &str, cause: Option<&'static str>, text: Message) {
         let mut notes = lock(&self.notes);
-        // Bounded, because they are not consumed if the engine hangs.
+        // Limit the queue: nothing consumes the notices if the engine hangs.
         if notes.len() < 100 {
             notes.push(SyncNotice { group: group.to_owned(), cause, text });
         }
@@ -298,7 +299,8 @@ impl SyncGroups {
             let is_batch = |store: &ConflictStore| {
                 path.parent() == Some(&store.dir) && path.file_name().is_some()
             };
-            // Only the copy of one of the `paths`: a link further down may lead anywhere.
+            // Allow only the frozen copy of an entry of `paths`: a symlink below it may lead
+            // anywhere.
             let name = path.strip_prefix(frozen_files(&part.place, &part.sync.group));
             let is_frozen = name.map(Path::components).is_ok_and(|mut name| {
                 matches!(name.next(), Some(Component::Normal(_session)))
@@ -319,7 +321,7 @@ impl SyncGroups {
             SyncMode::Sends(outbox, _) => outbox.clone(),
             _ => return Err(format!("{me} does not own the group that {shown} belongs to")),
         };
-        // If a disk is not mounted here, the peer would delete its own files.
+        // Refuse if files are missing here (an unmounted disk), or the peer would delete its own.
         outbox.unfit().map_or(Ok(()), |why| Err(why.into()))
     }
 
@@ -396,7 +398,7 @@ impl SyncGroups {
         let term = if owner.is_some() { group.term.count } else { 0 };
         let sends = matches!(state.work, SyncMode::Sends(..));
         let source = match role::choose(facts, |node| state.heard.contains(node)) {
-            // A running group is new to this companion only if an earlier one saw its start.
+            // If the group runs but we are not sending yet, an earlier companion saw its start.
             CopyRole::Send => {
                 return part.send(&mut state, term, group.local == Phase::Running && !sends);
             }

@@ -1,4 +1,4 @@
-//! The companion's reports on each group's files each second: to the engine, and in their record.
+//! The per-second reports on each group's files, sent to the engine and saved in the record.
 use super::{CONFLICT, SyncGroup, SyncGroupState, SyncGroups, SyncMode};
 use crate::conflict_store::ConflictStore;
 use crate::differences::Differences;
@@ -96,7 +96,7 @@ impl SyncGroup {
         }
     }
 
-    /// Records what the core has found out of this copy, for the next engine and the next boot.
+    /// Saves the core's findings about this copy, so that they survive a restart or reboot.
     pub(super) fn learn(&self, own: &CopyReport, owns: bool) {
         self.change(|replica| {
             replica.sure |= own.sure;
@@ -121,7 +121,7 @@ impl SyncGroup {
         let (sample, serves, replica) = self.recorder.with(|record| {
             (record.sample.clone(), record.live.watched_until.is_some(), record.replica())
         });
-        // Services that an earlier companion has seen start may still write.
+        // Skip the check: services started under an earlier companion may still be writing.
         if serves {
             return;
         }

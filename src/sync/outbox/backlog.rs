@@ -13,12 +13,12 @@ use std::time::{Duration, Instant, SystemTime};
 
 /// How long changes are collected after the first one.
 const GATHER: Duration = Duration::from_millis(200);
-/// A receiver has begun to compare within this time of the request.
+/// The time within which a receiver is assumed to start a requested comparison.
 const BEGINS: Duration = Duration::from_secs(2);
 /// The most paths in a backlog. Beyond that, a full comparison replaces it.
 pub(super) const PATHS_MAX: usize = 100_000;
-/// The most bytes of paths, and of files unless there is only one, in a batch. Smaller batches are
-/// acknowledged sooner.
+/// The byte limits of a batch: for its path names, and for its files (a single file may exceed it).
+/// Smaller batches are acknowledged sooner.
 const NAMES_MAX: usize = 512 << 10;
 const BYTES_MAX: u64 = 256 << 20;
 /// A path that changes all the time is sent with these pauses.
@@ -38,7 +38,7 @@ pub(super) struct NoticedChange {
     pub(super) path: Arc<Path>,
     /// The change covers the whole subtree: a new directory or a deleted path.
     pub(super) tree: bool,
-    /// It had this path before.
+    /// The previous path, if the change is a rename.
     pub(super) from: Option<Arc<Path>>,
     pub(super) amount: Amount,
 }
@@ -63,7 +63,7 @@ impl BacklogEntry {
     }
 }
 
-/// Whether a path is taken now.
+/// A predicate that decides whether a path goes into the next batch.
 type DueFn<'a> = &'a dyn Fn(&Path, &BacklogEntry) -> bool;
 
 /// A rename that the receiver can repeat.
@@ -113,7 +113,7 @@ impl StartTime {
 /// A full comparison by the receiver, pending or in progress.
 #[derive(Clone, Debug)]
 struct FullCompare {
-    /// It covers the changes up to this one.
+    /// The sequence number of the last change that the comparison covers.
     upto: u64,
     /// Since when something may be missing; `None`: all that is missing is known.
     since: Option<Instant>,
@@ -130,9 +130,9 @@ struct FullCompare {
 
 /// The next message for a receiver.
 pub(super) enum NextUpdate {
-    /// To compare everything.
+    /// Tells the receiver to compare everything.
     Whole,
-    /// To fetch these.
+    /// Tells the receiver to fetch this batch.
     Fetch(InFlightBatch),
 }
 
@@ -170,11 +170,11 @@ impl PathThrottle {
 }
 
 impl Backlog {
-    /// A connection begins: the receiver compares everything by itself. `complete`: what it lacks
-    /// was known until now.
+    /// Starts a session, in which the receiver compares everything unasked. `complete`: the backlog
+    /// has covered all missing changes so far.
     pub(super) fn begin(&mut self, sequence: u64, complete: bool, begun: StartTime) {
         self.return_flight();
-        // It compares first: then there is nothing left to rename.
+        // Drop the renames: the receiver's initial comparison makes them unnecessary.
         self.moves.clear();
         self.number = 0;
         let before = self.whole.take();
@@ -212,7 +212,8 @@ impl Backlog {
         }
     }
 
-    /// Whether its next report of a comparison may be that of an earlier one.
+    /// Whether the receiver may still be comparing, so that its next report may predate a new
+    /// request.
     fn is_comparing(&self, now: Instant) -> bool {
         let begun = self.whole.as_ref().and_then(|whole| whole.begun);
         self.takes_cuts || begun.is_some_and(|begun| now > begun.at + BEGINS)
@@ -229,7 +230,7 @@ impl Backlog {
         }
     }
 
-    /// Changes up to this one are found by the comparison that is under way.
+    /// The sequence number of the last change that the running comparison covers.
     fn covered(&self) -> u64 {
         self.whole.as_ref().map_or(0, |whole| whole.upto)
     }
@@ -239,7 +240,7 @@ impl Backlog {
         let NoticedChange { path, tree, from, amount } = changed;
         let mut since = now;
         if let Some(from) = from {
-            // What had changed below its old path went with it, and is compared in its new place.
+            // Drop the entries below the old path: those files are compared under the new one.
             since = since.min(self.forget_below(from).unwrap_or(now));
             let (from, to) = (from.clone(), path.clone());
             self.moves.push(Move { from, to, since, sequence });
@@ -272,7 +273,7 @@ impl Backlog {
         if lack.tree == *tree {
             lack.amount = *amount;
         } else {
-            // A change to a directory's mode does not give the size of its contents.
+            // Recount later: a change to a directory's mode does not give its contents' size.
             self.miscounted.insert(path.clone());
         }
         if self.paths.len() + self.moves.len() > PATHS_MAX {
@@ -351,7 +352,7 @@ impl Backlog {
         self.paths.iter().filter(|(_, lack)| lack.sequence > self.covered())
     }
 
-    /// The changes that are not taken; `None`: some were missed.
+    /// The changes that are not in a batch yet; `None`: some were missed.
     pub(super) fn changes(&self) -> Option<Vec<ChangedPath>> {
         let renamed = self.moves.iter().map(|moved| (&moved.from, true));
         let all = self.pending().map(|(path, lack)| (path, lack.tree)).chain(renamed);
@@ -370,7 +371,7 @@ impl Backlog {
     /// Takes the changes for a cut, except those that it `skips`. Returns whether all have fitted.
     pub(super) fn take_all(&mut self, skips: &dyn Fn(&Path) -> bool) -> (Vec<InFlightPath>, bool) {
         let handed = self.hand(&|path, _| !skips(path), StartTime::now());
-        // Only appended: the longer a cut takes, the more likely a write disturbs it.
+        // Only append here, for speed: the longer a cut takes, the more likely a write disturbs it.
         self.number += 1;
         let flight = self.flight.get_or_insert_default();
         flight.number = self.number;
@@ -411,7 +412,7 @@ impl Backlog {
         handed
     }
 
-    /// Renames come first, and in their order.
+    /// Takes the pending renames, in their original order, for the start of a batch.
     fn hand_moves(&mut self, begun: StartTime) -> Vec<InFlightPath> {
         let mut names = 0;
         let fits = |moved: &&Move| {
@@ -449,7 +450,8 @@ impl Backlog {
         let (mut names, mut bytes) = (0, 0);
         let fits = |(path, lack): &(&Arc<Path>, &BacklogEntry)| {
             names += path.as_os_str().len();
-            // Release 0.2.0 fetches big files beside the others. A cut has to take them all.
+            // Cap a file's share at `BIG`: release 0.2.0 fetches big files separately. Cuts must
+            // take every file, so they have no size limit.
             bytes += lack.amount.bytes.min(if lack.tree { u64::MAX } else { BIG });
             names <= NAMES_MAX / 2 && (self.takes_cuts || bytes <= BYTES_MAX)
         };
@@ -549,12 +551,12 @@ impl Backlog {
         whole.begun
     }
 
-    /// Whether all that it lacks is known.
+    /// Whether everything that the receiver lacks is known.
     pub(super) fn is_known(&self) -> bool {
         self.whole.as_ref().is_none_or(|whole| whole.since.is_none())
     }
 
-    /// Whether it has everything up to this change.
+    /// Whether the receiver has everything up to this change.
     pub(super) fn has_all(&self, sequence: u64) -> bool {
         let flight = self.flight.iter().flat_map(|flight| &flight.handed);
         let lacked = self.paths.values().map(|lack| lack.sequence);
@@ -573,7 +575,7 @@ impl Backlog {
         all.filter(|sequence| *sequence > self.covered()).min()
     }
 
-    /// The paths that it lacks, with their bytes and since when.
+    /// The paths that the receiver lacks, each with its size and the time since it is missing.
     pub(super) fn list(&self) -> impl Iterator<Item = (&Path, u64, Instant)> {
         let flight = self.flight.iter().flat_map(|flight| &flight.handed);
         let flight = flight.filter(|handed| !self.paths.contains_key(&handed.path));
@@ -586,7 +588,7 @@ impl Backlog {
         self.whole.is_none() && self.paths.is_empty() && self.moves.is_empty()
     }
 
-    /// Since when the oldest change is missing, and how much is, as far as it is known.
+    /// The time of the oldest missing change, and the known amount of missing data.
     pub(super) fn sum(&self) -> (Option<Instant>, Amount) {
         let mut oldest = self.whole.as_ref().and_then(|whole| whole.since);
         let left = self.whole.as_ref().and_then(|whole| whole.left);
@@ -641,7 +643,7 @@ mod tests {
         let count = PATHS_MAX as u64 + 1;
         assert_eq!(lacks.sum().1, Amount { files: count, bytes: count * 10 });
         assert!(matches!(lacks.next(0, later(0)), Some(NextUpdate::Whole)));
-        // What changes during the comparison is sent besides.
+        // Changes made during the comparison are sent separately.
         lacks.note(&changed("/srv/new"), count + 1, now);
         assert_eq!(fetch(&mut lacks, later(1)), ["/srv/new"]);
         assert!(lacks.compared().is_some() && lacks.is_known());
@@ -720,7 +722,7 @@ mod tests {
         lacks.note(&changed("/srv/a"), 1, now);
         assert_eq!(fetch(&mut lacks, later(1)), ["/srv/a"]);
         assert!(lacks.next(0, later(2)).is_none(), "one after the other");
-        // The connection broke. The next one begins with a comparison, which finds it.
+        // After a broken connection, the next session's comparison finds the missing change.
         lacks.begin(2, true, later(3));
         assert_eq!((lacks.sum(), lacks.has_all(1)), ((Some(now), changed("").amount), false));
         assert!(lacks.next(0, later(4)).is_none());

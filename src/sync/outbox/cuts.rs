@@ -37,7 +37,7 @@ pub(super) struct Cutter<'a> {
     load: WriteLoad,
     /// What the present cut has taken from the backlog.
     taken: Vec<InFlightPath>,
-    /// The big files that it leaves out, each with the descriptor that writes to it.
+    /// The big files that the cut leaves out, each with the descriptor that writes to it.
     written: BTreeMap<Arc<Path>, PathBuf>,
     /// Paths that could not be inspected. They must not be treated as deleted.
     unreadable: BTreeSet<PathBuf>,
@@ -96,7 +96,7 @@ impl<'a> Cutter<'a> {
         self.backlog(|it, _| it.add_to_flight(taken));
         for (path, version) in &cut.versions {
             let (source, bytes) = match version {
-                // rsync reports the error.
+                // Do not announce an unreadable path as deleted: let rsync report the error.
                 CutVersion::Absent if self.unreadable.contains(path) => {
                     (EntrySource::Unknown, None)
                 }
@@ -146,7 +146,7 @@ fn is_absent(error: &io::Error) -> bool {
 
 fn stamp_of(path: &Path, meta: &Metadata) -> FileStamp {
     let nanos = |seconds: i64, nanos: i64| i128::from(seconds) * 1_000_000_000 + i128::from(nanos);
-    // ext4 reuses an inode's number at once.
+    // Use the creation time too, because ext4 reuses inode numbers at once.
     let born = statx(CWD, path, AtFlags::SYMLINK_NOFOLLOW, StatxFlags::BTIME);
     let born = born.map_or(0, |it| nanos(it.stx_btime.tv_sec, it.stx_btime.tv_nsec.into()));
     FileStamp {
@@ -176,7 +176,8 @@ impl OwnerFiles for Cutter<'_> {
 
     fn take(&mut self) -> (Vec<ChangedPath>, bool) {
         self.links = LinkedCopies::default();
-        // Under the lock, so that no change is taken that follows the closing of such a file.
+        // Check under the lock, so that the cut includes no change made after a skipped file was
+        // closed.
         let is_written =
             |path: &Path| self.written.get(path).is_some_and(|it| open_files::writes(it, path));
         let (taken, are_all) = self.backlog(|it, _| it.take_all(&is_written)).unwrap_or_default();
@@ -186,7 +187,7 @@ impl OwnerFiles for Cutter<'_> {
             paths.extend(one.from.as_deref().map(|from| (from, true)));
             parents.extend(one.path.parent().filter(|_| one.tree));
         }
-        // A deletion changes its directory's time.
+        // Include the parents: a deletion changes its directory's time.
         for parent in parents.into_iter().filter(|it| self.outbox.is_carried(it, true)) {
             paths.entry(parent).or_default();
         }
@@ -227,7 +228,7 @@ impl OwnerFiles for Cutter<'_> {
         let is_that = |it: &Metadata| stamp_of(path, it).identity == stamp.identity;
         let Some(meta) = self.found(path).filter(is_that) else { return false };
         let copy = place_in(&self.frozen, path);
-        // A symlink frozen by an earlier attempt could point anywhere.
+        // Never write through a symlink frozen by an earlier attempt: it could point anywhere.
         if copy.ancestors().skip(1).take_while(|it| *it != self.frozen).any(Path::is_symlink) {
             return false;
         }

@@ -26,7 +26,7 @@ impl HardLinks {
         HardLinks { wanted: BTreeSet::new(), next_walk: Instant::now() }
     }
 
-    /// Something has changed under this name.
+    /// Records a changed path, so that its other hard links are searched for.
     pub(super) fn add(&mut self, path: &Path) {
         let Ok(found) = std::fs::symlink_metadata(path) else { return };
         if has_twins(&found) && self.wanted.len() < PATHS_MAX {

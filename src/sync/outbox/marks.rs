@@ -15,9 +15,9 @@ pub(super) struct GenerationMarks {
     sealed: VecDeque<(u64, Replica)>,
     /// The current generation has not been announced, so it also covers further changes.
     is_open: bool,
-    /// There are changes for which it has yet to be raised.
+    /// There are changes for which the generation has yet to be raised.
     is_due: bool,
-    /// This ownership has its epoch.
+    /// An epoch has already been opened for this ownership.
     has_epoch: bool,
 }
 
@@ -42,7 +42,7 @@ impl GenerationMarks {
         !self.has_epoch
     }
 
-    /// It was raised.
+    /// Records that the generation was raised.
     pub(super) fn raised(&mut self) {
         (self.is_due, self.is_open, self.has_epoch) = (false, true, true);
     }
@@ -61,7 +61,7 @@ impl GenerationMarks {
         self.is_open = false;
     }
 
-    /// The newest generation without the change `unannounced`, or any later one.
+    /// The newest sealed generation that covers only changes before `unannounced`.
     pub(super) fn before(&self, unannounced: Option<u64>) -> Option<Replica> {
         let is_announced =
             |(upto, _): &&(u64, Replica)| unannounced.is_none_or(|unannounced| *upto < unannounced);

@@ -123,7 +123,7 @@ struct WatcherPolls {
 #[derive(Default)]
 struct OutboxPeer {
     backlog: Backlog,
-    /// Its request that has no answer yet.
+    /// The receiver's unanswered request for a cut.
     request: Option<CutRequest>,
     complete: bool,
     trouble: Option<Message>,
@@ -163,7 +163,7 @@ impl SyncOutbox {
         watch: Option<FsWatcher>,
     ) -> io::Result<Arc<SyncOutbox>> {
         let (sample, replica) = recorder.with(|record| (record.sample.clone(), record.replica()));
-        // The next owner of an emptied copy may not have noticed yet.
+        // Verify the files now: the copy may have been emptied unnoticed before the takeover.
         let damaged = replica.integrity == Integrity::Damaged
             || sample.verify(&sync.paths, true) == SampleResult::Damaged;
         if damaged {
@@ -509,7 +509,7 @@ impl SyncOutbox {
             && self.sync.paths.iter().any(|root| root == path)
             && !self.recorder.is_single_file(path)
         {
-            // Its disk may have disappeared. That must not delete files on other nodes.
+            // Do not send this as a deletion: the path's disk may have disappeared.
             return None;
         }
         let kind = found.as_ref().map(std::fs::Metadata::file_type);

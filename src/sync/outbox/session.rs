@@ -29,27 +29,27 @@ const STUCK: Duration = Duration::from_secs(30);
 const READY: Duration = Duration::from_secs(5);
 /// The maximum lag of the kernel's clock for file timestamps.
 const TICK: Duration = Duration::from_millis(10);
-/// Versions that are noted at once.
+/// The number of versions recorded in one write.
 const NOTED: usize = 4096;
-/// The most characters of a receiver's problem.
+/// Maximum length of a problem reported by a receiver, in characters.
 const TROUBLE_MAX: usize = 500;
 
 /// The reason for the next message to a receiver.
 enum SessionStep {
     Update(NextUpdate),
-    /// It has to ask for a cut.
+    /// Tell the receiver to ask for a cut.
     Due,
     Answer(CutRequest),
-    /// Only its backlog and generation.
+    /// Send only the receiver's backlog size and generation.
     Status,
 }
 
 /// What a receiver has been sent.
 struct SentSoFar {
     at: Instant,
-    /// It had a backlog then.
+    /// The receiver had a backlog at the last message.
     lacked: bool,
-    /// It has yet to ask for the cut that is due.
+    /// The receiver has yet to ask for the cut that is due.
     due: bool,
     promised: Option<Replica>,
     accounts: Vec<UsedAccount>,
@@ -71,7 +71,7 @@ impl SyncOutbox {
         {
             return Some(msg!(sync_receiver_is_better, node = hello.node));
         }
-        // A release without records may have better ones.
+        // A receiver of a release without records may have better files than a damaged copy.
         let compared = hello.replica.is_some() || own.integrity != Integrity::Damaged;
         if own.integrity != Integrity::Complete && compared && self.sources.trouble().is_none() {
             self.accept(|replica| replica.accept(new_epoch()));
@@ -185,7 +185,7 @@ impl SyncOutbox {
         let mut sent = SentSoFar { at: Instant::now(), lacked, due, promised, accounts };
         while let Some((step, reaches)) = self.next_step((node, session), &sent) {
             if self.unfit().is_some() {
-                // It connects again, and is refused with the reason.
+                // End the session. The receiver reconnects, and is then told why it is refused.
                 break;
             }
             let mut batch = ChangeBatch { reaches, ..ChangeBatch::default() };
@@ -343,7 +343,7 @@ impl SyncOutbox {
             if *tree && path.symlink_metadata().is_ok_and(|it| it.is_dir()) {
                 notes.add_below(self, path);
             } else if let (Some(version), Ok(found)) = (version, std::fs::symlink_metadata(path)) {
-                // The receiver may lack a version written after the announcement.
+                // Record only the announced version: the receiver may lack a later one.
                 if known_versions::version(path, &found) == *version {
                     notes.add(&found, *version);
                 }
@@ -352,10 +352,10 @@ impl SyncOutbox {
     }
 }
 
-/// Versions on their way into `known`.
+/// A buffer of versions to be recorded in `known`.
 struct PendingVersions<'a> {
     known: &'a KnownVersions,
-    /// The receiver began to fetch then.
+    /// When the receiver began to fetch.
     begun: StartTime,
     /// Files larger than this have not arrived yet.
     most: u64,
@@ -434,7 +434,7 @@ impl OutboxState {
         self.sessions
     }
 
-    /// The receiver of a connection, if that is still its last one.
+    /// The state of a receiver, if `session` is still its current session.
     pub(super) fn current(&mut self, node: &str, session: u64) -> Option<&mut super::OutboxPeer> {
         let peer = self.peers.get_mut(node)?;
         peer.session.as_ref().is_some_and(|(number, ..)| *number == session).then_some(peer)

@@ -20,7 +20,7 @@ pub(super) struct SourceDirs(Mutex<Vec<SourceDir>>, Arc<RecordWriter>);
 
 struct SourceDir {
     path: PathBuf,
-    /// The mount on which it was.
+    /// The mount point under which the directory was last seen.
     mount: Option<PathBuf>,
     /// Where other disks were mounted below it.
     below: BTreeSet<PathBuf>,
@@ -45,7 +45,7 @@ impl SourceDirs {
         places.iter_mut().find_map(|it| it.trouble(&self.1))
     }
 
-    /// What is in the place of the files now.
+    /// What kind of replacement, if any, the source directories have undergone.
     pub(super) fn replacement(&self) -> Replacement {
         if self.trouble().is_some() {
             return Replacement::Missing;
@@ -123,7 +123,7 @@ impl SourceDir {
                 msg!(sync_source_unmounted, path, disk)
             });
         }
-        // Disks may be mounted later, with the group.
+        // Update the known mounts: disks may be mounted later, when the group starts.
         (*mount, *below) = (now, found);
         match std::fs::metadata(path) {
             _ if recorder.is_single_file(path) => None,

@@ -13,16 +13,16 @@ const QUICK: Duration = Duration::from_secs(1);
 const ROUNDS: usize = 10;
 /// Local writes are ignored for this long after a switchover.
 const HANDED: Duration = Duration::from_secs(3);
-/// A stop that follows the copy for a switchover within this time belongs to it.
+/// A stop within this time after a switchover's copy counts as part of that switchover.
 const FOLLOWS: Duration = Duration::from_secs(120);
 
 impl OutboxPeer {
-    /// Whether it has reached this generation. A release without records never reports one.
+    /// Whether the receiver has reached this generation. A release without records reports none.
     pub(super) fn has(&self, generation: &Generation) -> bool {
         self.reached.is_some_and(|reached| reached.contains(generation))
     }
 
-    /// Whether it has everything up to this change.
+    /// Whether the receiver has everything up to this change.
     fn has_all(&self, sequence: u64) -> bool {
         self.backlog.has_all(sequence) && self.deferred.is_none()
     }

@@ -278,7 +278,8 @@ fn a_flush_waits_for_all_who_are_connected_and_names_who_is_late() {
         let mut pi = Receiver::new(&outbox, "pi");
         let mut nas = Receiver::new(&outbox, "nas");
         outbox.flush(SOON, &|| false).expect("they have all");
-        // One change: a file that is written in place may be announced twice.
+        // Replace the file by a rename, which is one change: a write in place may be announced
+        // twice.
         let upload = |letter: &str| {
             fs::write(ground.path("upload"), letter.repeat(3_000_000)).expect("written");
             fs::rename(ground.path("upload"), ground.www("file")).expect("renamed");
@@ -406,7 +407,7 @@ fn a_file_changes_under_all_its_names() {
 fn a_file_with_more_names_than_are_remembered_has_everything_compared() {
     on_own_disk(|| {
         let ground = Ground::new();
-        // ext4 allows 65,000 hard links per file.
+        // Use two files, because ext4 allows only 65,000 hard links per file.
         let files = ["one", "two"].map(|name| ground.www(name));
         files.iter().for_each(|file| fs::write(file, "1").expect("written"));
         for number in 0..backlog::PATHS_MAX {
@@ -489,7 +490,7 @@ fn follow(ground: &Ground, batch: &ChangeBatch) {
         });
         // The directory in the batch may have become a file since.
         if *tree && path.is_dir() {
-            // As a comparison would.
+            // Replace the whole subtree, as a comparison would.
             let _ = remove(&to);
             copy(path, &to);
         } else if path.is_dir() {
@@ -578,7 +579,7 @@ fn files_count_as_written_if_the_clock_was_set_back_while_nothing_watched_them()
     fs::write(ground.www("order"), "17").expect("written");
     let outbox = ground.open(&[]);
     until(|| outbox.recorder.replica().generation != before);
-    // Otherwise every later gap would count too.
+    // The next write must reset the future timestamp, or every later gap would count as a write.
     fs::write(ground.www("order"), "18").expect("written");
     until(|| outbox.recorder.with(|it| it.live.watched_until.is_some_and(|until| until < ahead)));
 }

@@ -21,7 +21,7 @@ const LATER: Duration = Duration::from_secs(2);
 const SWAP: Duration = Duration::from_secs(2);
 /// A replaced directory is sent once it has been unchanged for this time.
 const QUIET: Duration = Duration::from_millis(500);
-/// The longest that a busy service can delay that.
+/// The longest wait for `QUIET`, if a busy service keeps writing.
 const FILLING_MAX: Duration = Duration::from_secs(5);
 /// The polling interval while something is pending.
 pub(super) const POLL_INTERVAL: Duration = Duration::from_millis(250);
@@ -29,7 +29,7 @@ pub(super) const POLL_INTERVAL: Duration = Duration::from_millis(250);
 const TICK: Duration = Duration::from_millis(10);
 /// The most changed paths, and files of new directories, that one record update examines.
 const GATHERED_MAX: usize = 1024;
-/// The last files of each batch of changes that are sampled immediately.
+/// How many files at the end of each batch of changes are sampled immediately.
 const SAMPLED_AT_ONCE: usize = 8;
 
 /// The changes that the record does not have yet.
@@ -87,13 +87,13 @@ impl Unrecorded {
     }
 }
 
-/// One of a file's times, since 1970.
+/// Converts a file timestamp to the time since 1970.
 fn time(seconds: i64, nanos: i64) -> Duration {
     Duration::new(seconds.max(0) as u64, nanos as u32)
 }
 
-/// Whether a changed file was just created or written. A start script's `chown -R` changes every
-/// file, and nothing that could be lost.
+/// Whether a changed file was just created or written. Attribute changes, such as a start script's
+/// `chown -R`, do not count: they add no data that could be lost.
 fn is_fresh(path: &Path, meta: &Metadata) -> bool {
     const SECONDS: u64 = 2;
     let born = statx(CWD, path, AtFlags::SYMLINK_NOFOLLOW, StatxFlags::BTIME);
@@ -106,7 +106,7 @@ impl SyncOutbox {
     pub(super) fn record(&self, changes: &mut Unrecorded, watched: FileTime, now: bool) {
         let state = self.lock();
         if state.handed_until.is_some_and(|until| Instant::now() < until) {
-            // The next owner is starting: what is written here now is not the group's.
+            // Record nothing: the next owner is starting, so local writes are not the group's.
             return;
         }
         let (raise, epoch) = (state.marks.is_due(), state.marks.needs_epoch().then(new_epoch));
@@ -121,7 +121,7 @@ impl SyncOutbox {
             return;
         }
         let (paths, more) = (std::mem::take(&mut changes.paths), std::mem::take(&mut changes.more));
-        // The first change of a burst is mostly a file that is still empty.
+        // Record again soon after a burst's first change, which is usually a still empty file.
         let pause = if raise { POLL_INTERVAL } else { LATER };
         (changes.urgent, changes.record_at) = (false, Instant::now() + pause);
         let (sample, logged, files) = self.examine(&paths);
@@ -138,7 +138,8 @@ impl SyncOutbox {
                 record.change(|replica| replica.write(epoch));
             }
             if is_unsent {
-                // They decide which side gives way if the copies diverge (rule 16).
+                // Count the writes: they decide which side gives way if the copies diverge (rule
+                // 16).
                 let more = files.saturating_sub(raise.into());
                 record.change(|replica| replica.generation = replica.generation.with_writes(more));
             }
@@ -211,7 +212,7 @@ impl SyncOutbox {
     /// Walks through all files and fills the sample. Whatever has changed after `since`, before the
     /// watch began, counts as written.
     pub(super) fn survey(&self, since: Option<FileTime>) {
-        // If the clock is not set, old files lie in the future.
+        // Ignore times in the future: old files have them if the clock is not set.
         let is_new = |at: Duration| {
             since.is_some_and(|since| at + TICK >= since.0) && at <= FileTime::now().0
         };
@@ -221,7 +222,7 @@ impl SyncOutbox {
             changed.push(None);
         }
         for root in roots {
-            // A receiver leaves its directory's own time as it was.
+            // Receiving preserves the root's mtime, so a new one means a change by another program.
             if fs::metadata(root).is_ok_and(|meta| is_new(time(meta.mtime(), meta.mtime_nsec()))) {
                 changed.push(None);
             }
@@ -284,12 +285,13 @@ impl SyncOutbox {
             (state.suspect_since, state.filling) = (since.or(Some(now)), filling);
         }
         if filling {
-            // The group must not start on another copy meanwhile.
+            // Count this as a change, so that the group does not start on another copy meanwhile.
             self.lock().marks.changed();
             self.sources.accept_disks();
             return;
         }
-        // A damaged copy is filled from a peer, which would overwrite a restore.
+        // Never mark a stopped group's copy as damaged: it would be refilled from a peer,
+        // overwriting an administrator's restore.
         let damaged = lost && !is_stopped && since.is_some_and(|since| now - since >= SWAP);
         let was_damaged = self.recorder.replica().integrity == Integrity::Damaged;
         if damaged != was_damaged && (damaged || !lost) {
@@ -315,7 +317,7 @@ impl SyncOutbox {
             state.marks.changed();
         }
         state.lose();
-        // A build may give all its files the same time.
+        // Compare by content if affordable: a build may give all its files the same time.
         state.peers.values_mut().for_each(|peer| peer.by_content |= is_small);
     }
 

@@ -102,7 +102,7 @@ impl ReceiverShared {
         self.flush(applier)?;
         self.notice_local_changes();
         let done = applier.commit();
-        // At once, or a takeover would mistake the commit for changes by hand.
+        // Update the record at once, or a takeover would mistake the commit for manual changes.
         let (sample, roots) = (std::mem::take(&mut applier.sample), &self.sync.paths);
         if done.is_ok() && self.copy.recorder.replica().integrity != Integrity::Damaged {
             self.copy.recorder.update(|record| {
@@ -143,7 +143,7 @@ impl ReceiverShared {
         self.conclude(done, |state| state.compared(Instant::now(), self.sync.full));
     }
 
-    /// From the moment that a change by hand is noticed, this copy does not count as complete.
+    /// Collects manual changes to the files. Once one is noticed, the copy counts as incomplete.
     fn notice_local_changes(&self) {
         let Some(changes) = self.copy.watcher.take() else { return };
         let sample = self.copy.recorder.with(|record| record.sample.clone());
@@ -224,7 +224,7 @@ impl CompareHooks for ReceiverShared {
     fn overwrites(&self, doubtful: bool) {
         let copy = &self.copy;
         if doubtful && !lock(&self.state).takes_cuts {
-            // The owner's next batch accounts for its most recent deletions.
+            // Wait for the owner's next batch, which explains its most recent deletions.
             self.halt.wait(None, ANNOUNCED);
         }
         let (owner, own) = (lock(&copy.trust).owner, copy.recorder.replica());

@@ -1,5 +1,5 @@
-//! Restoration, on the owner, of what a node has lost when the owner's files replaced its own. What
-//! that displaces is saved in its turn.
+//! Restoration, on the owner, of what a node has lost when the owner's files replaced its own. The
+//! files that a restore overwrites are saved too.
 mod plan;
 mod stage;
 mod stopped_group;
@@ -123,7 +123,7 @@ impl RestoreJob<'_> {
         ask(self.cluster, self.from, &SyncQuery { group: self.sync.group.clone(), what }, each)
     }
 
-    /// Nothing is written outside the group's directories, whatever another node says.
+    /// Whether a path is synced. No other path may be written, whatever another node says.
     fn is_copied(&self, path: &Path) -> bool {
         let plain = !path.components().any(|part| part == Component::ParentDir);
         plain

@@ -34,10 +34,10 @@ pub(super) fn plan<'a>(
         }
         RestoreScope::All | RestoreScope::Merge => !file.reviewed,
     };
-    // Reviewed copies may be files that an earlier restore replaced.
+    // Prefer unreviewed copies: reviewed ones may be files that an earlier restore replaced.
     let any_new = saved.iter().any(|file| named(file) && !file.undo && !file.reviewed);
     let wanted = |file: &&SavedFile| named(file) && !(any_new && file.reviewed);
-    // They come oldest first: the last version of each counts.
+    // The saved files are ordered oldest first, so the last version of each wins.
     let last = |undo: bool| -> BTreeMap<&Path, &SavedFile> {
         let files = saved.iter().filter(|file| file.undo == undo).filter(wanted);
         files.map(|file| (file.path.0.as_path(), file)).collect()

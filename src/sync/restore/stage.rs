@@ -12,7 +12,7 @@ use std::fs;
 use std::io::{self, ErrorKind};
 use std::path::{Path, PathBuf};
 
-/// What is staged is discarded when this is dropped.
+/// The staged changes of a restore, discarded on drop.
 pub(super) struct RestoreStage<'a> {
     roots: &'a [PathBuf],
     areas: Vec<StagingArea>,

@@ -81,7 +81,7 @@ fn stable_address(source: IpAddr, of_group: &[IpAddr], all: &[IfAddress]) -> Opt
         let is_beside = it.index == own.index && it.address.is_ipv6() == source.is_ipv6();
         is_beside && is_public(it.address) && !it.flags.contains(Flags::DADFAILED)
     });
-    // A static address becomes unreachable when the provider changes the prefix.
+    // If the provider may change the prefix, skip static addresses outside the current one.
     let prefix_may_change = is_public(source) && !own.flags.contains(Flags::PERMANENT);
     let is_routed = |it: &IfAddress| !prefix_may_change || has_same_prefix(it);
     let is_serving =

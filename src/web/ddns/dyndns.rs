@@ -20,7 +20,7 @@ pub(super) async fn update(
     while let Some(batch) = requests.pop() {
         let asked: Vec<&str> = batch.iter().map(|index| names[*index]).collect();
         let results = match ask(ddns, request(ddns, &asked, addresses)).await {
-            // One wrong name must not keep the others from being updated.
+            // Retry each name separately, so that a wrong one does not block the others.
             Ok(answer) if batch.len() > 1 && blames_some_name(&answer) => {
                 requests.extend(batch.iter().rev().map(|index| vec![*index]));
                 continue;
@@ -75,7 +75,7 @@ fn request(ddns: &Ddns, names: &[&str], addresses: &[IpAddr]) -> HttpCall {
     } else {
         query.append_pair("hostname", &list(names));
         if ddns.provider == DdnsProvider::DeSec {
-            // The provider would delete an omitted address, or take it from the connection.
+            // Send `preserve`: the provider would delete an omitted address, or guess it.
             let keep = || "preserve".to_owned();
             query.append_pair("myipv4", &v4.unwrap_or_else(keep));
             query.append_pair("myipv6", &v6.unwrap_or_else(keep));
@@ -88,7 +88,7 @@ fn request(ddns: &Ddns, names: &[&str], addresses: &[IpAddr]) -> HttpCall {
             latido_checks::basic_credentials(format!("{}:{}", login.user, login.password)),
         ));
     }
-    // Some providers do not accept a percent-encoded comma.
+    // Leave commas and colons unencoded: some providers reject a percent-encoded comma.
     let query = query.finish().replace("%2C", ",").replace("%3A", ":");
     let server = UrlParts::of(&ddns.server);
     let given = server.parameters().filter(|(it, _)| !ddns.provider.own_parameters().contains(it));

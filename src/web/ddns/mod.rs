@@ -36,7 +36,7 @@ use verify::RecordVerifier;
 
 /// Interval for checking the group's owner and the uplink.
 const TICK: Duration = Duration::from_secs(1);
-/// An older status is no proof that this node still owns the group.
+/// Maximum age of a status that still proves that this node owns the group.
 const STATUS_AGE_MAX: Duration = Duration::from_secs(30);
 /// Delay before retrying a failed address detection.
 const RETRY_DELAY: Duration = Duration::from_secs(30);
@@ -218,7 +218,7 @@ async fn reload_passwords(web: &WebState) {
         && let Ok(settings) = web.engine.ask::<DeskReport>(&engine_requests::request()).await
     {
         let new = DdnsTable::all(&settings);
-        // A change of the tables restarts the companion.
+        // Ignore added or removed tables: such a change restarts the companion.
         if new.len() == tables.len() {
             *lock(&web.names.tables) = new;
         }
@@ -229,7 +229,7 @@ async fn reload_passwords(web: &WebState) {
 struct OwnAddresses {
     /// The uplink in use at the time.
     uplink: Option<String>,
-    /// Uses the ledger's clock, which includes suspend: the node may wake in another network.
+    /// The detection time. The ledger's clock includes suspend, after which the network may differ.
     at: f64,
     /// Empty if detection failed.
     addresses: Vec<IpAddr>,
@@ -302,7 +302,7 @@ async fn update(web: &WebState, table: &DdnsTable, found: &OwnAddresses) {
     let (names, addresses) = (&web.names, &found.addresses[..]);
     let due: Vec<&DdnsName> = {
         let (ledger, now) = (lock(&names.ledger), names.now());
-        // An update with only one family might delete the other family's record.
+        // Wait for a missing address family: an update without it might delete its record.
         let waits = |name: &DdnsName| found.is_partial && ledger.has(name, addresses);
         let due = |name: &&DdnsName| ledger.is_due(name, addresses, now) && !waits(name);
         table.names.iter().filter(due).collect()
@@ -310,7 +310,7 @@ async fn update(web: &WebState, table: &DdnsTable, found: &OwnAddresses) {
     if due.is_empty() {
         return;
     }
-    // The group may have moved during address detection.
+    // Check ownership again: the group may have moved during address detection.
     web.refresh().await;
     if uplink_if_owner(web, &table.ddns.group).is_none() {
         return;

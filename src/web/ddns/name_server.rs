@@ -148,7 +148,7 @@ impl NameServer<'_> {
         let sections = answer.answer().ok().zip(answer.authority().ok());
         let records = sections.into_iter().flat_map(|(answer, authority)| answer.chain(authority));
         if answer.answer().into_iter().flatten().flatten().any(|it| it.rtype() == Rtype::CNAME) {
-            // Its update would be ignored, and reported as done (RFC 2136, 3.4.2.2).
+            // Refuse an alias: the server would silently ignore its update (RFC 2136, 3.4.2.2).
             return Err(DdnsError::Refused(msg!(ddns_alias)));
         }
         let mut owners = records

@@ -100,7 +100,7 @@ struct DdnsEntry {
     /// `addresses` has been confirmed since it was loaded from disk.
     #[serde(skip)]
     confirmed: bool,
-    /// A peer sent the update. Behind the same router, it would not have sent other addresses.
+    /// A peer sent the last update. It is then repeated only if a lookup finds other addresses.
     #[serde(skip)]
     by_peer: bool,
     /// Updates since the record was last verified.
@@ -236,7 +236,7 @@ impl DdnsLedger {
                 (entry.refused, entry.trouble, entry.last) = (None, None, None);
             }
             Err(DdnsError::Later { why, pause }) => {
-                // The provider may have applied it anyway.
+                // Treat the record as uncertain: the provider may have applied the update anyway.
                 entry.doubted = Some(now);
                 entry.last = Some(why.to_string());
                 let usual = RETRY_DELAYS[entry.failures.min(RETRY_DELAYS.len() - 1)];
@@ -313,7 +313,7 @@ impl DdnsLedger {
     ) -> bool {
         let Some(sent) = sent.iter().find(|sent| sent.id == name.id) else { return false };
         let entry = self.names.entry(sent.id.clone()).or_default();
-        // Ages are not exact.
+        // Allow a margin of 2 s, because ages reported by peers are not exact.
         let is_newer = |at: f64, known: f64| at > known + 2.0;
         let mut changed = false;
         let at = received_at - sent.ago;

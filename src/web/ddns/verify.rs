@@ -10,7 +10,7 @@ use latido_platform::thread::lock;
 use std::net::{IpAddr, SocketAddr};
 use std::time::Duration;
 
-/// A node whose web companion has been silent for so long may have updated names unseen.
+/// After this much silence from a peer's web companion, it may have updated names unnoticed.
 const MISSING: Duration = Duration::from_secs(10);
 /// Longest time between two verifications while in doubt: the records' TTL.
 const INTERVAL: Duration = Duration::from_secs(60);
@@ -88,6 +88,6 @@ async fn look_up(
     // Any label matches a wildcard. The final dot disables search domains.
     let name = format!("{}.", name.replace('*', "latido-wildcard"));
     let found = tokio::time::timeout(RESOLVER_TIMEOUT, resolve::addresses(&name, 0)).await.ok()?;
-    // A private address comes from split-horizon DNS, not from the public record.
+    // Ignore private addresses: they come from split-horizon DNS, not from the public record.
     Some(found.iter().flatten().map(SocketAddr::ip).filter(|it| is_public(*it)).collect())
 }

@@ -6,7 +6,7 @@ use latido_api::states::ResourceState;
 use latido_api::watched::{WatchReport, WatchedService};
 use std::time::Duration;
 
-/// A hung monitor companion must not fail the scrape, which Prometheus aborts after 10 s.
+/// The timeout for the monitor companion, well below the 10 s after which Prometheus gives up.
 const WATCHER_TIMEOUT: Duration = Duration::from_secs(3);
 
 /// Visits each resource, with the labels that identify it.
@@ -39,7 +39,7 @@ pub(super) fn resources(out: &mut MetricsWriter, report: &Report) {
     each_resource(report, &mut |_, one, labels| out.put(name, labels, one.restarts.into()));
 }
 
-/// Only for the groups that this node owns: its results for other groups are stale.
+/// Writes check metrics for the groups that this node owns; its other results are stale.
 pub(super) fn checks(out: &mut MetricsWriter, report: &Report) {
     type Value = fn(&ResourceReport, &CheckReport) -> Option<f64>;
     const WELL: &str = "latido_check_well";
@@ -68,7 +68,7 @@ pub(super) fn checks(out: &mut MetricsWriter, report: &Report) {
     }
 }
 
-/// A dead service does not pass, even if its last check did.
+/// Whether a check counts as passing. For a dead service it does not, whatever its last result.
 fn passes(resource: &ResourceReport, check: &CheckReport) -> bool {
     use ResourceState::{Failed, LeftAlone, Stopped};
     check.ok && !matches!(resource.state.known(), Some(Failed | LeftAlone | Stopped))

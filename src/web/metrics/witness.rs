@@ -8,7 +8,7 @@ pub(crate) fn text(report: &WitnessReport) -> String {
     let mut out = MetricsWriter::default();
     of_process(&mut out, report);
     let witness = ("witness", report.name.as_str());
-    // A standby is silent about its clusters, so that a fleet has each series once.
+    // A standby witness omits its clusters, so that each series appears once in a fleet.
     let sites = || report.clusters.iter().filter(|_| report.active);
     let name = "latido_witness_cluster_state";
     out.family(name, Gauge, "1 for the current state of a cluster.");

@@ -87,7 +87,7 @@ fn describe(method: &NotifyMethod) -> (String, Message) {
         }
         NotifyMethod::Webhook(hook) => {
             let host = http::host(&hook.url);
-            // A different secret may mean a different recipient.
+            // Include the secret's hash: a different secret may mean a different recipient.
             let secret = hook.secret.as_ref().map_or("", |secret| &secret.text);
             let target = format!("webhook {} {}", hook.url, digest(secret));
             (target, msg!(channel_webhook, host))

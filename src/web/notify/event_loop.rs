@@ -118,7 +118,7 @@ async fn retry_recipients(
         let late = super::message::delayed(message, &channel, begun.elapsed().as_secs_f64());
         let outcome = match channel.send(&late).await {
             Err(HttpError::Later(_)) => continue,
-            // The first recipients have it: the channel has not failed.
+            // Only a partial failure: the other recipients already have the mail.
             Err(HttpError::Refused(why)) => Err(HttpError::Partly(why, Vec::new())),
             outcome => outcome,
         };
@@ -219,7 +219,7 @@ impl Notifier {
                 && last > 0
                 && state.ledger.seen.get(node).is_some_and(|it| *it > last)
             {
-                // Its history was removed, so its numbering has restarted.
+                // The node's history was removed, so its numbering has restarted.
                 state.ledger.seen.remove(node);
             }
             let since = state.ledger.seen.get(node).copied().unwrap_or(0);
@@ -245,7 +245,7 @@ impl Notifier {
             changed |= StatusView(&report).note_certificates(&mut state.ledger, state.snapshot.now);
             changed |= state.ledger.update_conditions(&self.node, &bad, state.snapshot.now);
             for peer in report.nodes.iter().filter(|node| !node.me && node.is_heard()) {
-                // A node that has lost its network cannot send its own notification.
+                // Notify on behalf of an unreachable peer, which cannot send its own notification.
                 let is_unreachable =
                     state.peers.iter().all(|it| it.name != peer.name || !it.reachable);
                 let mut bad = StatusView(&report).unready_groups(&peer.name);

@@ -109,7 +109,7 @@ impl IncidentLog {
             Effect::End(subject) => {
                 let index = self.open(&subject)?;
                 let incident = &mut self.incidents[index];
-                // A delayed record from a peer, which predates this incident.
+                // Ignore a delayed record from a peer that predates this incident.
                 if at < incident.began {
                     return None;
                 }
@@ -139,7 +139,7 @@ impl IncidentLog {
         line: IncidentLine,
         now: f64,
     ) -> Option<usize> {
-        // Terms begin at 1 again when all nodes have rebooted.
+        // Keys that contain a term can repeat: terms restart at 1 once all nodes have rebooted.
         let by_term = ["two:", "switchover:"].iter().any(|key| event.key.starts_with(key));
         let is_same = |one: &Incident| {
             let has_event =
@@ -298,7 +298,7 @@ impl IncidentLog {
         let of_outage = known.events.iter().any(|key| key == super::outage::OUTAGE);
         let same = |one: &&mut Incident| {
             let both_last = !known.over && one.ended.is_none();
-            // A node that was off detects the outage late.
+            // Match on the outage's real start: a node that was off detects it late.
             let since = one.outage.as_ref().map_or(one.began, |it| it.since.min(one.began));
             let is_during =
                 began > since - SIMULTANEOUS_TOLERANCE && one.ended.is_some_and(|end| began < end);

@@ -214,7 +214,7 @@ fn explain(error: &lettre::transport::smtp::Error, mail: &Mail) -> HttpError {
     HttpError::Later(msg!(http_unreachable, why))
 }
 
-/// Once for each recipient: a `sendmail` without a queue (msmtp) fails for all if one is refused.
+/// Runs `sendmail` once per recipient: without a queue (msmtp), one refusal would fail them all.
 async fn by_sendmail(email: &lettre::Message) -> Result<MailFailures, HttpError> {
     let Some(program) = Mail::SENDMAIL.iter().find(|path| Path::new(path).exists()) else {
         let why = msg!(mail_no_sendmail);
@@ -271,7 +271,7 @@ mod tests {
 
     #[test]
     fn internationalised_domains_are_accepted() {
-        // The second ends in a combining mark, for which `idna` needs its Unicode tables.
+        // The second domain ends in a combining mark, for which `idna` needs its Unicode tables.
         for address in ["ana@españa.example", "ana@บ้านใหม่.example"] {
             let mail = Mail {
                 to: vec![address.into()],

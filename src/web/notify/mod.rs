@@ -49,7 +49,7 @@ use std::time::{Duration, SystemTime};
 
 /// Seconds before each retry after a temporary failure. The last value repeats.
 const RETRY_DELAYS: [f64; 5] = [5.0, 10.0, 20.0, 40.0, 60.0];
-/// The same after a refusal, which needs a fix by an administrator.
+/// Seconds before each retry after a refusal, which needs a fix by an administrator.
 const REFUSED_RETRY_DELAYS: [f64; 4] = [30.0, 60.0, 300.0, 900.0];
 /// Seconds of temporary failures after which a channel is reported as failing.
 const REPORT_AFTER: f64 = 300.0;
@@ -181,7 +181,7 @@ impl Notifier {
             let index = self.channels.iter().position(|one| one.id == channel.id)?;
             NotifyChannel::all(&settings.desk.notify).into_iter().nth(index)
         });
-        // A change of the channels restarts the companion.
+        // Keep the old channel if another took its place: such a change restarts the companion.
         let present = present.filter(|one| one.label == channel.label);
         NotifyChannel { id: channel.id.clone(), ..present.unwrap_or_else(|| channel.clone()) }
     }

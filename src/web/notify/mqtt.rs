@@ -165,7 +165,7 @@ impl BrokerSession<'_> {
                 wanted.extend(topics.states(&report, language));
             }
             if is_time {
-                // If the configurations differ, an unknown topic may belong to a peer.
+                // Delete unknown topics only if all configurations match: they may be a peer's.
                 let is_sure = is_first && !report.nodes.iter().any(|node| node.config_differs);
                 let spared =
                     |topic: &str| !is_sure || nodes.iter().any(|it| topics.available(it) == topic);

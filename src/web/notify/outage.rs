@@ -81,7 +81,7 @@ impl IncidentLog {
             ("by-hand", Some(index)) => self.end_outage(index, changed_at),
             ("serving", Some(index)) => self.served_again(index, record, changed_at, channels),
             ("serving", None) => {
-                // This node was the owner while it was isolated.
+                // Record the outage after the fact: this node was the owner while it was isolated.
                 let Some(lost) = record.lost_ms.filter(|lost| *lost > 0.0) else { return false };
                 let index = self.begin_outage(&subject, record, changed_at - lost / 1e3);
                 self.set_cause(
@@ -234,7 +234,7 @@ impl IncidentLog {
             (facts.cause, facts.why) = match outage.cause.as_str() {
                 "power" => ("power".to_owned(), msg!(notify_blackout)),
                 "shutdown" if of_boot => ("off".to_owned(), msg!(notify_all_stopped)),
-                // A node was running when it began, and has notified it.
+                // Skip it: a node was running when the outage began, and has notified it.
                 _ => continue,
             };
             facts.since = outage.span.from - wall;

@@ -11,7 +11,8 @@ const HOLD_DOWN: f64 = 60.0;
 const SETTLE_TIME: f64 = 20.0;
 /// Incidents per subject and hour that are notified without throttling.
 const THROTTLE_AFTER: usize = 4;
-/// The same for outages. An ongoing outage waits at most for the first of [`THROTTLE_DELAYS`].
+/// Like `THROTTLE_AFTER`, for outages. An ongoing outage waits at most for the first of
+/// [`THROTTLE_DELAYS`].
 const THROTTLE_OUTAGES_AFTER: usize = 12;
 /// Seconds between throttled notifications. The last value repeats.
 const THROTTLE_DELAYS: [f64; 2] = [60.0, 600.0];

@@ -30,7 +30,7 @@ pub(super) async fn run(web: Arc<WebState>) {
     let (mut seen, mut recorded) = (Arc::default(), Vec::new());
     loop {
         tokio::time::sleep(POLL).await;
-        // The status is renewed after every event, such as a server's failure.
+        // Wait for a new status. There is one after every event, such as a server's failure.
         let Some((status, _)) = web.status().filter(|(it, _)| !Arc::ptr_eq(it, &seen)) else {
             continue;
         };
@@ -49,7 +49,7 @@ pub(super) async fn run(web: Arc<WebState>) {
                     .filter_map(|it| change(&state.ledger, &report, &it.name, state.snapshot.now)),
             );
         }
-        // The previous events may not have reached the incidents yet.
+        // Skip events that were just recorded: the incidents may not reflect them yet.
         for event in events.iter().filter(|event| !recorded.contains(&event.text)) {
             let event = Some(event.clone());
             web.order(&ControlRequest { event, ..ControlRequest::of(Order::Note) }).await;

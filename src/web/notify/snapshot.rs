@@ -113,7 +113,7 @@ impl StatusView<'_> {
         match incident.kind() {
             ("node", name) => self.node(name).is_some_and(|node| node.is_heard()),
             ("group", name) => self.group(name).is_some_and(|group| {
-                // Wait for the event, which has the exact time.
+                // Allow 10 s for the `health` event, which has the outage's exact end.
                 group.health.state == HealthState::Serving && group.health.since_s > 10
             }),
             ("watch", name) => self.0.watches.as_ref().is_some_and(|watches| {
@@ -206,7 +206,8 @@ impl StatusView<'_> {
         });
         let volumes = latido_api::volumes::volumes_of(report).filter_map(|volume| {
             let problems = volume.problems.iter().map(|field| report.messages.get(field));
-            // The first is then the lost copy, which is notified as a dead node or a condition.
+            // With one copy left, skip the first problem (the lost copy): it is already notified as
+            // a dead node or a condition.
             let is_covered = volume.state == VolumeState::OneCopy;
             let problems: Vec<Message> = problems.skip(usize::from(is_covered)).collect();
             let name = format!("{VOLUME}{}", volume.name);

@@ -41,7 +41,7 @@ fn is_of_start(event: &Record, view: &View) -> bool {
 fn is_shown(event: &Record, view: &View) -> bool {
     let moves = |other: &&Record| ["takeover", "switchover"].contains(&other.event.as_str());
     match event.event.as_str() {
-        // `group-stopped` follows.
+        // Hide it, because `group-stopped` follows.
         "group-stopping" => false,
         // Implied by a takeover or switchover.
         "group-running" => !view.events.iter().filter(moves).any(|claim| {

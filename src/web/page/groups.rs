@@ -28,7 +28,7 @@ pub(super) fn section(view: &View, language: Language, groups: &[GroupView]) -> 
     } }
 }
 
-/// `web on pi`
+/// The group's heading, such as `web on pi`.
 fn heading(serving: &GroupView, language: Language) -> Markup {
     let place = match (&serving.nodes[..], serving.health()) {
         ([], HealthState::Stopped) => msg!(page_by_hand),
@@ -93,7 +93,7 @@ fn summary(view: &View, language: Language, serving: &GroupView) -> Markup {
     html! { (notes.into_iter().flatten().chain(names).collect::<Vec<_>>().join("\u{a0}· ")) }
 }
 
-/// Its volumes, if possible as the owner sees them: only that knows their free space.
+/// The group's volumes, from the owner's report if possible: only the owner knows the free space.
 fn volumes(view: &View, language: Language, serving: &GroupView) -> Markup {
     let owner = reports(view).find(|(report, _)| Some(&*report.node) == serving.node());
     let mut groups = owner.into_iter().flat_map(|(report, _)| &report.groups);

@@ -50,7 +50,7 @@
     for (const { name, value } of main.attributes) now.setAttribute(name, value);
     become(main, now);
     const first = document.querySelector('h1');
-    // Another version may need a different style sheet and script.
+    // Reload on a new version: its style sheet and script may differ.
     if (first.dataset.version !== version) location.reload();
     document.title = first.dataset.title;
     if (icon.getAttribute('href') !== first.dataset.icon) icon.href = first.dataset.icon;

@@ -14,7 +14,7 @@ pub(super) struct Problem<'a> {
     pub(super) message: Message,
 }
 
-/// Most urgent first. A node that is cut off lists only its own.
+/// All nodes' problems, most urgent first. A node that is cut off lists only its own.
 pub(super) fn all(view: &View) -> Vec<Problem<'_>> {
     let reports = serving::reports(view).take(if view.is_cut_off() { 1 } else { usize::MAX });
     let mut nodes: Vec<(&Report, Vec<Message>)> =

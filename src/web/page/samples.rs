@@ -17,7 +17,7 @@ use latido_messages::{Language, msg};
 use std::sync::Arc;
 use std::time::Duration;
 
-/// Three in the morning, or near it: the page shows the machine's local time.
+/// The samples' current time: about 03:00, depending on the machine's time zone.
 pub(super) const NOW: f64 = 1_798_082_000.0;
 const DAY: f64 = 86_400.0;
 const LINKS: [&str; 3] = ["eth0 broadcast", "eth1 broadcast", "/dev/ttyUSB0"];

@@ -11,12 +11,12 @@ use std::time::Duration;
 /// report predates a takeover.
 const OVERLAP_MIN: f64 = 1.5;
 
-/// An older status means an unresponsive engine. It is normally refreshed at least every 10 s.
+/// The status age at which the engine counts as unresponsive. It normally refreshes within 10 s.
 pub(super) const STALE: Duration = Duration::from_secs(15);
 
 /// A group, combined from the reports of all nodes.
 pub(super) struct GroupView<'a> {
-    /// From the local status, or from the owner's if only its heartbeats are lost.
+    /// The group's local report, or the owner's if the owner runs but its heartbeats are lost.
     pub(super) group: &'a GroupReport,
     /// The nodes that run it. More than one means split brain.
     pub(super) nodes: Vec<&'a str>,

@@ -203,7 +203,7 @@ fn nothing_from_outside_becomes_markup() {
 fn the_page_obeys_its_content_security_policy() {
     for (name, view) in samples::all() {
         let page = whole(&view, English);
-        // The server forbids them: Content-Security-Policy.
+        // No inline styles or scripts: the Content-Security-Policy forbids them.
         assert!(!page.contains(" style=") && !page.contains("<style"), "{name}");
         assert!(!page.contains(" onclick") && !page.contains("http://www.google"), "{name}");
         assert!(

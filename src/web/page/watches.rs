@@ -25,7 +25,7 @@ pub(crate) struct WatchFilter {
 }
 
 impl WatchFilter {
-    /// `field` looks up a query parameter.
+    /// Parses the filter. `field` looks up a query parameter.
     pub(crate) fn of(field: &dyn Fn(&str) -> Option<String>) -> WatchFilter {
         WatchFilter {
             text: field("find").unwrap_or_default().trim().to_owned(),
@@ -208,7 +208,7 @@ impl WatchesPage<'_> {
             }
             (self.form(language, &msg!(page_change_watch), html! {
                 (offer("watch", &watch.name, watch.disabled.is_some()))
-                // Disabling the only host would be the same as disabling the watch.
+                // Offer no button to disable a watch's only host: that would disable the watch.
                 @for host in watch.hosts.iter().filter(|it| watch.hosts.len() > 1 || is_off(it)) {
                     (offer("host", host, is_off(host)))
                 }

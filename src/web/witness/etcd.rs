@@ -20,7 +20,7 @@ use std::time::Duration;
 
 const PREFIX: &str = "/latido/seats/";
 const RELEASED: &str = "released";
-/// etcd refuses requests of more than 1.5 MiB.
+/// Maximum size of the stored votes. etcd refuses requests of more than 1.5 MiB.
 const VOTES_MAX: usize = 1_400_000;
 /// The gRPC status code for a token that has expired.
 const UNAUTHENTICATED: u64 = 16;
@@ -31,9 +31,9 @@ pub(super) enum VotesAccess {
     #[default]
     None,
     Leave(FleetVotes),
-    /// It reads and deletes them.
+    /// Read and delete the votes.
     Take,
-    /// They were read, and belong to this released value.
+    /// The votes were read, and belong to this released seat value.
     Taken(SeatValue, FleetVotes),
 }
 
@@ -75,12 +75,13 @@ impl EtcdClient {
         Some(clean(text.splitn(4, ' ').nth(3)?).chars().take(64).collect())
     }
 
-    /// The number of clusters that it heard.
+    /// The number of clusters that the seat's holder heard.
     pub(super) fn heard_by_holder(&self) -> Option<usize> {
         String::from_utf8_lossy(self.stored.as_ref()?).split(' ').nth(2)?.parse().ok()
     }
 
-    /// Whether the settings allow writing the seat. Nothing is written: counters start at 1.
+    /// Whether the settings allow writing the seat. The test swap expects counter 0, which never
+    /// occurs, so nothing is written.
     pub(super) async fn works(&mut self) -> bool {
         let never = SeatValue { holder: Incarnation(u64::MAX), counter: 0, released: false };
         self.send(SeatRequest::Swap { old: Some(never), new: never }).await != SeatReply::Unknown
@@ -113,7 +114,8 @@ impl EtcdClient {
             Ok(Err(why)) => why,
             Err(_) => format!("no reply within {limit:?} (unreachable, or without a leader)"),
         };
-        // A token may be valid only on its member, and does not survive a restore.
+        // Try the next endpoint with a new login: a token may be valid only on one etcd member, and
+        // does not survive a restore.
         (self.turn, self.token) = (self.turn.wrapping_add(1), None);
         self.errors.push(format!("{url}: {why}"));
         self.errors.drain(..self.errors.len().saturating_sub(self.config.endpoints.len()));
@@ -144,7 +146,7 @@ impl EtcdClient {
             let reply = self.post(url, "kv/range", json!({ "key": key })).await?;
             return self.found(&reply);
         };
-        // By value, because revisions repeat after a restore.
+        // Compare values, not revisions, which repeat after a restore.
         let compare = match old.map(|old| encode_string(&self.bytes_of(old))) {
             Some(old) => json!({ "key": key, "target": "VALUE", "value": old }),
             None => json!({ "key": key, "target": "CREATE", "create_revision": "0" }),
@@ -234,7 +236,7 @@ impl EtcdClient {
     }
 }
 
-/// A value that no candidate wrote counts as that of a dead holder.
+/// Parses a stored seat value. One that no candidate wrote counts as a dead holder's.
 fn parse(stored: &[u8]) -> SeatValue {
     let text = String::from_utf8_lossy(stored);
     let mut words = text.split(' ');

@@ -18,7 +18,7 @@ use std::time::{Duration, Instant};
 const CACHED: Duration = Duration::from_secs(2);
 const TEXT: &str = "text/plain; version=0.0.4; charset=utf-8";
 
-/// Requests to the witness block the only thread, so they cannot overlap.
+/// The source of the metrics. Its requests to the witness block the only thread, so never overlap.
 struct MetricsSource {
     witness: UnixStream,
     cache: Mutex<Option<(Instant, Bytes)>>,
@@ -27,7 +27,7 @@ struct MetricsSource {
 pub(super) async fn run(witness: UnixStream) -> io::Result<Infallible> {
     let addresses: Vec<SocketAddr> = request(&witness, PING)?;
     let source = Arc::new(MetricsSource { witness, cache: Mutex::default() });
-    // Each connection may keep a text of several megabytes alive.
+    // Allow few connections: each may hold a response of several megabytes.
     let limiter = ConnLimiter::new(16, 4);
     for &address in &addresses {
         let listener = bind(address, addresses.iter().any(SocketAddr::is_ipv4))

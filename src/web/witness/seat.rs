@@ -14,22 +14,23 @@ use std::time::Duration;
 
 /// How often a holder asks its witness whether it is stopping.
 const POLL: Duration = Duration::from_millis(100);
-/// A holder loses its seat after hearing less than half as many clusters as a candidate for this
-/// long. It may have a network failure, or lack key files. It publishes its count twice in this
-/// time.
+/// How long a holder may hear fewer than half as many clusters as a candidate before it loses the
+/// seat (it may have a network failure, or lack key files). The holder publishes its count twice in
+/// this time.
 const OUTHEARD: latido_core::time::Duration = SEAT_TIME.ratio(2, 3);
 
 pub(super) async fn run(witness: UnixStream) -> io::Result<Infallible> {
     let mut random = [0; 8];
     getrandom(&mut random, GetRandomFlags::empty())?;
     let mut seat = Seat::new(Incarnation(u64::from_le_bytes(random)), clock::now());
-    // systemd signals all processes of a service, but this one has to outlast the witness's votes.
+    // Ignore stop signals: systemd sends them to all processes of a service, but this one must keep
+    // running until the witness has stopped voting.
     let _ignored = Signals::install(&[signal::TERMINATE, signal::INTERRUPT])?;
     let (mut update, mut better_since) = (SeatUpdate::default(), None);
     let SeatOrders { settings, predecessor, .. } = exchange(&witness, &update)?;
     predecessor.into_iter().for_each(|(holder, at)| seat.recall(holder, at));
     let mut etcd = EtcdClient::new(settings);
-    // Reloaded settings are tried until they work, so that a mistake does not cost the seat.
+    // Adopt reloaded settings only once they work, so that a mistake does not cost the seat.
     let mut trial: Option<EtcdClient> = None;
     loop {
         let SeatOrders { settings: config, heard, .. } = exchange(&witness, &update)?;

@@ -89,7 +89,7 @@ fn a_disk_with_coarse_times_is_not_written_anew_at_each_comparison() {
         };
         write("one", 1_700_000_000);
         rig.compare();
-        // While it is open no new file can get its inode's number.
+        // Keep the file open, so that no new file can reuse its inode number.
         let first = fs::File::open(rig.here.join("file")).expect("copied");
         assert_eq!(first.metadata().expect("there").mtime_nsec(), 0, "the disk is a coarse one");
         rig.compare();
@@ -140,7 +140,7 @@ fn an_owner_that_has_lost_its_files_deletes_no_other_copy() {
     };
     follow(1);
     assert_eq!(rig.kept(), vec![]);
-    // Its disk was replaced by an old one, which had one file.
+    // Simulate that the owner's disk was replaced by an old one with a single file.
     (1..150).for_each(|number| {
         fs::remove_file(rig.there.join(format!("{number:03}"))).expect("removed");
     });

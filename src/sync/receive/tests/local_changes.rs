@@ -6,7 +6,7 @@ use latido_testing::on_own_disk;
 use std::fs;
 use std::os::unix::fs::symlink;
 
-/// What a receiver leaves to the takeover.
+/// The state of a receiver's copy at a takeover.
 struct ReceivedCopy {
     /// Its verdict: the files are those that it has received.
     is_untouched: bool,
@@ -25,7 +25,7 @@ fn is_untouched_after(happens: impl FnOnce(&Rig, &Receiver) + Send) -> bool {
     copy_after(happens).is_untouched
 }
 
-/// Lets this happen to a receiver that has everything, and then takes over.
+/// Runs `happens` against an up-to-date receiver, and then takes over.
 fn copy_after(happens: impl FnOnce(&Rig, &Receiver) + Send) -> ReceivedCopy {
     let mut copy = None;
     on_own_disk(|| {

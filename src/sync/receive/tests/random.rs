@@ -87,13 +87,13 @@ fn act(root: &Path, action: &FileOperation, text: &str) -> Vec<(PathBuf, bool, O
         }
     }
     changed.extend(make_room(root, name).map(|first| (first, true, None)));
-    // Something above may have been in the way of it.
+    // Check that the source still exists: making room may have removed it.
     let from = from.filter(|from| fs::symlink_metadata(root.join(from)).is_ok());
     clear(&path);
     match (action, from) {
         (FileOperation::Rename(..), Some(from)) => {
             fs::rename(root.join(from), &path).expect("renamed");
-            // As the owner tells it: what is in it may have changed on the way.
+            // Report a renamed directory as a subtree, as the owner does: its contents may differ.
             let is_dir = fs::symlink_metadata(&path).is_ok_and(|meta| meta.is_dir());
             changed.push((name.into(), is_dir, Some(from.into())));
         }
@@ -122,7 +122,7 @@ fn contents(root: &Path) -> BTreeSet<String> {
     snapshot(root).into_keys().filter_map(|name| text(&root.join(name))).collect()
 }
 
-/// The times of directories follow with the next comparison.
+/// A snapshot without directory times, which only the next comparison updates.
 fn without_times(root: &Path) -> Vec<(PathBuf, String)> {
     let is_dir = |name: &Path| root.join(name).is_dir() && !root.join(name).is_symlink();
     let all = snapshot(root).into_iter();
@@ -171,7 +171,7 @@ proptest! {
     }
 }
 
-/// Conflict copies keep the owners of their directories.
+/// Tests that need root, because conflict copies keep the owners of their directories.
 mod as_root {
     use super::*;
 
@@ -210,7 +210,7 @@ mod as_root {
             prop_assert_eq!(snapshot(&rig.here), snapshot(&rig.there));
             let kept: BTreeSet<String> = rig.kept().into_iter().map(|(_, text)| text).collect();
             prop_assert!(written.is_subset(&kept), "{:?} of {:?}", kept, written);
-            // Where nobody has written here, the owner has had it all.
+            // Without local writes, there must be no conflict copies.
             prop_assert!(!mine.is_empty() || kept.is_empty(), "{:?}", kept);
         }
     }

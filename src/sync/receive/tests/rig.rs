@@ -1,4 +1,4 @@
-//! An owner on the same machine. It sends no generation record, like the release before them.
+//! A mock owner on the same machine. Like an old release, it sends no generation record.
 use crate::protocol::{ChangeBatch, ChangeEntry, Hello, ReceiverReport, Welcome};
 use crate::receive::{OwnerLink, Receiver};
 use crate::record::RecordWriter;
@@ -57,7 +57,7 @@ exec "$@"
 #[derive(Default)]
 struct Owner {
     reports: Mutex<Vec<ReceiverReport>>,
-    /// To the receiver, once it has connected.
+    /// The pipe to the receiver, once it has connected.
     down: Mutex<Option<File>>,
 }
 
@@ -85,7 +85,7 @@ pub(super) struct Rig {
     pub(super) here: PathBuf,
     pub(super) there: PathBuf,
     pub(super) sync: FileSync,
-    /// That of the latest receiver, so that late reports of an earlier one do not count.
+    /// The mock owner of the latest receiver. Late reports of an earlier receiver do not reach it.
     owner: Arc<Mutex<Arc<Owner>>>,
     notices: Arc<Mutex<Vec<String>>>,
     number: Mutex<u64>,
@@ -129,7 +129,7 @@ impl Rig {
                 let paths = sync.paths.iter().map(|path| path.as_path().into()).collect();
                 let (exclude, unseen) = (sync.exclude.clone(), unseen.exists());
                 let welcome = Welcome { term: TERM, paths, exclude, unseen, ..Welcome::default() };
-                // It fails if the receiver has gone meanwhile.
+                // Ignore the result: serving fails if the receiver has gone meanwhile.
                 std::thread::spawn(move || owner.serve(Path::new(&session), &welcome));
             }
         });

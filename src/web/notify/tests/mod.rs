@@ -257,7 +257,7 @@ fn exactly_one_node_sends_even_if_the_first_fails() {
     pair.advance(600.0);
     assert_eq!(pair.titles().len(), 1, "{:?}", pair.titles());
 
-    // It dies before it can send the notification.
+    // `pi` dies before it can send the notification.
     let mut pair = Pair::new(&notify());
     failed(&mut pair);
     pair.advance(4.0);
@@ -265,7 +265,7 @@ fn exactly_one_node_sends_even_if_the_first_fails() {
     pair.advance(600.0);
     assert_eq!((pair.companions[0].sent.len(), pair.companions[1].sent.len()), (0, 1));
 
-    // It cannot deliver notifications.
+    // `pi` cannot deliver notifications.
     let mut pair = Pair::new(&notify());
     pair.companions[0].online = false;
     failed(&mut pair);

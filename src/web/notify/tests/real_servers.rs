@@ -5,7 +5,8 @@ use latido_api::balance::{BalanceReport, RealServerReport, VirtualServiceReport}
 
 const BACK: &str = "web no longer has real servers down";
 
-/// The titles sent. In each step, a director sees some of 1,000 servers in a state, for a time.
+/// The titles of the notifications sent. In each step, a director sees some of 1,000 servers in a
+/// given state for a given time.
 fn titles(steps: &[(usize, usize, &str, f64)]) -> Vec<String> {
     let mut pair = Pair::new(&notify());
     for &(director, count, state, seconds) in steps {
