@@ -17,15 +17,17 @@ pub struct BalanceReport {
     pub services: Vec<VirtualServiceReport>,
     /// The interface on which connections are synchronised; none if they are not.
     pub sync: Option<String>,
-    /// Whether a peer is running, and sync messages pass to and from each one; none without sync.
+    /// Whether at least one peer is running and connection sync works both ways with every running
+    /// peer; `None` if sync is not configured.
     pub sync_confirmed: Option<bool>,
     /// Running nodes that have not confirmed the current set of drained servers.
     pub unconfirmed: Vec<String>,
-    /// Open connections to all drained servers through other directors; none if one is unknown.
+    /// Open connections to drained servers through other nodes; `None` if any virtual service has
+    /// no known director.
     pub draining_elsewhere: Option<u32>,
     /// What needs attention. The status has these too.
     pub problems: Vec<String>,
-    /// The ids and arguments of its texts.
+    /// The message id and arguments of each English text in this report, for translation.
     #[serde(skip_serializing_if = "MessageTable::is_empty")]
     pub messages: MessageTable,
 }

@@ -91,8 +91,8 @@ pub(crate) fn named(mut machine: AgentSession) -> Result<AgentSession, String> {
     Ok(machine)
 }
 
-/// The names of all voters, and of those that are not ours to change: boards, and witnesses with a
-/// vote-only key.
+/// Returns the names of all voters, and of those that `connect` skips by default: witnesses that
+/// run on a microcontroller or have a vote-only key.
 fn voters(local: &AgentSession) -> Result<(Vec<String>, Vec<String>), String> {
     let summary = config_of(local)?.map(|draft| local.summarise(&draft)).transpose()?;
     let (mut all, mut foreign) =

@@ -18,12 +18,13 @@ use std::path::{Path, PathBuf};
 /// A file in the runtime directory while a device is armed: the next engine of this boot must keep
 /// feeding it, or stop it.
 const NOTE: &str = "watchdog";
-/// Set by the drop-in of `latido watchdog setup --manager`, beside `FailureAction=`.
+/// The environment variable that holds the systemd unit's `FailureAction=`. Both are set in the
+/// drop-in file that `latido watchdog setup --manager` writes.
 pub const MANAGER_REBOOTS: &str = "LATIDO_FAILURE_ACTION";
 
 /// The mechanism that resets this machine unless it is fed in time.
 enum WatchdogBackend {
-    /// None; a hung stop may still reboot the machine.
+    /// No watchdog. Latido may still reboot the machine if stopping a group hangs.
     Nothing,
     Device(Armed),
     /// A chip that watches a pin for changes: the pin, its level, and the enable pin.
@@ -102,7 +103,8 @@ impl WatchdogFeeder {
     pub(super) fn counted(&self, config: &NodeConfig) -> NodeConfig {
         let mut counted = config.clone();
         if let Some(watchdog) = &mut counted.watchdog {
-            // Zero adds nothing to the leases; the machine can still reset itself.
+            // With no guaranteed reset time, use zero, which does not lengthen the leases. The
+            // machine can still reset itself.
             watchdog.timeout = self.board.fact().bound.unwrap_or_default();
         }
         counted

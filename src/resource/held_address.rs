@@ -14,7 +14,7 @@ pub(super) const REFRESH: u64 = 400_000;
 const ALONE: Duration = Duration::from_secs(10);
 /// Minimum interval between warnings about the same address, in microseconds.
 const COMPLAIN: u64 = 5_000_000;
-/// The longest time between two rounds of `ip address flush`, in microseconds.
+/// Removals less than this many microseconds apart are treated as one `ip address flush`.
 const FLUSH: u64 = 50_000;
 pub(super) const NEVER: u64 = u64::MAX;
 
@@ -39,7 +39,8 @@ pub(super) struct HeldAddress {
     /// When its lifetime is renewed.
     pub(super) refresh_at: u64,
     pub(super) missing: Option<Missing>,
-    /// Its interface was removed. A new one with the same name must be gated first.
+    /// Its interface was removed. Before the address is added to a new one of the same name, the
+    /// lease gate must be attached to that interface.
     pub(super) moved: bool,
     /// The interface with its virtual MAC is down while the parent interface is up.
     pub(super) off: bool,

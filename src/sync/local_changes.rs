@@ -1,5 +1,5 @@
-//! Detection of local changes to the files of a node that receives them, so that the receiver can
-//! repair that.
+//! Detection of changes that other programs make to a standby's files, so that the receiver can
+//! revert them.
 //!
 //! If this node took over before the repair, its peers would treat missing files as intentional
 //! deletions and keep no copies. So it must know whether its files still match the owner's. When
@@ -59,7 +59,8 @@ struct LocalWatchState {
     /// The paths that the receiver is changing, with the inode of each directory that should
     /// remain. Events alone would not reveal that another program has moved such a directory.
     own: BTreeMap<PathBuf, Option<u64>>,
-    /// The paths in `own` that the receiver has written. Events do not show who deletes a file.
+    /// The paths in `own` that the receiver has written. They are later checked for existence,
+    /// because events do not show which process deleted a file.
     arrived: BTreeSet<PathBuf>,
     /// Counts the reads that may have found a local change.
     count: u64,

@@ -16,8 +16,7 @@ const FRESH: Duration = Duration::from_secs(8);
 const GRACE_PERIOD: Duration = Duration::from_secs(10);
 /// After a failure everything is compared again, after these pauses.
 const AGAIN: Backoff = Backoff::millis(1000, 300_000);
-/// If only some files have failed, the pause is at most this multiple of a comparison's duration,
-/// plus this time.
+/// If only some files failed, the retry delay is at most `comparison time * SHARE.0 + SHARE.1`.
 const SHARE: (u32, Duration) = (20, Duration::from_secs(5));
 /// The most queued entries. Beyond that, a full comparison replaces the queue.
 const WAITING_MAX: usize = 16 * ENTRIES_MAX;
@@ -37,7 +36,7 @@ pub(super) enum ReceiverTask {
     Repair(LocalChanges),
 }
 
-/// The outcome of a request for a cut.
+/// The outcome of asking the owner for a cut: all changes that this node lacks at one moment.
 #[derive(Debug, Default)]
 pub(super) enum CutProgress {
     #[default]

@@ -14,7 +14,7 @@ use std::time::{Duration, Instant, SystemTime};
 pub(super) const SESSION_LIFETIME: Duration = Duration::from_secs(12 * 3600);
 /// Consecutive wrong passwords allowed without a delay, for typing mistakes.
 const FREE_ATTEMPTS: u32 = 3;
-/// The same limit for all clients of a proxy together, because they may forge their addresses.
+/// Like `FREE_ATTEMPTS`, but shared by all clients of a proxy, which may forge their addresses.
 const FREE_PROXY_ATTEMPTS: u32 = 50;
 /// Maximum number of tracked addresses; the least recently seen is evicted.
 const SOURCES_MAX: usize = 256;

@@ -22,8 +22,8 @@ pub(super) fn tables(
     }
     report(&localized(msg!(pair_second_path)), machines, devices);
     let mut tables = format!("[[link]]\nethernet = {}\n\n", for_both(machines, devices));
-    // Use the router as a reference host, or heartbeats over this card would hide a dead switch
-    // port.
+    // Use the router as a reference host. Otherwise a dead switch port would go unnoticed, because
+    // heartbeats would still arrive over the second card.
     let router = router(&machines[0], lan[0]);
     let router = router.filter(|it| self::router(&machines[1], lan[1]).as_ref() == Some(it));
     tables

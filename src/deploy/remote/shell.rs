@@ -17,8 +17,8 @@ use std::process::{Child, ChildStdin, ChildStdout, Command, Stdio};
 /// not read is never run. Its quoting also works if the login shell is fish or csh.
 const LOOP: &str = "sh -c 'echo; echo latido-done 0; while read -r mark line; do \
                     case $mark in latido-run) eval \"$line\"; echo latido-done $?;; esac; done'";
-/// Opens an unlinked file as `$p`, and prints its directory. Running the empty file fails on a file
-/// system with `noexec`.
+/// Opens an unlinked temporary file as `$p`, and prints its directory. The file is first run while
+/// empty, to detect and skip directories mounted `noexec`.
 const CREATE_PROGRAM: &str = "p=; for d in /var/tmp /tmp /usr/bin; do \
     f=$(mktemp -p $d) || continue; chmod 700 $f && $f && exec 4>$f 3<$f && p=/proc/self/fd/3; \
     rm $f; test $p && break; done 2>/dev/null; test $p && echo $d";
@@ -135,8 +135,8 @@ impl RemoteShell {
         Err(localized(msg!(deploy_not_root, label = self.label, why)))
     }
 
-    /// Uploads the first program that works there: one of `named`, this one, or one from the
-    /// current directory.
+    /// Uploads the first binary that works on the target machine. Tries `named`, then the running
+    /// binary, then those in the current directory.
     fn upload(&mut self, named: &[PathBuf], choice: AgentProgram) -> Result<(), String> {
         let (machine, label) = (self.run("uname -m")?.1, self.label.clone());
         let targets = targets_for(&machine);

@@ -10,7 +10,7 @@ use std::path::Path;
 /// The output of `image inspect`.
 pub(super) struct ContainerImage(pub(super) Value);
 
-/// A note about a service of a Compose file, or without `service` about the file.
+/// Hashes `marks`, which identify a release of `service`, or of the file if `service` is empty.
 pub(super) fn note_of(file: &Path, service: &str, marks: &[&str]) -> ImageNote {
     ImageNote {
         key: name_hash(&format!("{} {service}", file.display())),
