@@ -12,8 +12,8 @@ use std::time::Duration;
 const REFERENCES_MAX: usize = 16;
 /// Maximum number of hosts in all references.
 const HOSTS_MAX: usize = 64;
-/// The minimum for `dead`. Routers answer pings at low priority, so a shorter silence means little.
-/// While a peer is late, reference hosts are pinged more often regardless.
+/// The lowest default for `dead`. Routers answer pings at low priority, so a shorter silence means
+/// little. While a peer is late, reference hosts are pinged more often regardless.
 const DEAD_MIN: Duration = Duration::from_secs(1);
 const INTERVAL_MAX: Duration = Duration::from_secs(1);
 const CURE: &str =

@@ -453,7 +453,8 @@ impl ReceiverState {
         let unreached = self.unreached.as_ref().filter(|(since, _)| now - *since >= GRACE_PERIOD);
         let owner = &self.owner;
         let unreached = unreached.map(|(_, why)| msg!(sync_not_receiving, owner, why));
-        // While disconnected, hide the transfer's error: the connection's own explains more.
+        // While disconnected, hide a transfer error caused by that: the connection's own error
+        // explains more.
         let trouble = self.trouble.clone().filter(|_| self.is_connected || !self.lost);
         unreached
             .into_iter()

@@ -232,8 +232,9 @@ impl DiagnosisWorker {
         // Checked last: a network card reports carrier loss some time after heartbeats stop.
         let dark = case.no_carrier.0 | self.dark_now().0;
         evidence.no_carrier = self.names_of(LinkSet(dark));
-        // Blame this node only if several links are down and one leads to a switch. A single cable
-        // may be unplugged at either end, and a direct one has no carrier when the peer is off.
+        // Blame this node only if it has several network links, all are down, and one leads to a
+        // switch. A single cable may be unplugged at either end, and a direct one has no carrier
+        // when the peer is off.
         let all = networks.iter().all(|link| LinkSet(dark).contains(*link));
         let switched = networks.iter().any(|link| !self.links[link.index()].direct);
         evidence.all_carriers = all && networks.len() > 1 && switched;

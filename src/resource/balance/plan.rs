@@ -12,7 +12,7 @@ use std::net::SocketAddr;
 struct ServerVerdict {
     /// The result after applying `rise` and `fall`; `None`: the check has not run.
     passes: Option<bool>,
-    /// The last attempt to run the check failed.
+    /// The check could not be run the last time.
     not_run: bool,
     message: Message,
 }

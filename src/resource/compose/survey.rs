@@ -150,7 +150,7 @@ fn moving_paths(config: &NodeConfig, group: &GroupConfig) -> Vec<PathBuf> {
     mounts.chain(synced).map(|path| resolved(path)).collect()
 }
 
-/// The images that the existing containers use. After a pull, these differ from the tagged ones.
+/// The images that the existing containers use. After a pull, their tags may name other images.
 fn running_images(
     tools: &ContainerTools,
     project: &ComposeProject,

@@ -39,7 +39,7 @@ fn figures(view: &View, language: Language, served: &GroupUptime) -> Markup {
     };
     let known = served.whole.known;
     if known.seconds() < DAY {
-        // Show only when the records begin: a percentage over less than a day would mislead.
+        // Show just the start of the known period: a percentage over less than a day would mislead.
         let moment = times::moment(known.from, view.now, language);
         return html! { (say!(language, page_known_since, time = moment)) };
     }

@@ -51,7 +51,7 @@ fn set_immutable(path: &Path, immutable: bool) {
     }
 }
 
-/// Renames the directories, and leaves empty mount points that no service can write to.
+/// Renames the directories, and leaves empty mount points, immutable where that is supported.
 pub(super) fn cover(record: &VolumeRecord) -> Result<(), Message> {
     let cover = |path: &Path| {
         let saved = with_suffix(path, &record.suffix);
