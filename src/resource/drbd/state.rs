@@ -291,7 +291,10 @@ impl DrbdResource {
 
     /// Why another node would be a better owner; `None` if this one is as good as any.
     pub fn flaw(&self) -> Option<Message> {
-        if let Some(why) = self.obstacle() {
+        // The lost peer is no better, even if it has not noticed the disconnection yet.
+        let awaits_handler =
+            self.primary && self.suspended.as_deref() == Some("fencing") && !self.no_quorum;
+        if let Some(why) = self.obstacle().filter(|_| !awaits_handler) {
             return Some(why);
         }
         if self.primary && self.is_up_to_date() {

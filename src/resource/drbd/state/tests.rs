@@ -162,3 +162,13 @@ fn a_primary_whose_writes_hang_or_fail_does_not_work() {
         assert!(matches!(other.ready(false), Ready::Soon(_)), "{change}");
     }
 }
+
+#[test]
+fn an_owner_that_waits_for_its_handler_keeps_its_group() {
+    for (suspended, is_flawed) in [("fencing", false), ("user", true)] {
+        let mut state = DrbdState::default();
+        state.read(&format!("exists resource name:r0 role:Primary suspended:{suspended}"));
+        state.read("exists device name:r0 volume:0 minor:0 disk:UpToDate");
+        assert_eq!(state.of("r0").expect("it is up").flaw().is_some(), is_flawed, "{suspended}");
+    }
+}
