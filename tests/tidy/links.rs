@@ -65,7 +65,9 @@ fn links_lead_somewhere() {
         for file in files {
             pages += 1;
             let page = fs::read_to_string(&file).expect("readable");
-            for link in links(&page) {
+            // In the book's table of contents, an empty link is the title of a section.
+            let is_title = |link: &String| link.is_empty() && file.ends_with("SUMMARY.md");
+            for link in links(&page).into_iter().filter(|link| !is_title(link)) {
                 let why = broken(&folder, &page, &link);
                 complaints.extend(why.map(|why| format!("{}: {link}: {why}", file.display())));
             }

@@ -72,8 +72,8 @@ mod tests {
         let path = Path::new("/srv/b");
         for (before, after) in [
             (
-                "resources = [\n  { volume = '/srv/a' },\n  { volume = '/srv/b/', size = '1G' },\n]",
-                "resources = [\n  { volume = '/srv/a' },\n]",
+                "resources = [\n  { volume = '/a' },\n  { volume = '/srv/b/', size = '1G' },\n]",
+                "resources = [\n  { volume = '/a' },\n]",
             ),
             (
                 "resources = [{ volume = ['/srv/b'], size = '1G' }, { service = 'x' }] # b",

@@ -121,7 +121,8 @@ impl<'a> VolumeCreation<'a> {
             "[[sync]] still copies its directory: take it out there, and run `latido apply` \
              before you add the volume"
                 .to_owned()
-        } else if matches!(record.backing, VolumeBacking::File { size, .. } if bytes > size.bytes() / 10 * 8)
+        } else if let VolumeBacking::File { size, .. } = record.backing
+            && bytes > size.bytes() / 10 * 8
         {
             format!(
                 "its files take {}: choose a `size` of at least a quarter more",

@@ -59,7 +59,8 @@ fn choose(copies: [CopyHistory; 2]) -> Result<VolumeWork, &'static str> {
         [_, Used(true)] => Ok(VolumeWork::Replace(0)),
         [Used(false), _] | [_, Used(false)] => {
             Err("the only remaining copy is not known to be current. If the other one is lost for \
-             good, run `latido volume serve` on the node that has it, and then `latido volume create`")
+             good, run `latido volume serve` on the node that has it, and then \
+             `latido volume create`")
         }
         [Lost, _] | [_, Lost] => Err("its storage is missing: connect or mount the disk"),
     }

@@ -1,5 +1,5 @@
 //! The nodes as the volume commands see them.
-use super::node::{CopyFacts, CopyStatus, VolumeRequest, VolumeStep, VolumeSurvey};
+use super::node::{CopyFacts, DrbdCopyStatus, VolumeRequest, VolumeStep, VolumeSurvey};
 use crate::apply::ApplyOptions;
 use crate::remote::{AgentSession, ConfigDraft, progress, wait_until};
 use latido_api::groups_with;
@@ -116,7 +116,7 @@ impl VolumeEnd<'_> {
         self.step(step)
     }
 
-    pub(super) fn status(&self) -> Result<CopyStatus, String> {
+    pub(super) fn status(&self) -> Result<DrbdCopyStatus, String> {
         ask(self.machine, &VolumeRequest::Status(self.copy.name.clone()))
     }
 

@@ -1,6 +1,6 @@
 //! The process that keeps one volume attached, connected and flushed, and reports its state.
 //!
-//! It is not a thread of the engine, because a process cannot exit while it waits for a frozen disk.
+//! It is not a thread of the engine, which could then not exit while the disk is frozen.
 use super::{DataNeeds, MachineTraits, VolumeLock, VolumeRecord, health};
 use crate::drbd::{self, DrbdEvents, DrbdResource};
 use latido_api::volumes::{VolumeReport, VolumeState};
@@ -21,6 +21,8 @@ const TICK: Duration = Duration::from_secs(1);
 const QUIET: Duration = Duration::from_millis(100);
 /// The interval between attempts to attach or connect.
 const RETRY: Duration = Duration::from_secs(5);
+/// `latido volume create` ends within this time of the reload that has started the keeper.
+const FINISH: Duration = Duration::from_secs(300);
 /// The interval between comparisons of the nodes.
 const COMPARE: Duration = Duration::from_secs(60);
 /// The warning about space begins above the first percentage, and ends below the second.
@@ -55,6 +57,7 @@ struct FileSystemFacts {
 
 struct VolumeKeeper {
     config: VolumeConfig,
+    started: Instant,
     events: Option<DrbdEvents>,
     /// `None` before the first attempt to attach it.
     last_attempt: Option<Instant>,
@@ -67,6 +70,7 @@ pub fn run_keeper() -> std::io::Result<()> {
     let task: KeeperTask = serde_json::from_reader(std::io::stdin())?;
     let mut keeper = VolumeKeeper {
         config: task.volume.clone(),
+        started: Instant::now(),
         events: None,
         last_attempt: None,
         attach_error: None,
@@ -135,7 +139,7 @@ impl VolumeKeeper {
             Some(data) => health::replication_problem(&record, data, has_address),
             None => self.attach_error.clone(),
         });
-        problems.extend(record.stage.unfinished());
+        problems.extend(record.stage.unfinished().filter(|_| self.started.elapsed() > FINISH));
         problems.extend(record.ignored_setting(&self.config));
         let facts = thread::lock(&self.file_system);
         (volume.size_bytes, volume.free_bytes) = facts.space.unzip();

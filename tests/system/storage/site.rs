@@ -167,7 +167,7 @@ impl Site {
 
     fn end(&self, machine: usize, job: &str) -> (i32, String) {
         let what = format!("{}: {}", NAMES[machine], self.read(machine, job));
-        let code = wait_for(LONG, &what, || {
+        let code = wait_for(2 * LONG, &what, || {
             std::thread::sleep(Duration::from_millis(10));
             self.read(machine, &format!("{job}.code")).strip_suffix('\n')?.parse().ok()
         });

@@ -30,7 +30,8 @@ fn signature(device: &Path) -> Result<Option<String>, Message> {
     }
     let mut command = Command::new("blkid");
     command.args(["--probe", "--no-part-details", "-sTYPE", "-sPTTYPE", "-ovalue"]).arg(device);
-    let output = command.output().map_err(about(Path::new("blkid")))?;
+    let output = latido_platform::permissions::admit(&mut command).and_then(|()| command.output());
+    let output = output.map_err(about(Path::new("blkid")))?;
     let kind = String::from_utf8_lossy(&output.stdout).trim().to_owned();
     let is_blank = kind.is_empty() && matches!(output.status.code(), Some(0 | NO_SIGNATURE));
     Ok((!is_blank).then_some(kind))

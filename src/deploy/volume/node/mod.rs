@@ -12,7 +12,7 @@ use latido_resource::volume::{VolumeLock, VolumeRecord, VolumeStage};
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 use std::path::PathBuf;
-pub(super) use survey::{CopyFacts, CopyStatus, ReplicationAddress, VolumeSurvey};
+pub(super) use survey::{CopyFacts, DrbdCopyStatus, ReplicationAddress, VolumeSurvey};
 
 /// A request. The reply is a `Result<T, String>` with the `T` named here, or `()`.
 #[derive(Serialize, Deserialize)]
@@ -21,7 +21,7 @@ pub(super) enum VolumeRequest {
     Survey(ConfigDraft),
     /// `Vec<String>`: the problems of the volumes that this configuration needs here.
     Missing(ConfigDraft),
-    /// [`CopyStatus`]
+    /// [`DrbdCopyStatus`]
     Status(String),
     /// Creates an empty copy, in place of one that is empty or whose storage is gone.
     Allocate(Box<VolumeRecord>),
@@ -83,7 +83,7 @@ fn answer(request: VolumeRequest) -> Result<Value, Message> {
     Ok(match request {
         VolumeRequest::Survey(draft) => json!(survey::survey(&draft)?),
         VolumeRequest::Missing(draft) => json!(survey::missing(&draft)?),
-        VolumeRequest::Status(name) => json!(CopyStatus::read(&name)?),
+        VolumeRequest::Status(name) => json!(DrbdCopyStatus::read(&name)?),
         VolumeRequest::Allocate(record) => {
             let _lock = VolumeLock::take(&record.name)?;
             disk::allocate(*record).map(|()| Value::Null)?

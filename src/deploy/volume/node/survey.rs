@@ -1,4 +1,4 @@
-//! What the commands need to know about a node and its copies.
+//! The facts about a node and its copies that the commands need.
 use super::disk;
 use super::usage::TreeUsage;
 use crate::remote::ConfigDraft;
@@ -51,7 +51,7 @@ pub(crate) struct CopyFacts {
     pub(crate) record: Option<VolumeRecord>,
     /// Its storage is there, and has got past [`VolumeStage::Empty`].
     pub(crate) holds_data: bool,
-    pub(crate) status: CopyStatus,
+    pub(crate) status: DrbdCopyStatus,
     /// Why it cannot be created or attached.
     pub(crate) obstacle: Option<String>,
     /// The size of the plain directories that it would replace; `None`: they have no files.
@@ -64,7 +64,7 @@ pub(crate) struct CopyFacts {
 
 /// DRBD's view of a copy.
 #[derive(Clone, Copy, Default, Serialize, Deserialize)]
-pub(crate) struct CopyStatus {
+pub(crate) struct DrbdCopyStatus {
     pub(crate) state: VolumeState,
     pub(crate) is_primary: bool,
     pub(crate) is_current: bool,
@@ -77,10 +77,10 @@ impl CopyFacts {
     }
 }
 
-impl CopyStatus {
-    pub(super) fn read(name: &str) -> Result<CopyStatus, Message> {
+impl DrbdCopyStatus {
+    pub(super) fn read(name: &str) -> Result<DrbdCopyStatus, Message> {
         let data = drbd::picture()?.of(name);
-        Ok(CopyStatus {
+        Ok(DrbdCopyStatus {
             state: volume::state_of(data.as_ref()),
             is_primary: data.as_ref().is_some_and(|data| data.primary),
             is_current: data.as_ref().is_some_and(|data| data.is_up_to_date()),
@@ -148,7 +148,7 @@ fn existing(name: &str) -> Result<CopyFacts, Message> {
     Ok(CopyFacts {
         name: name.to_owned(),
         holds_data: record.as_ref().is_some_and(disk::holds_data),
-        status: CopyStatus::read(name).unwrap_or_default(),
+        status: DrbdCopyStatus::read(name).unwrap_or_default(),
         needs: record.as_ref().map(|record| record.needs.clone()).unwrap_or_default(),
         capacity: record.as_ref().map_or(0, disk::drbd_size),
         record,
