@@ -47,7 +47,10 @@ fn both_nodes_report_sync_that_does_not_arrive(site: &Site) {
     both_say("(not confirmed");
     site.sh("laptop", "for card in eth0 eth1; do tc filter del dev $card ingress pref 9; done");
     both_say("(confirmed");
-    NODES.iter().for_each(|node| site.problem_is(node, "connection sync", false));
+    for node in NODES {
+        let problems = || site.status(node)["problems"].to_string();
+        eventually("the problem", false, || problems().contains("connection sync"));
+    }
 }
 
 fn a_half_closed_download_delays_a_drain_and_survives_a_removal(site: &Site) {
