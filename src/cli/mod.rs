@@ -143,7 +143,7 @@ enum CliCommand {
     Maintenance(maintenance::MaintenanceArgs),
     /// Set a condition that groups depend on.
     Condition(condition::ConditionArgs),
-    /// Create and manage replicated volumes for databases and containers.
+    /// Create and manage replicated volumes for databases.
     Volume(volume::VolumeArgs),
     /// Show DRBD resources and resolve a split brain.
     Drbd(drbd::DrbdArgs),

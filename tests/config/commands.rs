@@ -229,9 +229,12 @@ fn what_the_readme_shows_works() {
         let keys = dir.0.join("keys");
         keygen::generate(&keys, false).unwrap();
         let text = shown.replace("/etc/latido/keys", &keys.display().to_string());
-        let outcome = check::check(vec![ConfigSource::Latido(dir.write("latido.toml", text))]);
-        let said = outcome.text(false);
-        assert!(!outcome.failed(), "{said}");
+        // The program, because the released library has no volumes or containers.
+        let mut check = std::process::Command::new(env!("CARGO_BIN_EXE_latido"));
+        let output =
+            check.args(["check", "--config"]).arg(dir.write("latido.toml", text)).output().unwrap();
+        let said = String::from_utf8_lossy(&output.stdout);
+        assert!(output.status.success(), "{output:?}");
         for expected in [
             "files     ftp: copied from the owner to the other nodes: /srv/ftp\n",
             "internet  via the best working uplink: fibre (eth0), mobile (eth1)\n",

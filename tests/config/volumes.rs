@@ -30,7 +30,7 @@ fn a_volume_that_cannot_work_is_refused_at_its_line() {
         (r#"volume = "/srv/b", size = "2TiB""#, "not a valid size", "`device`"),
         (r#"volume = "/srv/b", size = "1G", device = "/dev/sda""#, "does not apply", "remove"),
         (r#"volume = "srv/b", size = "1G""#, "absolute path", "`/`"),
-        (r#"volume = "/var/lib", size = "1G""#, "overlaps /var/lib/latido", "own directory"),
+        (r#"volume = "/etc", size = "1G""#, "overlaps /etc/drbd.d", "own directory"),
         (r#"volume = "/srv/a/b", size = "1G""#, "overlaps the volume /srv/a", "once"),
         (r#"volume = "/opt/a", size = "1G""#, "two volumes are called a", "`name`"),
         (r#"volume = "/srv/all", size = "1G""#, "cannot be called", "`name`"),

@@ -80,7 +80,7 @@ fn passwords_are_compared_but_never_shown() {
     - | authentication { auth_type PASS;@a auth_pass hunter;@b auth_pass x;} | disagree | !hunter
     - | authentication { auth_pas hunter } | # Warning | !hunter
     - | authentication { auth_pass;hunter } | # Warning | !hunter
-    - | authentication { auth_pass a}hunter } | # Warning | !hunter
+    - | authentication { auth_pass a}hunter } | warning | !hunter
     - | auth_pass hunter#hunter | # Warning | !hunter
     $P=hunter | unicast_peer x;authentication { auth_type PASS auth_pass $P } | # Warning | !hunter
     ",

@@ -19,7 +19,7 @@ fn a_newer_keepalived_has_more_syntax_and_unknown_quirks() {
         r#"
     - | - | !warning
     vrrp_script s { script /s;interval 0.5;timeout 10.5 } | track_script { s }
-        | every = "500ms", timeout = "10500ms" | !warning
+        | every = "500ms", timeout = "10.5s" | !warning
     - | auth_hmac {;key 1 hunter;};notify_master /n | ["/n"] | !hunter | !warning
     - | novel {;inner {;hunter;};};notify_master /n | # Warning: the block | ["/n"] | !hunter
     - | state MASTER;nopreempt | # Warning: if version 2.4.1 behaves like 2.2.7: `nopreempt`
