@@ -90,7 +90,7 @@ fn latido_does_not_start_beside_a_daemon_that_has_its_address() {
          sed s,/etc/keepalived/,/opt/keepalived/,g /usr/sbin/keepalived >keepalived-2.2
          chmod +x keepalived-2.2; systemctl stop keepalived",
     );
-    refused("systemd-run -u own /opt/keepalived/keepalived-2.2 -n", "/opt/keepalived/");
+    refused("systemd-run -u own /opt/keepalived/keepalived-2.2 -n", "keepalived is running");
     node.does("systemctl stop own; systemctl start keepalived");
 
     let ucarp = format!("ucarp -i enp0s25 -s 192.168.0.2 -v 1 -p x --addr={ADDRESS}");
