@@ -115,7 +115,9 @@ struct ProcessFiles(Option<i32>);
 impl ProcessFiles {
     fn path(&self, path: &Path) -> PathBuf {
         let base = if path.is_absolute() { "root" } else { "cwd" };
-        self.0.map_or(path.into(), |pid| format!("/proc/{pid}/{base}/{}", path.display()).into())
+        let base = self.0.map(|pid| format!("/proc/{pid}/{base}"));
+        let visible = base.filter(|base| Path::new(base).exists());
+        visible.map_or(path.into(), |base| format!("{base}/{}", path.display()).into())
     }
 }
 
@@ -245,7 +247,10 @@ impl OldDaemon {
                 let words: Vec<String> = words.collect();
                 // Other programs are also named `heartbeat`; Linux-HA's sets a process title.
                 if program != OldProgram::Heartbeat || words.concat().starts_with("heartbeat:") {
-                    let executable = PathBuf::from(format!("/proc/{}/exe", process.pid));
+                    let executable = match process.executable() {
+                        Some(_) => PathBuf::from(format!("/proc/{}/exe", process.pid)),
+                        None => words.first().map(PathBuf::from).unwrap_or_default(),
+                    };
                     found.push(OldDaemon::new(program, Some(process.pid), &executable, &words));
                 }
             }

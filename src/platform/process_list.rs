@@ -4,6 +4,7 @@ use super::process_tree::WatchedProcess;
 use latido_core::time::Instant;
 use std::fs;
 use std::os::unix::ffi::OsStrExt;
+use std::os::unix::fs::MetadataExt;
 use std::path::PathBuf;
 
 /// Its number in capabilities(7).
@@ -40,8 +41,11 @@ impl ListedProcess {
 
     /// All processes in this network namespace, which excludes most containers.
     pub fn all() -> impl Iterator<Item = ListedProcess> {
-        let own = fs::read_link("/proc/thread-self/ns/net").ok();
-        let is_here = move |pid: &i32| fs::read_link(format!("/proc/{pid}/ns/net")).ok() == own;
+        // Each namespace has its own `net/dev`. Unlike `ns/net`, that is visible without
+        // CAP_SYS_PTRACE, which hardening.conf removes.
+        let network = |pid: &str| Some(fs::metadata(format!("/proc/{pid}/net/dev")).ok()?.ino());
+        let own = network("thread-self");
+        let is_here = move |pid: &i32| network(&pid.to_string()) == own;
         pids().filter(is_here).filter_map(ListedProcess::of)
     }
 
@@ -58,10 +62,12 @@ impl ListedProcess {
     }
 
     /// Whether its executable has this file name, perhaps with a version or an extension.
+    /// Without the privilege to see the executable, the start of the command line is used.
     pub fn runs(&self, program: &str) -> bool {
-        let path = self.executable().unwrap_or_default();
+        let called = || self.arguments().first().map(PathBuf::from);
+        let path = self.executable().or_else(called).unwrap_or_default();
         let rest = path.file_name().unwrap_or_default().as_bytes().strip_prefix(program.as_bytes());
-        matches!(rest, Some([] | [b'.', ..] | [b'-', b'0'..=b'9', ..]))
+        matches!(rest, Some([] | [b'.' | b':', ..] | [b'-', b'0'..=b'9', ..]))
     }
 
     /// Whether it can change this machine's addresses: as root, or with `CAP_NET_ADMIN`.

@@ -125,7 +125,7 @@ impl ContainerTools {
 }
 
 fn has_dockerd() -> bool {
-    ListedProcess::all().any(|process| process.name == "dockerd")
+    ListedProcess::all().any(|process| process.runs("dockerd") && process.may_configure_network())
 }
 
 /// Returns a program's standard output, or the end of its error output as the error.

@@ -76,6 +76,8 @@ fn latido_does_not_start_beside_a_daemon_that_has_its_address() {
         node.until(why, || node.run("latido doctor | tr -s ' \\n' ' '").text.contains(why));
         node.fails("sudo latido doctor", "fault");
         node.fails("sudo latido run", why);
+        // As under hardening.conf.
+        node.fails("sudo setpriv --bounding-set -sys_ptrace latido run", why);
     };
     refused(
         "echo 'DAEMON_ARGS=\"-f /etc/other.conf\"' >/etc/default/keepalived",
