@@ -86,7 +86,7 @@ pub fn services(config: &NodeConfig) -> Vec<NotedService> {
         return services;
     }
     for (place, group) in config.groups.iter().enumerate() {
-        // Half of the kill time is reserved for the engine's own attempt.
+        // Act after the engine, which kills them half of the kill time before the lease expires.
         let ahead = group.kill_times().0 / 4;
         let lease = config.lease(group, Silencer::Gate).total;
         for resource in &group.resources {
