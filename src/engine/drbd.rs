@@ -194,8 +194,14 @@ impl DrbdWatcher {
     /// Reports settings with which a takeover can lose writes. DRBD has no event for their change.
     fn check_settings(&self) {
         let flaw = |name: &String| {
-            let why = DrbdSettings::read(name).filter(|it| !it.has_quorum())?.flaw(self.rule)?;
-            Some(msg!(drbd_unsafe, name, why))
+            let settings = DrbdSettings::read(name).filter(|it| !it.has_quorum())?;
+            match settings.flaw(self.rule) {
+                Some(why) => Some(msg!(drbd_unsafe, name, why)),
+                None if self.rule == Rule::AssumeDead => None,
+                None => {
+                    drbd::unreleasable_file_system(name).map(|fs| msg!(drbd_file_system, name, fs))
+                }
+            }
         };
         set_problems(&self.defects, "drbd-settings", self.names.keys().filter_map(flaw).collect());
     }

@@ -3,6 +3,9 @@ use rustix::ioctl::{Opcode, Setter, ioctl, opcode};
 use std::fs::File;
 use std::io;
 
+/// The file systems that support it. The ext4 driver also mounts ext3.
+pub const TYPES: [&str; 4] = ["ext3", "ext4", "xfs", "f2fs"];
+
 const SHUTDOWN: Opcode = opcode::read::<u32>(b'X', 125);
 const NO_LOG_FLUSH: u32 = 2;
 

@@ -9,7 +9,7 @@ use crate::volume::{self, VolumeRecord};
 pub use events::DrbdEvents;
 use latido_config::Rule;
 use latido_messages::{Message, msg};
-pub use release::{rejoin, release};
+pub use release::{rejoin, release, unreleasable_file_system};
 pub use settings::DrbdSettings;
 use state::Ready;
 pub use state::{DrbdPeer, DrbdResource, DrbdState};

@@ -107,6 +107,8 @@ drbd-weak-protocol = has `protocol { $protocol }`, so writes complete before the
 drbd-needs-quorum = has more than two hosts, and needs `quorum majority`
 drbd-unsafe = DRBD resource { $name } { $why }: a takeover can lose writes. `latido check` shows the settings
     that prevent this
+drbd-file-system = DRBD resource { $name } has { $fs }: if this node is cut off, its last pending write can
+    report success and still be lost. Use ext4, XFS or F2FS
 drbd-voter-too-old = { $voter } runs a release that does not record which copy of a disk is stale, so a
     takeover can serve old data: upgrade it
 drbd-maybe-stale = this node cannot take over { $name }: { $peer } may have written without it. Start

@@ -111,6 +111,8 @@ drbd-weak-protocol = tiene `protocol { $protocol }`, así que las escrituras ter
 drbd-needs-quorum = tiene más de dos equipos, y necesita `quorum majority`
 drbd-unsafe = el recurso DRBD { $name } { $why }: un relevo puede perder escrituras. `latido check` muestra
     los ajustes que lo evitan
+drbd-file-system = el recurso DRBD { $name } tiene { $fs }: si este nodo queda aislado, su última escritura
+    pendiente puede darse por buena y perderse. Use ext4, XFS o F2FS
 drbd-voter-too-old = { $voter } ejecuta una versión que no registra qué copia de un disco está obsoleta, así
     que un relevo puede servir datos antiguos: actualícelo
 drbd-maybe-stale = este nodo no puede asumir { $name }: es posible que { $peer } haya escrito sin él. Arranque

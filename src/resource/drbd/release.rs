@@ -2,7 +2,7 @@
 //! while they wait for the disk, so their writes are made to fail.
 use super::{DrbdResource, MAJOR, picture, run};
 use latido_messages::{Message, msg};
-use latido_platform::mount_table::MountTable;
+use latido_platform::mount_table::{MountTable, Mounted};
 use latido_platform::{fs_shutdown, thread};
 use std::fs::File;
 use std::os::unix::fs::MetadataExt;
@@ -47,30 +47,47 @@ pub fn rejoin(name: &str) -> Result<(), Message> {
 /// Shuts down the file systems on the resource, so that a pending `fsync` fails. DRBD would report
 /// success for a write that has reached only the local disk.
 fn shut_down_file_systems(data: &DrbdResource) {
-    let mounts = MountTable::read().unwrap_or_default();
     let (done, all_done) = channel::<()>();
+    for Mounted { directory, disk: (major, minor), .. } in mounts_on(data) {
+        let done = done.clone();
+        // Ignore errors: the release must go on even if the file system cannot be shut down.
+        let _ = thread::start("drbd-release", STACK, move || {
+            // Check the device number: another file system may be mounted on the same directory.
+            let device = rustix::fs::makedev(major, minor);
+            if let Ok(root) = File::open(directory)
+                && root.metadata().is_ok_and(|it| it.dev() == device)
+            {
+                let _ = fs_shutdown::shut_down(&root);
+            }
+            drop(done);
+        });
+    }
+    drop(done);
+    let _ = all_done.recv_timeout(SHUTDOWN);
+}
+
+/// The type of a file system on the resource whose pending writes [`release`] cannot make fail.
+pub fn unreleasable_file_system(name: &str) -> Option<String> {
+    let mut types = mounts_on(&picture().ok()?.of(name)?).into_iter().map(|mount| mount.fs);
+    types.find(|fs| !fs_shutdown::TYPES.contains(&fs.as_str()))
+}
+
+/// The mounts of the resource's devices, and of all devices on top of them.
+fn mounts_on(data: &DrbdResource) -> Vec<Mounted> {
+    let (mounts, mut found) = (MountTable::read().unwrap_or_default(), Vec::new());
     let minors = data.volumes.iter().filter_map(|volume| volume.minor.parse().ok());
     let mut disks: Vec<(u32, u32)> = minors.map(|minor| (MAJOR, minor)).collect();
     while let Some((major, minor)) = disks.pop() {
         disks.extend(devices_on(major, minor));
-        for mount in mounts.iter().filter(|mount| mount.disk == (major, minor)) {
-            let (directory, done) = (mount.directory.clone(), done.clone());
-            // Ignore errors: the release must go on even if the file system cannot be shut down.
-            let _ = thread::start("drbd-release", STACK, move || {
-                // Check the device number: another file system may be mounted on the same
-                // directory.
-                let device = rustix::fs::makedev(major, minor);
-                if let Ok(root) = File::open(directory)
-                    && root.metadata().is_ok_and(|it| it.dev() == device)
-                {
-                    let _ = fs_shutdown::shut_down(&root);
-                }
-                drop(done);
-            });
-        }
+        // A btrfs mount has an anonymous device number, so compare its source too.
+        let is_source = |path: &str| {
+            let device = rustix::fs::makedev(major, minor);
+            path.starts_with("/dev/") && std::fs::metadata(path).is_ok_and(|it| it.rdev() == device)
+        };
+        let is_on_it = |it: &&Mounted| it.disk == (major, minor) || is_source(&it.source);
+        found.extend(mounts.iter().filter(is_on_it).cloned());
     }
-    drop(done);
-    let _ = all_done.recv_timeout(SHUTDOWN);
+    found
 }
 
 /// The devices directly on top of one, such as those of LUKS and LVM.

@@ -23,13 +23,17 @@ const REFUSED: &str = "refusing to promote r0";
 impl Database {
     /// `witness`: the program that runs it.
     fn start(witness: &str) -> Database {
+        Database::on_file_system(witness, "ext4")
+    }
+
+    fn on_file_system(witness: &str, fs: &str) -> Database {
         let resource =
             drbd_conf().replace("ping-int 2;", "ping-int 2; connect-int 2; ping-timeout 20;");
         let resource =
             resource.replace("on-io-error", "c-plan-ahead 0; resync-rate 50M; on-io-error");
         let files = [("/etc/drbd.conf", &*resource), ("/commits.py", include_str!("commits.py"))];
         let kit = Kit {
-            config: &format!("{MAJORITY}{CONFIG}"),
+            config: &format!("{MAJORITY}{}", CONFIG.replace("ext4", fs)),
             files: &files,
             script: BOOT,
             disk: 24 << 20,
@@ -39,9 +43,10 @@ impl Database {
         let site = Site::new(&kit);
         site.does(THIRD, &format!("{witness} {WITNESS} >/tmp/log 2>&1 &"));
         join_new_disks(&site);
+        site.does(0, &format!("drbdadm primary r0 && mkfs.{fs} -q -E nodiscard /dev/drbd0"));
         site.does(
             0,
-            "set -e; drbdadm primary r0; mkfs.ext4 -q -E nodiscard /dev/drbd0; mount /dev/drbd0 /srv/app
+            "set -e; mount /dev/drbd0 /srv/app
              sqlite3 /srv/app/db 'create table rows(row)'; umount /srv/app; drbdadm secondary r0",
         );
         site.both("up");
@@ -91,6 +96,12 @@ fn after_a_blackout_a_node_starts_alone_if_the_witness_knows_that_it_is_current(
     database.site.does(1 - owner, "latido drbd serve r0 --yes-really");
     database.boot(owner);
     database.healthy();
+}
+
+#[test]
+fn a_file_system_whose_writes_cannot_be_made_to_fail_is_a_problem() {
+    let database = Database::on_file_system("latido", "ext2");
+    database.has_problem(database.healthy(), "DRBD resource r0 has ext2");
 }
 
 #[test]
