@@ -13,7 +13,7 @@ use latido_core::{Cluster, Identity, Rule};
 use latido_sim::Setup;
 use std::hint::black_box;
 
-/// Voters and groups.
+/// The cluster sizes to benchmark, as (voters, groups).
 const SIZES: [(usize, usize); 3] = [(2, 2), (3, 3), (8, 32)];
 
 fn main() {
@@ -36,7 +36,7 @@ struct SteadyState {
 impl SteadyState {
     fn new(nodes: usize, groups: usize) -> SteadyState {
         let rule = if nodes == 2 { Rule::AssumeDead } else { Rule::Majority };
-        // Times as on a LAN; the machines have been up for a day.
+        // Use LAN timing, and machines with one day of uptime.
         let setup = Setup {
             nodes,
             groups,
@@ -202,7 +202,7 @@ fn idle_tick(bencher: Bencher<'_, '_>, (nodes, groups): (usize, usize)) {
     let mut now = state.now + 200;
     let due = cluster.deadline().at;
     bencher.bench_local(|| {
-        // Time must pass for anything to happen; a heartbeat must not fall due.
+        // Advance the clock so that the tick does work, but stop before the next heartbeat is due.
         now += 1;
         let at = Instant::from_micros(now);
         if at < due {

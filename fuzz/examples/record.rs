@@ -1,5 +1,5 @@
-//! Writes frames of real clusters, what they look like on a serial line, and what a flight recorder
-//! has of a node to `corpus`: once more after each change of a format.
+//! A generator of the seed files in `corpus`: frames of real clusters, their serial encoding, and a
+//! node's flight record. Run it again after each format change.
 use latido_core::framing::{ENCODED_MAX, encode};
 use latido_core::id::{Incarnation, LinkId};
 use latido_core::io::{Command, Input, Outcome, Output};
@@ -13,14 +13,14 @@ use std::path::{Path, PathBuf};
 fn main() -> std::io::Result<()> {
     for (name, nodes, groups) in [("pair", 2, 2), ("three", 3, 3), ("eight", 8, GROUPS_MAX)] {
         let frames = talk(nodes, groups);
-        // The first of all, one in the middle of the start, one of the steady state, the goodbye.
+        // Sample the first frame, a start-up frame, a steady-state frame and the goodbye frame.
         let parts = [("first", 0), ("start", frames.len() / 4), ("steady", frames.len() / 2)];
         for (part, index) in parts.into_iter().chain([("goodbye", frames.len() - 1)]) {
             let frame = &frames[index];
             std::fs::write(place("frame", &format!("{name}-{part}"))?, frame)?;
             let mut line = [0; ENCODED_MAX];
             let len = encode(frame, &mut line).expect("a frame fits");
-            // The first four bytes say how the line is cut into pieces.
+            // The first four bytes select how the fuzz target splits the stream into chunks.
             let line = [&[0, 7, 63, 255], &line[..len]].concat();
             std::fs::write(place("line", &format!("{name}-{part}"))?, line)?;
         }
@@ -28,7 +28,7 @@ fn main() -> std::io::Result<()> {
     std::fs::write(place("flight", "alone")?, alone())
 }
 
-/// What a flight recorder has of a node that is alone and takes its groups.
+/// Returns the flight record of a node that starts alone and claims its groups.
 fn alone() -> Vec<u8> {
     let mut now = Instant::from_micros(1_000_000);
     let identity = Identity {
@@ -65,7 +65,8 @@ fn place(target: &str, name: &str) -> std::io::Result<PathBuf> {
     Ok(folder.join(name))
 }
 
-/// Nodes that find one another, start their groups, and shut down; the frames of the first of them.
+/// Runs a cluster whose nodes discover each other, start their groups and shut down. Returns the
+/// first node's frames.
 fn talk(nodes: usize, groups: usize) -> Vec<Vec<u8>> {
     let rule = if nodes == 2 { Rule::AssumeDead } else { Rule::Majority };
     let setup = Setup { nodes, groups, links: 2, rule, ..Setup::default() };
@@ -102,7 +103,7 @@ fn talk(nodes: usize, groups: usize) -> Vec<Vec<u8>> {
     recorded
 }
 
-/// Does what the core says, at once and with success; the frames that it sends.
+/// Handles the core's outputs, reporting immediate success for each job. Returns the frames sent.
 fn carry_out(cluster: &mut Cluster, now: u64) -> Vec<Vec<u8>> {
     let mut buffer = [0; FRAME_MAX];
     let mut frames = Vec::new();

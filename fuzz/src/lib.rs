@@ -1,63 +1,63 @@
-//! The bodies of the targets, which `cargo test --test fuzz` runs as well.
+//! The bodies of the fuzz targets, which `cargo test --test fuzz` also runs.
 #[path = "../../tests/fuzz/bodies/mod.rs"]
 mod bodies;
 
-/// Any bytes as Heartbeat's `authkeys`.
+/// Fuzzes the parser of Heartbeat's `authkeys`.
 pub fn authkeys(data: &[u8]) {
     bodies::authkeys(data)
 }
 
-/// Any life of a node.
+/// Fuzzes a node with an arbitrary sequence of inputs.
 pub fn cluster(data: &[u8]) {
     bodies::cluster(data);
 }
 
-/// Any record of a node's life.
+/// Fuzzes the recording, decoding and replay of flight records.
 pub fn flight(data: &[u8]) {
     bodies::flight(data)
 }
 
-/// Any bytes as a frame.
+/// Fuzzes frame decoding.
 pub fn frame(data: &[u8]) {
     bodies::frame(data)
 }
 
-/// Any bytes as Heartbeat's `ha.cf`.
+/// Fuzzes the parser of Heartbeat's `ha.cf`.
 pub fn ha_cf(data: &[u8]) {
     bodies::ha_cf(data)
 }
 
-/// Any bytes as Heartbeat's `haresources`.
+/// Fuzzes the parser of Heartbeat's `haresources`.
 pub fn haresources(data: &[u8]) {
     bodies::haresources(data)
 }
 
-/// Any bytes as a key file.
+/// Fuzzes the key file parser.
 pub fn key_file(data: &[u8]) {
     bodies::key_file(data)
 }
 
-/// Any bytes as `latido.toml`.
+/// Fuzzes the `latido.toml` parser.
 pub fn latido_toml(data: &[u8]) {
     bodies::latido_toml(data)
 }
 
-/// Any bytes on a serial line.
+/// Fuzzes the decoding of bytes from a serial line.
 pub fn line(data: &[u8]) {
     bodies::line(data)
 }
 
-/// Any life of a witness.
+/// Fuzzes a witness with an arbitrary sequence of inputs.
 pub fn witness(data: &[u8]) {
     bodies::witness(data);
 }
 
-/// Any bytes as an incrontab.
+/// Fuzzes the incrontab parser.
 pub fn incron(data: &[u8]) {
     bodies::incron(data)
 }
 
-/// Any bytes as lsyncd's configuration.
+/// Fuzzes the parser of lsyncd's configuration.
 pub fn lsyncd(data: &[u8]) {
     bodies::lsyncd(data)
 }
@@ -72,7 +72,7 @@ pub fn ldirectord_cf(data: &[u8]) {
     bodies::ldirectord_cf(data)
 }
 
-/// Any bytes as mon's `mon.cf` and `auth.cf`.
+/// Fuzzes the parsers of mon's `mon.cf` and `auth.cf`.
 pub fn mon_cf(data: &[u8]) {
     bodies::mon_cf(data)
 }

@@ -4,7 +4,7 @@ use latido_core::io::NodeState;
 use latido_messages::{Message, msg};
 use serde::{Deserialize, Serialize};
 
-/// Another machine that has an address of a group that runs here.
+/// An address conflict: another machine uses an address of a group that runs on this node.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct RivalReport {
@@ -18,7 +18,7 @@ pub struct RivalReport {
     pub interface: String,
     /// Milliseconds since its last claim.
     pub last_ms: u64,
-    /// The address is that of this machine's default gateway.
+    /// Whether the address belongs to this machine's default gateway.
     pub gateway: bool,
 }
 

@@ -13,7 +13,7 @@ pub struct BalanceReport {
     pub schema: u32,
     /// This node.
     pub node: String,
-    /// In the order of the configuration.
+    /// The virtual services, in configuration order.
     pub services: Vec<VirtualServiceReport>,
     /// The interface on which connections are synchronised; none if they are not.
     pub sync: Option<String>,

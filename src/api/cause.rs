@@ -3,19 +3,20 @@
 /// The likely cause of a peer's silence.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum SilenceCause {
-    /// None of our own references answers either: this node is cut off.
+    /// This node is cut off: none of its reference hosts responds either.
     Us,
     /// Frames arrive under its name, but our key does not decrypt them.
     Key,
-    /// Its machine answers (ICMP, ARP), but no heartbeat comes: hung or stopped.
+    /// The peer's machine responds to ICMP or ARP, but no heartbeats arrive: its daemon is hung or
+    /// stopped, or a firewall blocks them.
     Hung,
-    /// No carrier on a link to it.
+    /// A link to the peer has no carrier.
     Carrier,
     /// The modem lines of a serial link dropped.
     Lines,
     /// A serial link receives bytes that are not valid frames.
     Noise,
-    /// Nothing at all on any path.
+    /// Nothing is received from the peer on any path.
     Silent,
 }
 

@@ -3,7 +3,7 @@ use latido_config::Check;
 use serde::{Deserialize, Serialize};
 use std::time::Duration;
 
-/// A check, and the resource that it is about.
+/// A check and the resource that it monitors.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct PlacedCheck {
     /// The group's name.
@@ -37,7 +37,7 @@ pub struct CheckFinding {
     /// The resource's [run](PlacedCheck::run) that was checked.
     #[serde(default)]
     pub run: u64,
-    /// The last answer, or why there was none.
+    /// The last response, or the reason why there was none.
     pub text: String,
     /// Whether the last attempt passed.
     #[serde(default)]

@@ -11,10 +11,10 @@ use std::os::unix::net::UnixStream;
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
-/// Longest wait for one reply. The daemon answers within two seconds, even if its engine hangs.
+/// The timeout for one reply. The daemon replies within two seconds, even if its engine hangs.
 const TIMEOUT: Duration = Duration::from_secs(10);
 
-/// How long to try again when there are too many clients.
+/// How long to keep retrying when the daemon has too many clients.
 const BUSY_TIMEOUT: Duration = Duration::from_secs(2);
 /// Pause between those retries.
 const BUSY_PAUSE: Duration = Duration::from_millis(50);
@@ -33,7 +33,7 @@ const TRIAL_PAUSE: Duration = Duration::from_millis(10);
 /// one was sent before the change.
 pub const HEARD: u32 = 4;
 
-/// A connection to the daemon of one runtime directory.
+/// A connection to the daemon's control socket in a runtime directory.
 #[derive(Debug)]
 pub struct Client {
     stream: BufReader<UnixStream>,
@@ -43,9 +43,9 @@ pub struct Client {
 /// Why a request failed.
 #[derive(Debug)]
 pub enum ClientError {
-    /// No daemon runs there.
+    /// No daemon is running in this runtime directory.
     NotRunning(PathBuf),
-    /// The socket may not be opened: the caller is not root.
+    /// Access to the socket was denied because the caller is not root.
     NotPermitted(PathBuf),
     /// The daemon has exited or is not responding.
     Lost(PathBuf, io::Error),
@@ -127,7 +127,7 @@ impl Client {
         if answer.ok { self.read(&line) } else { Err(ClientError::Refused(answer)) }
     }
 
-    /// Events after this number, and whether there are more.
+    /// Fetches the events after sequence number `since`. The report indicates whether more remain.
     ///
     /// # Errors
     /// [`ClientError::Refused`] or [`ClientError::Lost`].
@@ -358,7 +358,7 @@ impl Client {
         if answer.ok { Ok(answer) } else { Err(ClientError::Refused(answer)) }
     }
 
-    /// The status as the daemon wrote it: one line of JSON.
+    /// Fetches the status as the raw line of JSON that the daemon sent.
     ///
     /// # Errors
     /// [`ClientError::Refused`] or [`ClientError::Lost`].
@@ -379,8 +379,8 @@ impl Client {
         Ok(report)
     }
 
-    /// The status, as soon as the state of every link is known. Between nodes that have just met it
-    /// takes some heartbeats to know which links work.
+    /// Fetches the status once the state of every link is known, which takes a few heartbeats after
+    /// nodes first make contact.
     ///
     /// # Errors
     /// [`ClientError::Refused`] or [`ClientError::Lost`].
@@ -468,7 +468,7 @@ fn open(path: &Path) -> Result<UnixStream, ClientError> {
     Ok(stream)
 }
 
-/// Where the control socket of a runtime directory is.
+/// The path of the control socket in the runtime directory `dir`.
 pub fn socket_path(dir: &Path) -> PathBuf {
     dir.join("control.sock")
 }

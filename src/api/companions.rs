@@ -40,7 +40,7 @@ pub struct SyncSettings {
 }
 
 impl std::fmt::Debug for SyncSettings {
-    /// Without the secrets.
+    /// Omits the secrets.
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         write!(f, "SyncSettings({}, {}, {:?})", self.cluster, self.node, self.syncs)
     }
@@ -60,14 +60,14 @@ pub struct UplinkSettings {
     pub by_hand: Option<String>,
 }
 
-/// What a node does with the files of a group.
+/// A node's role in the replication of a group's files.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum SyncRole {
-    /// It owns the group, and sends.
+    /// The node owns the group and sends its files.
     Sends,
-    /// It receives from the owner.
+    /// The node receives the files from the owner.
     Receives,
-    /// Nobody owns the group, or the owner is not reached.
+    /// The group has no owner, or the owner is unreachable.
     Waits,
 }
 
@@ -77,7 +77,7 @@ pub enum SyncRole {
 pub struct SyncReport {
     /// The group.
     pub group: String,
-    /// sends, receives or waits.
+    /// This node's role: sends, receives or waits.
     pub role: StateWord<SyncRole>,
     /// The nodes that receive from this one, or the node that sends to it.
     pub peers: Vec<SyncPeerReport>,
@@ -100,7 +100,7 @@ pub struct SyncReport {
 pub struct SyncPeerReport {
     /// Its name.
     pub node: String,
-    /// It is connected.
+    /// Whether the peer is connected.
     pub connected: bool,
     /// Whether a full comparison has finished since the last takeover, so that the backlog is
     /// known.
@@ -148,7 +148,7 @@ pub struct UplinksReport {
 /// The state of an uplink.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum UplinkState {
-    /// The Internet answers.
+    /// The Internet is reachable through the uplink.
     Up,
     /// The Internet does not answer.
     Down,
@@ -167,7 +167,7 @@ pub struct UplinkReport {
     /// Its router.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub gateway: Option<String>,
-    /// up, down or unknown.
+    /// The uplink's state: up, down or unknown.
     pub state: StateWord<UplinkState>,
     /// Whether it is the active uplink.
     pub used: bool,

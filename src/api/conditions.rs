@@ -6,9 +6,9 @@ use serde::{Deserialize, Serialize};
 /// The state of a condition.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Quality {
-    /// As it should be.
+    /// The condition is met.
     Good,
-    /// A group that needs it goes to another node, if one is better.
+    /// The condition is not met. A group that needs it moves to a better node, if there is one.
     Bad,
     /// It was never reported, or its reporter is gone. This does not affect placement.
     Unknown,
@@ -20,14 +20,14 @@ pub enum Quality {
 pub struct ConditionReport {
     /// Its name.
     pub name: String,
-    /// good, bad or unknown.
+    /// The condition's state: good, bad or unknown.
     pub state: StateWord<Quality>,
     /// The reason that was reported with the state.
     #[serde(skip_serializing_if = "String::is_empty")]
     pub why: String,
     /// Seconds in this state.
     pub since_s: u64,
-    /// Groups that need it.
+    /// The groups that need the condition.
     pub needed_by: Vec<String>,
     /// Only for the result of a tracked check: whether a group never runs where it is bad.
     #[serde(skip_serializing_if = "Option::is_none")]

@@ -81,7 +81,7 @@ fn counts_votes(node: &NodeReport, report: &Report) -> bool {
     [Some(&report.quorum.rule), theirs.as_ref()].contains(&Some(&StateWord::Known(Rule::Majority)))
 }
 
-/// A group that only one of two files has: its name and its resources.
+/// The name and resources of a group that exists in only one of two configurations.
 type UnmatchedGroup = (String, Vec<String>);
 
 /// The groups that only `node` has (if `there`), or only this node.
@@ -92,7 +92,7 @@ fn unmatched_groups(node: &NodeReport, there: bool) -> Vec<UnmatchedGroup> {
     these.filter_map(|it| resources_told(&it.what, value(it).as_deref())).collect()
 }
 
-/// Whether the file of `node` has no group of this name, as far as it is known.
+/// Whether `group` is known to be missing from the configuration of `node`.
 pub(super) fn lacks(node: &NodeReport, group: &str) -> bool {
     unmatched_groups(node, false).iter().any(|one| one.0 == group)
 }

@@ -22,10 +22,10 @@ pub struct EventsReport {
     pub ok: bool,
     /// Oldest first.
     pub events: Vec<Record>,
-    /// There are more after these.
+    /// Whether more events follow this batch.
     pub more: bool,
-    /// The number of the last event of this node; 0: there is none.
+    /// The sequence number of this node's last event, or 0 if there is none.
     pub last: u64,
-    /// Where the whole history of this node is kept.
+    /// The directory that holds this node's full history.
     pub place: PathBuf,
 }

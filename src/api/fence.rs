@@ -10,9 +10,9 @@ use serde::{Deserialize, Serialize};
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct FenceReport {
-    /// Its devices, in the order in which they are tried.
+    /// The node's fence devices, in the order in which they are tried.
     pub devices: Vec<DeviceReport>,
-    /// It is being fenced.
+    /// Whether the node is being fenced.
     pub under_way: bool,
     /// Proof that the node runs nothing: `fence`, `goodbye` or `word` (from an administrator).
     pub proof: Option<StateWord<Proof>>,
@@ -32,7 +32,7 @@ pub struct DeviceReport {
     pub name: String,
     /// Its latest self-test: pending, passed or failed.
     pub test: StateWord<SelfTest>,
-    /// Why it failed.
+    /// Why the self-test failed.
     pub error: Option<String>,
     /// Time since the latest self-test.
     pub tested_ago_ms: Option<u64>,
@@ -44,18 +44,18 @@ pub struct DeviceReport {
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct LastReport {
-    /// How long ago it ended.
+    /// Milliseconds since the fencing attempt ended.
     pub ago_ms: u64,
     /// The node was confirmed to be off.
     pub confirmed: bool,
     /// The device that confirmed it, or the error of the last device tried.
     pub text: String,
-    /// Why it could not be switched on again.
+    /// Why the node could not be powered on again.
     pub stays_off: Option<String>,
 }
 
 impl FenceReport {
-    /// Whether a device could fence the node, as far as is known.
+    /// Whether any of the node's fence devices passed its latest self-test.
     fn usable(&self) -> bool {
         self.devices.iter().any(|device| device.test == SelfTest::Passed)
     }

@@ -12,13 +12,13 @@ use std::fmt;
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct ReferenceReport {
-    /// Its host, or its hosts: `192.168.0.2 or 192.168.0.3`.
+    /// The reference's host or hosts, such as `192.168.0.2 or 192.168.0.3`.
     pub name: String,
     /// Whether it answers; `None` if that is not known yet.
     pub reached: Option<bool>,
     /// Milliseconds since `reached` last changed.
     pub since_ms: Option<u64>,
-    /// Round trip of the last answer, in microseconds.
+    /// The round-trip time of the last reply, in microseconds.
     pub rtt_us: Option<u64>,
     /// Why it is unreachable, if known.
     pub why: Option<String>,
@@ -36,12 +36,12 @@ pub struct HeldBack {
     pub text: String,
 }
 
-/// What keeps this node from presuming a silent one dead.
+/// The reason why this node does not assume that a silent peer is dead.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum LifeSign {
-    /// The machine still answers for its addresses.
+    /// The peer's machine still responds on its addresses.
     Answers,
-    /// Its heartbeat wire still beats.
+    /// The peer's heartbeat wire is still toggling.
     Beats,
     /// This node reaches fewer references than the peer did, so its own network is at fault.
     OwnNetwork,
@@ -169,7 +169,7 @@ fn held_back_problem(group: &GroupReport, report: &Report) -> Option<Message> {
     Some(msg!(held_back_problem, group = group.name, why, suspect, owner))
 }
 
-/// The line of a reference on the screen, without its indent.
+/// The status line for a reference, without indentation.
 pub fn line(reference: &ReferenceReport) -> Message {
     let since = reference.since_ms.map(|ms| span_message(Duration::from_millis(ms)));
     let rtt = reference.rtt_us.map(|us| span_message(Duration::from_micros(us)));

@@ -16,8 +16,8 @@ pub struct MeasuredReport {
     pub source: String,
     /// Whether the configuration is in Heartbeat's format.
     pub heartbeat: bool,
-    /// The times in force.
+    /// The current timing settings.
     pub times: CurrentTiming,
-    /// What was measured.
+    /// The measurements.
     pub measured: Measured,
 }

@@ -1,8 +1,8 @@
-//! Modem lines in a report.
+//! The report on a serial link's modem lines.
 use latido_messages::{Message, msg};
 use serde::{Deserialize, Serialize};
 
-/// The peer's modem lines, as a serial port of this node has seen them since it was opened.
+/// The peer's modem lines, as observed on a local serial port since the port was opened.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct LinesReport {

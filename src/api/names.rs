@@ -3,7 +3,7 @@ use latido_config::{GroupConfig, ToNodeConfig};
 use latido_core::id::{GroupId, LinkId, NodeId, Term};
 use latido_messages::{Message, msg};
 
-/// The names that the core knows only as numbers.
+/// The names for the core's numeric ids.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Names {
     /// The cluster's name.
@@ -36,7 +36,7 @@ impl Names {
         }
     }
 
-    /// A node's name, or a witness's.
+    /// The name of a node or witness.
     pub fn node(&self, node: NodeId) -> &str {
         let witness = || {
             let number = |place: &usize| latido_core::Config::witness(*place) == Some(node);
@@ -45,7 +45,7 @@ impl Names {
         self.nodes.get(node.index()).or_else(witness).map_or("an unknown node", String::as_str)
     }
 
-    /// `node pi`, or `witness pico`.
+    /// A voter's kind and name, such as `node pi` or `witness pico`.
     pub fn voter(&self, node: NodeId) -> String {
         self.voter_message(node).into()
     }

@@ -5,7 +5,7 @@ use crate::SilenceCause;
 use latido_core::io::{LinkState, NodeState};
 use latido_messages::{Message, msg};
 
-/// None of this node's links works, and nobody is heard.
+/// Whether all of this node's links are down and no peer or witness is heard.
 pub(super) fn all_links_down(report: &Report) -> bool {
     let heard = |node: &NodeReport| !node.me && node.is_heard();
     let mut others = report.nodes.iter().chain(&report.witnesses);

@@ -9,7 +9,7 @@ use latido_core::io::{Command, Refusal};
 use latido_messages::{Message, MessageTable, msg};
 use serde::{Deserialize, Serialize};
 
-/// Longest request, in bytes.
+/// The maximum size of a request, in bytes.
 pub const REQUEST_MAX: usize = 32 << 10;
 /// Longest reply that a client accepts, in bytes.
 pub(super) const REPLY_MAX: usize = 4 << 20;
@@ -21,12 +21,12 @@ pub const TOO_MANY: &str = "too many clients";
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct ControlRequest {
-    /// What to do.
+    /// The command to run.
     pub command: Order,
     /// The groups; empty means all.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub groups: Vec<String>,
-    /// For `fence` and `confirm-dead`: about which node.
+    /// For `fence` and `confirm-dead`: the target node.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub node: Option<String>,
     /// For `fence` and `confirm-dead`: carry it out, instead of describing what would happen. For
@@ -43,7 +43,7 @@ pub struct ControlRequest {
     /// For `condition`: good, bad or unknown; for `maintenance`: on or off; for `reload`: force.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub state: Option<String>,
-    /// For `condition`: why.
+    /// For `condition`: the reason for the state.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub why: Option<String>,
     /// For `condition` and `maintenance`: the duration in milliseconds. For an order about groups:
@@ -56,7 +56,7 @@ pub struct ControlRequest {
     /// For `checked`: the result of a check.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub finding: Option<CheckFinding>,
-    /// For `events`: those after this number.
+    /// For `events`: return only events after this sequence number.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub since: Option<u64>,
     /// For `events`: also stream new events. For an order about groups: reply only when it has
@@ -126,14 +126,14 @@ pub enum Order {
     Failback,
     /// Release all groups and exit.
     Stop,
-    /// Stop the named groups wherever they run, until they are started by hand. It is a command of
-    /// its own because earlier versions stop the whole node at `stop`, even if groups are named.
+    /// Stop the named groups wherever they run, until they are started manually. This is a separate
+    /// command because earlier versions stop the whole node on `stop`, even if groups are named.
     StopGroup,
     /// Let the named groups run again.
     StartGroup,
-    /// Read the configuration again.
+    /// Reload the configuration.
     Reload,
-    /// Switch a node's power off and on.
+    /// Power-cycle a node.
     Fence,
     /// Confirm that a node is off.
     ConfirmDead,
@@ -151,7 +151,7 @@ pub enum Order {
     Condition,
     /// Suspend or resume the handling of failures.
     Maintenance,
-    /// Stop a resource that runs here, and start it again.
+    /// Restart a resource that runs on this node.
     RestartResource,
     /// Clear a group's failures on all nodes, given its name or that of a resource.
     ClearResource,
@@ -200,7 +200,7 @@ pub enum Order {
 }
 
 impl Order {
-    /// The word on the command line.
+    /// The order's name on the command line.
     pub fn word(self) -> &'static str {
         match self {
             Order::Status => "status",
@@ -249,15 +249,15 @@ impl Order {
 /// The reply: `{"ok":true,…}` or `{"ok":false,"why":…,"cure":…}`.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ControlReply {
-    /// Done, or begun.
+    /// Whether the request was completed or started.
     pub ok: bool,
     /// Why the request was refused.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub why: Option<String>,
-    /// What to do about it.
+    /// The suggested fix for a refusal.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub cure: Option<String>,
-    /// What was done.
+    /// A description of what was done.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub note: Option<String>,
     /// The engine is restarting to apply the change.
@@ -269,7 +269,7 @@ pub struct ControlReply {
 }
 
 impl ControlReply {
-    /// Done, or begun.
+    /// The reply to a request that was completed or started.
     pub fn done(note: Option<String>) -> ControlReply {
         ControlReply { ok: true, note, ..ControlReply::default() }
     }
@@ -305,7 +305,7 @@ impl ControlReply {
     }
 }
 
-/// Reads a request line.
+/// Parses a request line.
 pub fn parse(line: &[u8]) -> Result<ControlRequest, ControlReply> {
     serde_json::from_slice(line).map_err(|error| {
         ControlReply::no(
@@ -315,7 +315,8 @@ pub fn parse(line: &[u8]) -> Result<ControlRequest, ControlReply> {
     })
 }
 
-/// The core's command for a request; `None`: the server answers it without the core.
+/// Converts a request to a core command. Returns `None` if the server handles the request without
+/// the core.
 pub fn command(request: &ControlRequest, names: &Names) -> Result<Option<Command>, ControlReply> {
     let groups = group_set(&request.groups, &names.groups).map_err(|unknown| {
         let known = if names.groups.is_empty() {
@@ -360,7 +361,8 @@ pub fn command(request: &ControlRequest, names: &Names) -> Result<Option<Command
     })
 }
 
-/// The groups of these names; the error is the first name that no group has.
+/// Resolves group names to a set. An empty list selects all groups. The error is the first unknown
+/// name.
 fn group_set(names: &[String], known: &[String]) -> Result<GroupSet, String> {
     if names.is_empty() {
         return Ok(GroupSet::first(known.len()));
@@ -375,7 +377,7 @@ fn group_set(names: &[String], known: &[String]) -> Result<GroupSet, String> {
     })
 }
 
-/// Why the core refused, and what to do.
+/// Converts the core's refusal to a reply with a reason and a fix.
 pub fn refusal(refusal: Refusal, names: &Names) -> ControlReply {
     match refusal {
         Refusal::Starting => {

@@ -11,7 +11,7 @@ pub struct Quorum {
     pub rule: StateWord<Rule>,
     /// Whether two nodes can never own one group at once.
     pub safe: bool,
-    /// Why, or why not: one sentence.
+    /// A one-sentence explanation of `safe`.
     pub why: String,
     /// The risks to safety, most important first, each with its fix.
     pub warnings: Vec<String>,

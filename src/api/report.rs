@@ -1,6 +1,6 @@
-//! `latido status --json`: everything there is to know, with names instead of numbers.
+//! The output of `latido status --json`: the full status, with names instead of numeric ids.
 //!
-//! Within one `schema` number fields are only added; a reader ignores those it does not know.
+//! Within a `schema` version, fields are only ever added. Readers ignore unknown fields.
 use super::fence::FenceReport;
 use super::guards::{HeldBack, ReferenceReport};
 use super::health::HealthReport;
@@ -19,7 +19,7 @@ use serde::{Deserialize, Serialize};
 /// The version of this format.
 pub const SCHEMA: u32 = 1;
 
-/// The whole report.
+/// A node's full status report.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 #[serde(default)]
 pub struct Report {
@@ -31,19 +31,19 @@ pub struct Report {
     pub node: String,
     /// The program's version.
     pub version: String,
-    /// The engine's process.
+    /// The engine's process id.
     pub pid: u32,
-    /// The supervisor's process, if there is one.
+    /// The supervisor's process id, if there is a supervisor.
     pub supervisor: Option<u32>,
-    /// There was a supervisor, and it is gone.
+    /// Whether the engine had a supervisor that has since exited.
     pub supervisor_gone: bool,
     /// When another machine last sent a frame under this node's name, if within the last hour.
     pub namesake: Option<String>,
-    /// Why a log file is not written, if it is not.
+    /// The error that prevents writing a log file, if any.
     pub log_trouble: Option<String>,
     /// Problems that need attention, most urgent first, each with its fix.
     pub problems: Vec<String>,
-    /// Claims may be made: `initial dead` is over or all nodes were seen.
+    /// Whether this node may claim groups: `initial dead` has elapsed, or all nodes have been seen.
     pub ready: bool,
     /// This node is cut off: it hears no other node, and the fault is on its own side.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
@@ -52,7 +52,7 @@ pub struct Report {
     pub shutting_down: bool,
     /// Seconds since the engine's start.
     pub uptime_s: u64,
-    /// Which configuration is in force.
+    /// The active configuration.
     pub config: ConfigReport,
     /// The quorum rule and its current safety.
     pub quorum: Quorum,
@@ -69,7 +69,7 @@ pub struct Report {
     pub copied: bool,
     /// Every node of the cluster.
     pub nodes: Vec<NodeReport>,
-    /// Every witness: it votes, and owns nothing.
+    /// The witnesses, which vote but own no groups.
     pub witnesses: Vec<NodeReport>,
     /// This node's links.
     pub links: Vec<LinkReport>,
@@ -77,7 +77,7 @@ pub struct Report {
     pub references: Vec<ReferenceReport>,
     /// Every group.
     pub groups: Vec<GroupReport>,
-    /// What was counted since the start.
+    /// The counters since the engine started.
     pub counters: CounterReport,
     /// The state of the lease gate.
     pub gate: GateReport,
@@ -103,12 +103,12 @@ pub struct Report {
     /// Load balancing, if it is configured.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub balance: Option<super::balance::BalanceSummary>,
-    /// Other machines that have an address of a group that runs here.
+    /// Address conflicts: other machines that use an address of a group running on this node.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub rivals: Vec<RivalReport>,
-    /// Why clients are without service although groups run, each with what to do.
+    /// Problems that leave clients without service although groups are running, each with its fix.
     pub blocking: Vec<String>,
-    /// What cannot be written or used here, each with what to do: the state directory, a pin.
+    /// Local faults, such as an unwritable state directory or an unusable pin, each with its fix.
     pub defects: Vec<String>,
     /// How the engine is scheduled.
     pub realtime: Realtime,
@@ -127,15 +127,15 @@ pub struct MaintenanceReport {
     pub left_s: Option<u64>,
 }
 
-/// Which configuration is in force.
+/// Identifies the active configuration.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 #[serde(default)]
 pub struct ConfigReport {
-    /// File or directory.
+    /// The path of the configuration file or directory.
     pub source: String,
     /// Digest, hexadecimal.
     pub digest: String,
-    /// These are Heartbeat's files.
+    /// Whether the configuration is in Heartbeat's format.
     pub heartbeat: bool,
 }
 
@@ -145,32 +145,33 @@ pub struct ConfigReport {
 pub struct NodeReport {
     /// Its name.
     pub name: String,
-    /// unknown, seen, alive, late, dead or left.
+    /// The node's state: unknown, seen, alive, late, dead or left.
     pub state: StateWord<NodeState>,
-    /// It is the node that reports.
+    /// Whether this is the reporting node.
     pub me: bool,
     /// Whether it is in standby.
     pub standby: bool,
     /// It is in maintenance.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub maintenance: bool,
-    /// Milliseconds since its last fresh frame; none for ourselves, or if never heard.
+    /// Milliseconds since the node's last fresh frame. `None` for the reporting node, or if no
+    /// frame was received.
     pub silence_ms: Option<u64>,
-    /// Its configuration differs from ours.
+    /// Whether the node's configuration differs from the local configuration.
     pub config_differs: bool,
-    /// What differs, as far as it is known.
+    /// The known configuration differences.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub differences: Vec<DifferenceReport>,
-    /// It has another list of voters.
+    /// Whether the node has a different list of voters.
     pub other_voters: bool,
     /// Groups that the node runs and that exist only in its own configuration.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub runs_besides: Vec<String>,
-    /// References that it reaches, or reached when it was heard last.
+    /// The number of references that the node reaches, as last reported.
     pub references: u8,
     /// The id of the key that encrypted its last frame.
     pub key: Option<u8>,
-    /// Our links to it.
+    /// The links from the reporting node to this node.
     pub links: Vec<PeerLinkReport>,
     /// The diagnosis of its silence, while it is dead.
     pub why: Option<WhyReport>,
@@ -180,21 +181,21 @@ pub struct NodeReport {
     pub refused: Option<StateWord<Mismatch>>,
     /// Its fence devices and fencing history.
     pub fence: FenceReport,
-    /// The board that it runs on, if it is a witness on one.
+    /// The board, if this is a witness on a microcontroller.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub board: Option<BoardReport>,
-    /// Its IP address, if its heartbeats come by UDP.
+    /// The node's IP address, if its heartbeats arrive over UDP.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub address: Option<String>,
 }
 
 impl NodeReport {
-    /// It is heard both ways.
+    /// Whether heartbeats are exchanged with the node in both directions.
     pub fn is_heard(&self) -> bool {
         matches!(self.state.known(), Some(NodeState::Alive | NodeState::Late))
     }
 
-    /// Nothing is wrong with it: it is heard both ways, or was stopped on purpose.
+    /// Whether the node exchanges heartbeats in both directions, or was shut down deliberately.
     pub fn is_accounted_for(&self) -> bool {
         self.is_heard() || self.state == NodeState::Left
     }
@@ -218,11 +219,11 @@ pub struct TrialReport {
 pub struct PeerLinkReport {
     /// Its name.
     pub name: String,
-    /// down, one-way or up.
+    /// The link's state: down, one-way or up.
     pub state: StateWord<LinkState>,
     /// The link's state has not settled: the nodes have just met, or one direction came up first.
     pub fresh: bool,
-    /// Round trip in microseconds: the last one.
+    /// The latest round-trip time, in microseconds.
     pub rtt_us: Option<u64>,
     /// The smoothed round trip, in microseconds.
     pub rtt_mean_us: Option<u64>,
@@ -236,15 +237,15 @@ pub struct PeerLinkReport {
     pub sent: u64,
     /// How many of the `sent` frames were lost on this link.
     pub lost: u64,
-    /// Milliseconds since the last frame on it.
+    /// Milliseconds since the last frame on this link.
     pub last_ms: Option<u64>,
 }
 
-/// Why a node is silent, as far as could be found out.
+/// The diagnosis of why a node is silent.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 #[serde(default)]
 pub struct WhyReport {
-    /// us, hung, carrier, lines or silent: docs/how-it-works.md names what each means.
+    /// The cause: us, key, hung, carrier, lines, noise or silent. See docs/how-it-works.md.
     pub cause: StateWord<SilenceCause>,
     /// The cause as a sentence.
     pub text: String,
@@ -256,11 +257,11 @@ pub struct WhyReport {
 pub struct LinkReport {
     /// Its name.
     pub name: String,
-    /// It can carry frames.
+    /// Whether the link can carry frames.
     pub up: bool,
     /// Why the link is down.
     pub error: Option<String>,
-    /// It is a cable from machine to machine.
+    /// Whether the link is a direct cable between the machines.
     pub direct: bool,
     /// The peer's modem lines, if this is a serial link that has any.
     pub modem: Option<LinesReport>,
@@ -272,46 +273,48 @@ pub struct LinkReport {
 pub struct GroupReport {
     /// Its name.
     pub name: String,
-    /// Who owns it.
+    /// The node that owns the group.
     pub owner: Option<String>,
     /// Its phase on the owner: stopped, starting, running, stopping, blocked or unknown.
     pub state: StateWord<Phase>,
     /// Whether its clients are served.
     #[serde(skip_serializing_if = "HealthReport::is_unsaid")]
     pub health: HealthReport,
-    /// The present or latest ownership.
+    /// The current or most recent term of ownership.
     pub term: TermReport,
     /// Its phase on this node.
     pub local: StateWord<Phase>,
-    /// What is left of this node's lease.
+    /// The remaining time of this node's lease.
     pub lease_left_ms: Option<u64>,
-    /// After a power cut of its owner it starts elsewhere within this time.
+    /// The maximum time from a power cut of the owner until the group starts on another node.
     pub takeover_ms: Option<u64>,
     /// The remaining time after start-up during which this node withholds its vote.
     pub blind_left_ms: Option<u64>,
-    /// This node failed to start it.
+    /// Whether this node failed to start the group.
     pub failed_here: bool,
     /// Why this node does not take the group over from a silent node.
     pub held_back: Option<HeldBack>,
-    /// It was moved by hand and does not fail back on its own.
+    /// Whether the group was moved manually, and so does not fail back automatically.
     pub pinned: bool,
-    /// It was stopped by hand, and stays so on all nodes until somebody starts it again.
+    /// Whether the group was stopped manually. It stays stopped on all nodes until it is started
+    /// manually.
     pub stopped_by_hand: bool,
-    /// Nodes that could not stop it and have released it all the same: it may still run there.
+    /// Nodes that released the group after failing to stop it, so that it may still be running
+    /// there.
     pub may_still_run_on: Vec<String>,
-    /// This node could serve its clients.
+    /// Whether this node could serve the group's clients.
     pub able: bool,
-    /// A resource of it fails again and again on this node.
+    /// Whether one of the group's resources fails repeatedly on this node.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub failing: bool,
-    /// A condition that it needs is bad on this node.
+    /// Whether a condition that the group needs is bad on this node.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub unsuited: bool,
-    /// Nodes that could own it now.
+    /// Nodes that could own the group now.
     pub candidates: Vec<String>,
-    /// Nodes that may own it, best first.
+    /// Nodes that may own the group, in order of preference.
     pub prefer: Vec<String>,
-    /// What it consists of.
+    /// The group's resources.
     pub resources: Vec<ResourceReport>,
     /// What would make its start fail on this node, while it does not run here.
     #[serde(skip_serializing_if = "Vec::is_empty")]
@@ -332,9 +335,9 @@ pub struct GroupReport {
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 #[serde(default)]
 pub struct TermReport {
-    /// Its number; 0: never owned.
+    /// The term number, or 0 if the group has never been owned.
     pub count: u32,
-    /// Who claimed it.
+    /// The node that claimed the group in this term.
     pub node: String,
 }
 
@@ -346,10 +349,11 @@ pub struct ResourceReport {
     pub name: String,
     /// address, service, script, program, ocf, mount, drbd, route, source or ipvs.
     pub kind: StateWord<ResourceKind>,
-    /// running, stopped, failed, left-alone, unknown or stray: how it is on this node.
+    /// The resource's state on this node: running, stopped, failed, left-alone, unknown, stray or
+    /// unpromoted.
     #[serde(skip_serializing_if = "StateWord::is_unsaid")]
     pub state: StateWord<ResourceState>,
-    /// Why, if it is not as it should be.
+    /// The reason for an abnormal state.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub why: Option<String>,
     /// Seconds in this state.
@@ -364,10 +368,10 @@ pub struct ResourceReport {
     /// How its failure is detected.
     #[serde(skip_serializing_if = "String::is_empty")]
     pub watched_by: String,
-    /// Why it failed last on this node.
+    /// The reason for the resource's last failure on this node.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub last_failure: Option<String>,
-    /// When that was.
+    /// The time of the last failure.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub last_failure_time: Option<String>,
     /// The latest results of its checks.
@@ -402,7 +406,7 @@ fn is_zero(number: &u32) -> bool {
     *number == 0
 }
 
-/// What was counted since the start; see the core's `Counters`.
+/// The counters since the engine started. See the core's `Counters`.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 #[serde(default)]
 #[allow(missing_docs)]
@@ -424,11 +428,11 @@ pub struct CounterReport {
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct Realtime {
-    /// SCHED_RR priority; none: ordinary scheduling.
+    /// The SCHED_RR priority, or `None` for normal scheduling.
     pub priority: Option<u8>,
-    /// Its memory cannot be swapped out.
+    /// Whether the engine's memory is locked, so that it cannot be swapped out.
     pub locked: bool,
-    /// What was not permitted.
+    /// Warnings about real-time settings that the system did not permit.
     pub warnings: Vec<String>,
 }
 
@@ -446,11 +450,11 @@ pub struct GateReport {
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 #[serde(default)]
 pub struct EventReport {
-    /// Local time, or the uptime while the clock was not set.
+    /// The local time, or the uptime if the clock was not set.
     pub time: String,
-    /// Seconds since the machine's start.
+    /// Seconds since boot.
     pub boottime_s: f64,
-    /// error, warning, notice, info or debug.
+    /// The severity: error, warning, notice, info or debug.
     pub level: StateWord<Level>,
     /// What happened.
     pub text: String,
@@ -462,7 +466,7 @@ pub struct EventReport {
 mod tests {
     use super::*;
 
-    /// What `latido status --json` prints, with every field that it can have.
+    /// Sample output of `latido status --json` in the released format.
     const FULL: &str = include_str!("report.json");
 
     #[test]

@@ -9,7 +9,7 @@ use std::time::SystemTime;
 /// How many days before its expiry a certificate becomes a problem.
 pub const CERTIFICATE_WARNING_DAYS: i64 = 14;
 
-/// What is wrong with single resources, each with what to do.
+/// The problems of a group's individual resources, each with its fix.
 pub(super) fn problems(group: &GroupReport, report: &Report) -> Vec<Message> {
     let node = &report.node;
     let problem = |one: &ResourceReport| {

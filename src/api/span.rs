@@ -10,7 +10,7 @@ pub fn span_message(duration: Duration) -> Message {
     }
 }
 
-/// A time span as people say it: `380 µs`, `1.25 s`, `3 h 12 min`.
+/// Formats a duration for display: `380 µs`, `1.25 s`, `3 h 12 min`.
 pub fn span(duration: Duration) -> String {
     let us = duration.micros();
     match us {

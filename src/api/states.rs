@@ -19,7 +19,7 @@ use std::ops::Deref;
 
 /// A state that is written as one word.
 pub trait Worded: Copy + PartialEq + 'static {
-    /// All of them.
+    /// All variants.
     const ALL: &'static [Self];
 
     /// Its word.
@@ -34,7 +34,7 @@ pub trait Worded: Copy + PartialEq + 'static {
 pub enum StateWord<T> {
     /// This state.
     Known(T),
-    /// A word of another release, or none (empty).
+    /// An unknown word from another release, or an empty string if the state is missing.
     Other(String),
 }
 
@@ -147,15 +147,15 @@ pub enum Mismatch {
 /// The result of a fence device's latest self-test.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum SelfTest {
-    /// It has not ended yet.
+    /// The self-test has not finished yet.
     Pending,
-    /// The device could switch the node off.
+    /// The self-test passed: the device is able to power off the node.
     Passed,
     /// The self-test failed.
     Failed,
 }
 
-/// Whether a node has power, as its fence device says.
+/// A node's power state, as reported by its fence device.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum PowerState {
     /// Powered on.
@@ -171,15 +171,15 @@ pub enum WatchdogKind {
     None,
     /// A watchdog device.
     Device,
-    /// The kernel's own timer in the place of a device (softdog).
+    /// The kernel's software watchdog (softdog).
     Software,
-    /// The service manager, by its watchdog for services.
+    /// The service manager's watchdog for services.
     Manager,
     /// A reboot by Latido, if stopping a resource hangs.
     Reboot,
 }
 
-/// What a resource is.
+/// The kind of a resource.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum ResourceKind {
     /// An IP address.
@@ -198,7 +198,7 @@ pub enum ResourceKind {
     Drbd,
     /// A route.
     Route,
-    /// The address that this machine's own packets come from.
+    /// The source address of this machine's outgoing packets.
     Source,
     /// Load balancing.
     Ipvs,
@@ -211,13 +211,13 @@ pub enum ResourceState {
     Running,
     /// It is stopped, as intended.
     Stopped,
-    /// It has failed, and is being started again.
+    /// The resource has failed and is being restarted.
     Failed,
-    /// It has failed, and nothing is done about it: maintenance.
+    /// The resource has failed, but maintenance mode suspends recovery.
     LeftAlone,
     /// Its state cannot be determined.
     Unknown,
-    /// It runs although its group does not.
+    /// The resource is running although its group is not.
     Stray,
     /// It runs on a node that does not own its group, and has not been promoted.
     Unpromoted,

@@ -25,7 +25,7 @@ pub struct WatchdogReport {
     pub measured_ms: Option<u64>,
     /// How long before the reset the kernel is warned.
     pub pretimeout_ms: Option<u64>,
-    /// It can be stopped again.
+    /// Whether the watchdog can be disarmed.
     pub stoppable: bool,
     /// The device reports that it caused the last reboot.
     pub bitten: bool,

@@ -39,7 +39,7 @@ pub struct MonitorSettings {
     pub source: PathBuf,
     /// Numbered keys with which the nodes authenticate each other; the first is the active key.
     pub keys: Vec<(u8, [u8; 32])>,
-    /// Its directory: [`place`].
+    /// The companion's directory. See [`place`].
     pub place: PathBuf,
     /// The runtime directory.
     pub runtime: PathBuf,
@@ -79,7 +79,7 @@ pub struct Overview {
     pub now: u64,
     /// An administrator has stopped all checks.
     pub stopped: bool,
-    /// In the order of the configuration.
+    /// The watches, in configuration order.
     pub watches: Vec<WatchReport>,
     /// User-facing services and their components: mon's `alias`.
     pub cross_views: Vec<CrossView>,
@@ -92,7 +92,7 @@ pub struct Overview {
     pub messages: MessageTable,
 }
 
-/// Hosts and their services.
+/// The status of a watch: a set of hosts and their services.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct WatchReport {
@@ -102,7 +102,7 @@ pub struct WatchReport {
     pub hosts: Vec<String>,
     /// Hosts that are excluded from checks.
     pub disabled_hosts: Vec<String>,
-    /// Who has disabled it, and why.
+    /// Who disabled the service, and why.
     pub disabled: Option<String>,
     /// Its services.
     pub services: Vec<WatchedService>,
@@ -129,7 +129,7 @@ pub struct WatchedService {
     pub name: String,
     /// The description from the configuration.
     pub description: String,
-    /// well, failing, untested or unknown.
+    /// The service's state: well, failing, untested or unknown.
     pub state: StateWord<ServiceHealth>,
     /// The first line of the monitor's output, unless the service is healthy.
     pub summary: String,
@@ -141,7 +141,7 @@ pub struct WatchedService {
     pub next_in_s: Option<u64>,
     /// When it started failing.
     pub failing_since: Option<u64>,
-    /// Who has disabled it, and why.
+    /// Who disabled the service, and why.
     pub disabled: Option<String>,
     /// Who acknowledged the failure, and their comment.
     pub acknowledged: Option<String>,
@@ -194,7 +194,7 @@ pub struct PastAlert {
     pub watch: String,
     /// The service.
     pub service: String,
-    /// When, in seconds since 1970.
+    /// When the alert was sent, in seconds since 1970.
     pub time: u64,
     /// The first line of the alert's input.
     pub summary: String,

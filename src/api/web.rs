@@ -23,15 +23,15 @@ pub struct DeskReport {
     /// Numbered keys with which the web companions authenticate each other; the first is the active
     /// key.
     pub keys: Vec<(u8, [u8; 32])>,
-    /// Who may log in, each with the hash of the password.
+    /// The users who may log in, as (name, password hash).
     pub users: Vec<(String, String)>,
-    /// Certificate and key of the page, as PEM, if they were given.
+    /// The status page's certificate and key in PEM format, if configured.
     pub certificate: Option<(String, String)>,
-    /// The one directory that it may write to.
+    /// The only directory that the companion may write to.
     pub place: PathBuf,
-    /// Services are watched on this node.
+    /// Whether this node watches any services.
     pub watches: bool,
-    /// What could not be read, each with what to do.
+    /// Read errors, each with its fix.
     pub troubles: Vec<String>,
     /// Why the page's certificate or its key could not be read.
     pub certificate_error: Option<Message>,
@@ -40,7 +40,7 @@ pub struct DeskReport {
 }
 
 impl std::fmt::Debug for DeskReport {
-    /// Without the secrets.
+    /// Omits the secrets.
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         write!(f, "DeskReport({}, {})", self.cluster, self.node)
     }

@@ -186,7 +186,7 @@ impl SiteState {
 /// The result of a reload.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct WitnessReloaded {
-    /// What has changed.
+    /// A summary of the changes.
     pub summary: String,
     /// What was refused, and why.
     pub errors: Vec<String>,

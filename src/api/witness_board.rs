@@ -3,17 +3,17 @@ use latido_core::witness::health::{Cause, Health};
 use latido_messages::{MessageTable, msg};
 use serde::{Deserialize, Serialize};
 
-/// What a witness's board says of itself.
+/// The status that a witness board reports.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 #[serde(default)]
 pub struct BoardReport {
     /// Version of its firmware.
     pub firmware: String,
-    /// Seconds since its start.
+    /// Seconds since the board booted.
     pub uptime_s: u32,
-    /// How often it has started.
+    /// The boot count.
     pub starts: u32,
-    /// Why it started last.
+    /// The cause of the last boot.
     pub cause: String,
     /// Its supply voltage, if the board can measure it.
     pub millivolts: Option<u16>,

@@ -19,7 +19,7 @@ const LINE_MAX: u64 = 4096;
 /// The uplink through which a check is sent.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Egress {
-    /// The index of its interface.
+    /// The index of the uplink's interface.
     pub index: u32,
     /// The firewall mark that selects its routing table: ip-rule(8).
     pub mark: u32,

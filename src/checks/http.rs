@@ -136,7 +136,7 @@ fn send(
 /// The length of a response body.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum BodyLength {
-    /// Until the end of the connection.
+    /// The body ends when the connection closes.
     Open,
     Bytes(u64),
     /// Chunked transfer coding (RFC 9112, section 7.1).

@@ -8,7 +8,7 @@ const LENGTH: usize = 48;
 /// Version 4, client mode.
 const REQUEST: u8 = 4 << 3 | 3;
 const FROM_SERVER: u8 = 4;
-/// The server's clock is not synchronised.
+/// The leap indicator value for an unsynchronised server clock.
 const NO_TIME: u8 = 3;
 /// With these codes, stratum 0 only means that there is no time source yet (RFC 5905, section 7.4).
 const NO_REFUSALS: [&str; 3] = ["", "INIT", "STEP"];

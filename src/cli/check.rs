@@ -58,7 +58,7 @@ pub struct CheckArgs {
     pub json: bool,
 }
 
-/// Runs the command: 0, or 1 with errors.
+/// Runs the command. Exits with 1 if there are errors, and 0 otherwise.
 pub fn run(args: CheckArgs) -> ExitCode {
     if let Some(path) = &args.mon {
         return super::mon::check(path, args.json);

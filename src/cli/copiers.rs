@@ -77,7 +77,7 @@ fn text_of(path: &Path, copied: &Copied) -> String {
     text
 }
 
-/// Prints the tables; everything else goes to stderr.
+/// Prints the converted TOML tables to stdout, and everything else to stderr.
 pub(super) fn migrate(files: &[CopierFile], group: Option<&str>) -> ExitCode {
     let mut text = String::new();
     for (copier, path) in files {

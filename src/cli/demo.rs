@@ -88,7 +88,7 @@ enum ProbeName {
 /// Everything measured in one run.
 #[derive(Clone, Debug, Default)]
 struct DemoRun {
-    /// From the start of the daemons to the first answer.
+    /// The time from the start of the daemons to the first response.
     start: Duration,
     /// The result of each step.
     steps: Vec<StepResult>,

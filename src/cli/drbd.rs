@@ -94,7 +94,7 @@ fn status() -> Result<String, String> {
     Ok(if text.is_empty() { "no DRBD resource is up here\n".to_owned() } else { text })
 }
 
-/// A resource, and a line for each of its peers.
+/// Formats the status of a DRBD resource, with a line for each peer.
 fn lines(name: &str, data: &DrbdResource) -> String {
     let obstacle = data.obstacle();
     let role = match (data.primary, &obstacle) {
@@ -126,7 +126,7 @@ fn lines(name: &str, data: &DrbdResource) -> String {
 enum ResolvePlan {
     /// Arguments of the `drbdadm` commands to run, in order.
     Steps(Vec<Vec<String>>),
-    /// It is not possible yet, or not needed.
+    /// The reason why resolving is unnecessary or not yet possible.
     Not(String),
 }
 

@@ -248,7 +248,7 @@ fn before(
     Ok(((number, open(&path)?), Some(Instant::from_micros(event.up_us))))
 }
 
-/// Whether `text` is the time of a record, or the beginning of its date or time of day.
+/// Whether `text` is a prefix of a record's timestamp `time`, or of its time-of-day part.
 fn is_time(text: &str, time: &str) -> bool {
     let clock = time.split_once(' ').map_or("", |(_, clock)| clock);
     text.contains(['-', ':', '.']) && (time.starts_with(text) || clock.starts_with(text))

@@ -1,4 +1,4 @@
-//! `latido init`: a first latido.toml for this machine.
+//! The `latido init` command, which writes an initial latido.toml for this machine.
 use super::complain;
 use latido_config::{Diagnostic, KEYS_FILE, LATIDO_TOML, load_for_another};
 use latido_deploy::initial_config::{InitialConfig, first_config};
@@ -117,10 +117,10 @@ fn write(args: &InitArgs) -> Result<String, String> {
     ))
 }
 
-/// The interface by which this machine reaches other networks.
+/// The interface of the default route.
 fn routed() -> Option<String> {
     let routes = fs::read_to_string("/proc/net/route").ok()?;
-    // Interface, destination, …; both in hexadecimal.
+    // Each line starts with the interface name and the destination in hexadecimal.
     let default = |line: &str| {
         let mut words = line.split_whitespace();
         let name = words.next()?;

@@ -143,7 +143,7 @@ pub(super) fn run(args: &KeyArgs) -> ExitCode {
     ExitCode::from(code)
 }
 
-/// What the commands work on: the key file, and the running daemon, if there is one.
+/// The target of the key commands: the key file, and the daemon if it is running.
 struct KeyTarget {
     client: Option<(Client, Report)>,
     file: KeyFile,
@@ -223,7 +223,7 @@ fn restore(path: &Path, text: &[u8]) -> Result<(), String> {
     keygen::write(path, &String::from_utf8_lossy(text), true)
 }
 
-/// Where a new key comes from.
+/// The number and source of a new key.
 struct NewKeyArgs<'a> {
     number: Option<u8>,
     from: Option<&'a Path>,
@@ -253,7 +253,7 @@ fn add(
         }
     };
     let (path, mut number) = (target.file.path().to_owned(), 0);
-    // Written first: if it cannot be written, nothing has changed yet.
+    // Write `out` first, so that a failure leaves everything unchanged.
     if let Some(out) = out {
         keygen::write(out, &format!("{line}\n"), false).map_err(CommandError::Failed)?;
     }

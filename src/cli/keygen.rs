@@ -1,4 +1,4 @@
-//! `latido keygen`: a new key, in a file that only its owner may read.
+//! The `latido keygen` command, which writes a new key to a file that only its owner can read.
 pub use crate::released::program::cli_keygen::*;
 
 use latido_config::{Durability, KEYS_FILE, NewFile, directory, new_key_file};
@@ -35,7 +35,7 @@ pub fn run(args: KeygenArgs) -> ExitCode {
     }
 }
 
-/// Writes a new random key to `path`. The error says what to do.
+/// Writes a new random key to `path`. The error message includes a fix.
 pub fn generate(path: &Path, force: bool) -> Result<(), String> {
     if !force && path.symlink_metadata().is_ok() {
         return Err(format!(

@@ -56,7 +56,7 @@ pub struct MigrateArgs {
     pub group: Option<String>,
 }
 
-/// Runs the command: the file goes to stdout, everything else to stderr.
+/// Runs the command. Prints the converted configuration to stdout, and everything else to stderr.
 pub fn run(args: MigrateArgs) -> ExitCode {
     if !args.keepalived.is_empty() {
         return super::keepalived::migrate(&args.keepalived, args.keys.as_deref(), args.force);

@@ -1,4 +1,4 @@
-//! The command line: parses, dispatches, and decides the exit code in one place.
+//! The command line: argument parsing, dispatch and exit codes.
 mod adopt;
 mod advise;
 mod apply;

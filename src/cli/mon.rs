@@ -13,7 +13,7 @@ use std::process::ExitCode;
 /// The space available for watches in a `latido.toml`, which is limited to 128 KiB.
 const ROOM: usize = 120 << 10;
 
-/// A `mon.cf` and its `auth.cf`.
+/// Reads a `mon.cf` and its `auth.cf`.
 fn read(path: &Path) -> (MonPlan, Option<Auth>, Vec<Diagnostic>) {
     let (plan, mut found) = read_mon_cf(path);
     let (auth, more) = Auth::of(&plan);
@@ -21,7 +21,7 @@ fn read(path: &Path) -> (MonPlan, Option<Auth>, Vec<Diagnostic>) {
     (plan, auth, found)
 }
 
-/// `latido check --mon`: 0, or 1 with errors.
+/// Runs `latido check --mon`. Exits with 1 if there are errors, and 0 otherwise.
 pub(super) fn check(path: &Path, json: bool) -> ExitCode {
     let (plan, auth, found) = read(path);
     let errors = found.iter().filter(|found| found.is_error()).count();
@@ -55,7 +55,7 @@ pub(super) fn file_json(
     format!("{all:#}\n")
 }
 
-/// `latido migrate --mon`: the tables go to stdout, everything else to stderr.
+/// Runs `latido migrate --mon`. Prints the TOML tables to stdout, and everything else to stderr.
 pub(super) fn migrate(path: &Path) -> ExitCode {
     let (plan, _, found) = read(path);
     print_all(&found);
@@ -83,7 +83,7 @@ pub(super) fn mistake(runtime: &Path) -> Option<String> {
     found.into_iter().chain(Auth::of(&plan).1).find(Diagnostic::is_error).map(|it| it.to_string())
 }
 
-/// For `latido status`; nothing without watches.
+/// The summary of the watches for `latido status`, or an empty string if there are none.
 pub(super) fn line(report: &Report) -> String {
     let Some(watches) = &report.watches else { return String::new() };
     let state = match (watches.failing, watches.failing - watches.unattended.min(watches.failing)) {

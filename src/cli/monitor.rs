@@ -1,4 +1,4 @@
-//! `latido monitor`: the watched services.
+//! The `latido monitor` command, which shows and controls the watched services.
 use super::DaemonArgs;
 use super::command::{CommandError, conclude_as};
 use latido_api::watched::{self, Overview, ServiceHealth, WatchReport, WatchedService, escape};
@@ -115,7 +115,7 @@ pub(super) fn run(args: &MonitorArgs) -> ExitCode {
     }
 }
 
-/// The directory of the running daemon's companion.
+/// Queries the running daemon for the monitor companion's directory.
 pub(super) fn place(daemon: &DaemonArgs) -> Result<PathBuf, CommandError> {
     let settings = Client::connect(&daemon.runtime_dir)?.monitor_settings()?;
     match settings.plan.is_empty() {
@@ -161,7 +161,7 @@ fn order(place: &Path, what: &MonitorCommand) -> Result<String, CommandError> {
     Ok(note.to_owned())
 }
 
-/// The commands that enable everything.
+/// The commands that re-enable everything that is disabled or stopped.
 fn everything(known: &Overview) -> Vec<String> {
     let mut commands = Vec::from_iter(known.stopped.then(|| "start".to_owned()));
     for WatchReport { name, disabled, disabled_hosts, services, .. } in &known.watches {

@@ -1,4 +1,4 @@
-//! `latido run`: the daemon in the foreground.
+//! The `latido run` command, which runs the daemon in the foreground.
 use clap::Args;
 use latido_config::ConfigSource;
 use latido_engine::supervisor::{self, LeaseGuard, RestartPolicy, SupervisorPlan};
@@ -197,7 +197,7 @@ mod tests {
             };
             let mut again = run.engine();
             assert_eq!(again[0], "engine");
-            // The engine reads its arguments as `run` does.
+            // `engine` takes the same arguments as `run`.
             again.splice(..1, ["latido".into(), "run".into()]);
             let CliCommand::Run(engine) = Cli::try_parse_from(again).expect(line).command else {
                 panic!()

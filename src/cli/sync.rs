@@ -258,7 +258,8 @@ fn now(runtime_dir: &Path, group: &str) -> CommandResult {
     Ok(answer)
 }
 
-/// A line for each node that sends or receives; nothing if no files are copied.
+/// Formats a status line for each node that sends or receives files. Empty if no files are
+/// replicated.
 pub(super) fn lines(report: &Report) -> String {
     let (mut text, language) = (String::new(), Language::of_locale());
     for sync in &report.syncs {

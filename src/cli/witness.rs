@@ -1,4 +1,4 @@
-//! `latido witness`: a third vote on any Linux machine.
+//! The `latido witness` command, which runs a third voter on any Linux machine.
 mod provision;
 mod status;
 

@@ -1,6 +1,6 @@
 //! `authkeys`: numbered secrets. One is used for sending, and all are accepted.
 //!
-//! Secrets are bytes, and never shown: diagnostics print stars in their place.
+//! Secrets are handled as raw bytes and never shown: diagnostics replace them with asterisks.
 use crate::diagnostic::{At, Diagnostics};
 use crate::keys::{derive, unauthenticated};
 use crate::suggest::did_you_mean;
@@ -9,7 +9,7 @@ use std::borrow::Cow;
 use std::path::Path;
 
 const METHODS: [&str; 3] = ["sha1", "md5", "crc"];
-/// Secrets below this length, in bytes, can be guessed.
+/// The length in bytes below which a secret is considered guessable.
 const SECRET_MIN: usize = 16;
 /// The longest word that is shown, in bytes. If the number or method is omitted, the secret takes
 /// its position; method names (`sha512`) are no longer than this.
@@ -28,7 +28,7 @@ struct AuthKey {
     method: AuthMethod,
 }
 
-/// Reads `authkeys`; `None` if there is no usable key, which is then reported.
+/// Reads `authkeys`. Reports an error and returns `None` if there is no usable key.
 pub fn read(path: &Path, cluster: &str, report: &mut Diagnostics) -> Option<ClusterKeys> {
     let content = match files::read(path) {
         Ok(content) => content,
@@ -81,7 +81,7 @@ fn plain_heads(bytes: &[u8]) -> Vec<u8> {
     plain
 }
 
-/// Lines of the file with secrets replaced by stars; words keep their order.
+/// Returns the file's text with secrets replaced by asterisks, preserving the order of the words.
 fn blank_out(bytes: &[u8]) -> String {
     let mut shown = String::new();
     for line in bytes.split_inclusive(|byte| *byte == b'\n') {

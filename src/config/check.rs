@@ -31,7 +31,7 @@ const SERIAL_FRAME_BYTES: u64 = 150;
 /// The rule for condition names, for use in messages.
 pub const CONDITION_NAME: &str = "1 to 64 bytes without spaces, such as `uplink`";
 
-/// Whether a condition may have this name.
+/// Whether `name` is a valid condition name.
 pub fn is_condition(name: &str) -> bool {
     let odd = |c: char| c.is_whitespace() || c.is_control();
     (1..=64).contains(&name.len()) && !name.contains(odd)
@@ -547,7 +547,8 @@ fn check_unique(
         (ResourceSpec::Address(a), ResourceSpec::Address(b)) => a.address == b.address,
         (ResourceSpec::Service { name: a, .. }, ResourceSpec::Service { name: b, .. }) => a == b,
         (ResourceSpec::Mount(a), ResourceSpec::Mount(b)) => {
-            // A group may mount several parts of its disk.
+            // Mounts of the same disk conflict only across groups, because a group may mount
+            // several parts of its disk.
             a.directory == b.directory || other.1 != group && a.is_disk() && a.device == b.device
         }
         (ResourceSpec::Compose(a), ResourceSpec::Compose(b)) => a.file == b.file,
@@ -653,7 +654,7 @@ pub fn resource_name(kind: &ResourceSpec) -> String {
     }
 }
 
-/// `192.168.0.20/24`, or without a prefix length if there is none.
+/// Formats an address with its prefix length, if any: `192.168.0.20/24`.
 pub(super) fn format_prefixed(address: IpAddr, prefix: Option<u8>) -> String {
     match prefix {
         Some(bits) => format!("{address}/{bits}"),

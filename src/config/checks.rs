@@ -67,7 +67,7 @@ pub enum Question {
     Service {
         /// The service's protocol.
         protocol: Protocol,
-        /// An address or a name.
+        /// The name server's IP address or host name.
         host: String,
         /// The TCP port, or the UDP port for `ntp`.
         port: u16,
@@ -85,14 +85,14 @@ pub enum Question {
     },
     /// A ping.
     Icmp {
-        /// An address or a name.
+        /// The name server's IP address or host name.
         host: String,
     },
     /// A DNS query.
     Dns {
-        /// An address or a name.
+        /// The name server's IP address or host name.
         host: String,
-        /// Its UDP port.
+        /// The name server's UDP port.
         port: u16,
         /// The name to resolve.
         name: String,
@@ -101,7 +101,7 @@ pub enum Question {
     },
     /// A program with the exit codes of a Nagios plug-in: 0 and 1 pass, higher codes fail.
     Exec {
-        /// Its path and its arguments.
+        /// The program's path and arguments.
         command: Vec<String>,
         /// The user to run as; `None`: an unprivileged user.
         user: Option<String>,
@@ -145,7 +145,7 @@ impl Protocol {
         Protocol::Ntp,
     ];
 
-    /// Its key in `latido.toml`.
+    /// The protocol's key in `latido.toml`.
     pub fn word(self) -> &'static str {
         match self {
             Protocol::Tcp => "tcp",

@@ -186,7 +186,7 @@ fn show(value: &SettingValue<'_>) -> String {
     }
 }
 
-/// Something that two nodes' configurations disagree on.
+/// A difference between two nodes' configurations.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Disagreement {
     /// The setting, with both values and their files.
@@ -195,7 +195,8 @@ pub struct Disagreement {
     pub cure: String,
 }
 
-/// What two nodes' configurations disagree on, one line each; empty if they can work together.
+/// Lists the differences between two nodes' configurations, one per line. Empty if they are
+/// compatible.
 pub fn differences(a: &NodeConfig, b: &NodeConfig) -> Vec<String> {
     disagreements(a, b).into_iter().map(|found| found.what).collect()
 }
@@ -295,7 +296,7 @@ fn another_order(a: &NodeConfig, b: &NodeConfig) -> bool {
     differ(names(a), names(b)) || differ(ends(a), ends(b))
 }
 
-/// What the two ends of a link have in common.
+/// Formats the settings that must match at both ends of a link.
 fn both_ends(medium: &Medium) -> String {
     match medium {
         Medium::Broadcast { port, .. } => format!("broadcast {port}"),

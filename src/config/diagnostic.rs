@@ -1,8 +1,7 @@
 //! Configuration diagnostics: the location, the problem, and the fix.
 //!
-//! Readers report to a [`Diagnostics`], which knows the files' text; everything is collected,
-//! nothing stops at the first error. A file with secrets is registered with the secrets blanked
-//! out.
+//! Parsers report to a [`Diagnostics`], which holds the files' text and collects all problems
+//! instead of stopping at the first error. Secrets are redacted before a file is registered.
 use super::{characters, values};
 use annotate_snippets::{AnnotationKind, Level, Renderer, Snippet};
 use std::io::Write as _;
@@ -10,7 +9,7 @@ use std::path::{Path, PathBuf};
 
 /// The most diagnostics kept for one configuration.
 const DIAGNOSTICS_MAX: usize = 200;
-/// Bytes of a source line that are shown.
+/// The maximum number of bytes shown of a source line.
 const SOURCE_MAX: usize = 400;
 
 /// The severity of a diagnostic.
@@ -37,19 +36,19 @@ impl Severity {
 pub struct Diagnostic {
     /// Its severity.
     pub severity: Severity,
-    /// The file it is about.
+    /// The file that the diagnostic refers to.
     pub file: PathBuf,
-    /// Its line, from 1; 0: the file as a whole.
+    /// The 1-based line number, or 0 for the whole file.
     pub line: usize,
-    /// Its column in characters, from 1; 0: the file as a whole.
+    /// The 1-based column in characters, or 0 for the whole file.
     pub column: usize,
     /// The length of the marked text, in characters.
     pub length: usize,
-    /// The line itself, secrets blanked out; empty for the file as a whole.
+    /// The source line with secrets redacted. Empty if the diagnostic refers to the whole file.
     pub source: String,
     /// What is wrong.
     pub message: String,
-    /// What to do about it; may be empty.
+    /// The suggested fix, which may be empty.
     pub cure: String,
     /// No node can serve the affected group. The daemon treats this as a warning and serves the
     /// other groups; `latido check` shows it as an error.
@@ -122,7 +121,7 @@ impl Diagnostic {
     }
 }
 
-/// One line, for logs: `ha.cf:3:5: message; cure`.
+/// Formats the diagnostic as one line for logs: `ha.cf:3:5: message; fix`.
 impl std::fmt::Display for Diagnostic {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         write!(f, "{}:", self.file.display())?;
@@ -137,8 +136,8 @@ impl std::fmt::Display for Diagnostic {
     }
 }
 
-/// Prints diagnostics to stderr, with their lines; with colours on a terminal, unless NO_COLOR is
-/// set (no-color.org).
+/// Prints diagnostics and their source lines to stderr. Uses colours on a terminal, unless NO_COLOR
+/// is set (no-color.org).
 pub fn print_all(diagnostics: &[Diagnostic]) {
     let styled = colours(&std::io::stderr());
     for diagnostic in diagnostics {
@@ -165,7 +164,7 @@ pub fn colours(stream: &impl std::io::IsTerminal) -> bool {
 
 const NOTHING: [annotate_snippets::Message<'static>; 0] = [];
 
-/// The byte at which the `index`-th character starts; the end of the text if there are fewer.
+/// The byte offset of the `index`-th character, or `text.len()` if `index` is out of range.
 fn byte_of(text: &str, index: usize) -> usize {
     text.char_indices().nth(index).map_or(text.len(), |(byte, _)| byte)
 }
@@ -199,7 +198,7 @@ impl At {
     }
 }
 
-/// A value and where it was written.
+/// A value with its source location.
 #[derive(Clone, Debug)]
 pub struct Located<T> {
     /// The parsed value.
@@ -232,7 +231,7 @@ pub struct Diagnostics {
 }
 
 impl Diagnostics {
-    /// Registers a file; `text` is shown in diagnostics. Returns its number.
+    /// Registers a file and returns its index. Diagnostics quote from `text`.
     pub fn file(&mut self, path: &Path, text: &str) -> usize {
         self.files.push(SourceFile { path: path.to_path_buf(), text: text.to_string() });
         self.files.len() - 1
@@ -259,7 +258,7 @@ impl Diagnostics {
         self.add((Severity::Warning, false), at, message.into(), cure.into());
     }
 
-    /// A warning with [`Diagnostic::stops_group`].
+    /// Reports a warning with [`Diagnostic::stops_group`] set.
     pub fn stops_group(
         &mut self,
         at: At,
@@ -314,7 +313,7 @@ impl Diagnostics {
         at.span.and_then(|(start, end)| text.get(start..end)).unwrap_or("")
     }
 
-    /// Everything that was reported: file by file, errors first, each in the order of the lines.
+    /// Returns all diagnostics, sorted by file, then severity (errors first), then position.
     pub fn finish(mut self) -> Vec<Diagnostic> {
         self.items.sort_by_key(|(at, found)| (at.file, !found.is_error(), at.span));
         if let Some((_, last)) = self.items.last_mut().filter(|_| self.omitted > 0) {
@@ -357,7 +356,7 @@ impl Diagnostics {
         }
     }
 
-    /// Line, column, length in characters, and the line's text.
+    /// Returns the line number, column, length in characters and source line of `at`.
     fn locate(&self, at: At) -> (usize, usize, usize, String) {
         let (Some((start, end)), Some(file)) = (at.span, self.files.get(at.file)) else {
             return (0, 0, 0, String::new());

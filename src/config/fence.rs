@@ -19,7 +19,7 @@ pub const TEST_EVERY: Duration = Duration::from_secs(600);
 pub(super) const TAKES: Duration = Duration::from_secs(1);
 /// Default for how long a node keeps running on stored energy after a power cut.
 pub(super) const SETTLE: Duration = Duration::from_secs(1);
-/// How long a witness takes to switch a relay, to see that the power is off, and to answer.
+/// The time that a witness needs to switch a relay, confirm that the power is off, and reply.
 const WITNESS_TAKES: Duration = Duration::from_secs(2);
 /// Maximum number of fence devices.
 const DEVICES_MAX: usize = 32;
@@ -50,7 +50,7 @@ pub struct FenceDevice {
     pub tries: u32,
     /// The interval between self-tests.
     pub test_every: Duration,
-    /// Whether the node is switched on again.
+    /// Whether the node is powered on again after fencing.
     pub on: bool,
 }
 
@@ -61,16 +61,16 @@ pub enum DeviceKind {
     Command(Vec<String>),
     /// An agent from the fence-agents package, which reads its options from standard input.
     Agent {
-        /// Name or path.
+        /// The agent's name or path.
         agent: String,
         /// Its options.
         options: DeviceOptions,
     },
     /// A plug-in of cluster-glue's `stonith`.
     Stonith {
-        /// Its type, such as `external/ipmi`.
+        /// The plug-in type, such as `external/ipmi`.
         plugin: String,
-        /// How it is configured.
+        /// The plug-in's parameters.
         parameters: Parameters,
     },
     /// A relay on a pin of this machine.
@@ -82,7 +82,7 @@ pub enum DeviceKind {
 /// A relay in a node's power line. Activating it cuts the power.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Relay {
-    /// The pin that drives it.
+    /// The pin that drives the relay.
     pub pin: String,
     /// Power returns automatically after this time; `None`: it stays off until switched on.
     pub pulse: Option<Duration>,
@@ -112,14 +112,14 @@ impl fmt::Debug for DeviceOptions {
     }
 }
 
-/// How a `stonith` plug-in is configured.
+/// The parameters of a `stonith` plug-in.
 #[derive(Clone, PartialEq, Eq)]
 pub enum Parameters {
-    /// By names and values.
+    /// Name-value pairs.
     Options(DeviceOptions),
-    /// By values in the plug-in's order.
+    /// A line of positional values, in the order that the plug-in expects.
     Line(String),
-    /// By a file with such a line.
+    /// A file that contains a line of positional values.
     File(PathBuf),
 }
 
@@ -159,7 +159,7 @@ pub struct RawFencing {
 }
 
 impl RawFencing {
-    /// No fencing at all.
+    /// Creates a configuration without fencing.
     pub fn none(at: At) -> Self {
         RawFencing {
             devices: Vec::new(),
@@ -172,7 +172,7 @@ impl RawFencing {
     }
 }
 
-/// A device as written.
+/// A fence device as parsed, before validation.
 pub struct RawDevice {
     /// Its location.
     pub at: At,

@@ -4,8 +4,8 @@
 //! on what each program's `off` does and what its `status` checks.
 use latido_messages::{Template, ids};
 
-/// Agents of fence-agents that leave the machine running, and what they do instead. A configuration
-/// with one of them is refused.
+/// Agents from the fence-agents package that leave the machine running, each with its actual
+/// effect. A configuration that uses one is rejected.
 const NOT_POWER: [(&str, &str); 9] = [
     ("fence_ifmib", "cuts network access"),
     ("fence_brocade", "cuts storage network access"),

@@ -8,7 +8,7 @@ use std::io::Read;
 use std::os::unix::fs::{OpenOptionsExt, PermissionsExt};
 use std::path::Path;
 
-/// Largest configuration file, in bytes.
+/// The maximum size of a configuration file, in bytes.
 pub const FILE_MAX: u64 = 1 << 17;
 
 /// The message for a file of secrets with unsafe permissions; its mode follows.
@@ -19,7 +19,7 @@ pub struct Content {
     /// UTF-8 or a single-byte encoding, with LF line endings.
     pub bytes: Vec<u8>,
     pub(super) mode: u32,
-    /// It was saved as UTF-16.
+    /// Whether the file was converted from UTF-16.
     pub converted: bool,
 }
 
@@ -90,7 +90,7 @@ pub(super) fn text_up_to(
     }
 }
 
-/// Warns of a file that is saved as UTF-16: Latido reads it, but other programs may not.
+/// Warns if the file is encoded as UTF-16, which Latido can read but other programs may not.
 pub fn say_converted(report: &mut Diagnostics, file: usize, content: &Content) {
     if content.converted {
         let cure = "save it as UTF-8: other programs and older Latido versions cannot read it";

@@ -23,7 +23,7 @@ pub const EVENTS: [&str; 14] = [
 /// The hook program and the events that trigger it.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Hooks {
-    /// Its path and its arguments.
+    /// The program's path and arguments.
     pub program: Vec<String>,
     /// The time after which the program is killed.
     pub timeout: Duration,

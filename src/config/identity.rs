@@ -49,7 +49,7 @@ impl ConfigSource {
         matches!(self, ConfigSource::HeartbeatScripts(_))
     }
 
-    /// The file or directory.
+    /// The path of the configuration file or directory.
     pub fn path(&self) -> &Path {
         match self {
             ConfigSource::Latido(path)
@@ -89,7 +89,7 @@ impl NodeConfig {
         position_of(&self.nodes, &lower).ok_or_else(|| format!("{lower} ({from})"))
     }
 
-    /// The name in Heartbeat's `nodeinfo` file, if there is one.
+    /// Returns the node name from Heartbeat's `nodeinfo` file, if any, and the file's path.
     fn nodeinfo(&self) -> Option<(String, String)> {
         let path = self.source.is_heartbeat().then(|| self.source.path().join("nodeinfo"))?;
         let content = files::read(&path).ok()?;

@@ -8,7 +8,7 @@ use std::path::Path;
 
 /// Maximum number of keys in a file.
 pub(super) const KEYS_MAX: usize = 16;
-/// Number of the one key of an unauthenticated cluster.
+/// The number of the only key of an unauthenticated cluster.
 pub const UNAUTHENTICATED_ID: u8 = 0;
 /// The "key" of an unauthenticated cluster. It is public, so it protects against accidents, not
 /// attackers.
@@ -214,7 +214,7 @@ fn parse_hex(text: &str) -> Option<[u8; 32]> {
     Some(key)
 }
 
-/// The text with everything that may be a secret replaced by stars, byte for byte.
+/// Replaces every possible secret in `text` with asterisks, preserving byte offsets.
 fn blank_out(text: &str) -> String {
     let mut shown = String::with_capacity(text.len());
     for word in text.split_inclusive([' ', '\t', '\r', '\n']) {
@@ -234,7 +234,7 @@ pub fn new_key_file() -> Result<String, String> {
     Ok(key_file(&ClusterKeys { authenticated: true, active: 1, keys: vec![(1, random_key()?)] }))
 }
 
-/// 32 random bytes.
+/// Generates a random 32-byte key.
 pub fn random_key() -> Result<[u8; 32], String> {
     let mut key = [0; 32];
     let mut filled = 0;
@@ -299,8 +299,8 @@ mod tests {
         let key = derive(b"secret", "heartbeat:a,b");
         assert_ne!(key, derive(b"secret", "heartbeat:a,c"));
         assert_ne!(key, derive(b"Secret", "heartbeat:a,b"));
-        // Frozen: another value would lock out nodes that are not upgraded yet.
-        // (Computed with another implementation of RFC 5869.)
+        // This value must never change, or nodes that are not upgraded yet would be locked out. It
+        // was computed with an independent implementation of RFC 5869.
         assert_eq!(key[..4], [0x91, 0x0e, 0x6c, 0xda]);
     }
 }

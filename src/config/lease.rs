@@ -39,7 +39,7 @@ impl TimePart {
 pub struct Account {
     /// The total duration.
     pub total: Duration,
-    /// Its parts; their sum is the total.
+    /// The parts that add up to `total`.
     pub parts: Vec<TimePart>,
 }
 
@@ -241,8 +241,8 @@ impl NodeConfig {
         }
     }
 
-    /// How much longer than `dead` the probe of the addresses takes. It begins when the owner has
-    /// been silent for `warn`.
+    /// The time by which the address probe extends a takeover beyond `dead`. The probe starts when
+    /// the owner has been silent for `warn`.
     fn probing(&self, group: &GroupConfig) -> Option<TimePart> {
         let timing = &self.timing;
         let window = latido_core::Config::ask_window_for(span(timing.dead));

@@ -144,7 +144,7 @@ use std::time::Duration;
 /// A validated configuration.
 #[derive(Clone, Debug, PartialEq)]
 pub struct NodeConfig {
-    /// Where it was read from.
+    /// The files from which the configuration was read.
     pub source: ConfigSource,
     /// The cluster's name, which distinguishes its frames from those of other clusters.
     pub cluster: String,
@@ -159,7 +159,7 @@ pub struct NodeConfig {
     pub rule: Rule,
     /// What happens when a resource cannot be stopped.
     pub stop_failure: StopFailure,
-    /// Addresses are probed (RFC 5227) before they are taken from a silent node.
+    /// Whether addresses are probed (RFC 5227) before a takeover from a silent node.
     pub probe: bool,
     /// Reference hosts, used to test this node's connectivity.
     pub references: References,
@@ -245,7 +245,7 @@ pub struct ClusterKeys {
     pub authenticated: bool,
     /// The active key, used for sending; one of `keys`.
     pub active: u8,
-    /// Number and derived 256-bit key of every accepted key; 1 to 16 of them.
+    /// The 1 to 16 accepted keys, as (number, derived 256-bit key).
     pub keys: Vec<(u8, [u8; 32])>,
 }
 
@@ -302,7 +302,7 @@ pub enum Medium {
         interface: String,
         /// UDP port.
         port: u16,
-        /// The group's address.
+        /// The multicast group address.
         group: IpAddr,
         /// Time to live, or hop limit.
         ttl: u8,
@@ -313,12 +313,12 @@ pub enum Medium {
         interface: String,
         /// UDP port.
         port: u16,
-        /// Addresses or host names of the peers; an address of this machine among them is skipped.
+        /// The peers' addresses or host names. This machine's own addresses are skipped.
         peers: Vec<String>,
     },
     /// Raw Ethernet: no IP at all.
     Ethernet {
-        /// Interface name; it needs no address.
+        /// The name of the interface, which needs no IP address.
         interface: String,
         /// The VLAN tag of the frames; `None`: untagged.
         vlan: Option<u16>,
@@ -333,7 +333,7 @@ pub enum Medium {
         device: PathBuf,
         /// Speed in baud.
         baud: u32,
-        /// How it is wired and used.
+        /// How the line is wired and used.
         line: SerialLine,
     },
 }
@@ -357,16 +357,16 @@ pub fn interface_of(medium: &Medium) -> Option<&str> {
     medium.interface()
 }
 
-/// Resources that move together.
+/// A group of resources that move between nodes together.
 #[derive(Clone, Debug, PartialEq)]
 pub struct GroupConfig {
-    /// Its name, unique.
+    /// The group's unique name.
     pub name: String,
     /// Nodes that may own it, in order of preference: indices into [`NodeConfig::nodes`].
     pub prefer: Vec<usize>,
     /// Whether it returns to the preferred node automatically.
     pub failback: Failback,
-    /// Started first to last, stopped last to first.
+    /// The resources, which are started in order and stopped in reverse order.
     pub resources: Vec<Resource>,
     /// Conditions that its owner must meet, provided that some node meets them.
     pub needs: Vec<String>,
@@ -381,13 +381,13 @@ pub struct GroupConfig {
 /// Whether a group returns to its preferred node automatically.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Failback {
-    /// It returns once that node has been stable for `failback_delay`.
+    /// The group returns once the preferred node has been stable for `failback_delay`.
     Auto,
     /// It stays where it is until an administrator moves it.
     Manual,
 }
 
-/// Something that is started and stopped.
+/// A resource that is started and stopped with its group, such as an address or a service.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Resource {
     /// Display name: `192.168.0.20/24`, `vsftpd`, `Filesystem::/dev/drbd0::/data`.
@@ -460,7 +460,7 @@ impl Resource {
         }
     }
 
-    /// Whether it is an address.
+    /// Whether the resource is an IP address.
     pub fn is_address(&self) -> bool {
         self.address().is_some()
     }
@@ -519,23 +519,24 @@ impl Resource {
 pub enum ResourceSpec {
     /// An IP address on an interface.
     Address(AddressConfig),
-    /// A service by its name: systemd unit, `resource.d` or `/etc/init.d` script.
+    /// A named service: a systemd unit, or a script in `resource.d` or `/etc/init.d`.
     Service {
         /// Unit or script name, without `.service`.
         name: String,
-        /// Directories searched for a script of that name before the unit (Heartbeat's order).
+        /// Directories in which a script called `name` takes precedence over the unit, as in
+        /// Heartbeat.
         script_dirs: Vec<PathBuf>,
     },
     /// A script called as `script args… start|stop|status`.
     Script {
         /// A path, or a name to be found in `script_dirs`.
         script: PathBuf,
-        /// Arguments before the action.
+        /// The arguments that precede `start`, `stop` or `status`.
         args: Vec<String>,
         /// Directories searched for a bare name.
         script_dirs: Vec<PathBuf>,
     },
-    /// A program in the foreground.
+    /// A program that Latido runs in the foreground.
     Run(RunSpec),
     /// An OCF resource agent.
     Ocf(Ocf),
@@ -558,9 +559,11 @@ pub enum ResourceSpec {
 pub struct AddressConfig {
     /// The address.
     pub address: IpAddr,
-    /// Prefix length; `None`: that of the route to it, else 32 or 128.
+    /// The prefix length. If `None`, it is taken from the existing address or the on-link route, or
+    /// else is 32 (IPv4) or 128 (IPv6).
     pub prefix: Option<u8>,
-    /// Interface; `None`: that of the route to it.
+    /// The interface. Defaults to the interface that already has the address or is in its subnet,
+    /// or else to the interface of the route to the address.
     pub interface: Option<String>,
     /// Label of an IPv4 address, such as `eth0:0`.
     pub label: Option<String>,
@@ -595,11 +598,11 @@ impl AddressConfig {
 pub struct Log {
     /// Heartbeat's `logfile`: level info and above.
     pub file: Option<PathBuf>,
-    /// Heartbeat's `debugfile`: everything, and the output of scripts.
+    /// Heartbeat's `debugfile`, which receives all messages and the output of scripts.
     pub debug_file: Option<PathBuf>,
-    /// Syslog facility by name, `None`: no syslog.
+    /// The name of the syslog facility, or `None` to disable syslog.
     pub syslog: Option<String>,
-    /// Most detailed level written: 0 normal, 1 debug, 2 and more trace.
+    /// The verbosity: 0 is normal, 1 is debug, and 2 or more is trace.
     pub debug: u8,
     /// Also write Heartbeat's log lines to the files, for programs that parse them.
     pub heartbeat: bool,

@@ -41,13 +41,13 @@ pub enum Flow {
     RtsCts,
 }
 
-/// Where DSR, DCD and CTS are read.
+/// The source of the modem lines DSR, DCD and CTS.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub enum Modem {
     /// From the device.
     #[default]
     Device,
-    /// They are not read.
+    /// The modem lines are not read.
     Off,
     /// From a file that lists the asserted lines, for tests.
     File(PathBuf),
@@ -60,7 +60,7 @@ pub struct Bus {
     pub direction: Direction,
     /// How long the next node waits for a silent node; `None`: derived from the baud rate.
     pub slot: Option<Duration>,
-    /// Number of nodes on the bus. A witness is never on it.
+    /// The number of nodes on the bus. Witnesses are never on a bus.
     pub stations: u8,
     /// The encoded size of a typical frame, in bytes.
     pub frame: u16,
@@ -76,7 +76,7 @@ pub enum Direction {
     Rts,
 }
 
-/// The times of a bus, in microseconds.
+/// The timing of an RS-485 bus, in microseconds.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct BusTiming {
     /// The number of nodes on the bus.

@@ -18,7 +18,7 @@ pub enum KeyRing<'a> {
 pub struct Loaded {
     /// The configuration; `None` if there are errors.
     pub config: Option<NodeConfig>,
-    /// All errors and warnings: file by file, errors first, in the order of the lines.
+    /// All errors and warnings, sorted by file, then severity (errors first), then line.
     pub diagnostics: Vec<Diagnostic>,
 }
 

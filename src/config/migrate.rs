@@ -11,7 +11,7 @@ use super::{
 };
 use std::path::Path;
 
-/// Where the keys of a migrated configuration are expected.
+/// The path of the key file in a migrated configuration.
 pub const KEYS_FILE: &str = "/etc/latido/keys";
 
 /// The text of an equivalent `latido.toml`.
@@ -207,7 +207,7 @@ fn log_table(log: &Log) -> String {
 }
 
 impl ConfigSource {
-    /// Whether it is a Heartbeat directory.
+    /// Whether the source is a Heartbeat directory.
     pub fn is_heartbeat(&self) -> bool {
         !matches!(self, ConfigSource::Latido(_))
     }

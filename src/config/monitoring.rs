@@ -47,7 +47,7 @@ impl OnFailure {
 pub enum Stray {
     /// It is reported in `latido status`.
     Report,
-    /// It is stopped.
+    /// The resource is stopped.
     Stop,
 }
 

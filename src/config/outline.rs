@@ -33,7 +33,7 @@ impl NodeConfig {
         }
     }
 
-    /// The references in an order that does not depend on the file's.
+    /// The references in canonical order, independent of their order in the file.
     fn reference_list(&self) -> Vec<String> {
         let sorted = |hosts: &Vec<String>| {
             let mut hosts = hosts.clone();
@@ -150,7 +150,7 @@ pub fn identity(resource: &Resource) -> String {
 pub enum Cost {
     /// Each node uses its own list of nodes; under the majority rule, groups cannot move.
     Nodes,
-    /// Each node takes over by its own rule.
+    /// Each node applies its own quorum rule to takeovers.
     Rule,
     /// The longer times apply.
     Times,

@@ -5,7 +5,7 @@ use super::write::entry;
 /// A program that runs as long as the daemon does, and is restarted when it exits.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Program {
-    /// Its path and its arguments.
+    /// The program's path and arguments.
     pub command: Vec<String>,
     /// The user to run as; `None`: root.
     pub user: Option<String>,

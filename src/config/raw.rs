@@ -12,7 +12,7 @@ use super::{
 };
 use std::time::Duration;
 
-/// A configuration whose values are well-formed but not yet compared with each other.
+/// A parsed configuration whose values have not yet been validated against each other.
 pub struct Raw {
     pub source: ConfigSource,
     /// The location for diagnostics about missing settings.
@@ -67,7 +67,7 @@ pub struct RawTiming {
     pub failback_delay: Located<Duration>,
 }
 
-/// A group as written.
+/// A group as parsed, before validation.
 pub struct RawGroup {
     pub name: Located<String>,
     pub prefer: Vec<Located<String>>,
@@ -79,7 +79,7 @@ pub struct RawGroup {
     pub objective: Option<f64>,
 }
 
-/// A resource as written.
+/// A resource as parsed, before validation.
 pub struct RawResource {
     pub at: At,
     /// The resource's source text.

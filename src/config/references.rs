@@ -28,8 +28,8 @@ pub struct References {
     pub interval: Duration,
     /// A host is unreachable after this long without a reply (Heartbeat's `deadping`).
     pub dead: Duration,
-    /// How long another node must have reached more references before the groups go there;
-    /// `None`: references only hold back takeovers (Heartbeat without `ipfail`).
+    /// How long another node must reach more references before groups move to it. With `None`,
+    /// references only hold back takeovers, as in Heartbeat without `ipfail`.
     pub settle: Option<Duration>,
 }
 
@@ -67,7 +67,7 @@ pub enum Settle {
     Never,
 }
 
-/// Checks the references and fills in their times.
+/// Validates the references and fills in their default timing.
 pub(super) fn check(
     raw: &RawReferences,
     timing: &Timing,
@@ -201,7 +201,7 @@ pub fn probe_by_default(rule: Rule) -> bool {
 }
 
 impl NodeConfig {
-    /// `[references]` as text, empty without references.
+    /// Formats the `[references]` table. Returns an empty string if there are no references.
     pub(super) fn references_table(&self) -> String {
         let References { hosts, interval, dead, settle } = &self.references;
         if hosts.is_empty() {

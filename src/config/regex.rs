@@ -15,7 +15,7 @@ impl PerlRegex {
         builder.build().map(PerlRegex).map_err(|error| error.to_string())
     }
 
-    /// Whether it is found anywhere in a text.
+    /// Whether the pattern matches anywhere in `text`.
     pub fn is_in(&self, text: &[u8]) -> bool {
         let text = bytewise(text);
         // Perl's `$` also matches before a final newline.

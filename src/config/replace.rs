@@ -63,7 +63,7 @@ impl NewFile {
         &self.file
     }
 
-    /// Sets its permission bits, whatever the umask is.
+    /// Sets the file's permission bits, regardless of the umask.
     ///
     /// # Errors
     /// Those of `fchmod(2)`; some file systems have no permissions.

@@ -10,11 +10,11 @@ use std::path::PathBuf;
 /// A program that Latido runs in the foreground, so that its exit is detected immediately.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct RunSpec {
-    /// Its path and its arguments.
+    /// The program's path and arguments.
     pub command: Vec<String>,
     /// Its user; `None`: root.
     pub user: Option<String>,
-    /// Its group; `None`: the user's.
+    /// The Unix group to run as. Defaults to the user's group.
     pub group: Option<String>,
     /// Its working directory; `None`: `/`.
     pub directory: Option<PathBuf>,
@@ -29,18 +29,18 @@ pub struct RunSpec {
 pub struct Ocf {
     /// The provider directory, such as `heartbeat`.
     pub provider: String,
-    /// Its name: `Filesystem`.
+    /// The agent's name, such as `Filesystem`.
     pub agent: String,
     /// The parameter names and values, passed as `OCF_RESKEY_…` variables.
     pub params: Vec<(String, String)>,
-    /// It runs on every node, and is promoted on the group's owner.
+    /// Whether the resource runs on every node and is promoted on the group's owner.
     pub promotable: bool,
 }
 
 /// A file system.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Mount {
-    /// Where it is mounted.
+    /// The mount point.
     pub directory: PathBuf,
     /// The source: a device, `UUID=…`, `LABEL=…` or `host:/path`.
     pub device: String,
@@ -73,7 +73,7 @@ pub enum ContainerEngine {
 }
 
 impl ContainerEngine {
-    /// All of them.
+    /// All container engines.
     pub const ALL: [ContainerEngine; 2] = [ContainerEngine::Docker, ContainerEngine::Podman];
 
     /// Its command, and its value in `latido.toml`.
@@ -207,7 +207,7 @@ impl Ocf {
 }
 
 impl Mount {
-    /// Whether it is a disk, which only one node may write to.
+    /// Whether the source is a disk, which only one node may write to.
     pub(super) fn is_disk(&self) -> bool {
         self.device.starts_with("/dev/") || self.device.contains('=')
     }

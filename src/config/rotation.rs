@@ -36,7 +36,7 @@ fn wipe(text: String) {
 }
 
 impl KeyFile {
-    /// The key file of a configuration.
+    /// Reads the key file of a configuration.
     ///
     /// # Errors
     /// The file is missing or invalid; the message suggests a fix.
@@ -88,7 +88,8 @@ impl KeyFile {
         if self.form == KeyFileFormat::Authkeys { 15 } else { u8::MAX }
     }
 
-    /// The lowest number above all that are used, or else the lowest that is free.
+    /// Returns the key number after the highest in use or, if that is out of range, the lowest free
+    /// number.
     pub fn free_number(&self) -> Option<u8> {
         let used: Vec<u8> = self.text.lines().filter_map(number_of).collect();
         let above = used.iter().max().and_then(|most| most.checked_add(1)).unwrap_or(1);
@@ -97,7 +98,7 @@ impl KeyFile {
         (above..=last).find(free).or_else(|| (1..=last).find(free))
     }
 
-    /// A line for a new secret.
+    /// Formats the key file line for a new secret.
     pub fn new_line(&self, number: u8, secret: &[u8; 32]) -> String {
         let hex: String = secret.iter().map(|byte| format!("{byte:02x}")).collect();
         match self.form {
@@ -140,7 +141,7 @@ impl KeyFile {
         }
     }
 
-    /// Adds a line; it is not written yet.
+    /// Adds a key line in memory, without writing the file, and returns the key's number.
     ///
     /// # Errors
     /// The number is used or too large.

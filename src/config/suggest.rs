@@ -1,6 +1,6 @@
 //! Spelling suggestions ("did you mean …?").
 
-/// Longest word that is compared, in characters.
+/// The maximum length of a word to compare, in characters.
 const WORD_MAX: usize = 64;
 
 /// The candidate closest to `word`, ignoring case, if any is close enough. The first wins a tie.
@@ -32,7 +32,7 @@ fn host(name: &str) -> &str {
     name.split('.').next().unwrap_or(name)
 }
 
-/// `did you mean …?` with what [`suggest`] finds, or else `otherwise`.
+/// Returns `did you mean …?` with the result of [`suggest`], or `otherwise` if there is no match.
 pub fn did_you_mean(word: &str, candidates: &[&str], otherwise: &str) -> String {
     match suggest(word, candidates.iter().copied()) {
         Some(candidate) => format!("did you mean `{candidate}`?"),

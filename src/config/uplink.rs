@@ -25,7 +25,7 @@ pub struct Uplink {
     pub address: Option<(Ipv4Addr, u8)>,
     /// The group that has this address and needs an uplink.
     pub group: Option<String>,
-    /// The nodes that have it; empty: all.
+    /// The nodes that have this uplink. Empty means all nodes.
     pub nodes: Vec<String>,
     /// Hosts to ping beyond the router; one reply is enough.
     pub targets: Vec<Ipv4Addr>,

@@ -1,4 +1,4 @@
-//! The syntax of single values, the same for both kinds of configuration.
+//! The syntax of individual values, shared by `latido.toml` and Heartbeat's files.
 use super::diagnostic::{At, Diagnostics};
 use std::net::{IpAddr, Ipv4Addr};
 use std::path::Path;
@@ -6,17 +6,17 @@ use std::time::Duration;
 
 /// Longest accepted duration: ten years.
 const DURATION_MAX_US: u128 = 10 * 366 * 86_400 * 1_000_000;
-/// Longest name of a network interface, in bytes (IFNAMSIZ less the final zero).
+/// The maximum length of an interface name, in bytes (IFNAMSIZ minus the terminating NUL).
 pub(super) const INTERFACE_MAX: usize = 15;
-/// Longest name of a node, in bytes (HOST_NAME_MAX).
+/// The maximum length of a node name, in bytes (HOST_NAME_MAX).
 pub(super) const NODE_MAX: usize = 64;
-/// Syslog facilities by name, syslog(3).
+/// The names of the syslog facilities. See syslog(3).
 pub const FACILITIES: [&str; 20] = [
     "local0", "local1", "local2", "local3", "local4", "local5", "local6", "local7", "daemon",
     "user", "auth", "authpriv", "cron", "ftp", "kern", "lpr", "mail", "news", "syslog", "uucp",
 ];
 
-/// A number with a unit: `100ms`, `1.5s`, `2m`, `1h`, `500us`.
+/// Parses a duration with a unit: `100ms`, `1.5s`, `2m`, `1h`, `500us`.
 ///
 /// A number without a unit means seconds if `bare_seconds`, and is an error otherwise. The error
 /// suggests a fix.
@@ -74,7 +74,7 @@ pub fn format_duration(span: Duration) -> String {
     }
 }
 
-/// `value / 10^places` without trailing zeros.
+/// Formats `value / 10^places` without trailing zeros.
 fn decimal(value: u128, places: u32) -> String {
     let scale = 10u128.pow(places);
     let text = format!("{}.{:0width$}", value / scale, value % scale, width = places as usize);
@@ -143,7 +143,7 @@ pub fn peer(name: &str) -> Result<(), String> {
     Ok(())
 }
 
-/// Whether it is an IPv4 address, not a name.
+/// Whether `text` is an IPv4 address rather than a host name.
 pub fn is_ipv4(text: &str) -> bool {
     text.parse::<Ipv4Addr>().is_ok()
 }

@@ -12,7 +12,7 @@ const DEVICE: &str = "/dev/watchdog0";
 const TIMEOUT: Duration = Duration::from_secs(10);
 /// The time from detecting a failed stop to the reset, unless `[self_fence]` overrides it.
 const RESET_TAKES: Duration = Duration::from_secs(1);
-/// Longest timeout that makes sense.
+/// The maximum watchdog timeout.
 const TIMEOUT_MAX: Duration = Duration::from_secs(3600);
 
 /// A watchdog.
@@ -46,7 +46,7 @@ pub struct RawWatchdog {
 }
 
 impl NodeConfig {
-    /// How long this machine's own reset takes, if it can reset itself.
+    /// The time that this machine needs to reset itself, or `None` if it cannot.
     pub fn reset_takes(&self) -> Option<Duration> {
         let own = self.fencing.own.as_ref().map(|own| own.takes);
         own.or(self.watchdog.as_ref().map(|_| RESET_TAKES))

@@ -57,7 +57,7 @@ pub struct Page {
     pub nodes: Vec<String>,
 }
 
-/// The certificate of the page.
+/// The source of the status page's TLS certificate.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Tls {
     /// Generated at the first start.
@@ -66,7 +66,7 @@ pub enum Tls {
     Given {
         /// The certificate chain, as PEM.
         certificate: PathBuf,
-        /// Its key, as PEM.
+        /// The private key file, in PEM format.
         key: PathBuf,
     },
 }
@@ -139,9 +139,9 @@ pub enum NotifyMethod {
     Webhook(Webhook),
     /// An MQTT broker, with Home Assistant discovery.
     Mqtt(Mqtt),
-    /// A program gets the message on its standard input.
+    /// A program that receives the message on its standard input.
     Exec {
-        /// Its path and its arguments.
+        /// The program's path and arguments.
         command: Vec<String>,
     },
     /// A dead man's switch: periodic requests let an external service detect that all nodes are
@@ -161,8 +161,7 @@ pub struct Mail {
     pub to: Vec<String>,
     /// The sender; by default latido at this host.
     pub from: Option<String>,
-    /// The mail server, with its port if it is not the usual one; `None`: this machine's own
-    /// `sendmail`.
+    /// The mail server with an optional port, or `None` to use the local `sendmail`.
     pub server: Option<String>,
     /// How the connection is protected.
     pub security: Security,
@@ -200,7 +199,7 @@ pub enum Security {
     None,
 }
 
-/// A name and a password.
+/// A user name and password.
 #[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Login {
     /// The name.
@@ -239,7 +238,7 @@ pub struct Webhook {
 pub struct Mqtt {
     /// Host and port.
     pub broker: String,
-    /// The connection is encrypted.
+    /// Whether the connection uses TLS.
     pub tls: bool,
     /// The credentials.
     pub login: Option<Login>,

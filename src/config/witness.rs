@@ -21,7 +21,7 @@ pub const CLUSTERS_MAX: usize = 10_000;
 pub struct WitnessConfig {
     /// Its name in the clusters' configurations, in lower case.
     pub name: String,
-    /// The clusters that it serves.
+    /// The clusters that the witness serves.
     pub clusters: Vec<ServedCluster>,
     /// Its links.
     pub links: Vec<Link>,

@@ -14,7 +14,7 @@ use heapless::Vec;
 pub struct Settings {
     /// This node.
     pub me: NodeId,
-    /// How many nodes there are, this one included: 2 to 8, numbered from 0.
+    /// The number of nodes, including this node: 2 to 8. Nodes are numbered from 0.
     pub nodes: usize,
     /// The witnesses' names. They are numbered downwards from the highest voter number, so adding
     /// or removing a node does not renumber them.
@@ -67,7 +67,7 @@ pub struct Settings {
     pub digest: u32,
     /// Digest of the list of voters.
     pub voters_digest: u32,
-    /// Keys that seal the frames.
+    /// The keys that encrypt and authenticate frames.
     pub keys: Keys,
 }
 
@@ -77,11 +77,11 @@ pub struct Settings {
 pub struct GroupSettings {
     /// The hash of the group's name, which identifies it in frames and in the saved state.
     pub name: NameHash,
-    /// Nodes that may own it, best first.
+    /// Nodes that may own the group, in order of preference.
     pub prefer: Vec<NodeId, VOTERS_MAX>,
     /// Whether failback is automatic.
     pub failback: bool,
-    /// The longest time its stop takes.
+    /// The maximum time needed to stop the group.
     pub stop_budget: Duration,
     /// Whether its addresses are probed on the LAN before a takeover from a silent node.
     pub ask: bool,
@@ -96,11 +96,11 @@ pub struct GroupSettings {
 pub enum StopFailure {
     /// It is released anyway.
     Release,
-    /// It stays claimed, and the stop is tried again.
+    /// The group stays claimed, and the stop is retried.
     Block,
     /// This node resets itself.
     Reset,
-    /// It stays claimed; the other node fences this one.
+    /// The group stays claimed, and the peer fences this node.
     Fence,
 }
 
@@ -120,7 +120,7 @@ pub enum Rule {
 /// The values that differ for each start of a node.
 #[derive(Clone, Copy, Debug)]
 pub struct Identity<'a> {
-    /// 64 random bits, drawn at this start.
+    /// 64 random bits, generated at each start.
     pub incarnation: Incarnation,
     /// The state last saved by an earlier incarnation in this boot, if any.
     pub memory: Option<&'a [u8]>,
@@ -130,14 +130,15 @@ pub struct Identity<'a> {
     pub seed: u64,
 }
 
-/// Why settings are refused.
+/// An error from validating the settings.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum ConfigError {
-    /// `assume-dead` and `fencing` are for exactly two nodes, `majority` for three to eight voters.
+    /// The number of voters is wrong: `assume-dead` and `fencing` require exactly two nodes, and
+    /// `majority` three to eight voters.
     Voters,
     /// `me`, or an entry in a group's `prefer`, is not a valid node number.
     Node,
-    /// `stop_failure` or a group asks for a reset, which this node cannot do.
+    /// `stop_failure` or a group requires a reset, but this node cannot reset itself.
     Reset,
     /// The times violate 1 ms ≤ `interval` < `warn` < `dead` ≤ 1 hour.
     Times,
@@ -257,7 +258,7 @@ impl Config {
         LinkSet::first(self.0.every.len())
     }
 
-    /// Nodes that may own `group`, best first.
+    /// Nodes that may own `group`, in order of preference.
     pub fn prefer(&self, group: GroupId) -> &[NodeId] {
         self.0.groups.get(group.index()).map_or(&[], |group| &group.prefer)
     }
@@ -300,7 +301,7 @@ impl Config {
         self.0.reset_takes.filter(|_| group.reset).unwrap_or_default()
     }
 
-    /// Whether this node is to reset itself if `group` is not stopped when its lease ends.
+    /// Whether this node must reset itself if `group` is not stopped when its lease ends.
     pub(super) fn resets(&self, group: GroupId) -> bool {
         self.0.groups.get(group.index()).is_some_and(|group| group.reset)
     }
@@ -321,7 +322,7 @@ impl Config {
         dead.ratio(1, 4).max(Duration::from_millis(5)).min(Duration::from_millis(1000))
     }
 
-    /// How many other voters make a majority together with this one.
+    /// The number of other voters that this node needs for a majority.
     pub fn others_needed(&self) -> usize {
         let voters = self.0.nodes + self.0.witnesses.len();
         if on(Mutation::HalfIsEnough) { (voters - 1) / 2 } else { voters / 2 }

@@ -27,7 +27,7 @@ macro_rules! index {
         }
 
         impl $name {
-            /// The item at `index`, or `None` past the table's end.
+            /// Returns the id for `index`, or `None` if `index` is out of range.
             pub const fn new(index: usize) -> Option<Self> {
                 let short = index as u8; // cast: used only below the table's end
                 if index < $max { Some($name(short)) } else { None }
@@ -59,7 +59,7 @@ macro_rules! index {
                 $name::all().take(count).fold(Self::EMPTY, |set, item| set.with(item))
             }
 
-            /// Whether `item` is in it.
+            /// Whether the set contains `item`.
             pub const fn contains(self, item: $name) -> bool {
                 self.0 & (1 << item.index()) != 0
             }
@@ -112,7 +112,7 @@ index! {
     GroupId, GroupSet, u32, GROUPS_MAX
 }
 
-/// A random number that a node draws each time it starts.
+/// A random number that a node generates each time it starts.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[cfg_attr(feature = "defmt", derive(defmt::Format))]
 pub struct Incarnation(#[serde(with = "postcard::fixint::le")] pub u64);

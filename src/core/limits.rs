@@ -1,4 +1,4 @@
-//! The bounds of every table. The configuration check enforces them.
+//! Size limits for all tables, enforced by configuration validation.
 //!
 //! The exhaustive search copies nodes millions of times, so it uses smaller tables.
 

@@ -10,23 +10,23 @@ pub enum Mutation {
     NewestOnly = 1,
     /// Rule 2: grants for an earlier claim count, and outlive it.
     ClaimNumbered,
-    /// Rule 3: the owner counts from the receipt of the grant.
+    /// Rule 3: the owner measures its lease from the time it receives the grant.
     CountsFromReceipt,
     /// Rule 4: a voter without saved state grants immediately.
     GrantsBlindly,
     /// Rule 4: restored grants are not binding.
     ForgetsGrants,
-    /// Rule 5: nothing is subtracted for drift.
+    /// Rule 5: no margin is subtracted for clock drift.
     NoDrift,
-    /// Rule 6: a claimant takes its own vote although it is bound.
+    /// Rule 6: a claimant counts its own vote although the vote is granted to another node.
     OwnVoteTwice,
-    /// Rule 7: a grant passes on to any later incarnation.
+    /// Rule 7: any later incarnation inherits a grant.
     AnySuccessor,
-    /// Rule 8: stopping starts when the lease ends.
+    /// Rule 8: the owner starts to stop a group only when the lease expires.
     NoStopBudget,
     /// Rule 9: silence counts as a proof.
     SilenceIsProof,
-    /// Rule 9: a goodbye counts for other incarnations too.
+    /// Rule 9: a goodbye frame also applies to other incarnations of its sender.
     AnyGoodbye,
     /// Rule 11: half of the voters count as a majority.
     HalfIsEnough,
@@ -34,17 +34,17 @@ pub enum Mutation {
     AdoptsAfresh,
     /// Rule 8: a group may run beyond the end of its lease.
     VouchesLonger,
-    /// Rule 12: a new ownership takes the old one's term.
+    /// Rule 12: a new owner reuses the previous owner's term.
     TermReused,
-    /// Rule 10: any echo is fresh.
+    /// Rule 10: an echo counts as fresh regardless of its age.
     StaleEcho,
-    /// Rule 9: a proof is kept when the node has come back.
+    /// Rule 9: the proof that a node is off is kept after the node has returned.
     KeepsProof,
     /// Rule 9: a late fence confirmation applies to a node that has since returned.
     LateFence,
     /// Rule 11: a witness counts as two voters.
     WitnessTwice,
-    /// Rule 8: the watchdog is petted until the lease's end.
+    /// Rule 8: the watchdog is fed until the lease expires.
     PetsToTheEnd,
     /// Rule 4: a grant is sent although saving it failed.
     GrantsUnsaved,
@@ -160,7 +160,7 @@ pub enum PlacementMutation {
 }
 
 impl PlacementMutation {
-    /// All of them.
+    /// All variants.
     pub const ALL: [PlacementMutation; 3] =
         [Self::WishIsVeto, Self::ForgetsFailures, Self::WarningIsFault];
 }
@@ -188,7 +188,7 @@ pub enum FileMutation {
 }
 
 impl FileMutation {
-    /// All of them.
+    /// All variants.
     pub const ALL: [FileMutation; 8] = [
         Self::CutsOnce,
         Self::CommitsUnverified,
@@ -218,7 +218,7 @@ pub enum DiskMutation {
 }
 
 impl DiskMutation {
-    /// All of them.
+    /// All variants.
     pub const ALL: [DiskMutation; 5] = [
         Self::WritesUnrecorded,
         Self::TakesOverStale,

@@ -30,12 +30,12 @@ pub enum BoardRequest {
 /// The witness's settings, which the board stores in flash.
 #[derive(Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct BoardSettings {
-    /// Hash of its name.
+    /// Hash of the board's name.
     pub name: NameHash,
     /// Hash of the cluster's name.
     #[serde(with = "postcard::fixint::le")]
     pub tag: u32,
-    /// Keys by number.
+    /// The keys, each with its number.
     pub keys: Vec<(u8, [u8; 32]), KEYS_MAX>,
 }
 
@@ -54,7 +54,7 @@ pub enum BoardAnswer {
     Identity(BoardIdentity),
     /// The change was written and verified. The board now restarts.
     Done,
-    /// It has a key already: erase it first.
+    /// The board already has a key and must be erased first.
     Provisioned,
     /// Writing to flash failed.
     Flash,
@@ -71,35 +71,35 @@ pub struct BoardIdentity {
     pub board: [u8; BOARD_MAX],
     /// The chip's serial number, if it has one.
     pub serial: Option<u64>,
-    /// Version of its firmware.
+    /// The firmware version.
     pub version: Version,
-    /// Seconds since it started.
+    /// Seconds since the board started.
     pub uptime: u32,
-    /// How often it has started.
+    /// The number of times the board has started.
     pub starts: u32,
-    /// Why it started last.
+    /// The cause of the last start.
     pub cause: Cause,
     /// The supply voltage, if the board can measure it.
     pub millivolts: Option<u16>,
     /// The peak stack usage in bytes, if known.
     pub stack: Option<u16>,
-    /// Bytes of memory that are not stack.
+    /// The memory usage in bytes, excluding the stack.
     pub memory: u16,
     /// Frames with an invalid CRC, on all serial lines.
     pub damaged: u32,
-    /// Its settings without the keys.
+    /// The board's settings, without the keys.
     pub settings: Option<Known>,
 }
 
 /// The non-secret part of [`BoardSettings`].
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Known {
-    /// Hash of its name.
+    /// Hash of the board's name.
     pub name: NameHash,
     /// Hash of the cluster's name.
     #[serde(with = "postcard::fixint::le")]
     pub tag: u32,
-    /// Numbers of its keys.
+    /// The numbers of the board's keys.
     pub keys: Vec<u8, KEYS_MAX>,
 }
 

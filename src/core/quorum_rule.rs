@@ -21,8 +21,8 @@ impl Rule {
         }
     }
 
-    /// Whether an owner needs more than half of the votes. Then an ownership is a lease, which ends
-    /// when the voters no longer renew their votes, and no two nodes can have it at once.
+    /// Whether an owner needs more than half of the votes. If so, ownership is an exclusive lease,
+    /// which expires when the voters stop renewing their votes.
     pub(crate) const fn counts_majority(self) -> bool {
         match self {
             Rule::AssumeDead | Rule::Fencing => false,
@@ -30,7 +30,8 @@ impl Rule {
         }
     }
 
-    /// Whether a node that was silent for `dead` is taken for dead, and its groups are taken over.
+    /// Whether a node that has been silent for `dead` is presumed dead, so that its groups are
+    /// taken over.
     pub(crate) const fn presumes_death(self) -> bool {
         match self {
             Rule::AssumeDead => true,
@@ -38,7 +39,7 @@ impl Rule {
         }
     }
 
-    /// Whether silence alone has consequences: a takeover, or a fence.
+    /// Whether a peer's silence is enough to trigger a takeover or fencing.
     pub(crate) const fn acts_on_silence(self) -> bool {
         match self {
             Rule::AssumeDead | Rule::Fencing => true,
@@ -82,18 +83,18 @@ impl Rule {
         }
     }
 
-    /// Whether a voter that has lost its memory grants nothing until every vote that it may have
-    /// given has ended.
+    /// Whether a voter that has lost its saved state withholds grants until all its possible
+    /// earlier grants have expired.
     pub(crate) const fn waits_without_memory(self) -> bool {
         match self {
-            // Here a node takes a group because it presumes the other one dead or has a proof, not
-            // because of remembered votes: waiting would not make that safer.
+            // Under these rules a takeover relies on the peer being presumed or proven dead, not on
+            // saved votes, so waiting would add no safety.
             Rule::AssumeDead | Rule::Fencing => false,
             Rule::Majority => true,
         }
     }
 
-    /// Whether nothing is claimed before all nodes have shown the same list of voters.
+    /// Whether claims must wait until all nodes have reported the same voter list.
     pub(crate) const fn needs_list_in_force(self) -> bool {
         match self {
             Rule::AssumeDead | Rule::Fencing => false,
@@ -101,8 +102,8 @@ impl Rule {
         }
     }
 
-    /// Whether a proof that a node is off frees a vote for any incarnation of it, not only for the
-    /// one that the proof names.
+    /// Whether a proof that a node is off releases votes granted to any of its incarnations, not
+    /// only to the incarnation named in the proof.
     pub(crate) const fn proof_covers_all(self) -> bool {
         match self {
             Rule::AssumeDead | Rule::Fencing => true,
@@ -110,7 +111,7 @@ impl Rule {
         }
     }
 
-    /// Whether an operator can vouch that a node is off.
+    /// Whether an administrator can confirm that a node is off.
     pub(crate) const fn accepts_confirm_dead(self) -> bool {
         match self {
             Rule::AssumeDead | Rule::Fencing => true,
@@ -118,7 +119,7 @@ impl Rule {
         }
     }
 
-    /// Whether a node may be fenced that was not seen since this machine's start.
+    /// Whether a node may be fenced even if it has not been seen since this machine booted.
     pub(crate) const fn fences_unseen(self) -> bool {
         match self {
             Rule::AssumeDead | Rule::Fencing => false,

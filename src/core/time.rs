@@ -1,11 +1,11 @@
-//! Time as the core sees it: microseconds that the caller passes in.
+//! The core's time types. The caller supplies the current time in microseconds.
 //!
-//! On Linux they are microseconds of `CLOCK_BOOTTIME`, so that a machine's sleep counts as time.
-//! All arithmetic saturates: 64 bits of microseconds are 584,000 years.
+//! On Linux the clock is `CLOCK_BOOTTIME`, so time spent in suspend is included. All arithmetic
+//! saturates; 64 bits of microseconds cover 584,000 years.
 use core::ops::{Add, Sub};
 use serde::{Deserialize, Serialize};
 
-/// A point in time, in microseconds since the machine's start.
+/// A point in time, in microseconds since boot.
 #[derive(
     Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize,
 )]
@@ -20,27 +20,27 @@ pub struct Instant(u64);
 pub struct Duration(u64);
 
 impl Instant {
-    /// The far future: no deadline.
+    /// The latest representable instant, used to mean "no deadline".
     pub const NEVER: Instant = Instant(u64::MAX);
 
-    /// The instant `micros` µs after the machine's start.
+    /// The instant `micros` µs after boot.
     pub const fn from_micros(micros: u64) -> Self {
         Instant(micros)
     }
 
-    /// Microseconds since the machine's start.
+    /// Microseconds since boot.
     pub const fn micros(self) -> u64 {
         self.0
     }
 
-    /// How long ago `earlier` was; zero if it is not in the past.
+    /// The time elapsed from `earlier` to `self`, or zero if `earlier` is later than `self`.
     pub const fn since(self, earlier: Instant) -> Duration {
         Duration(self.0.saturating_sub(earlier.0))
     }
 }
 
 impl Duration {
-    /// No time at all.
+    /// A duration of zero.
     pub const ZERO: Duration = Duration(0);
 
     /// A span of `micros` µs.

@@ -18,11 +18,11 @@ pub(crate) const X86_64: u16 = 62;
 /// The files to install on the card.
 #[derive(Clone, Debug)]
 pub struct CardContents<'a> {
-    /// The program for the card's machine.
+    /// The binary for the machine that will boot from the card.
     pub program: &'a Path,
-    /// Configuration to put there.
+    /// The configuration file to install on the card.
     pub config: Option<&'a Path>,
-    /// Key file to put there.
+    /// The key file to install on the card.
     pub keys: Option<&'a Path>,
     /// Whether the daemon starts at boot.
     pub enable: bool,

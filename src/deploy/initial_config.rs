@@ -12,9 +12,9 @@ pub(crate) const SPLIT_BRAIN: &str = "\
 pub struct InitialConfig {
     /// The cluster's name.
     pub cluster: String,
-    /// Both nodes, this one among them.
+    /// The names of both nodes, including this node.
     pub nodes: [String; 2],
-    /// The network's interface.
+    /// The name of the network interface.
     pub interface: String,
     /// The floating address, with its prefix length.
     pub address: String,

@@ -52,7 +52,7 @@ const CONNECT_TIMEOUT: Duration = Duration::from_secs(5);
 struct CompanionSpec {
     /// Its name in the log, in the list of defects and on the control socket.
     name: &'static str,
-    /// The subcommand of this program.
+    /// The `latido` subcommand that runs the companion.
     command: &'static str,
     /// Describes what does not work while it is down.
     missing: fn() -> Message,

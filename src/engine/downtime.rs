@@ -65,7 +65,7 @@ fn last_activity() -> Option<SystemTime> {
         times.extend(time(path));
         for entry in fs::read_dir(path).into_iter().flatten().flatten() {
             times.extend(time(&entry.path()));
-            // The journal has a directory for each machine.
+            // The systemd journal keeps its files in one subdirectory per machine.
             let inner = path.ends_with("journal").then(|| fs::read_dir(entry.path()).ok());
             times.extend(
                 inner.flatten().into_iter().flatten().flatten().filter_map(|one| time(&one.path())),

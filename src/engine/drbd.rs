@@ -300,7 +300,8 @@ fn is_cut_off(data: &DrbdResource) -> bool {
     !data.primary && apart && data.is_up_to_date() && !data.has_outdated_peer()
 }
 
-/// The node that runs the group of a resource, and was heard after the connection had ended.
+/// The peer that runs the resource's group, if it has been heard from after the DRBD connection
+/// ended.
 fn writer(report: &Report, name: &str, since: Instant) -> Option<String> {
     if report.maintenance.is_some() {
         return None;

@@ -113,18 +113,18 @@ pub(super) struct EngineParts {
     pub(super) roles: super::programs::NotifiedGroups,
 }
 
-/// The loop's state.
+/// The state of the event loop.
 pub(super) struct Engine {
     parts: EngineParts,
     timer: OwnedFd,
-    /// Links whose interface has a carrier (serial lines always).
+    /// The links whose interface has a carrier. Serial links are always included.
     carrier: LinkSet,
     /// Groups that this node cannot run, for lack of an interface, of its own address or of IPVS.
     no_interface: GroupSet,
     no_own_address: GroupSet,
     no_ipvs: GroupSet,
     link_errno: [i32; LINKS_MAX],
-    /// Serial links whose modem lines say that the other end is gone.
+    /// The serial links whose modem lines indicate that the other end is down.
     lines_down: LinkSet,
     /// For each serial link, the number of damaged frames and the time of the last.
     noise: [(u64, Option<Instant>); LINKS_MAX],

@@ -32,7 +32,7 @@ const STACK: usize = 256 << 10;
 /// What the core asks for before a switchover: the group, the next owner, and the job's number.
 pub(super) type CopyOrder = (GroupId, NodeId, JobId);
 
-/// Where the companion `sync` keeps what must outlive a reboot.
+/// The directory for the `sync` companion's persistent state.
 fn place(state_dir: &Path, config: &NodeConfig, me: usize) -> PathBuf {
     let node = config.nodes.get(me).map_or("", String::as_str);
     state_dir.join(format!("sync-{}-{node}", config.cluster.replace('/', "_")))

@@ -1,4 +1,4 @@
-//! The lease gate in front of this engine's addresses, or the reason why there is none.
+//! The lease gate for this engine's addresses, or the reason why it is unavailable.
 use crate::control::Defects;
 use crate::control::facts::GateFact;
 use latido_api::Level;

@@ -124,7 +124,7 @@ impl HealthWatcher {
     }
 }
 
-/// Ends a standby that an earlier version has asked for, as soon as the engine answers.
+/// Ends a health standby left by an earlier version, if the engine is responding.
 fn end_standby(runtime: &Path) {
     let note = runtime.join(NOTE);
     let ended = |mut client: Client| client.order(Order::Fit, &[]).is_ok();
@@ -226,7 +226,7 @@ mod tests {
         assert!(feel(&mut watch, &mut now, &degrees(90), 8).is_empty(), "a moment");
         assert!(feel(&mut watch, &mut now, &degrees(60), 8).is_empty());
         assert_eq!(feel(&mut watch, &mut now, &degrees(90), 20), ["overheating (90 °C)"]);
-        // Between the threshold and five degrees below nothing changes.
+        // Hysteresis: the alarm stays raised within five degrees below the threshold.
         assert!(!feel(&mut watch, &mut now, &degrees(82), 300).is_empty());
         assert!(!feel(&mut watch, &mut now, &degrees(70), 40).is_empty());
         assert!(feel(&mut watch, &mut now, &degrees(70), 60).is_empty());

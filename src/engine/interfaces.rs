@@ -25,7 +25,7 @@ const AGAIN: Timespec = Timespec { tv_sec: 0, tv_nsec: 200_000_000 };
 /// What changed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum SensorEvent {
-    /// The interface of a link has a carrier, or has none.
+    /// Whether a link's interface has a carrier.
     Carrier(LinkId, bool),
     /// A direct link lost its carrier while its interface is up: the peer has no power, or the
     /// cable is unplugged.
@@ -34,7 +34,7 @@ pub(super) enum SensorEvent {
     Gone(LinkId),
     /// A step in outdating a DRBD resource.
     Disk(latido_core::outdating::Step),
-    /// The heartbeat wire of a node changed.
+    /// A node's heartbeat wire toggled.
     Beat(NodeId),
     /// Whether a group's clients can be served through its addresses' interfaces.
     Able(GroupId, bool),
@@ -91,20 +91,20 @@ impl WatchedLink {
 }
 
 struct CarrierWatcher {
-    /// Each link; `None`: a serial line.
+    /// One entry per link, `None` for serial links.
     links: Vec<Option<WatchedLink>>,
     groups: Vec<ServedAddresses>,
     homes: HomeNetworks,
     orders: Orders,
     netlink: NetlinkSocket,
-    /// The interfaces could not be listed; that has to be tried again.
+    /// Listing the interfaces failed and must be retried.
     failed: bool,
     sender: Sender<SensorEvent>,
     observations: Observations,
 }
 
-/// Starts watching. Everything counts as connected until the first report says otherwise; that
-/// report is made before this returns.
+/// Starts watching the interfaces. All are assumed to be connected until the first report, which is
+/// sent before this function returns.
 ///
 /// # Errors
 /// Cannot open a netlink socket or start a thread.
@@ -129,8 +129,8 @@ pub(super) fn watch(
         sender,
         observations,
     };
-    // Changes of addresses matter only where an interface is found by its route. The lifetime of
-    // our own addresses changes several times a second, and would wake this thread each time.
+    // Subscribe to address changes only if an interface is selected by route. Our addresses'
+    // lifetimes are renewed several times a second, which would wake this thread each time.
     let mut monitor =
         if watch.needs_routes() { NetlinkMonitor::open()? } else { NetlinkMonitor::links_only()? };
     watch.update();
@@ -183,7 +183,7 @@ impl CarrierWatcher {
         }
     }
 
-    /// Whether an address names no interface, so that the route to it decides.
+    /// Whether any address has no configured interface, and therefore needs a route lookup.
     fn needs_routes(&self) -> bool {
         let mut addresses = self.groups.iter().flat_map(|group| &group.0);
         addresses.any(|(address, _)| address.interface.is_none())

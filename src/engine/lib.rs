@@ -97,7 +97,7 @@ pub const EXIT_AGAIN: u8 = supervisor::EXIT_AGAIN;
 pub struct EngineOptions {
     /// The configuration.
     pub source: ConfigSource,
-    /// This node's name, if not `uname -n`.
+    /// This node's name. Defaults to `uname -n`.
     pub node: Option<String>,
     /// The runtime directory.
     pub runtime_dir: PathBuf,
@@ -387,7 +387,7 @@ fn introduce(config: &NodeConfig, me: usize, logger: &Logger) {
     }
 }
 
-/// Every group's number.
+/// The ids of the first `groups` groups.
 fn group_ids(groups: usize) -> impl Iterator<Item = GroupId> {
     GroupId::all().take(groups)
 }

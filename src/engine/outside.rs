@@ -96,7 +96,7 @@ impl OutsideChecks {
         }
     }
 
-    /// The checks, for the companion.
+    /// The checks that the companion must run.
     pub(crate) fn tasks(&self) -> Vec<OutsideTask> {
         self.tasks.clone()
     }

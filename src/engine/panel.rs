@@ -43,7 +43,7 @@ impl LampState {
         LampState { owner, standby, alarm: !report.problems.is_empty() }
     }
 
-    /// The engine does not answer.
+    /// The state shown when the engine does not respond.
     const UNKNOWN: LampState = LampState { owner: false, standby: false, alarm: true };
 }
 
@@ -54,7 +54,7 @@ trait PanelBackend {
     fn switch_over(&mut self) -> Result<String, String>;
 }
 
-/// The daemon's own control socket.
+/// A backend that uses the daemon's control socket.
 struct DaemonBackend {
     runtime: PathBuf,
     client: Option<Client>,

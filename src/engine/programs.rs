@@ -82,7 +82,7 @@ pub(super) fn notified_groups(config: &NodeConfig, me: usize) -> NotifiedGroups 
     all.filter(|it| !config.notify_programs(it.1, me).is_empty()).map(|it| (it.0, None)).collect()
 }
 
-/// The programs of an engine, until it ends.
+/// The external programs that run for the lifetime of an engine.
 pub(super) struct Programs {
     runtime: PathBuf,
     /// The environment of hooks and programs.
@@ -340,7 +340,7 @@ impl ProgramJob {
         }
     }
 
-    /// Nothing is wrong with it now.
+    /// Whether the program has run long enough to count as stable, or has finished.
     fn is_stable(&self) -> bool {
         match &self.state {
             ProgramState::Supervised => {
@@ -361,7 +361,7 @@ struct ProgramRunner {
     note: PathBuf,
     defects: Defects,
     conditions: Conditions,
-    /// Which `failfast` program has died lately, and how.
+    /// A description of the recent exit of a `failfast` program, if any.
     died: Option<Message>,
     end: Arc<(Wake, AtomicBool)>,
 }

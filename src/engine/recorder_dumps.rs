@@ -41,7 +41,7 @@ pub(super) struct DumpSender {
     ended: Receiver<()>,
 }
 
-/// What an event means for the records.
+/// How an event affects flight recorder dumps.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum DumpTrigger {
     /// It needs an explanation.
@@ -63,7 +63,7 @@ impl DumpSender {
         }
     }
 
-    /// Waits until all is written.
+    /// Waits up to `LAST` for pending dumps to be written.
     pub(super) fn finish(self) {
         drop(self.events);
         let _ = self.ended.recv_timeout(LAST);
@@ -94,7 +94,7 @@ fn weight(event: Event) -> Option<DumpTrigger> {
     }
 }
 
-/// Starts the thread that writes.
+/// Starts the thread that writes dumps.
 ///
 /// # Errors
 /// Cannot start a thread.
@@ -134,7 +134,7 @@ pub(super) fn start(
     Ok(DumpSender { events, ended })
 }
 
-/// A record that may still grow.
+/// A dump to which later events may still be added.
 #[derive(Default)]
 struct OpenDump {
     path: Option<PathBuf>,
@@ -189,7 +189,7 @@ impl DumpWriter {
         }
     }
 
-    /// Whether a record is to be written for this event.
+    /// Registers an event, and returns whether a dump should be written for it.
     fn take(&mut self, at: Instant, event: Event) -> bool {
         let weight = weight(event);
         let first = self.open.as_ref().and_then(|open| open.reasons.first());
@@ -224,7 +224,7 @@ impl DumpWriter {
         count
     }
 
-    /// How long after an event the record is written.
+    /// The delay between an event and the writing of the dump.
     fn pause(&self) -> std::time::Duration {
         let written = self.open.as_ref().map_or(0, |open| open.written);
         std::time::Duration::from_secs(AFTER_S[written.min(AFTER_S.len() - 1)])

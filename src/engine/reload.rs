@@ -17,7 +17,7 @@ use latido_node::run_dir::RuntimeDir;
 use latido_resource::{GroupChanger, Leftovers};
 use std::sync::{Arc, Mutex};
 
-/// What the control socket's thread needs for a reload.
+/// The state that the control socket's thread needs for a reload.
 pub(super) struct Reload {
     options: EngineOptions,
     config: NodeConfig,

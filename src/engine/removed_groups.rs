@@ -53,11 +53,11 @@ pub(super) fn watch(config: &NodeConfig, place: &Path) -> io::Result<()> {
     thread::start("dismissed", 256 << 10, undo).map(drop)
 }
 
-/// Groups that may still be stopped only because a file lacked them.
+/// Groups that were stopped because an earlier configuration omitted them, and may need restarting.
 #[derive(Default)]
 struct DismissedGroups {
     left: Vec<String>,
-    /// They were seen not to be stopped.
+    /// An earlier poll found that the remaining groups were not stopped.
     free: bool,
     /// Since when all nodes have been alive.
     whole: Option<Instant>,
@@ -70,7 +70,7 @@ impl DismissedGroups {
             std::thread::sleep(pause);
             // Poll ever more slowly: a node may return much later and report the groups as stopped.
             pause = PAUSES.after(pause);
-            // This engine may not answer yet.
+            // The engine may still be starting, so retry on error.
             let ask = || -> Result<Report, ClientError> { Client::connect(place)?.status() };
             let Ok(status) = ask() else { continue };
             let done = self.update(&status, place);

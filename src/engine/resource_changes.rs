@@ -22,10 +22,10 @@ const POLL_INTERVAL: Duration = Duration::from_millis(10);
 /// Every script has reported its status or timed out within this time.
 const PROBE_TIMEOUT: Duration = Duration::from_secs(120);
 
-/// When another node has read a new file, this node notices it within this time plus so many
-/// heartbeat intervals.
+/// The maximum time to detect that a peer has loaded a new configuration: a fixed duration plus a
+/// number of heartbeat intervals.
 const NOTICED: (Duration, u32) = (Duration::from_millis(300), 2);
-/// Within this time it also knows what is in that file: each heartbeat carries a piece of it.
+/// Like `NOTICED`, but for receiving the contents of that configuration, one chunk per heartbeat.
 const KNOWN: (Duration, u32) = (Duration::from_secs(2), 10);
 
 /// A configuration change in progress.
@@ -39,8 +39,8 @@ pub(super) struct ConfigChange {
 }
 
 impl ConfigChange {
-    /// Changes what runs, and leaves the new configuration for the next engine. May take as long as
-    /// scripts do.
+    /// Applies the change to the running resources, and saves the new configuration for the next
+    /// engine. Blocks while resource scripts run.
     pub(super) fn carry_out(&self) -> ControlReply {
         if let Some(refusal) = self.wait_for_probes().or_else(|| self.taken()) {
             return refusal;
@@ -264,7 +264,7 @@ impl ConfigChange {
         }
     }
 
-    /// How `group` changes, if it runs here.
+    /// The changes to apply to `group` if it is running on this node.
     fn step(&self, group: &GroupConfig) -> GroupChange {
         let Some(twin) = twin(group, &self.old, &self.new) else {
             let next = GroupConfig { resources: Vec::new(), ..group.clone() };
@@ -278,7 +278,7 @@ impl ConfigChange {
     }
 }
 
-/// Which resources of `from` are not `within`.
+/// For each resource in `from`, whether it is missing from `within`.
 fn missing(from: &[Resource], within: &[Resource]) -> Vec<bool> {
     let has = |one: &Resource| within.iter().any(|other| is_same(one, other));
     from.iter().map(|one| !has(one)).collect()
@@ -300,8 +300,8 @@ pub(super) fn twin<'a>(
     (origin.name == group.name).then_some(successor)
 }
 
-/// The first of those `groups` that shares the most resources with `group` and whose name is not
-/// among the `others`.
+/// Finds the entry of `groups` that shares the most resources with `group`, skipping names that
+/// occur in `others`. Returns the first in a tie.
 fn closest<'a>(
     group: &GroupConfig,
     groups: &'a [GroupConfig],

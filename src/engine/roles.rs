@@ -41,7 +41,7 @@ pub(super) fn watch(config: &NodeConfig, runtime: &Path, orders: Orders) -> io::
         let mut written = None;
         loop {
             std::thread::sleep(POLL_INTERVAL);
-            // This engine may not answer yet.
+            // The engine may still be starting, so retry on error.
             let status = Client::connect(&runtime).and_then(|mut client| client.status());
             let Ok(status) = status else { continue };
             let seen = seen(&status);

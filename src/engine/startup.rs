@@ -174,7 +174,7 @@ impl Startup<'_> {
         gate
     }
 
-    /// The groups' workers, and what a reload needs of them.
+    /// Starts the groups' workers. Also returns the handles needed for a reload.
     fn resources(
         &self,
         shared: Arc<[AtomicU64]>,
@@ -487,7 +487,7 @@ fn facts(config: &NodeConfig, logger: &Logger, gate: &LeaseGate, started: Instan
     facts
 }
 
-/// Real-time priority and locked memory, as far as they are permitted.
+/// Enables real-time priority and locks memory, where permitted.
 fn become_real_time(config: &NodeConfig, logger: &Logger, messages: &mut MessageTable) -> Realtime {
     let mut realtime = Realtime::default();
     let lend = |priority| supervisor::guardian_pid().map(|pid| sched::lend(pid, priority));

@@ -64,7 +64,7 @@ pub(super) fn of_group(
     (worst, since)
 }
 
-/// The checks, for the companion.
+/// The tracked checks that the companion must run.
 pub(super) fn tasks(facts: &Facts) -> Vec<TrackingTask> {
     let task = |TrackedCheck { condition, track, .. }: &TrackedCheck| TrackingTask {
         condition: condition.clone(),

@@ -29,7 +29,7 @@ pub(super) fn uplinks_of<'a>(
     config.uplinks.iter().filter(has)
 }
 
-/// Rules and routes that the companion sets, for as long as this daemon runs.
+/// The routing rules and routes set by the uplink companion. They last until this daemon exits.
 pub(super) struct UplinkRouting {
     /// This node has uplinks.
     has: bool,
@@ -39,7 +39,8 @@ pub(super) struct UplinkRouting {
 }
 
 impl UplinkRouting {
-    /// Removes what an earlier engine with another configuration has left.
+    /// Creates the handle. If this node has no uplinks, removes the rules and routes left by an
+    /// earlier engine.
     pub(super) fn new(config: &NodeConfig, node: &str, runtime: &Path) -> UplinkRouting {
         let has = uplinks_of(config, node).next().is_some();
         let (companion, over) = (ProcessGroup::default(), AtomicBool::new(false));

@@ -180,7 +180,7 @@ mod tests {
         assert_eq!(list_of(&dir, &["a", "b"]).check(), Ok(VoterListState::New));
         let error = list_of(&dir, &["a", "b", "c", "d", "e"]).check().expect_err("two more");
         assert!(error.contains("one at a time") && error.contains("remove"), "{error}");
-        // A replacement is two changes.
+        // Replacing a voter counts as two changes.
         assert!(list_of(&dir, &["a", "b", "d"]).check().is_err());
     }
 }

@@ -55,7 +55,7 @@ fn gather(config: &NodeConfig, me: usize, place: PathBuf) -> DeskReport {
     }
 }
 
-/// Fills in passwords and certificates.
+/// Loads passwords and certificates from their files into `desk`.
 fn complete(desk: &mut WebConfig, troubles: &mut Vec<Message>) {
     for ddns in &mut desk.ddns {
         ddns.login.password = read_secret(&ddns.login.password_file, troubles);

@@ -1,4 +1,4 @@
-//! Heartbeat wires: a pin changes with every heartbeat, and the other node watches it.
+//! Heartbeat wires: GPIO pins that toggle with every heartbeat and are monitored by the peer.
 //!
 //! A wire carries no frames, so it grants and proves nothing. It only shows that the peer's event
 //! loop is running.

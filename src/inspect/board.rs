@@ -27,9 +27,9 @@ pub struct Profile {
     pub title: String,
     /// Prefixes of its model name in the device tree.
     pub models: Vec<String>,
-    /// Rust targets to build for it, best first.
+    /// The Rust targets for this board, in order of preference.
     pub targets: Vec<String>,
-    /// Names that its network interface has, most likely first.
+    /// Possible names of the board's network interface, most likely first.
     pub interfaces: Vec<String>,
     /// The serial port for the heartbeat cable.
     pub uart: Uart,
@@ -48,7 +48,7 @@ pub struct Profile {
 pub struct Uart {
     /// Its device.
     pub device: String,
-    /// Highest speed, in bit/s.
+    /// The maximum speed, in bit/s.
     pub max: u32,
     /// The voltage level of its pins.
     pub level: String,
@@ -68,7 +68,7 @@ pub struct Uart {
 pub struct BoardWatchdog {
     /// Its device.
     pub device: String,
-    /// The kernel's module.
+    /// The name of the kernel module.
     pub driver: String,
     /// The maximum timeout.
     pub max: String,
@@ -92,11 +92,11 @@ pub struct Gpio {
     pub relay: u32,
     /// Senses the peer's power.
     pub sense: u32,
-    /// Toggles at each heartbeat.
+    /// Output that toggles with each heartbeat.
     pub beat_out: u32,
-    /// The peer's `beat_out`.
+    /// Input connected to the peer's `beat_out`.
     pub beat_in: u32,
-    /// An external watchdog chip.
+    /// Output to an external watchdog chip.
     pub watchdog: Option<u32>,
 }
 
@@ -118,7 +118,7 @@ pub fn all() -> Vec<Profile> {
     PROFILES.iter().map(|text| toml::from_str(text).expect("tested")).collect()
 }
 
-/// The profile of that name.
+/// Returns the profile with the given name.
 ///
 /// # Errors
 /// The name is unknown; the error lists the valid ones.
@@ -132,7 +132,7 @@ pub fn named(name: &str) -> Result<Profile, String> {
 /// The model from the device tree or DMI, and its profile. `root` is the machine's root directory.
 pub fn detect(root: &Path) -> (Option<String>, Option<Profile>) {
     let tree = read(root, "proc/device-tree/model").or_else(|| {
-        // Some kernels show it only here.
+        // Some kernels expose the model only at this path.
         read(root, "sys/firmware/devicetree/base/model")
     });
     if let Some(model) = tree {

@@ -53,7 +53,7 @@ pub fn is_console(device: &Path) -> bool {
     consoles.lines().any(|line| line.split_whitespace().next() == Some(name))
 }
 
-/// The modem lines; `None`: this device has none.
+/// Reads the modem lines. Returns `None` if the device has none or cannot be opened.
 pub fn lines(device: &Path) -> Option<LineLevels> {
     use serialport::SerialPort;
     let port = serialport::TTYPort::open(&serialport::new(device.to_str()?, 9600));

@@ -14,7 +14,7 @@ use std::time::{Duration, Instant};
 
 /// Bytes buffered per direction. The sender blocks when the buffer is full.
 const BUFFER_MAX: usize = 4096;
-/// A UART's FIFO: bytes are delivered in pieces of about this size.
+/// The size of the simulated UART FIFO. Bytes are delivered in chunks of about this size.
 const FIFO: usize = 16;
 /// Polling interval for an end that no process has open.
 const CLOSED_PAUSE: Duration = Duration::from_millis(5);
@@ -22,9 +22,9 @@ const CLOSED_PAUSE: Duration = Duration::from_millis(5);
 /// One of a cable's two ends.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum CableEnd {
-    /// At the node named first.
+    /// The end at the cable's first node.
     First,
-    /// At the node named second.
+    /// The end at the cable's second node.
     Second,
 }
 
@@ -53,7 +53,7 @@ pub struct NullModem {
 struct CableState {
     /// Bytes per second, or `None` for no limit.
     speed: Option<f64>,
-    /// Where the nodes find their devices: links to the pseudo-terminals.
+    /// The device paths that the nodes open, which are symlinks to the pseudo-terminals.
     paths: [PathBuf; 2],
     masters: [Option<Arc<OwnedFd>>; 2],
     /// Per end: whether a process had the device open at the last read.
@@ -116,7 +116,7 @@ impl NullModem {
         Ok(cable)
     }
 
-    /// The device at an end.
+    /// The path of the device at `end`.
     pub fn path(&self, end: CableEnd) -> PathBuf {
         self.lock().paths[end.index()].clone()
     }
@@ -153,7 +153,7 @@ impl NullModem {
         self.wake();
     }
 
-    /// Plugs it in again, as a new device under the same name.
+    /// Reconnects `end` as a new device with the same path.
     pub fn plug(&self, end: CableEnd) -> LabResult<()> {
         self.unplug(end);
         let mut state = self.lock();
@@ -301,7 +301,7 @@ fn read_loop(
     }
 }
 
-/// Waits until there is something to read, another thread wakes this one, or the pause is over.
+/// Blocks until `line` is readable, `wake` is signalled, or `pause` elapses.
 fn wait(line: Option<&OwnedFd>, wake: &OwnedFd, pause: Option<Duration>) -> bool {
     let mut fds = vec![PollFd::new(wake, PollFlags::IN)];
     fds.extend(line.map(|line| PollFd::new(line, PollFlags::IN)));
@@ -357,7 +357,7 @@ mod tests {
     use std::fs::File;
     use std::io::{Read, Write};
 
-    /// A cable in a directory of its own, removed with it.
+    /// A cable in a temporary directory that is removed on drop.
     struct Fixture {
         cable: NullModem,
         _dir: TempDir,
@@ -384,7 +384,7 @@ mod tests {
         }
     }
 
-    /// Reads until `length` bytes have come.
+    /// Reads until `length` bytes have arrived.
     fn read(file: &mut File, length: usize) -> Vec<u8> {
         let mut all = Vec::new();
         let _ = crate::wait::until(Duration::from_secs(5), "bytes", || {

@@ -8,7 +8,7 @@ use std::path::{Path, PathBuf};
 use std::process::{Child, ChildStdin, Command, ExitCode, Stdio};
 use std::sync::atomic::{AtomicU32, Ordering};
 
-/// Lines shown of each log when a test has failed.
+/// The number of lines printed from the end of each log when a test fails.
 const LOG_TAIL_LINES: usize = 80;
 
 /// A temporary directory, removed on drop or when the process is killed: the sweeper detects EOF on
@@ -76,7 +76,7 @@ impl Drop for ScratchDir {
     }
 }
 
-/// Removes the directory named by the argument as soon as standard input ends.
+/// Waits for EOF on standard input, then removes the directory named by the argument.
 pub(super) fn main(mut args: impl Iterator<Item = String>) -> ExitCode {
     let Some(path) = args.next() else {
         let _ = writeln!(stderr(), "latido lab-sweep: for internal use by the laboratory");

@@ -240,7 +240,7 @@ impl ClientLoop {
             let length = match socket.recv(&mut buffer) {
                 Ok(length) => length,
                 Err(why) if why.kind() == ErrorKind::WouldBlock => return,
-                // An ICMP error of an earlier datagram; reading has cleared it.
+                // Ignore ICMP errors caused by earlier datagrams. The read has cleared the error.
                 Err(_) => continue,
             };
             let Some((number, server)) = buffer[..length].split_first_chunk::<8>() else {
@@ -321,7 +321,7 @@ fn advance(open: &mut OpenRequest) -> RequestState {
     }
 }
 
-/// The first line of a complete answer's body.
+/// The first line of the body of a complete HTTP response.
 fn body(reply: &[u8]) -> Option<String> {
     let text = std::str::from_utf8(reply).ok()?;
     if !text.starts_with("HTTP/1.") {

@@ -37,7 +37,7 @@ impl Node {
     /// As [`Node::ask`].
     pub fn status(&self) -> LabResult<Value> {
         let reply = self.ask(&json!({ "command": "status" }))?;
-        // The status itself, with or without an envelope.
+        // Accept the status with or without an enclosing object.
         match reply.get("status") {
             Some(status) => Ok(status.clone()),
             None if reply.get("nodes").is_some() => Ok(reply),

@@ -1,11 +1,11 @@
 //! The laboratory's errors and their messages.
 use std::fmt;
 
-/// Says what failed, where, and why.
+/// An error that describes what failed, where, and why.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct LabError(String);
 
-/// A result of the laboratory.
+/// The result type of laboratory operations.
 pub type LabResult<T> = std::result::Result<T, LabError>;
 
 impl LabError {
@@ -25,7 +25,7 @@ impl std::error::Error for LabError {}
 
 /// Prefixes an error with the operation that failed.
 pub trait ErrorContext<T> {
-    /// `doing` is a phrase such as `creating the bridge lan`.
+    /// Adds context to an error. `doing` is a phrase such as `creating the bridge lan`.
     fn doing(self, doing: impl fmt::Display) -> LabResult<T>;
 }
 

@@ -28,9 +28,9 @@ const FAST_DEAD: Duration = Duration::from_secs(1);
 /// A pair's Heartbeat files, and the network layout derived from them.
 #[derive(Clone, Debug)]
 pub struct HeartbeatFiles {
-    /// For each node: the texts of [`FILES`].
+    /// The contents of [`FILES`] for each node.
     texts: [[String; 3]; 2],
-    /// The preferred one first.
+    /// The node names, starting with the preferred node.
     nodes: [String; 2],
     /// Interfaces that heartbeats use.
     heard: Vec<String>,
@@ -116,7 +116,7 @@ impl HeartbeatFiles {
         &self.notes
     }
 
-    /// The nodes' names, the preferred one first.
+    /// The node names, starting with the preferred node.
     pub fn nodes(&self) -> [String; 2] {
         self.nodes.clone()
     }
@@ -132,7 +132,7 @@ impl HeartbeatFiles {
         networks.chain(serial).collect()
     }
 
-    /// Silence after which a node is dead.
+    /// How long a node may be silent before it is considered dead.
     pub fn dead(&self) -> Duration {
         self.dead
     }
@@ -161,7 +161,7 @@ impl HeartbeatFiles {
         Ok(pair)
     }
 
-    /// Builds the laboratory with the copied files in it; nothing is switched on yet.
+    /// Builds the laboratory and copies the files into it, without powering on any node.
     ///
     /// # Errors
     /// As [`HeartbeatFiles::start`].
@@ -254,7 +254,7 @@ impl Pair {
         text.lines().map(str::to_owned).collect()
     }
 
-    /// A node's Heartbeat files as seen from outside, if it has them.
+    /// The host path of a node's Heartbeat configuration directory, if it exists.
     pub fn ha_dir(&self, node: &str) -> Option<PathBuf> {
         let dir = self.lab.node(node).dir().join(ETC).join("ha.d");
         dir.is_dir().then_some(dir)
@@ -309,7 +309,8 @@ fn preferred_first(config: &NodeConfig) -> Option<[String; 2]> {
     Some([one.clone(), two.clone()])
 }
 
-/// The directories with an `ha.cf`: `dir` itself, or two in it, one for each node.
+/// The directories that contain an `ha.cf`: either `dir` itself, or two subdirectories, one per
+/// node.
 ///
 /// # Errors
 /// `dir` cannot be read or has neither layout.
@@ -328,7 +329,7 @@ pub fn directories(dir: &Path) -> LabResult<Vec<PathBuf>> {
     Ok(inner)
 }
 
-/// The interfaces that the links are on, in the order of the file.
+/// The interfaces used by the links, in configuration order.
 fn heartbeat_interfaces(config: &NodeConfig) -> Vec<String> {
     let mut found: Vec<String> = Vec::new();
     for interface in config.links.iter().filter_map(|link| link.medium.interface()) {
@@ -495,9 +496,9 @@ mod tests {
             |hacf: &str, address: &str| copy_of(&[(hacf, &format!("one {address}\n"))]).interfaces;
         // web-mail-dns: a serial cable and a private Ethernet; the address names no interface.
         assert_eq!(of("serial /dev/ttyS0\nbcast eth1\n", "10.0.0.100"), ["eth0", "eth1"]);
-        // web-two-routers: two devices on one line, the address names one.
+        // web-two-routers: one line lists two interfaces, and the address specifies one of them.
         assert_eq!(of("bcast eth0 eth2 # both\n", "10.0.0.100/24/eth0"), ["eth0", "eth2"]);
-        // web-two-vms: one interface for everything.
+        // web-two-vms: all links and the address share one interface.
         let one = "bcast ens18\nmcast ens18 225.0.0.1 694 1 0\nucast ens18 10.0.0.2\nudp ens18\n";
         assert_eq!(of(one, "10.0.0.100"), ["ens18"]);
     }
@@ -510,7 +511,8 @@ mod tests {
         let copy = copy_of(&[(&one, resources), (&two, resources)]);
         let ip = |last| Ipv4Addr::new(172, 23, 19, last);
         assert_eq!((copy.own, copy.client), ([ip(46), ip(47)], ip(1)));
-        // One file for both: it names the second node; the first gets a free address.
+        // A shared file gives only the second node's address, so the first node gets an unused
+        // address.
         let copy = copy_of(&[(&to("192.168.0.21"), "one 192.168.0.20\n")]);
         assert_eq!(copy.own, [Ipv4Addr::new(192, 168, 0, 1), Ipv4Addr::new(192, 168, 0, 21)]);
     }
@@ -544,7 +546,8 @@ mod tests {
         }
     }
 
-    /// Notes, paths, nodes and the addresses of all machines.
+    /// Each sample's name and expected description: notes, links, nodes and the addresses of all
+    /// machines.
     const SAMPLES: [(&str, &str); 5] = [
         (
             "pi-and-laptop",

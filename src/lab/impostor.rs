@@ -14,7 +14,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::thread::JoinHandle;
 use std::time::Duration;
 
-/// Ethernet header and ARP packet.
+/// The combined length of an Ethernet header and an ARP packet.
 const LENGTH: usize = 42;
 const SENDER: std::ops::Range<usize> = 22..32;
 const TARGET: std::ops::Range<usize> = 32..42;

@@ -22,7 +22,7 @@ pub(super) const MESSAGE_MAX: usize = 64 * 1024;
 /// The environment that a node's processes see.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub(super) struct NodeSetup {
-    /// Its host name.
+    /// The node's host name.
     pub(super) name: String,
     /// The file to mount on `/proc/sys/kernel/random/boot_id`.
     pub(super) boot_id: PathBuf,
@@ -57,7 +57,7 @@ pub(super) enum InitReport {
     Started { id: u64, pid: i32 },
     /// The process could not be started.
     Failed { id: u64, why: String },
-    /// A process has ended: exit code, or the signal that killed it.
+    /// A process has exited with `code`, or was killed by `signal`.
     Ended { pid: i32, code: Option<i32>, signal: Option<i32> },
 }
 
@@ -150,7 +150,7 @@ fn start(launch: &LabLaunch) -> LabResult<i32> {
     i32::try_from(child.id()).doing("process ID")
 }
 
-/// Reaps children, adopted ones included, until none is left.
+/// Reaps all children, including adopted orphans, until none remain.
 fn reap_all(starting: &Mutex<()>) {
     let peek = WaitIdOptions::EXITED | WaitIdOptions::NOWAIT;
     loop {

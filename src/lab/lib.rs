@@ -136,7 +136,7 @@ impl Lab {
         &self.nodes
     }
 
-    /// The node of this name.
+    /// Returns the node with the given name.
     ///
     /// # Panics
     /// When the plan has no such node.
@@ -166,8 +166,8 @@ impl Lab {
         self.network(network)?.relay()
     }
 
-    /// Separates the nodes from each other in a network, or joins them again. Clients still reach
-    /// all of them, and no carrier is lost.
+    /// Partitions the nodes of a network from each other, or reconnects them. Clients still reach
+    /// all nodes, and no carrier is lost.
     ///
     /// # Errors
     /// When there is no such network.
@@ -239,7 +239,7 @@ impl Lab {
         self.dir().join(node::DEV).join(device_name(number))
     }
 
-    /// Which node had which address when.
+    /// The history of address ownership.
     pub fn ownership(&self) -> &Ownership {
         &self.ownership
     }
@@ -277,7 +277,7 @@ fn device_name(number: usize) -> String {
     format!("ttyUSB{number}")
 }
 
-/// The interfaces of a machine, with Ethernet addresses that stay the same over reboots.
+/// A machine's interfaces, with MAC addresses that are stable across reboots.
 fn plugs(
     machine: &plan::Machine,
     number: usize,
@@ -299,7 +299,7 @@ fn plugs(
     machine.ports.iter().enumerate().map(plug).collect()
 }
 
-/// The cables between switches.
+/// Creates the cables between switches.
 fn trunks(plan: &LabPlan, hub: &Hub, networks: &[Arc<LabNetwork>]) -> LabResult<Vec<LabTrunk>> {
     let find = |name: &String| {
         let found = networks.iter().find(|network| network.name() == name);

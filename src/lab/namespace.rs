@@ -1,4 +1,4 @@
-//! A network namespace with a thread that lives in it.
+//! A network namespace with a dedicated thread that runs inside it.
 use super::error::{ErrorContext, LabError, LabResult};
 
 use std::fs::File;
@@ -21,7 +21,7 @@ pub struct Namespace {
 }
 
 impl Namespace {
-    /// A new, empty namespace. `name` is for messages and the thread's name.
+    /// Creates an empty namespace. `name` is used in messages and in the thread's name.
     pub fn new(name: &str) -> LabResult<Namespace> {
         let (jobs, queue) = channel::<NamespaceJob>();
         let (report, arrived) = channel();
@@ -46,14 +46,14 @@ impl Namespace {
         Ok(Namespace { file, jobs: Some(jobs), thread: Some(thread) })
     }
 
-    /// Runs `job` in the namespace and returns what it returns.
+    /// Runs `job` in the namespace and returns its result.
     ///
     /// # Panics
     /// When `job` panicked, in this call or an earlier one.
     pub fn run<T: Send + 'static>(&self, job: impl FnOnce() -> T + Send + 'static) -> T {
         let (report, arrived) = channel();
         let job: NamespaceJob = Box::new(move || {
-            // The caller waits below; it cannot have gone away.
+            // Cannot fail: the caller blocks on the receiver below.
             let _ = report.send(job());
         });
         let sent = self.jobs.as_ref().is_some_and(|jobs| jobs.send(job).is_ok());

@@ -119,7 +119,7 @@ impl LabNetwork {
         &self.name
     }
 
-    /// Runs a cable from the switch to a machine and sets up the machine's end.
+    /// Connects a machine to the switch and configures the machine's interface.
     pub(super) fn connect(
         &self,
         machine: &str,
@@ -133,7 +133,7 @@ impl LabNetwork {
         let mut hub = self.hub.netlink();
         let plugged = old.as_ref().map_or(0, |port| port.plugged) + 1;
         if let Some(port) = old {
-            // It may have vanished with the machine's namespace.
+            // Ignore errors: the port may have been deleted with the machine's namespace.
             let _ = hub.0.delete_link(port.index);
         }
         let name = format!("port{machine_number}n{}p{plugged}", self.number);
@@ -157,7 +157,7 @@ impl LabNetwork {
         Ok(())
     }
 
-    /// Pulls a machine's cable (its interface loses the carrier), or plugs it in.
+    /// Plugs in or unplugs a machine's cable. When unplugged, the interface loses its carrier.
     pub(super) fn set_cable(&self, machine: &str, plugged: bool) -> LabResult<()> {
         let index = self.port(machine)?;
         let mut ports = self.ports();
@@ -265,7 +265,7 @@ fn set_up_machine(namespace: &Namespace, plug: &Plug) -> LabResult<()> {
     netlink.0.set_up(index, true).doing("its interface")
 }
 
-/// Switches on the loopback interface of a new namespace.
+/// Brings up the loopback interface of a new namespace.
 pub(super) fn set_up_loopback(namespace: &Namespace) -> LabResult<()> {
     let mut netlink = open_netlink(namespace)?;
     let found = netlink.0.link("lo").doing("the loopback interface")?;

@@ -19,7 +19,7 @@ use std::sync::{Arc, Condvar, Mutex, MutexGuard, PoisonError};
 use std::thread::JoinHandle;
 use std::time::{Duration, Instant};
 
-/// How long a node may take to start itself or a process. Busy machines are slow.
+/// Timeout for booting a node or starting a process, long enough for a heavily loaded host.
 const START_MAX: Duration = Duration::from_secs(20);
 
 /// A node's subdirectory for serial devices. The node sees it directly under the laboratory's
@@ -53,7 +53,7 @@ struct Boot {
     next_id: u64,
 }
 
-/// What process 1 has reported.
+/// The reports received from the node's process 1.
 #[derive(Debug, Default)]
 struct ProcessTable {
     ready: Option<std::result::Result<Vec<String>, String>>,
@@ -103,7 +103,7 @@ impl Node {
         &self.dir
     }
 
-    /// Its runtime directory: empty after each start, as a tmpfs is.
+    /// The node's runtime directory. Like a tmpfs, it is empty after each boot.
     pub fn runtime_dir(&self) -> PathBuf {
         self.dir.join("run")
     }
@@ -247,7 +247,7 @@ impl Node {
         init.map(process::descendants).unwrap_or_default()
     }
 
-    /// The daemon: a process started here whose command line contains the word `run`.
+    /// Finds the daemon: a child of the node's process 1 whose command line contains `run`.
     pub fn daemon(&self) -> Option<NodeProcess> {
         let init = self.lock().as_ref().map(|boot| boot.init)?;
         let ours = |one: &NodeProcess| {
@@ -313,8 +313,8 @@ impl Node {
         }
     }
 
-    /// Pulls a cable out of the node (both its interface and the switch's port lose the carrier),
-    /// or plugs it in.
+    /// Plugs in or unplugs the node's cable. When unplugged, both the node's interface and the
+    /// switch port lose their carrier.
     ///
     /// # Errors
     /// When the node has no port in that network.
@@ -347,7 +347,7 @@ impl Node {
         self.cables.first().map(|(cable, end)| cable.path(*end))
     }
 
-    /// Runs `job` in the node's network namespace: opens sockets there, changes addresses.
+    /// Runs `job` in the node's network namespace, for example to open sockets or change addresses.
     ///
     /// # Errors
     /// When the node is off.

@@ -18,7 +18,7 @@ pub struct Holding {
     pub node: String,
     /// The address.
     pub address: IpAddr,
-    /// The index of its interface.
+    /// The index of the interface that has the address.
     pub interface: u32,
     /// The prefix length. While it is being changed, the address may be assigned with both lengths.
     pub prefix: u8,
@@ -28,7 +28,7 @@ pub struct Holding {
     pub until: Option<Instant>,
 }
 
-/// The history of all addresses.
+/// The ownership history of all addresses.
 #[derive(Clone, Debug, Default)]
 pub struct Ownership {
     holdings: Arc<Mutex<Vec<Holding>>>,
@@ -59,7 +59,7 @@ impl Ownership {
         self.lock().clone()
     }
 
-    /// The nodes that have an address now.
+    /// The nodes that currently have `address`.
     pub fn holders(&self, address: IpAddr) -> Vec<String> {
         let open = |holding: &&Holding| holding.address == address && holding.until.is_none();
         self.lock().iter().filter(open).map(|holding| holding.node.clone()).collect()
@@ -251,7 +251,7 @@ mod tests {
         let later = held(&history, at(95), at(150));
         assert_eq!(later.both, Duration::from_millis(5));
         assert_eq!((later.nobody, later.arrivals), (Duration::ZERO, 0));
-        // The same address twice on one node is one owner.
+        // A node that has the same address twice counts as one owner.
         let twice = [hold("pi", at(0), None), hold("pi", at(10), None)];
         assert_eq!(held(&twice, at(0), at(20)).both, Duration::ZERO);
     }

@@ -31,7 +31,7 @@ pub struct PairSettings {
     pub nodes: [String; 2],
     /// The heartbeat interval.
     pub interval: Duration,
-    /// Silence after which a node is dead.
+    /// How long a node may be silent before it is considered dead.
     pub dead: Duration,
     /// How long a starting node waits for its peer.
     pub initial_dead: Duration,
@@ -65,7 +65,8 @@ pub enum PairLink {
 }
 
 impl Default for PairSettings {
-    /// All three links, 100 ms, 1 s, automatic failback after 1 s, a client over HTTP.
+    /// Uses all three links, a 100 ms interval, a 1 s dead time, automatic failback after 1 s, and
+    /// an HTTP client.
     fn default() -> PairSettings {
         PairSettings {
             nodes: ["pi".into(), "laptop".into()],
@@ -145,7 +146,7 @@ impl PairSettings {
 /// Where the daemons find their configuration.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) enum ConfigFormat {
-    /// One `latido.toml` for all.
+    /// A single `latido.toml` shared by all nodes.
     Toml(PathBuf),
     /// A directory of Heartbeat files. Each node has its own copy mounted at this path.
     Heartbeat(PathBuf),
@@ -164,7 +165,7 @@ pub struct Pair {
     pub(super) address: IpAddr,
     pub(super) group: String,
     pub(super) dead: Duration,
-    /// Where the service listens.
+    /// The port on which the service listens.
     pub(super) port: u16,
 }
 
@@ -173,11 +174,11 @@ pub struct Pair {
 pub struct StepResult {
     /// The step's name.
     pub name: String,
-    /// Owner before and after.
+    /// The owner before and after the step.
     pub owners: [Option<String>; 2],
     /// Time from the action until only the new owner had the address.
     pub moved_after: Option<Duration>,
-    /// What the client missed.
+    /// The interruption of service that the client observed.
     pub missed: Missed,
     /// Ownership of the address since the action.
     pub held: HoldingStats,
@@ -186,15 +187,15 @@ pub struct StepResult {
 /// The expected result of a step.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Expect {
-    /// This node serves.
+    /// The named node serves the address.
     Owner(String),
-    /// Nothing moves for this long.
+    /// The owner does not change for the given duration.
     Nothing(Duration),
 }
 
 impl Pair {
-    /// Builds a laboratory and starts the service, the daemons and the client in it. The daemons
-    /// have then been started, but own nothing yet: see [`Pair::ready`].
+    /// Builds a laboratory and starts the service, the daemons and the client in it. Returns before
+    /// the daemons own any group; see [`Pair::ready`].
     ///
     /// # Errors
     /// The laboratory cannot be created, or a daemon does not start.
@@ -284,14 +285,14 @@ impl Pair {
         Ok(owner)
     }
 
-    /// The one node that has the address; `None`: none or several.
+    /// The node that has the address, or `None` unless exactly one node has it.
     pub fn owner(&self) -> Option<String> {
         let mut holders = self.lab.ownership().holders(self.address);
         holders.dedup();
         if holders.len() == 1 { holders.pop() } else { None }
     }
 
-    /// The other node.
+    /// Returns the name of the peer of node `name`.
     pub fn peer_of(&self, name: &str) -> String {
         self.names[usize::from(self.names[0] == name)].clone()
     }
@@ -364,7 +365,7 @@ impl Pair {
         client.missed(from, to)
     }
 
-    /// Gives a command to a node's daemon and waits for its outcome.
+    /// Sends a command to a node's daemon and waits for the result.
     ///
     /// # Errors
     /// The daemon is unreachable or refuses the command.
@@ -377,7 +378,7 @@ impl Pair {
         Err(LabError::new(format!("{node} refuses `{command}`: {reply}")))
     }
 
-    /// Switches a node on again, with its service and its daemon.
+    /// Powers a node on and starts its service and daemon.
     pub fn power_on(&self, name: &str) -> LabResult<()> {
         let node = self.lab.node(name);
         node.power_on()?;
@@ -391,7 +392,7 @@ impl Pair {
         self.address
     }
 
-    /// The name of the group with the address.
+    /// The name of the group that contains the floating address.
     pub fn group(&self) -> &str {
         &self.group
     }

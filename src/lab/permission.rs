@@ -29,7 +29,7 @@ pub fn acquire() -> LabResult<()> {
     if uid.is_root() && capable() {
         return Ok(());
     }
-    // A thread that has ended may still be counted for a moment.
+    // Retry, because the kernel may briefly still count a thread that has exited.
     let outcome = retry_while_thread_ends(namespace::new_user);
     outcome.map_err(|why| {
         let who = if uid.is_root() { "root without CAP_SYS_ADMIN" } else { "not root" };

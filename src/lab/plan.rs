@@ -2,10 +2,10 @@
 use std::net::IpAddr;
 use std::path::PathBuf;
 
-/// The plan of a laboratory.
+/// The description of a laboratory's machines, networks and cables.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct LabPlan {
-    /// The `latido` program: nodes are run by its hidden subcommands.
+    /// The `latido` binary, whose hidden subcommands run the nodes.
     pub program: PathBuf,
     /// The networks.
     pub networks: Vec<Network>,
@@ -33,7 +33,7 @@ pub struct Network {
 pub struct Trunk {
     /// Its name.
     pub name: String,
-    /// The networks that it joins.
+    /// The networks that the trunk connects.
     pub between: [String; 2],
 }
 
@@ -49,7 +49,7 @@ pub enum Switch {
 /// A machine.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Machine {
-    /// Its host name.
+    /// The machine's host name.
     pub name: String,
     /// Its interfaces.
     pub ports: Vec<MachinePort>,
@@ -62,23 +62,23 @@ pub struct MachinePort {
     pub network: String,
     /// The interface name, at most 15 bytes.
     pub interface: String,
-    /// Its addresses with prefix lengths.
+    /// The interface's addresses, with their prefix lengths.
     pub addresses: Vec<(IpAddr, u8)>,
 }
 
 /// A null-modem cable.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Cable {
-    /// The nodes that it joins.
+    /// The nodes that the cable connects.
     pub between: [String; 2],
     /// The baud rate, or `None` for no limit.
     pub baud: Option<u32>,
 }
 
 impl LabPlan {
-    /// Two nodes with a LAN on `eth0` (10.77.0.1 and 10.77.0.2 of /24), a crossover on `eth1`
-    /// (10.78.0.1 and .2) and a null-modem cable of 115200 baud; on the LAN also a client `client`
-    /// with 10.77.0.3.
+    /// Two nodes with a LAN on `eth0` (10.77.0.1/24 and 10.77.0.2/24), a crossover cable on `eth1`
+    /// (10.78.0.1 and 10.78.0.2) and a null-modem cable at 115200 baud. A client named `client` has
+    /// 10.77.0.3 on the LAN.
     pub fn pair(program: impl Into<PathBuf>, nodes: [&str; 2]) -> LabPlan {
         let network = |name: &str| Network { name: name.into(), switch: Switch::Bridge };
         let port = |network: &str, interface: &str, address: [u8; 4]| MachinePort {
@@ -125,5 +125,5 @@ impl LabPlan {
 pub const LAN: &str = "lan";
 /// The private network between the two nodes.
 pub const CROSSOVER: &str = "crossover";
-/// The pair's client.
+/// The host name of the pair's client.
 pub const CLIENT: &str = "client";

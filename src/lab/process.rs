@@ -12,13 +12,13 @@ pub struct NodeProcess {
     pub inner_pid: i32,
     /// Its parent's PID as the laboratory sees it.
     pub parent: i32,
-    /// Its command line; empty for a zombie.
+    /// The command line, which is empty for a zombie.
     pub command: Vec<String>,
-    /// The kernel's letter for its state: `S` sleeping, `T` stopped, `Z` zombie …
+    /// The kernel's process state code, such as `S` (sleeping), `T` (stopped) or `Z` (zombie).
     pub state: char,
 }
 
-/// Every descendant of `root`, parents before children; `root` itself is not among them.
+/// All descendants of `root`, excluding `root` itself, with parents before their children.
 pub fn descendants(root: i32) -> Vec<NodeProcess> {
     let Ok(entries) = fs::read_dir("/proc") else { return Vec::new() };
     let all: Vec<NodeProcess> = entries
@@ -62,9 +62,10 @@ fn read(pid: i32) -> Option<NodeProcess> {
 /// A process's resource usage.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Usage {
-    /// CPU time since it started, user and system.
+    /// The total user and system CPU time of the process.
     pub cpu: Duration,
-    /// Proportional set size in KiB: its memory, shared pages divided among their users.
+    /// Proportional set size in KiB: resident memory, with shared pages divided among the processes
+    /// that map them.
     pub pss_kib: u64,
 }
 

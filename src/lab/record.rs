@@ -8,7 +8,7 @@ const KEPT_MAX: usize = 2_000_000;
 /// One request.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct Attempt {
-    /// When it was sent.
+    /// When the request was sent.
     pub(super) asked: Instant,
     /// The time of the answer and the server's index; `None` if the request timed out.
     pub(super) answer: Option<(Instant, u8)>,
@@ -36,7 +36,7 @@ pub struct AnsweredRequest {
 /// A client's outage statistics for a period.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Missed {
-    /// Requests sent in the period whose outcome is known.
+    /// The number of requests that were sent in the period and have a known outcome.
     pub asked: u64,
     /// Requests that failed or timed out.
     pub unanswered: u64,
@@ -44,7 +44,7 @@ pub struct Missed {
     pub silence: Duration,
     /// The longest gap between requests. A `silence` up to this length may be caused by the client.
     pub own_pause: Duration,
-    /// Answers to requests of the period, by server.
+    /// The number of the period's requests that each server answered.
     pub served: BTreeMap<String, u64>,
     /// The servers that answered, in request order, without consecutive duplicates.
     pub order: Vec<String>,
@@ -124,8 +124,8 @@ impl ClientLog {
         missed
     }
 
-    /// The longest stretch without an answer that began in the period; one that has not ended by
-    /// `to` counts until `to`.
+    /// The longest gap between answers that began in the period. A gap that is still open at `to`
+    /// is measured up to `to`.
     fn silence(&self, from: Instant, to: Instant) -> Duration {
         let mut longest = Duration::ZERO;
         let mut last: Option<Instant> = None;
@@ -208,7 +208,7 @@ mod tests {
         let start = Instant::now();
         let record = record(start, 300, |ms| (ms < 100).then_some("pi"));
         assert_eq!(record.missed(start, at(start, 300)).silence, Duration::from_millis(201));
-        // A later period in which nobody answers is silent throughout.
+        // A later period without any answers counts as one gap of its full length.
         let later = record.missed(at(start, 150), at(start, 300));
         assert_eq!(later.silence, Duration::from_millis(150));
         assert_eq!(later.unanswered, 150);

@@ -14,10 +14,10 @@ use std::time::{Duration, Instant};
 
 /// The capacity of the delay queue. Further frames are dropped.
 const DELAYED_MAX: usize = 65_536;
-/// Frames kept by a recording; later ones are not recorded.
+/// The maximum number of frames in a recording. Later frames are not recorded.
 const RECORDED_MAX: usize = 262_144;
 const WAKE: u64 = u64::MAX;
-/// Frames taken from one port before the others have their turn.
+/// The maximum number of frames read from one port before serving the other ports.
 const BURST: usize = 64;
 
 /// Faults applied to the frames from one port to another.
@@ -34,7 +34,7 @@ pub struct Impairment {
 }
 
 impl Impairment {
-    /// Nothing gets through.
+    /// Drops all frames.
     pub const LOST: Impairment =
         Impairment { loss: 1.0, doubled: 0.0, delay: Duration::ZERO, jitter: Duration::ZERO };
 
@@ -51,7 +51,7 @@ pub struct CapturedFrame {
     pub at: Instant,
     /// The sending machine.
     pub from: String,
-    /// The frame, from its Ethernet header on.
+    /// The frame, including its Ethernet header.
     pub frame: Vec<u8>,
 }
 
@@ -105,7 +105,7 @@ impl PartialOrd for Delayed {
 }
 
 impl RelaySwitch {
-    /// A switch without ports.
+    /// Creates a switch without ports.
     pub fn new() -> LabResult<RelaySwitch> {
         let make = || {
             let poll = epoll::create(CreateFlags::CLOEXEC)?;

@@ -85,7 +85,7 @@ struct DemoService {
     listener: TcpListener,
     echoes: Vec<UdpSocket>,
     open: Vec<Option<TcpStream>>,
-    /// Slots in use, oldest first; a slot may have been closed meanwhile.
+    /// The slots in use, oldest first. May include slots that have since been closed.
     order: VecDeque<usize>,
     answer: String,
     name: String,

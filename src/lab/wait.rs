@@ -1,4 +1,4 @@
-//! Waiting for conditions instead of sleeping.
+//! Helpers that wait for a condition instead of sleeping for a fixed time.
 use super::error::{LabError, LabResult};
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};

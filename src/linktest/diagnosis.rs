@@ -16,11 +16,11 @@ pub enum LinkFault {
     None,
     /// No fault: a loopback plug or similar returns what is sent.
     Loopback,
-    /// Another program has the port.
+    /// Another program is using the port.
     Held,
-    /// It cannot be opened.
+    /// The link cannot be opened.
     NotOpened,
-    /// It was lost during the test.
+    /// The link was lost during the test.
     Lost,
     /// Nothing is received.
     Silence,
@@ -32,7 +32,7 @@ pub enum LinkFault {
     WrongSpeed,
     /// We receive the peer's frames, but it does not receive ours.
     NotHeard,
-    /// Only what this end sends comes back.
+    /// Only this end's own frames are received.
     OwnEcho,
     /// Only one direction works; which one is unknown.
     OneWay,
@@ -53,7 +53,7 @@ pub struct LinkVerdict {
     pub ok: bool,
     /// The link's name.
     pub link: String,
-    /// What is wrong.
+    /// The diagnosed fault.
     pub fault: LinkFault,
     /// A description of the result.
     pub text: String,

@@ -19,13 +19,13 @@ const NOISE: u64 = 3;
 /// The observations of a test.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Findings {
-    /// Frames that went out.
+    /// The number of frames sent.
     pub(super) sent: u64,
     /// The last send error.
     pub(super) refusal: Option<rustix::io::Errno>,
-    /// The device went away.
+    /// Why the device was lost, if it was.
     pub(super) lost: Option<String>,
-    /// Whole frames of whatever kind.
+    /// The number of complete frames received, of any kind.
     pub(super) frames: u64,
     /// Runs of bytes that were not frames.
     pub(super) damaged: u64,
@@ -126,7 +126,7 @@ impl LinkProbe {
         Ok(found)
     }
 
-    /// Only listens, until a frame comes.
+    /// Listens without sending, until a frame arrives or `time` elapses.
     pub(super) fn listen(&mut self, port: &mut Port, time: Duration) -> Result<Findings, String> {
         let mut found = Findings::default();
         let end = Instant::now() + time;

@@ -19,7 +19,7 @@ pub enum Language {
 }
 
 impl Language {
-    /// `en` or `es`.
+    /// The language code: `en` or `es`.
     pub fn code(self) -> &'static str {
         match self {
             Language::English => "en",

@@ -20,7 +20,7 @@ pub(super) enum AlertKind {
 pub(super) struct AlertKindNames {
     /// The configuration keyword.
     pub(super) keyword: &'static str,
-    /// In the history.
+    /// The name used in the alert history.
     pub(super) history: &'static str,
     /// In `MON_ALERTTYPE`.
     pub(super) variable: &'static str,
@@ -48,7 +48,7 @@ impl AlertKind {
     }
 }
 
-/// One call of one alert program.
+/// An invocation of an alert program.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
 pub(super) struct Alert {
@@ -64,7 +64,7 @@ pub(super) struct Alert {
     /// The translatable lines of `output`.
     #[serde(skip_serializing_if = "OutputMessages::is_empty")]
     pub(super) messages: OutputMessages,
-    /// The hosts of the watch that are not disabled.
+    /// The watch's enabled hosts.
     pub(super) hosts: Vec<String>,
     /// The `MON_…` environment variables.
     pub(super) variables: Vec<(String, String)>,
@@ -106,7 +106,7 @@ impl Alert {
         }
     }
 
-    /// Its line in mon's history.
+    /// Formats the alert as a line of mon's history.
     pub(super) fn history_line(&self) -> String {
         let Alert { watch, service, time, line, output, .. } = self;
         let (program, arguments) = line.split_once(char::is_whitespace).unwrap_or((line, ""));

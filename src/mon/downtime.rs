@@ -3,7 +3,7 @@ use super::ledger::{Ledger, LedgerItem, PRUNED_UNTIL};
 use latido_api::history::{Availability, Outage, Span};
 use std::path::Path;
 
-/// The cause of each of these outages.
+/// The cause reported for every outage of a watched service.
 const CAUSE: &str = "watched";
 
 /// The availability of each watched service, named `WATCH/SERVICE`, from the ledger in `directory`.

@@ -14,7 +14,7 @@ use std::path::{Path, PathBuf};
 /// Limits of the history: sent alerts, and outages.
 const ALERTS_KEPT: usize = 2000;
 const OUTAGES_KEPT: usize = 5000;
-/// Seconds for which alerts are kept.
+/// The retention period for alerts, in seconds.
 const KEPT_FOR: u64 = 92 * 86_400;
 /// Limits for pending alerts: per service, and in total.
 const SERVICE_PENDING_BYTES_MAX: usize = 256 << 10;
@@ -27,7 +27,7 @@ pub(super) const PRUNED_UNTIL: &str = "forgotten";
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub(super) struct LedgerEntry {
     stamp: u64,
-    /// The node that wrote it.
+    /// The node that wrote the entry.
     by: String,
     item: LedgerItem,
     /// The local value of [`Ledger::changes`] when it was inserted.
@@ -37,13 +37,15 @@ pub(super) struct LedgerEntry {
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub(super) enum LedgerItem {
-    /// Under `course WATCH SERVICE`.
+    /// A service's state, stored under the key `course WATCH SERVICE`.
     #[serde(rename = "Course")]
     Record(Box<ServiceRecord>),
-    /// Under `watch WATCH`, `service WATCH SERVICE`, `host HOST`, `ack WATCH SERVICE`, `stopped`.
+    /// A flag, stored under the key `watch WATCH`, `service WATCH SERVICE`, `host HOST`, `ack WATCH
+    /// SERVICE` or `stopped`.
     #[serde(rename = "Switch")]
     Flag(AdminFlag),
-    /// Under `seen WATCH SERVICE NODE`: the exit code and the output of one node's monitor.
+    /// The exit code and output of one node's monitor, stored under the key `seen WATCH SERVICE
+    /// NODE`.
     Seen(i32, String),
     /// Under `alert STAMP NODE`.
     Alert(Box<Alert>),
@@ -88,9 +90,9 @@ pub(super) struct Ledger {
     pending: BTreeSet<String>,
     /// Approximate size of the pending alerts, by service.
     pending_bytes: BTreeMap<String, usize>,
-    /// The highest stamp.
+    /// The highest entry stamp seen so far.
     clock: u64,
-    /// Counts the changes.
+    /// Incremented on every change.
     pub(super) changes: u64,
     /// Counts the changes that must be saved.
     pub(super) events: u64,
@@ -107,7 +109,7 @@ impl Ledger {
         Ledger { node: node.to_owned(), ..Ledger::default() }
     }
 
-    /// Its file in the companion's directory.
+    /// The path of the ledger file in the companion's directory.
     pub(super) fn file(directory: &Path) -> PathBuf {
         directory.join("ledger")
     }
@@ -224,7 +226,7 @@ impl Ledger {
         })
     }
 
-    /// The outages that are over, oldest first.
+    /// The completed outages, oldest first.
     pub(super) fn outages(&self) -> impl Iterator<Item = &WatchDowntime> {
         self.all("outage").filter_map(|(_, item)| match item {
             LedgerItem::Outage(outage) => Some(outage),
@@ -287,7 +289,7 @@ fn pending_size(item: &LedgerItem) -> Option<(String, usize)> {
 }
 
 impl WatchDowntime {
-    /// Its line in mon's log of downtimes.
+    /// Formats the outage as a line of mon's downtime log.
     pub(super) fn line(&self) -> String {
         let WatchDowntime { watch, service, from, to, interval, summary } = self;
         format!("{to} {watch} {service} {from} {} {interval} {summary}", to.saturating_sub(*from))

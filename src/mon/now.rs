@@ -4,7 +4,7 @@ use latido_platform::calendar::local_time;
 use latido_platform::clock;
 use std::time::SystemTime;
 
-/// A moment, in whole seconds.
+/// A point in time, in whole seconds.
 #[derive(Clone, Copy, Debug, Default)]
 pub(super) struct MonTime {
     /// Unix time, for values that are shared with other nodes or displayed.
@@ -49,7 +49,7 @@ fn local(wall: u64) -> Option<Moment> {
     })
 }
 
-/// A time as Perl's `localtime` writes it: `Sat Dec 26 06:07:50 2026`.
+/// Formats a time like Perl's `localtime`: `Sat Dec 26 06:07:50 2026`.
 pub(super) fn format_ctime(wall: u64) -> String {
     let Some(Moment { year, month, day, weekday, hour, minute, second, .. }) = local(wall) else {
         return "an unknown time".to_owned();

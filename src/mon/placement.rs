@@ -32,9 +32,9 @@ pub(super) enum Decider {
 #[derive(Clone, Debug, Default, PartialEq)]
 pub(super) struct MonCluster {
     pub(super) me: String,
-    /// All nodes, this one too, in the order of the configuration.
+    /// All nodes, including this node, in configuration order.
     pub(super) nodes: Vec<MonNode>,
-    /// Each group and its owner; `None`: the engine is not ready yet.
+    /// Each group and its owner, or `None` until the engine is ready.
     pub(super) groups: Option<Vec<(String, Option<String>)>>,
 }
 
@@ -44,7 +44,7 @@ pub(super) struct MonNode {
     pub(super) name: String,
     /// Since when the engine has been receiving its heartbeats.
     pub(super) alive: Option<u64>,
-    /// Where its heartbeats come from.
+    /// The source address of the node's heartbeats.
     pub(super) address: Option<String>,
     /// When the last update arrived. `None` until the first complete one.
     pub(super) heard: Option<u64>,
@@ -52,7 +52,7 @@ pub(super) struct MonNode {
     pub(super) refusing: Option<u64>,
     /// Why its watcher is unreachable, and since when.
     pub(super) connect_error: Option<(Message, u64)>,
-    /// The services of its configuration, each as `WATCH SERVICE`.
+    /// The services configured on the node, each as `WATCH SERVICE`.
     pub(super) services: BTreeSet<String>,
     /// The services that it decides for.
     pub(super) decides: BTreeSet<String>,
@@ -79,7 +79,7 @@ impl MonNode {
         since.is_some_and(|since| now.saturating_sub(since) >= UNREACHABLE_AFTER)
     }
 
-    /// Whether it has a watcher, as far as is known.
+    /// Whether the node is known or presumed to run a watcher.
     pub(super) fn may_watch(&self, now: u64) -> bool {
         let absent = self.refusing.is_some_and(|at| now.saturating_sub(at) >= ABSENT_AFTER);
         self.is_heard(now) || (self.alive.is_some() && !absent && !self.is_unreachable(now))

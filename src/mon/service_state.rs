@@ -16,7 +16,7 @@ pub(super) const UNTESTED: u8 = 7;
 pub(super) const FAILURES: [u8; 3] = [FAILED, 4, 6];
 /// The statuses that satisfy a dependency: ok, cold start, warm start, unknown, untested.
 pub(super) const SUCCESSES: [u8; 5] = [OK, 2, 3, UNKNOWN, UNTESTED];
-/// Longest summary that is kept in a history or shown in a list, in characters.
+/// The maximum length of a summary in a history or list, in characters.
 pub(super) const LINE_MAX: usize = 300;
 /// Number of response times kept per service.
 const TIMES_KEPT: usize = 30;
@@ -54,7 +54,7 @@ pub(super) struct ServiceRecord {
     pub(super) last_failure: u64,
     /// When the last outage ended.
     pub(super) recovered: u64,
-    /// Failures in a row.
+    /// The number of consecutive failures.
     pub(super) failures: u64,
     /// Incremented for each new failure, which invalidates earlier acknowledgements.
     #[serde(rename = "trouble")]
@@ -89,7 +89,7 @@ pub(super) struct WatchedCertificate {
 #[serde(default)]
 pub(super) struct PeriodCounters {
     pub(super) last_alert: u64,
-    /// How often it has sent its alerts in this outage.
+    /// The number of times the period's alerts were sent during the current outage.
     pub(super) sent: u64,
     /// The start of the `alertafter` window.
     pub(super) window: u64,
@@ -187,7 +187,7 @@ impl ServiceRecord {
         self.set_status(FAILED);
     }
 
-    /// Ends an outage, if there is one, after its upalerts.
+    /// Ends the current outage, if any. Call this after raising its upalerts.
     pub(super) fn recover(&mut self, periods: &[Period], now: &MonTime) {
         if self.first_failure != 0 {
             self.recovered = now.wall;

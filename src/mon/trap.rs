@@ -25,7 +25,7 @@ const TEXT_MAX: usize = 4 << 10;
 /// The contents of a trap.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Trap {
-    /// The watch that it is for.
+    /// The watch that the trap is addressed to.
     pub watch: String,
     /// The service.
     pub service: String,
@@ -116,7 +116,7 @@ fn key(password: &str) -> [(u8, [u8; 32]); 1] {
 
 /// Accepts the traps that `auth.cf` allows.
 pub(super) struct TrapFilter {
-    /// The rules by the addresses of their hosts; `None`: for every host.
+    /// Each rule's host address (`None` matches any host), user and password.
     rules: Vec<(Option<IpAddr>, String, String)>,
     /// Whether clear-text passwords are accepted.
     clear: bool,
@@ -148,7 +148,7 @@ impl TrapFilter {
         TrapFilter { rules, clear, verified: BTreeMap::new(), seen }
     }
 
-    /// The trap, or why it is refused.
+    /// Parses and authorizes a trap. Returns the trap, or the reason for rejecting it.
     pub(super) fn admit(
         &mut self,
         text: &str,

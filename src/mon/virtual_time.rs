@@ -20,13 +20,13 @@ pub struct SentAlert {
     pub kind: String,
     /// The program with its arguments.
     pub line: String,
-    /// The first line of its input.
+    /// The first line of the alert program's input.
     pub summary: String,
     /// Its hosts, separated by spaces.
     pub hosts: String,
     /// Its variables.
     pub variables: Vec<(String, String)>,
-    /// The node that has sent it.
+    /// The node that sent the alert.
     pub node: usize,
 }
 
@@ -38,20 +38,20 @@ pub type MonitorFn<'a> = &'a dyn Fn(usize, &str, &[String], u64) -> (i32, String
 pub struct SimSite {
     plan: MonPlan,
     names: Vec<String>,
-    /// `None`: that node is off.
+    /// Each node's scheduler, or `None` if the node is off.
     pub(super) schedulers: Vec<Option<Scheduler>>,
     /// Each node's saved ledger.
     pub(super) disks: Vec<Vec<u8>>,
     /// Replication progress, indexed by sender and receiver.
     sent_to: Vec<Vec<SentToPeer>>,
     pub(super) now: MonTime,
-    /// Who owns the group.
+    /// The node that owns the group.
     pub owner: Option<usize>,
     /// A node that does not know the owner yet.
     pub(super) unaware: Option<usize>,
     /// Alerts are raised but not sent.
     pub alerts_hang: bool,
-    /// The watchers do not reach each other, though their engines do.
+    /// The watchers cannot reach each other, although their engines can.
     pub is_cut: bool,
     /// When the certificate of each service expires.
     pub(super) certificate: Option<i64>,
@@ -82,7 +82,7 @@ impl SimSite {
         site
     }
 
-    /// Seconds since 1970.
+    /// The simulated Unix time, in seconds.
     pub fn time(&self) -> u64 {
         self.now.wall
     }
@@ -104,7 +104,7 @@ impl SimSite {
         self.schedulers[node] = None;
     }
 
-    /// Lets one second pass.
+    /// Advances the simulation by one second.
     pub fn second(&mut self, monitors: MonitorFn<'_>) {
         self.now = MonTime::at(self.now.wall + 1, self.now.monotonic + 1);
         let (now, alive) =

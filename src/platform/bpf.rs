@@ -32,7 +32,7 @@ const ATTACH_REPLACE: u32 = 1 << 2;
 const QUERY_MAX: usize = 64;
 /// The maximum number of maps listed for a program.
 const MAPS_MAX: usize = 8;
-/// Bytes of an object's name, with its final NUL.
+/// The size of an object's name, including the terminating NUL.
 const NAME: usize = 16;
 /// The size of the buffer for the verifier's log.
 const LOG: usize = 64 * 1024;
@@ -68,7 +68,7 @@ impl BpfAttr {
         self
     }
 
-    /// A name of at most 15 bytes; a longer one is cut.
+    /// Writes `name` at offset `at`, truncated to 15 bytes.
     fn name(mut self, at: usize, name: &str) -> Self {
         let name = name.as_bytes();
         self.bytes(at, &name[..name.len().min(NAME - 1)]);
@@ -109,7 +109,7 @@ unsafe fn bpf(command: i32, attributes: &mut BpfAttr) -> io::Result<i32> {
     }
 }
 
-/// As [`bpf`], for commands that return a new descriptor.
+/// Like [`bpf`], for commands that return a new descriptor.
 ///
 /// # Safety
 /// As [`bpf`].
@@ -121,11 +121,11 @@ unsafe fn bpf_open(command: i32, attributes: &mut BpfAttr) -> io::Result<OwnedFd
     Ok(unsafe { OwnedFd::from_raw_fd(fd) })
 }
 
-/// A map: a table that programs and processes share.
+/// A BPF map: a table shared between BPF programs and user space.
 pub struct Map(OwnedFd);
 
 impl Map {
-    /// A hash table with 16-byte keys and 32-bit values.
+    /// Creates a hash map with 16-byte keys and 32-bit values.
     ///
     /// # Errors
     /// `EPERM` without CAP_BPF or, before Linux 5.11, if the locked-memory limit is too low.
@@ -158,14 +158,14 @@ impl Map {
             .number(12, entries)
             .number(16, flags)
             .name(28, name);
-        // SAFETY: no pointers.
+        // SAFETY: the attributes contain no pointers.
         unsafe { bpf_open(MAP_CREATE, &mut attributes) }.map(Map)
     }
 
     #[allow(unsafe_code)]
     fn by_id(id: u32) -> io::Result<Map> {
         let mut attributes = BpfAttr::new().number(0, id);
-        // SAFETY: no pointers.
+        // SAFETY: the attributes contain no pointers.
         unsafe { bpf_open(MAP_BY_ID, &mut attributes) }.map(Map)
     }
 
@@ -178,7 +178,8 @@ impl Map {
         // map_fd, key, value, flags
         let mut attributes =
             BpfAttr::new().fd(0, &self.0).pointer(8, key).pointer(16, &raw const value);
-        // SAFETY: a map of 16-byte keys and 4-byte values; both live until the call returns.
+        // SAFETY: the map has 16-byte keys and 4-byte values, and `key` and `value` outlive the
+        // call.
         unsafe { bpf(MAP_UPDATE, &mut attributes) }.map(|_| ())
     }
 
@@ -212,7 +213,8 @@ impl Map {
         }
         let mut attributes =
             BpfAttr::new().fd(0, &self.0).pointer(8, key.as_ptr()).pointer(16, value.as_mut_ptr());
-        // SAFETY: key and value are as long as the map's (checked above), and live long enough.
+        // SAFETY: `key` and `value` have the sizes that the map expects (checked above), and
+        // outlive the call.
         match unsafe { bpf(MAP_LOOKUP, &mut attributes) } {
             Ok(_) => Ok(true),
             Err(error) if error.raw_os_error() == Some(libc::ENOENT) => Ok(false),
@@ -220,7 +222,7 @@ impl Map {
         }
     }
 
-    /// The name it was given.
+    /// The program's name.
     ///
     /// # Errors
     /// bpf(2) fails.
@@ -283,7 +285,7 @@ impl BpfInfo {
     }
 }
 
-/// 32-bit words that a program in the kernel reads: a store is one instruction, no system call.
+/// 32-bit words shared with a BPF program. A store takes one instruction and no system call.
 pub struct SharedWords {
     start: NonNull<AtomicU32>,
     words: usize,
@@ -300,30 +302,32 @@ impl SharedWords {
     #[allow(unsafe_code)]
     fn map(fd: &OwnedFd, words: usize) -> io::Result<SharedWords> {
         let protection = ProtFlags::READ | ProtFlags::WRITE;
-        // SAFETY: a new shared mapping at an address of the kernel's choice, which refuses one
-        // that is longer than the map.
+        // SAFETY: this creates a new shared mapping at an address that the kernel chooses. The
+        // kernel rejects a length that exceeds the map's size.
         let start =
             unsafe { mmap(std::ptr::null_mut(), words * 4, protection, MapFlags::SHARED, fd, 0)? };
         let start = NonNull::new(start.cast()).ok_or(io::ErrorKind::OutOfMemory)?;
         Ok(SharedWords { start, words })
     }
 
-    /// Stores `value` at `index`; past the end nothing happens.
+    /// Stores `value` at `index`. Does nothing if `index` is out of bounds.
     #[allow(unsafe_code)]
     pub fn set(&self, index: usize, value: u32) {
         if index < self.words {
-            // SAFETY: within the mapping, page-aligned start, alive as long as self.
+            // SAFETY: `index` is in bounds, and the mapping is page-aligned and lives as long as
+            // `self`.
             unsafe { self.start.add(index).as_ref() }.store(value, Ordering::Release);
         }
     }
 
-    /// What is stored at `index`; 0 past the end.
+    /// Returns the word at `index`, or 0 if out of bounds.
     #[allow(unsafe_code)]
     pub fn get(&self, index: usize) -> u32 {
         if index >= self.words {
             return 0;
         }
-        // SAFETY: within the mapping, page-aligned start, alive as long as self.
+        // SAFETY: `index` is in bounds, and the mapping is page-aligned and lives as long as
+        // `self`.
         unsafe { self.start.add(index).as_ref() }.load(Ordering::Acquire)
     }
 }
@@ -331,7 +335,8 @@ impl SharedWords {
 impl Drop for SharedWords {
     #[allow(unsafe_code)]
     fn drop(&mut self) {
-        // SAFETY: exactly what `map` mapped; references to it end with self.
+        // SAFETY: this is exactly the range that `map` mapped, and no reference to it outlives
+        // `self`.
         let _ = unsafe { munmap(self.start.as_ptr().cast(), self.words * 4) };
     }
 }
@@ -416,7 +421,7 @@ impl BpfProgram {
     #[allow(unsafe_code)]
     fn by_id(id: u32) -> io::Result<BpfProgram> {
         let mut attributes = BpfAttr::new().number(0, id);
-        // SAFETY: no pointers.
+        // SAFETY: the attributes contain no pointers.
         unsafe { bpf_open(PROG_BY_ID, &mut attributes) }.map(BpfProgram)
     }
 
@@ -428,7 +433,7 @@ impl BpfProgram {
         Ok(BpfInfo::of(self.0.as_fd(), None)?.word(4))
     }
 
-    /// When it was loaded: nanoseconds of the kernel's own `CLOCK_BOOTTIME`.
+    /// The program's load time, in nanoseconds of the kernel's own `CLOCK_BOOTTIME`.
     ///
     /// # Errors
     /// bpf(2) fails.
@@ -448,7 +453,7 @@ impl BpfProgram {
         }
     }
 
-    /// The name it was given.
+    /// The program's name.
     ///
     /// # Errors
     /// bpf(2) fails.
@@ -456,7 +461,7 @@ impl BpfProgram {
         Ok(BpfInfo::of(self.0.as_fd(), None)?.text(64))
     }
 
-    /// The maps it works with, eight at most.
+    /// Returns up to eight of the maps that the program uses.
     ///
     /// # Errors
     /// bpf(2) fails, with `EPERM` without CAP_SYS_ADMIN.
@@ -503,7 +508,7 @@ impl BpfProgram {
             Some(old) => attributes.number(12, ATTACH_REPLACE).fd(16, &old.0),
             None => attributes.number(12, ATTACH_BEFORE),
         };
-        // SAFETY: no pointers.
+        // SAFETY: the attributes contain no pointers.
         unsafe { bpf(PROG_ATTACH, &mut attributes) }.map(|_| ())
     }
 
@@ -515,7 +520,7 @@ impl BpfProgram {
     pub fn detach(&self, index: u32, direction: BpfDirection) -> io::Result<()> {
         let mut attributes =
             BpfAttr::new().number(0, index).fd(4, &self.0).number(8, direction.tcx());
-        // SAFETY: no pointers.
+        // SAFETY: the attributes contain no pointers.
         match unsafe { bpf(PROG_DETACH, &mut attributes) } {
             Err(error) if !matches!(error.raw_os_error(), Some(libc::ENOENT | libc::ENODEV)) => {
                 Err(error)
@@ -556,7 +561,7 @@ pub fn detach_by_id(index: u32, direction: BpfDirection, id: u32) -> io::Result<
         None => attributes.number(12, ATTACH_BEFORE),
     };
     attributes.0[3] = revision;
-    // SAFETY: no pointers.
+    // SAFETY: the attributes contain no pointers.
     unsafe { bpf(PROG_DETACH, &mut attributes) }.map(|_| true)
 }
 
@@ -576,7 +581,7 @@ fn query(index: u32, direction: BpfDirection) -> io::Result<(Vec<u32>, u64)> {
             let count = (attributes.read(24) as usize).min(QUERY_MAX);
             Ok((ids[..count].to_vec(), attributes.0[56 / 8]))
         }
-        // Nothing was ever attached there.
+        // No program was ever attached to this hook.
         Err(error) if error.raw_os_error() == Some(libc::ENOENT) => Ok((Vec::new(), 0)),
         Err(error) => Err(error),
     }

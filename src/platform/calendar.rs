@@ -98,8 +98,8 @@ fn start_of(date: Date) -> Option<f64> {
 }
 
 impl Calendar {
-    /// `time` in the local time zone; `None` while the wall clock is not set (a machine without
-    /// a battery-backed clock, before NTP has answered).
+    /// Converts `time` to the local time zone. Returns `None` if the wall clock is not set, as on a
+    /// machine without a battery-backed clock before NTP has synchronized.
     pub fn local(time: SystemTime) -> Option<Calendar> {
         let since = time.duration_since(SystemTime::UNIX_EPOCH).unwrap_or(Duration::ZERO);
         local_time(since.as_secs()).map(|at| Calendar {

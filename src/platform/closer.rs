@@ -23,22 +23,22 @@ use std::sync::OnceLock;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::mpsc::{Receiver, sync_channel};
 
-/// The engine finds its end of the connection by this environment variable.
+/// The environment variable that identifies the engine's end of the connection.
 const ENV: &str = "LATIDO_ESTATE";
 /// The size of a message, which is a socket's id. With a descriptor attached it means "hold this";
 /// without, "release it".
 const MESSAGE: usize = 8;
 const STACK: usize = 64 << 10;
 
-/// The engine's end of the connection; `None`: the engine closes its sockets itself.
+/// The engine's end of the connection. If `None`, the engine closes its sockets itself.
 static CLOSER: OnceLock<Option<OwnedFd>> = OnceLock::new();
 
 /// The supervisor's handle on the connection while it spawns an engine.
 pub struct Closer {
-    /// The engine's end, which it inherits.
+    /// The end of the connection that the engine inherits.
     _theirs: OwnedFd,
     ours: Option<OwnedFd>,
-    /// Whether the closing thread has a table of descriptors of its own.
+    /// Whether the closing thread has its own descriptor table.
     unshared: Receiver<bool>,
 }
 
@@ -65,7 +65,7 @@ pub fn prepare(command: &mut Command) -> io::Result<Closer> {
     let number = theirs.as_raw_fd();
     command.env(ENV, number.to_string());
     let keep = move || {
-        // SAFETY: this process has the descriptor until it runs the new program.
+        // SAFETY: the descriptor stays open in this process until exec.
         let theirs = unsafe { BorrowedFd::borrow_raw(number) };
         Ok(rustix::io::fcntl_setfd(theirs, rustix::io::FdFlags::empty())?)
     };
@@ -109,7 +109,7 @@ fn keep_only(fd: RawFd) -> bool {
     true
 }
 
-/// Holds copies of the engine's descriptors, until the engine has closed them or has ended.
+/// Holds copies of the engine's descriptors until the engine closes them or exits.
 fn hold(engine: &OwnedFd) {
     let mut held = BTreeMap::new();
     while let Some((number, fd)) = receive(engine) {
@@ -191,7 +191,7 @@ fn inherited() -> Option<OwnedFd> {
         return None;
     }
     rustix::io::fcntl_setfd(fd, rustix::io::FdFlags::CLOEXEC).ok()?;
-    // SAFETY: it is open, was inherited for us alone, and nobody else in this process owns it; this
-    // runs once.
+    // SAFETY: the descriptor is open, was inherited for this purpose, and has no other owner in
+    // this process. This code runs only once.
     Some(unsafe { OwnedFd::from_raw_fd(number) })
 }

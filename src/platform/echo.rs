@@ -10,7 +10,7 @@ const PAYLOAD: usize = 16;
 /// Bytes of the longest request or reply.
 pub const MESSAGE_MAX: usize = 64;
 
-/// What all requests of this process have in common.
+/// The values that identify this process's echo requests.
 #[derive(Clone, Copy, Debug)]
 pub struct EchoId {
     /// The ICMP identifier.
@@ -59,7 +59,8 @@ pub fn request(
     }
 }
 
-/// Reads a packet as a raw socket hands it over: IPv4 with its IP header, IPv6 without.
+/// Parses an echo reply from a raw socket. An IPv4 packet includes the IP header, and an IPv6
+/// packet does not.
 pub fn reply(from: IpAddr, packet: &[u8], mark: EchoId) -> Option<EchoReply> {
     let (ident, sequence, data) = match from {
         IpAddr::V4(_) => {
@@ -95,7 +96,7 @@ mod tests {
     const MARK: EchoId = EchoId { identifier: 0x4c61, cookie: *b"latido!!" };
     const SENT: EchoReply = EchoReply { sequence: 7, sent: 123_456 };
 
-    /// The request as its reply, with an IP header as a raw socket shows it.
+    /// Builds the reply to a request, as a raw socket would deliver it.
     fn answered(to: IpAddr) -> Vec<u8> {
         let mut buffer = [0; MESSAGE_MAX];
         let mut message = request(&mut buffer, to, MARK, SENT).to_vec();
@@ -104,7 +105,7 @@ mod tests {
             return message;
         }
         message[0] = 0;
-        // The type is 8 less, so the checksum is 8 << 8 more.
+        // The type decreases by 8, so the checksum increases by 8 << 8.
         let sum = u16::from_be_bytes([message[2], message[3]]);
         let (sum, carry) = sum.overflowing_add(0x0800);
         message[2..4].copy_from_slice(&(sum + u16::from(carry)).to_be_bytes());

@@ -39,7 +39,7 @@ impl Echoes {
         let _ = self.socket.send(self.address, request);
     }
 
-    /// Whether a reply has come since the last call; never waits.
+    /// Whether a reply has arrived since the last call. Does not block.
     pub fn answered(&self) -> bool {
         let mut buffer = [0; PACKET_MAX];
         let mut answered = false;
@@ -49,14 +49,14 @@ impl Echoes {
                     answered |= echo::reply(from, packet, self.mark).is_some();
                 }
                 Ok(None) => return answered,
-                // An earlier request's error; reading has cleared it.
+                // The error belongs to an earlier request, and the read has cleared it.
                 Err(_) => {}
             }
         }
     }
 }
 
-/// Readable when something has come back.
+/// The descriptor is readable when a response has arrived.
 impl AsFd for Echoes {
     fn as_fd(&self) -> BorrowedFd<'_> {
         self.socket.as_fd()

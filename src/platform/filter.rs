@@ -12,7 +12,7 @@ use socket2::SockFilter;
 
 /// One in this many frames from other clusters is accepted. Must be a power of two.
 const TRICKLE: u32 = 16;
-/// Bytes of the shortest frame.
+/// The minimum frame length in bytes.
 pub const FRAME_MIN: u32 = wire::FRAME_MIN as u32;
 /// The offset of the version, as [`wire::Header::encode`] writes it.
 const VERSION_AT: u32 = 0;
@@ -21,7 +21,7 @@ const TAG_AT: u32 = 2;
 /// A packet socket's filter sees the Ethernet header without the VLAN tag.
 const ETHERTYPE_AT: u32 = 12;
 const ETHERNET_HEADER_LEN: u32 = 14;
-/// A UDP socket's filter sees the UDP header first.
+/// The length of the UDP header, which a socket filter sees before the payload.
 const UDP_HEADER_LEN: u32 = 8;
 
 /// The maximum number of cluster tags in a filter.
@@ -46,7 +46,7 @@ pub struct HeaderFilter {
 pub enum Cast {
     /// Addressed to this host alone.
     Unicast,
-    /// Broadcast or multicast; the address that the socket is bound to says which.
+    /// Broadcast or multicast, depending on the address that the socket is bound to.
     Many,
 }
 
@@ -55,7 +55,7 @@ pub enum Cast {
 pub struct EthernetForm {
     /// The EtherType after any VLAN tag.
     pub ethertype: u16,
-    /// The VLAN; `None`: no tag.
+    /// The VLAN id, or `None` for untagged frames.
     pub vlan: Option<u16>,
     /// The two bytes after the EtherType.
     pub mark: [u8; 2],
@@ -127,7 +127,7 @@ impl HeaderFilter {
         // Drop frames that the kernel delivered to a VLAN interface on top of this one.
         code.load(WORD, AUX_OFF + AUX_INTERFACE);
         code.drop_unless(JEQ, index);
-        // Neither our own frames nor those for others.
+        // Drop outgoing frames and frames addressed to other hosts.
         code.load(BYTE, AUX_OFF + AUX_PACKET_TYPE);
         code.drop_if(JGT, PACKET_BROADCAST);
         code.load_len();
@@ -205,7 +205,7 @@ pub(crate) fn require_word(
     socket.attach_filter(&code.finish())
 }
 
-/// A filter under construction; every test either goes on or ends in "drop".
+/// A filter under construction. Each test either falls through or drops the packet.
 #[derive(Default)]
 struct FilterBuilder {
     code: Vec<SockFilter>,
@@ -267,8 +267,8 @@ impl FilterBuilder {
         self.drop_unless(JEQ, u32::from(vlan.unwrap_or(0)));
     }
 
-    /// Drops what was sent to a broadcast or multicast address. The packet type alone does not
-    /// tell: Wi-Fi access points turn multicasts into unicasts below IP.
+    /// Drops packets sent to a broadcast or multicast address. Checking the packet type is not
+    /// enough, because Wi-Fi access points convert multicast to unicast at the link layer.
     fn drop_if_sent_to_many(&mut self) {
         const IPV4_TO: u32 = NETWORK_OFF + 16;
         const IPV6_TO: u32 = NETWORK_OFF + 24;
@@ -297,8 +297,8 @@ impl FilterBuilder {
 #[allow(unsafe_code)]
 fn lock(socket: impl AsFd) -> io::Result<()> {
     let on: libc::c_int = 1;
-    // SAFETY: the descriptor is open for the call, and the pointer and length name one c_int that
-    // lives until it returns.
+    // SAFETY: the descriptor is open, and the pointer and length describe one `c_int` that outlives
+    // the call.
     let result = unsafe {
         libc::setsockopt(
             socket.as_fd().as_raw_fd(),

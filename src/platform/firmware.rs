@@ -18,8 +18,8 @@ pub fn throttled() -> Option<u32> {
     let flags = OFlags::RDWR | OFlags::CLOEXEC;
     let firmware = rustix::fs::open("/dev/vcio", flags, Mode::empty()).ok()?;
     let mut message = request();
-    // SAFETY: the driver reads and writes as many bytes as the first word of the message says,
-    // which is its own length.
+    // SAFETY: the driver accesses as many bytes as the message's first word specifies, and that
+    // word holds the message's size.
     unsafe { ioctl(&firmware, Updater::<PROPERTY, FirmwareMessage>::new(&mut message)) }.ok()?;
     parse_reply(&message)
 }

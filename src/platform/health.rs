@@ -15,14 +15,14 @@ const THROTTLED: [&str; 2] = [
 const UNDER_VOLTAGE: u32 = 1;
 const THROTTLING: u32 = 1 << 2;
 
-/// What was read at one moment.
+/// A snapshot of the machine's health readings.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct HealthSample {
-    /// The hottest zone, in thousandths of a degree Celsius.
+    /// The temperature of the hottest thermal zone, in thousandths of a degree Celsius.
     pub temperature: Option<i64>,
-    /// The supply is too weak at this moment.
+    /// Whether the supply voltage is currently too low.
     pub under_voltage: Option<bool>,
-    /// The processor is slowed down at this moment, for heat or voltage.
+    /// Whether the CPU is currently throttled because of heat or low voltage.
     pub throttled: Option<bool>,
     /// The paths that must be writable but are on a read-only mount.
     pub read_only: Vec<String>,

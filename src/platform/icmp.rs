@@ -9,21 +9,21 @@ use std::os::fd::{AsFd, BorrowedFd};
 /// The type of an echo reply.
 const REPLY_V4: u32 = 0;
 const REPLY_V6: u32 = 129;
-/// Room for a few dozen replies: more are of no use.
+/// The receive buffer size. A few dozen replies fit, which is enough.
 const BUFFER: usize = 64 * 1024;
 
 /// A non-blocking, close-on-exec raw socket that receives echo replies for one identifier.
 ///
-/// IPv4 replies arrive with their IP header, IPv6 replies without; the kernel computes and checks
-/// the checksums of ICMPv6 (RFC 3542, section 3.1), and only those.
+/// IPv4 replies include the IP header, and IPv6 replies do not. The kernel computes and verifies
+/// checksums only for ICMPv6 (RFC 3542, section 3.1).
 #[derive(Debug)]
 pub struct IcmpSocket {
     socket: Socket,
 }
 
 impl IcmpSocket {
-    /// For IPv4, or for IPv6 (`v6`). Everything but echo replies that carry `identifier` is dropped
-    /// by the kernel before it is charged to the socket or wakes anybody.
+    /// Opens an IPv4 socket, or an IPv6 socket if `v6` is true. The kernel drops everything except
+    /// echo replies with `identifier`, so other packets use no buffer space and cause no wake-ups.
     ///
     /// # Errors
     /// `PERM` without CAP_NET_RAW; `AFNOSUPPORT` without that family.
@@ -40,7 +40,7 @@ impl IcmpSocket {
         Ok(IcmpSocket { socket })
     }
 
-    /// Sends a message; never waits.
+    /// Sends a message without blocking.
     ///
     /// # Errors
     /// `NETUNREACH`, `HOSTUNREACH`, `WOULDBLOCK` and others of sendto(2).
@@ -66,7 +66,8 @@ impl IcmpSocket {
         self.socket.send_to(message, &to).map(drop)
     }
 
-    /// The next packet, cut to the buffer, and who sent it; `None` if there is none now.
+    /// Returns the next packet, truncated to fit `buffer`, with its sender, or `None` if no packet
+    /// is pending.
     ///
     /// # Errors
     /// The error caused by an earlier request, such as `EHOSTUNREACH`.
@@ -88,10 +89,10 @@ impl AsFd for IcmpSocket {
     }
 }
 
-/// Classic BPF (socket(7)): an echo reply with this identifier. The program of an IPv4 socket sees
-/// the IP header first.
+/// A classic BPF filter (socket(7)) that accepts echo replies with `identifier`. On an IPv4 socket,
+/// the filter's input starts with the IP header.
 fn program(v6: bool, identifier: u16) -> [SockFilter; 7] {
-    // linux/bpf_common.h: X = 4 * (byte & 0xf); load a byte or a half word at X; compare; return.
+    // Opcodes from linux/bpf_common.h. `X_HEADER_LENGTH` computes X = 4 * (byte & 0xf).
     const X_HEADER_LENGTH: u16 = 0xb1;
     const X_NUMBER: u16 = 0x01;
     const BYTE_AT_X: u16 = 0x50;

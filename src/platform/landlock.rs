@@ -38,7 +38,7 @@ mod tests {
         fs::write(&outside, "secret").expect("written");
         fs::write(inside.join("page"), "hello").expect("written");
         std::os::unix::fs::symlink(&outside, inside.join("link")).expect("a link");
-        // Only the thread is confined.
+        // Use a separate thread, because Landlock confines only the calling thread.
         let seen = std::thread::spawn(move || match read_only(&[&inside, Path::new("/none")]) {
             Err(error) => Err(error.kind()),
             Ok(()) => Ok([

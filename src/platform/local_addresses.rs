@@ -2,12 +2,12 @@
 use rustix::io::Errno;
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr};
 
-/// Every IP address that this machine has now, in the calling thread's network namespace;
-/// getifaddrs(3). Loopback addresses included.
+/// Returns all IP addresses in the calling thread's network namespace, including loopback
+/// addresses. See getifaddrs(3).
 #[allow(unsafe_code)]
 pub fn addresses() -> Result<Vec<IpAddr>, Errno> {
     let mut list: *mut libc::ifaddrs = std::ptr::null_mut();
-    // SAFETY: `list` is a valid place for the result.
+    // SAFETY: `list` is valid for writes.
     if unsafe { libc::getifaddrs(&raw mut list) } != 0 {
         let code = std::io::Error::last_os_error().raw_os_error();
         return Err(Errno::from_raw_os_error(code.unwrap_or(libc::EIO)));
@@ -21,7 +21,7 @@ pub fn addresses() -> Result<Vec<IpAddr>, Errno> {
         found.extend(unsafe { address(entry.ifa_addr) });
         next = entry.ifa_next;
     }
-    // SAFETY: `list` came from getifaddrs, and nothing of it is referred to any more.
+    // SAFETY: `list` came from getifaddrs, and no references into it remain.
     unsafe { libc::freeifaddrs(list) };
     Ok(found)
 }
@@ -47,21 +47,22 @@ fn listed_in(text: &str, name: &str) -> Vec<IpAddr> {
 ///
 /// # Safety
 ///
-/// `socket` is null or points to a socket address that is as long as its family demands.
+/// `socket` must be null or point to a socket address of the size that its family requires.
 #[allow(unsafe_code)]
 unsafe fn address(socket: *const libc::sockaddr) -> Option<IpAddr> {
     if socket.is_null() {
         return None;
     }
-    // SAFETY: not null, and every socket address begins with its family.
+    // SAFETY: `socket` is not null, and every socket address begins with its family.
     match i32::from(unsafe { (*socket).sa_family }) {
         libc::AF_INET => {
-            // SAFETY: the family says that it is a sockaddr_in; read unaligned, to be sure.
+            // SAFETY: an `AF_INET` address is a `sockaddr_in`, and the read requires no alignment.
             let v4 = unsafe { socket.cast::<libc::sockaddr_in>().read_unaligned() };
             Some(Ipv4Addr::from(v4.sin_addr.s_addr.to_ne_bytes()).into())
         }
         libc::AF_INET6 => {
-            // SAFETY: the family says that it is a sockaddr_in6; read unaligned, to be sure.
+            // SAFETY: an `AF_INET6` address is a `sockaddr_in6`, and the read requires no
+            // alignment.
             let v6 = unsafe { socket.cast::<libc::sockaddr_in6>().read_unaligned() };
             Some(Ipv6Addr::from(v6.sin6_addr.s6_addr).into())
         }

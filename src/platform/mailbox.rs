@@ -5,14 +5,14 @@ use std::io;
 use std::sync::Arc;
 use std::sync::mpsc::{Receiver, SyncSender, TrySendError, sync_channel};
 
-/// The loop's end.
+/// The receiving half, used by the event loop.
 #[derive(Debug)]
 pub struct Mailbox<T> {
     queue: Receiver<T>,
     wake: Arc<OwnedFd>,
 }
 
-/// The other threads' end.
+/// The sending half, used by other threads.
 #[derive(Debug)]
 pub struct Sender<T> {
     queue: SyncSender<T>,
@@ -42,7 +42,7 @@ impl<T> AsFd for Mailbox<T> {
 }
 
 impl<T> Mailbox<T> {
-    /// Makes the descriptor unreadable again; to be called before [`Mailbox::take`].
+    /// Clears the descriptor's readiness. Call this before [`Mailbox::take`].
     pub fn hush(&self) {
         let _ = rustix::io::read(&*self.wake, &mut [0u8; 8]);
     }

@@ -7,7 +7,7 @@ use std::io;
 use std::ptr::NonNull;
 use std::sync::atomic::{AtomicU64, Ordering};
 
-/// A shared mapping of 64-bit words. A store is one instruction, no system call.
+/// A shared mapping of 64-bit words. A store takes one instruction and no system call.
 #[derive(Debug)]
 pub struct MappedWords {
     start: NonNull<AtomicU64>,
@@ -31,8 +31,8 @@ impl MappedWords {
         let len = words.max(1) * size_of::<u64>();
         rustix::fs::ftruncate(file, len as u64)?;
         reserve(file, len)?;
-        // SAFETY: a new shared mapping at an address of the kernel's choice, of a file that is
-        // long enough; nothing else in this process refers to it.
+        // SAFETY: this creates a new shared mapping at an address that the kernel chooses, so
+        // nothing else in this process refers to it. The file is long enough.
         let start = unsafe {
             mmap(
                 std::ptr::null_mut(),
@@ -47,22 +47,23 @@ impl MappedWords {
         Ok(MappedWords { start, words })
     }
 
-    /// The word at `index`; `None` past the end.
+    /// Returns the word at `index`, or `None` if out of bounds.
     #[allow(unsafe_code)]
     fn word(&self, index: usize) -> Option<&AtomicU64> {
         if index >= self.words {
             return None;
         }
-        // SAFETY: within the mapping (checked above), page-aligned start, alive as long as self.
+        // SAFETY: `index` is in bounds (checked above), and the mapping is page-aligned and lives
+        // as long as `self`.
         Some(unsafe { self.start.add(index).as_ref() })
     }
 
-    /// What is stored at `index`; 0 past the end.
+    /// Returns the word at `index`, or 0 if out of bounds.
     pub fn get(&self, index: usize) -> u64 {
         self.word(index).map_or(0, |word| word.load(Ordering::Acquire))
     }
 
-    /// Stores `value` at `index`; past the end nothing happens.
+    /// Stores `value` at `index`. Does nothing if `index` is out of bounds.
     pub fn set(&self, index: usize, value: u64) {
         if let Some(word) = self.word(index) {
             word.store(value, Ordering::Release);
@@ -70,8 +71,8 @@ impl MappedWords {
     }
 }
 
-/// Makes the file system reserve the space. Without that, a store into a hole of the file would
-/// kill this process (SIGBUS) when the disk is full.
+/// Preallocates the file's space. Otherwise a store into a hole would kill this process with SIGBUS
+/// when the disk is full.
 fn reserve(file: &OwnedFd, len: usize) -> io::Result<()> {
     match rustix::fs::fallocate(file, FallocateFlags::empty(), 0, len as u64) {
         Err(Errno::OPNOTSUPP | Errno::NOSYS) => {}
@@ -99,7 +100,8 @@ fn reserve(file: &OwnedFd, len: usize) -> io::Result<()> {
 impl Drop for MappedWords {
     #[allow(unsafe_code)]
     fn drop(&mut self) {
-        // SAFETY: exactly what `map` mapped; references to it end with self.
+        // SAFETY: this is exactly the range that `map` mapped, and no reference to it outlives
+        // `self`.
         let _ = unsafe { munmap(self.start.as_ptr().cast(), self.words.max(1) * size_of::<u64>()) };
     }
 }

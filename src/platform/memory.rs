@@ -1,4 +1,4 @@
-//! Locked memory: heartbeats must not wait for a disk or for the swap device.
+//! Memory locking, which keeps paging and swapping from delaying heartbeats.
 use super::sched::SchedError;
 use latido_messages::msg;
 use rustix::io::Errno;
@@ -132,7 +132,7 @@ mod tests {
         line.trim().trim_end_matches(" kB").parse().expect("a number")
     }
 
-    /// The size of the program's file, which may be read in as a whole, in kB.
+    /// The size of the executable in kB. All of it may be paged in.
     fn program() -> usize {
         let file = std::env::current_exe().and_then(std::fs::metadata).expect("this program");
         usize::try_from(file.len() / 1024).expect("small")

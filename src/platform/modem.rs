@@ -1,7 +1,7 @@
 //! Modem control lines and the kernel's RS-485 mode.
 //!
-//! On a null-modem cable our DTR is the peer's DSR and DCD, and our RTS its CTS. A port that is
-//! closed, a machine without power and a cable that is pulled drop them at once.
+//! A null-modem cable connects our DTR to the peer's DSR and DCD, and our RTS to its CTS. The lines
+//! drop immediately when the port is closed, the machine loses power or the cable is unplugged.
 use rustix::fd::{AsRawFd, BorrowedFd};
 use std::path::PathBuf;
 use std::{fs, io};
@@ -11,7 +11,7 @@ use std::{fs, io};
 pub struct Lines(u8);
 
 impl Lines {
-    /// None of them.
+    /// The empty set.
     pub const NONE: Lines = Lines(0);
     /// Clear to send: the peer's RTS.
     pub const CTS: Lines = Lines(1);
@@ -34,12 +34,12 @@ impl Lines {
         Lines(self.0 & !other.0)
     }
 
-    /// Whether none of them is up.
+    /// Whether the set is empty.
     pub const fn is_empty(self) -> bool {
         self.0 == 0
     }
 
-    /// As bits, to be kept in an atomic.
+    /// Returns the set as bits, for storage in an atomic.
     pub const fn bits(self) -> u8 {
         self.0
     }
@@ -56,7 +56,7 @@ impl Lines {
     }
 }
 
-/// Something whose modem lines can be read. May take milliseconds (USB).
+/// A device whose modem lines can be read. A read may take milliseconds over USB.
 pub trait ModemLines: Send {
     /// The lines that are up now.
     ///
@@ -100,7 +100,7 @@ pub fn read(port: BorrowedFd<'_>) -> io::Result<Lines> {
     Ok(up.fold(Lines::NONE, |lines, (_, line)| lines.with(line)))
 }
 
-/// Our own lines, as the peer sees them.
+/// This node's modem output lines, which the peer reads.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum OwnLines {
     /// DTR and RTS, which signal that this node is up.
@@ -109,7 +109,7 @@ pub enum OwnLines {
     Rts,
 }
 
-/// Raises or drops our own lines.
+/// Raises or drops this node's output lines.
 ///
 /// # Errors
 /// The device has none (a pseudo-terminal), or is gone.

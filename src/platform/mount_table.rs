@@ -62,13 +62,13 @@ impl Mounted {
         self.disk == other.disk && (alike || !self.is_anonymous())
     }
 
-    /// Whether one of its options is `option`.
+    /// Whether the mount options include `option`.
     pub fn has(&self, option: &str) -> bool {
         self.options.split(',').any(|one| one == option)
     }
 }
 
-/// A field without its escapes: a space is `\040`.
+/// Decodes a field's octal escapes, such as `\040` for a space.
 pub(super) fn unescape(field: &[u8]) -> PathBuf {
     let mut bytes = Vec::with_capacity(field.len());
     let mut rest = field;

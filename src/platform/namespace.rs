@@ -8,14 +8,14 @@ pub fn new_network() -> io::Result<()> {
     unshare(UnshareFlags::NEWNET)
 }
 
-/// Lets the next child of the calling thread be process 1 of a new PID namespace. The thread can
-/// start no further threads after this.
+/// Makes the calling thread's next child PID 1 of a new PID namespace. The thread cannot spawn
+/// threads afterwards.
 pub fn new_pids_for_children() -> io::Result<()> {
     unshare(UnshareFlags::NEWPID)
 }
 
-/// Gives the calling process its own mounts, host name and System V objects. The process must
-/// have one thread only.
+/// Gives the calling process its own mounts, host name and System V IPC objects. The process must
+/// be single-threaded.
 pub fn new_machine() -> io::Result<()> {
     unshare(UnshareFlags::NEWNS | UnshareFlags::NEWUTS | UnshareFlags::NEWIPC)
 }
@@ -33,7 +33,7 @@ pub fn new_user() -> io::Result<()> {
 pub fn in_mounts_of<T: Send>(pid: i32, job: impl FnOnce() -> T + Send) -> io::Result<T> {
     let space = std::fs::File::open(format!("/proc/{pid}/ns/mnt"))?;
     let enter = move || {
-        // The other threads keep their working directory and their root.
+        // Unshare first, so that the other threads keep their working and root directories.
         unshare(UnshareFlags::FS)?;
         move_into_link_name_space(space.as_fd(), Some(LinkNameSpaceType::Mount))?;
         Ok(job())
@@ -44,7 +44,7 @@ pub fn in_mounts_of<T: Send>(pid: i32, job: impl FnOnce() -> T + Send) -> io::Re
 
 #[allow(unsafe_code)]
 fn unshare(flags: UnshareFlags) -> io::Result<()> {
-    // SAFETY: the condition of `unshare_unsafe` concerns `UnshareFlags::FILES` alone, which no
-    // caller in this file passes.
+    // SAFETY: `unshare_unsafe` is unsafe only with `UnshareFlags::FILES`, which no caller in this
+    // file passes.
     unsafe { rustix::thread::unshare_unsafe(flags) }.map_err(Into::into)
 }

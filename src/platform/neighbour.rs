@@ -22,7 +22,7 @@ pub const TARGET_END_AT: u32 = 74;
 
 const ETHERNET_HEADER: usize = 14;
 const FRAME_MAX: usize = 96;
-/// Only a neighbour sends with this hop limit (RFC 4861).
+/// The hop limit which proves that a packet has not passed a router (RFC 4861).
 const HOP_LIMIT: u8 = 255;
 
 /// The source address for a machine that has none (RFC 7600, section 4.8).
@@ -47,7 +47,8 @@ pub fn learnt(address: IpAddr) -> Option<[u8; 6]> {
     })
 }
 
-/// `192.168.0.1  0x1  0x2  52:54:00:12:34:56  *  eth0`; flag 2: it is complete.
+/// Parses an ARP cache line such as `192.168.0.1 0x1 0x2 52:54:00:12:34:56 * eth0`. Returns the MAC
+/// address if the entry is for `wanted` and is complete (flag 2).
 fn entry(line: &str, wanted: Ipv4Addr) -> Option<[u8; 6]> {
     let words: Vec<&str> = line.split_whitespace().collect();
     let [address, _, flags, mac, ..] = words[..] else { return None };
@@ -63,8 +64,9 @@ fn entry(line: &str, wanted: Ipv4Addr) -> Option<[u8; 6]> {
     Some(found)
 }
 
-/// A frame that asks for an address without claiming anything: an ARP probe (RFC 5227, sender
-/// 0.0.0.0), or a neighbour solicitation from `::` (RFC 4862). `mac`: of the interface.
+/// Builds a frame that queries `address` without claiming any address: an ARP probe (RFC 5227,
+/// sender 0.0.0.0) or a neighbour solicitation from `::` (RFC 4862). `mac` is the sending
+/// interface's address.
 ///
 /// Only for our own and floating addresses; see [`request`].
 pub fn probe(mac: [u8; 6], address: IpAddr) -> Vec<u8> {
@@ -284,7 +286,7 @@ mod tests {
         let address = "10.0.0.20".parse().unwrap();
         assert_eq!(holder(&reply), Some(AddressHolder { address, mac: other, sender: other }));
 
-        // An advertisement is a solicitation of another type, with flags.
+        // An advertisement differs from a solicitation only in its type and flags.
         let mut advertisement = probe(other, "2001:db8::20".parse().unwrap());
         advertisement[54] = 136;
         let address = "2001:db8::20".parse().unwrap();
@@ -296,7 +298,7 @@ mod tests {
             assert_eq!(advertisement[at as usize], byte);
         }
         assert_eq!(advertisement[TARGET_END_AT as usize..][..4], [0, 0, 0, 0x20]);
-        // From beyond a router.
+        // Lower the hop limit, as if the packet had passed a router.
         advertisement[21] = 254;
         assert_eq!(holder(&advertisement), None);
     }

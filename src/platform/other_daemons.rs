@@ -19,7 +19,7 @@ const BACKLOG: i32 = 1024;
 /// The control socket's name when it is bound, and after it is renamed.
 const SOCKETS: [&str; 2] = ["control.sock.new", "control.sock"];
 
-/// Which process of a daemon.
+/// The role of a process within a daemon.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum ProcessRole {
     /// The `latido run` process.
@@ -52,7 +52,7 @@ pub struct DaemonProcess {
     pub pid: Option<u32>,
 }
 
-/// The process that works on the directory with this tag: the supervisor, else the engine.
+/// Finds the supervisor that uses the runtime directory with this tag, or else the engine.
 pub fn of(tag: Tag) -> Option<DaemonProcess> {
     [ProcessRole::Supervisor, ProcessRole::Engine].into_iter().find_map(|role| probe(tag, role))
 }

@@ -37,7 +37,7 @@ pub struct ScriptOutput {
 }
 
 impl ScriptOutput {
-    /// Reads from a non-blocking pipe; every line is logged, for `target`, as `label: line`.
+    /// Creates a reader for a non-blocking pipe. Each line is logged to `target` as `label: line`.
     pub fn new(pipe: OwnedFd, target: &'static str, label: String, level: Level) -> Self {
         ScriptOutput {
             pipe: Some(pipe),
@@ -76,7 +76,7 @@ impl ScriptOutput {
         self.pipe.as_ref().map(AsFd::as_fd)
     }
 
-    /// The pipe, to be handed to a process that goes on reading it.
+    /// The pipe, for passing to another process that continues to read it.
     pub fn pipe(&self) -> Option<&OwnedFd> {
         self.pipe.as_ref()
     }
@@ -91,7 +91,7 @@ impl ScriptOutput {
         &self.last
     }
 
-    /// Reads and logs what is there now.
+    /// Reads and logs the available output.
     pub fn read(&mut self) {
         let mut buffer = [0; 2048];
         let mut total = 0;
@@ -112,7 +112,7 @@ impl ScriptOutput {
         }
     }
 
-    /// Logs an unfinished last line, and how many were left out.
+    /// Logs any unterminated last line, and the number of suppressed lines.
     pub fn finish(&mut self) {
         if !self.line.is_empty() {
             self.end_line();

@@ -1,6 +1,6 @@
-//! Whole Ethernet frames through packet(7).
+//! Raw Ethernet I/O through packet(7).
 //!
-//! A socket of our own instead of smoltcp's: that one panics when the interface goes down, and
+//! smoltcp's socket is not used because it panics when the interface goes down, and its descriptor
 //! leaks into scripts.
 use super::closer;
 use super::tap::set_option;
@@ -14,18 +14,18 @@ use std::io;
 /// A non-blocking, close-on-exec AF_PACKET socket.
 pub struct PacketSocket {
     fd: OwnedFd,
-    /// Dropped after `fd`: the supervisor then has the last copy, and does the slow closing.
+    /// Dropped after `fd`, so that the supervisor holds the last copy and performs the slow close.
     _held: Option<closer::HeldFd>,
 }
 
-/// An interface, as a socket on it sees it.
+/// The properties of the interface that a socket is bound to.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Hardware {
-    /// Its index; -1 once it has gone.
+    /// The interface index, or -1 if the interface was removed.
     pub index: i32,
-    /// `ARPHRD_*`; 1: Ethernet.
+    /// The hardware type (`ARPHRD_*`), which is 1 for Ethernet.
     pub kind: u16,
-    /// Its address, if that has six bytes.
+    /// The hardware address, if it is six bytes long.
     pub mac: Option<[u8; 6]>,
 }
 
@@ -99,7 +99,7 @@ impl PacketSocket {
     /// # Errors
     /// The kernel rejects the filter, for example because it is too long.
     pub fn only(&self, also: &[(u32, u8)], at: u32, values: &[u32]) -> io::Result<()> {
-        // linux/bpf_common.h: load a byte or a word; compare; return.
+        // Opcodes from linux/bpf_common.h.
         const BYTE: u16 = 0x30;
         const WORD: u16 = 0x20;
         const EQUAL: u16 = 0x15;
@@ -132,7 +132,7 @@ impl PacketSocket {
         SockRef::from(&self.fd).attach_filter(&program)
     }
 
-    /// Sends a frame (from its Ethernet header on) on an interface; never waits.
+    /// Sends a frame, including its Ethernet header, on an interface. Does not block.
     ///
     /// # Errors
     /// `NETDOWN` if the interface is off, `NXIO` or `NODEV` if it has gone, `WOULDBLOCK` if its
@@ -169,7 +169,7 @@ impl AsFd for PacketSocket {
 // SAFETY: `with_sockaddr` passes a pointer to a whole, initialised `sockaddr_ll` that lives for
 // the call, and its true size.
 unsafe impl SocketAddrArg for LinkAddr {
-    // SAFETY: as required of the implementation, see above.
+    // SAFETY: see the comment on this `impl`.
     unsafe fn with_sockaddr<R>(
         &self,
         f: impl FnOnce(*const SocketAddrOpaque, SocketAddrLen) -> R,

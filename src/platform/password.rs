@@ -8,7 +8,7 @@ const LONGEST: usize = 256;
 
 #[allow(unsafe_code)]
 #[cfg_attr(target_env = "gnu", link(name = "crypt"))]
-// SAFETY: as POSIX declares it.
+// SAFETY: the signature matches the POSIX declaration.
 unsafe extern "C" {
     fn crypt(password: *const c_char, setting: *const c_char) -> *mut c_char;
 }

@@ -1,4 +1,4 @@
-//! A command that is prepared long before it is run, so that nothing has to be allocated then.
+//! Commands that are prepared in advance, so that running them does not allocate.
 use super::private_env;
 use super::process::ChildExit;
 use rustix::process::{Pid, Signal, WaitOptions, kill_process, kill_process_group, waitpid};
@@ -73,8 +73,8 @@ impl Prepared {
     #[allow(unsafe_code)]
     pub fn run(&self) -> io::Result<RunningCommand> {
         let program = self.arguments.first().copied().unwrap_or(ptr::null());
-        // SAFETY: the child makes nothing but system calls (async-signal-safe) until it executes
-        // or exits; all pointers lead to prepared memory that the child has a copy of.
+        // SAFETY: the child makes only async-signal-safe system calls until it execs or exits. All
+        // pointers refer to prepared memory, of which the child has a copy.
         let pid = unsafe {
             match libc::fork() {
                 0 => {
@@ -101,7 +101,7 @@ impl Prepared {
     }
 }
 
-/// A command that runs.
+/// A running command.
 pub struct RunningCommand(Pid);
 
 impl RunningCommand {

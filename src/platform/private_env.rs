@@ -3,8 +3,8 @@
 //! A service that inherited `NOTIFY_SOCKET` would send notifications in Latido's name: Apache would
 //! declare itself the main process, and MariaDB would report that the service is stopping.
 
-/// What the service manager sets for a service (systemd.exec(5), "Environment variables in spawned
-/// processes"), and what the supervisor sets for its engine.
+/// The variables that the service manager sets for a service (systemd.exec(5), "Environment
+/// variables in spawned processes"), and that the supervisor sets for its engine.
 pub(super) const VARIABLES: [&str; 23] = [
     "CONFIGURATION_DIRECTORY",
     "FDSTORE",

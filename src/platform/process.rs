@@ -22,11 +22,11 @@ const PRINTED_MAX: usize = 1 << 20;
 /// The interval for polling a child's exit on kernels without pidfd (before 5.3).
 pub(super) const TICK: Duration = Duration::from_millis(20);
 
-/// Wakes a thread that waits in `poll`: an eventfd(2), readable until it is drained.
+/// An eventfd(2) that wakes a thread waiting in `poll`. It stays readable until it is cleared.
 pub struct Wake(OwnedFd);
 
 impl Wake {
-    /// A new one, not set.
+    /// Creates an eventfd that is not yet readable.
     ///
     /// # Errors
     /// The eventfd cannot be created.
@@ -34,9 +34,10 @@ impl Wake {
         Ok(Wake(eventfd(0, EventfdFlags::CLOEXEC | EventfdFlags::NONBLOCK)?))
     }
 
-    /// Sets it. Never blocks, never allocates.
+    /// Makes the eventfd readable, without blocking or allocating.
     pub fn set(&self) {
-        // The only error is a counter at its maximum: set already.
+        // The write fails only if the counter is at its maximum, and then the eventfd is already
+        // readable.
         let _ = rustix::io::write(&self.0, &1u64.to_ne_bytes());
     }
 
@@ -52,12 +53,12 @@ impl AsFd for Wake {
     }
 }
 
-/// How a child ended.
+/// The exit status of a child process.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum ChildExit {
-    /// With this exit code.
+    /// The child exited with this code.
     Exited(i32),
-    /// By this signal.
+    /// The child was killed by this signal.
     Signalled(i32),
 }
 
@@ -89,7 +90,7 @@ impl ProcessGroup {
     }
 }
 
-/// A child in a session of its own, its output in a pipe.
+/// A child process that runs in its own session and writes its output to a pipe.
 pub struct Child {
     /// `None` if the launcher started it. `pidfd` is then the launcher's reply socket.
     inner: Option<std::process::Child>,
@@ -130,7 +131,7 @@ pub struct Launch<'a> {
     pub outlives: bool,
     /// Sends SIGTERM instead of SIGKILL when this process exits.
     pub asked: bool,
-    /// Where its standard error goes; `None`: to the same pipe as its output.
+    /// The child's standard error. If `None`, it shares the pipe of standard output.
     pub errors: Option<BorrowedFd<'a>>,
 }
 
@@ -145,7 +146,7 @@ pub fn spawn_as(command: Command, launch: &Launch<'_>) -> io::Result<(Child, Own
     }
 }
 
-/// As [`spawn_as`], with this as its standard input.
+/// Like [`spawn_as`], with `input` as the child's standard input.
 ///
 /// # Errors
 /// As [`spawn_as`].
@@ -274,7 +275,7 @@ fn spawn_with(
         }
         end_with_parent()
     };
-    // SAFETY: between fork and exec the closure makes nothing but system calls.
+    // SAFETY: between fork and exec the closure makes only system calls.
     unsafe { command.pre_exec(begin) };
     // Dropping `command` closes this process's copies of the pipe's write end.
     Ok((Child::new(command.spawn()?), output))
@@ -290,8 +291,8 @@ fn set_limit((which, value): (u32, u64)) -> io::Result<()> {
     if result == 0 { Ok(()) } else { Err(io::Error::last_os_error()) }
 }
 
-/// Starts a child that outlives this process, with this standard input and output. It ignores
-/// SIGHUP, SIGINT and SIGTERM, by which a daemon is stopped.
+/// Spawns a child that outlives this process, with the given standard input and output. The child
+/// ignores SIGHUP, SIGINT and SIGTERM, which are used to stop daemons.
 ///
 /// # Errors
 /// As [`spawn`].
@@ -307,7 +308,7 @@ pub fn spawn_to_stay(mut command: Command, input: OwnedFd, output: OwnedFd) -> i
         STOP_SIGNALS.iter().for_each(|signal| _ = unsafe { libc::signal(*signal, libc::SIG_IGN) });
         Ok(())
     };
-    // SAFETY: between fork and exec the closure makes nothing but system calls.
+    // SAFETY: between fork and exec the closure makes only system calls.
     unsafe { command.pre_exec(stay) };
     Ok(Child::new(command.spawn()?))
 }
@@ -325,13 +326,13 @@ pub fn printed_by(command: Command, limit: Duration) -> Option<String> {
     (exit == ChildExit::Exited(0) && !output.is_flooded()).then(|| output.text())
 }
 
-/// Runs in the child before the new program: system calls only.
+/// Runs in the child before exec, so it may only make system calls.
 #[allow(unsafe_code)]
 fn reset_inherited_state() -> io::Result<()> {
     rustix::process::setsid()?;
-    // SAFETY: the structures are plain data on the stack and outlive the calls; closing on exec
-    // leaves every descriptor usable until then. Refusals are harmless: older kernels have no
-    // close_range, and all our descriptors are close-on-exec anyway.
+    // SAFETY: the structures are plain data on the stack and outlive the calls. Descriptors marked
+    // close-on-exec stay valid until exec. Errors are harmless: older kernels lack close_range, but
+    // all our descriptors are already close-on-exec.
     unsafe {
         let parameter = libc::sched_param { ..std::mem::zeroed() };
         libc::syscall(libc::SYS_sched_setscheduler, 0, libc::SCHED_OTHER, &parameter);
@@ -351,7 +352,7 @@ fn reset_inherited_state() -> io::Result<()> {
 /// inherited it, the kernel would kill other processes instead.
 fn reset_oom_score(file: &std::ffi::CStr) {
     let flags = OFlags::RDWR | OFlags::CLOEXEC;
-    // Without /proc there is nothing to be done about it.
+    // The score cannot be reset without /proc.
     let Ok(file) = rustix::fs::open(file, flags, rustix::fs::Mode::empty()) else { return };
     let mut score = [0; 8];
     if rustix::io::read(&file, &mut score).is_ok() && score[0] == b'-' {
@@ -377,7 +378,7 @@ impl Child {
         self.fd().filter(|_| self.inner.is_none())
     }
 
-    /// Its process id, which is also the id of its process group and session.
+    /// The child's PID, which is also the id of its process group and session.
     pub fn pid(&self) -> i32 {
         self.pid.as_raw_nonzero().get()
     }
@@ -387,12 +388,12 @@ impl Child {
         self.pid.as_raw_nonzero().get()
     }
 
-    /// Readable when it has ended; `None` on kernels before 5.3.
+    /// A descriptor that becomes readable when the child exits, or `None` on kernels before 5.3.
     pub fn fd(&self) -> Option<BorrowedFd<'_>> {
         self.pidfd.as_ref().map(AsFd::as_fd)
     }
 
-    /// How it ended, if it has; reaps it.
+    /// Reaps the child and returns its exit status, if it has exited.
     pub fn ended(&mut self) -> Option<ChildExit> {
         if let (None, Some(call)) = (self.end, self.call()) {
             self.end = launcher::ended(call);
@@ -411,7 +412,7 @@ impl Child {
         self.end
     }
 
-    /// Waits until it has ended, the output or `wake` is readable, or the time is over.
+    /// Waits until the child exits, `output` or `wake` is readable, or `limit` elapses.
     pub fn wait_for_news(&self, output: Option<BorrowedFd<'_>>, wake: &Wake, limit: Duration) {
         let limit = if self.pidfd.is_none() { limit.min(TICK) } else { limit };
         let fds = [Some(wake.as_fd()), self.fd(), output];
@@ -428,7 +429,7 @@ impl Child {
                 wait_readable(&[self.fd()], Some(TICK));
             }
         }
-        // Twice: a process may fork while the first round goes on.
+        // Signal twice, because a process may fork during the first pass.
         for _ in 0..2 {
             self.signal_all(Signal::KILL);
         }
@@ -447,7 +448,7 @@ impl Child {
         }
     }
 
-    /// Signals its group and the other groups of its session.
+    /// Signals all process groups in the child's session.
     fn signal_all(&self, signal: Signal) {
         if let Some(call) = self.call() {
             return launcher::kill(call);
@@ -498,7 +499,7 @@ mod tests {
     use latido_testing::TempDir;
     use std::io::Read;
 
-    /// Everything that a shell command prints.
+    /// Runs a shell command and returns its output.
     fn output_of(script: &str) -> String {
         let mut command = Command::new("/bin/sh");
         command.args(["-c", script]);
@@ -593,8 +594,8 @@ mod tests {
                 "cut -d' ' -f41 /proc/$$/stat; exec grep -E '^Sig(Blk|Ign)' /proc/self/status";
             let text = std::thread::spawn(move || {
                 crate::sched::realtime(1).expect("these tests need root: run them as root");
-                // SAFETY: plain data on the stack; only this thread's mask changes, and a signal
-                // that nobody sends here.
+                // SAFETY: the signal set is plain data on the stack. The calls change only this
+                // thread's mask and the disposition of SIGUSR2, which these tests never send.
                 unsafe {
                     libc::signal(libc::SIGUSR2, libc::SIG_IGN);
                     let mut all: libc::sigset_t = std::mem::zeroed();
@@ -609,7 +610,7 @@ mod tests {
             assert_eq!(lines.len(), 3, "{text}");
             assert_eq!(lines[0], "0", "ordinary scheduling");
             assert!(lines[1].ends_with("\t0000000000000000"), "blocked: {text}");
-            // Signals from 32 on are the C library's own.
+            // Skip signals 32 and above, which the C library manages.
             let ignored =
                 lines[2].rsplit('\t').next().and_then(|hex| u64::from_str_radix(hex, 16).ok());
             assert_eq!(ignored.map(|set| set & 0x7fff_ffff), Some(0), "ignored: {text}");

@@ -15,7 +15,7 @@ use std::os::unix::ffi::OsStringExt;
 use std::path::{Path, PathBuf};
 use std::sync::OnceLock;
 
-/// The variable that a resource's processes inherit.
+/// The environment variable that marks a resource's processes and is inherited by their children.
 pub const MARK: &str = "LATIDO_FAMILY";
 /// The limit that Linux has not enforced since 2.4.25 (getrlimit(2)), and its line in
 /// `/proc/PID/limits`. That file is public; another user's environment needs capabilities.
@@ -91,7 +91,7 @@ impl Family {
         found
     }
 
-    /// Whether none of its processes is left.
+    /// Whether all of the resource's processes have exited.
     pub fn is_empty(&self) -> bool {
         self.processes().is_empty()
     }
@@ -245,7 +245,7 @@ fn own() -> Option<&'static Path> {
     OWN.get_or_init(find).as_deref()
 }
 
-/// The processes of a control group and of those below it.
+/// Appends the PIDs in `cgroup` and its descendants to `found`.
 fn collect(cgroup: &Path, found: &mut Vec<i32>) {
     let text = std::fs::read_to_string(cgroup.join("cgroup.procs")).unwrap_or_default();
     found.extend(text.lines().filter_map(|line| line.parse::<i32>().ok()));

@@ -2,7 +2,7 @@
 use rustix::system::{RebootCommand, reboot};
 use std::os::unix::fs::MetadataExt;
 
-/// The kernel's own process namespace (`PROC_PID_INIT_INO`).
+/// The inode number of the initial PID namespace (`PROC_PID_INIT_INO`).
 const INITIAL_NAMESPACE: u64 = 0xEFFF_FFFC;
 
 /// Resets this machine, or terminates this container. Returns only on failure, with the reason.

@@ -1,4 +1,4 @@
-//! Real-time priority: a busy machine must not delay the heartbeats.
+//! Real-time scheduling, which keeps system load from delaying heartbeats.
 //!
 //! A heartbeat delayed by the scheduler or by swapping makes a node look dead. If the kernel
 //! refuses a step, the daemon continues and logs how to fix it.
@@ -6,14 +6,14 @@ pub use super::memory::{STACK_BYTES, give_back_stack, lock_memory, prefault_stac
 use latido_messages::{Message, msg};
 use rustix::io::Errno;
 
-/// A step that the kernel refused. Nothing has changed.
+/// The error for a request that the kernel refused. The request had no effect.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct SchedError {
-    /// What was wanted: `real-time priority 50`.
+    /// A description of the request, such as `real-time priority 50`.
     pub what: String,
     /// The kernel's error.
     pub why: Errno,
-    /// What to do about it.
+    /// The suggested fix.
     pub cure: String,
     message: Message,
 }
@@ -38,7 +38,7 @@ impl std::fmt::Display for SchedError {
 
 impl std::error::Error for SchedError {}
 
-/// Gives the calling thread `SCHED_RR` at `priority`, 1 (lowest) to 99; sched(7).
+/// Switches the calling thread to `SCHED_RR` at `priority`, from 1 (lowest) to 99. See sched(7).
 ///
 /// Its later threads and children get ordinary scheduling (`SCHED_RESET_ON_FORK`), so that a
 /// resource script cannot starve the machine.
@@ -76,7 +76,7 @@ pub fn hurry(process: u32, priority: u8) {
     let tasks = std::fs::read_dir(format!("/proc/{process}/task"));
     for task in tasks.into_iter().flatten().flatten() {
         if let Some(thread) = task.file_name().to_str().and_then(|name| name.parse().ok()) {
-            // A thread that has ended meanwhile needs no priority.
+            // Ignore errors, because the thread may already have exited.
             let _ = lend(thread, Some(priority));
         }
     }
@@ -111,7 +111,7 @@ pub fn own() -> Option<u8> {
     u8::try_from(parameters.priority).ok().filter(|priority| *priority > 0)
 }
 
-/// The kernel's `struct sched_param`; musl's is longer.
+/// The kernel's `struct sched_param`, which is smaller than musl's.
 #[repr(C)]
 struct SchedParam {
     priority: libc::c_int,
@@ -126,8 +126,8 @@ fn set_round_robin(thread: libc::pid_t, priority: u8) -> Result<(), Errno> {
 #[allow(unsafe_code)]
 fn set(thread: libc::pid_t, policy: libc::c_int, priority: u8) -> Result<(), Errno> {
     let parameters = SchedParam { priority: libc::c_int::from(priority) };
-    // SAFETY: the pointer names a `struct sched_param` as the kernel defines it, which lives until
-    // the call returns.
+    // SAFETY: the pointer refers to a `struct sched_param` that has the kernel's layout and
+    // outlives the call.
     let result = unsafe {
         libc::syscall(libc::SYS_sched_setscheduler, thread, policy, &raw const parameters)
     };

@@ -1,7 +1,8 @@
-//! Signals as bytes in a pipe, so that one `poll` waits for them together with everything else.
+//! Signal delivery through a self-pipe, so that one `poll` can wait for both signals and other
+//! events.
 //!
-//! Handlers rather than a signalfd: a handler is undone by `exec`, whereas a blocked signal stays
-//! blocked in every script that a child starts.
+//! Handlers are used instead of a signalfd because `exec` resets them. A signalfd requires blocked
+//! signals, which would stay blocked in every script that a child starts.
 use rustix::fd::{AsFd, AsRawFd, BorrowedFd, OwnedFd};
 use rustix::pipe::{PipeFlags, pipe_with};
 use std::io;
@@ -14,14 +15,14 @@ use std::sync::atomic::{AtomicI32, Ordering};
 pub const TERMINATE: i32 = libc::SIGTERM;
 /// Ctrl-C: requests a clean shutdown.
 pub const INTERRUPT: i32 = libc::SIGINT;
-/// Read the configuration again.
+/// Reload the configuration.
 pub const HANGUP: i32 = libc::SIGHUP;
 /// Restart the engine with another program.
 pub const REPLACE: i32 = libc::SIGUSR2;
-/// A child has ended.
+/// A child has exited.
 pub const CHILD: i32 = libc::SIGCHLD;
 
-/// The writing end of the pipe, for the handler; -1: none yet.
+/// The pipe's write end, used by the handler, or -1 before initialization.
 static WRITER: AtomicI32 = AtomicI32::new(-1);
 
 /// A queue of received signals, in order of arrival.
@@ -53,7 +54,7 @@ impl Signals {
     pub fn install(signals: &[i32]) -> io::Result<Signals> {
         let (reader, writer) = pipe_with(PipeFlags::CLOEXEC | PipeFlags::NONBLOCK)?;
         WRITER.store(writer.as_raw_fd(), Ordering::SeqCst);
-        // Never closed: the handler may run at any moment.
+        // Leak the write end, because the handler may run at any time.
         std::mem::forget(writer);
         for &signal in signals {
             handle(signal)?;
@@ -69,7 +70,7 @@ impl Signals {
         Ok((Signals { reader }, writer))
     }
 
-    /// The oldest signal not taken yet.
+    /// Removes and returns the oldest pending signal.
     pub fn take(&self) -> Option<i32> {
         let mut byte = [0u8; 1];
         match rustix::io::retry_on_intr(|| rustix::io::read(&self.reader, &mut byte)) {
@@ -80,7 +81,7 @@ impl Signals {
 }
 
 impl AsFd for Signals {
-    /// Readable when a signal waits.
+    /// Readable when a signal is pending.
     fn as_fd(&self) -> BorrowedFd<'_> {
         self.reader.as_fd()
     }
@@ -122,12 +123,12 @@ pub fn explain_interrupt(text: String) {
     }
 }
 
-/// The process number of a child that has ended and is not reaped yet.
+/// The PID of a child that has exited but has not been reaped.
 #[allow(unsafe_code)]
 pub fn ended_child() -> Option<i32> {
     let options = libc::WEXITED | libc::WNOHANG | libc::WNOWAIT;
-    // SAFETY: waitid fills the structure it is given; with WNOHANG and no child that has ended it
-    // leaves si_pid as it was, zero; si_pid is the valid member for what waitid reports.
+    // SAFETY: waitid writes only to `info`, and `si_pid` is a valid member for the events it
+    // reports. If no child has exited, WNOHANG leaves `si_pid` zero.
     let pid = unsafe {
         let mut info: libc::siginfo_t = std::mem::zeroed();
         if libc::waitid(libc::P_ALL, 0, &mut info, options) != 0 {
@@ -168,8 +169,8 @@ fn handle(signal: i32) -> io::Result<()> {
 #[allow(unsafe_code)]
 extern "C" fn on_signal(signal: libc::c_int) {
     let byte = signal as u8;
-    // SAFETY: write(2) is async-signal-safe and reads one byte that lives on this stack; errno is
-    // put back as it was, because the interrupted code may be about to read it.
+    // SAFETY: write(2) is async-signal-safe and reads one byte from this stack. errno is restored,
+    // because the interrupted code may be about to read it.
     unsafe {
         let errno = libc::__errno_location();
         let before = *errno;

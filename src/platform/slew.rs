@@ -21,11 +21,11 @@ pub struct Slew {
 /// # Errors
 /// `adjtimex(2)` fails; a container may forbid it.
 pub fn look() -> io::Result<Slew> {
-    // SAFETY: every field is a number, or an array of numbers: zero is a value of each.
+    // SAFETY: all fields are integers or arrays of integers, for which zero is valid.
     #[allow(unsafe_code)]
     let mut timex: libc::timex = unsafe { std::mem::zeroed() };
-    // SAFETY: `timex` is a whole `struct timex` of this libc, ours alone; with `modes` 0 the kernel
-    // changes nothing and only fills it in.
+    // SAFETY: `timex` is a valid `struct timex` that nothing else refers to. With `modes` 0, the
+    // kernel only fills it in and changes no settings.
     #[allow(unsafe_code)]
     let state = unsafe { libc::adjtimex(&raw mut timex) };
     if state < 0 {
@@ -62,7 +62,7 @@ mod tests {
             (10_000, 1, 0, 1),
             (10_000, 0, 3_000, 3),
             (10_000, 0, -90_000_000, 500),
-            // chrony making up for a second.
+            // chrony correcting a one-second offset.
             (10_833, -(10 << 16), 0, 83_290),
             (9_167, 0, 0, 83_300),
             (10_099, 100 << 16, 0, 10_000),

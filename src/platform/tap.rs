@@ -1,4 +1,4 @@
-//! Every frame of an interface, as a switch port sees it
+//! Access to all frames of an interface, like a switch port
 //! ([packet(7)](https://man7.org/linux/man-pages/man7/packet.7.html)).
 use socket2::{Domain, SockAddr, Socket, Type};
 use std::io;
@@ -9,7 +9,7 @@ use std::os::fd::{AsFd, AsRawFd, BorrowedFd};
 /// segmentation offloads. It must be forwarded with the frame, or receivers would drop frames with
 /// unfinished checksums.
 pub const OFFLOAD_HEADER: usize = 10;
-/// Bytes of the longest frame with its header.
+/// The maximum size of a frame, including its headers.
 pub const TAP_FRAME_MAX: usize = OFFLOAD_HEADER + 14 + 4 + 65535;
 
 /// A non-blocking, promiscuous packet socket that sends frames unmodified.
@@ -21,7 +21,7 @@ pub struct Tap {
 impl Tap {
     /// Opens the interface of this name in the calling thread's network namespace.
     pub fn open(interface: &str) -> io::Result<Tap> {
-        // Protocol 0: nothing arrives before the socket is bound to its one interface.
+        // Use protocol 0, so that no frame arrives before the socket is bound to its interface.
         let socket = Socket::new(Domain::PACKET, Type::RAW, None)?;
         socket.set_nonblocking(true)?;
         let index = rustix::net::netdevice::name_to_index(&socket, interface)?;
@@ -61,8 +61,8 @@ impl AsFd for Tap {
 
 #[allow(unsafe_code)]
 fn every_protocol_of(index: libc::c_int) -> SockAddr {
-    // SAFETY: all bytes zero are a valid `sockaddr_storage`; its first bytes are then written as a
-    // `sockaddr_ll`, which is smaller and needs no stricter alignment, and the length is its size.
+    // SAFETY: a zeroed `sockaddr_storage` is valid, and is large and aligned enough for the
+    // `sockaddr_ll` written into it. The length passed is that of `sockaddr_ll`.
     unsafe {
         let mut storage: socket2::SockAddrStorage = socket2::SockAddrStorage::zeroed();
         let address = storage.view_as::<libc::sockaddr_ll>();

@@ -43,7 +43,7 @@ pub fn show(text: &str) -> bool {
     }
 }
 
-/// One line on stderr, `latido: …`.
+/// Prints `latido: …` as one line on stderr.
 pub fn complain(text: impl std::fmt::Display) {
     // There is nowhere to report a failure.
     let _ = writeln!(io::stderr(), "latido: {text}");

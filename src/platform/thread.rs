@@ -56,7 +56,7 @@ pub fn start<T: Send + 'static>(
     started.inspect_err(|_| _ = STARTING.fetch_sub(1, Ordering::AcqRel))
 }
 
-/// The parts of all stacks that were not used when their threads began.
+/// The address range of each thread's stack that was unused when the thread started.
 pub(super) fn unused() -> Vec<Range<usize>> {
     // Wait for new threads to register: a real-time caller may have kept them from running.
     let begun = Instant::now();
@@ -73,7 +73,7 @@ pub(super) fn unused() -> Vec<Range<usize>> {
     UNUSED.iter().filter_map(range).collect()
 }
 
-/// A thread's entry in the table, for as long as the thread lives.
+/// A thread's entry in the table of stacks, held until the thread exits.
 struct StackSlot(Option<&'static UnusedStack>);
 
 impl StackSlot {

@@ -1,11 +1,11 @@
 //! The calls on a serial port that `serialport` does not have.
 use rustix::fd::{AsRawFd, BorrowedFd};
 
-/// The descriptor of `port`, for calls that the crate does not have.
+/// Borrows the descriptor of `port`, for operations that `serialport` does not provide.
 #[allow(unsafe_code)]
 pub fn descriptor(port: &serialport::TTYPort) -> BorrowedFd<'_> {
-    // SAFETY: the port owns the descriptor and closes it when it is dropped, which the borrow of
-    // the port forbids for as long as the result lives.
+    // SAFETY: the port keeps the descriptor open until it is dropped, and the result borrows the
+    // port.
     unsafe { BorrowedFd::borrow_raw(port.as_raw_fd()) }
 }
 

@@ -23,7 +23,7 @@ const STATE_PRIORITY: u32 = 32768;
 pub struct UplinkEntrance {
     /// The number of the uplink, from 0.
     pub uplink: usize,
-    /// The index of its interface.
+    /// The index of the uplink's interface.
     pub index: u32,
     /// The Ethernet address of its router, if another uplink has the same interface.
     pub router: Option<[u8; 6]>,

@@ -12,7 +12,7 @@
 use super::netlink::{NetlinkResult, NetlinkSocket, RoutingRule, TableRoute};
 use std::net::{Ipv4Addr, Ipv6Addr};
 
-/// The table with the default route in use.
+/// The routing table that holds the active default route.
 pub const USED: u32 = 7600;
 /// The maximum number of uplinks that get a table.
 pub const WAYS_MAX: usize = 8;

@@ -20,7 +20,7 @@ pub struct User {
     pub uid: u32,
     /// Its primary group.
     pub gid: u32,
-    /// All its groups.
+    /// The ids of all the user's groups.
     pub groups: Vec<u32>,
     /// Its home directory.
     pub home: String,
@@ -84,7 +84,7 @@ impl User {
     fn by_library(name: &str, gid: Option<u32>) -> Option<User> {
         let c_name = CString::new(name).ok()?;
         let mut buffer = vec![0; 16 << 10];
-        // SAFETY: plain data, filled in by the call.
+        // SAFETY: `passwd` is plain data, valid when zeroed. The call below fills it in.
         let mut entry: libc::passwd = unsafe { std::mem::zeroed() };
         let mut found = std::ptr::null_mut();
         // SAFETY: all pointers are valid, and `len` is the buffer's length.
@@ -237,7 +237,7 @@ fn group_of(name: &str) -> Result<u32, Message> {
     let none = || msg!(user_group_unknown, name);
     let c_name = CString::new(name).map_err(|_| none())?;
     let mut buffer = vec![0; 64 << 10];
-    // SAFETY: plain data, filled in by the call.
+    // SAFETY: `group` is plain data, valid when zeroed. The call below fills it in.
     let mut entry: libc::group = unsafe { std::mem::zeroed() };
     let mut found = std::ptr::null_mut();
     // SAFETY: all pointers are valid, and `len` is the buffer's length.

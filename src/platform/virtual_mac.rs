@@ -18,7 +18,7 @@ const PARENT_SETTINGS: [(Ipv4Setting, u32); 2] =
 const MACVLAN_SETTINGS: [(Ipv4Setting, u32); 3] =
     [(Ipv4Setting::ArpIgnore, 1), (Ipv4Setting::ArpAnnounce, 2), (Ipv4Setting::RpFilter, 2)];
 
-/// The name of the interface that has this Ethernet address: 14 bytes.
+/// The 14-byte name of the macvlan interface for `mac`.
 pub fn name(mac: [u8; 6]) -> String {
     let [_, _, a, b, c, d] = mac;
     format!("latido{a:02x}{b:02x}{c:02x}{d:02x}")
@@ -230,7 +230,7 @@ mod as_root {
     const ONE: [u8; 6] = [2, 0, 1, 1, 1, 1];
     const OTHER: [u8; 6] = [2, 0, 2, 2, 2, 2];
 
-    /// A namespace with a cable whose near end is switched on.
+    /// Creates a namespace with a veth pair whose near end is up.
     fn lab() -> (NetlinkSocket, Interface) {
         new_network().expect("these tests need root: run them as root");
         let mut socket = NetlinkSocket::open().expect("netlink");

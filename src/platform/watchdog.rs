@@ -35,7 +35,7 @@ const SOFTDOG: &str = "Software Watchdog";
 /// A device's capabilities and identity.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Support {
-    /// Bits of `WDIOF_*`.
+    /// The supported `WDIOF_*` flags.
     pub options: u32,
     /// Its name.
     pub identity: String,
@@ -48,7 +48,7 @@ pub trait Driver: Send {
     /// # Errors
     /// Like every method, returns the device's error.
     fn support(&self) -> io::Result<Support>;
-    /// Bits of `WDIOF_*` about the last reset.
+    /// The `WDIOF_*` flags that describe the last reset.
     #[allow(clippy::missing_errors_doc)]
     fn boot_status(&self) -> io::Result<u32>;
     /// Requests a timeout. [`timeout`](Driver::timeout) returns the value in effect.
@@ -83,13 +83,13 @@ pub struct WatchdogRequest {
 }
 
 impl WatchdogRequest {
-    /// The timeout as the kernel knows it, in whole seconds.
+    /// The timeout rounded up to whole seconds, the kernel's unit.
     fn seconds(&self) -> u32 {
         u32::try_from(self.timeout.as_millis().div_ceil(1000)).unwrap_or(u32::MAX)
     }
 }
 
-/// What is known of a running watchdog.
+/// Information about an armed watchdog.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct ArmedInfo {
     /// Its path.
@@ -107,7 +107,7 @@ pub struct ArmedInfo {
     pub pretimeout: Option<Duration>,
     /// Whether it can be stopped, which needs magic close and no `nowayout`.
     pub stoppable: bool,
-    /// A timer of the kernel, not hardware.
+    /// Whether the watchdog is a kernel timer rather than hardware.
     pub software: bool,
     /// Whether the device reports that it caused the last reboot.
     pub bitten: bool,
@@ -122,9 +122,9 @@ pub struct ArmedInfo {
 pub struct WatchdogError {
     /// The reason.
     pub why: String,
-    /// What to do about it.
+    /// The suggested fix.
     pub cure: String,
-    /// Who has it open.
+    /// The process that has the device open.
     pub holder: Option<WatchdogHolder>,
     message: Message,
 }
@@ -149,7 +149,7 @@ impl fmt::Display for WatchdogError {
 
 impl std::error::Error for WatchdogError {}
 
-/// A watchdog that runs: it must be petted from now on.
+/// An armed watchdog, which must be petted regularly.
 pub struct Armed<D: Driver = Kernel> {
     driver: D,
     info: ArmedInfo,
@@ -261,7 +261,7 @@ impl<D: Driver> Armed<D> {
         Ok(Armed { driver, info })
     }
 
-    /// What is known of it.
+    /// Information about this watchdog.
     pub fn info(&self) -> &ArmedInfo {
         &self.info
     }
@@ -319,7 +319,7 @@ fn request_pretimeout(
         .map_err(|error| msg!(watchdog_pretimeout_refused, seconds, error))
 }
 
-/// Stops a watchdog that a predecessor has left running.
+/// Stops a watchdog that a previous engine left running.
 ///
 /// # Errors
 /// The device cannot be opened or cannot be stopped.

@@ -19,7 +19,7 @@ const MATCH_LEN: usize = 4;
 
 pub(super) type FrameDelta = Vec<u8, CHANGE_MAX>;
 
-/// The last frame of each sender.
+/// A delta codec for frames. Holds the last frame of each sender.
 pub(super) struct DeltaCodec(Box<[Vec<u8, FRAME_MAX>]>);
 
 impl DeltaCodec {
@@ -43,7 +43,8 @@ impl DeltaCodec {
             let same = same.count();
             (at, from) = (at + same, from + same);
             let (new, shift) = find_match(old, from, &frame[at..]);
-            // Both fit: `same` is at most 255, `new` at most 31, and there are five shifts.
+            // Neither cast truncates: `same` is at most 255, `new` at most 31, and `shift` at most
+            // 4.
             let head = [same as u8, (new << 3 | shift) as u8];
             // Cannot fail: there is room for the worst case.
             let _ = change.extend_from_slice(&head);

@@ -13,7 +13,7 @@ pub(super) enum TapeEntry<'a> {
     NoOutput,
     /// `poll` returned this output.
     Output(Output),
-    /// An input that is neither a frame nor keys.
+    /// Any input other than a frame or a key change.
     Input(Duration, Input<'a>),
     /// A key change. Only the key numbers are stored.
     Keys(Duration, #[serde(borrow)] &'a [u8]),

@@ -24,19 +24,19 @@ const REPLAYED: [&str; 2] = ["0.1.0", VERSION];
 /// The metadata that can be read without a replay.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct DumpHeader {
-    /// Version of the program that wrote it.
+    /// The version of the program that wrote the dump.
     pub version: String,
     /// The machine's boot id.
     pub boot: String,
     /// When it was written, measured from boot.
     pub at: Instant,
-    /// The same on the wall clock: in µs since 1970, UTC.
+    /// When the dump was written, in µs since the Unix epoch.
     pub wall: u64,
-    /// Name of the node that wrote it.
+    /// The name of the node that wrote the dump.
     pub node: String,
     /// The cluster's name.
     pub cluster: String,
-    /// The nodes' names, by their numbers.
+    /// The nodes' names, indexed by node number.
     pub nodes: Vec<String>,
     /// The witnesses' names.
     pub witnesses: Vec<String>,
@@ -51,7 +51,7 @@ pub struct DumpHeader {
 /// An event that triggered a dump.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct DumpReason {
-    /// When it happened.
+    /// When the event occurred.
     pub at: Instant,
     /// Its log line.
     pub text: String,
@@ -72,7 +72,7 @@ pub struct Dump {
     pub head: DumpHeader,
     /// Length in bytes of the configuration outline that the node sends to its peers.
     pub(super) text_len: u16,
-    /// One or two, the older one first: the second begins where the first ends.
+    /// One or two contiguous segments, oldest first.
     pub(super) parts: Vec<TapeSegment>,
 }
 
@@ -122,7 +122,7 @@ impl Dump {
         [FORMAT, &CRC.checksum(&body).to_le_bytes(), &body].concat()
     }
 
-    /// Reads a file.
+    /// Decodes the contents of a dump file.
     ///
     /// # Errors
     /// [`Unreadable`] gives the reason.
@@ -147,7 +147,7 @@ impl Dump {
         self.head.at.since(self.began())
     }
 
-    /// Whether this version of the program can replay it.
+    /// Whether this version of the program can replay the dump.
     pub(super) fn is_ours(&self) -> bool {
         REPLAYED.contains(&self.head.version.as_str())
     }

@@ -117,7 +117,7 @@ fn matches_snapshot(cluster: &Cluster, state: &[u8]) -> bool {
     cluster.save(&mut now) == Some(state.len()) && now == state
 }
 
-/// Replays the steps of one part.
+/// Replays the steps of one tape segment.
 fn play(
     mut steps: &[u8],
     cluster: &mut Cluster,

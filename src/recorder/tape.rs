@@ -67,7 +67,7 @@ impl RecordedCluster {
                 cluster.handle_showing(now, input, |shown| {
                     text.clear();
                     let head = bytes.get(..HEADER_LEN).unwrap_or_default();
-                    // Cannot fail: a frame that was opened is no longer than a buffer.
+                    // Cannot fail: a decoded frame always fits in the buffer.
                     opened = [head, shown].iter().all(|part| text.extend_from_slice(part).is_ok());
                 });
                 recorder.frame(after, link, bytes, opened);
@@ -107,7 +107,7 @@ impl RecordedCluster {
         output
     }
 
-    /// As [`Cluster::received`], which changes nothing that a replay would need.
+    /// Calls [`Cluster::received`]. The call is not recorded, because it does not affect a replay.
     pub fn received(&mut self) -> Option<Reception> {
         self.cluster.received()
     }
@@ -200,7 +200,7 @@ fn prefaulted(len: usize) -> Box<[u8]> {
     vec![0xff; len].into_boxed_slice()
 }
 
-/// The last minutes of a node.
+/// A recording of the last few minutes of a node's activity.
 #[derive(Clone)]
 pub struct Tape(Arc<Mutex<TapeHalves>>);
 
@@ -256,7 +256,7 @@ impl Tape {
         work();
     }
 
-    /// A copy of what is recorded, the older part first. Not for the engine's thread.
+    /// Copies the recorded segments, oldest first. Do not call this on the engine's thread.
     pub fn copy(&self) -> Vec<TapeSegment> {
         // Allocate first, because the engine's thread cannot flush while the lock is held.
         let mut copies = [(); 2].map(|()| (Vec::with_capacity(HALF), 0, Instant::default()));

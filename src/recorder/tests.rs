@@ -48,7 +48,7 @@ impl Pair {
         Pair { nodes: [node(0), node(1)], now, frames: 0 }
     }
 
-    /// One turn of a node's loop.
+    /// Runs one iteration of a node's event loop.
     fn turn(&mut self, me: usize, input: Input<'_>) {
         let Some(mut node) = self.nodes[me].take() else { return };
         node.handle(self.now, input);

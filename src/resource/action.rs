@@ -29,9 +29,9 @@ const GRACE: Duration = Duration::from_millis(500);
 /// Interval at which a `notify` action checks that its resource is still running.
 const NOTIFY_POLL: Duration = Duration::from_millis(250);
 
-/// Why a script's action did not end by itself.
+/// Why a script's action did not run to completion.
 pub(super) enum ActionError {
-    /// It could not be started.
+    /// The script could not be started.
     NotStarted(Message),
     /// It timed out and was killed; holds its last output.
     TimedOut(String),
@@ -417,7 +417,7 @@ impl Worker {
             .ok()
     }
 
-    /// Adds the environment: Heartbeat's, and ours.
+    /// Adds Heartbeat's and Latido's environment variables to `command`.
     pub(super) fn prepare(&self, mut command: Command, action: &str, limit: Duration) -> Command {
         command
             .envs(super::environment(&self.node, self.ha_dir.as_deref()))

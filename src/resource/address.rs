@@ -123,7 +123,7 @@ impl OwnAddress {
         OwnAddress { address, cure: msg!(address_own_static, address, prefix = place.prefix, name) }
     }
 
-    /// What is wrong.
+    /// A description of the problem.
     pub fn problem(&self) -> Message {
         msg!(address_own, address = self.address)
     }

@@ -37,7 +37,7 @@ const RESET: u64 = 1_000_000;
 /// milliseconds, and delays all other addresses.
 const GATE_WAIT: Duration = Duration::from_millis(100);
 
-/// The keeper's thread.
+/// The state of the thread that maintains the floating addresses.
 pub(super) struct AddressKeeper {
     pub(super) shared: Arc<ResourcesShared>,
     pub(super) socket: NetlinkSocket,

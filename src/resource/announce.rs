@@ -11,7 +11,7 @@ use std::net::{IpAddr, Ipv4Addr, Ipv6Addr};
 
 /// The delays of the repetitions after the first announcement, in microseconds.
 pub(super) const AGAIN: [u64; 3] = [100_000, 1_000_000, 5_000_000];
-/// All nodes of the link (RFC 4291).
+/// The link-local all-nodes multicast address (RFC 4291).
 const ALL_NODES: Ipv6Address = Ipv6Address::new(0xff02, 0, 0, 0, 0, 0, 0, 1);
 const ALL_NODES_MAC: EthernetAddress = EthernetAddress([0x33, 0x33, 0, 0, 0, 1]);
 const ETHERNET_HEADER: usize = 14;

@@ -4,7 +4,7 @@ use latido_config::Rule;
 use latido_messages::{Message, msg};
 use latido_platform::neighbour::{self, AddressHolder};
 
-/// RFC 5227: an address is defended at most once in ten seconds. In microseconds.
+/// The minimum interval between defences of an address (RFC 5227), in microseconds.
 pub(super) const DEFEND_INTERVAL: u64 = 10_000_000;
 
 /// The claims of other machines to one address.
@@ -21,7 +21,7 @@ pub(super) struct AddressClaims {
 pub(super) struct RivalClaim {
     /// The claimed MAC address.
     pub(super) mac: [u8; 6],
-    /// Claims since the last one that was answered.
+    /// The number of other claims received since the last defence.
     pub(super) more: u32,
 }
 

@@ -1,5 +1,5 @@
-//! DRBD resources (8.4 and 9): writable where their group runs, and only on data that is known to
-//! be the newest.
+//! DRBD resources (8.4 and 9). A resource is made writable on its group's owner, and only if the
+//! data there is known to be the newest.
 mod events;
 mod release;
 mod settings;
@@ -30,7 +30,7 @@ pub const UNFENCED: u8 = 1;
 pub const OUTDATED: u8 = 4;
 /// Exists while the DRBD module is loaded.
 const MODULE: &str = "/sys/module/drbd";
-/// The devices' major number.
+/// The major number of DRBD devices.
 const MAJOR: u32 = 147;
 /// Polling and retry interval.
 const PAUSE: Duration = Duration::from_millis(250);

@@ -36,7 +36,7 @@ pub(super) enum Missing {
 /// An address that this node should hold.
 pub(super) struct HeldAddress {
     pub(super) plan: AddressPlan,
-    /// When its lifetime is renewed.
+    /// When the address's lifetime is next renewed.
     pub(super) refresh_at: u64,
     pub(super) missing: Option<Missing>,
     /// Its interface was removed. Before the address is added to a new one of the same name, the
@@ -111,7 +111,7 @@ impl HeldAddress {
         format!("{group}/{}", self.plan.address.address)
     }
 
-    /// Announces it at once and again a few times, as after a takeover.
+    /// Announces the address immediately and then a few more times, as after a takeover.
     pub(super) fn announce_again(&mut self, now: u64) {
         (self.announce_from, self.announce_at, self.step) = (now, now, 0);
     }

@@ -114,7 +114,7 @@ impl Worker {
         Some(Duration::from_micros(until.saturating_sub(clock::now().micros())))
     }
 
-    /// Whether a resource has ended because everything was killed.
+    /// Whether the resource was terminated by the kill of its whole group.
     pub(super) fn is_killed(&self, index: Option<usize>) -> bool {
         let Some(index) = index.filter(|_| self.killed) else { return false };
         let ends = self.group.resources.get(index).is_some_and(Resource::ends_by_kill);
@@ -137,7 +137,7 @@ impl Worker {
         runs
     }
 
-    /// Whether no process of a resource is left; waits a moment for those that were killed.
+    /// Whether all of a resource's processes have exited. Waits briefly for killed processes.
     fn is_gone(&self, index: usize) -> bool {
         self.await_killed(|| self.watched[index].families().all(|family| family.is_empty()))
     }

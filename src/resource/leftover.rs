@@ -23,7 +23,7 @@ pub struct Leftovers {
 
 #[derive(Default)]
 struct LeftoverLists {
-    /// To be stopped.
+    /// The resources that must still be stopped.
     left: Vec<GroupConfig>,
     /// Resources that a reload is starting; left over if the engine crashes before it completes.
     begun: Vec<GroupConfig>,
@@ -52,7 +52,7 @@ impl Leftovers {
         self.write(&lists)
     }
 
-    /// Whether this is still to be stopped.
+    /// Whether `resource` must still be stopped.
     pub fn has(&self, resource: &Resource) -> bool {
         let lists = lock(&self.lists);
         lists.left.iter().flat_map(|left| &left.resources).any(|left| is_same(left, resource))

@@ -149,7 +149,7 @@ struct WorkerSlots {
     next: AtomicU64,
     quit: AtomicBool,
     wake: Wake,
-    /// How a reload changes the group.
+    /// The change that a reload makes to the group.
     part: partial_change::ChangeSlot,
     /// Requests from users, and check results.
     orders: orders::OrderQueue,
@@ -172,7 +172,7 @@ impl WorkerSlots {
         self.wake.set();
     }
 
-    /// The job to do next; a stop comes first.
+    /// Takes the next job. A stop has priority.
     fn take(&self) -> Option<WorkerJob> {
         let job = |word: u64| JobId(word as u32);
         match self.stop.swap(0, Ordering::Acquire) {
@@ -215,8 +215,8 @@ impl Resources {
         Self::with_priority(groups, who, deadlines, report, None)
     }
 
-    /// As [`new`](Self::new), with real-time priority (SCHED_RR, 1 to 99) for the threads; the
-    /// scripts run without it. Refused priority is a warning, not an error.
+    /// Like [`new`](Self::new), but gives the threads real-time priority (SCHED_RR, 1 to 99), which
+    /// scripts do not inherit. Failure to set the priority only logs a warning.
     ///
     /// # Errors
     /// As [`new`](Self::new).
@@ -376,7 +376,7 @@ impl Resources {
         self.shared.scripts.iter().for_each(|script| script.cut_off());
     }
 
-    /// Ends the threads; a script that runs is killed. Addresses that were not stopped vanish
+    /// Stops the threads and kills any running script. Addresses that were not removed expire
     /// within a second.
     pub fn shutdown(mut self) {
         self.end();

@@ -29,7 +29,7 @@ pub(super) enum FrameKind {
     Arp,
     /// Neighbour advertisements of an address.
     Advertisement,
-    /// Answers to pings, from an address.
+    /// Echo replies from an address.
     Echo,
 }
 
@@ -37,7 +37,7 @@ pub(super) enum FrameKind {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) struct Subscription {
     place: (u32, FrameKind),
-    /// The address, or its last four bytes.
+    /// An IPv4 address, or the last four bytes of an IPv6 address.
     value: u32,
 }
 
@@ -53,7 +53,7 @@ impl Subscription {
         }
     }
 
-    /// Answers to pings.
+    /// Echo replies sent by `from`.
     pub(super) fn echo(index: u32, from: std::net::Ipv4Addr) -> Subscription {
         Subscription { place: (index, FrameKind::Echo), value: from.into() }
     }
@@ -78,10 +78,10 @@ pub(super) struct Listeners {
 
 struct FrameListener {
     place: (u32, FrameKind),
-    /// The addresses that are listened for, sorted.
+    /// The subscribed addresses, sorted.
     values: Vec<u32>,
     socket: Arc<packet::PacketSocket>,
-    /// Nothing is read before this moment, in microseconds.
+    /// The time until which reading is paused, in microseconds.
     paused_until: u64,
 }
 

@@ -19,7 +19,8 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::time::{Duration, Instant};
 
-/// How long a disk may take to appear: udev gives it its names a moment after DRBD has promoted it.
+/// How long a disk may take to appear. udev creates its symlinks shortly after DRBD has promoted
+/// it.
 const APPEARS: Duration = Duration::from_secs(5);
 /// How long a mount may take to appear after mount(8) has exited.
 const SHOWS: Duration = Duration::from_secs(2);
@@ -104,7 +105,7 @@ pub(super) fn status(
     }
 }
 
-/// What is to be mounted, and where.
+/// A file system to mount, and its mount point.
 struct MountTarget<'a> {
     wanted: &'a Mount,
     /// With symlinks resolved, as the kernel lists it.

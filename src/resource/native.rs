@@ -51,7 +51,7 @@ pub(super) enum NativeState {
 /// The result of an action; an error gives the cause and the fix.
 pub(super) type NativeResult = Result<(), Message>;
 
-/// When an action must have ended.
+/// The time by which an action must finish.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct ActionDeadline(Instant);
 
@@ -78,7 +78,7 @@ impl Native {
         })
     }
 
-    /// The process for an action.
+    /// Builds the command that runs `action`.
     pub(super) fn command(&self, action: &str) -> Command {
         // Use /proc/self/exe: a package upgrade may have replaced the file at our path.
         let mut command = Command::new("/proc/self/exe");

@@ -12,7 +12,7 @@ use latido_platform::netlink::NetlinkSocket;
 use latido_platform::packet;
 use std::net::{IpAddr, Ipv4Addr};
 
-/// How long an answer is waited for before the next attempt, in microseconds.
+/// The reply timeout of each attempt, in microseconds.
 const WAITS: [u64; 8] =
     [50_000, 100_000, 200_000, 400_000, 800_000, 1_600_000, 3_200_000, 6_400_000];
 /// An unassigned address (RFC 5737), used to find the default route.
@@ -28,7 +28,7 @@ pub(super) struct NeighbourCheck {
 
 struct CheckedNeighbour {
     address: Ipv4Addr,
-    /// Its own Ethernet address, once it has answered.
+    /// The neighbour's MAC address, once it has replied.
     mac: Option<[u8; 6]>,
     /// Attempts so far, and when the next one is due.
     tries: usize,
@@ -40,9 +40,9 @@ struct CheckedNeighbour {
 pub(super) enum Learnt {
     /// Confirmed, after this many microseconds and attempts.
     Yes(Ipv4Addr, u64, usize),
-    /// It answers ARP, but no ping came back.
+    /// The neighbour answers ARP requests but not pings.
     Unknown(Ipv4Addr),
-    /// It does not answer at all.
+    /// The neighbour does not answer at all.
     Silent(Ipv4Addr),
 }
 

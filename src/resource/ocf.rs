@@ -33,7 +33,7 @@ const PROMOTED: i32 = 8;
 const DEGRADED: i32 = 190;
 const DEGRADED_PROMOTED: i32 = 191;
 
-/// An agent on this machine.
+/// An OCF agent installed on this machine.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct Agent {
     path: PathBuf,

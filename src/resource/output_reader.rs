@@ -19,7 +19,7 @@ const FILE_MAX: u64 = 64 << 10;
 /// A reader process that begins to read when this is dropped or the engine exits.
 pub struct OutputReader {
     process: Child,
-    /// The reader begins when this is closed.
+    /// Closing this pipe makes the reader process begin to read.
     _turn: OwnedFd,
 }
 
@@ -76,7 +76,7 @@ pub fn read_on(file: &Path) {
     }
 }
 
-/// The last bytes of an output.
+/// A file that holds the last bytes of a resource's output.
 struct OutputTail {
     path: PathBuf,
     file: Option<OwnedFd>,

@@ -61,7 +61,7 @@ impl CrmView {
         StateFile::json(place.join(CLUSTER), 0o644, Durability::Process).creating_directory()
     }
 
-    /// Where a group runs.
+    /// The node on which `group` runs.
     pub(super) fn owner(&self, group: &str) -> Option<&str> {
         self.groups.iter().find(|(name, _)| name == group).map(|(_, owner)| &**owner)
     }
@@ -141,7 +141,7 @@ pub fn answer(called: &str, args: &[String]) -> Option<u8> {
 /// The parsed arguments.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 struct CrmArgs {
-    /// Options without a value, by their letters.
+    /// The letters of the options that take no value.
     flags: Vec<char>,
     /// Options with a value.
     values: Vec<(char, String)>,
@@ -233,7 +233,7 @@ struct CrmCall {
     group: String,
     instance: String,
     seen: CrmView,
-    /// A file for each attribute.
+    /// The directory that holds one file per attribute.
     notes: PathBuf,
     me: String,
 }
@@ -381,7 +381,7 @@ mod tests {
     use super::*;
     use latido_testing::TempDir;
 
-    /// Calls of one agent, which has its own directory.
+    /// A simulated agent with its own attribute directory.
     struct Agent(PathBuf, CrmView);
 
     impl Agent {
@@ -430,7 +430,7 @@ mod tests {
         assert!(missing(
             agent.ask("crm_attribute -N laptop -l reboot --name db/1-bootstrap --quiet")
         ));
-        // pgsql and mariadb.
+        // The calls that the pgsql and mariadb agents make.
         agent.says("attrd_updater -n status -v normal");
         agent.says("attrd_updater -p -n gtid -U 0-1-7");
         let gtid = agent.says("attrd_updater -p -N pi -n gtid -Q");

@@ -53,7 +53,8 @@ pub(super) struct UndoLog {
     started: Vec<usize>,
 }
 
-/// Has the workers change their groups; not for the engine's thread.
+/// A handle that makes the workers apply changes to their groups. Do not use it on the engine's
+/// thread.
 #[derive(Clone)]
 pub struct GroupChanger(Vec<Arc<WorkerSlots>>);
 

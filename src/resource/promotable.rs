@@ -1,5 +1,5 @@
-//! Agents that run on every node, and are promoted where their group is: databases with replicas,
-//! DRBD.
+//! Agents that run on every node and are promoted on their group's owner, such as replicated
+//! databases and DRBD.
 //!
 //! For its group, such a resource counts as running where it is promoted. When the group leaves, it
 //! is demoted but not stopped. This module keeps it running on the standby nodes until the daemon
@@ -25,12 +25,12 @@ const UNKNOWN_ACTION: i32 = 3;
 const NOT_RUNNING: i32 = 7;
 const STATUS_LIMIT: Duration = Duration::from_secs(20);
 
-/// Where the promotable resources of a group run, and whether they are wanted here.
+/// Where a group's promotable resources run, and whether they should run on this node.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Roles {
     /// They should run here unpromoted while the group is elsewhere.
     pub wanted: bool,
-    /// The node where the group runs, and they are promoted.
+    /// The group's owner, on which the resources are promoted.
     pub promoted: Option<String>,
     /// The other nodes that are up.
     pub others: Vec<String>,
@@ -49,7 +49,7 @@ pub(super) struct Unpromoted {
 }
 
 impl Unpromoted {
-    /// Whether it runs here without the group.
+    /// Whether the resource at `index` runs unpromoted on this node.
     pub(super) fn runs_here(&self, index: usize) -> bool {
         self.settled.contains(&index) && self.known_roles.as_ref().is_some_and(|roles| roles.wanted)
     }

@@ -149,7 +149,7 @@ fn is_it(route: &TableRoute, wanted: &TableRoute) -> bool {
         && (wanted.source().is_none() || route.source() == wanted.source())
 }
 
-/// Where another route leads.
+/// Formats a route's next hop as `via GATEWAY dev INTERFACE`.
 fn describe(socket: &mut NetlinkSocket, route: &TableRoute) -> Option<String> {
     let link = route.index().and_then(|index| socket.link_by_index(index).ok().flatten());
     let via = route.gateway().map(|via| format!(" via {via}")).unwrap_or_default();

@@ -16,7 +16,7 @@ const SETTLED: Duration = Duration::from_millis(100);
 /// The last part of the stop timeout, reserved for killing processes that ignore SIGTERM.
 const KILL_RESERVE: Duration = Duration::from_secs(1);
 
-/// A limit's number for setrlimit(2).
+/// Converts a limit's name to its setrlimit(2) number.
 fn limit_number(name: &str) -> Option<u32> {
     let number = match name {
         "nofile" => libc::RLIMIT_NOFILE,

@@ -168,7 +168,7 @@ impl ScriptKind {
         }
     }
 
-    /// Whether it runs on every node, and is promoted on the group's owner.
+    /// Whether the resource runs on every node and is promoted on the group's owner.
     pub(super) fn is_promotable(&self) -> bool {
         matches!(self, ScriptKind::Agent(agent) if agent.is_promotable())
     }

@@ -50,7 +50,8 @@ pub(super) struct ResourcesShared {
     pub(super) names: Vec<String>,
     pub(super) rule: Rule,
     deadlines: Arc<[AtomicU64]>,
-    /// When the lease of each group ends, in µs of CLOCK_BOOTTIME; [`NEVER`]: there is none.
+    /// When each group's lease expires, in µs of CLOCK_BOOTTIME, or [`NEVER`] if the group has no
+    /// lease.
     leases: Vec<AtomicU64>,
     /// The published status of each resource.
     pub(super) board: ResourceTable,
@@ -64,7 +65,7 @@ pub(super) struct ResourcesShared {
     /// Distinguishes this daemon's processes from those of other daemons.
     tag: OnceLock<String>,
     pub(super) announce: AtomicU32,
-    /// Groups that are to be stopped, or are stopped: one bit each.
+    /// A bit mask of the groups that are stopped or due to be stopped.
     stopping: AtomicU32,
     /// The two nodes of a pair hear each other.
     pub(super) heard: AtomicBool,
@@ -200,7 +201,7 @@ impl ResourcesShared {
         self.wake.set();
     }
 
-    /// `stopping`: the group is to be stopped. It stays marked until a start or a probe follows.
+    /// Sets whether the group is due to be stopped. The mark remains until the next start or probe.
     pub(super) fn set_stopping(&self, group: usize, stopping: bool) {
         let bit = 1 << group;
         if stopping {

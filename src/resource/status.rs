@@ -25,9 +25,9 @@ pub enum ResourceHealth {
     LeftAlone(String),
     /// Its status cannot be queried, for this reason.
     Unknown(String),
-    /// It runs although its group does not.
+    /// The resource is running although its group is not.
     Stray,
-    /// It runs without its group, and waits for its promotion.
+    /// The resource is running without its group, waiting to be promoted.
     Unpromoted,
 }
 
@@ -44,7 +44,7 @@ pub struct ResourceStatus {
     pub run: u64,
     /// How a failure would be detected.
     pub means: String,
-    /// Why it failed last, and when.
+    /// The time and reason of the last failure.
     pub last: Option<(Instant, String)>,
     /// Each check's last result, and whether it passed.
     pub checks: Vec<(String, bool)>,
@@ -79,7 +79,7 @@ pub(super) struct ResourceNote {
 }
 
 impl ResourceStatus {
-    /// Its group runs here.
+    /// Whether the resource's group runs on this node.
     pub fn is_up(&self) -> bool {
         matches!(
             self.health,
@@ -91,7 +91,8 @@ impl ResourceStatus {
     }
 }
 
-/// Shared by the groups' workers, which write it, and the control socket's thread.
+/// The status of all resources, written by the groups' workers and read by the control socket's
+/// thread.
 #[derive(Clone, Debug, Default)]
 pub struct ResourceTable(Arc<Mutex<Vec<Vec<ResourceStatus>>>>);
 

@@ -10,9 +10,9 @@ use std::time::Duration;
 /// The point at which the hook is called.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum DataPhase {
-    /// The group starts here.
+    /// The group is starting on this node.
     Begins,
-    /// It was stopped here.
+    /// The group has stopped on this node.
     Ended,
 }
 

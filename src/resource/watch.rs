@@ -67,7 +67,7 @@ pub(super) struct WatchedResource {
     pub(super) output: Option<ScriptOutput>,
     /// Keeps reading that output after the engine exits.
     pub(super) reader: Option<OutputReader>,
-    /// It had processes when its group was killed.
+    /// Whether the resource had processes when its group was killed.
     pub(super) hit: bool,
     /// Changes at each start, so that check results from an earlier run are discarded.
     pub(super) run: u64,
@@ -318,7 +318,7 @@ impl Worker {
             return self.try_again(index);
         }
         if self.watched[index].restarts.due().is_some() {
-            // It is down, and waits for its next start.
+            // The resource is down, and a restart is already scheduled.
             return;
         }
         if self.watched[index].intervention.is_some() {

@@ -28,7 +28,7 @@ use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use std::time::Duration;
 
-/// How long a new interface waits for the lease gate.
+/// The time limit for attaching the lease gate to a new interface.
 const GATE_WAIT: Duration = Duration::from_secs(2);
 /// At a start, the maximum age of a decision not to wait for the machine's own address.
 const WAIVER_AGE: latido_core::time::Duration = latido_core::time::Duration::from_millis(3_000);
@@ -36,11 +36,11 @@ const WAIVER_AGE: latido_core::time::Duration = latido_core::time::Duration::fro
 /// What may abort a script.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum ScriptAbort {
-    /// A waiting stop.
+    /// A pending stop aborts the script.
     OnStop,
-    /// Only the end of the daemon.
+    /// Only the daemon's shutdown aborts the script.
     OnQuit,
-    /// Any waiting job.
+    /// Any pending job aborts the script.
     OnJob,
     Never,
 }
@@ -89,7 +89,7 @@ pub(super) struct Worker {
     pub(super) suspended: bool,
     /// The last probe found the whole group running.
     found_running: bool,
-    /// The lease was over before the group was stopped: its processes were killed.
+    /// The group's processes were killed because the lease expired before the group had stopped.
     pub(super) killed: bool,
     /// The undo log of the last change to the group's resources.
     pub(super) changed: Option<super::partial_change::UndoLog>,
@@ -202,7 +202,7 @@ impl Worker {
         [self.keep_sources(), self.watch()].into_iter().flatten().min()
     }
 
-    /// Finds the processes of each resource, also those that an earlier engine has started.
+    /// Finds the processes of each resource, including those started by an earlier engine.
     fn meet_families(&mut self) {
         if self.watched.len() != self.group.resources.len() {
             let watched = |one: &Resource| WatchedResource::new(self.shared.tag(), one);

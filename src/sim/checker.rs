@@ -18,7 +18,7 @@ pub(super) struct Checker {
     pub(super) availability: AvailabilityWatch,
     /// When the nodes must agree on the health of each group, unless something changes first.
     pub(super) agreed_at: Option<u64>,
-    /// Since when the cables and machines have been good without a break.
+    /// The start of the current period without cable or machine faults.
     pub(super) good_since: Option<u64>,
     /// The longest time for which two nodes served one group.
     pub(super) longest_two: u64,

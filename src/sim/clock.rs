@@ -6,7 +6,7 @@ const PPM: u128 = 1_000_000;
 /// `CLOCK_BOOTTIME` of one boot of one machine.
 #[derive(Clone, Copy, Debug)]
 pub struct Clock {
-    /// True time at which it showed `start`.
+    /// The true time at which the clock read `start`.
     booted: u64,
     start: u64,
     /// Local microseconds per true second.
@@ -14,7 +14,7 @@ pub struct Clock {
 }
 
 impl Clock {
-    /// Shows `start` at true time `booted` and gains `drift` µs in a second.
+    /// Creates a clock that reads `start` at true time `booted` and gains `drift` µs per second.
     pub fn new(booted: u64, start: u64, drift: i64) -> Clock {
         Clock { booted, start, rate: 1_000_000_u64.saturating_add_signed(drift) }
     }
@@ -30,7 +30,7 @@ impl Clock {
         Instant::from_micros(self.start.saturating_add(u64::try_from(span).unwrap_or(u64::MAX)))
     }
 
-    /// The first true time at which it shows `local` or more.
+    /// The earliest true time at which the clock reads at least `local`.
     pub fn when(&self, local: Instant) -> u64 {
         let span = u128::from(local.micros().saturating_sub(self.start)) * PPM;
         let span = span.div_ceil(u128::from(self.rate));

@@ -20,7 +20,7 @@ pub fn setup(seed: u64) -> Setup {
     Setup { groups: 1, ..setup }
 }
 
-/// Runs one seed to its end.
+/// Runs the simulation for one seed.
 ///
 /// # Errors
 /// The first [`Violation`], a panic of the core included.

@@ -229,7 +229,7 @@ impl DiskDay<'_> {
     }
 }
 
-/// Runs one seed to its end.
+/// Runs the simulation for one seed.
 ///
 /// # Errors
 /// The first [`Violation`].

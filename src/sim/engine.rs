@@ -14,7 +14,7 @@ use latido_core::{Cluster, Identity, MEMORY_MAX, Rule};
 use std::collections::VecDeque;
 use std::rc::Rc;
 
-/// More outputs than this after one input is an endless loop.
+/// The maximum number of outputs per input. More indicate an infinite loop.
 const OUTPUTS_MAX: usize = 512;
 /// A start within this many µs after the previous engine died is a restart by the supervisor.
 const SUPERVISOR_RESTART_WITHIN: u64 = 1_000_000;

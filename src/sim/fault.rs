@@ -16,17 +16,18 @@ use latido_core::time::Instant;
 /// stated otherwise. Times are in µs, and probabilities in parts per million.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub enum Fault {
-    /// The machine boots, its daemon starts.
+    /// The machine boots and starts its daemon.
     PowerOn(usize),
-    /// The machine stops at once and forgets its runtime directory.
+    /// The machine stops immediately and loses its runtime directory.
     PowerOff(usize),
-    /// The engine is killed; its supervisor too, unless a stop has failed there.
+    /// The engine is killed. Its supervisor is killed too, unless a stop has failed on that
+    /// machine.
     Kill(usize),
     /// The engine and its supervisor are killed, even if a stop has failed.
     KillAll(usize),
     /// The engine restarts with the state from the runtime directory.
     Revive(usize),
-    /// The runtime directory is lost; the machine runs on.
+    /// The runtime directory is lost while the machine keeps running.
     Forget(usize),
     /// All processes freeze, while the kernel keeps running.
     Freeze(usize),
@@ -41,7 +42,7 @@ pub enum Fault {
     Configure(usize, u32),
     /// Sets the behaviour of the device that fences a machine.
     Device(usize, SimFenceDevice),
-    /// Whether the runtime directory can be written to.
+    /// Sets whether the runtime directory is writable.
     Disk(usize, bool),
     /// Runs `confirm-dead` on the first node for the second, if that really runs nothing.
     ConfirmDead(usize, usize),
@@ -75,11 +76,11 @@ pub enum Fault {
     Cable(usize, usize, bool),
     /// The modem lines of a machine's link drop, or come up again.
     Lines(usize, usize, bool),
-    /// A machine can, or cannot, serve a group's clients.
+    /// Sets whether a machine can serve a group's clients.
     Able(usize, usize, bool),
-    /// How a group's start ends on a machine.
+    /// Sets the behaviour of a group's start script on a machine.
     Starts(usize, usize, ScriptBehaviour),
-    /// How a group's stop ends on a machine.
+    /// Sets the behaviour of a group's stop script on a machine.
     Stops(usize, usize, ScriptBehaviour),
     /// Whether the kernel can kill a group's processes on a machine.
     Kills(usize, usize, ScriptBehaviour),
@@ -410,7 +411,7 @@ impl World {
 }
 
 impl Fault {
-    /// Its name, for counting.
+    /// The name under which the fault is counted in the statistics.
     pub fn kind(&self) -> &'static str {
         match self {
             Fault::PowerOn(_) => "power on",

@@ -5,18 +5,18 @@ use latido_core::time::Duration;
 use latido_core::wire::NameHash;
 use latido_core::{Config, GroupSettings, Outline, Rule, Settings};
 
-/// How the file of node 1 differs from the others'.
+/// How the configuration of node 1 differs from that of the other nodes.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct ConfigSkew {
     /// Its timeouts are divided by this factor; 0 leaves them unchanged.
     pub faster: u64,
-    /// It lacks the last group.
+    /// The last group is missing.
     pub lacks: bool,
     /// Its first group has another name.
     pub renamed: bool,
-    /// Its first group has one more resource.
+    /// The first group has an extra resource.
     pub more: bool,
-    /// It prefers the nodes in the opposite order.
+    /// The order of preferred nodes is reversed.
     pub reversed: bool,
     /// It has another name for its peer, and thus another voter list.
     pub voters: bool,

@@ -39,7 +39,7 @@ impl Write for HashWriter<'_> {
 }
 
 fn number(hash: &mut u64, number: u64) {
-    // The shift lets high bits reach the low ones, which a product alone never does.
+    // The shift mixes the high bits into the low bits, which multiplication alone never does.
     *hash = (*hash ^ number).wrapping_mul(PRIME);
     *hash ^= *hash >> 29;
 }

@@ -76,7 +76,7 @@ pub fn setup_watchdog(seed: u64) -> Setup {
     Setup { clones: 0, watchdog: Some(timeout), reset_takes, stop_failure, blackout, ..setup }
 }
 
-/// Two to four nodes and as many witnesses as make the number of voters odd.
+/// A setup with two to four nodes, and enough witnesses for an odd number of voters.
 pub fn setup_witness(seed: u64) -> Setup {
     let mut random = Random::new(seed ^ 0x317);
     let [nodes, witnesses] = [[2, 1], [2, 1], [3, 2], [4, 1]][random.index(4)];
@@ -107,7 +107,7 @@ pub fn setup_fencing(seed: u64) -> Setup {
     }
 }
 
-/// Runs one seed to its end.
+/// Runs the simulation for one seed.
 ///
 /// # Errors
 /// The first [`Violation`]. A panic in the core counts as one.
@@ -115,7 +115,7 @@ pub fn run(seed: u64) -> Result<Summary, Violation> {
     swarm::run_with(setup(seed), |world| play(world, seed))
 }
 
-/// Runs one seed with watchdogs to its end.
+/// Runs the simulation for one seed, with watchdogs.
 ///
 /// # Errors
 /// The first [`Violation`]. A panic in the core counts as one.
@@ -123,7 +123,7 @@ pub fn run_watchdog(seed: u64) -> Result<Summary, Violation> {
     swarm::run_with(setup_watchdog(seed), |world| play(world, seed))
 }
 
-/// Runs one seed with witnesses to its end.
+/// Runs the simulation for one seed, with witnesses.
 ///
 /// # Errors
 /// The first [`Violation`]. A panic in the core counts as one.
@@ -131,7 +131,7 @@ pub fn run_witness(seed: u64) -> Result<Summary, Violation> {
     swarm::run_with(setup_witness(seed), |world| play(world, seed))
 }
 
-/// Runs one seed with witnesses and relays to its end.
+/// Runs the simulation for one seed, with witnesses and relays.
 ///
 /// # Errors
 /// The first [`Violation`]. A panic in the core counts as one.
@@ -139,7 +139,7 @@ pub fn run_relays(seed: u64) -> Result<Summary, Violation> {
     swarm::run_with(setup_relays(seed), |world| play(world, seed))
 }
 
-/// Runs one seed of a pair under `fencing` to its end.
+/// Runs the simulation for one seed, with a pair under `fencing`.
 ///
 /// # Errors
 /// The first [`Violation`]. A panic in the core counts as one.
@@ -150,7 +150,7 @@ pub fn run_fencing(seed: u64) -> Result<Summary, Violation> {
 /// The random parameters of a run.
 struct HarshRun {
     random: Random,
-    /// How often each kind of step is taken.
+    /// The relative frequency of each kind of step.
     weights: [u64; KINDS],
     /// How long a script may take.
     limit: u64,
@@ -324,7 +324,7 @@ impl HarshRun {
         owner.filter(|_| self.random.chance(600_000)).unwrap_or(any) % world.setup.nodes
     }
 
-    /// Another voter, perhaps a witness.
+    /// Picks a voter other than `one`, possibly a witness.
     fn voter(&mut self, world: &World, one: usize) -> usize {
         let witnesses = world.setup.witnesses;
         if witnesses > 0 && self.random.chance(500_000) {

@@ -1,4 +1,4 @@
-//! One machine: its clock, the engine's process, the kernel's addresses, the scripts.
+//! A simulated machine, with its clock, engine process, addresses and scripts.
 use super::clock::Clock;
 use super::worker::Recovery;
 use latido_core::cluster_orders::ClusterOrder;
@@ -50,7 +50,7 @@ pub(super) enum PendingInput {
 pub enum ScriptBehaviour {
     /// It succeeds.
     Works,
-    /// It ends with an error.
+    /// The script exits with an error.
     Fails,
     /// It runs until its time limit.
     Hangs,
@@ -61,13 +61,13 @@ pub enum ScriptBehaviour {
 pub enum RunState {
     /// Nothing.
     Nothing,
-    /// Something, perhaps its address.
+    /// Part of the group, possibly including its address.
     Some,
-    /// All of it.
+    /// The whole group.
     All,
 }
 
-/// What a script was started for.
+/// The action that a script performs.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum ScriptJob {
     Probe,
@@ -89,7 +89,7 @@ pub struct SimService {
     pub orphan: bool,
     /// A stop failed, so the invariants do not blame the core for the leftovers.
     pub stuck: bool,
-    /// Whether it could serve its clients.
+    /// Whether the machine can serve the group's clients.
     pub able: bool,
     /// How long a start takes, in µs.
     pub start_takes: u64,
@@ -99,11 +99,11 @@ pub struct SimService {
     pub probe_takes: u64,
     /// Time limit of start and stop, in µs.
     pub limit: u64,
-    /// How a start ends.
+    /// The behaviour of the start script.
     pub start: ScriptBehaviour,
-    /// How a stop ends.
+    /// The behaviour of the stop script.
     pub stop: ScriptBehaviour,
-    /// How long it takes to kill what runs, in µs.
+    /// How long it takes to kill the running processes, in µs.
     pub kill_takes: u64,
     /// How a kill ends.
     pub kill: ScriptBehaviour,
@@ -113,7 +113,7 @@ pub struct SimService {
     pub(super) mute: bool,
     /// Its engine was last told that a restart has not helped.
     pub(super) restart_failed: bool,
-    /// Every condition that it needs is good.
+    /// Whether all conditions that the group needs are good.
     pub(super) suits: bool,
     pub(super) tracking: Tracking,
     pub(super) recovery: Recovery,
@@ -164,7 +164,7 @@ impl SimService {
         self.runs != RunState::Nothing
     }
 
-    /// Whether clients may be answered from here at true time `now`.
+    /// Whether this machine may answer clients at true time `now`.
     pub fn serves(&self, now: u64) -> bool {
         self.runs != RunState::Nothing && now < self.address_until
     }
@@ -195,7 +195,7 @@ pub struct SimMachine {
     pub(super) voter: Option<super::witness::SimWitness>,
     /// Changes whenever the engine starts or ends.
     pub(super) process: u64,
-    /// When its engine was started the last two times.
+    /// The times of the last two engine starts.
     pub(super) starts: [u64; 2],
     /// When its engine was killed.
     pub(super) ended: u64,
@@ -253,7 +253,7 @@ impl SimMachine {
         self.on && self.suspended.is_none()
     }
 
-    /// Whether an operator can truthfully say that nothing runs here.
+    /// Whether nothing runs on this machine, so that an operator could confirm it dead.
     pub(super) fn is_idle(&self) -> bool {
         !self.on || self.exited && !self.services.iter().any(SimService::is_there)
     }

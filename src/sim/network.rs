@@ -23,7 +23,7 @@ pub struct SimWire {
 }
 
 impl SimWire {
-    /// A good cable: 100 to 150 µs, nothing lost.
+    /// A good cable, with a delay of 100 to 150 µs and no loss.
     pub const GOOD: SimWire = SimWire {
         cut: false,
         delay: 100,
@@ -35,14 +35,14 @@ impl SimWire {
         bad_until: 0,
     };
 
-    /// Whether every frame passes, in `prompt` µs at most.
+    /// Whether every frame is delivered within `prompt` µs.
     pub fn is_good(&self, now: u64, prompt: u64) -> bool {
         let passes = !self.cut && self.delay + self.jitter <= prompt;
         passes && self.loss == 0 && self.bursts == 0 && now >= self.bad_until
     }
 }
 
-/// All the wires.
+/// The simulated network: a [`SimWire`] for each link, sender and receiver.
 #[derive(Clone, Debug)]
 pub struct SimNetwork {
     nodes: usize,
@@ -51,7 +51,7 @@ pub struct SimNetwork {
 }
 
 impl SimNetwork {
-    /// Good cables from every node to every other on every link.
+    /// Creates a network in which good cables connect all nodes on every link.
     pub fn new(nodes: usize, links: usize) -> SimNetwork {
         SimNetwork { nodes, links, wires: vec![SimWire::GOOD; nodes * nodes * links] }
     }
@@ -71,7 +71,7 @@ impl SimNetwork {
         self.wires.iter_mut()
     }
 
-    /// When the copies of a frame sent at `now` arrive.
+    /// Returns the arrival times of a frame sent at `now` and of its duplicate, if any.
     pub fn carry(&mut self, random: &mut Random, now: u64, path: [usize; 3]) -> [Option<u64>; 2] {
         let [link, from, to] = path;
         let wire = self.wire(link, from, to);

@@ -35,7 +35,7 @@ pub fn setup(seed: u64) -> Setup {
     }
 }
 
-/// Runs one seed to its end.
+/// Runs the simulation for one seed.
 ///
 /// # Errors
 /// The first [`Violation`]. A panic in the core counts as one.

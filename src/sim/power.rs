@@ -7,7 +7,7 @@ use latido_core::id::{JobId, NodeId};
 use latido_core::io::{Fenced, Watchdog};
 use latido_core::time::Duration;
 
-/// The device that switches one machine. It may be slow, late or broken.
+/// The fence device that switches one machine's power. It may be slow, late or broken.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct SimFenceDevice {
     /// Whether it cuts the power. If not, it reports a failure.

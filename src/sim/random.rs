@@ -1,11 +1,11 @@
 //! Reproducible random numbers: the same seed draws the same numbers on every machine.
 
-/// A small generator (splitmix64).
+/// A small pseudo-random number generator (splitmix64).
 #[derive(Clone, Debug)]
 pub struct Random(u64);
 
 impl Random {
-    /// The generator of `seed`.
+    /// Creates a generator from `seed`.
     pub fn new(seed: u64) -> Random {
         Random(seed)
     }
@@ -29,12 +29,12 @@ impl Random {
         low + self.below(high.saturating_sub(low).saturating_add(1))
     }
 
-    /// True in `ppm` of a million cases.
+    /// Returns `true` with a probability of `ppm` parts per million.
     pub fn chance(&mut self, ppm: u64) -> bool {
         self.below(1_000_000) < ppm
     }
 
-    /// An index into a list of `len`.
+    /// A random index below `len`.
     pub fn index(&mut self, len: usize) -> usize {
         let len = u64::try_from(len).unwrap_or(u64::MAX);
         usize::try_from(self.below(len)).unwrap_or(0)

@@ -26,19 +26,20 @@ pub struct Setup {
     pub links: usize,
     /// The last link carries every n-th heartbeat.
     pub last_link_every: u8,
-    /// Groups; group 0 prefers node 0, group 1 prefers node 1, and so on in turn.
+    /// The number of groups. Group 0 prefers node 0, group 1 prefers node 1, and so on,
+    /// round-robin.
     pub groups: usize,
     /// The heartbeat interval.
     pub interval: u64,
-    /// Silence after which a node is late.
+    /// The time without heartbeats after which a node counts as late.
     pub warn: u64,
-    /// Silence after which a node is dead.
+    /// The time without heartbeats after which a node is declared dead.
     pub dead: u64,
     /// How long a starting node waits for the others.
     pub initial_dead: u64,
-    /// How long the preferred node must be stable.
+    /// How long the preferred node must be stable before a failback.
     pub failback_delay: u64,
-    /// Whether groups return on their own.
+    /// Whether failback is automatic.
     pub failback: bool,
     /// The action after a failed stop.
     pub stop_failure: StopFailure,
@@ -65,7 +66,7 @@ pub struct Setup {
     pub stretch: u64,
     /// The minimum time for which a voter without saved state grants nothing.
     pub blackout: u64,
-    /// Gain of each node's clock, in µs per second.
+    /// The drift of each node's clock, in µs gained per second.
     pub drift: Vec<i64>,
     /// The maximum delay from an input to the engine's wake-up.
     pub latency: u64,
@@ -112,7 +113,7 @@ impl Default for Setup {
 }
 
 impl Setup {
-    /// From this version on the list of voters is shorter by one.
+    /// The first configuration version that has one voter fewer.
     pub const SHORTER: u32 = 2;
     /// The number of reference hosts, if there are any.
     pub const REFERENCES: u8 = 2;
@@ -207,12 +208,12 @@ impl Setup {
         self.config(0).lease(Setup::group(0)).micros()
     }
 
-    /// The longest lease of all versions, in µs.
+    /// The longest lease of all configuration versions, in µs.
     pub fn longest_lease(&self) -> u64 {
         self.version(0, 1, true).lease(Setup::group(0)).micros()
     }
 
-    /// The group of this index.
+    /// The ID of the group with this index.
     ///
     /// # Panics
     /// If `index` is out of range.

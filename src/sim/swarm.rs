@@ -35,7 +35,7 @@ pub struct Summary {
     pub fingerprint: Fingerprint,
 }
 
-/// Which kinds of faults a seed has.
+/// The kinds of faults that are enabled for a seed.
 struct FaultMix {
     power: bool,
     crash: bool,
@@ -46,7 +46,7 @@ struct FaultMix {
     ability: bool,
     scripts: bool,
     commands: bool,
-    /// Services that fail while they run, bad conditions, maintenance.
+    /// Enables failures of running services, bad conditions and maintenance.
     troubles: bool,
 }
 
@@ -161,7 +161,7 @@ pub(super) fn drift(random: &mut Random) -> i64 {
     }
 }
 
-/// Runs one seed of a pair under `assume-dead` to its end.
+/// Runs the simulation for one seed, with a pair under `assume-dead`.
 ///
 /// # Errors
 /// The first [`Violation`]. A panic in the core counts as one.
@@ -169,7 +169,7 @@ pub fn run(seed: u64) -> Result<Summary, Violation> {
     run_with(setup(seed), |world| play(world, seed))
 }
 
-/// Runs one seed of three to five nodes under `majority` to its end.
+/// Runs the simulation for one seed, with three to five nodes under `majority`.
 ///
 /// # Errors
 /// The first [`Violation`]. A panic in the core counts as one.
@@ -192,7 +192,7 @@ pub fn setup_files(seed: u64) -> Setup {
     Setup { files, ..setup(seed) }
 }
 
-/// Runs one seed of a pair under `assume-dead` whose files differ to its end.
+/// Runs the simulation for one seed, with a pair under `assume-dead` whose configurations differ.
 ///
 /// # Errors
 /// The first [`Violation`]. A panic in the core counts as one.
@@ -314,9 +314,9 @@ fn settle_bound(setup: &Setup, mix: &FaultMix) -> u64 {
     }
     // A group may fail back once for each node that returns.
     let failback = if setup.failback { setup.nodes as u64 * setup.failback_delay } else { 0 };
-    // A failed start or a blocked stop is tried again after these times.
+    // Allow for the retry delay of a failed start or a blocked stop.
     let failed = if mix.scripts { 310 * SECOND } else { 0 };
-    // A group returns once the node on which it failed counts as able again.
+    // A group returns to a node only after its failure there has expired.
     let troubles = if mix.troubles { 2 * setup.failure_timeout } else { 0 };
     (moves + failback + failed + troubles) * 51 / 50
 }
@@ -400,7 +400,7 @@ pub(super) fn plan_trouble(world: &mut World, random: &mut Random, at: u64) {
     }
 }
 
-/// Cuts between two sides, in one direction or both.
+/// Schedules a partition of the nodes into two sides, in one direction or both.
 fn plan_partition(world: &mut World, random: &mut Random, at: u64, span: u64) {
     let nodes = world.setup.nodes;
     let sides = random.below(1 << nodes);
@@ -416,7 +416,7 @@ fn plan_partition(world: &mut World, random: &mut Random, at: u64, span: u64) {
     }
 }
 
-/// A bad link for a while.
+/// Schedules a period of poor quality on a link.
 fn plan_quality(world: &mut World, random: &mut Random, [at, span]: [u64; 2], link: usize) {
     let dead = world.setup.dead;
     let bad = SimWire {

@@ -29,7 +29,7 @@ pub(super) enum TraceLine {
     Note(&'static str),
 }
 
-/// A ring of lines.
+/// A ring buffer of trace lines.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Trace {
     ring: VecDeque<(u64, usize, TraceLine)>,

@@ -1,4 +1,4 @@
-//! Witnesses: machines without groups, whose voter forgets everything when it starts.
+//! Simulated witnesses: voters that run no groups and keep no state across restarts.
 use super::machine::SOCKET_BUFFER;
 use super::trace::TraceLine;
 use super::world::{SimEvent, World};
@@ -29,7 +29,7 @@ impl World {
         NameHash(1_000 + u32::try_from(index).expect("witnesses are few"))
     }
 
-    /// Starts the voter of a witness.
+    /// Starts the process on a witness machine.
     pub(super) fn revive_witness(&mut self, node: usize) {
         let incarnation = Incarnation(self.random.bits());
         let name = World::witness_name(node - self.setup.nodes - self.setup.clones);

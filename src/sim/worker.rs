@@ -18,7 +18,7 @@ const RESTARTS: u32 = 3;
 pub(super) struct Recovery {
     /// The ticket of the next restart.
     next: Option<u64>,
-    /// Restarts in a row.
+    /// The number of consecutive restarts.
     count: u32,
     /// Whether the service is reported to the core as failing.
     reported: bool,
@@ -57,7 +57,7 @@ impl World {
         self.schedule(self.now + pause, SimEvent::Restart { node, group, ticket });
     }
 
-    /// The worker starts a service again.
+    /// Simulates the worker's restart of a service.
     pub(super) fn restart(&mut self, node: usize, group: usize, ticket: u64) {
         let paused = self.is_paused(node);
         let service = &mut self.machines[node].services[group];
@@ -126,7 +126,7 @@ impl World {
         self.kill_service(node, group, job);
     }
 
-    /// Ends all processes of a service at once, if the kernel can.
+    /// Kills all processes of a service at once, if the simulated kernel can.
     pub(super) fn kill_service(&mut self, node: usize, group: usize, job: JobId) {
         *self.faults.entry("kill of a service").or_default() += 1;
         let ticket = self.tickets + 1;

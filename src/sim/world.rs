@@ -22,9 +22,9 @@ use std::rc::Rc;
 /// A broken invariant.
 #[derive(Clone, Debug)]
 pub struct Violation {
-    /// What was broken.
+    /// A description of the violation.
     pub what: String,
-    /// What led to it.
+    /// The events that led to the violation.
     pub trace: String,
 }
 
@@ -83,7 +83,7 @@ pub(super) enum SimEvent {
         request: JobId,
         outcome: Fenced,
     },
-    /// The watchdog's time is over, unless it was petted.
+    /// The watchdog expires, unless it was fed in the meantime.
     WatchdogDue {
         node: usize,
         boot: u64,
@@ -113,7 +113,7 @@ pub(super) enum SimEvent {
     },
 }
 
-/// A frame as it was sent.
+/// A captured frame: its sender, the true time of sending, and its bytes.
 pub type SentFrame = (usize, u64, Rc<[u8]>);
 
 /// A simulated cluster.
@@ -124,7 +124,7 @@ pub struct World {
     pub now: u64,
     /// The cables.
     pub network: SimNetwork,
-    /// How many ownerships began.
+    /// How many times a node became the owner of a group.
     pub moves: u64,
     /// Inputs handled.
     pub handled: u64,
@@ -320,7 +320,7 @@ impl World {
         }
     }
 
-    /// Bytes reach a machine's socket.
+    /// Delivers a frame to a machine's socket.
     pub(super) fn arrive(&mut self, node: usize, link: LinkId, bytes: Rc<[u8]>) {
         let machine = &mut self.machines[node];
         // A suspended machine loses frames, but a hypervisor queues them for a paused one.
@@ -448,7 +448,7 @@ impl World {
         Violation { what, trace: self.trace.to_string() + &records.collect::<String>() }
     }
 
-    /// The trace so far, after a panic of the core.
+    /// The trace so far, for diagnosing failures such as a panic of the core.
     pub fn story(&self) -> String {
         self.trace.to_string()
     }

@@ -19,7 +19,7 @@ pub struct ConflictCopy {
     /// Its original path.
     #[serde(serialize_with = "readable")]
     pub path: PathBuf,
-    /// The group that it belongs to.
+    /// The group that the file belongs to.
     pub group: String,
     /// When it was saved, in seconds since 1970.
     pub at: f64,
@@ -27,7 +27,7 @@ pub struct ConflictCopy {
     pub bytes: u64,
     /// Why it was saved.
     pub why: String,
-    /// Where it is now.
+    /// The path of the saved copy.
     #[serde(serialize_with = "readable")]
     pub place: PathBuf,
     /// It has been reviewed, so it can expire.

@@ -23,7 +23,7 @@ pub(super) const KEPT: &str = "kept";
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
 pub(super) struct BatchInfo {
-    /// Seconds since 1970.
+    /// When the batch was saved, in seconds since 1970.
     pub(super) at: f64,
     /// Why it was saved.
     pub(super) why: String,
@@ -63,7 +63,7 @@ impl From<SaveError> for io::Error {
     }
 }
 
-/// Seconds since 1970.
+/// The current Unix time in seconds.
 fn now() -> f64 {
     SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default().as_secs_f64()
 }
@@ -132,7 +132,7 @@ pub(super) fn walk(dir: &Path, each: &mut dyn FnMut(&Path, &fs::Metadata)) {
     }
 }
 
-/// How many files are in a batch, and their bytes.
+/// Returns the number of files in a batch, and their disk usage in bytes.
 fn measure(batch: &Path) -> (u64, u64) {
     let mut sum = (0, 0);
     walk(batch, &mut |_, meta| sum = (sum.0 + 1, sum.1 + room_of(meta)));
@@ -435,7 +435,7 @@ pub(super) fn has_same_content(path: &Path, kept: &Path, given_up: &dyn Fn() -> 
     length == other && same().unwrap_or(false)
 }
 
-/// Removes a file and the directories that are empty without it.
+/// Removes a file, and any parent directories inside `batch` that become empty.
 pub(super) fn remove_with_parents(batch: &Path, file: &Path) {
     let _ = fs::remove_file(file).or_else(|_| fs::remove_dir(file));
     let is_inside = |dir: &&Path| *dir != batch && dir.starts_with(batch);
@@ -464,7 +464,7 @@ pub(super) fn copy_parents(batch: &Path, path: &Path) -> io::Result<()> {
     Ok(())
 }
 
-/// The name of a batch: the local time.
+/// Formats `time` as local time, for use as a batch name.
 pub(super) fn stamp(time: SystemTime) -> String {
     let Some(at) = Calendar::local(time) else { return "without-a-clock".to_owned() };
     format!(

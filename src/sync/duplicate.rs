@@ -14,7 +14,7 @@ use std::path::{Path, PathBuf};
 
 /// The bytes copied between two checks for cancellation.
 const PART: u64 = 8 << 20;
-/// Longest list of names, and longest value, of extended attributes (xattr(7)).
+/// The maximum size of an extended attribute's value, and of the list of names (xattr(7)).
 const ATTRIBUTE_MAX: usize = 1 << 16;
 
 /// Hard-links `from` to `to`, or copies it if that is impossible. `from` must not be a directory.
@@ -63,7 +63,7 @@ pub(super) fn copy_version(
     done
 }
 
-/// Returns when everything that was written to the file system of this directory is on its disk.
+/// Flushes the file system that contains `dir` to disk.
 ///
 /// # Errors
 /// The kernel's.

@@ -13,9 +13,9 @@ use std::os::unix::fs::{MetadataExt, OpenOptionsExt};
 use std::path::{Path, PathBuf};
 use std::sync::{Mutex, MutexGuard};
 
-/// The file's name in its directory.
+/// The name of the file that stores the versions.
 const FILE: &str = "versions";
-/// Bytes of a version on the disk.
+/// The size of a stored version, in bytes.
 const WIDTH: usize = 8;
 /// The most new versions before they are merged into the sorted list.
 const FRESH_MAX: usize = 1 << 16;
@@ -26,7 +26,7 @@ const KIND: u32 = 0o170_000;
 /// The file type of a directory (`S_IFDIR`).
 const DIRECTORY: u32 = 0o040_000;
 
-/// The versions that another node has had.
+/// The file versions that another node is known to have had.
 #[derive(Debug)]
 pub(super) struct KnownVersions {
     file: PathBuf,

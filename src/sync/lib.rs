@@ -1,4 +1,4 @@
-//! The companion `sync`: the same files on all nodes of a group.
+//! The `sync` companion, which replicates a group's files to all of its nodes.
 //!
 //! Internal to `latido`, with no stable interface: depend on `latido` instead.
 //!
@@ -105,7 +105,8 @@ fn follow(runtime: &Path) -> std::io::Result<Receiver<()>> {
     let (ring, wakeups) = sync_channel(1);
     let runtime = runtime.to_owned();
     thread::start("events", STACK, move || {
-        // The connection ends with the engine, and so does this process.
+        // No need to reconnect: the connection closes when the engine exits, which also ends this
+        // process.
         let Ok(mut client) = Client::connect(&runtime) else { return };
         let last = client.events(u64::MAX, false).map_or(0, |report| report.last);
         let mut next = client.events(last, true);

@@ -40,7 +40,7 @@ pub(super) struct LocalChanges {
     pub(super) count: u64,
 }
 
-/// The watch over the files of one `[[sync]]`, while they are received.
+/// Detects local changes to the files of one `[[sync]]` while this node receives them.
 pub(super) struct LocalWatcher {
     roots: Vec<PathBuf>,
     patterns: Patterns,
@@ -78,9 +78,9 @@ impl LocalWatcher {
         Ok(LocalWatcher { roots, patterns, busy: Wake::new()?, found, state: Mutex::default() })
     }
 
-    /// The thread that watches.
+    /// The body of the watcher thread.
     pub(super) fn watch(&self, halt: &Halt) {
-        // With inotify this walks through all directories: no lock is held meanwhile.
+        // Hold no lock here, because with inotify this walks all directories.
         let changes = FsWatcher::watch(&self.roots).ok();
         let mut state = lock(&self.state);
         (state.tried, state.changes) = (true, changes);

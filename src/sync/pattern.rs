@@ -49,7 +49,7 @@ impl Patterns {
 /// Which part of a path a pattern is compared with.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum PatternAnchor {
-    /// All of it.
+    /// The whole path.
     Whole,
     /// Its last components, this many.
     Last(usize),
@@ -263,7 +263,7 @@ fn class(text: &[u8]) -> Option<(ByteSet, &[u8])> {
     Some((if negated { set.others() } else { set.without_slash() }, rest))
 }
 
-/// The first character, or the one that a backslash protects.
+/// Splits off the first byte, which may be escaped with a backslash.
 fn literal(text: &[u8]) -> Option<(u8, &[u8])> {
     match text {
         [b'\\', byte, after @ ..] | [byte, after @ ..] => Some((*byte, after)),
@@ -271,7 +271,7 @@ fn literal(text: &[u8]) -> Option<(u8, &[u8])> {
     }
 }
 
-/// The characters of `[:NAME:]`.
+/// The predicate for the character class `[:NAME:]`.
 fn named(name: &[u8]) -> Option<fn(&u8) -> bool> {
     Some(match name {
         b"alnum" => u8::is_ascii_alphanumeric,
@@ -421,7 +421,7 @@ mod tests {
         &["bar/foo/"],
     ];
 
-    /// What rsync lists of a directory.
+    /// The paths that rsync lists in `directory` with these exclude patterns.
     fn listed(directory: &Path, exclude: &[&str]) -> BTreeSet<String> {
         let mut command = Command::new("rsync");
         command.args(["-r", "-n", "--8-bit-output", "--out-format=%n"]);
@@ -463,7 +463,7 @@ mod tests {
     #[test]
     fn no_pattern_takes_long() {
         let patterns = Patterns::new(&["*a".repeat(200) + "b", "**a".repeat(200) + "b"]);
-        // A matcher that tries every way to divide the name would never come to an end.
+        // A naive backtracking matcher would never finish on this name.
         assert!(!patterns.leave_out(Path::new(&"a".repeat(4000)), false));
     }
 }

@@ -1,7 +1,8 @@
 //! The listener on [`SYNC_PORT`]. Each connection is either passed to its own sshd or handled as a
 //! setup request.
 //!
-//! So it does not matter how the machine's own sshd is set up, or whether it runs at all.
+//! File sync therefore works however the machine's own sshd is configured, and even if it is not
+//! running.
 use super::{identity, programs, setup};
 use latido_api::{Client, SyncSettings};
 use latido_config::SYNC_PORT;
@@ -37,12 +38,12 @@ const GREETING: Duration = Duration::from_secs(5);
 /// The timeout for unacknowledged data. sshd's ClientAliveInterval does not cover a connection that
 /// always has data to send.
 const GONE: Duration = Duration::from_secs(10);
-/// Longest line of sshd's that is read in one piece, in bytes.
+/// The maximum length of an sshd log line that is read in one piece, in bytes.
 const LINE_MAX: u64 = 1024;
 /// sshd's message if its privilege separation directory is missing.
 const NO_DIRECTORY: &str = "Missing privilege separation directory:";
 
-/// The port. It stays open as long as the process lives.
+/// The listener on the sync port. It stays open until the process exits.
 #[derive(Clone)]
 pub(super) struct SyncPort(Arc<PortShared>);
 
@@ -61,7 +62,7 @@ struct PortShared {
 }
 
 impl SyncPort {
-    /// Opens it; tries again as long as it cannot be opened.
+    /// Opens the port, retrying until that succeeds.
     ///
     /// # Errors
     /// The kernel has no thread for it.
@@ -139,7 +140,7 @@ impl SyncPort {
         }
     }
 
-    /// Makes the key and the files of sshd, and sees whether sshd can read them.
+    /// Creates the key and sshd's files, and checks that sshd can read them.
     fn prepare(&self) {
         let settings = self.settings();
         let unfit = identity::own_key(&settings)
@@ -152,7 +153,7 @@ impl SyncPort {
     fn admit(&self, stream: TcpStream, from: IpAddr) {
         let Some(pass) = self.0.unauthenticated.admit(Some(network(from)), None) else { return };
         let port = self.clone();
-        // Without a thread for it the connection ends, and the other node tries again.
+        // If the thread cannot be spawned, the connection closes and the peer retries.
         let _ = thread::start("caller", STACK, move || match first(&stream) {
             Some(b'S') => port.hand_over(stream, pass, &port.settings()),
             Some(setup::FIRST) => {
@@ -211,7 +212,7 @@ impl SyncPort {
     }
 }
 
-/// Whether there is a rule in this file (hosts_access(5)).
+/// Whether `text`, in the format of hosts_access(5), contains any rule.
 fn denies(text: &str) -> bool {
     text.lines().any(|line| !line.trim().is_empty() && !line.starts_with('#'))
 }

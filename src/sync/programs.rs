@@ -1,4 +1,4 @@
-//! The programs by which files are copied: rsync and OpenSSH, as the system has them.
+//! The external programs that copy files: the system's rsync and OpenSSH.
 use latido_messages::{Message, msg};
 use std::path::PathBuf;
 use std::process::{Command, Stdio};

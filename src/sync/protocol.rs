@@ -8,8 +8,8 @@
 //! If both releases know cuts, the owner only says that changes are due. The receiver then sends a
 //! [`CutRequest`] after each batch that it has staged, until the owner allows the commit.
 //!
-//! Nodes of two successive releases speak it with each other: fields are only added, and those that
-//! a node does not know are left out.
+//! The protocol is compatible between successive releases: fields are only added, and unknown
+//! fields are ignored.
 use latido_api::replica::ChangeLog;
 use latido_core::generation::Generation;
 use latido_core::replica::Replica;
@@ -19,7 +19,7 @@ use std::ffi::OsStr;
 use std::os::unix::ffi::{OsStrExt, OsStringExt};
 use std::path::{Path, PathBuf};
 
-/// Longest line, in bytes.
+/// The maximum line length, in bytes.
 pub(super) const LINE_MAX: u64 = 4 << 20;
 /// The most entries that are taken from the backlog at once.
 pub(super) const ENTRIES_MAX: usize = 4096;
@@ -43,7 +43,7 @@ pub(super) struct Hello {
     pub(super) cuts: bool,
 }
 
-/// The owner's answer.
+/// The owner's reply to a [`Hello`].
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub(super) struct Welcome {
@@ -153,9 +153,9 @@ pub(super) struct ChangeBatch {
     pub(super) accounts: Option<Vec<UsedAccount>>,
     /// The total size of the entries' files, in bytes.
     pub(super) size: u64,
-    /// With these entries the receiver has everything that the owner knows of.
+    /// This batch brings the receiver up to date with all changes known to the owner.
     pub(super) last: bool,
-    /// Changes were missed: everything is to be compared.
+    /// Changes were missed, so the receiver must run a full comparison.
     pub(super) whole: bool,
     /// A directory was replaced, and is small enough: everything is to be compared by content.
     pub(super) by_content: bool,
@@ -173,7 +173,7 @@ pub(super) struct ChangeBatch {
     pub(super) bytes: u64,
 }
 
-/// Something that has changed.
+/// A changed file or directory.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub(super) struct ChangeEntry {
@@ -192,7 +192,7 @@ pub(super) struct ChangeEntry {
     pub(super) source: EntrySource,
 }
 
-/// Files and their bytes.
+/// A number of files and their total size.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) struct Amount {
     pub(super) files: u64,
@@ -215,7 +215,7 @@ pub(super) struct ReceiverReport {
     pub(super) request: Option<CutRequest>,
     /// A full comparison has finished: the copy matches the owner's files as of its start.
     pub(super) compared: bool,
-    /// What a comparison has still to fetch.
+    /// The amount that the current comparison has yet to fetch.
     pub(super) left: Amount,
     /// Its problem, with the fix; empty: the problem has ended.
     pub(super) trouble: Option<String>,

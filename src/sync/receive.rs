@@ -42,12 +42,12 @@ const AGAIN: Backoff = Backoff::millis(500, 3000);
 const GOOD: Duration = Duration::from_secs(60);
 const STACK: usize = 1 << 20;
 
-/// How the owner is reached.
+/// The parameters for connecting to the owner.
 #[derive(Clone, Debug, Default)]
 pub(super) struct OwnerLink {
     /// The owner.
     pub(super) node: String,
-    /// The term by which it owns the group, as this node's engine knows it.
+    /// The owner's term, as known to the local engine.
     pub(super) term: u32,
     /// The ssh command line. The node name and the remote command are appended.
     pub(super) ssh: Vec<String>,
@@ -58,7 +58,7 @@ pub(super) struct OwnerLink {
 /// Rebuilds the ssh command for the owner, or returns why the owner is unreachable.
 type RenewFn = dyn Fn() -> Result<Vec<String>, Message> + Send + Sync;
 
-/// Receives until it is stopped.
+/// Receives files from the owner until stopped.
 pub(super) struct Receiver {
     shared: Arc<ReceiverShared>,
     /// The thread that changes files.
@@ -166,15 +166,15 @@ impl Receiver {
         }
     }
 
-    /// Stops, because this node owns the group now. Returns whether its files are known to be those
-    /// that it has received, and the watch over them.
+    /// Stops receiving, because this node now owns the group. Returns whether the local files are
+    /// known to be complete and unmodified, and their watcher.
     pub(super) fn hand_over(&self) -> (bool, Option<FsWatcher>) {
         self.stop();
         let (untouched, watch) = self.shared.copy.watcher.end();
         (untouched && self.state().complete, watch)
     }
 
-    /// What is missing here.
+    /// Reports what the local copy is missing.
     pub(super) fn state(&self) -> SyncPeerReport {
         lock(&self.shared.state).report(Instant::now())
     }
@@ -212,7 +212,7 @@ impl Receiver {
         self.shared.yields.store(yields, Ordering::Relaxed);
     }
 
-    /// Compares everything now, by its content: that reads every file on both sides.
+    /// Requests an immediate full comparison by content, which reads every file on both sides.
     pub(super) fn compare_now(&self) {
         lock(&self.shared.state).compare_now(Instant::now());
         self.shared.work.set();
@@ -257,7 +257,7 @@ impl ReceiverShared {
         }
     }
 
-    /// Finds out how the owner is reached now.
+    /// Refreshes the ssh command line for connecting to the owner.
     fn renewed(&self) -> Result<(), Message> {
         let renew = lock(&self.renew).clone();
         if let Some(renew) = renew {
@@ -360,7 +360,7 @@ impl ReceiverShared {
         Ok(())
     }
 
-    /// Tells the owner, if it is connected.
+    /// Sends a report to the owner, if connected.
     fn report(&self, report: ReceiverReport) {
         let report = &ReceiverReport { deferred: lock(&self.state).deferred(), ..report };
         let owner = lock(&self.owner).clone();

@@ -28,7 +28,7 @@ const REPAIRS: Backoff = Backoff::millis(250, 60_000);
 pub(super) enum ReceiverTask {
     /// Nothing, for at most this time.
     Wait(Duration),
-    /// `true`: by content, and not only by size and time.
+    /// Run a full comparison. If `true`, compare contents as well as sizes and times.
     Compare(bool),
     /// Apply the owner's changes.
     Follow,
@@ -52,7 +52,7 @@ pub(super) struct ReceiverState {
     owner: String,
     began: Instant,
     is_connected: bool,
-    /// Everything was compared once.
+    /// At least one full comparison has finished.
     is_complete: bool,
     /// When the last batch was received.
     heard: Option<Instant>,
@@ -85,7 +85,7 @@ pub(super) struct ReceiverState {
     /// The earliest time for the next repair, and the current back-off.
     repair_at: Instant,
     repair_pause: Duration,
-    /// What a comparison has still to fetch.
+    /// The amount that the current comparison has yet to fetch.
     left: Amount,
     waiting: VecDeque<ChangeBatch>,
     entries: usize,
@@ -102,7 +102,7 @@ pub(super) struct ReceiverState {
     /// When the last comparison began, and how long it took.
     comparing: Instant,
     compared: Duration,
-    /// Since when the owner is not reached, and why.
+    /// When the owner became unreachable, and why.
     unreached: Option<(Instant, Message)>,
     trouble: Option<Message>,
     /// `trouble` was caused by a lost connection.
@@ -422,7 +422,7 @@ impl ReceiverState {
         ReceiverReport { done: self.arrived, trouble, messages, ..ReceiverReport::default() }
     }
 
-    /// How old the files here are.
+    /// How far the local copy lags behind the owner's.
     fn age(&self, now: Instant) -> Duration {
         let since = match (self.is_complete, self.heard) {
             (false, _) | (_, None) => self.began,

@@ -60,26 +60,26 @@ impl RsyncError {
 /// The part of a directory that rsync processes. Names are relative to the directory.
 #[derive(Clone, Copy, Debug)]
 pub(super) enum RsyncScope<'a> {
-    /// All of it.
+    /// The whole directory tree.
     Everything,
-    /// These directories with all that is in them.
+    /// These directories, recursively.
     Trees(&'a [PathBuf]),
     /// Only these paths, without recursion.
     These(&'a [PathBuf]),
-    /// The directory itself, without what is in it.
+    /// The directory itself, without its contents.
     Itself,
 }
 
 /// How a file differs from the owner's.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum ItemChange {
-    /// Not at all.
+    /// The file does not differ.
     None,
-    /// In its owner, mode, times …: it stays the same file.
+    /// Only attributes such as the owner, mode or times differ, so the file is not replaced.
     Attributes,
-    /// It is missing here, or another one is in its place.
+    /// The local file is missing or must be replaced.
     Content,
-    /// The owner does not have it.
+    /// The file does not exist on the owner.
     Gone,
 }
 
@@ -94,7 +94,7 @@ pub(super) struct RsyncItem {
     pub(super) modified: Option<i64>,
     /// Relative to the copied directory; empty: that directory.
     pub(super) name: PathBuf,
-    /// Another name of the same file.
+    /// The path to which this file is hard-linked, if any.
     pub(super) leader: Option<PathBuf>,
 }
 
@@ -226,7 +226,7 @@ impl Rsync<'_> {
         for (name, value) in [
             ("LC_ALL", "C"),
             ("TZ", "UTC0"),
-            // Since 3.2.4 rsync quotes the path for the other side itself, unless told otherwise.
+            // Disable the quoting of remote paths that rsync does by default since 3.2.4.
             ("RSYNC_OLD_ARGS", "1"),
             ("RSYNC_PROTECT_ARGS", "0"),
         ] {

@@ -33,7 +33,7 @@ impl DiffListWriter {
         Ok(DiffListWriter { file, files: 0, bytes: 0, failed: None })
     }
 
-    /// Adds a line of rsync, which has no line feed in it.
+    /// Appends a line of rsync's output, which must not contain a line feed.
     pub(super) fn add(&mut self, line: &[u8], bytes: u64) {
         self.files += 1;
         self.bytes += bytes;

@@ -29,12 +29,12 @@ use std::time::{Duration, Instant};
 
 /// The first line of this protocol. Its first byte distinguishes it from ssh, which sends `S`.
 const GREETING: &str = "LATIDO-SYNC 1";
-/// Its first byte.
+/// The first byte of `GREETING`.
 pub(super) const FIRST: u8 = GREETING.as_bytes()[0];
 /// The purposes to which the encrypted lines are bound.
 const ASK: &[u8] = b"latido sync setup: ask v1";
 const REPLY: &[u8] = b"latido sync setup: reply v1";
-/// Longest line, in bytes.
+/// The maximum line length, in bytes.
 const LINE_MAX: usize = 16 << 10;
 /// Timeout for the whole exchange.
 const TIMEOUT: Duration = Duration::from_secs(5);
@@ -71,7 +71,7 @@ struct SetupReply {
     renewed: bool,
     /// The reason for a refusal that running the command there cannot fix.
     refused: Option<String>,
-    /// Programs that it lacks.
+    /// The programs that are missing on the replying node.
     missing: Vec<String>,
 }
 
@@ -336,7 +336,7 @@ mod tests {
     use std::net::TcpListener;
     use std::path::Path;
 
-    /// A node of two, with a key whose last letter is `letter`.
+    /// The settings for one node of a pair, with a key that ends in `letter`.
     fn node(dir: &Path, name: &str, letter: char) -> SyncSettings {
         let place = dir.join(name);
         let key = format!("ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAI{}{letter}\n", "x".repeat(42));

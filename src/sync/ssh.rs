@@ -53,7 +53,7 @@ impl ConnectError {
     }
 }
 
-/// Connects to each of these addresses, until one answers.
+/// Tries the addresses in order, and returns the first successful connection.
 pub(super) fn connect(addresses: &[String]) -> Result<TcpStream, ConnectError> {
     let mut last = ConnectError::Nowhere;
     for address in addresses {

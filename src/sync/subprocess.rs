@@ -48,7 +48,7 @@ pub(super) enum OutputLine<'a> {
     Stderr(&'a [u8]),
 }
 
-/// Why there are no more lines.
+/// Why a subprocess's output ended.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum OutputEnd {
     Exited(i32),
@@ -175,7 +175,7 @@ impl Pipe {
         self.end.as_ref().map(AsFd::as_fd)
     }
 
-    /// Reads what is there.
+    /// Reads the available output, and passes each line to `on_line`.
     fn read(&mut self, halt: &Halt, on_line: &mut dyn FnMut(&[u8]) -> bool) -> PipeRead {
         let mut read = PipeRead::Nothing;
         let mut part = vec![0; 1 << 16];

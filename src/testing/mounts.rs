@@ -33,7 +33,8 @@ pub fn on_own_disk(test: impl FnOnce() + Send) {
 
 #[allow(unsafe_code)]
 fn enter_own_mounts() -> io::Result<()> {
-    // SAFETY: the condition of `unshare_unsafe` concerns `UnshareFlags::FILES` alone.
+    // SAFETY: the safety requirement of `unshare_unsafe` applies only to `UnshareFlags::FILES`,
+    // which is not set.
     unsafe { unshare_unsafe(UnshareFlags::FS | UnshareFlags::NEWNS) }?;
     let private = MountPropagationFlags::PRIVATE | MountPropagationFlags::REC;
     Ok(mount_change(Path::new("/"), private)?)

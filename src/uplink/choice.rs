@@ -209,7 +209,7 @@ mod tests {
     fn a_flapping_uplink_is_damped() {
         let mut pair = Pair::new(5);
         assert!(pair.after("1").ends_with('0'));
-        // Ten seconds dead, ten seconds alive, for twenty minutes.
+        // Alternate between ten seconds down and ten seconds up, for twenty minutes.
         let flaps = "00000000001111111111".repeat(60);
         let used = pair.after(&flaps);
         let changes = used.as_bytes().windows(2).filter(|pair| pair[0] != pair[1]).count();

@@ -10,7 +10,7 @@ use std::net::{IpAddr, Ipv4Addr, Ipv6Addr};
 /// The IPv4 next hop of an uplink.
 #[derive(Clone, Debug, PartialEq)]
 pub(super) struct NextHop {
-    /// The index of its interface.
+    /// The index of the uplink's interface.
     pub(super) index: u32,
     /// The default route through this uplink.
     pub(super) route: TableRoute,

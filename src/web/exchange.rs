@@ -66,18 +66,18 @@ pub(super) struct PeerRequest {
 pub(super) struct PeerUpdate {
     /// The sender.
     pub(super) node: String,
-    /// Its clock, in seconds since 1970.
+    /// The sender's clock, in seconds since 1970.
     pub(super) time: f64,
     /// Its change counter.
     #[serde(rename = "news")]
     pub(super) changes: u64,
-    /// The cluster as that node sees it.
+    /// The cluster status as the sender sees it.
     pub(super) status: Option<Report>,
     /// The age of the status, in seconds: its engine may hang.
     pub(super) age: f64,
     /// Its events since the last request.
     pub(super) events: Vec<Record>,
-    /// The number of its last event.
+    /// The number of the sender's last event.
     pub(super) last: u64,
     /// The notifications that it has sent or is sending.
     #[serde(rename = "told")]
@@ -190,7 +190,7 @@ fn latest_history(mut records: Vec<Record>) -> Vec<Record> {
     records.split_off(again.map_or(0, |before| before + 1))
 }
 
-/// Where another node's records are kept: `latido events` reads them there.
+/// The directory for a peer's records, from which `latido events` reads them.
 fn history_dir(web: &WebState, node: &str) -> PathBuf {
     history::place(&web.settings.place, &web.settings.cluster, node).join(history::ELSEWHERE)
 }

@@ -50,7 +50,7 @@ pub(super) struct HttpCall {
     pub(super) url: String,
     pub(super) head: Vec<(String, String)>,
     pub(super) body: Option<String>,
-    /// `None`: POST with a body, GET without.
+    /// The HTTP method. Defaults to POST if there is a body, and GET otherwise.
     pub(super) method: Option<&'static str>,
     /// Forces IPv6 or IPv4; `None`: either.
     pub(super) by_ipv6: Option<bool>,
@@ -158,7 +158,7 @@ pub(super) fn encode(text: &str, kept: &str) -> String {
     text.bytes().map(one).collect()
 }
 
-/// A connection to the first address of a host that answers.
+/// Connects to the first reachable address of `host`.
 ///
 /// # Errors
 /// None does, or the name is not known.

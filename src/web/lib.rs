@@ -114,7 +114,7 @@ async fn serve(connection: UnixStream, settings: DeskReport) -> CompanionExit {
     tokio::spawn(notify::run(web.clone()));
     tokio::spawn(server::run(web.clone()));
     tokio::spawn(keep_alive());
-    // Ends when the engine does.
+    // This returns when the engine exits.
     state::follow(web, events).await;
     CompanionExit::Ended
 }

@@ -29,7 +29,7 @@ fn hasher() -> Argon2<'static> {
     Argon2::new(Algorithm::Argon2id, Version::V0x13, params)
 }
 
-/// The hash of a password, for the file of users.
+/// Hashes a password for the users file.
 ///
 /// # Errors
 /// It cannot be hashed.
@@ -201,7 +201,7 @@ impl Authenticator {
     }
 }
 
-/// A hash that no password has.
+/// A hash that matches no password.
 const DUMMY_HASH: &str = "$argon2id$v=19$m=7168,t=5,p=1$AAAAAAAAAAAAAAAAAAAAAA$\
                       AAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA";
 

@@ -40,7 +40,7 @@ enum MetricKind {
 type Labels<'a> = [(&'a str, &'a str)];
 
 impl MetricsWriter {
-    /// Begins a family.
+    /// Starts a metric family.
     fn family(&mut self, name: &str, kind: MetricKind, help: &str) {
         self.written.clear();
         let word = if kind == MetricKind::Gauge { "gauge" } else { "counter" };
@@ -65,7 +65,7 @@ impl MetricsWriter {
         let _ = writeln!(self.text, "{end} {value}");
     }
 
-    /// One series for each state, of which one is 1.
+    /// Writes one series per state, with the value 1 for the current state.
     fn states<T: Worded>(&mut self, name: &str, labels: &Labels<'_>, state: &StateWord<T>) {
         for one in T::ALL {
             let labels = [labels, &[("state", one.word())]].concat();
@@ -198,7 +198,7 @@ fn nodes(out: &mut MetricsWriter, report: &Report) {
     paths(out, &report.nodes);
 }
 
-/// Links to other nodes.
+/// Writes the metrics of the links to other nodes.
 fn paths(out: &mut MetricsWriter, nodes: &[NodeReport]) {
     type Value = fn(&latido_api::report::PeerLinkReport) -> Option<f64>;
     let families: [(&str, MetricKind, &str, Value); 6] = [
@@ -372,7 +372,7 @@ fn uplinks(out: &mut MetricsWriter, report: &Report) {
     }
 }
 
-/// The availability of each group, by the history of all nodes.
+/// Writes each group's availability, computed from the history of all nodes.
 fn served(out: &mut MetricsWriter, web: &WebState, report: &Report) {
     let name = "latido_availability_ratio";
     out.family(name, MetricKind::Gauge, "Fraction of time a group was available.");

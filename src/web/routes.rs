@@ -21,7 +21,7 @@ use std::time::Duration;
 use tokio::sync::mpsc;
 use tokio::time::timeout;
 
-/// Longest form, in bytes.
+/// The maximum size of a submitted form, in bytes.
 const FORM_MAX: usize = 16 << 10;
 /// Timeout for receiving a whole request.
 const TIMEOUT: Duration = Duration::from_secs(10);
@@ -48,7 +48,7 @@ const POLICY: &str = "default-src 'none'; style-src 'self'; script-src 'self'; \
                       frame-ancestors 'none'; connect-src 'self'";
 const HTML: &str = "text/html; charset=utf-8";
 
-/// What is served at one address.
+/// The routes that are enabled on one listening address.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct RouteScope {
     pub(super) page: bool,
@@ -219,7 +219,7 @@ impl WebRequest<'_> {
         plain(StatusCode::OK, kind, metrics::text(self.web, open).await)
     }
 
-    /// Sends the changing part of the page whenever it has changed.
+    /// Streams the dynamic part of the page whenever it changes.
     fn follow(&self) -> WebResponse {
         let (sender, pieces) = mpsc::channel(2);
         let (web, language) = (self.web.clone(), self.language);

@@ -34,7 +34,7 @@ const HEAD_MAX: usize = 16 << 10;
 /// The first byte of a TLS connection.
 const HANDSHAKE: u8 = 22;
 
-/// What the listeners share.
+/// The state shared by all listeners.
 #[derive(Clone)]
 struct ServerState {
     web: Arc<WebState>,

@@ -34,13 +34,13 @@ const FRESH: Duration = Duration::from_millis(500);
 const REFUSAL_SHOWN: Duration = Duration::from_secs(60);
 /// How long to wait for the peers to confirm a change.
 const SHARE_TIMEOUT: Duration = Duration::from_secs(2);
-/// Records of one node that are kept in memory.
+/// The maximum number of records kept in memory per node.
 pub(super) const RECORDS_MAX: usize = 4000;
 
-/// Names, and the hashes of their passwords.
+/// User names and their password hashes.
 pub(super) type Users = Arc<[(String, String)]>;
 
-/// Everything that the tasks share.
+/// The state shared by all tasks.
 pub(super) struct WebState {
     /// The settings received from the engine at start-up.
     pub(super) settings: DeskReport,
@@ -92,7 +92,7 @@ pub(super) struct WebState {
 /// Counters of this node's events since the companion started.
 #[derive(Default)]
 struct EventCounts {
-    /// By event and group.
+    /// The number of events, by type and group.
     events: BTreeMap<(String, String), u64>,
     /// Seconds of downtime, by group.
     lost: BTreeMap<String, f64>,
@@ -277,7 +277,7 @@ impl WebState {
         std::iter::once(self.last_own()).chain(others).collect()
     }
 
-    /// Whether anybody can log in.
+    /// Whether any user account exists.
     pub(super) fn has_users(&self) -> bool {
         !lock(&self.users).0.is_empty()
     }

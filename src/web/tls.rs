@@ -25,7 +25,7 @@ const SUBJECT: &str = "certificate";
 /// The file of the self-signed certificate, in the web companion's directory.
 const OWN: &str = "page.pem";
 
-/// The ciphers of every TLS connection of this process.
+/// The crypto provider for all TLS connections of this process.
 #[expect(deprecated, reason = "the alternative supports fewer targets and is twice as large")]
 pub(super) fn provider() -> Arc<rustls::crypto::CryptoProvider> {
     Arc::new(rustls::crypto::ring::default_provider())

@@ -1,4 +1,4 @@
-//! Everything that a page shows, gathered at one moment.
+//! A snapshot of the data that a page shows.
 use super::state::WebState;
 use latido_api::balance::BalanceReport;
 use latido_api::history::{Availability, Day, Objective, Record, Span, availability};
@@ -11,9 +11,9 @@ use std::net::SocketAddr;
 use std::sync::Arc;
 use std::time::{Duration, SystemTime};
 
-/// Days of availability on the page.
+/// The number of days of availability shown on the page.
 const DAYS: i32 = 90;
-/// Events on the page.
+/// The number of events shown on the page.
 pub(super) const EVENTS: usize = 60;
 
 /// Seconds by which a time computed from a report may vary, because reports use whole seconds.
@@ -118,7 +118,7 @@ impl View {
     }
 }
 
-/// Seconds since 1970.
+/// The current Unix time in seconds.
 pub(super) fn now() -> f64 {
     SystemTime::now().duration_since(SystemTime::UNIX_EPOCH).unwrap_or_default().as_secs_f64()
 }

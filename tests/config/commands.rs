@@ -219,7 +219,7 @@ fn a_takeover_that_takes_too_long_is_refused_with_what_takes_long() {
     assert!(find(&loaded, "largest part: dead 1s").cure.contains("[timing] dead"));
 }
 
-/// Both languages: the complete configuration, and the tables that the page adds to it.
+/// Checks the complete configuration and the additional tables in both languages of the README.
 #[test]
 fn what_the_readme_shows_works() {
     for readme in [include_str!("../../README.md"), include_str!("../../README.es.md")] {

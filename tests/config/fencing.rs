@@ -35,7 +35,7 @@ fn devices_are_read_checked_compared_and_written() {
     });
     assert_eq!(pi, ["/usr/local/sbin/plug", "fence_ipmilan 10.0.0.5 7"]);
     assert_eq!(debian, ["fence_ipmilan 10.0.0.5 7"]);
-    // 2 x 4 s + 3 s, two intervals and dead.
+    // The fence time is 2 x 4 s + 3 s. The delay adds two intervals and `dead`.
     assert_eq!(config.fence_time(1), Duration::from_secs(11));
     assert_eq!(config.fencing.delay, Duration::from_millis(12_200));
     let DeviceKind::Agent { options, .. } = &config.fencing.devices[1].kind else {

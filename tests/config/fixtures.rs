@@ -1,4 +1,4 @@
-//! The clusters of `tests/fixtures`, as their builders documented them.
+//! Tests of the clusters in `tests/fixtures`, configured as their authors documented them.
 use super::*;
 
 fn address(config: &NodeConfig) -> &latido_config::AddressConfig {

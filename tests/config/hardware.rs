@@ -1,4 +1,4 @@
-//! Relays, watchdog chips, the panel, health.
+//! Tests of the settings for relays, watchdog chips, the panel and health limits.
 use super::*;
 use latido_config::{DeviceKind, HealthLimits, Method, Panel, Relay};
 

@@ -1,7 +1,7 @@
-//! Heartbeat's files, value by value.
+//! Tests of each setting in Heartbeat's files.
 use super::*;
 
-/// HA_CF with one more line; the line is number 7.
+/// Loads `HA_CF` with `line` appended as line 7.
 fn with(line: &str) -> Loaded {
     Dir::heartbeat(Some(&format!("{HA_CF}{line}\n")), None, None).load()
 }
@@ -427,7 +427,7 @@ fn authkeys() {
         assert!(found.cure.contains(cure), "{}", said(&loaded));
         assert!(!said(&loaded).contains(secret), "{}", said(&loaded));
     }
-    // The order does not matter, and all are accepted.
+    // The order of the lines does not matter, and all keys are accepted.
     let loaded =
         keys(format!("2 md5 other-{secret}\n# auth 3\n1 sha1 {secret}\nauth 1\n").as_bytes());
     let config = good(&loaded);
@@ -511,7 +511,7 @@ fn programs_variables_and_the_log_format_are_taken_over() {
 
 #[test]
 fn every_directive_is_documented() {
-    // The directives of Heartbeat 3.0.6: none is unknown, each is in the documentation.
+    // Every directive of Heartbeat 3.0.6 must be recognised and documented.
     let documentation = include_str!("../../docs/from-heartbeat.md");
     for name in "node keepalive deadtime warntime initdead deadping hopfudge udpport bcast ucast mcast \
                  ucast6 mcast6 serial baud ping ping6 ping_group hbaping auto_failback nice_failback \
@@ -525,7 +525,7 @@ fn every_directive_is_documented() {
         assert!(documentation.contains(&format!("`{name}`")), "{name} is not documented");
         let loaded = with(&format!("{name} x"));
         assert!(!said(&loaded).contains("unknown directive"), "{}", said(&loaded));
-        // `x` may be an interface or a host, but nothing else.
+        // `x` is valid only as an interface or host name.
         let honoured = match name {
             "bcast" => good(&loaded).links.len() == 3,
             "ping" | "ping6" => good(&loaded).references.hosts == [["x"]],

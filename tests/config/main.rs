@@ -55,7 +55,8 @@ impl Dir {
         Dir(TempDir::new())
     }
 
-    /// A private copy of a fixture, whose authkeys have the mode that a checkout cannot keep.
+    /// Makes a private copy of a fixture, giving `authkeys` the file mode that a checkout does not
+    /// preserve.
     fn fixture(name: &str) -> Dir {
         let dir = Dir::new();
         let from = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/fixtures").join(name);

@@ -7,7 +7,7 @@ fn digests_are_those_of_the_released_version() {
     let pinned: [(&str, u32, u32); 3] = [
         ("pi-and-laptop", 1_880_965_607, 1_238_920_826),
         ("web-mail-dns", 2_934_423_591, 1_981_224_821),
-        // That version runs scripts for its disk.
+        // The released version uses scripts for this fixture's disk.
         ("web-two-routers", 3_267_831_729, 2_683_887_800),
     ];
     for (name, digest, voters) in pinned {

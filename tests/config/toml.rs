@@ -1,7 +1,7 @@
-//! `latido.toml`, value by value.
+//! Tests of each setting in `latido.toml`.
 use super::*;
 
-/// TOML with one thing replaced.
+/// Loads `TOML` with the first `from` replaced by `to`.
 fn changed(from: &str, to: &str) -> Loaded {
     assert!(TOML.contains(from), "{from}");
     Dir::toml(&TOML.replacen(from, to, 1)).1

@@ -1,4 +1,4 @@
-//! `[[witness]]`: voters that own nothing.
+//! Tests of `[[witness]]`: voters that run no groups.
 use super::*;
 
 /// The documented configuration under `majority`, with these witnesses.

@@ -317,7 +317,7 @@ ca = "/etc/ssl/own.pem"
 "#,
 ];
 
-/// The pages whose tables name keys.
+/// The documentation pages whose tables list configuration keys.
 const MANUAL: [&str; 9] = [
     include_str!("../../docs/configuration.md"),
     include_str!("../../docs/services.md"),

@@ -1,4 +1,4 @@
-//! The readers of configuration files.
+//! Fuzz tests of the configuration parsers.
 use super::{bodies, run_corpus};
 use proptest::prelude::*;
 use std::fs;
@@ -18,7 +18,7 @@ fn fuzz_kept_files() {
     run_corpus("mon_cf", bodies::mon_cf);
 }
 
-/// Words of a dictionary (libFuzzer's form: a quoted word a line) among noise.
+/// Generates noise mixed with words from a libFuzzer dictionary (one quoted word per line).
 pub(crate) fn text(dictionary: &str) -> impl Strategy<Value = Vec<u8>> + use<> {
     let file = Path::new(env!("CARGO_MANIFEST_DIR")).join("fuzz/dictionaries").join(dictionary);
     let text = fs::read_to_string(&file).unwrap_or_else(|error| panic!("{file:?}: {error}"));

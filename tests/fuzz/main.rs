@@ -1,6 +1,6 @@
 //! Tests that run the fuzz targets on the corpus and on random bytes.
 //!
-//! `fuzz/run` lets libFuzzer look for more; what it finds goes to `fuzz/corpus`.
+//! `fuzz/run` searches for more inputs with libFuzzer. Its findings go to `fuzz/corpus`.
 mod bodies;
 mod files;
 mod network;
@@ -16,7 +16,7 @@ fn run_corpus(name: &str, target: impl Fn(&[u8])) {
     files.sort();
     assert!(!files.is_empty(), "no inputs are kept in {folder:?}");
     for file in files {
-        // Seen only when the target panics.
+        // The test harness shows this only if the target panics.
         println!("{}", file.display());
         target(&std::fs::read(&file).expect("readable"));
     }

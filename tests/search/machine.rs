@@ -13,7 +13,7 @@ use latido_sim::machine::RunState;
 use std::hash::{DefaultHasher, Hash, Hasher};
 use std::sync::Arc;
 
-/// More outputs than this after one input is an endless loop.
+/// The maximum number of outputs per input. More indicate an infinite loop.
 const OUTPUTS_MAX: usize = 512;
 
 /// A frame that was sent.
@@ -26,7 +26,7 @@ pub(crate) struct Frame {
     pub(crate) decoded: Option<Arc<(Header, Body)>>,
 }
 
-/// What a script was started for.
+/// The action that a script performs.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub(crate) enum ScriptJob {
     Probe,
@@ -38,11 +38,11 @@ pub(crate) enum ScriptJob {
 #[derive(Clone, Debug)]
 pub(crate) struct SimService {
     pub(crate) runs: RunState,
-    /// The gate is closed from then on (true time).
+    /// The true time at which the lease gate closes.
     pub(crate) open_until: u64,
     /// The engine died or froze, and has not renewed the lease since.
     pub(crate) orphan: bool,
-    /// The script under way, and when it ends (true time).
+    /// The running script, and the true time at which it ends.
     pub(crate) work: Option<(ScriptJob, JobId, u64)>,
 }
 
@@ -50,16 +50,16 @@ pub(crate) struct SimService {
 #[derive(Clone)]
 pub(crate) struct SimMachine {
     pub(crate) node: usize,
-    /// A witness has none.
+    /// The node's configuration, or `None` on a witness.
     config: Option<Arc<Config>>,
     pub(crate) on: bool,
     pub(crate) frozen: bool,
     clock: Clock,
     booted: u64,
     pub(crate) engine: Option<SimEngine>,
-    /// Counts the processes.
+    /// The number of the current process, incremented at each start.
     process: u64,
-    /// When the engine wakes by itself (true time).
+    /// The true time of the engine's next timer wake-up.
     pub(crate) wake: u64,
     /// The inputs queued for a frozen process.
     inbox: Vec<Waiting>,
@@ -67,11 +67,11 @@ pub(crate) struct SimMachine {
     pub(crate) memory: Option<Arc<[u8]>>,
     /// The runtime directory is not writable.
     pub(crate) full: bool,
-    /// The group can be served here: the network of its clients is plugged in.
+    /// Whether the client network is plugged in, so that this machine can serve the group.
     pub(crate) able: bool,
     held_until: Instant,
     pub(crate) service: SimService,
-    /// The last ownership that began here in this boot.
+    /// The term of this machine's last ownership since it booted.
     term: Option<Term>,
     /// A hash of the machine's state, or 0 if it must be recomputed.
     pub(crate) identity: u64,
@@ -100,17 +100,17 @@ enum Waiting {
     Fenced(NodeId, JobId, Fenced),
 }
 
-/// A fence under way.
+/// A fence operation in progress.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct PendingFence {
     pub(crate) by: usize,
-    /// The process that asked for it.
+    /// The process that requested the fence.
     pub(crate) process: u64,
     pub(crate) target: usize,
     pub(crate) request: JobId,
     /// When the power is cut, or `None` if that has happened or never will.
     pub(crate) cuts_at: Option<u64>,
-    /// When the report comes.
+    /// When the outcome is reported.
     pub(crate) reports_at: u64,
     pub(crate) outcome: Fenced,
 }
@@ -119,7 +119,7 @@ pub(crate) struct PendingFence {
 #[derive(Debug, Default)]
 pub(crate) struct Turn {
     pub(crate) sent: Vec<Frame>,
-    /// Whom to fence, and the number of the request.
+    /// The target node and ID of each fence request.
     pub(crate) fences: Vec<(NodeId, JobId)>,
     pub(crate) log_lines: Vec<String>,
     pub(crate) broken: Option<String>,
@@ -193,7 +193,7 @@ impl SimMachine {
         self.service.orphan = true;
     }
 
-    /// The runtime directory is lost, the machine runs on.
+    /// Erases the runtime directory while the machine keeps running.
     pub(crate) fn forget(&mut self) {
         self.memory = None;
         self.held_until = Instant::default();
@@ -250,14 +250,14 @@ impl SimMachine {
         self.sleep(now, setup, turn);
     }
 
-    /// The network of the group's clients is plugged in, or unplugged.
+    /// Plugs in or unplugs the client network.
     pub(crate) fn plug(&mut self, now: u64, setup: &Setup, able: bool, turn: &mut Turn) {
         self.able = able;
         self.give(now, setup, Input::Able { group: Setup::group(), able }, turn);
         self.sleep(now, setup, turn);
     }
 
-    /// A frame arrives.
+    /// Delivers a frame to this machine.
     pub(crate) fn arrive(&mut self, now: u64, setup: &Setup, frame: &Frame, turn: &mut Turn) {
         if self.frozen {
             self.inbox.push(Waiting::Frame(frame.clone()));
@@ -294,7 +294,7 @@ impl SimMachine {
         }
     }
 
-    /// The node, if it is one and its engine runs.
+    /// The running core, or `None` on a witness or if the engine is down.
     pub(crate) fn core(&self) -> Option<&Cluster> {
         match &self.engine {
             Some(SimEngine::Node(cluster)) => Some(cluster),
@@ -302,12 +302,12 @@ impl SimMachine {
         }
     }
 
-    /// The number of the present process.
+    /// The number of the current process.
     pub(crate) fn process(&self) -> u64 {
         self.process
     }
 
-    /// Its deadline has come.
+    /// Wakes the engine at its deadline.
     pub(crate) fn tick(&mut self, now: u64, setup: &Setup, turn: &mut Turn) {
         self.sleep(now, setup, turn);
     }
@@ -317,7 +317,7 @@ impl SimMachine {
         self.sleep(now, setup, turn);
     }
 
-    /// The script under way has ended.
+    /// Completes the running script.
     pub(crate) fn work_ends(&mut self, now: u64, setup: &Setup, turn: &mut Turn) {
         let Some((work, job, _)) = self.service.work.take() else { return };
         let outcome = match work {
@@ -418,7 +418,7 @@ impl SimMachine {
             Output::Announce { .. } | Output::Reply { .. } | Output::InForce => {}
             // No group has files here.
             Output::Copy { .. } | Output::Obey(_) => {}
-            // All have the same leases.
+            // All nodes have the same lease times in this model.
             Output::Note { .. } => {}
             Output::Fence { node, request } => turn.fences.push((node, request)),
             Output::Ask { .. } | Output::Watchdog(_) | Output::Power { .. } => {}
@@ -487,7 +487,7 @@ impl SimMachine {
         self.term = Some(term);
     }
 
-    /// Whether anything of the group is in use here at true time `now`.
+    /// Whether any of the group's resources is in use on this machine at true time `now`.
     pub(crate) fn in_use(&self, setup: &Setup, now: u64) -> bool {
         let service = &self.service;
         let gated = setup.rule == Rule::Majority;
@@ -495,7 +495,7 @@ impl SimMachine {
         self.on && service.runs != RunState::Nothing && !cut_off
     }
 
-    /// What the engine's clock shows.
+    /// The engine's local time at true time `now`.
     pub(crate) fn local(&self, now: u64) -> Instant {
         self.clock.local(now)
     }

@@ -1,4 +1,4 @@
-//! The search itself: the world as a model of `stateright`.
+//! The state space search, with the world as a `stateright` model.
 use crate::setup::Setup;
 use crate::world::{Action, TWO_HOLDERS, TWO_OWNERS, World};
 use stateright::{Checker, HasDiscoveries, Model, Property};

@@ -8,11 +8,11 @@ use latido_core::{Config, GroupSettings, Rule, Settings, StopFailure};
 
 /// The heartbeat interval.
 pub(crate) const INTERVAL: u64 = 1_000_000;
-/// How long a prompt frame takes.
+/// The transit time of a frame that is not delayed.
 pub(crate) const PROMPT: u64 = 10_000;
 /// How long a start, a probe and a quick stop take.
 pub(crate) const QUICK: u64 = 100_000;
-/// How long a slow fence takes, and a late report of one.
+/// The duration of a slow fence, and the delay of a late fence report.
 pub(crate) const SLOW: u64 = 4 * INTERVAL;
 /// The longest time that a stop takes.
 pub(crate) const STOP_BUDGET: u64 = 500_000;
@@ -26,7 +26,7 @@ const WITNESS: NameHash = NameHash(99);
 pub(crate) struct Faults {
     /// The total of all kinds.
     pub(crate) all: u8,
-    /// Frames lost, late or doubled.
+    /// Lost, delayed or duplicated frames.
     pub(crate) frames: u8,
     /// Daemons killed.
     pub(crate) kills: u8,
@@ -34,7 +34,7 @@ pub(crate) struct Faults {
     pub(crate) cuts: u8,
     /// Frozen machines.
     pub(crate) freezes: u8,
-    /// Cables cut, one pair or one machine, one way or both.
+    /// Cable cuts that separate two machines or isolate one, in one or both directions.
     pub(crate) cables: u8,
     /// Commands by the operator.
     pub(crate) commands: u8,
@@ -42,7 +42,7 @@ pub(crate) struct Faults {
     pub(crate) fences: u8,
     /// Runtime directories that cannot be written.
     pub(crate) writes: u8,
-    /// Nodes that cannot serve the group: the network of its clients is unplugged.
+    /// Nodes that cannot serve the group because their client network is unplugged.
     pub(crate) unable: u8,
 }
 
@@ -66,12 +66,12 @@ impl Faults {
     }
 }
 
-/// Where the search begins.
+/// The initial state of the search.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Begin {
-    /// All machines have been on for long, and node 0 owns the group.
+    /// All machines have been running for a long time, and node 0 owns the group.
     Steady,
-    /// The machines are switched on.
+    /// The machines have just been powered on.
     Boot,
 }
 
@@ -83,11 +83,11 @@ pub(crate) struct Setup {
     pub(crate) nodes: usize,
     /// The number of witnesses, which are numbered after the nodes.
     pub(crate) witnesses: usize,
-    /// Nodes that may own the group; the others only vote.
+    /// The number of nodes that may own the group. The others only vote.
     pub(crate) owners: usize,
     pub(crate) dead: u64,
     pub(crate) initial_dead: u64,
-    /// Gain of each node's clock, in µs per second.
+    /// The drift of each node's clock, in µs gained per second.
     pub(crate) drift: Vec<i64>,
     /// The possible delays of a late frame.
     pub(crate) late: Vec<u64>,
@@ -96,9 +96,9 @@ pub(crate) struct Setup {
     /// Under `fencing`: how long the node with the lower priority waits before it fences.
     pub(crate) fence_delay: u64,
     pub(crate) begin: Begin,
-    /// Faults happen at multiples of this.
+    /// Faults occur only at multiples of this interval.
     pub(crate) grid: u64,
-    /// How long the search looks ahead.
+    /// The span of simulated time that the search covers.
     pub(crate) horizon: u64,
     pub(crate) faults: Faults,
     pub(crate) keys: Keys,
@@ -200,7 +200,7 @@ impl Setup {
         self.nodes + self.witnesses
     }
 
-    /// The number of a machine among the voters.
+    /// The voter ID of a machine.
     pub(crate) fn voter(&self, machine: usize) -> NodeId {
         let id = if machine < self.nodes {
             NodeId::new(machine)
@@ -216,7 +216,7 @@ impl Setup {
         Witness::new(WITNESS, &[key], incarnation, now).expect("one key")
     }
 
-    /// The one group.
+    /// The ID of the only group.
     pub(crate) fn group() -> GroupId {
         GroupId::new(0).expect("one group")
     }

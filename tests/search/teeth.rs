@@ -25,8 +25,9 @@ fn samples() -> Vec<(Mutation, Setup, Faults)> {
         (Mutation::NewestOnly, majority(), two(Faults { frames: 1, ..CUT })),
         (Mutation::ClaimNumbered, majority(), two(Faults { frames: 1, commands: 1, ..CUT })),
         (Mutation::TermReused, majority(), two(Faults { commands: 2, kills: 1, ..CUT })),
-        // A node that can serve a group takes it as soon as it has a proof. So the proof must come
-        // while it cannot, and be kept while the other node comes back and takes the group.
+        // A node that can serve a group takes it as soon as it has a fencing proof. The proof must
+        // therefore arrive while the node cannot serve, and be kept while the peer returns and
+        // takes the group.
         (Mutation::KeepsProof, fencing(), two(Faults { unable: 1, ..CUT })),
         (Mutation::LateFence, fencing(), three(Faults { commands: 2, fences: 1, ..Faults::NONE })),
         (Mutation::GrantsBlindly, Setup::witness(), two(Faults { kills: 1, ..CUT })),

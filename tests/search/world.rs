@@ -15,7 +15,7 @@ pub(crate) enum Action {
     Pass,
     /// It arrives after the delay with this index in `Setup::late`.
     Late(usize),
-    /// It is lost.
+    /// The frame is lost.
     Lose,
     /// It arrives immediately, and again after that delay.
     Double(usize),
@@ -23,13 +23,13 @@ pub(crate) enum Action {
     Wait,
     /// The daemon is killed.
     Kill(usize),
-    /// It is started again.
+    /// The daemon is restarted.
     Revive(usize),
     /// It is started again without its saved state.
     ReviveBlank(usize),
     /// The power is cut.
     PowerOff(usize),
-    /// It comes back.
+    /// The power is restored.
     PowerOn(usize),
     /// All processes of the machine freeze.
     Freeze(usize),
@@ -39,19 +39,19 @@ pub(crate) enum Action {
     Cut(u16),
     /// All links are repaired.
     Repair,
-    /// The owner is told to hand the group over.
+    /// The owner receives a switchover command.
     HandOver(usize),
-    /// The daemon is told to end.
+    /// The daemon receives a shutdown command.
     Shutdown(usize),
-    /// The runtime directory cannot be written.
+    /// The runtime directory becomes unwritable.
     Fill(usize),
     /// It is writable again.
     Empty(usize),
-    /// The network of the group's clients is unplugged from the node.
+    /// The node's client network is unplugged.
     Unplug(usize),
-    /// It is plugged in again.
+    /// The client network is plugged in again.
     Plug(usize),
-    /// A node is told to fence the other one.
+    /// A node receives a command to fence its peer.
     FenceByHand(usize),
     /// A node gets `confirm-dead` for its peer, which really is off.
     ConfirmDead(usize),
@@ -67,7 +67,7 @@ pub(crate) enum Action {
     FenceUnconfirmed,
 }
 
-/// A frame under way.
+/// A frame in transit.
 #[derive(Clone, Debug)]
 struct Flight {
     at: u64,
@@ -125,7 +125,7 @@ impl World {
         }
     }
 
-    /// Where the search begins.
+    /// Builds the initial state of the search.
     pub(crate) fn begin(setup: &Setup) -> World {
         let mut world = World::powered_off(setup);
         // Offset the heartbeats from each other and from the fault grid.

@@ -8,7 +8,7 @@ fn three() -> Setup {
     Setup { nodes: 3, clones: 1, rule: Rule::Majority, drift: vec![0; 4], ..Setup::default() }
 }
 
-/// All nodes on, and node 0 owns group 0.
+/// A running cluster in which node 0 owns group 0.
 fn started(setup: Setup) -> World {
     let mut world = World::new(setup);
     // Stagger the starts, so that a clone's frame is echoed before the next one is sent.

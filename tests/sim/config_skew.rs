@@ -3,7 +3,7 @@ use crate::scene::{MS, SECOND, event_time, pair, run};
 use latido_core::io::Event;
 use latido_sim::{ConfigSkew, Fault, Setup, World};
 
-/// Each kind of difference alone, and some together.
+/// Each kind of configuration difference, and some combinations.
 fn kinds() -> Vec<ConfigSkew> {
     let same = ConfigSkew::default();
     vec![

@@ -11,7 +11,7 @@ fn setup() -> Setup {
     Setup { failure_timeout: FAILURE_TIMEOUT, ..Setup::default() }
 }
 
-/// All nodes under `majority`, and node 0 owns group 0.
+/// Three running nodes under `majority`. Node 0 owns group 0.
 fn three(setup: Setup) -> World {
     let drift = vec![-10_000, 10_000, 10_000];
     let mut world = World::new(Setup { nodes: 3, rule: Rule::Majority, drift, ..setup });
@@ -74,7 +74,7 @@ fn a_group_that_fails_everywhere_returns_only_after_the_failure_timeout() {
             while let Some(gone) = failed_at(&world, node, since)
                 && let Some(back) = event_time(&world, node, gone, starting)
             {
-                // One clock is 1 % fast.
+                // Allow for a clock that runs 1 % fast.
                 assert!(back - gone >= FAILURE_TIMEOUT * 99 / 100, "n{node}: {}", world.story());
                 (since, rounds) = (back, rounds + 1);
             }

@@ -302,7 +302,7 @@ fn a_lost_carrier_moves_the_group_at_once() {
     run(&mut world, 50 * MS);
     assert!(when(&world, 1, at, starting) - at < 4 * MS);
     assert_eq!(world.serving(0), [1]);
-    // Both unable: it stays where it is.
+    // If neither node can serve the group, it does not move.
     world.apply(Fault::Able(1, 0, false));
     run(&mut world, 5 * SECOND);
     assert_eq!((world.serving(0), world.moves), (vec![1], 2));

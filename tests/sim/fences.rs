@@ -5,7 +5,7 @@ use latido_core::{Rule, StopFailure};
 use latido_sim::machine::ScriptBehaviour;
 use latido_sim::{Fault, Setup, SimFenceDevice, World};
 
-/// Two nodes whose devices leave the power off for 20 ms, much shorter than `dead`.
+/// A pair whose fence devices cut the power for 20 ms, much less than `dead`.
 fn fencing() -> World {
     let setup = Setup {
         rule: Rule::Fencing,

@@ -20,7 +20,7 @@ fn dead(event: &Event) -> bool {
     matches!(event, Event::NodeDead(..))
 }
 
-/// Node 0, the owner, loses its power, and its lines drop with it.
+/// Cuts the power of node 0, the owner, which also drops its modem lines.
 fn power_cut(world: &mut World) {
     world.apply(Fault::PowerOff(0));
     world.apply(Fault::Lines(1, 0, false));
@@ -237,7 +237,7 @@ fn carrier_lost(event: &Event) -> bool {
 
 #[test]
 fn a_power_cut_at_the_other_end_of_a_direct_cable_is_believed_after_warn() {
-    // The default times, and `warn` as the documentation has it.
+    // Use the default timing, with the documented value of `warn`.
     let setup =
         Setup { interval: 100 * MS, warn: 300 * MS, dead: SECOND, links: 2, ..Setup::default() };
     for seed in 0..30 {
@@ -261,7 +261,7 @@ fn a_power_cut_at_the_other_end_of_a_direct_cable_is_believed_after_warn() {
 
 #[test]
 fn a_carrier_that_comes_back_before_its_machine_is_no_sign_of_life() {
-    // Long times: the carrier is back while the silence is still shorter than `dead`.
+    // Use long timeouts, so that the carrier returns before `dead` expires.
     let setup = Setup { interval: SECOND, warn: 3 * SECOND, dead: 30 * SECOND, ..Setup::default() };
     let mut world = World::new(setup);
     (0..2).for_each(|index| world.apply(Fault::PowerOn(index)));
@@ -288,7 +288,7 @@ fn a_pulled_cable_causes_no_takeover_while_another_link_works() {
     for rule in [Rule::AssumeDead, Rule::Fencing] {
         let mut world = pair(Setup { rule, ..Setup::default() });
         let at = world.now;
-        // Pulled; then flapping, as when a network card negotiates its speed anew.
+        // Pull the cable, then make it flap, as when a network card renegotiates its speed.
         for round in 0..40 {
             cable(&mut world, false);
             run(&mut world, if round == 0 { 4 * SECOND } else { round * 7 * MS });

@@ -39,7 +39,7 @@ fn power_cut_is_taken_over_when_the_lease_ends() {
         let lease = world.setup.lease();
         run(&mut world, 2 * lease);
         let took = when(&world, 1, at, starting) - at;
-        // The voters' clocks may be slow by 1 %; then one frame each way.
+        // Allow for voters' clocks that run 1 % slow, plus one round trip.
         let bound = lease + lease / 99 + 2 * MS;
         assert!(took <= bound, "seed {seed}: {took} µs, bound {bound}");
         assert!(event_time(&world, 1, at, claims(Reason::OwnerDead(node(0)))).is_some());
@@ -158,7 +158,7 @@ fn a_switchover_takes_a_few_round_trips() {
     run(&mut world, 100 * MS);
     let released = when(&world, 0, at, |event| matches!(event, Event::Released(_)));
     let took = when(&world, 1, at, starting) - released;
-    // Release, claim, grant.
+    // Allow three network delays: release, claim and grant.
     assert!(took < 3 * 150 + 6 * world.setup.latency, "{took} µs");
     assert_eq!(world.serving(0), [1]);
 }

@@ -127,7 +127,7 @@ fn a_deaf_owner_keeps_its_group_across_restarts() {
     }
 }
 
-/// Node 0 serves, and nobody else has ever started anything.
+/// Asserts that node 0 still serves, and that no other node has ever started the group.
 fn assert_no_takeover(world: &mut World, when: &str) {
     run(world, 10 * SECOND);
     assert_eq!((world.serving(0), world.moves), (vec![0], 1), "{when}\n{}", world.story());

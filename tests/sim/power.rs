@@ -29,7 +29,7 @@ fn a_power_cut_is_taken_over_once_the_fence_is_confirmed() {
         );
         assert!(when(&world, 1, at, starting) >= when(&world, 1, at, proven), "seed {seed}");
         assert_eq!(world.serving(0), [1]);
-        // The device has switched it on again: it comes back, and nothing moves.
+        // The fence device powers node 0 on again. It rejoins, and the group does not move.
         run(&mut world, 10 * SECOND);
         assert_eq!((world.serving(0), world.moves), (vec![1], 2), "seed {seed}");
     }

@@ -1,4 +1,5 @@
-//! Arbitrary inputs, authentic frames with arbitrary contents included: no panic, no endless loop.
+//! Property tests: no input causes a panic or an infinite loop, not even an authentic frame with
+//! arbitrary contents.
 use latido_core::id::{
     GroupId, GroupSet, Incarnation, JobId, LinkId, LinkSet, NodeId, NodeSet, Term,
 };

@@ -61,7 +61,7 @@ fn a_returning_node_does_not_fence_a_peer_that_restarted_meanwhile() {
     let mut world = started(fencing());
     assert_eq!(ask(&mut world, 1, Command::Shutdown), Ok(()));
     run(&mut world, SECOND);
-    // Two reloads: the peer knows neither of the new incarnations, nor their predecessor.
+    // Restart twice, so that the peer knows neither the current incarnation nor its predecessor.
     restart(&mut world, 0);
     restart(&mut world, 0);
     assert_eq!(world.serving(0), [0], "{}", world.story());

@@ -5,7 +5,7 @@ use latido_sim::random::Random;
 use latido_sim::{Fault, Setup, World};
 use std::rc::Rc;
 
-/// All frames of node 0 in ten seconds of a running pair.
+/// Runs a pair for ten seconds, and captures the frames of node 0.
 fn recorded() -> (World, Vec<Rc<[u8]>>) {
     let mut world = pair(Setup::default());
     world.capture = Some(Vec::new());
@@ -70,7 +70,7 @@ fn the_owner_announces_its_address_to_strangers_that_appear() {
     run(&mut world, SECOND);
     let frames = world.capture.take().unwrap();
     let mut frame = frames.iter().find(|frame| frame.0 == 1).expect("node 1 sends").2.to_vec();
-    // As if it was sealed with another key.
+    // Corrupt the seal to simulate a different key.
     *frame.last_mut().unwrap() ^= 1;
     let before = world.announced(0);
     for (pause, announced) in [(0, 1), (SECOND, 1), (5 * SECOND, 1), (11 * SECOND, 2)] {
@@ -139,7 +139,8 @@ fn a_flood_of_recordings_does_not_keep_a_newcomer_out() {
 
 #[test]
 fn a_duplicate_name_is_reported() {
-    // Frames in our own name that we have not sent: another machine is configured as this one.
+    // Frames in a node's name that it did not send mean that another machine is configured with
+    // that name.
     let (mut world, frames) = recorded();
     world.apply(Fault::PowerOff(0));
     world.apply(Fault::PowerOn(0));
@@ -161,7 +162,7 @@ fn looped_back_frames_do_not_hide_a_duplicate_name() {
     world.apply(Fault::PowerOn(0));
     world.capture = Some(Vec::new());
     run(&mut world, 10 * SECOND);
-    // Linux hands broadcasts back to their sender.
+    // Linux loops broadcasts back to their sender.
     let own = world.capture.take().unwrap();
     for (place, frame) in own.iter().filter(|frame| frame.0 == 0).enumerate() {
         for copy in 0..20 {

@@ -1,4 +1,4 @@
-//! Random faults from fresh seeds; every seed that ever failed stays here.
+//! Random fault tests with fresh seeds, and with every seed that has ever failed.
 //!
 //! `LATIDO_SIM_SEED=…` replays one seed. `LATIDO_SIM_SECONDS=…` sets the duration (default 30).
 use latido_sim::{Fingerprint, Setup, Violation, data_swarm, harsh, order_swarm, swarm};
@@ -9,11 +9,11 @@ use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
 const FAILED_ONCE: &[u64] = &[
     // A term was reused, because a clean shutdown discarded the saved state.
     220_042_494_139_638,
-    // A leftover of a failed stop that had been released.
+    // A group that was released after a failed stop left resources running.
     220_073_021_817_802,
     // A group was adopted under the other owner's term.
     220_105_861_869_281,
-    // Two owners for the length of a hanging stop.
+    // A group had two owners while a stop was hanging.
     220_210_750_531_995,
     // The checker ignored a stop that had begun while stops were hanging.
     224_766_132_957_331,
@@ -85,7 +85,7 @@ const FAILED_ONCE_WITNESS: &[u64] = &[
 ];
 /// Failed seeds of the watchdog swarm.
 const FAILED_ONCE_WATCHDOG: &[u64] = &[
-    // The checker forgot that a watchdog sleeps with its machine.
+    // The checker ignored that a watchdog is suspended along with its machine.
     13_141_004_581_149,
     14_603_933_426_165,
     14_793_297_427_621,

@@ -80,8 +80,8 @@ fn play(mutation: AnyMutation) -> Play {
     }
 }
 
-/// A long lease, and voters that forget it under a configuration with a short one: too rare for a
-/// swarm to meet within the bound.
+/// A scenario in which voters forget a long lease after switching to a configuration with a short
+/// lease. It is too rare for a swarm to find within the bound.
 fn forgotten_leases(seed: u64) -> Result<swarm::Summary, Violation> {
     let rule = Rule::Majority;
     let drift = vec![0; 3];
@@ -92,7 +92,7 @@ fn forgotten_leases(seed: u64) -> Result<swarm::Summary, Violation> {
         world.apply(Fault::Configure(node, 1));
     }
     let longest = world.setup.longest_lease();
-    // Its stop takes most of the time that it is given.
+    // Make the owner's stop use most of its budget.
     let budget = world.setup.stop_budget * world.setup.stretch;
     let service = world.service(0, 0);
     (service.stop_takes, service.limit) = (budget * 8 / 10, budget * 9 / 10);
@@ -112,8 +112,8 @@ fn forgotten_leases(seed: u64) -> Result<swarm::Summary, Violation> {
     Ok(swarm::Summary::default())
 }
 
-/// The owner of a group and the witness, cut off from the three other nodes: in a swarm that is one
-/// of some six hundred seeds.
+/// A scenario in which the owner and the witness are cut off from the other three nodes. A swarm
+/// finds it in only about one of 600 seeds.
 fn counted_twice(seed: u64) -> Result<swarm::Summary, Violation> {
     let (rule, drift) = (Rule::Majority, vec![0; 5]);
     let setup = Setup { seed, nodes: 4, witnesses: 1, rule, drift, ..Setup::default() };
@@ -173,7 +173,7 @@ fn bites(mutation: AnyMutation) -> bool {
         choose(Some(mutation));
         let caught = play(first + played).err();
         choose(None::<AnyMutation>);
-        // A panic may be the simulator's own.
+        // Ignore panics, which may come from the simulator itself.
         let caught = caught.filter(|violation| !violation.what.starts_with("panicked"));
         found.extend(caught.map(|violation| (first + played, violation.what)));
         played += 1;

@@ -1,4 +1,4 @@
-//! A heartbeat wire: it delays a takeover, and proves nothing.
+//! Tests of the heartbeat wire, which can delay a takeover but never counts as proof.
 use crate::scene::*;
 use latido_core::io::{Command, Doubt, Event};
 use latido_sim::{Fault, Setup, World};

@@ -1,10 +1,10 @@
-//! Two nodes and a third voter that owns nothing.
+//! Tests of two nodes with a witness as the third voter.
 use crate::scene::*;
 use latido_core::Rule;
 use latido_core::io::{Event, StopReason};
 use latido_sim::{Fault, Setup, World};
 
-/// The witness of a pair.
+/// The machine index of a pair's witness.
 const WITNESS: usize = 2;
 
 /// A cluster after the witness's blackout, in which node 0 owns group 0.

@@ -1,4 +1,4 @@
-//! `latido demo`, as a newcomer or a program runs it.
+//! Tests of `latido demo`, as run by a new user or a script.
 use crate::world::PROGRAM;
 use crate::world::safety::TWO_OWNERS;
 use serde_json::Value;
@@ -16,7 +16,7 @@ fn json(args: &[&str]) -> Value {
     serde_json::from_slice(&output.stdout).expect("JSON on standard output")
 }
 
-/// Directories that a demo has left in the temporary directory.
+/// Whether the demo with this process ID left its temporary directory behind.
 fn left_behind(child: u32) -> bool {
     std::env::temp_dir().join(format!("latido-lab-{child}-0")).exists()
 }

@@ -32,7 +32,7 @@ fn target(address: IpAddr) -> SocketAddr {
     SocketAddr::from((address, PORT))
 }
 
-/// Gives the virtual address to a node, or takes it away, as the daemon would.
+/// Adds or removes the virtual address on a node, as the daemon would.
 fn set_virtual(lab: &Lab, node: &str, present: bool) {
     lab.node(node)
         .inside(move || {
@@ -255,7 +255,7 @@ fn the_relay_loses_delays_and_records() {
     serve(&lab);
     let own = IpAddr::from([10, 77, 0, 1]);
     let relay = lab.relay(LAN).unwrap();
-    // UDP to the node's own address is not served; HTTP is, on every address.
+    // Use HTTP, which is served on every address. UDP is not served on the node's own address.
     let question = ClientPlan::every_millisecond(Probe::Http, target(own));
     let client = LabClient::start(lab.client(CLIENT), question).unwrap();
     answered_by(&client, "pi");
@@ -334,7 +334,7 @@ fn the_null_modem_joins_the_nodes_and_dies_with_their_power() {
 
 #[test]
 fn nothing_is_left_behind_even_by_a_killed_laboratory() {
-    // The laboratory of another process, which is then killed without any warning.
+    // Start a lab in a child process, which is then killed without a chance to clean up.
     let mut child = std::process::Command::new(std::env::current_exe().unwrap())
         .args(["--ignored", "--exact", "lab::helper_a_laboratory_that_waits_to_be_killed"])
         .stdout(std::process::Stdio::null())

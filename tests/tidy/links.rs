@@ -3,10 +3,10 @@ use std::collections::BTreeSet;
 use std::fs;
 use std::path::{Path, PathBuf};
 
-/// Folders with pages for people, besides the root.
+/// The directories that contain documentation. The empty string is the repository root.
 const FOLDERS: [&str; 5] = ["", "docs", "packaging", "boards", "memory-layout"];
 
-/// Lines of a page that are text: those in code blocks are left out.
+/// The lines of a page that are outside code blocks.
 fn prose(page: &str) -> impl Iterator<Item = &str> {
     let mut in_code = false;
     page.lines().filter(move |line| {
@@ -16,7 +16,7 @@ fn prose(page: &str) -> impl Iterator<Item = &str> {
     })
 }
 
-/// What a heading is called in links: small letters, hyphens for blanks, no punctuation.
+/// The link anchor of a heading: lower case, with hyphens for spaces and no punctuation.
 fn anchor(heading: &str) -> String {
     let kept =
         heading.trim().chars().filter(|c| c.is_alphanumeric() || matches!(c, ' ' | '-' | '_'));
@@ -28,7 +28,7 @@ fn anchors(page: &str) -> BTreeSet<String> {
     headings.map(|line| anchor(line.trim_start_matches('#'))).collect()
 }
 
-/// The targets of a page's links, those to other sites left out.
+/// The targets of a page's links, excluding external links.
 fn links(page: &str) -> Vec<String> {
     let text = prose(page).collect::<Vec<_>>().join("\n");
     let targets = text.split("](").skip(1).filter_map(|rest| rest.split_once(')'));
@@ -36,7 +36,7 @@ fn links(page: &str) -> Vec<String> {
     targets.filter(|target| !target.contains("://")).collect()
 }
 
-/// Why a link of a page in `folder` leads nowhere, if it does.
+/// Returns why a link on a page in `folder` is broken, or `None` if it is valid.
 fn broken(folder: &Path, page: &str, link: &str) -> Option<String> {
     let (path, heading) = link.split_once('#').unwrap_or((link, ""));
     let target = folder.join(path);
@@ -57,7 +57,7 @@ fn links_lead_somewhere() {
     let mut complaints = Vec::new();
     let mut pages = 0;
     for folder in FOLDERS.map(|folder| root.join(folder)) {
-        // The packed crate has not all of them.
+        // The packaged crate omits some of these directories.
         let Ok(entries) = fs::read_dir(&folder) else { continue };
         let files = entries.map(|entry| entry.expect("readable").path());
         let files: Vec<PathBuf> =

@@ -1,7 +1,7 @@
-//! Rules that neither the compiler nor clippy knows, checked by reading the sources.
+//! Source checks for rules that neither the compiler nor clippy enforces.
 //!
-//! Each complaint is `file:line: what, and what to do`. The rules are tested below on small
-//! samples, good and bad.
+//! Each complaint has the form `file:line: problem and fix`. The rules themselves are tested on
+//! small good and bad samples.
 mod core_parts;
 mod layers;
 mod links;
@@ -20,21 +20,21 @@ use std::fmt::Write as _;
 use std::fs;
 use std::path::{Path, PathBuf};
 
-/// Longest line, in characters.
+/// The maximum line length, in characters.
 const COLUMNS_MAX: usize = 100;
-/// Lines of a file that hold code, its `#[cfg(test)]` modules not counted.
+/// The maximum number of code lines in a file, excluding `#[cfg(test)]` modules.
 const FILE_LINES_MAX: usize = 600;
-/// Lines of a function, from `fn` to its closing brace.
+/// The maximum number of lines in a function, from `fn` to the closing brace.
 const FUNCTION_LINES_MAX: usize = 80;
 
-/// Where `unsafe` may stand.
+/// The directories in which `unsafe` is allowed.
 const UNSAFE_ALLOWED: [&str; 3] = ["src/platform/", "src/lab/", "src/testing/"];
-/// Modules that say nothing about what is in them.
+/// Module names that are forbidden because they do not describe the contents.
 const EMPTY_NAMES: [&str; 5] = ["util", "utils", "common", "helper", "helpers"];
 
 type Complaints = Vec<String>;
 
-/// Every rule on one file.
+/// Checks one file against all rules.
 fn check(source: &Source) -> Complaints {
     let mut complaints = Vec::new();
     check_names(source, &mut complaints);
@@ -174,7 +174,8 @@ fn is_justified(line: usize, code: &[String], comments: &[String]) -> bool {
     false
 }
 
-/// What the core must not use; a microcontroller has none of it, and no frame may stop it.
+/// Rejects constructs in the core that a microcontroller lacks, or that could let a frame cause a
+/// panic.
 fn check_core(source: &Source, complaints: &mut Complaints) {
     let code = &source.code;
     let comments = Source::lines(&source.comments);
@@ -188,7 +189,7 @@ fn check_core(source: &Source, complaints: &mut Complaints) {
             "crate" if matches!(next, "std" | "alloc") && before(code, *at) == Some('n') => {
                 "not there without an operating system"
             }
-            // A call; `expect(…)` is also what an attribute says of a lint.
+            // Match only calls, because `expect(…)` is also a lint attribute.
             "unwrap" | "expect"
                 if to.starts_with('(') && matches!(before(code, *at), Some('.' | ':')) =>
             {
@@ -210,17 +211,18 @@ fn check_core(source: &Source, complaints: &mut Complaints) {
     }
 }
 
-/// Targets of a cast that may lose bits. `usize` is not among them: it is how tables are indexed,
-/// and a read past the table's end is caught there.
+/// Cast targets that may truncate. `usize` is exempt because it is used for indexing, which is
+/// bounds-checked.
 const NARROW: [&str; 7] = ["u8", "u16", "u32", "i8", "i16", "i32", "isize"];
 
-/// Whether the line, or the comment right above it, holds `cast:`.
+/// Whether a comment on this line or the previous line contains `cast:`.
 fn is_marked(source: &Source, position: usize, comments: &[String]) -> bool {
     let line = source.line(position);
     comments[line].contains("cast:") || line > 0 && comments[line - 1].contains("cast:")
 }
 
-/// Whether a word is the first half of `1.5`; `pair.0.1` is none.
+/// Whether `word` starts a float literal such as `1.5`, as opposed to a tuple index as in
+/// `pair.0.1`.
 fn is_float(code: &[char], at: usize, word: &str) -> bool {
     let end = at + word.chars().count();
     word.starts_with(|c: char| c.is_ascii_digit())
@@ -229,7 +231,7 @@ fn is_float(code: &[char], at: usize, word: &str) -> bool {
         && (at == 0 || code[at - 1] != '.')
 }
 
-/// A test that cannot run must fail: whoever reads "ok" believes that it ran.
+/// Rejects tests that return early without root, because they would report "ok" without having run.
 fn check_roots_tests(source: &Source, complaints: &mut Complaints) {
     let words = words(&source.code);
     for (index, (at, word)) in words.iter().enumerate() {
@@ -252,7 +254,7 @@ fn check_roots_tests(source: &Source, complaints: &mut Complaints) {
     }
 }
 
-/// Second-level headings of a Markdown text, those in code blocks not counted.
+/// Counts the second-level headings of a Markdown text, outside code blocks.
 fn headings(text: &str) -> usize {
     let mut in_code = false;
     let mut count = 0;
@@ -265,7 +267,7 @@ fn headings(text: &str) -> usize {
     count
 }
 
-/// The two readmes say the same things in the same order.
+/// Checks that the English and Spanish READMEs have the same number of sections.
 fn check_readmes(english: Option<&str>, spanish: Option<&str>) -> Complaints {
     match (english, spanish) {
         (None, None) => Vec::new(),

@@ -18,7 +18,7 @@ use std::fmt::Write as _;
 const PAGE: &str = "docs/protocol.md";
 const MISTAKES: &str = "src/core/mutation.rs";
 
-/// The text of each rule of the page, by its number: headings are `### Rule 4: …`.
+/// The text of each rule on the page, by number. Rule headings have the form `### Rule 4: …`.
 fn rules(page: &str) -> BTreeMap<u32, String> {
     let mut found: BTreeMap<u32, String> = BTreeMap::new();
     let mut present = None;
@@ -50,7 +50,8 @@ pub(crate) fn check(sources: &[Source], page: Option<&str>) -> Complaints {
     complaints
 }
 
-/// `voter::is_gone` on the page is `fn is_gone` in `src/core/voter.rs`, or in a file below it.
+/// Checks that the functions named on the page exist. For example, `voter::is_gone` requires `fn
+/// is_gone` in `src/core/voter.rs` or below `src/core/voter/`.
 fn check_places(sources: &[Source], page: &str, complaints: &mut Complaints) {
     let is_name =
         |name: &str| !name.is_empty() && name.chars().all(|c| c.is_ascii_lowercase() || c == '_');
@@ -83,7 +84,7 @@ fn check_citations(source: &Source, rules: &BTreeMap<u32, String>, complaints: &
             let what = "a design document that is not in the repository: name the page or the rule";
             source.complain(complaints, *at, what);
         }
-        // Other documents have rules, too: "RFC 6724, rule 3".
+        // Skip citations of other documents, such as "RFC 6724, rule 3".
         let is_theirs = index > 1 && words[index - 2].1 == "RFC";
         let number = words.get(index + 1).and_then(|next| next.1.parse::<u32>().ok());
         let cites = matches!(word.to_ascii_lowercase().as_str(), "rule" | "rules") && !is_theirs;
@@ -135,7 +136,7 @@ impl Table {
         self.bytes.extend(bytes);
     }
 
-    /// A value as `postcard` writes it.
+    /// Adds a row with the `postcard` encoding of `value`.
     fn value(&mut self, value: &impl Serialize, meaning: &str) {
         let mut out = [0; 64];
         let written = postcard::to_slice(value, &mut out).expect("fits");

@@ -1,8 +1,9 @@
-//! Each rule on small samples: what it must find, and what it must let pass.
+//! Tests of each rule on small samples that it must reject or accept.
 use super::{check, check_readmes};
 use crate::source::{Source, test_files};
 
-/// Asserts what is found in a sample: the lines, and a part of each complaint.
+/// Asserts that a sample produces the `expected` complaints, each given as a line number and a
+/// substring.
 #[track_caller]
 fn assert_found(path: &str, text: &str, expected: &[(usize, &str)]) {
     let found = check(&Source::new(path, text));

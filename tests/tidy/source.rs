@@ -1,7 +1,8 @@
-//! A source file taken apart into code, comments, tests and words: enough of Rust to judge it by.
+//! A minimal Rust lexer that splits a source file into code, comments, tests and words.
 use std::collections::BTreeSet;
 
-/// A source file, taken apart: every part is as long as the whole, what is not of it is blank.
+/// A source file split into code and comments. Each part has the length of the whole text, with all
+/// other characters blanked.
 pub(crate) struct Source {
     pub(crate) path: String,
     pub(crate) text: Vec<char>,
@@ -9,7 +10,7 @@ pub(crate) struct Source {
     pub(crate) comments: Vec<char>,
     /// Where each line starts.
     pub(crate) line_starts: Vec<usize>,
-    /// Lines (from 0) in `#[cfg(test)]` items.
+    /// The zero-based numbers of the lines in `#[cfg(test)]` items.
     pub(crate) test_lines: BTreeSet<usize>,
 }
 
@@ -26,7 +27,7 @@ impl Source {
         source
     }
 
-    /// The line of a position, from 0.
+    /// The zero-based line number of a position.
     pub(crate) fn line(&self, position: usize) -> usize {
         self.line_starts.partition_point(|start| *start <= position) - 1
     }
@@ -43,7 +44,8 @@ impl Source {
         complaints.push(format!("{}:{}: {what}", self.path, self.line(position) + 1));
     }
 
-    /// The layer: the first name below `src/`; none for `lib.rs`, `main.rs` and tests.
+    /// The file's layer: the first path component below `src/`. `None` for `lib.rs`, `main.rs` and
+    /// tests.
     pub(crate) fn layer(&self) -> Option<&str> {
         let inside = self.path.strip_prefix("src/")?;
         let name = inside.split('/').next()?.trim_end_matches(".rs");
@@ -82,7 +84,7 @@ pub(crate) fn starts(text: &[char], at: usize, what: &str) -> bool {
     what.chars().enumerate().all(|(offset, c)| text.get(at + offset) == Some(&c))
 }
 
-/// The end of a block comment; they nest.
+/// The end of the block comment at `start`, allowing for nested comments.
 pub(crate) fn block_comment_end(text: &[char], start: usize) -> usize {
     let (mut at, mut depth) = (start, 0);
     while at < text.len() {
@@ -107,7 +109,7 @@ pub(crate) fn literal_end(text: &[char], start: usize) -> usize {
     match text[start] {
         '"' => quoted_end(text, start, '"'),
         '\'' if text.get(start + 1) == Some(&'\\') => quoted_end(text, start, '\''),
-        // Else it is a lifetime.
+        // Without a closing quote, this is a lifetime.
         '\'' if text.get(start + 2) == Some(&'\'') => start + 3,
         'r' if start == 0 || !is_word(text[start - 1]) || is_prefix(text, start - 1) => {
             let hashes = text[start + 1..].iter().take_while(|c| **c == '#').count();
@@ -154,18 +156,19 @@ pub(crate) fn words(text: &[char]) -> Vec<(usize, String)> {
     found
 }
 
-/// What follows `position`, blanks left out, so that `std :: fs` reads `std::fs`.
+/// The next `length` non-whitespace characters from `position`, so that `std :: fs` reads as
+/// `std::fs`.
 pub(crate) fn rest(code: &[char], position: usize, length: usize) -> String {
     code[position..].iter().filter(|c| !c.is_whitespace()).take(length).collect()
 }
 
-/// What stands before `position`, the nearest character that is not blank.
+/// The last non-whitespace character before `position`.
 pub(crate) fn before(code: &[char], position: usize) -> Option<char> {
     code[..position].iter().rev().find(|c| !c.is_whitespace()).copied()
 }
 
-/// The body that belongs to an item at `position`: from its first brace to the brace that closes
-/// it; none if a semicolon comes first.
+/// The positions of the opening and closing braces of the item at `position`, or `None` if a
+/// semicolon comes first.
 pub(crate) fn body(code: &[char], position: usize) -> Option<(usize, usize)> {
     let mut nesting = 0;
     let mut open = None;
@@ -191,7 +194,7 @@ pub(crate) fn body(code: &[char], position: usize) -> Option<(usize, usize)> {
     open.map(|start| (start, code.len()))
 }
 
-/// Positions of attributes that make an item part of the tests only.
+/// The positions of the attributes that mark an item as test-only.
 pub(crate) fn test_attributes(code: &[char]) -> Vec<usize> {
     let test = |at: usize| {
         let head = rest(code, at, 64);
@@ -200,7 +203,7 @@ pub(crate) fn test_attributes(code: &[char]) -> Vec<usize> {
     (0..code.len()).filter(|at| code[*at] == '#' && test(*at)).collect()
 }
 
-/// The lines of items that are part of the tests only.
+/// The line numbers of test-only items.
 pub(crate) fn test_items(source: &Source) -> BTreeSet<usize> {
     let code = &source.code;
     let after = |at: usize| at + code[at..].iter().take_while(|c| **c != ']').count() + 1;

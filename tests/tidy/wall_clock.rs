@@ -66,6 +66,6 @@ fn nothing_that_decides_reads_the_wall_clock() {
             }
         }
     }
-    // It looked, and it would have found something.
+    // Guard against a vacuous pass: the scan must have read the sources and found the allowed uses.
     assert!(read > 80 && stamps > 0, "{read} files, {stamps} places");
 }

@@ -28,7 +28,7 @@ const CLEAR: usize = 0x3000;
 /// The offset of a register's atomic-set alias.
 const SET: usize = 0x2000;
 
-/// ADC, pins and pads, both PLLs, timer, both UARTs.
+/// The reset bits of the ADC, the GPIO pins and pads, both PLLs, the timer and both UARTs.
 const BLOCKS: u32 = 1 | 1 << 5 | 1 << 8 | 1 << 12 | 1 << 13 | 1 << 21 | 1 << 22 | 1 << 23;
 const PLLS: u32 = 1 << 12 | 1 << 13;
 
@@ -63,7 +63,7 @@ const WATCHDOG_LOAD: u32 = 2_000_000;
 /// Marks a requested reset, in a scratch register that survives it.
 const ASKED: u32 = 0x1a71_d002;
 
-/// A register of 32 bits.
+/// A 32-bit memory-mapped register.
 #[derive(Clone, Copy)]
 struct Register(usize);
 
@@ -74,7 +74,7 @@ impl Register {
     }
 
     fn write(self, value: u32) {
-        // SAFETY: the same.
+        // SAFETY: as in `read`.
         unsafe { (self.0 as *mut u32).write_volatile(value) }
     }
 
@@ -87,7 +87,7 @@ impl Register {
 
 pub(crate) struct Machine {
     cause: Cause,
-    /// The relays are switched by a low level.
+    /// Whether the relays are active-low.
     low: bool,
 }
 
@@ -162,7 +162,7 @@ impl Machine {
         for (uart, pins) in UARTS.into_iter().zip(LINE_PINS) {
             Register(uart + 0x24).write(BAUD[0]);
             Register(uart + 0x28).write(BAUD[1]);
-            // Eight bits, one stop bit, with the FIFOs.
+            // Select eight data bits and one stop bit, and enable the FIFOs.
             Register(uart + 0x2C).write(0x70);
             Register(uart + 0x30).write(0x301);
             pin(pins[0], TO_UART, PLAIN);
@@ -173,7 +173,7 @@ impl Machine {
         pin(SUPPLY, TO_NOTHING, OFF);
         Register(SIO + 0x24).write(1 << LAMP);
         SENSE_PINS.into_iter().chain([LEVEL]).for_each(|input| pin(input, TO_SIO, PULLED_UP));
-        // The pull-up needs a moment.
+        // Wait for the pull-up to settle.
         cortex_m::asm::delay(1_000);
         let low = Register(SIO + 4).read() & 1 << LEVEL == 0;
         let mut machine = Machine { cause, low };
@@ -188,7 +188,7 @@ impl Machine {
         Register(SYSTICK + 4).write(SLEEP_TICKS - 1);
         Register(SYSTICK + 8).write(0);
         Register(SYSTICK).write(0b111);
-        // Everything but the oscillators is reset by the watchdog.
+        // Make the watchdog reset everything except the oscillators.
         Register(POWER + 8).write(0x0001_FFFC);
         Register(WATCHDOG + 4).write(WATCHDOG_LOAD);
         // Enable the watchdog, paused while a debugger halts the CPU.

@@ -30,7 +30,7 @@ fn main() -> ! {
     log::begin();
     let mut machine = Machine::begin();
     let state = &raw mut LOOP;
-    // SAFETY: this is called once, by the start code, and nothing else runs.
+    // SAFETY: the start-up code calls `main` once, and nothing else runs.
     let state = unsafe { &mut *state };
     state.run(&mut machine)
 }

@@ -1,4 +1,4 @@
-//! The functions that the chip's ROM has for writing its flash.
+//! The flash programming functions in the chip's ROM.
 use core::mem::transmute;
 
 /// The ROM's pointers to its function table and its lookup function.
@@ -11,7 +11,7 @@ pub(crate) type Plain = unsafe extern "C" fn();
 pub(crate) type Erase = unsafe extern "C" fn(u32, usize, u32, u8);
 pub(crate) type Program = unsafe extern "C" fn(u32, *const u8, usize);
 
-/// Looked up while flash can still be read.
+/// Pointers to the ROM functions, which must be looked up while the flash is still readable.
 pub(crate) struct Rom {
     pub(crate) connect: Plain,
     pub(crate) leave: Plain,
@@ -32,7 +32,7 @@ fn find(code: [u8; 2]) -> Address {
 
 impl Rom {
     pub(crate) fn look_up() -> Rom {
-        // SAFETY: the functions under these names have these types (2.8.3.1.3).
+        // SAFETY: the ROM functions with these codes have these signatures (data sheet, 2.8.3.1.3).
         unsafe {
             Rom {
                 connect: transmute::<Address, Plain>(find(*b"IF")),

@@ -6,13 +6,13 @@ use witness::SECTOR_LEN;
 /// The address at which flash is mapped.
 const FLASH: usize = 0x1000_0000;
 const FLASH_LEN: usize = 2 * 1024 * 1024;
-/// Where the sectors begin, from the flash's start.
+/// The offset of the store's first sector from the start of the flash.
 const STORE: usize = FLASH_LEN - witness::SECTORS * SECTOR_LEN;
-/// The chip writes pages, and erases sectors by this command.
+/// The size of a flash page, the unit of programming. Erasing is by sector, with `ERASE_SECTOR`.
 const PAGE_LEN: usize = 256;
 const ERASE_SECTOR: u8 = 0x20;
 
-/// Erases the sector at `at`, or programs the page there.
+/// Programs `page` at offset `at`, or erases the sector there if `page` is `None`.
 ///
 /// # Safety
 /// Interrupts are off, the other core sleeps, and `at` is in the store.
@@ -54,8 +54,8 @@ pub(crate) fn program(sector: usize, offset: usize, bytes: &[u8]) {
         let Some((part, behind)) = rest.split_at_checked(len) else { return };
         page.iter_mut().skip(within).zip(part).for_each(|(place, byte)| *place = *byte);
         let at = STORE + sector * SECTOR_LEN + offset - within;
-        // SAFETY: `main` has turned interrupts off, nothing starts the other core, and the place
-        // was checked.
+        // SAFETY: `main` has disabled interrupts, nothing starts the other core, and the loop
+        // condition keeps `at` within the store.
         unsafe { write_flash(&rom, at as u32, Some(&page)) }
         rest = behind;
         offset += len;

@@ -10,12 +10,12 @@ const COMMAND_LINE: usize = 0x15;
 const MODE_READ: usize = 1;
 const MODE_UPDATE: usize = 3;
 
-/// A file of the host.
+/// A file on the host, accessed through semihosting.
 pub(crate) struct File(usize);
 
 fn call(number: usize, block: &mut [usize]) -> usize {
-    // SAFETY: the block holds what the call of this number asks for; the host writes only to the
-    // buffers named in it, which the callers borrow mutably.
+    // SAFETY: `block` holds the parameters of semihosting call `number`. The host writes only to
+    // the buffers that `block` points to, which the callers borrow mutably.
     unsafe { cortex_m::asm::semihosting_syscall(number as u32, block.as_mut_ptr() as u32) as usize }
 }
 

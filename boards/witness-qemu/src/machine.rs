@@ -11,7 +11,7 @@ pub(crate) const UART0: usize = 0x4000_4000;
 const UARTS: [usize; LINES] = [0x4000_5000, 0x4000_6000];
 /// The UARTs' receive interrupts.
 const RECEIVES: u32 = 1 << 2 | 1 << 4;
-/// Runs down from all ones at the core's clock.
+/// A timer that counts down from `u32::MAX` at the CPU clock rate.
 const TIMER: usize = 0x4000_0000;
 const WATCHDOG: usize = 0x4000_8000;
 /// The status LED.
@@ -35,7 +35,7 @@ const ICSR_CLEAR_TICK: u32 = 1 << 25;
 #[unsafe(link_section = ".uninit")]
 static mut MARK: MaybeUninit<u32> = MaybeUninit::uninit();
 
-/// A register of 32 bits.
+/// A 32-bit memory-mapped register.
 #[derive(Clone, Copy)]
 pub(crate) struct Register(pub(crate) usize);
 
@@ -46,7 +46,7 @@ impl Register {
     }
 
     pub(crate) fn write(self, value: u32) {
-        // SAFETY: the same.
+        // SAFETY: as in `read`.
         unsafe { (self.0 as *mut u32).write_volatile(value) }
     }
 }
@@ -97,7 +97,8 @@ impl Board for Machine {
 
     fn now(&mut self) -> Instant {
         let value = Register(TIMER + 4).read();
-        // It wraps after 171 s; the loop asks a thousand times a second.
+        // The timer wraps after 171 s, which is safe because the main loop reads it every
+        // millisecond.
         self.ticks += u64::from(self.last.wrapping_sub(value));
         self.last = value;
         Instant::from_micros(self.ticks / u64::from(MICROSECOND))
@@ -150,7 +151,7 @@ impl Board for Machine {
     }
 
     fn lit(&mut self) -> [bool; RELAYS] {
-        // Nothing is wired there.
+        // This board has no power-sense inputs.
         [false; RELAYS]
     }
 

@@ -1,6 +1,6 @@
-//! The witness on the emulated board mps2-an385 (Cortex-M3): UART1 and UART2 go to the nodes, UART0
-//! is the log. What QEMU has no hardware for it gets from the host by semihosting: randomness, and
-//! a file that is its flash.
+//! The witness on the emulated board mps2-an385 (Cortex-M3). UART1 and UART2 connect to the nodes,
+//! and UART0 carries the log. The host provides what the board lacks through semihosting: random
+//! numbers, and a file that serves as flash.
 //!
 //! Interrupts are never taken: they only wake the loop from its sleep.
 #![no_std]
@@ -21,7 +21,7 @@ fn main() -> ! {
     cortex_m::interrupt::disable();
     let mut machine = Machine::begin();
     let state = &raw mut LOOP;
-    // SAFETY: this is called once, by the start code, and nothing else runs.
+    // SAFETY: the start-up code calls `main` once, and nothing else runs.
     let state = unsafe { &mut *state };
     state.run(&mut machine)
 }

@@ -8,7 +8,7 @@ unsafe extern "C" {
 
 const PAINT: u32 = 0xCCCC_CCCC;
 
-/// The most bytes of stack that were ever used, and the bytes of memory below it.
+/// Returns the peak stack usage and the size of the RAM below the stack, in bytes.
 pub(crate) fn used() -> (Option<u16>, u16) {
     let (end, start) = (&raw const _stack_end as usize, &raw const _stack_start as usize);
     // SAFETY: the address is aligned and within the stack, and is only read.

@@ -11,27 +11,27 @@ use latido_core::id::Incarnation;
 use latido_core::provision::{self, BoardSettings};
 use latido_core::time::Duration;
 
-/// Bytes that are erased together.
+/// The size of a sector, the unit of erasing, in bytes.
 pub const SECTOR_LEN: usize = 4096;
 /// The number of sectors that a board must provide.
 pub const SECTORS: usize = 2;
 
 const SETTINGS: usize = 0;
 const STARTS: usize = 1;
-/// What erased flash reads as.
+/// The value of an erased flash byte.
 const ERASED: u8 = 0xFF;
 const BASE_LEN: usize = 4;
 const PIECE: usize = 64;
-/// How long the button must be held at a start to erase everything.
+/// How long the button must be held at boot to erase everything.
 const HELD: Duration = Duration::from_millis(3_000);
 
 /// Flash memory. Operations report no errors, so important writes are read back.
 pub trait Flash {
-    /// Reads from a place in a sector.
+    /// Fills `bytes` from `offset` in `sector`.
     fn read(&mut self, sector: usize, offset: usize, bytes: &mut [u8]);
-    /// Turns bits to zero.
+    /// Writes `bytes` at `offset` in `sector`. This can only clear bits.
     fn program(&mut self, sector: usize, offset: usize, bytes: &[u8]);
-    /// Turns all bits of a sector to one.
+    /// Erases a sector, which sets all its bits to one.
     fn erase(&mut self, sector: usize);
 }
 
@@ -125,13 +125,13 @@ pub(crate) fn incarnation(
     let mut bytes = [0; 8];
     if let Some((_, key)) = settings.keys.first() {
         let cipher = XChaCha20Poly1305::new(&(*key).into());
-        // Cannot fail: it is short.
+        // Encryption fails only if the message is too long, and this is eight bytes.
         let _ = cipher.encrypt_inout_detached(&XNonce::from(nonce), &[], (&mut bytes[..]).into());
     }
     Incarnation(u64::from_le_bytes(bytes))
 }
 
-/// Whether the button is held at the start, for long enough that it is no accident.
+/// Whether the button is held at boot for long enough to rule out an accidental press.
 pub(crate) fn button_held(board: &mut impl Board) -> bool {
     let start = board.now();
     while board.button() {

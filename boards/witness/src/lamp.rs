@@ -1,4 +1,4 @@
-//! The one lamp, and what its codes mean: docs/witness-board.md has the table.
+//! The status LED and its blink codes, which docs/witness-board.md lists.
 use latido_core::id::NodeSet;
 use latido_core::time::Instant;
 use latido_core::witness::WitnessEvent;
@@ -9,7 +9,7 @@ pub(crate) struct Lamp {
     alive: NodeSet,
 }
 
-/// One blink: on and off.
+/// The duration of one on/off cycle, in microseconds.
 const BLINK_US: u64 = 250_000;
 const PERIOD: u64 = 8;
 
@@ -28,16 +28,16 @@ impl Lamp {
         }
     }
 
-    /// Whether it shines now.
+    /// Whether the LED is lit at `now`.
     pub(crate) fn on(&self, now: Instant) -> bool {
         let step = now.micros() / (BLINK_US / 2);
         let (blink, half) = ((step / 2) % PERIOD, step % 2);
         match (self.provisioned, self.alive.len()) {
             // Not provisioned: continuous blinking.
             (false, _) => half == 0,
-            // Two nodes or more: all is well, a steady light.
+            // At least two nodes are alive: steady light.
             (true, 2..) => true,
-            // One node: two blinks in two seconds; none: one.
+            // Every two seconds, blink twice if one node is alive, and once if none is.
             (true, count) => half == 0 && blink <= u64::from(count),
         }
     }

@@ -26,7 +26,7 @@ use latido_core::witness::{Key, Witness, WitnessInput, WitnessOutput};
 use local::RequestKind;
 use output::Outgoing;
 
-/// Serial lines: one to each node.
+/// The number of serial lines, one per node.
 pub const LINES: usize = 2;
 /// The maximum number of bytes read from one line per iteration.
 const BYTES_PER_TURN: usize = 64;
@@ -37,16 +37,16 @@ pub const NOISE_LEN: usize = 20;
 
 /// The hardware interface that each board implements.
 pub trait Board {
-    /// Its name, for people.
+    /// The board's display name.
     const NAME: &'static str;
 
-    /// Time since it started; never goes back.
+    /// The monotonic time since boot.
     fn now(&mut self) -> Instant;
-    /// The next byte that has come on a line.
+    /// Returns the next byte received on `line`, if any.
     fn get(&mut self, line: usize) -> Option<u8>;
     /// Sends a byte. Returns false if the transmitter is full.
     fn put(&mut self, line: usize, byte: u8) -> bool;
-    /// Sleeps until a byte may have come, at most for a millisecond or two.
+    /// Sleeps until a byte may have arrived, for at most one or two milliseconds.
     fn rest(&mut self);
     /// Restarts the watchdog's timer.
     fn pet(&mut self);
@@ -60,13 +60,13 @@ pub trait Board {
     fn lit(&mut self) -> [bool; RELAYS];
     /// Sets the relays: true cuts a node's power. All nodes have power at boot.
     fn cut(&mut self, dark: [bool; RELAYS]);
-    /// Why it started.
+    /// The cause of the last boot.
     fn cause(&self) -> Cause;
-    /// The number of its chip, where it has one.
+    /// The chip's serial number, if it has one.
     fn serial(&self) -> Option<u64>;
     /// The supply voltage, if the board can measure it.
     fn millivolts(&mut self) -> Option<u16>;
-    /// The most bytes of stack that were ever used, and the bytes of memory that are not stack.
+    /// Returns the peak stack usage and the size of the non-stack memory, in bytes.
     fn memory(&self) -> (Option<u16>, u16);
     /// Resets the board.
     fn reset(&mut self) -> !;
@@ -79,7 +79,7 @@ pub struct Loop {
     outgoing: Outgoing,
     lamp: Lamp,
     started: u32,
-    /// It has settings.
+    /// Whether the board has stored settings.
     provisioned: bool,
     /// The non-secret part of the settings.
     known: Known,
@@ -89,7 +89,7 @@ pub struct Loop {
 }
 
 impl Loop {
-    /// A loop that has not begun.
+    /// The initial state.
     pub const NEW: Loop = Loop {
         witness: Witness::DUMB,
         lines: [const { Deframer::new() }; LINES],
@@ -256,7 +256,7 @@ impl Loop {
             return BoardAnswer::Flash;
         }
         info!("provisioned");
-        // From now on no other key is taken, even before the reset.
+        // Refuse any other key from now on, even before the reset.
         self.provisioned = true;
         self.reset_at = Some(board.now() + RESET_AFTER);
         BoardAnswer::Done
@@ -312,7 +312,7 @@ const fn number(text: &str) -> u8 {
     }
 }
 
-/// A board's name as it goes over the line.
+/// Converts a board name to its fixed-length wire format.
 fn board_name(name: &str) -> [u8; BOARD_MAX] {
     let mut out = [0; BOARD_MAX];
     out.iter_mut().zip(name.bytes()).for_each(|(place, byte)| *place = byte);

@@ -1,4 +1,4 @@
-//! The frame that goes out, on one line or on all of them.
+//! The outgoing frame, which is sent on one serial line or on all of them.
 //!
 //! There is a single buffer, and the next frame is built only after the last was sent. Frames carry
 //! the current state, so a slow line gets fewer of them, but never stale ones.
@@ -14,7 +14,7 @@ const STUCK: Duration = Duration::from_millis(50);
 pub(crate) struct Outgoing {
     bytes: [u8; ENCODED_MAX],
     len: usize,
-    /// The next byte of each line.
+    /// The index of the next byte to send, per line.
     next: [usize; LINES],
     moved_at: Instant,
 }
@@ -39,7 +39,8 @@ impl Outgoing {
         self.bytes.get_mut(FRAME_AT..)?.first_chunk_mut()
     }
 
-    /// Sends the first `len` bytes of [`frame`](Self::frame) on these lines.
+    /// Starts sending the first `len` bytes of [`frame`](Self::frame) on the lines for which `on`
+    /// returns true.
     pub(crate) fn start(&mut self, len: usize, now: Instant, on: impl Fn(usize) -> bool) {
         self.len = encode_in_place(&mut self.bytes, len).unwrap_or(0);
         for (line, next) in self.next.iter_mut().enumerate() {

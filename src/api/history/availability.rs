@@ -3,7 +3,7 @@ use super::Record;
 use super::outages::OutageTracker;
 use std::collections::BTreeMap;
 
-/// A stretch of time, in seconds since 1970.
+/// A time interval, with bounds in seconds since 1970.
 #[derive(Clone, Copy, Debug, Default, PartialEq)]
 pub struct Span {
     /// Its beginning.
@@ -13,7 +13,7 @@ pub struct Span {
 }
 
 impl Span {
-    /// How long it is, in seconds.
+    /// The length in seconds.
     pub fn seconds(&self) -> f64 {
         (self.to - self.from).max(0.0)
     }
@@ -34,11 +34,11 @@ pub struct Outage {
     pub lasts: bool,
     /// Whether it was intended, as in a switchover or a manual stop.
     pub planned: bool,
-    /// Why, in one word.
+    /// The cause, as a single word.
     pub cause: String,
 }
 
-/// One day of a group.
+/// A group's availability on one day.
 #[derive(Clone, Copy, Debug, Default, PartialEq)]
 pub struct Day {
     /// The day.
@@ -56,7 +56,7 @@ pub struct Day {
 pub struct Availability {
     /// The part of the requested period that the records cover.
     pub known: Span,
-    /// Every outage that touches it, oldest first.
+    /// The outages that overlap the period, oldest first.
     pub outages: Vec<Outage>,
     /// How often another node took the group and started it, by cause.
     pub moves: BTreeMap<String, u32>,
@@ -74,7 +74,8 @@ impl Availability {
         0.0 + counted.map(|outage| outage.span.within(self.known).seconds()).sum::<f64>()
     }
 
-    /// The part of the time in which it was served, from 0 to 1. `None`: nothing is known.
+    /// The fraction of the known time in which the group was served, from 0 to 1, or `None` if
+    /// there is no data.
     pub fn ratio(&self) -> Option<f64> {
         let known = self.known.seconds();
         let down = self.down(true) + self.down(false);
@@ -119,8 +120,8 @@ impl Availability {
     }
 }
 
-/// The availability of a group within `wanted`, by the [merged](super::merge()) records of the
-/// nodes.
+/// Computes a group's availability within `wanted` from the nodes' [merged](super::merge())
+/// records.
 pub fn availability(records: &[Record], group: &str, wanted: Span) -> Availability {
     let timed = || records.iter().filter(|record| record.time > 0.0);
     if timed().next().is_none() {

@@ -11,7 +11,7 @@ use std::path::{Path, PathBuf};
 use std::sync::{Arc, Condvar, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant, SystemTime};
 
-/// Most records that are handed out at once.
+/// The maximum number of records returned at once.
 pub const BATCH: usize = 100;
 /// The number of records kept in memory for clients that follow events.
 const RECENT: usize = 64;
@@ -27,7 +27,7 @@ const OTHER_DELAY: Duration = Duration::from_secs(10);
 const RETRY: Duration = Duration::from_secs(10);
 const STACK: usize = 128 << 10;
 
-/// The history of this node while its daemon runs.
+/// The running daemon's handle to this node's event history.
 #[derive(Clone)]
 pub struct Journal(Arc<JournalShared>);
 
@@ -42,13 +42,13 @@ struct JournalShared {
 
 #[derive(Default)]
 struct JournalState {
-    /// The number of the last record; 0: there is none.
+    /// The sequence number of the last record, or 0 if there is none.
     last: u64,
     /// How many numbers the next record skips.
     gap: u64,
-    /// All records from this number on are among the `recent` ones.
+    /// The sequence number from which `recent` contains every record.
     oldest: u64,
-    /// The last ones, oldest first.
+    /// The most recent records, oldest first.
     recent: VecDeque<Record>,
     waiting: Vec<Record>,
     /// Woken on each new record.
@@ -135,12 +135,12 @@ impl Journal {
         &self.0.place
     }
 
-    /// The number of the last event; 0: there is none.
+    /// The sequence number of the last event, or 0 if there is none.
     pub fn last(&self) -> u64 {
         self.0.lock().last
     }
 
-    /// Events after this number, oldest first, [`BATCH`] at most.
+    /// Returns up to [`BATCH`] events after `number`, oldest first.
     pub fn since(&self, number: u64) -> Vec<Record> {
         let table = self.0.lock();
         let newer = |record: &&Record| record.number > number;

@@ -79,7 +79,7 @@ mod tests {
         let mut records = [
             at("a", 5_000_000, 0.0),
             at("a", 9_000_000, 1_793_000_009.0),
-            // Then a time server has corrected it by a minute.
+            // A time server has since corrected the clock by a minute.
             at("a", 20_000_000, 1_793_000_080.0),
             at("b", 1_000_000, 0.0),
         ];
@@ -99,7 +99,7 @@ mod tests {
 
     #[test]
     fn terms_order_records_when_clocks_differ() {
-        // The clock of b is a second late: it seems to run the group before a has released it.
+        // The clock of b is a second behind, so b seems to run the group before a has released it.
         let a = vec![of("a", 1, 100.0, 3), of("a", 2, 200.0, 3)];
         let b = vec![of("b", 1, 199.1, 4), of("b", 2, 300.0, 4)];
         let order: Vec<(String, u64)> =

@@ -32,7 +32,7 @@ const OTHERS_BYTES: u64 = 256 << 10;
 /// The name of the file that holds the copy of a peer's records.
 pub const ELSEWHERE: &str = "all";
 
-/// Where a node of a cluster keeps its history.
+/// The path of a node's history directory.
 pub fn place(state_dir: &Path, cluster: &str, node: &str) -> PathBuf {
     state_dir.join(format!("history-{}-{node}", cluster.replace('/', "_")))
 }

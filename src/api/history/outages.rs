@@ -11,7 +11,7 @@ const CLOCK_SKEW: f64 = 10.0;
 /// The tolerance for nodes that correct the times when they exchange records.
 const CORRECTED_SKEW: f64 = 1.0;
 
-/// Who serves the group at a moment, as far as the records tell.
+/// The node that serves the group at a given time, according to the records.
 #[derive(Clone, Debug, PartialEq)]
 enum ServedBy {
     Unknown,
@@ -25,7 +25,7 @@ enum ServedBy {
     },
 }
 
-/// Follows the records of one group.
+/// Derives the outages of one group from its records.
 pub(super) struct OutageTracker<'a> {
     nodes: BTreeSet<&'a str>,
     /// Nodes that have noted the group's health since their last start.

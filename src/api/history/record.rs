@@ -57,12 +57,12 @@ pub struct Record {
     pub up_us: u64,
     /// The event type: one of [`EVENTS`], or [`HEALTH_EVENT`].
     pub event: String,
-    /// error, warning, notice or info.
+    /// The severity: error, warning, notice or info.
     pub level: String,
-    /// The group that it is about.
+    /// The affected group.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub group: Option<String>,
-    /// The other node, or a witness.
+    /// The peer or witness involved.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub peer: Option<String>,
     /// The link.
@@ -71,7 +71,7 @@ pub struct Record {
     /// The group's term.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub term: Option<RecordTerm>,
-    /// Why, in one word: docs/history.md.
+    /// The cause, as a single word. See docs/history.md.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub cause: Option<String>,
     /// How long the operation took on this node, in milliseconds.

@@ -13,7 +13,7 @@ const CRC: Crc<u32> = Crc::<u32>::new(&CRC_32_ISO_HDLC);
 /// The maximum length of a valid line, in bytes.
 const LINE_MAX: u64 = 16 << 10;
 
-/// A file of records, and its predecessor.
+/// A rotating log of records: the current file and the previous file.
 #[derive(Clone, Debug)]
 pub struct Ring {
     path: PathBuf,
@@ -89,7 +89,7 @@ impl Ring {
         last(&self.path).or_else(|| last(&self.older()))
     }
 
-    /// Everything that can be read, oldest first.
+    /// Returns all readable records, oldest first.
     pub fn read(&self) -> Vec<Record> {
         let mut records = Vec::new();
         self.each(|record| records.push(record));
@@ -111,7 +111,7 @@ impl Ring {
     }
 }
 
-/// Reads a line, whose end may be missing; false at the end of the file.
+/// Reads a line, which may lack its newline. Returns false at the end of the file.
 fn next_line(reader: &mut impl BufRead, line: &mut Vec<u8>) -> bool {
     line.clear();
     matches!(reader.by_ref().take(LINE_MAX).read_until(b'\n', line), Ok(1..))

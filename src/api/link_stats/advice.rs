@@ -24,11 +24,11 @@ const TAIL_SHARE: u64 = 100;
 /// The minimum `dead` in intervals, so that a few lost heartbeats raise no alarm.
 const BEATS: u32 = 5;
 
-/// Timing, in microseconds.
+/// The timing settings, in microseconds.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct CurrentTiming {
-    /// Between two heartbeats.
+    /// The heartbeat interval.
     pub interval_us: u64,
     /// Silence after which a node is late.
     pub warn_us: u64,
@@ -38,29 +38,29 @@ pub struct CurrentTiming {
     pub initial_dead_us: u64,
 }
 
-/// The recommendation, and what it rests on.
+/// A timing recommendation and the data that supports it.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct Advice {
     /// How well the data supports the advice.
     pub verdict: Confidence,
-    /// The peer whose silences decide.
+    /// The peer whose heartbeat gaps determined the recommended `dead`.
     pub peer: String,
-    /// Accepted false alarms in a year.
+    /// The acceptable number of false alarms per year.
     pub target_per_year: f64,
-    /// What is recommended; `None`: there is too little data.
+    /// The recommended timing, or `None` if there is too little data.
     pub recommended: Option<CurrentTiming>,
     /// Expected false alarms per year with the recommended timing, for all peers.
     pub alarms_per_year: f64,
     /// Expected late-heartbeat warnings per year with the recommended timing.
     pub warnings_per_year: f64,
-    /// False alarms a year with the present `dead`.
+    /// Expected false alarms per year with the current `dead`.
     pub alarms_per_year_now: f64,
     /// The upper bound on false alarms per year at 95 % confidence, without extrapolation.
     pub proven_per_year: f64,
     /// The shortest observation time of any peer, in seconds.
     pub measured_s: f64,
-    /// Seconds that must be measured before the target can be claimed.
+    /// The observation time needed to confirm the target, in seconds.
     pub needed_s: f64,
     /// The constraint that determined the recommended `dead`.
     pub bound: Bound,
@@ -70,12 +70,12 @@ pub struct Advice {
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Confidence {
-    /// Fewer than [`TOO_FEW`] silences of a peer, or none at all.
+    /// A peer has fewer than [`TOO_FEW`] samples, or no peer has any.
     #[default]
     TooLittle,
-    /// Recommended, but the target cannot be claimed yet.
+    /// There is a recommendation, but the observation time is too short to confirm the target.
     Short,
-    /// Recommended, and the target is met.
+    /// There is a recommendation, and it meets the target.
     Enough,
 }
 
@@ -83,7 +83,7 @@ pub enum Confidence {
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Bound {
-    /// The extrapolated tail.
+    /// The extrapolated tail of the distribution of heartbeat gaps.
     #[default]
     Tail,
     /// Twice the longest silence.
@@ -231,7 +231,7 @@ fn dead_for(
     floors.into_iter().fold((0.0, Bound::Tail), |most, one| if one.0 > most.0 { one } else { most })
 }
 
-/// The steps in which times are recommended.
+/// The values within each power of ten to which recommended times are rounded.
 const STEPS: [f64; 11] = [1.0, 1.2, 1.5, 2.0, 2.5, 3.0, 4.0, 5.0, 6.0, 8.0, 10.0];
 
 fn rounded_up(micros: f64) -> f64 {
@@ -246,7 +246,7 @@ fn rounded_down(micros: f64) -> f64 {
     step.unwrap_or(&1.0) * decade
 }
 
-/// The lines for `latido.toml`, or (`heartbeat`) for `ha.cf`.
+/// Formats `times` as lines for `latido.toml`, or for `ha.cf` if `heartbeat` is set.
 pub fn lines(times: &CurrentTiming, heartbeat: bool) -> String {
     let show = |us: u64| format_duration(Duration::from_micros(us));
     let CurrentTiming { interval_us, warn_us, dead_us, initial_dead_us } = *times;

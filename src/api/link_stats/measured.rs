@@ -22,7 +22,7 @@ pub struct Measured {
 pub struct PeerStats {
     /// Its name.
     pub name: String,
-    /// Silences between two heartbeats over all links, as the failure detector saw them.
+    /// The gaps between consecutive heartbeats on any link, as seen by the failure detector.
     pub gaps: SpanHistogram,
     /// The ages of the echoes in those heartbeats.
     pub echoes: SpanHistogram,
@@ -32,32 +32,32 @@ pub struct PeerStats {
     pub links: Vec<LinkStats>,
 }
 
-/// One link to a peer.
+/// The statistics of one link to a peer.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct LinkStats {
     /// Its name.
     pub name: String,
-    /// Silences on it.
+    /// The gaps between consecutive heartbeats on this link.
     pub gaps: SpanHistogram,
 }
 
-/// How often spans of each length were seen.
+/// A histogram of durations.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct SpanHistogram {
-    /// All spans together, in seconds.
+    /// The sum of all samples, in seconds.
     pub observed_s: f64,
-    /// How many there are.
+    /// The number of samples.
     pub count: u64,
-    /// The longest, in microseconds.
+    /// The longest sample, in microseconds.
     pub longest_us: u64,
-    /// Buckets that are not empty, the shortest first: from, up to (both in microseconds), count.
+    /// The non-empty buckets in ascending order, as (lower bound in µs, upper bound in µs, count).
     pub buckets: Vec<(u64, u64, u64)>,
 }
 
 impl SpanHistogram {
-    /// From the core's type.
+    /// Converts the core's histogram.
     pub fn of(counts: &Counts) -> SpanHistogram {
         let buckets: Vec<_> = (0..BUCKETS)
             .filter(|bucket| counts.count(*bucket) > 0)

@@ -9,7 +9,7 @@ use latido_core::io::{NodeState, Phase};
 use latido_core::time::Duration;
 use latido_messages::{Message, msg};
 
-/// What is wrong with a group, and what to do.
+/// Describes a group's problem, if any, and its fix.
 pub fn group_problem_message(group: &GroupReport, report: &Report) -> Option<Message> {
     let name = &group.name;
     let is_known = |node: &&String| !report.cut_off || **node == report.node;

@@ -106,7 +106,8 @@ fn state_problem(peer: &NodeReport, report: &Report) -> Option<Message> {
     })
 }
 
-/// Links that do not work both ways, to a node that is heard.
+/// The problems of links that do not work in both directions, for a peer that is otherwise
+/// reachable.
 fn link_problems(node: &NodeReport, report: &Report) -> Vec<Message> {
     let name = &node.name;
     let one_way =

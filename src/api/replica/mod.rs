@@ -83,7 +83,7 @@ pub struct ChangeLog {
 }
 
 impl ChangeLog {
-    /// An empty one.
+    /// Creates an empty log that starts at generation `since`.
     pub fn since(since: Generation) -> ChangeLog {
         ChangeLog { since, ..ChangeLog::default() }
     }

@@ -20,7 +20,7 @@ const QUICKEST: Duration = Duration::from_millis(250);
 const SPREAD: Duration = Duration::from_millis(250);
 /// Maximum number of concurrent checks; each uses a thread.
 const THREADS_MAX: usize = 128;
-/// Bytes of such a thread's stack; only what is used takes memory.
+/// The stack size of a check thread, in bytes. Unused pages take no memory.
 const STACK: usize = 128 << 10;
 
 /// A scheduled check.
@@ -42,7 +42,7 @@ struct ActiveCheck {
 /// A result, with its check and run.
 type FinishedCheck = (CheckId, u64, CheckOutcome);
 
-/// All the checks of this process.
+/// The scheduler of all checks in this process.
 pub(super) struct CheckLoop {
     client: Arc<Mutex<Client>>,
     /// The user whose checks run here; `None`: all checks without a named user.

@@ -57,7 +57,7 @@ pub(super) struct FaultParams {
     pub(super) seconds: Duration,
     /// Whether failback is automatic.
     pub(super) failback: bool,
-    /// The only path that carries heartbeats, if there is no other.
+    /// The link that carries heartbeats, if there is exactly one.
     pub(super) only: Option<PairLink>,
 }
 

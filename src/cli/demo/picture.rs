@@ -12,7 +12,7 @@ pub(super) struct DemoPath {
     pub(super) heartbeats: bool,
 }
 
-/// The only path that carries heartbeats, if there is no other.
+/// Returns the link that carries heartbeats, if there is exactly one.
 pub(super) fn only(paths: &[DemoPath]) -> Option<PairLink> {
     let mut carrying = paths.iter().filter(|path| path.heartbeats);
     let first = carrying.next()?;
@@ -35,7 +35,7 @@ pub(super) fn draw(nodes: &[String; 2], paths: &[DemoPath]) -> String {
         let _ = match index {
             0 => writeln!(text, "   {} {label:─^width$} {}", nodes[0], nodes[1]),
             _ => {
-                // From below the first name to below the second.
+                // Extend the line from below the first node's name to below the second node's name.
                 let width = width + nodes[0].chars().count() + 1;
                 let (left, right) = if last { ('└', '┘') } else { ('├', '┤') };
                 writeln!(text, "    {left}{label:─^width$}{right}")

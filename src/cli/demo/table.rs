@@ -30,7 +30,7 @@ impl Spread {
 /// A measured quantity of a step.
 type Quantity = (&'static str, fn(&StepResult) -> Option<f64>);
 
-/// In milliseconds, except for the counts.
+/// The measured quantities. All except the counts are in milliseconds.
 const QUANTITIES: [Quantity; 7] = [
     ("silence_ms", |step| Some(ms(step.missed.silence))),
     ("unanswered", |step| Some(step.missed.unanswered as f64)),
@@ -206,7 +206,7 @@ pub(super) fn json(args: &DemoArgs, runs: &[DemoRun]) -> String {
         "start_ms": starts.map(Spread::json),
         "summary": summary,
     });
-    // Maps with text keys and finite numbers can always be written.
+    // Serializing maps with string keys and finite numbers cannot fail.
     serde_json::to_string_pretty(&value).unwrap_or_default()
 }
 

@@ -10,7 +10,7 @@ use latido_core::io::{Doubt, Event, Proof, Reason, StopReason};
 use latido_core::time::{Duration, Instant};
 use latido_messages::Message;
 
-/// The rules that are cited, by their numbers and names.
+/// The numbers and titles of the protocol rules that explanations cite.
 const RULES: [(u8, &str); 10] = [
     (8, "Everything is stopped when the lease ends"),
     (9, "A proof covers one incarnation and no more"),

@@ -11,7 +11,7 @@ use std::collections::{BTreeMap, VecDeque};
 /// The number of recent heartbeats used to estimate their interval.
 const LATEST: usize = 32;
 
-/// Heartbeats of one node on one link.
+/// Statistics of the heartbeats from one node on one link.
 #[derive(Clone, Debug, Default)]
 pub(super) struct HeartbeatStats {
     pub(super) count: u64,
@@ -54,7 +54,7 @@ pub(super) struct LanQuery {
     ended: Option<Instant>,
 }
 
-/// Who was heard on which link.
+/// Heartbeat statistics per node and link.
 pub(super) type HeardPaths = BTreeMap<(u8, u8), HeartbeatStats>;
 
 /// The node's state at the event being explained.
@@ -161,7 +161,7 @@ impl Timeline {
     }
 }
 
-/// The names of the record's cluster.
+/// Extracts the cluster's name tables from the record's header.
 fn names(record: &Dump) -> Names {
     let head = record.head.clone();
     Names {

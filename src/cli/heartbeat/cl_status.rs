@@ -1,4 +1,4 @@
-//! `cl_status`: one fact about the cluster, for scripts.
+//! Heartbeat's `cl_status` command, which prints one fact about the cluster for scripts.
 use super::{CommandOutput, is_local, is_mine, runtime_dir};
 use latido_api::report::{GroupReport, NodeReport, Report};
 use latido_api::{Client, ClientError};
@@ -43,7 +43,7 @@ const UNKNOWN: u8 = 13;
 /// The arguments after the sub-command.
 #[derive(Default)]
 struct ClStatusArgs<'a> {
-    /// Letters: `m`, `v`, `n`, `p`.
+    /// The option letters given: `m`, `v`, `n` or `p`.
     options: String,
     rest: Vec<&'a str>,
 }
@@ -371,7 +371,7 @@ mod tests {
         (reply.out, reply.err, reply.code)
     }
 
-    /// What Heartbeat 3.0.6 answered on a node alice whose peer bob was dead.
+    /// The expected output is from Heartbeat 3.0.6 on node alice, with its peer bob dead.
     #[test]
     fn answers_are_those_of_heartbeat() {
         let dead = report("alice", "dead");

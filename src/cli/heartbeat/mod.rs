@@ -15,9 +15,9 @@ use std::process::ExitCode;
 /// A command's output and exit code.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 struct CommandOutput {
-    /// For standard output, with its line ends.
+    /// The text for stdout, including newlines.
     out: String,
-    /// For standard error, with its line ends.
+    /// The text for stderr, including newlines.
     err: String,
     code: u8,
 }
@@ -58,8 +58,8 @@ fn runtime_dir() -> PathBuf {
     named.map_or_else(|| latido_node::run_dir::DEFAULT_DIR.into(), PathBuf::from)
 }
 
-/// Whether this node is the first that a group prefers: haresources names it in the group's line.
-/// Heartbeat called such groups local, the others foreign.
+/// Whether this node is the group's preferred node, which the group's line in haresources names.
+/// Heartbeat calls such groups local, and all others foreign.
 fn is_local(group: &GroupReport, report: &Report) -> bool {
     group.prefer.first() == Some(&report.node)
 }

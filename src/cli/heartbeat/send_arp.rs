@@ -21,7 +21,7 @@ struct SendArpArgs {
     pidfile: Option<String>,
     device: String,
     address: IpAddr,
-    /// `None`: the device's own.
+    /// The MAC address to announce, or `None` for the interface's own address.
     mac: Option<[u8; 6]>,
 }
 
@@ -31,7 +31,7 @@ impl SendArpArgs {
         let (mut interval, mut count, mut pidfile) = (1000, 1, None);
         let mut rest = Vec::new();
         while let Some(arg) = args.next() {
-            // `-i 200` and `-i200`.
+            // Accept both `-i 200` and `-i200`.
             let value = |rest: &str| match rest {
                 "" => args.clone().next().cloned(),
                 rest => Some(rest.to_owned()),
@@ -59,7 +59,7 @@ impl SendArpArgs {
     }
 }
 
-/// Twelve hexadecimal digits, with or without colons.
+/// Parses a MAC address: twelve hexadecimal digits, with or without colons.
 fn hardware(text: &str) -> Option<[u8; 6]> {
     let digits: String = text.chars().filter(|c| *c != ':').collect();
     let mut mac = [0; 6];

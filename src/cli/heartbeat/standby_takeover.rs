@@ -5,7 +5,7 @@ use latido_api::{Client, ClientError, Order};
 use latido_platform::calendar::Calendar;
 use std::time::SystemTime;
 
-/// Which groups are meant, as this node sees them.
+/// The groups that a command applies to, relative to this node.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum GroupSelection {
     All,

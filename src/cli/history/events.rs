@@ -100,7 +100,7 @@ fn show(args: &EventsArgs) -> Result<bool, CommandError> {
     }
 }
 
-/// One event as a line.
+/// Formats an event as one line.
 fn line(record: &Record, json: bool, language: Language) -> String {
     if json {
         return serde_json::to_string(record).unwrap_or_default() + "\n";

@@ -27,7 +27,7 @@ pub(super) struct LoadedHistory {
     pub(super) last: u64,
     /// The history directories.
     pub(super) places: Vec<PathBuf>,
-    /// The running daemon.
+    /// The connection to the daemon, if it is running.
     pub(super) client: Option<Client>,
 }
 
@@ -67,7 +67,7 @@ impl HistoryArgs {
     }
 }
 
-/// Now, in seconds since 1970.
+/// The current time, in seconds since 1970.
 pub(super) fn now() -> f64 {
     let since = std::time::SystemTime::now().duration_since(std::time::SystemTime::UNIX_EPOCH);
     since.unwrap_or_default().as_secs_f64()

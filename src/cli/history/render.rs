@@ -189,7 +189,7 @@ fn escape(text: &str) -> String {
     text.replace('&', "&amp;").replace('<', "&lt;").replace('>', "&gt;")
 }
 
-/// A line for each group (RFC 4180).
+/// Renders the report as CSV (RFC 4180), with one line per group.
 pub(super) fn csv(groups: &[ReportRow]) -> String {
     let mut text = "group,known_from,known_to,served_percent,objective_percent,unplanned_outages,\
                     unplanned_s,planned_outages,planned_s,longest_s\r\n"
@@ -222,7 +222,7 @@ fn cell(text: &str) -> String {
     format!("\"{before}{}\"", text.replace('"', "\"\""))
 }
 
-/// One object; times are seconds since 1970.
+/// Renders the report as one JSON object, with times in seconds since 1970.
 pub(super) fn json(
     title: &str,
     wanted: Span,

@@ -46,7 +46,7 @@ pub(in crate::cli) struct ReportArgs {
     whose: HistoryArgs,
 }
 
-/// One group in a report, or one watched service.
+/// A report row for one group or watched service.
 pub(super) struct ReportRow {
     pub(super) group: String,
     pub(super) found: Availability,
@@ -105,7 +105,7 @@ fn write(args: &ReportArgs) -> Result<String, CommandError> {
     })
 }
 
-/// The watched services of the node whose history is kept here.
+/// The report rows for the watched services of the node whose history directory is `history`.
 #[cfg(feature = "monitor")]
 fn services(history: &Path, span: Span) -> Vec<ReportRow> {
     let all = latido_mon::downtimes(&latido_api::watched::place(history), span);

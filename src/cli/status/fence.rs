@@ -6,7 +6,7 @@ use latido_api::states::SelfTest;
 use latido_core::time::Duration;
 use latido_messages::{Language, msg};
 
-/// A line for each device, and one for the latest fence of each node.
+/// Formats a line for each fence device, and a line for each node's latest fencing attempt.
 pub(super) fn lines(report: &Report, language: Language) -> String {
     let mut text = String::new();
     let time = |ms: u64| span_message(Duration::from_millis(ms));

@@ -88,7 +88,7 @@ fn daemon_lines(report: &Report, language: Language) -> String {
     text.extend(versions::differences(report).map(paragraph));
     let (rule, why) = (quorum.rule.as_str(), messages.get(&quorum.why));
     text.push_str(&paragraph(msg!(status_quorum, rule, safe = quorum.safe, why)));
-    // The first one is already shown as the reason.
+    // Skip the first warning, which is already shown as the reason.
     for warning in quorum.warnings.iter().skip(1).filter(|it| !quorum.urgent.contains(it)) {
         let line = msg!(status_also, warning = messages.get(warning));
         text.push_str(&wrapped("  ", "    ", &line.render(language)));
@@ -112,7 +112,7 @@ fn event_lines(report: &Report, language: Language) -> String {
     }
     let skip = report.events.len().saturating_sub(5);
     for event in &report.events[skip..] {
-        // The screen has room for the time alone; the log has the date, too.
+        // Omit the date to save space. The log still has it.
         let date = event.time.starts_with(|c: char| c.is_ascii_digit());
         let time = event.time.split(' ').nth(1).filter(|_| date).unwrap_or(&event.time);
         let line = report.messages.get(&event.text).render(language);
@@ -163,7 +163,7 @@ fn link_text(link: &PeerLinkReport, language: Language) -> String {
     }
 }
 
-/// With two decimals below 1 %, with none above.
+/// Formats `ppm` as a percentage, with two decimals below 1 % and none otherwise.
 fn percent(ppm: u32) -> String {
     match ppm {
         0 => "0".to_owned(),

@@ -200,7 +200,7 @@ fn a_node_that_does_not_hear_us_may_own_what_it_likes() {
     let expected = "debian, which is not receiving our heartbeats, may still be running it";
     assert!(found[0].contains(expected), "{found:?}");
     assert!(found[1].contains("this node will not take over"), "{found:?}");
-    // With more voters the others decide.
+    // Under `majority`, the other voters decide which node owns a group.
     report.quorum.rule = "majority".into();
     assert!(problems(&report)[1].ends_with("its firewall."), "{:?}", problems(&report));
 }
@@ -292,7 +292,7 @@ fn a_node_whose_own_links_are_down_blames_nobody_else() {
     let text = one_line(&report);
     assert!(text.contains("no link of this node works, so it cannot reach debian"), "{text}");
     assert!(!text.contains("debian is dead"), "{text}");
-    // The cable may go straight to a machine that is off.
+    // Offer a forced takeover, because the cable may lead directly to a machine that is off.
     assert!(
         text.contains("Check this node's network cable and switch. To force the takeover"),
         "{text}"

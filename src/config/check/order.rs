@@ -1,4 +1,4 @@
-//! The order of a group's resources: disks come before what uses them.
+//! The order of a group's resources: disks must precede the resources that use them.
 use super::DISKS;
 use crate::diagnostic::Diagnostics;
 use crate::raw::{RawGroup, RawResource};

@@ -10,9 +10,9 @@ use std::time::Duration;
 /// Two links that should be the ends of one path, but are incompatible.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct LinkMismatch {
-    /// What is wrong, and what to do about it.
+    /// The mismatch and its fix.
     pub difference: Disagreement,
-    /// No other link connects the two nodes.
+    /// Whether this is the only link between the two nodes.
     pub alone: bool,
     /// The text to point at in the second configuration: a port, group or interface.
     pub word: String,

@@ -1,4 +1,4 @@
-//! `reannounce`, `announce_check` and `neighbours`, of a group or of one of its addresses.
+//! The `reannounce`, `announce_check` and `neighbours` keys of a group or an address.
 use super::table::TomlTable;
 use crate::announcing::{Announcing, NEIGHBOURS_MAX};
 use crate::diagnostic::{At, Diagnostics, Located};

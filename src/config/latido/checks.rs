@@ -33,7 +33,7 @@ enum CheckSubject {
     Track,
 }
 
-/// The checks of a resource.
+/// Reads the checks of a resource.
 pub(super) fn read(table: &TomlTable, report: &mut Diagnostics) -> Vec<Check> {
     read_list(table, CheckSubject::Resource, report)
 }
@@ -59,7 +59,7 @@ fn read_list(table: &TomlTable, subject: CheckSubject, report: &mut Diagnostics)
     tables.iter().filter_map(|check| read_one(check, subject, report)).collect()
 }
 
-/// The check of a watched service, in which `{host}` stands for each of its hosts.
+/// Reads the check of a watched service. `{host}` is a placeholder for each of the watch's hosts.
 pub(super) fn of_watch(table: &TomlTable, report: &mut Diagnostics) -> Option<Check> {
     read_one(&table.table("check", "a check", report)?, CheckSubject::Watch, report)
 }
@@ -253,7 +253,7 @@ fn full_url(url: &Located<String>, kind: &str, report: &mut Diagnostics) -> Stri
     }
 }
 
-/// `host`, `host:port`, `[2001:db8::1]:port`.
+/// Parses `host`, `host:port` or `[2001:db8::1]:port`.
 fn place(
     written: &Located<String>,
     usual: Option<u16>,

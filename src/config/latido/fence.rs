@@ -14,7 +14,7 @@ use toml::de::DeValue;
 
 /// Upper limit for the timeout of an attempt, and for the duration of a self-fence.
 const TIMEOUT_MAX: Duration = Duration::from_secs(3600);
-/// Longest time between two self-tests.
+/// The maximum interval between self-tests.
 const TEST_MAX: Duration = Duration::from_secs(7 * 86_400);
 /// Limits on the number and total size of a device's options.
 const OPTIONS_MAX: usize = 64;
@@ -249,7 +249,7 @@ fn read_stonith(table: &TomlTable, report: &mut Diagnostics) -> Option<DeviceKin
     Some(DeviceKind::Stonith { plugin: plugin.value, parameters })
 }
 
-/// The table `options`: names and values of any simple type.
+/// Reads the `options` table, whose values may be of any scalar type.
 fn read_options(table: &TomlTable, report: &mut Diagnostics) -> DeviceOptions {
     let Some(table) = table.table("options", "options", report) else {
         return DeviceOptions::default();
@@ -296,7 +296,7 @@ fn is_secret(name: &str) -> bool {
     !name.ends_with("_script") && SECRETS.iter().any(|word| name.contains(word))
 }
 
-/// Warns if others may read a file with passwords in it.
+/// Warns if the file contains passwords and other users can read it.
 pub(super) fn check_private(path: &Path, devices: &[RawDevice], at: At, report: &mut Diagnostics) {
     let secret = |options: &DeviceOptions| options.0.iter().any(|(name, _)| is_secret(name));
     let holds = devices.iter().any(|device| match &device.device.kind {

@@ -74,7 +74,7 @@ pub(super) fn read(
         {
             report.error(name.at, "invalid group name", "use 1 to 255 bytes of printable text");
         }
-        // Without `prefer`, the order of the nodes is the preference.
+        // `prefer` defaults to the order of `nodes`.
         let prefer = table.strings("prefer", report).or_else(|| nodes.clone()).unwrap_or_default();
         if table.has("prefer") && prefer.is_empty() {
             let cure =

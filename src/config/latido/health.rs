@@ -5,7 +5,7 @@ use crate::diagnostic::Diagnostics;
 use std::time::Duration;
 use toml::de::DeValue;
 
-/// Shortest time for `lasts` and `recovers`.
+/// The minimum value of `lasts` and `recovers`.
 const SHORTEST: Duration = Duration::from_secs(1);
 
 /// Reads `[health]`.

@@ -165,7 +165,7 @@ fn settings(
             DeValue::Integer(number) => vec![number.to_string()],
             _ => texts(table, key, report).into_iter().map(|text| text.value).collect(),
         };
-        // Hosts and directories are lists, which mon writes on one line.
+        // Join lists of hosts and directories, because mon's syntax has them on one line.
         let values = match (kind, key) {
             (ValueKind::Alerts, _) => values,
             (_, "mondir" | "alertdir") => vec![values.join(":")],

@@ -1,4 +1,4 @@
-//! `[references]`, and `probe` of `[quorum]`.
+//! The `[references]` table, and the `probe` key of `[quorum]`.
 use super::table::{TomlTable, keys_of};
 use crate::Rule;
 use crate::compare::rule_name;

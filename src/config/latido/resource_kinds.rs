@@ -31,7 +31,7 @@ pub(super) fn compose(table: &TomlTable, report: &mut Diagnostics) -> Option<Res
     Some(ResourceSpec::Compose(Compose { file: full_path(path, report), engine, no_warn }))
 }
 
-/// `{ run = ["/usr/sbin/vsftpd", "/etc/vsftpd.conf"] }`.
+/// Reads a resource such as `{ run = ["/usr/sbin/vsftpd", "/etc/vsftpd.conf"] }`.
 pub(super) fn run(table: &TomlTable, report: &mut Diagnostics) -> Option<ResourceSpec> {
     let command = table.strings("run", report)?;
     let Some(program) = command.first() else {
@@ -55,7 +55,7 @@ pub(super) fn run(table: &TomlTable, report: &mut Diagnostics) -> Option<Resourc
     }))
 }
 
-/// `{ mount = "/srv/data", device = "/dev/drbd0", type = "ext4" }`.
+/// Reads a resource such as `{ mount = "/srv/data", device = "/dev/drbd0", type = "ext4" }`.
 pub(super) fn mount(table: &TomlTable, report: &mut Diagnostics) -> Option<ResourceSpec> {
     let directory = table.string("mount", report).map(|path| full_path(path, report))?;
     if directory == std::path::Path::new("/") {
@@ -76,7 +76,7 @@ pub(super) fn mount(table: &TomlTable, report: &mut Diagnostics) -> Option<Resou
     }))
 }
 
-/// `{ drbd = "r0" }`.
+/// Reads a resource such as `{ drbd = "r0" }`.
 pub(super) fn drbd(table: &TomlTable, report: &mut Diagnostics) -> Option<ResourceSpec> {
     let name = table.string("drbd", report)?;
     let odd = |c: char| c.is_whitespace() || c.is_control() || c == '/';
@@ -87,7 +87,7 @@ pub(super) fn drbd(table: &TomlTable, report: &mut Diagnostics) -> Option<Resour
     Some(ResourceSpec::Drbd(name.value))
 }
 
-/// `{ source = "192.168.0.20" }`.
+/// Reads a resource such as `{ source = "192.168.0.20" }`.
 pub(super) fn source(table: &TomlTable, report: &mut Diagnostics) -> Option<ResourceSpec> {
     let text = table.string("source", report)?;
     match text.value.trim().parse() {
@@ -104,7 +104,7 @@ pub(super) fn source(table: &TomlTable, report: &mut Diagnostics) -> Option<Reso
     }
 }
 
-/// `{ route = "default via 192.168.1.1 dev eth0" }`.
+/// Reads a resource such as `{ route = "default via 192.168.1.1 dev eth0" }`.
 pub(super) fn route(table: &TomlTable, report: &mut Diagnostics) -> Option<ResourceSpec> {
     let text = table.string("route", report)?;
     match parse_route(&text.value) {

@@ -124,7 +124,7 @@ fn meant(line: &str, fault: &str) -> Option<(String, String)> {
     None
 }
 
-/// A line without its comment.
+/// Strips the comment from a line.
 fn code(line: &str) -> &str {
     let mut quote = None;
     for (at, c) in line.char_indices() {

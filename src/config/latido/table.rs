@@ -224,7 +224,7 @@ pub(super) const TOP: [&str; 29] = [
     "log",
 ];
 
-/// The keys of one kind of table.
+/// The keys that are valid in the named table.
 pub(super) fn keys_of(table: &str) -> &'static [&'static str] {
     KEYS.iter().find(|(name, _)| *name == table).map_or(&[], |(_, keys)| keys)
 }
@@ -251,7 +251,7 @@ fn at_of<T>(file: usize, spanned: &Spanned<T>) -> At {
 }
 
 impl<'a> TomlTable<'a> {
-    /// The document itself.
+    /// Wraps the document's root table.
     pub(super) fn document(table: &'a DeTable<'a>, file: usize) -> Self {
         TomlTable { table, name: "the file", at: At::file(file), file }
     }
@@ -277,7 +277,7 @@ impl<'a> TomlTable<'a> {
         }
     }
 
-    /// A value of any type.
+    /// Returns the value of `key`, regardless of its type.
     pub(super) fn value(&self, key: &'a str) -> Option<TomlValue<'a>> {
         let value = self.table.get(key)?;
         Some(TomlValue { value: value.get_ref(), at: at_of(self.file, value), key })

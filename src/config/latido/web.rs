@@ -60,7 +60,7 @@ fn page(document: &TomlTable, report: &mut Diagnostics) -> Option<Page> {
     })
 }
 
-/// One address, or a list of them; the port may be left out.
+/// Reads a listen address or a list of them. The port defaults to `port`.
 pub(super) fn listen(
     table: &TomlTable,
     port: u16,

@@ -6,7 +6,7 @@ use crate::{
     TRIES,
 };
 
-/// The tables `[[fence]]` and `[self_fence]`.
+/// Appends the `[[fence]]` and `[self_fence]` tables to `text`.
 pub(super) fn write(text: &mut String, config: &NodeConfig) {
     text.extend(config.fencing.devices.iter().map(|device| device_table(config, device)));
     if let Some(SelfFence { command, takes }) = &config.fencing.own {

@@ -1,4 +1,4 @@
-//! The monitors that are built in, with the names and the options of mon's own programs.
+//! The built-in monitors, which have the same names and options as mon's own programs.
 use super::options::MonitorOptions;
 use super::pattern::{needs_perl, prompt_needs_perl};
 use crate::Protocol;
@@ -35,7 +35,7 @@ pub struct BuiltinCall {
 pub enum MonitorKind {
     /// ICMP echo.
     Ping {
-        /// It fails only if no host answers.
+        /// Whether a reply from any one host is enough to pass.
         any: bool,
         /// The maximum round-trip time.
         slowest: Option<Duration>,
@@ -90,7 +90,7 @@ pub struct Dns {
     pub queries: Vec<(String, u16, Option<String>)>,
 }
 
-/// Types of records by their names (RFC 1035, section 3.2.2).
+/// DNS record type names and their codes (RFC 1035, section 3.2.2).
 const TYPES: [(&str, u16); 10] = [
     ("A", 1),
     ("NS", 2),

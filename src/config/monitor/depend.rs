@@ -17,7 +17,7 @@ pub fn holds(expression: &str, is_well: &mut dyn FnMut((&str, &str)) -> bool) ->
     evaluate(expression, is_well).unwrap_or(true)
 }
 
-/// The watches and services that it names.
+/// Returns the (watch, service) pairs that `expression` refers to.
 pub fn depends_on(expression: &str) -> Vec<(&str, &str)> {
     tokens(expression).into_iter().filter_map(name).collect()
 }

@@ -29,7 +29,7 @@ pub(crate) enum ValueKind {
 }
 use ValueKind::{Alerts, Answered, Command, Count, Depend, Flag, OneOf, Port, Text, Time};
 
-/// Keywords with their kinds.
+/// A table of keywords and the kinds of their values.
 pub(crate) type Keywords = &'static [(&'static str, ValueKind)];
 
 const IN_THE_LOG: ValueKind = Answered("these messages go to Latido's log");
@@ -116,7 +116,7 @@ pub(crate) const PERIOD: Keywords = &[
     ("alerts_dont_count", Flag),
 ];
 
-/// The longest time, in seconds: ten years.
+/// The maximum duration, in seconds (ten years).
 const LONGEST: f64 = 3660.0 * 86_400.0;
 /// The hint for an invalid watch or service name.
 pub(crate) const TAG: &str = "use ASCII letters, digits, `_`, `.` and `-`";
@@ -134,7 +134,7 @@ pub enum Sameness {
     Strict,
 }
 
-/// What must have happened before the first alert.
+/// The threshold for the first alert.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum AlertAfter {
     /// This many consecutive failures.
@@ -145,7 +145,7 @@ pub enum AlertAfter {
     Within(u64, u64),
 }
 
-/// The keyword of this name.
+/// Looks up the keyword `word` in `tables`.
 pub(crate) fn find(tables: &[Keywords], word: &str) -> Option<(&'static str, ValueKind)> {
     tables.iter().flat_map(|table| *table).find(|(known, _)| *known == word).copied()
 }
@@ -279,7 +279,7 @@ pub(super) fn range(text: &str) -> Option<RangeInclusive<i32>> {
     Some(from.trim().parse().ok()?..=to.trim().parse().ok()?)
 }
 
-/// The exit codes that an alert is meant for, and its program with the arguments.
+/// Splits an alert line into the exit codes that trigger the alert, and its command line.
 pub(super) fn alert(line: &str) -> (Option<RangeInclusive<i32>>, &str) {
     let filtered = || {
         let rest = line.strip_prefix("exit")?.trim_start().strip_prefix('=')?.trim_start();

@@ -54,7 +54,7 @@ impl MonSettings {
         named.map(|(_, value)| value.as_str())
     }
 
-    /// A time, in seconds.
+    /// The value of a keyword as a duration in seconds.
     pub fn seconds(&self, keyword: &str) -> Option<u64> {
         seconds(self.text(keyword)?)
     }
@@ -64,7 +64,7 @@ impl MonSettings {
         self.text(keyword)?.parse().ok()
     }
 
-    /// Whether it is switched on.
+    /// Whether the flag `keyword` is enabled.
     pub fn is_on(&self, keyword: &str) -> bool {
         self.text(keyword).and_then(flag).unwrap_or(false)
     }
@@ -88,7 +88,7 @@ impl MonSettings {
 pub struct MonPlan {
     /// `[monitor]`, and mon's global variables.
     pub settings: MonSettings,
-    /// Hosts and their services.
+    /// The watches, each with its hosts and services.
     pub watches: Vec<Watch>,
     /// mon's `alias` blocks: each name with its lines.
     pub aliases: Vec<(String, Vec<String>)>,
@@ -101,7 +101,7 @@ pub struct MonPlan {
 pub struct Watch {
     /// Its name.
     pub name: String,
-    /// Names or addresses.
+    /// Host names or IP addresses.
     pub hosts: Vec<String>,
     /// Empty for a plain host group.
     pub services: Vec<Service>,
@@ -122,14 +122,14 @@ pub struct Service {
     pub periods: Vec<Period>,
 }
 
-/// Alerts, and the times in which they are sent.
+/// A time period and the alerts that are sent during it.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Period {
     /// Its label, or its time specification if it has no label.
     pub name: String,
     /// Its time specification, for [`is_in_period`].
     pub when: String,
-    /// Its alerts, and how often they are sent.
+    /// The period's alerts and their frequency.
     pub settings: MonSettings,
 }
 
@@ -161,7 +161,7 @@ impl MonPlan {
         !self.watches.is_empty() || self.settings.text("mon_cf").is_some()
     }
 
-    /// The watch of this name.
+    /// Looks up a watch by name.
     pub fn watch(&self, name: &str) -> Option<&Watch> {
         self.watches.iter().find(|watch| watch.name == name)
     }
@@ -225,7 +225,7 @@ impl Service {
         self.settings.text("depend").filter(|_| meant).or(self.settings.text(own))
     }
 
-    /// Every alert that it may send, without `exit=`.
+    /// The command lines of all the service's alerts, without the `exit=` prefix.
     pub fn alerts(&self) -> impl Iterator<Item = &str> {
         let of_periods = self.periods.iter().flat_map(|period| {
             let alerts = period.settings.0.iter().filter(|(word, _)| word.ends_with("alert"));
@@ -241,7 +241,7 @@ impl Period {
         alert_every(self.settings.text("alertevery")?)
     }
 
-    /// What must have happened before the first alert.
+    /// The threshold for the first alert (`alertafter`).
     pub fn after(&self) -> Option<AlertAfter> {
         alert_after(self.settings.text("alertafter")?)
     }

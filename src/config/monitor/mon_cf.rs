@@ -13,10 +13,10 @@ use latido_platform::permissions;
 use std::collections::BTreeMap;
 use std::path::Path;
 
-/// Largest `mon.cf`, in bytes: enough for ten thousand services.
+/// The maximum size of a `mon.cf`, in bytes, which is enough for ten thousand services.
 const LARGEST: u64 = 4 << 20;
 
-/// Reads a `mon.cf` by itself.
+/// Reads a standalone `mon.cf`, without a `latido.toml`.
 pub fn read_mon_cf(path: &Path) -> (MonPlan, Vec<Diagnostic>) {
     let mut plan = MonPlan::default();
     let whole = std::path::absolute(path).unwrap_or_else(|_| path.to_owned());
@@ -78,11 +78,11 @@ impl MonPlan {
 enum Block {
     #[default]
     None,
-    /// The hosts of the watch with this number.
+    /// The host list of the watch at this index.
     Hosts(usize),
     Alias,
     View,
-    /// The watch with this number; and whether its last service is being read.
+    /// The watch at this index, and whether the parser is inside its last service.
     Watch(usize, bool),
     /// An invalid block, already reported.
     Refused,
@@ -421,13 +421,13 @@ fn text_of(path: &Path, by_root: bool) -> Result<String, String> {
     Ok(String::from_utf8(bytes).unwrap_or_else(latin))
 }
 
-/// The first word, and the rest.
+/// Splits a line into its first word and the rest.
 fn split(line: &str) -> (&str, &str) {
     let (word, rest) = line.split_once(char::is_whitespace).unwrap_or((line, ""));
     (word, rest.trim_start())
 }
 
-/// The words before a comment.
+/// Splits `text` into words, stopping at a comment.
 fn list(text: &str) -> Vec<String> {
     let words = text.split_whitespace().take_while(|word| !word.starts_with('#'));
     words.map(str::to_owned).collect()

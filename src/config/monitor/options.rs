@@ -1,7 +1,7 @@
 //! The command line of a built-in monitor, read as Perl's Getopt::Std and Getopt::Long read it.
 use std::cell::OnceCell;
 
-/// The options of a command line.
+/// The parsed options of a monitor's command line.
 pub(super) struct MonitorOptions {
     found: Vec<(String, String)>,
     pub(super) arguments: Vec<String>,

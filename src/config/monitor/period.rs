@@ -1,9 +1,9 @@
 //! Time periods in the syntax of Perl's Time::Period: `wd {Mon-Fri} hr {9am-4pm}, wd {Sat}`.
 
-/// A moment of local time.
+/// A local date and time.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Moment {
-    /// Such as 2026.
+    /// The full year, such as 2026.
     pub year: i32,
     /// 1 to 12.
     pub month: i32,
@@ -11,7 +11,7 @@ pub struct Moment {
     pub day: i32,
     /// The day of the year, from 1.
     pub day_of_year: i32,
-    /// 1 is Sunday, 7 Saturday.
+    /// The day of the week, from 1 (Sunday) to 7 (Saturday).
     pub weekday: i32,
     /// 0 to 23.
     pub hour: i32,

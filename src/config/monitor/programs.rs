@@ -11,18 +11,18 @@ const MON_PLACES: [&str; 2] = ["/usr/lib/mon", "/usr/lib64/mon"];
 pub enum MonitorBy {
     /// Latido itself.
     Builtin(Builtin),
-    /// This program, with these arguments.
+    /// An external program and its arguments.
     Program(PathBuf, Vec<String>),
 }
 
 /// The implementation of an alert.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum AlertBy {
-    /// `mail.alert`: this machine's `sendmail`.
+    /// `mail.alert`: sends the alert with the local `sendmail`.
     Mail,
     /// `file.alert`: appends the alert to a file.
     File,
-    /// `notify.alert`: every `[[notify]]`.
+    /// `notify.alert`: sends the alert to every `[[notify]]` target.
     Notify,
     /// `restart.alert`: restarts the resource given as its argument. `apache.alert` and
     /// `dns.alert`: restart the resource with one of these names, if it fails on this machine.
@@ -35,7 +35,7 @@ pub enum AlertBy {
 pub(super) struct MonWarning<'a> {
     pub(super) watch: &'a str,
     pub(super) service: &'a str,
-    /// The value that it is about.
+    /// The value that the warning refers to.
     pub(super) value: &'a str,
     pub(super) message: String,
     pub(super) cure: String,

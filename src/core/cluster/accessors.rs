@@ -325,9 +325,9 @@ pub struct Inspected {
     pub phase: Phase,
     /// The term of its claim.
     pub claim: Option<Term>,
-    /// To whom its vote is bound.
+    /// The node and incarnation to which this node has granted its vote.
     pub grant: Option<(NodeId, Incarnation)>,
-    /// Until when it counts the vote of each other voter for its present claim.
+    /// The expiry of each other voter's vote for this node's current claim.
     pub votes: [Option<Instant>; VOTERS_MAX],
 }
 

@@ -243,12 +243,12 @@ fn another_cluster_is_ignored_while_the_peer_is_alive() {
     assert_eq!(pair[0].status().stranger, None);
 }
 
-/// What happens to a node whose frames are collected.
+/// A test step, applied to the node whose frames are collected.
 #[derive(Clone, Debug)]
 enum Step {
-    /// Time passes, in µs; the timers run.
+    /// Advances the clock by this many µs and runs the timers.
     Pass(u64),
-    /// The same moment again: everything is tried twice.
+    /// Polls and ticks again without advancing the clock.
     Again,
     /// The link flaps, which causes an urgent frame.
     Flap,
@@ -256,9 +256,9 @@ enum Step {
     Suspend(u64),
     /// Selects which of the three keys is used for sending.
     Rekey(u8),
-    /// Tries one of them.
+    /// Sends `Command::TryKey` for one of the three keys.
     Try(u8),
-    /// The engine starts anew in the same boot (a crash, a reload).
+    /// The engine restarts within the same boot, as after a crash or a reload.
     Restart,
     /// The machine reboots, which resets its clock.
     Reboot,
@@ -334,7 +334,7 @@ proptest! {
         steps in proptest::collection::vec(step(), 1..200), seed in any::<u64>(),
     ) {
         let mut random = seed;
-        // Distinct, as 64 random bits are.
+        // Generate distinct incarnations, as 64 random bits would be in practice.
         let mut draw = move || { random = random.wrapping_add(0x9e37_79b9_7f4a_7c15); random };
         let (mut now, mut sealing, mut used) = (1_000_000, 1, BTreeSet::new());
         let mut cluster = born(0, draw(), keys(1, &[1, 2, 3]), 1, now);
@@ -347,7 +347,8 @@ proptest! {
         steps in proptest::collection::vec(step(), 1..200),
     ) {
         let steps: Vec<Step> = steps.into_iter().map(|step| match step {
-            // A start takes longer than a microsecond.
+            // Advance the clock before each restart, because a real start takes more than a
+            // microsecond.
             Step::Restart => Step::Pass(2),
             Step::Reboot => Step::Restart,
             other => other,

@@ -69,7 +69,7 @@ pub struct Cluster {
 }
 
 impl Cluster {
-    /// A node that has just started at `now`.
+    /// Creates the state machine of a node that starts at `now`.
     pub fn new(config: Config, identity: &Identity<'_>, now: Instant) -> Cluster {
         let mut cluster = Cluster::blank(config, identity.incarnation, identity.seed, now);
         if let Some(memory) = identity.memory {
@@ -117,7 +117,8 @@ impl Cluster {
         ownership_rules!(self)
     }
 
-    /// Takes one input. Never fails, does bounded work; drain [`poll`](Self::poll) afterwards.
+    /// Handles one input. Never fails, and does a bounded amount of work. Drain
+    /// [`poll`](Self::poll) afterwards.
     pub fn handle(&mut self, now: Instant, input: Input<'_>) {
         self.handle_showing(now, input, |_| {});
     }
@@ -372,7 +373,7 @@ impl Cluster {
         }
     }
 
-    /// The next thing to do, or `None`: wait for the next input.
+    /// Returns the next output, or `None` if there is nothing to do until the next input.
     #[must_use]
     pub fn poll(&mut self, frame: &mut FrameBuf) -> Option<Output> {
         if let Some(output) = self.local.poll_restart(self.now).or_else(|| self.poll_watchdog()) {

@@ -58,7 +58,7 @@ pub struct Exchange {
 /// One replicated disk.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Disk {
-    /// Hash of its name.
+    /// The hash of the disk's name.
     pub name: NameHash,
     groups: GroupSet,
     /// By the number of the node.

@@ -12,7 +12,7 @@ impl BackOff {
         BackOff(seed | 1)
     }
 
-    /// A random span from `span` to twice that.
+    /// Returns a random duration between `span` and twice `span`.
     pub(super) fn one_to_two(&mut self, span: Duration) -> Duration {
         self.0 ^= self.0 >> 12;
         self.0 ^= self.0 << 25;

@@ -14,7 +14,7 @@ use crate::peers::presence::PeerPresence;
 use crate::wire::GroupPart;
 use serde::{Deserialize, Serialize};
 
-/// Counts are kept modulo this.
+/// The modulus at which counts wrap around.
 const ROUND: u8 = 8;
 /// A count is newer than another if it is ahead by at most this.
 const AHEAD: u8 = 3;
@@ -22,14 +22,14 @@ const AHEAD: u8 = 3;
 /// The manual stops and starts of one group.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub(crate) struct StopCounter {
-    /// How often it was stopped or started by hand.
+    /// The number of manual stops and starts, modulo `ROUND`.
     count: u8,
-    /// The count that every other node has shown.
+    /// The count that all other nodes have reported.
     shared: u8,
 }
 
 impl StopCounter {
-    /// Whether it is to stay stopped.
+    /// Whether the group must stay stopped.
     fn is_stop(self) -> bool {
         self.count % 2 == 1
     }

@@ -105,7 +105,7 @@ impl GroupContext<'_> {
         })
     }
 
-    /// How long this node and a rival have owned a group.
+    /// How long this node and the competing owner `rival` have each owned the group.
     pub(crate) fn held(&self, id: GroupId, rival: NodeId) -> Held {
         let claim = self.groups.get(id).claim();
         let theirs = self.peers.get(rival).group(id).claim;

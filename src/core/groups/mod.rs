@@ -32,13 +32,14 @@ use core::hash::{Hash, Hasher};
 /// The time after which a failed stop is retried.
 const BLOCKED_RETRY: Duration = Duration::from_millis(30_000);
 
-/// A claim of ours.
+/// This node's claim to a group.
 #[derive(Clone, Copy, Debug, Hash)]
 #[cfg_attr(feature = "_record", derive(serde::Serialize, serde::Deserialize))]
 pub(crate) struct Claim {
-    /// Sequence number of the first frame that carried it; `None`: not sent yet.
+    /// The sequence number of the first frame that carried the claim, or `None` if it has not been
+    /// sent.
     pub(crate) number: Option<u64>,
-    /// When it was made.
+    /// When the claim was made.
     pub(crate) since: Instant,
     /// Since when voters could have granted it.
     pub(crate) waits_since: Instant,
@@ -51,7 +52,7 @@ pub(crate) struct Claim {
 pub(crate) struct Job {
     id: JobId,
     pub(crate) kind: JobKind,
-    /// Whether the output was polled.
+    /// Whether `poll` has returned the output for this job.
     issued: bool,
 }
 
@@ -93,7 +94,7 @@ pub(crate) struct Group {
     term: Term,
     unclean: UncleanRelease,
     stops: Saved<StopCounter>,
-    /// Its addresses are to be announced again.
+    /// Whether the group's addresses need to be announced again.
     announce: bool,
     /// The other owner, while there are two.
     rival: Option<NodeId>,
@@ -414,7 +415,7 @@ impl GroupTable {
         }
     }
 
-    /// The next group whose addresses are to be announced again.
+    /// Returns the next pending announcement of a group's addresses.
     pub(crate) fn poll_announcement(&mut self, cx: &Context<'_>) -> Option<Output> {
         let group = cx.config.group_ids().find(|group| self.groups[group.index()].announce)?;
         self.groups[group.index()].announce = false;

@@ -193,8 +193,8 @@ impl Guard {
         let (reached, of) = self.apart.unwrap_or((self.references(), all));
         let theirs = match peer.incarnation() {
             Some(_) => peer.body().references.saturating_sub(all.saturating_sub(of)),
-            // A node that was never heard is assumed to reach one. If we reach none, we are cut
-            // off.
+            // Assume that a peer never heard from reaches one reference host, so that this node
+            // counts as cut off if it reaches none.
             None => 1,
         };
         // Hosts that only the peer has configured do not count.

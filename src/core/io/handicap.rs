@@ -32,7 +32,7 @@ handicaps! {
     ShuttingDown = 1,
     /// Its configuration does not list it for the group.
     NotListed = 2,
-    /// It has another list of voters.
+    /// The node has a different list of voters.
     OtherVoters = 3,
     /// A resource could not be stopped, there or on a third node.
     Blocked = 4,

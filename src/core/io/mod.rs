@@ -38,11 +38,11 @@ pub enum Input<'a> {
         /// The received bytes.
         bytes: &'a [u8],
     },
-    /// A link was opened or lost (carrier, device, socket).
+    /// A link came up or went down, because of its carrier, device or socket.
     Link {
         /// The link.
         link: LinkId,
-        /// Whether it can carry frames now.
+        /// Whether the link can carry frames now.
         up: bool,
     },
     /// The modem lines of a serial link dropped, because the peer lost power, closed the port or
@@ -83,20 +83,20 @@ pub enum Input<'a> {
         /// True during maintenance.
         on: bool,
     },
-    /// A job that the core asked for has ended.
+    /// A job that the core requested has finished.
     Report {
         /// The group.
         group: GroupId,
-        /// The job's number; an outdated one is ignored.
+        /// The job's id. The input is ignored if the id is outdated.
         job: JobId,
         /// The result.
         outcome: Outcome,
     },
-    /// A fence that the core asked for has ended.
+    /// A fencing operation that the core requested has finished.
     Fenced {
         /// The target node.
         node: NodeId,
-        /// The request's number; an outdated one is ignored.
+        /// The request's id. The input is ignored if the id is outdated.
         request: JobId,
         /// The result.
         outcome: Fenced,
@@ -143,12 +143,12 @@ pub enum Input<'a> {
     NotRemembered,
     /// [`Output::Note`] was carried out.
     Noted {
-        /// The request's number; an outdated one is ignored.
+        /// The request's id. The input is ignored if the id is outdated.
         number: JobId,
     },
     /// An administrator's command. Answered by one [`Output::Reply`].
     Command {
-        /// Chosen by the caller, returned in the reply.
+        /// An id that the caller chooses and the reply echoes.
         id: u32,
         /// The command.
         command: Command,
@@ -165,7 +165,7 @@ pub enum Input<'a> {
     Copied {
         /// The group.
         group: GroupId,
-        /// The job's number; an outdated one is ignored.
+        /// The job's id. The input is ignored if the id is outdated.
         job: JobId,
         /// Whether the target now has everything but the most recent changes.
         all: bool,
@@ -226,7 +226,7 @@ pub enum Outcome {
 #[cfg_attr(feature = "defmt", derive(defmt::Format))]
 #[cfg_attr(feature = "_record", derive(serde::Serialize, serde::Deserialize))]
 pub enum Fenced {
-    /// Its power was certainly off at some moment since the fence was asked for.
+    /// The node's power is confirmed to have been off at some point since the request.
     Confirmed,
     /// The node may still be running.
     Failed,
@@ -245,14 +245,14 @@ pub enum Command {
     Takeover(GroupSet),
     /// Returns these groups to their preferred nodes, and clears this node's standby and failures.
     Failback(GroupSet),
-    /// Switches a node's power off and on, now.
+    /// Power-cycles a node immediately.
     Fence(NodeId),
     /// The operator vouches that a node is off and runs nothing. Under `majority` it only ends the
     /// wait for that node's list of voters.
     ConfirmDead(NodeId),
-    /// These groups are stopped wherever they run, and stay so until [`Command::Start`].
+    /// Stops these groups wherever they run, and keeps them stopped until [`Command::Start`].
     KeepStopped(GroupSet),
-    /// These groups run again.
+    /// Allows these groups to run again.
     Start(GroupSet),
     /// Tests which peers accept the key with this number, without disturbing the heartbeats. The
     /// result appears in [`Status::trial`].
@@ -270,18 +270,19 @@ pub enum Command {
 /// The answer to a command. `Ok` only means accepted; [`Status`] shows the outcome.
 pub type Reply = Result<(), Refusal>;
 
-/// Why a command was refused. Nothing has changed.
+/// The reason why a command was refused. A refused command has no effect.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[cfg_attr(feature = "defmt", derive(defmt::Format))]
 #[cfg_attr(feature = "_record", derive(serde::Serialize, serde::Deserialize))]
 pub enum Refusal {
-    /// The node has not heard its peers yet, and `initial dead` is not over.
+    /// The node has not heard from its peers yet, and `initial dead` has not elapsed.
     Starting,
     /// The node is shutting down.
     ShuttingDown,
     /// No other node is available to take this group.
     NobodyToTake(GroupId),
-    /// This node is not able to run this group (a failed start, no carrier, not in its list).
+    /// This node cannot run the group: a start failed, there is no carrier, or the group does not
+    /// list the node.
     NotAble(GroupId),
     /// The preferred node of this group is not available.
     PreferredAway(GroupId),
@@ -302,7 +303,7 @@ pub enum Refusal {
     /// Under `majority`, [`Command::ConfirmDead`] is only accepted until the voter list is in
     /// force.
     WordDoesNotCount,
-    /// No key of this number is accepted here.
+    /// This node does not accept a key with the given number.
     NoSuchKey(u8),
 }
 
@@ -317,14 +318,14 @@ pub enum Output {
     Stop {
         /// The group.
         group: GroupId,
-        /// The number the report must carry.
+        /// The job id, which the caller must return with the result.
         job: JobId,
     },
     /// Find out which of the group's resources are running, without changing them.
     Probe {
         /// The group.
         group: GroupId,
-        /// The number the report must carry.
+        /// The job id, which the caller must return with the result.
         job: JobId,
     },
     /// Send the first `len` bytes of the frame buffer on every one of these links.
@@ -338,7 +339,7 @@ pub enum Output {
     Start {
         /// The group.
         group: GroupId,
-        /// The number the report must carry.
+        /// The job id, which the caller must return with the result.
         job: JobId,
     },
     /// Start or stop probing the reference hosts and the addresses of `groups` (RFC 5227). Send the
@@ -351,11 +352,12 @@ pub enum Output {
         /// The interval between probes.
         every: Duration,
     },
-    /// Switch a node's power off, confirm it, then on. Answered by [`Input::Fenced`].
+    /// Switch a node off, confirm that it is off, then switch it on again. Answered by
+    /// [`Input::Fenced`].
     Fence {
         /// The target node.
         node: NodeId,
-        /// The number the report must carry.
+        /// The job id, which the caller must return with the result.
         request: JobId,
     },
     /// The progress of an [`Input::Power`] request.
@@ -375,7 +377,7 @@ pub enum Output {
     /// [`Cluster::longest_lease`]: crate::Cluster::longest_lease
     /// [`Cluster::leases_settled`]: crate::Cluster::leases_settled
     Note {
-        /// The number the answer must carry.
+        /// The job id, which the caller must return with the answer.
         number: JobId,
     },
     /// Announce the group's addresses again, because a second owner appeared or has gone.
@@ -397,7 +399,7 @@ pub enum Output {
     /// Another machine used this node's name and is now gone. Keep the saved state, and restart
     /// with a new incarnation.
     Renew,
-    /// Everything is stopped and the goodbye is sent: the program may end.
+    /// All groups are stopped and the goodbye frame is sent, so the program may exit.
     Exit,
     /// Copy the running group's files to its next owner. Answered by [`Input::Copied`]. Later
     /// changes are copied as part of [`Output::Stop`].
@@ -406,7 +408,7 @@ pub enum Output {
         group: GroupId,
         /// The next owner.
         to: NodeId,
-        /// The number the answer must carry.
+        /// The job id, which the caller must return with the answer.
         job: JobId,
     },
     /// Apply a cluster-wide order to this node's resources.
@@ -431,10 +433,10 @@ pub enum Watchdog {
 #[cfg_attr(feature = "defmt", derive(defmt::Format))]
 #[cfg_attr(feature = "_record", derive(serde::Serialize, serde::Deserialize))]
 pub enum Event {
-    // A node, or a witness.
+    // Events about a node or witness.
     /// A node's frames have begun to arrive, but do not echo ours yet.
     NodeSeen(NodeId),
-    /// A node is alive: both directions are proven.
+    /// A node is alive: frames are known to pass in both directions.
     NodeAlive(NodeId),
     /// A node's heartbeat is late. The duration is the length of the silence.
     NodeLate(NodeId, Duration),
@@ -442,9 +444,9 @@ pub enum Event {
     NodeDead(NodeId, Duration),
     /// A node does not receive our frames, although we receive its frames.
     NodeDeaf(NodeId),
-    /// A node said goodbye: it runs nothing.
+    /// A node announced its shutdown after stopping all its groups.
     NodeLeft(NodeId),
-    /// A node's daemon restarted and named its predecessor.
+    /// A node's daemon restarted and named the previous incarnation as its predecessor.
     NodeRestarted(NodeId),
     /// A node's configuration differs from ours.
     ConfigurationDiffers(NodeId),
@@ -460,9 +462,9 @@ pub enum Event {
     Fencing(NodeId),
     /// A node will be fenced after this delay if it stays silent. The delay lets it fence first.
     FenceWaits(NodeId, Duration),
-    /// A fence failed; it is tried again.
+    /// Fencing a node failed and will be retried.
     FenceFailed(NodeId),
-    /// A silent node cannot be fenced: it was not seen since this machine's start.
+    /// A silent node cannot be fenced, because it has not been seen since this machine booted.
     FenceUnseen(NodeId),
     /// A fence confirmation was ignored, because the node has returned in the meantime.
     FenceLate(NodeId),
@@ -470,10 +472,10 @@ pub enum Event {
     Proven(NodeId, Proof),
     /// A node that was reported as off turned out to be running.
     Refuted(NodeId, Proof),
-    // One link to one node.
+    // Events about a link to a peer.
     /// A peer's link changed its two-way state.
     PeerLink(NodeId, LinkId, LinkState),
-    // One of this node's links.
+    // Events about a local link.
     /// One of our links was opened.
     LinkUp(LinkId),
     /// One of our links was lost.
@@ -485,23 +487,23 @@ pub enum Event {
     /// While a peer is missing, frames arrive with our key but another cluster name.
     OtherCluster(LinkId, Stranger),
     // A group.
-    /// This node claims a group, for this reason.
+    /// This node is claiming a group, for the given reason.
     Claim(GroupId, Term, Reason),
     /// A claim was withdrawn, because another node's ranked higher or it got no majority.
     ClaimWithdrawn(GroupId),
-    /// This node starts a group.
+    /// This node is starting a group.
     Starting(GroupId, Term),
-    /// This node runs a group.
+    /// A group is now running on this node.
     Running(GroupId, Term),
     /// A restarted daemon found its group running and keeps it.
     Adopted(GroupId, Term),
-    /// A restarted daemon found its group running in part, and starts the rest.
+    /// A restarted daemon found its group partly running, and is starting the remaining resources.
     Completing(GroupId, Term),
-    /// This node stops a group, for this reason.
+    /// This node is stopping a group, for the given reason.
     Stopping(GroupId, StopReason),
     /// This node has stopped a group and released it.
     Released(GroupId),
-    /// A group was stopped by hand (true), or may run again.
+    /// A group was stopped manually (true), or is allowed to run again (false).
     ByHand(GroupId, bool),
     /// A start failed on this node.
     StartFailed(GroupId),
@@ -513,10 +515,12 @@ pub enum Event {
     NobodyAble(GroupId),
     /// A silent node is not presumed dead, for this reason.
     HeldBack(GroupId, NodeId, Doubt),
-    /// Two nodes owned a group: the rival, the winner's term, and how long each has owned it.
+    /// Two nodes owned a group at the same time. Contains the group, the other owner, the winner's
+    /// term, and how long each node has owned the group.
     Rival(GroupId, NodeId, Term, Held),
-    // This node itself.
-    /// `initial dead` is over, or all nodes were seen: claims are made from now on.
+    // Events about this node.
+    /// This node may now claim groups, because `initial dead` has elapsed or all nodes have been
+    /// seen.
     Ready,
     /// All nodes have confirmed the voter list, so it is in force.
     InForce,
@@ -544,7 +548,7 @@ pub enum Event {
 pub enum Subject {
     /// A node, or a witness.
     Node(NodeId),
-    /// One link to one node.
+    /// A link to a specific peer.
     Path(NodeId, LinkId),
     /// One of this node's links.
     Link(LinkId),
@@ -555,7 +559,7 @@ pub enum Subject {
 }
 
 impl Event {
-    /// What it is about.
+    /// Returns the node, link or group that the event is about.
     pub const fn subject(self) -> Subject {
         match self {
             Event::NodeSeen(node)
@@ -611,7 +615,7 @@ impl Event {
     }
 }
 
-/// How long two nodes have owned a group.
+/// How long each of two conflicting owners has owned a group.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 #[cfg_attr(feature = "defmt", derive(defmt::Format))]
 #[cfg_attr(feature = "_record", derive(serde::Serialize, serde::Deserialize))]
@@ -627,7 +631,7 @@ pub struct Held {
 #[cfg_attr(feature = "defmt", derive(defmt::Format))]
 #[cfg_attr(feature = "_record", derive(serde::Serialize, serde::Deserialize))]
 pub enum Doubt {
-    /// Somebody still answers for an address of the group.
+    /// Another machine still responds on one of the group's addresses.
     Answers,
     /// This node reaches fewer references (first value) than the silent node did (second value). If
     /// that node was never heard, both are 0.
@@ -643,7 +647,7 @@ pub enum Doubt {
 pub struct Stranger {
     /// Its number in its own voter list.
     pub node: NodeId,
-    /// Hash of the name of its cluster.
+    /// Hash of the sender's cluster name.
     pub tag: u32,
     /// Whether it has our voter list, so that `node` is also valid here.
     pub same_voters: bool,
@@ -668,9 +672,9 @@ pub struct Trial {
 #[cfg_attr(feature = "defmt", derive(defmt::Format))]
 #[cfg_attr(feature = "_record", derive(serde::Serialize, serde::Deserialize))]
 pub enum Proof {
-    /// Its power was off.
+    /// A fence device confirmed that the node's power was off.
     Fence,
-    /// It said goodbye.
+    /// The node announced its shutdown with a goodbye frame.
     Goodbye,
     /// An administrator confirmed it.
     Word,
@@ -681,11 +685,11 @@ pub enum Proof {
 #[cfg_attr(feature = "defmt", derive(defmt::Format))]
 #[cfg_attr(feature = "_record", derive(serde::Serialize, serde::Deserialize))]
 pub enum Reason {
-    /// Nobody owns it, and this node is the best placed.
+    /// The group has no owner, and this node ranks highest.
     Free,
-    /// Its owner is dead.
+    /// The group's owner is dead.
     OwnerDead(NodeId),
-    /// Its owner handed it over.
+    /// The owner released the group in a switchover.
     HandedOver,
 }
 
@@ -696,27 +700,27 @@ pub enum Reason {
 pub enum StopReason {
     /// The lease has expired or is about to.
     LeaseOver,
-    /// Another node owns it by a higher term.
+    /// Another node owns the group with a higher term.
     Rival(NodeId),
-    /// Another node is better connected.
+    /// Another node has better network connectivity.
     Connected,
-    /// It goes to a node that is better placed.
+    /// The group is moving to a higher-ranked node.
     HandOver,
     /// A start failed.
     StartFailed,
-    /// It was found partly running, or running without a lease, when the daemon started.
+    /// At daemon start-up, the group was found partly running, or running without a lease.
     Leftover,
     /// The daemon is shutting down.
     Shutdown,
-    /// A stop that failed is tried again.
+    /// A failed stop is being retried.
     Again,
     /// An administrator has stopped it on all nodes.
     ByHand,
-    /// A machine that may be the other node has its address, too.
+    /// Another machine, possibly the peer, is also using the group's address.
     Contested,
     /// A resource has failed too often here.
     Failing,
-    /// A condition that it needs is bad here.
+    /// A condition that the group needs is bad on this node.
     Unsuited,
     /// The given node has a better copy of its files.
     BetterFiles(NodeId),
@@ -740,17 +744,17 @@ pub struct Deadline {
 #[cfg_attr(feature = "defmt", derive(defmt::Format))]
 #[cfg_attr(feature = "_record", derive(serde::Serialize, serde::Deserialize))]
 pub enum Timer {
-    /// The next heartbeat is to be sent.
+    /// The next heartbeat is due.
     Heartbeat,
-    /// A node becomes late or dead, or a link silent.
+    /// A node becomes late or dead, or a link times out.
     Silence,
     /// `initial dead` ends.
     InitialDead,
-    /// A lease ends, or a grant.
+    /// A lease or grant expires.
     Lease,
     /// A fence or a reset of this node is due.
     Fence,
-    /// A group may fail back, or a failure is forgotten.
+    /// A group may fail back, or a recorded failure expires.
     Placement,
 }
 
@@ -761,13 +765,13 @@ pub enum NodeState {
     /// Never heard.
     #[default]
     Unknown,
-    /// Heard, but it does not hear us (yet).
+    /// The peer's frames arrive, but it is not receiving ours.
     Seen,
-    /// Heard both ways within `warn`.
+    /// Frames have passed in both directions within the `warn` time.
     Alive,
-    /// Alive, but silent for `warn`.
+    /// Alive, but silent for at least the `warn` time.
     Late,
-    /// Silent for `dead`.
+    /// Silent for at least the `dead` time.
     Dead,
     /// Said goodbye.
     Left,
@@ -781,7 +785,7 @@ pub enum LinkState {
     /// No frames arrive.
     #[default]
     Down,
-    /// One direction only.
+    /// Frames pass in one direction only.
     OneWay,
     /// Both directions.
     Up,
@@ -796,13 +800,13 @@ pub enum Phase {
     Unknown,
     /// None of its resources is running.
     Stopped,
-    /// It is being started.
+    /// The group is being started.
     Starting,
     /// It runs.
     Running,
-    /// It is being stopped.
+    /// The group is being stopped.
     Stopping,
-    /// It could not be stopped.
+    /// The group could not be stopped.
     Blocked,
 }
 
@@ -817,7 +821,7 @@ pub struct Status {
     pub me: NodeId,
     /// Its incarnation.
     pub incarnation: Incarnation,
-    /// Claims may be made: `initial dead` is over or all nodes were seen.
+    /// This node may claim groups, because `initial dead` has elapsed or all nodes have been seen.
     pub ready: bool,
     /// This node is in standby.
     pub standby: bool,
@@ -829,15 +833,15 @@ pub struct Status {
     pub groups: [GroupStatus; GROUPS_MAX],
     /// Which of our links can carry frames.
     pub links_up: LinkSet,
-    /// References that this node reaches.
+    /// The number of reference hosts that this node can reach.
     pub references: u8,
-    /// The list of voters is in force.
+    /// All nodes have confirmed the voter list, so it is in force.
     pub in_force: bool,
     /// The last attempt to save the state failed.
     pub unsaved: bool,
     /// The number of the key used for sending.
     pub key: u8,
-    /// The latest trial of a key.
+    /// The most recent key test.
     pub trial: Option<Trial>,
     /// The last sender that had our key but another cluster name.
     pub stranger: Option<Stranger>,
@@ -852,21 +856,21 @@ pub struct Status {
 pub struct NodeStatus {
     /// Its state.
     pub state: NodeState,
-    /// Silence since its last fresh frame.
+    /// The time since the node's last fresh frame.
     pub silence: Duration,
-    /// It says that it is in standby.
+    /// The node reports that it is in standby.
     pub standby: bool,
-    /// Its configuration differs from ours.
+    /// The node's configuration differs from ours.
     pub differs: bool,
-    /// It has another list of voters.
+    /// The node's voter list differs from ours.
     pub other_voters: bool,
     /// Its active groups that are missing from our configuration, from index 0 on.
     pub besides: [NameHash; GROUPS_MAX],
-    /// References that it reaches, or reached when it was heard last.
+    /// The number of reference hosts that the node could reach, as last reported.
     pub references: u8,
-    /// It is certainly off.
+    /// The proof that the node is off, if any.
     pub proof: Option<Proof>,
-    /// It is being fenced.
+    /// The node is being fenced.
     pub fencing: bool,
     /// Its fence device reported it as off while it was running.
     pub lied: bool,
@@ -874,24 +878,24 @@ pub struct NodeStatus {
     pub elsewhere: bool,
     /// Its frames have been arriving for a long time without ever echoing ours.
     pub deaf: bool,
-    /// Two machines send under its name.
+    /// Two machines are sending frames under the node's name.
     pub twins: bool,
     /// When a frame in its name last failed authentication.
     pub unsealed: Option<Instant>,
-    /// It was seen since this machine's start: it may be fenced.
+    /// The node has been seen since this machine booted, so it may be fenced.
     pub seen: bool,
-    /// The number of the key that its last frame was sealed with.
+    /// The number of the key that sealed the node's last frame.
     pub key: Option<u8>,
     /// Its health report, if it is a microcontroller witness.
     pub board: Option<Health>,
-    /// Its links to us.
+    /// The status of each link to the node.
     pub links: [PeerLink; LINKS_MAX],
 }
 
-/// One link to one peer.
+/// The status of a link to a peer.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct PeerLink {
-    /// Its two-way state.
+    /// The link's two-way state.
     pub state: LinkState,
     /// The state is not reliable yet, because the nodes have just met or one direction lags.
     pub fresh: bool,
@@ -904,7 +908,7 @@ pub struct PeerLink {
 pub struct GroupStatus {
     /// Whether its clients are served.
     pub health: GroupHealth,
-    /// Who owns it: the node with a claim, a phase other than stopped, and the highest term.
+    /// The group's owner: the node with a claim, a phase other than stopped, and the highest term.
     pub owner: Option<NodeId>,
     /// Its phase on the owner, or on this node if there is no owner.
     pub phase: Phase,
@@ -912,27 +916,28 @@ pub struct GroupStatus {
     pub local: Phase,
     /// The current or latest term.
     pub term: Term,
-    /// What is left of this node's lease, if it holds one.
+    /// The time remaining on this node's lease, if it holds one.
     pub lease_left: Option<Duration>,
     /// The time until this node votes again, after a start without saved state.
     pub blind_left: Option<Duration>,
     /// It failed to start here. This node retries only on command, or when the failure expires.
     pub failed_here: bool,
-    /// Why it is not taken from a silent node.
+    /// The silent node from which the group is not being taken over, and the reason.
     pub held_back: Option<(NodeId, Doubt)>,
-    /// It was moved by hand and does not fail back on its own.
+    /// The group was moved manually and does not fail back automatically.
     pub pinned: bool,
     /// An administrator has stopped it.
     pub by_hand: bool,
     /// The nodes that released it after a failed stop. It may still be running there.
     pub left: NodeSet,
-    /// This node could serve its clients (carrier of its addresses' interfaces).
+    /// This node could serve the group's clients. For example, the group's interfaces must have a
+    /// carrier.
     pub able: bool,
-    /// A resource of it fails again and again here.
+    /// One of the group's resources keeps failing on this node.
     pub failing: bool,
-    /// A condition that it needs is bad here.
+    /// A condition that the group needs is bad on this node.
     pub unsuited: bool,
-    /// Nodes that could own it now, as far as this node knows.
+    /// The nodes that could own the group now, as far as this node knows.
     pub candidates: NodeSet,
     /// A live peer configures it differently.
     pub varies: bool,
@@ -953,7 +958,7 @@ pub struct Counters {
     pub fresh: u64,
     /// Duplicate or out-of-order frames. They only show that their link works.
     pub doubled: u64,
-    /// Authentic frames that do not echo anything we sent lately.
+    /// Authentic frames that do not echo any of our recent frames.
     pub stale: u64,
     /// Frames with an invalid length or version.
     pub malformed: u64,
@@ -961,9 +966,10 @@ pub struct Counters {
     pub foreign: u64,
     /// Frames that used an unknown key or failed authentication.
     pub unsealed: u64,
-    /// Authentic, but the body could not be read: another version of Latido.
+    /// Authentic frames whose body could not be decoded, which indicates a different Latido
+    /// version.
     pub unreadable: u64,
-    /// Authentic frames in our own name: a loop, or a clone.
+    /// Authentic frames that name this node as the sender, caused by a loop or a cloned node.
     pub own: u64,
     /// Frames of an incarnation that has been replaced.
     pub replaced: u64,

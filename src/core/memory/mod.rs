@@ -153,7 +153,7 @@ fn write_placements(entries: impl Iterator<Item = KeptPlacement>, out: &mut [u8]
     })
 }
 
-/// Groups whose start was under way.
+/// The groups that were starting when the state was saved.
 type Starting = Vec<NameHash, GROUPS_MAX>;
 
 fn contents_digest(config: &Config, id: GroupId) -> NameHash {
@@ -205,7 +205,7 @@ impl MemoryWriter<'_> {
             groups: self.config.group_ids().zip(self.config.names()).map(remembered).collect(),
         };
         let len = postcard::to_slice(&memory, out).ok()?.len();
-        // What follows is unknown to earlier versions: they ignore it.
+        // Earlier versions ignore the following fields.
         let len = len + postcard::to_slice(&self.wishes(), out.get_mut(len..)?).ok()?.len();
         let starting = self.config.group_ids().zip(self.config.names());
         let starting = starting.filter(|(id, _)| self.groups.get(*id).phase() == Phase::Starting);

@@ -62,7 +62,7 @@ impl MemoryWriter<'_> {
             let target = self.placement.wish(id);
             let declined = target.target.is_some_and(|node| node != self.config.me);
             let wish = StoredOrders { stops: self.groups.get(id).stops(), declined };
-            // Cannot fail: there are as many places as groups.
+            // Cannot fail: the capacity is the maximum number of groups.
             if wish != StoredOrders::default() {
                 let _ = wishes.groups.push((settings.name, wish));
             }

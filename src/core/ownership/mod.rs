@@ -289,8 +289,8 @@ impl OwnershipRules<'_> {
 
     fn claim(&mut self, id: GroupId) {
         let (now, me) = (self.now, self.config.me);
-        // Two nodes that boot without hearing each other both claim. The preferred one takes a
-        // higher term, so that it wins when they meet: the group would return to it in any case.
+        // If two nodes boot without contact, both claim the group. Give the preferred node a higher
+        // term so that it wins once they connect, since the group would fail back to it anyway.
         let returns = self.config.groups.get(id.index()).is_some_and(|group| group.failback);
         let first = returns && self.config.prefer(id).first() == Some(&me);
         let first = first && self.config.rule.presumes_death() && !self.cx().peers.has_met();

@@ -23,7 +23,7 @@ use heapless::Vec;
 /// Bytes of the configuration's text per frame; slow heartbeats carry more.
 const TEXT_PER_FRAME: usize = 96;
 const TEXT_PER_SLOW_FRAME: usize = 384;
-/// From this interval on heartbeats are slow.
+/// The shortest heartbeat interval that counts as slow.
 const SLOW: Duration = Duration::from_millis(500);
 
 /// The state of one of the sender's groups, as given in a frame.
@@ -57,7 +57,7 @@ pub(super) struct ConfigTextPiece {
 #[derive(Clone, Debug, Default)]
 #[cfg_attr(feature = "_record", derive(serde::Serialize, serde::Deserialize))]
 pub(super) struct PeerConfigs {
-    /// Nodes whose latest frame showed another configuration than ours.
+    /// The nodes whose latest frame reported a configuration different from ours.
     pub(super) another: NodeSet,
     /// The details for those nodes.
     pub(super) theirs: [PeerConfig; VOTERS_MAX],
@@ -82,15 +82,15 @@ pub(super) struct PeerConfig {
     references: u32,
     /// The outlines received so far.
     groups: Vec<(NameHash, GroupOutline), GROUPS_MAX>,
-    /// How many groups it has.
+    /// The number of groups in the peer's configuration.
     count: usize,
-    /// Our groups that it has, too.
+    /// Our groups that are also in the peer's configuration.
     lists: GroupSet,
     /// The groups in `lists` that are configured identically there.
     same: GroupSet,
-    /// Our groups of which a resource certainly runs there under another name.
+    /// Our groups with a resource that is known to run on the peer in a differently named group.
     runs: GroupSet,
-    /// Our groups of which a resource may be there under another name.
+    /// Our groups with a resource that may be active on the peer in a differently named group.
     holds: GroupSet,
     /// Like `holds`, but the peer has only claimed the other group so far.
     claims: GroupSet,
@@ -113,7 +113,7 @@ impl PeerConfig {
         for (group, outline) in named {
             match self.groups.iter_mut().find(|known| known.0 == group.name) {
                 Some(known) => known.1 = outline.clone(),
-                // Cannot fail: no frame shows more groups than there are places.
+                // Cannot fail: the capacity is the maximum number of groups in a frame.
                 None => _ = self.groups.push((group.name, outline.clone())),
             }
         }
@@ -232,7 +232,7 @@ impl PeerPresence<'_> {
         !ours.contains(&tail.name) && !knows_us
     }
 
-    /// Whether the latest frame of `node` showed another configuration than ours.
+    /// Whether the latest frame from `node` reported a configuration different from ours.
     fn shows_another(&self, node: NodeId) -> bool {
         self.table.configs.another.contains(node)
     }
@@ -283,7 +283,7 @@ impl PeerPresence<'_> {
         self.shows_another(node) && self.table.configs.theirs[node.index()].dead == Duration::ZERO
     }
 
-    /// Silence after which `node` is late.
+    /// How long `node` may be silent before it is considered late.
     pub(super) fn warn(&self, node: NodeId) -> Duration {
         let theirs = self.table.configs.theirs[node.index()].interval.times(2);
         if self.shows_another(node) {

@@ -26,7 +26,7 @@ pub(super) struct ForeignFrames {
     pub(super) last: Option<Stranger>,
     clusters: RepeatCounter,
     next: Instant,
-    /// Another machine's frames in our name.
+    /// Counts the frames that another machine sent under our name.
     namesakes: RepeatCounter,
     /// The link and time of the last undecryptable frame in each node's name.
     unsealed: [Option<(LinkId, Instant)>; VOTERS_MAX],

@@ -16,7 +16,7 @@ use crate::peers::presence::PeerPresence;
 use crate::peers::{PeerContext, PeerTable};
 use crate::time::{Duration, Instant};
 
-/// Links whose other end has hung up, and when.
+/// For each link, the time at which the other end hung up, if it has.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
 #[cfg_attr(feature = "_record", derive(serde::Serialize, serde::Deserialize))]
 pub(super) struct HungUp([Option<Instant>; LINKS_MAX]);
@@ -43,7 +43,7 @@ pub(super) struct Unanswered {
     until: Instant,
     /// The silence after which it then counts as dead.
     warn: Duration,
-    /// The links on which it can answer: never empty.
+    /// The links on which the peer can answer. Never empty.
     on: LinkSet,
 }
 

@@ -42,7 +42,7 @@ pub(super) struct UnprovenSenders(Vec<UnprovenSender, VOICES_MAX>);
 impl UnprovenSenders {
     /// Notes an authentic but unproven frame. `there`: its sender qualifies as an heir.
     pub(super) fn hear(&mut self, header: &Header, there: bool, now: Instant, dead: Duration) {
-        // A sequence number is the time of sending.
+        // The sequence number is also the send timestamp.
         let (incarnation, at) = (header.incarnation, (Instant::from_micros(header.sequence), now));
         let heir = there || self.has_heir(now, dead);
         if let Some(sender) = self.0.iter_mut().find(|sender| sender.incarnation == incarnation) {
@@ -81,7 +81,7 @@ impl UnprovenSenders {
         self.0.iter().any(is_sending) && !on(Mutation::IgnoresHeirs)
     }
 
-    /// When an heir was heard last.
+    /// When the last frame from an heir (see the module documentation) arrived.
     pub(super) fn heir_heard_at(&self) -> Option<Instant> {
         self.0.iter().filter(|sender| sender.heir).map(|sender| sender.newest.1).max()
     }
@@ -91,7 +91,8 @@ impl UnprovenSenders {
         self.0.iter().filter(|sender| sender.heir).map(|sender| sender.until(dead)).max()
     }
 
-    /// Since when unproven frames have come without a break, if they still come.
+    /// The start of the current uninterrupted run of unproven frames, or `None` if they have
+    /// stopped.
     fn since(&self, now: Instant, dead: Duration) -> Option<Instant> {
         let is_sending = |sender: &&UnprovenSender| now < sender.until(dead);
         self.0.iter().filter(is_sending).map(|sender| sender.since).min()
@@ -102,7 +103,7 @@ impl UnprovenSenders {
         self.since(now, dead).is_some()
     }
 
-    /// When the last unproven incarnation counts as silent, if nothing more is heard.
+    /// The time by which all unproven incarnations time out, unless more frames arrive.
     pub(super) fn until(&self, dead: Duration) -> Option<Instant> {
         self.0.iter().map(|sender| sender.until(dead)).max()
     }

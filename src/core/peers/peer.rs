@@ -48,7 +48,7 @@ pub(super) struct Path {
 pub(super) struct Replaced {
     incarnation: Incarnation,
     since: Instant,
-    /// Its newest sequence number.
+    /// The latest sequence number accepted from the peer.
     sequence: u64,
 }
 
@@ -63,7 +63,7 @@ pub(super) struct Namesake {
     gone: bool,
 }
 
-/// The present frame's echo of us.
+/// The echo of one of our frames, taken from the frame being processed.
 #[derive(Clone, Copy, Debug)]
 struct Echo {
     sequence: u64,
@@ -71,29 +71,31 @@ struct Echo {
     links: LinkSet,
 }
 
-/// One other voter.
+/// The state of another voter, as known to this node.
 #[derive(Clone, Debug, Default)]
 #[cfg_attr(feature = "_record", derive(serde::Serialize, serde::Deserialize))]
 pub(crate) struct Peer {
-    /// The incarnation that proved itself last.
+    /// The most recent incarnation that was verified by a fresh echo.
     incarnation: Option<Incarnation>,
     /// The body of its last accepted frame.
     body: Body,
-    /// Its newest sequence number.
+    /// The latest sequence number accepted from the peer.
     sequence: u64,
-    /// When its heartbeat wire changed last.
+    /// When the peer's heartbeat wire last toggled.
     beat: Option<Instant>,
-    /// It said goodbye.
+    /// The peer announced its shutdown with a goodbye frame.
     left: bool,
     /// The last reported state.
     reported: NodeState,
     /// When its last accepted frame arrived.
     heard_at: Instant,
-    /// When its last fresh frame came: it was there, and heard us.
+    /// When the last fresh frame arrived. Such a frame shows that the peer is running and receives
+    /// our frames.
     pub(super) fresh_at: Option<Instant>,
-    /// When its last timely frame came: it was there, and perhaps did not hear us.
+    /// When the last timely frame arrived. Such a frame shows that the peer is running, but not
+    /// that it still receives our frames.
     pub(super) timely_at: Option<Instant>,
-    /// The newest sequence number of ours that it has echoed.
+    /// Our highest sequence number that the peer has echoed.
     echoed: u64,
     pub(super) paths: [Path; LINKS_MAX],
     pub(super) hears_us_on: LinkSet,
@@ -104,7 +106,7 @@ pub(crate) struct Peer {
     /// It was reported as not hearing us.
     pub(super) reported_deaf: bool,
     pub(super) replaced: Deque<Replaced, REPLACED_MAX>,
-    /// When its present incarnation proved itself.
+    /// When the peer's current incarnation was verified.
     renewed_at: Option<Instant>,
     /// When a replaced incarnation last sent a timely frame.
     pub(super) twin_at: Option<Instant>,
@@ -115,7 +117,7 @@ pub(crate) struct Peer {
     key: Option<u8>,
     /// The key of its last frame.
     pub(super) latest_key: u8,
-    /// It has hung up, and has not answered since.
+    /// Set if the peer has hung up and has not answered since.
     pub(super) unanswered: Option<Unanswered>,
     /// The status of a witness's board.
     pub(super) board: Option<Health>,
@@ -326,7 +328,7 @@ impl Peer {
         self.namesake.is_some_and(|known| known.gone && now.since(known.at) < dead)
     }
 
-    /// Whether two machines were heard under its name within `span`.
+    /// Whether two machines have sent frames under the peer's name within the last `span`.
     pub(super) fn has_twin(&self, now: Instant, span: Duration) -> bool {
         self.twin_at.is_some_and(|at| now.since(at) < span)
     }
@@ -399,7 +401,7 @@ impl Peer {
         self.unproven = UnprovenSenders::default();
     }
 
-    /// Remembers an unproven incarnation, so that our frames answer it and it can prove itself.
+    /// Records an unproven incarnation, so that our frames echo it and it can be verified.
     fn consider(&mut self, check: &FreshnessCheck, header: &Header, link: LinkId) -> Freshness {
         let candidate = Candidate {
             incarnation: header.incarnation,
@@ -452,7 +454,7 @@ impl Peer {
         [proven, unproven]
     }
 
-    /// The links on which it was heard less than `dead` ago.
+    /// The links on which a frame from the peer arrived less than `dead` ago.
     pub(super) fn heard_on(&self, now: Instant, dead: Duration) -> LinkSet {
         let recent = |link: &LinkId| {
             self.paths[link.index()].heard.is_some_and(|heard| now.since(heard) < dead)
@@ -472,19 +474,19 @@ impl Peer {
         timely && !self.left && !self.is_given_up(now)
     }
 
-    /// Whether an incarnation that has proven nothing was heard less than `dead` ago.
+    /// Whether a frame from an unproven incarnation arrived less than `dead` ago.
     pub(super) fn is_candidate(&self, now: Instant, dead: Duration) -> bool {
         self.candidates.iter().flatten().any(|known| now.since(known.at) < dead)
     }
 
-    /// Whether it said that it hears `node`, less than `dead` ago.
+    /// Whether the peer, according to its last frame, has heard from `node` less than `dead` ago.
     pub(super) fn hears(&self, node: NodeId, now: Instant, dead: Duration) -> bool {
         let since = now.since(self.heard_at);
         let recent = |heard: &Heard| Duration::from_micros(heard.age) + since < dead;
         self.body.heard.iter().any(|heard| heard.node == node && recent(heard))
     }
 
-    /// Silence since its last fresh frame.
+    /// The time since the peer's last fresh frame.
     pub(super) fn silence(&self, now: Instant) -> Option<Duration> {
         self.fresh_at.map(|fresh| now.since(fresh))
     }
@@ -517,8 +519,9 @@ impl Peer {
         }
     }
 
-    /// When its state may change if nothing more is heard: it becomes late or dead, is no longer
-    /// timely, is given up after a hang-up, or its unproven incarnations are silent, too.
+    /// The times at which the peer's state may change if no more frames arrive: it becomes late or
+    /// dead, its last timely frame expires, the wait after a hang-up ends, or its unproven
+    /// incarnations time out.
     pub(super) fn deadlines(&self, warn: Duration, dead: Duration) -> [Option<Instant>; 6] {
         let fresh = self.fresh_at;
         let untimely = self.timely_at.map(|at| at + dead);
@@ -535,7 +538,7 @@ impl Peer {
         self.unproven.discount_stall(pause, now);
     }
 
-    /// The two-way state of a link; `slack`: how long a link may be silent.
+    /// The two-way state of a link. `slack` is how long the link may be silent.
     pub(super) fn link(&self, link: LinkId, now: Instant, slack: Duration) -> LinkState {
         let path = self.paths[link.index()];
         let heard = path.heard.is_some_and(|heard| now.since(heard) < slack);
@@ -549,7 +552,7 @@ impl Peer {
         }
     }
 
-    /// Round trip last measured on a link.
+    /// The last round-trip time measured on `link`.
     pub(super) fn rtt(&self, link: LinkId) -> Option<Duration> {
         self.paths[link.index()].rtt
     }

@@ -16,7 +16,8 @@ impl VoteTable {
     /// Whether this node may keep running the group.
     pub(crate) fn keeps(&self, cx: &GroupContext<'_>, id: GroupId) -> bool {
         match cx.config.rule {
-            // The node's own vote; under `assume-dead` a pause of `dead` voids it.
+            // Only the node's own vote is needed. Under `assume-dead`, a stall as long as `dead`
+            // invalidates that vote.
             Rule::AssumeDead | Rule::Fencing => self.has_own_vote(cx, id),
             // The stop must finish before the lease expires.
             Rule::Majority => {

@@ -24,15 +24,16 @@ use crate::wire::Header;
 pub(super) struct LongestLeases {
     /// The record at start-up.
     recalled: [Duration; GROUPS_MAX],
-    /// The longest one known.
+    /// The longest known lease of each group.
     longest: [Duration; GROUPS_MAX],
-    /// The longest one heard of or configured since this node's start, or since all agreed.
+    /// The longest lease received or configured since this node started, or since all nodes agreed
+    /// on the configuration.
     recent: [Duration; GROUPS_MAX],
     /// The record on disk.
     on_disk: [Duration; GROUPS_MAX],
     /// The record is from the present configuration, and will not shrink.
     settled: bool,
-    /// The nodes whose latest frame showed our configuration.
+    /// The nodes whose latest frame reported the same configuration as ours.
     agreeing: NodeSet,
     /// Since when all nodes have shown our configuration.
     agreed_since: Option<Instant>,
@@ -106,7 +107,7 @@ impl VoteTable {
         u32::try_from(longest.micros().div_ceil(1000)).unwrap_or(u32::MAX)
     }
 
-    /// The longest lease of `group` that we may have promised and forgotten.
+    /// The longest lease for `group` that this node may have granted before losing its saved state.
     pub(super) fn recalled_lease(&self, group: GroupId) -> Duration {
         self.leases.recalled[group.index()]
     }

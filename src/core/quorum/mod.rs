@@ -63,7 +63,7 @@ crate::snapshot::snapshot_fields! {
 pub(crate) struct Grant {
     pub(crate) node: NodeId,
     pub(crate) incarnation: Incarnation,
-    /// The claim frame that set the expiry.
+    /// The sequence number of the claim frame that set the expiry.
     sequence: u64,
     /// Number of that claim.
     number: u64,

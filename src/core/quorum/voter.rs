@@ -36,8 +36,8 @@ impl VoteTable {
         &self.ballots[id.index()].votes
     }
 
-    /// `node` has proven a new incarnation. It takes over the grants of the old one if it names
-    /// that one as its predecessor.
+    /// Handles a newly verified incarnation of `node`. It inherits the old incarnation's grants if
+    /// it names that incarnation as its predecessor.
     pub(crate) fn note_restart(
         &mut self,
         cx: &GroupContext<'_>,

@@ -25,7 +25,7 @@ pub(super) struct KeyTrial {
     at: Instant,
     sent: [u64; RECENT],
     opened: NodeSet,
-    /// A last answer may come until then.
+    /// The deadline for answers.
     until: Instant,
 }
 

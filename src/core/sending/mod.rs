@@ -100,7 +100,8 @@ impl FrameSchedule {
         Some(links)
     }
 
-    /// The links whose turn it is: a slow one carries every n-th heartbeat.
+    /// The links on which to send the current heartbeat. A slow link carries only every n-th
+    /// heartbeat.
     fn beat_links(&self, cx: &Context<'_>, links: LinkSet) -> LinkSet {
         let due = |link: &LinkId| {
             let every = cx.config.every.get(link.index()).copied().unwrap_or(1);

@@ -218,7 +218,8 @@ mod tests {
         found
     }
 
-    /// Lengths around the block size of COBS and at both ends, contents heavy in 0x00 and 0xFF.
+    /// Generates frames with many 0x00 and 0xFF bytes, and with lengths near the minimum, the COBS
+    /// block size and the maximum.
     fn frame() -> impl Strategy<Value = Vec<u8>> {
         let len = prop_oneof![
             1usize..64,
@@ -242,7 +243,7 @@ mod tests {
 
     #[test]
     fn the_encoding_is_stable() {
-        // CRC-32C of "123456789" is the catalogue's check value 0xE3069283.
+        // 0xE3069283 is the standard CRC-32C check value for "123456789".
         let line = encoded(b"123456789");
         let expected = [&[0, 14][..], b"123456789", &[0x83, 0x92, 0x06, 0xE3, 0]].concat();
         assert_eq!(line, expected);

@@ -4,11 +4,11 @@
 pub(crate) enum Freshness {
     /// New, and both directions work. `true`: the first such frame of its incarnation.
     Fresh(bool),
-    /// New and sent just now, but the peer no longer hears us.
+    /// New and recently sent, but the peer no longer receives our frames.
     Deaf,
-    /// A second copy, or overtaken by a newer one.
+    /// A duplicate, or received after a newer frame.
     Doubled,
-    /// No echo of ours, or an old one.
+    /// Echoes none of our frames, or only an old frame.
     Stale,
     /// From an incarnation that has not yet echoed a frame of ours.
     Unproven,
@@ -16,8 +16,8 @@ pub(crate) enum Freshness {
     Replaced,
     /// From a replaced incarnation, but sent just now: two machines have this name.
     Twin,
-    /// New, but it hears another incarnation in our place.
+    /// New, but echoes another incarnation that uses our name.
     HearsNamesake,
-    /// It echoes a frame that we have not sent: a copy of this node runs somewhere.
+    /// Echoes a frame that we have not sent, so a clone of this node is running.
     FromTheFuture,
 }

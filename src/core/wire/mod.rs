@@ -1,4 +1,4 @@
-//! The frame: a fixed header in the clear, a sealed `postcard` body.
+//! The frame format: a fixed plaintext header followed by a sealed `postcard` body.
 //!
 //! | bytes | header field (little endian) |
 //! |---|---|
@@ -33,7 +33,7 @@ pub const VERSION: u8 = 3;
 pub const HEADER_LEN: usize = 23;
 /// The length of the seal, the authentication tag at the end of a frame.
 pub const SEAL_LEN: usize = 16;
-/// Frames are at least this long.
+/// The minimum length of a frame.
 pub const FRAME_MIN: usize = HEADER_LEN + SEAL_LEN;
 /// The maximum length of a body.
 pub const BODY_MAX: usize = FRAME_MAX - FRAME_MIN;
@@ -52,7 +52,7 @@ pub struct Header {
     pub node: NodeId,
     /// Sender's incarnation.
     pub incarnation: Incarnation,
-    /// Sending time in µs of the sender's clock.
+    /// The send time on the sender's clock, in microseconds.
     pub sequence: u64,
 }
 
@@ -62,7 +62,7 @@ pub struct Header {
 pub enum DecodeError {
     /// Shorter than a header and a seal, or longer than [`FRAME_MAX`].
     Length,
-    /// Another version of the format.
+    /// The format version is not supported.
     Version,
     /// The node number is out of range.
     Node,
@@ -96,7 +96,7 @@ impl Header {
         })
     }
 
-    /// The header's bytes.
+    /// Encodes the header.
     pub fn encode(&self) -> [u8; HEADER_LEN] {
         let mut bytes = [0; HEADER_LEN];
         let (tag, node) = (self.tag.to_le_bytes(), u8::from(self.node));
@@ -124,7 +124,7 @@ pub struct Body {
     pub voters: u32,
     /// The previous incarnation in this boot, whose saved state the sender has restored.
     pub predecessor: Option<Incarnation>,
-    /// How many references the sender reaches.
+    /// The number of reference hosts that the sender can reach.
     pub references: u8,
     /// The longest lease that the sender knows may be in use, in ms. A witness waits this long
     /// after its start.
@@ -162,15 +162,15 @@ macro_rules! flags {
 }
 
 flags!(NodeFlags {
-    /// In standby: takes nothing while another node can.
+    /// The sender is in standby, and takes a group only if no other node can.
     standby, with_standby = 0;
-    /// Shutting down: takes nothing more.
+    /// The sender is shutting down, and takes no more groups.
     leaving, with_leaving = 1;
-    /// Everything is stopped; this is the last frame.
+    /// The sender has stopped all its groups, and this is its last frame.
     goodbye, with_goodbye = 2;
-    /// Claims may be made.
+    /// The sender may claim groups.
     ready, with_ready = 3;
-    /// The sender is a witness: it votes, and owns nothing.
+    /// The sender is a witness, which votes but owns no groups.
     witness, with_witness = 4;
     /// The frame is from a link test. It is echoed, but does not count as a heartbeat.
     testing, with_testing = 5;
@@ -192,7 +192,7 @@ pub struct Heard {
     pub node: NodeId,
     /// Its incarnation.
     pub incarnation: Incarnation,
-    /// Its newest sequence number.
+    /// The latest sequence number received from that node.
     pub sequence: u64,
     /// The time from the receipt of that frame to the sending of this one, in µs.
     pub age: u64,
@@ -209,7 +209,7 @@ pub struct GroupPart {
     pub phase: Phase,
     /// The sender's flags for the group.
     pub flags: GroupFlags,
-    /// Its claim, if it makes one.
+    /// The sender's claim to the group, if any.
     pub claim: Option<ClaimPart>,
     /// The highest term known to the sender.
     pub term: Term,
@@ -236,7 +236,7 @@ pub struct GroupFlags(u8);
 flags!(GroupFlags {
     /// The sender asks the owner to release the group to it.
     wanted, with_wanted = 0;
-    /// The group was moved by hand: no failback on its own.
+    /// The group was moved manually and does not fail back automatically.
     pinned, with_pinned = 1;
     /// A handicap ranks the sender below another node, so it takes the group only as a last resort.
     declined, with_declined = 2;
@@ -266,14 +266,14 @@ impl GroupFlags {
 pub struct ClaimPart {
     /// This frame's sequence number minus that of the claim's first frame.
     pub behind: u64,
-    /// The lease that it asks for, in µs.
+    /// The requested lease duration, in µs.
     pub lease: u64,
 }
 
 /// A grant of one group.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub enum GrantPart {
-    /// To nobody, or to the sender itself.
+    /// The sender has not granted its vote, or has granted it to itself.
     #[default]
     None,
     /// The short form: a grant to the incarnation in the first entry for `node` in [`Body::heard`].
@@ -289,7 +289,7 @@ pub enum GrantPart {
         node: NodeId,
         /// Its incarnation.
         incarnation: Incarnation,
-        /// The claim frame that set the expiry.
+        /// The sequence number of the claim frame that set the expiry.
         sequence: u64,
     },
 }
@@ -392,7 +392,8 @@ impl Body {
         self.grants = grants;
     }
 
-    /// The grant of `group`: node, incarnation and the claim frame that set the expiry.
+    /// The grant for `group`: the node, its incarnation, and the sequence number of the claim frame
+    /// that set the expiry.
     pub fn grant(&self, group: GroupId) -> Option<(NodeId, Incarnation, u64)> {
         match *self.grants.get(group.index())? {
             GrantPart::None => None,

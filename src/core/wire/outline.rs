@@ -22,9 +22,9 @@ const FEW: usize = 8;
 pub struct Outline {
     /// Hashes of the nodes' names, in order.
     pub nodes: Vec<NameHash, VOTERS_MAX>,
-    /// Digest of the references.
+    /// Digest of the reference hosts.
     pub references: u32,
-    /// One for each group, in the order of the settings.
+    /// The outline of each group, in configuration order.
     pub groups: Vec<GroupOutline, GROUPS_MAX>,
     /// The outline as text, for `status` on other nodes.
     #[cfg_attr(feature = "_record", serde(skip))]
@@ -34,7 +34,7 @@ pub struct Outline {
 /// The outline of one group.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct GroupOutline {
-    /// Digest of the nodes that may own it and of its resources, each in order.
+    /// Digest of the group's ordered lists of possible owners and of resources.
     #[serde(with = "postcard::fixint::le")]
     pub contents: u32,
     /// Its resources.
@@ -44,7 +44,7 @@ pub struct GroupOutline {
 /// A summary of a group's resources, for detecting that two groups share one.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub enum Parts {
-    /// A hash of each.
+    /// One hash per resource.
     Few(Vec<u16, FEW>),
     /// A 128-bit Bloom filter, for longer lists. It can report false overlaps.
     Many(#[serde(with = "postcard::fixint::le")] u128),
@@ -106,16 +106,16 @@ pub struct File<'a> {
     pub interval: u64,
     /// The sender's `dead`, in µs.
     pub dead: u64,
-    /// The number of its quorum rule.
+    /// The sender's quorum rule, encoded as a number.
     pub rule: u8,
-    /// Digest of its references.
+    /// Digest of the sender's reference hosts.
     #[serde(with = "postcard::fixint::le")]
     pub references: u32,
-    /// Hashes of its nodes' names, in order.
+    /// Hashes of the node names in the sender's configuration, in order.
     pub nodes: Vec<NameHash, VOTERS_MAX>,
     /// The index in the body of the first entry of `groups`.
     pub first: u8,
-    /// Some of its groups.
+    /// The outlines of some of the sender's groups.
     pub groups: Vec<GroupOutline, GROUPS_PER_FRAME>,
     /// A chunk of [`Outline::text`].
     #[serde(borrow)]

@@ -35,11 +35,11 @@ pub struct Keys {
     accepted: Vec<(u8, XChaCha20Poly1305), KEYS_MAX>,
 }
 
-/// Why a frame could not be opened.
+/// Why a frame could not be verified and decrypted.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[cfg_attr(feature = "defmt", derive(defmt::Format))]
 pub enum VerifyError {
-    /// None of our keys has its number.
+    /// The frame's key number matches none of our keys.
     UnknownKey,
     /// Authentication failed: the key differs, or the frame is corrupt or forged.
     Seal,
@@ -142,7 +142,7 @@ impl Keys {
         close(self.cipher(header.key)?, header, len, out)
     }
 
-    /// Whether the key of this number is accepted.
+    /// Whether the key with the given number is accepted.
     pub fn accepts(&self, number: u8) -> bool {
         self.cipher(number).is_some()
     }

@@ -10,7 +10,7 @@ use serde::{Deserialize, Serialize};
 pub struct Health {
     /// The firmware version.
     pub version: Version,
-    /// Seconds since it started.
+    /// Seconds since the board started.
     pub uptime: u32,
     /// The total number of starts, including this one.
     pub starts: u32,
@@ -42,7 +42,7 @@ impl fmt::Display for Version {
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[cfg_attr(feature = "defmt", derive(defmt::Format))]
 pub enum Cause {
-    /// Power came on.
+    /// The board was powered on.
     #[default]
     Power,
     /// A watchdog reset. Either the main loop hung, or a requested reset was not recorded as such.

@@ -93,7 +93,7 @@ pub struct Witness<const CLUSTERS: usize> {
     relays: Relays,
 }
 
-/// One key of one cluster.
+/// A cluster key.
 #[derive(Clone, Copy)]
 pub struct Key {
     /// Hash of the cluster's name.
@@ -104,12 +104,12 @@ pub struct Key {
     pub key: [u8; 32],
 }
 
-/// Why keys are refused.
+/// Why a set of keys was rejected.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum KeyError {
-    /// More clusters than this witness has tables for.
+    /// The keys belong to more clusters than this witness can serve.
     Clusters,
-    /// More than [`KEYS_MAX`] keys of one cluster.
+    /// A cluster has more than [`KEYS_MAX`] keys.
     Keys,
     /// Two keys of one cluster have the same number.
     Twice,
@@ -131,7 +131,7 @@ pub enum WitnessInput<'a> {
     Link {
         /// The link that changed.
         link: LinkId,
-        /// Whether it can carry frames now.
+        /// Whether the link can carry frames now.
         up: bool,
     },
 }
@@ -155,7 +155,7 @@ pub enum WitnessOutput {
 /// An event and its cluster.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Note {
-    /// The cluster's tag.
+    /// Hash of the cluster's name.
     pub tag: u32,
     /// What happened.
     pub event: WitnessEvent,
@@ -181,7 +181,7 @@ pub enum WitnessEvent {
     Unsealed(NodeId, LinkId),
     /// Another witness with the same name is answering under this voter number.
     Namesake(NodeId),
-    /// A node does not list this witness.
+    /// A node's configuration does not list this witness.
     NotListed(NodeId),
     /// The tables have no room for this node, or for one of its groups.
     Full(NodeId),

@@ -18,7 +18,7 @@ use serde::{Deserialize, Serialize};
 pub const RELAYS: usize = 2;
 /// The longest time that a node keeps running on stored charge after a cut.
 pub const SETTLE: Duration = Duration::from_millis(1_000);
-/// How long a node is without power.
+/// How long a node's power stays off after a cut.
 pub const DARK: Duration = Duration::from_millis(5_000);
 /// How long a node cannot be cut after power returns to the other one (`fence_hold`).
 pub const HOLD: Duration = Duration::from_millis(30_000);
@@ -80,7 +80,7 @@ impl SwitchAnswer {
 pub enum SwitchOutcome {
     /// The test succeeded: there is a relay for this node.
     Ready,
-    /// The relay is switched; the node may still run.
+    /// The relay has been switched, but the node may still be running.
     Cutting,
     /// The node is off.
     Off,
@@ -138,7 +138,7 @@ pub(super) struct Relays {
     fitted: bool,
     /// Whether power is sensed at each node.
     powered: [bool; RELAYS],
-    /// When the latest cut began.
+    /// When the latest power cut began.
     since: Option<Instant>,
     /// The index of the node that was cut last.
     cut: usize,

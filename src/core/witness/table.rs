@@ -66,11 +66,11 @@ pub(super) struct Voter {
     pub(super) node: NodeId,
     pub(super) address: Address,
     pub(super) incarnation: Incarnation,
-    /// Its newest sequence number.
+    /// The latest sequence number received from the node.
     pub(super) sequence: u64,
     /// When that frame arrived.
     pub(super) heard_at: Instant,
-    /// The newest of our sequence numbers that any of its incarnations echoed.
+    /// Our highest sequence number echoed by any incarnation of the node.
     pub(super) echoed: u64,
     pub(super) left: bool,
     pub(super) reported_alive: bool,
@@ -109,7 +109,7 @@ pub(super) struct WitnessGroup {
 pub(super) struct WitnessGrant {
     pub(super) node: NodeId,
     pub(super) incarnation: Incarnation,
-    /// The claim frame that set the expiry.
+    /// The sequence number of the claim frame that set the expiry.
     pub(super) sequence: u64,
     pub(super) until: Instant,
     /// Whether the node already owned the group when it sent the claim.
@@ -304,7 +304,7 @@ impl Table {
         FrameVerdict::Fresh
     }
 
-    /// Remembers an unproven incarnation, so that our frames answer it and it can prove itself.
+    /// Records an unproven incarnation, so that our frames echo it and it can be verified.
     fn add_candidate(
         &mut self,
         context: &FrameContext,
@@ -436,7 +436,7 @@ impl Table {
         events.push(Note::new(self.tag, WitnessEvent::Granted(grant.node, group, grant.until)));
     }
 
-    /// Whether our vote for any group is bound to the sender of a frame.
+    /// Whether the frame's sender holds an active grant from this witness for any group.
     pub(super) fn is_bound_to(&self, now: Instant, header: &Header) -> bool {
         let to = |grant: WitnessGrant| grant.holds(header.node, header.incarnation);
         self.groups.iter().any(|group| group.active_grant(now).is_some_and(to))

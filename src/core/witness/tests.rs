@@ -78,7 +78,7 @@ struct Scene {
     memories: [Option<Vec<u8>>; 2],
     witness: Option<Witness<1>>,
     runs: [bool; 2],
-    /// `cut[from][to]`: frames are lost.
+    /// Frames from `from` to `to` are dropped if `cut[from][to]` is set.
     cut: [[bool; 3]; 3],
     in_transit: Vec<(u64, usize, Vec<u8>)>,
     starts: Vec<(u64, usize)>,
@@ -89,7 +89,7 @@ struct Scene {
     last_incarnation: u64,
     /// The witness has a vote-only key.
     vote_only: bool,
-    /// What the witness has answered about the nodes' power.
+    /// The witness's answers to power switch requests.
     outcomes: Vec<super::power::SwitchOutcome>,
 }
 
@@ -354,7 +354,7 @@ fn nodes_that_see_only_the_witness_have_one_owner() {
     scene.isolate(0, 1, true);
     scene.run(30 * SECOND);
     assert_eq!((scene.runs, scene.starts.len()), ([true, false], 1));
-    // The owner loses the witness too: the other takes over, once the lease is over.
+    // Disconnect the owner from the witness too. The other node takes over when the lease expires.
     scene.isolate(0, W, true);
     scene.run(10 * SECOND);
     assert_eq!(scene.runs, [false, true]);
@@ -462,7 +462,7 @@ fn frames_are_small_and_only_sent_as_answers() {
     );
 }
 
-/// A hand-made node, with any list of voters.
+/// A fake node with an arbitrary voter list.
 struct Fake {
     node: NodeId,
     incarnation: Incarnation,
@@ -593,7 +593,7 @@ fn plaintexts(witness: &mut Witness<1>) -> Vec<(Header, Vec<u8>)> {
     answers
 }
 
-/// A witness whose blackout is over, and two nodes that it knows.
+/// Creates a witness that is past its start-up blackout, and two nodes connected to it.
 fn connected(voters: [u32; 2]) -> (Witness<1>, Fake, Fake) {
     let mut witness = witness(1, SECOND);
     let mut one = Fake::new(0, 10, voters[0]);
@@ -616,7 +616,7 @@ fn all_voter_lists_share_one_vote() {
         assert!(body.heard.iter().all(|heard| heard.incarnation == Incarnation(11)));
         assert_eq!(body.grant(GroupId::new(0).unwrap()), None);
     }
-    // The vote passes the moment it is free, without another frame.
+    // The other node gets the vote as soon as the grant expires, without sending another frame.
     let end = start + SECOND;
     assert_eq!(witness.deadline(), at(end));
     witness.handle(at(end), WitnessInput::Tick);

@@ -12,7 +12,7 @@ const COMMAND_SECONDS: u32 = 30;
 
 /// The daemon to report on.
 pub struct BugReportOptions {
-    /// Its runtime directory.
+    /// The daemon's runtime directory.
     pub runtime_dir: PathBuf,
     /// Its state directory.
     pub state_dir: PathBuf,

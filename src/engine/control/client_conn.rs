@@ -14,11 +14,12 @@ pub(super) enum ClientWait {
     Nothing,
     Snapshot(Instant),
     Reply(u32, Instant),
-    /// The end of a reload that stops or starts something: scripts may take long.
+    /// The completion of a reload that stops or starts resources. Their scripts may take a long
+    /// time.
     Change,
 }
 
-/// One client, and what it waits for.
+/// A client connection and the state of its pending request.
 pub(super) struct ClientConn {
     pub(super) stream: UnixStream,
     input: Vec<u8>,
@@ -110,7 +111,7 @@ impl ClientConn {
         }
     }
 
-    /// The next whole line, unless a request is still under way.
+    /// Returns the next complete input line, unless a request is still in progress.
     pub(super) fn line(&mut self) -> Option<Vec<u8>> {
         if self.waiting != ClientWait::Nothing || !self.output.is_empty() || self.gone {
             return None;

@@ -10,7 +10,7 @@ use std::sync::{Arc, Mutex, PoisonError};
 /// Maximum text size, in bytes. Reserved at startup, because the engine's thread must not allocate.
 const TEXT_MAX: usize = 16 * 1024;
 
-/// Pieces begin at multiples of this.
+/// The alignment of text chunks, in bytes.
 const UNIT: usize = 96;
 
 /// The configuration texts of all nodes. Written by the engine, read when a report is built.
@@ -65,7 +65,7 @@ impl OtherFiles {
     }
 }
 
-/// The names of the groups with these hashes, as far as the node's file is known.
+/// Resolves hashes to group names, using the part of the peer's configuration that is known.
 pub(super) fn besides(groups: &[NameHash], differences: &[DifferenceReport]) -> Vec<String> {
     let told = differences.iter().filter_map(|it| resources_told(&it.what, it.there.as_deref()));
     let is_one = |name: &String| groups.contains(&NameHash(name_hash(name)));

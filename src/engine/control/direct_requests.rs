@@ -66,7 +66,7 @@ fn clear_restarts(groups: GroupSet, facts: &Facts) {
     facts.orders.iter().for_each(|orders| groups.iter().for_each(|id| orders.clear_group(id)));
 }
 
-/// The checks, for the companion.
+/// Lists the checks that the companion must run.
 pub(super) fn list(order: Order, facts: &Facts) -> CompanionChecks {
     let balancer = facts.balancer.as_ref().filter(|_| order == Order::AllChecks);
     let balance = balancer.map(|balancer| balancer.config().tables()).unwrap_or_default();

@@ -21,16 +21,16 @@ const SNAPSHOTS: usize = 3;
 /// The id of commands for whose reply nobody waits.
 pub(crate) const NOBODY: u32 = u32::MAX;
 
-/// What the engine knows at one moment.
+/// A snapshot of the engine's state.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Snapshot {
-    /// When it was taken.
+    /// When the snapshot was taken.
     pub at: Instant,
-    /// The core's view.
+    /// The status reported by the core.
     pub status: Status,
     /// Why each link is down, as an `errno`. 0 if it is up or the reason is unknown.
     pub link_errno: [i32; LINKS_MAX],
-    /// The modem lines of the serial links that have any.
+    /// The modem line states of each serial link, if available.
     pub lines: [Option<LinesSeen>; LINKS_MAX],
     /// The quality statistics of each path.
     pub quality: latido_node::link_stats::Qualities,
@@ -38,7 +38,7 @@ pub struct Snapshot {
     pub sources: [Option<SocketAddr>; VOTERS_MAX],
 }
 
-/// What the server shares with the engine besides the queues.
+/// The eventfds and flags shared by the server and the engine.
 #[derive(Debug)]
 pub(super) struct Wakeups {
     /// Wakes the engine.
@@ -64,7 +64,7 @@ pub(super) fn hush(wakeup: &OwnedFd) {
     let _ = rustix::io::read(wakeup, &mut [0u8; 8]);
 }
 
-/// The engine's end. Every call returns at once.
+/// The engine's end of the queues. No method blocks.
 pub struct EnginePort {
     commands: Consumer<'static, (u32, Command)>,
     replies: Producer<'static, (u32, Reply)>,
@@ -92,7 +92,7 @@ pub(super) fn connect() -> io::Result<(EnginePort, ServerPort)> {
         restart: AtomicBool::new(false),
         end: AtomicBool::new(false),
     });
-    // Leaked on purpose, once for each daemon: both ends live as long as the process.
+    // Leak the queues, once per daemon, because both ends live as long as the process.
     let commands: &'static mut Queue<(u32, Command), QUEUE> = Box::leak(Box::default());
     let replies: &'static mut Queue<(u32, Reply), QUEUE> = Box::leak(Box::default());
     let snapshots: &'static mut Queue<Snapshot, SNAPSHOTS> = Box::leak(Box::default());
@@ -119,7 +119,8 @@ pub(super) fn connect() -> io::Result<(EnginePort, ServerPort)> {
 }
 
 impl AsFd for EnginePort {
-    /// Readable when a command waits or a snapshot is wanted; see [`EnginePort::hush`].
+    /// Becomes readable when a command is pending or a snapshot is requested; see
+    /// [`EnginePort::hush`].
     fn as_fd(&self) -> BorrowedFd<'_> {
         self.wakeups.engine.as_fd()
     }
@@ -131,7 +132,7 @@ impl EnginePort {
         hush(&self.wakeups.engine);
     }
 
-    /// The next command with its id. `None`: none waits.
+    /// Dequeues the next command and its id, or returns `None` if the queue is empty.
     pub fn take(&mut self) -> Option<(u32, Command)> {
         self.commands.dequeue().inspect(|(_, command)| {
             if *command == Command::Shutdown {
@@ -145,7 +146,7 @@ impl EnginePort {
         self.wakeups.wanted.store(true, Ordering::Release);
     }
 
-    /// Hands the core's reply to whoever gave the command.
+    /// Sends the core's reply to the client that issued the command.
     pub fn answer(&mut self, id: u32, reply: Reply) {
         // Cannot overflow: each client has at most one pending command.
         let _ = self.replies.enqueue((id, reply));
@@ -169,11 +170,10 @@ impl EnginePort {
         self.wakeups.wanted.load(Ordering::Acquire)
     }
 
-    /// Publishes a snapshot, if one is wanted.
+    /// Publishes a snapshot if the server has requested one.
     pub fn publish(&mut self, snapshot: &Snapshot) {
         if self.wakeups.wanted.swap(false, Ordering::AcqRel) {
-            // The queue is full only if the server has not taken the last snapshots yet; those are
-            // recent enough.
+            // If the queue is full, the unread snapshots in it are recent enough.
             let _ = self.snapshots.enqueue(*snapshot);
             ring(&self.wakeups.server);
         }

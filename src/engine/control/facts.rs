@@ -29,7 +29,7 @@ pub struct Facts {
     pub cards: Vec<Option<own_links::LinkInterface>>,
     /// For each link with a vote-only key, its witness.
     pub link_witnesses: [Option<NodeId>; LINKS_MAX],
-    /// Where the configuration was read.
+    /// Where the configuration was loaded from.
     pub source: String,
     /// Digest of the settings that must match on all nodes, in hexadecimal.
     pub digest: String,
@@ -42,7 +42,7 @@ pub struct Facts {
     pub basis: Basis,
     /// The resources of each group: name and kind.
     pub resources: Vec<Vec<ResourceReport>>,
-    /// The nodes of each group, best first.
+    /// The nodes of each group, in order of preference.
     pub prefer: Vec<Vec<String>>,
     /// The availability objective of each group, as a fraction.
     pub objectives: Vec<Option<f64>>,
@@ -52,7 +52,7 @@ pub struct Facts {
     pub realtime: Realtime,
     /// When the engine started.
     pub started: Instant,
-    /// The supervisor's process, if there is one.
+    /// The supervisor's process id, if there is a supervisor.
     pub supervisor: Option<u32>,
     /// The lease gate.
     pub gate: GateFact,
@@ -64,13 +64,13 @@ pub struct Facts {
     pub fences: devices::FenceStatus,
     /// The state of the reference hosts.
     pub references: reachability::ReferenceStatus,
-    /// The configuration is Heartbeat's.
+    /// Whether the configuration is in Heartbeat's format.
     pub heartbeat: bool,
     /// The active timing settings.
     pub times: latido_api::link_stats::CurrentTiming,
     /// Statistics of the received heartbeats.
     pub gaps: latido_node::link_stats::QualityReader,
-    /// Why the peers fell silent.
+    /// The diagnosed causes of peers becoming silent.
     pub inquests: reachability::Diagnoses,
     /// The watchdog.
     pub watchdog: watchdog::WatchdogStatus,
@@ -167,7 +167,7 @@ impl GateFact {
     }
 }
 
-/// For each group: the longest time from a power cut of its owner until it starts elsewhere.
+/// Each group's worst-case time from its owner losing power until it starts on another node.
 pub fn takeovers(config: &NodeConfig, silencer: Silencer) -> Vec<std::time::Duration> {
     config.groups.iter().map(|group| config.takeover(group, silencer).total).collect()
 }

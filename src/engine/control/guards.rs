@@ -6,7 +6,7 @@ use latido_core::time::Instant;
 use latido_messages::{MessageTable, msg};
 use latido_node::reachability::{ReferenceState, ReferenceStatus};
 
-/// All references, in the order of the configuration.
+/// Reports on all reference hosts, in configuration order.
 pub(super) fn references(board: &ReferenceStatus, now: Instant) -> Vec<ReferenceReport> {
     let report = |seen: ReferenceState| ReferenceReport {
         since_ms: seen.reached.map(|_| now.since(seen.since).millis()),

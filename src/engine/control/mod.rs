@@ -1,9 +1,8 @@
 //! The server of the control socket, and the builders of its reports.
 //!
-//! One thread serves the socket ([`Server`]); the engine holds an [`EnginePort`]. Between them lie
-//! three bounded wait-free queues and an eventfd each way: the engine never waits for a client,
-//! takes no lock and allocates nothing. A [`Snapshot`] is made only when somebody has asked for
-//! one.
+//! One thread serves the socket ([`Server`]), and the engine holds an [`EnginePort`]. They
+//! communicate through four bounded wait-free queues and one eventfd per direction, so the engine
+//! never waits for a client, takes a lock or allocates. A [`Snapshot`] is built only on request.
 mod address_conflicts;
 mod checks;
 mod client_conn;

@@ -5,7 +5,7 @@ use latido_messages::{Message, msg};
 use latido_platform::netlink::{Interface, NetlinkSocket};
 use std::net::IpAddr;
 
-/// Kinds of interfaces that take over the frames that arrive at their ports. (A VRF does not.)
+/// The kinds of master interface that consume the frames arriving at their ports. A VRF does not.
 const TAKES: [&str; 4] = ["bridge", "bond", "team", "openvswitch"];
 
 /// Whether `master` receives the frames that arrive at its ports.

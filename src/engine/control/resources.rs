@@ -15,7 +15,7 @@ use latido_node::logging::stamp_at;
 use latido_platform::clock;
 use latido_resource::{CheckStatus, ResourceHealth, ResourceStatus};
 
-/// The resources of a group, with what is known of them here.
+/// Reports a group's resources and their state on this node.
 pub(super) fn report(
     group: GroupId,
     facts: &Facts,

@@ -24,7 +24,7 @@ pub struct Basis {
     pub sealed: bool,
     /// A group is released even if it fails to stop.
     pub releases: bool,
-    /// Some group has an address.
+    /// At least one group has an address.
     pub addresses: bool,
     /// The resources that outlive the daemon, such as services. The kernel cannot silence them.
     pub others: Vec<String>,
@@ -84,7 +84,7 @@ impl Basis {
     /// The verdict if everything works as configured, given this coverage of the gate.
     pub fn as_configured(&self, config: &impl ToNodeConfig, gate: GateCoverage) -> Judgement {
         let config = &*config.to_node_config();
-        // The judgement is made as if this were the first node; any other gives the same result.
+        // Evaluate as the first node. The result is the same for every node.
         let others = || config.nodes.iter().enumerate().skip(1);
         let names = others().map(|(_, name)| (name, false));
         let names = names.chain(config.witnesses.iter().map(|name| (name, true)));
@@ -132,18 +132,18 @@ pub enum GateCoverage {
     Missing(String),
 }
 
-/// What is known of a voter other than this node.
+/// The known state of a voter other than this node.
 #[derive(Clone, Debug)]
 pub struct VoterFacts {
     /// Its name.
     pub name: String,
     /// Whether it is a witness.
     pub witness: bool,
-    /// Whether it is heard.
+    /// The voter's liveness state.
     pub state: NodeState,
-    /// It has another configuration.
+    /// The voter's configuration differs from ours.
     pub differs: bool,
-    /// It has another list of voters.
+    /// The voter reports a voter list different from ours.
     pub other_voters: bool,
     /// Reasons to distrust its name or fence device.
     pub doubts: Doubts,
@@ -154,9 +154,9 @@ pub struct VoterFacts {
 pub struct Doubts {
     /// Its fence device reported it as off while it was running.
     pub lied: bool,
-    /// It hears another machine in our place.
+    /// The node echoes another machine that uses our name.
     pub elsewhere: bool,
-    /// Two machines send under its name.
+    /// Two machines are sending frames under the node's name.
     pub twins: bool,
 }
 
@@ -165,14 +165,14 @@ pub struct Doubts {
 pub struct Power {
     /// The node.
     pub node: String,
-    /// Its devices, in the order in which they are tried.
+    /// The peer's fence devices, in the order in which they are tried.
     pub devices: Vec<DeviceState>,
 }
 
 /// All inputs of the verdict.
 #[derive(Clone, Debug)]
 pub struct Evidence<'a> {
-    /// What is configured.
+    /// The static inputs, from the configuration.
     pub basis: &'a Basis,
     /// The current coverage of the lease gate.
     pub gate: GateCoverage,
@@ -195,7 +195,7 @@ pub struct Evidence<'a> {
 pub struct Judgement {
     /// Two nodes can never own one group at once.
     pub safe: bool,
-    /// Why, or why not: one sentence.
+    /// The reason for the verdict, in one sentence.
     pub why: String,
     /// All reasons for an unsafe verdict with their remedies, most important first.
     pub warnings: Vec<String>,
@@ -424,7 +424,7 @@ fn services(basis: &Basis) -> Vec<SafetyIssue> {
         1 => Message::from(first),
         more => msg!(safety_and_more, first, count = more - 1),
     };
-    // Under `fencing` nothing is taken from a node that still has power.
+    // `fencing` needs no watchdog, because it never takes over from a node that still has power.
     if basis.rule == Rule::Majority && !basis.watchdog && !basis.cycled {
         let what = msg!(safety_no_watchdog, name);
         let fix = msg!(safety_no_watchdog_fix);

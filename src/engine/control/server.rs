@@ -32,7 +32,7 @@ use std::time::{Duration, Instant};
 const CLIENTS: usize = 16;
 /// A client that sends no request, or does not read its reply, for this long is dropped.
 const IDLE: Duration = Duration::from_secs(30);
-/// How long the engine may take for a snapshot or a reply.
+/// Timeout for a snapshot or reply from the engine.
 const ENGINE: Duration = Duration::from_secs(2);
 /// Time allowed for writing the last events before the engine restarts.
 const NOTED: Duration = Duration::from_secs(5);
@@ -202,7 +202,7 @@ impl ServerLoop {
                 self.request_snapshot();
             }
         }
-        // The engine's last answers, such as the one to `stop`, still go to the clients.
+        // Deliver the engine's final replies, such as the reply to `stop`.
         self.changed();
         self.answers();
     }
@@ -220,7 +220,7 @@ impl ServerLoop {
         for client in &self.clients {
             fds.push(PollFd::from_borrowed_fd(client.stream.as_fd(), client.events()));
         }
-        // Without clients the thread wakes only to see whether the socket's file is still there.
+        // Without clients, wake up only to check that the socket file still exists.
         let timeout = match self.clients.is_empty() {
             true => SOCKET_CHECK_INTERVAL,
             // More events are pending than fit into one reply.
@@ -234,8 +234,8 @@ impl ServerLoop {
         let ended: Vec<bool> =
             fds.iter().skip(own).map(|fd| fd.revents().intersects(ended)).collect();
         for (client, ended) in self.clients.iter_mut().zip(ended) {
-            // The client has hung up, so nobody waits for the answer. If the connection were polled
-            // again, `poll` would return at once each time, and this thread would spin.
+            // Drop a waiting client that has hung up. Otherwise `poll` would keep returning
+            // immediately, and this thread would spin.
             client.gone |= ended && client.waiting != ClientWait::Nothing;
         }
         self.news.iter().for_each(|news| news.clear());
@@ -506,7 +506,7 @@ impl ServerLoop {
         Some(self.report_reload(answer))
     }
 
-    /// Carries out the slow part of a reload on a thread of its own, which may wait for scripts.
+    /// Runs the slow part of a reload on a separate thread, because it may block on scripts.
     fn change(&mut self, rest: Box<dyn FnOnce() -> ControlReply + Send>) -> io::Result<()> {
         let (done, outcome) = sync_channel(1);
         let wakeups = self.peer.wakeups.clone();

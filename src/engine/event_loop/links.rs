@@ -103,7 +103,7 @@ impl Engine {
         }
     }
 
-    /// Closes links that were lost; they are opened again.
+    /// Closes lost links and schedules them for reopening.
     pub(super) fn drop_lost(&mut self, memory: &mut MemoryFile) {
         while let Some((link, loss)) = self.parts.ports.drop_lost() {
             if let Some(loss) = loss {

@@ -1,4 +1,4 @@
-//! The loop's only timer.
+//! The event loop's single timer.
 use super::Engine;
 use latido_core::time::Duration;
 use latido_node::logging::Notice;
@@ -13,7 +13,7 @@ impl Engine {
         }
     }
 
-    /// Sets the timer to the next moment at which something is due.
+    /// Arms the timer for the earliest deadline.
     pub(super) fn arm(&mut self) {
         let mut at = self.parts.cluster.deadline().at;
         if self.parts.notify.watchdog_interval().is_some() && !self.parts.watchdog.is_manager() {

@@ -33,7 +33,7 @@ pub struct LeaseGuard {
 }
 
 impl LeaseGuard {
-    /// For the engine on this runtime directory.
+    /// Creates a guard for the engine that uses `runtime_dir`.
     pub fn new(runtime_dir: PathBuf) -> LeaseGuard {
         let release = Release { runtime_dir };
         LeaseGuard {

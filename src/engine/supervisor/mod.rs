@@ -33,8 +33,8 @@ use std::path::PathBuf;
 use std::process::{Child, Command, ExitStatus};
 use std::time::{Duration, Instant};
 
-/// Exit code of an engine whose configuration is not valid (`EX_CONFIG` of sysexits.h): starting it
-/// again would not help.
+/// Exit code of an engine with an invalid configuration (`EX_CONFIG` in sysexits.h). A restart
+/// would not help.
 pub const EXIT_CONFIG: u8 = 78;
 /// Exit code of an engine that could not get a system resource at its first start (`EX_OSERR`). An
 /// immediate restart would not help, but a later one by the service manager may.
@@ -52,11 +52,11 @@ const AGAIN_APART: Duration = Duration::from_secs(1);
 
 /// The environment variable that passes the supervisor's PID to the engine.
 const ENV: &str = "LATIDO_SUPERVISOR";
-/// Set for every engine but the first.
+/// An environment variable that is set for every engine except the first.
 const AGAIN: &str = "LATIDO_AGAIN";
-/// `PIDFD_THREAD`: a thread, not its process.
+/// `PIDFD_THREAD`: makes the pidfd refer to a thread instead of a process.
 const THREAD: PidfdFlags = PidfdFlags::from_bits_retain(rustix::fs::OFlags::EXCL.bits());
-/// Signals that a new engine must not miss.
+/// The signals forwarded to the engine. They must not be lost while it starts.
 static FORWARDED: [i32; 4] =
     [signal::TERMINATE, signal::INTERRUPT, signal::HANGUP, signal::REPLACE];
 
@@ -72,22 +72,22 @@ pub struct SupervisorPlan {
     pub hold_back: bool,
     /// The supervisor's exit code when a restart would not help ([`EXIT_CONFIG`]).
     pub refused: u8,
-    /// When it is started again.
+    /// The engine's restart policy.
     pub patience: RestartPolicy,
 }
 
-/// When an engine that has died is started again.
+/// The policy for restarting a crashed engine.
 #[derive(Clone, Copy, Debug)]
 pub struct RestartPolicy {
     /// A shorter run counts as an early crash.
     pub quick: Duration,
     /// The number of consecutive early crashes that still get an immediate restart.
     pub free: u32,
-    /// The first wait after that; it doubles each time.
+    /// The initial delay once the immediate restarts are used up. It doubles with each crash.
     pub first_wait: Duration,
-    /// The longest wait.
+    /// The maximum restart delay.
     pub longest_wait: Duration,
-    /// Before a wait this long or longer the addresses are removed.
+    /// The addresses are removed before any restart delay of at least this length.
     pub release_from: Duration,
 }
 
@@ -103,9 +103,9 @@ impl Default for RestartPolicy {
     }
 }
 
-/// What the supervisor does besides waiting.
+/// The actions that the supervisor performs while it monitors the engine.
 pub trait SupervisorHooks {
-    /// Removes the groups' addresses; returns those removed, or what went wrong.
+    /// Removes the groups' addresses. Returns the removed addresses or an error message.
     fn release(&mut self) -> Result<Vec<String>, String>;
     /// Logs a message. Must not block.
     fn say(&mut self, level: Level, text: &str);
@@ -147,7 +147,7 @@ pub fn is_gone() -> bool {
     guardian_pid().is_some() && parent().is_none()
 }
 
-/// For the engine: whether one before it has run under the same supervisor.
+/// Whether the calling engine was preceded by another under the same supervisor.
 pub fn is_started_again() -> bool {
     std::env::var_os(AGAIN).is_some()
 }
@@ -318,7 +318,7 @@ impl Supervisor<'_> {
         match status.code().and_then(|code| u8::try_from(code).ok()) {
             Some(0) => return Some(0),
             Some(EXIT_BUSY) => return Some(1),
-            // 2: the command line is wrong.
+            // Exit code 2 is a command-line usage error.
             Some(code @ (EXIT_CONFIG | EXIT_REFUSED | 2)) => {
                 self.release("the engine cannot start: see above");
                 return Some(if code == EXIT_CONFIG { self.plan.refused } else { 1 });
@@ -385,7 +385,7 @@ impl Supervisor<'_> {
                         self.release("stop requested while the engine was not running");
                         return Some(1);
                     }
-                    // `latido reload`: the configuration was corrected, so it is tried at once.
+                    // After `latido reload` the configuration may be fixed, so retry immediately.
                     signal::HANGUP => return None,
                     signal::REPLACE if self.choose_next_program() => return None,
                     _ => {}

@@ -38,7 +38,8 @@ pub fn release_noted(runtime_dir: &Path) -> Result<Vec<String>, String> {
     noted.retain(|ours| !theirs.iter().any(|it| it.address == ours.address));
     let removed = remove(&noted)?;
     crate::balance::remove(runtime_dir);
-    // An address that is still here, on whatever interface, must be kept silent by the gate.
+    // Keep the gate if one of our addresses remains on any interface, so that its traffic stays
+    // blocked.
     let present = NetlinkSocket::open().and_then(|mut socket| Ok(socket.addresses()?));
     let gone = |present: Vec<latido_platform::netlink::IfAddress>| {
         let mut ours = present.iter().filter(|left| !left.is_the_machines());
@@ -51,7 +52,7 @@ pub fn release_noted(runtime_dir: &Path) -> Result<Vec<String>, String> {
     Ok(removed)
 }
 
-/// Removes the addresses of all groups of a configuration; returns those that were there.
+/// Removes the addresses of all configured groups, and returns those that were assigned.
 ///
 /// # Errors
 /// The kernel refuses; the other addresses are still removed.
@@ -95,7 +96,7 @@ fn remove(wanted: &[NotedAddress]) -> Result<Vec<String>, String> {
             Err(error) => trouble.push(error.to_string()),
         }
     }
-    // An interface with a virtual MAC is removed when it has no address any more.
+    // Remove virtual MAC interfaces that have no addresses left.
     let left = socket.addresses().map_err(|error| error.to_string())?;
     for link in links.iter().filter(|link| virtual_mac::is_ours(link)) {
         if !left.iter().any(|address| address.index == link.index)

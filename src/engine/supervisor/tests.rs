@@ -184,7 +184,7 @@ fn an_engine_that_dies_while_ending_is_not_started_again() {
 #[test]
 fn signals_are_held_back_in_the_child_alone() {
     let blocked = |hold: bool| {
-        // Not through a shell: some clear the mask when they start.
+        // Run `grep` directly, because some shells clear the signal mask at start-up.
         let mut command = Command::new("grep");
         command.args(["SigBlk", "/proc/self/status"]);
         if hold {

@@ -38,7 +38,7 @@ const JOBS: u64 = 103;
 /// A job that another thread submits to the loop. It must be short, because it delays frames.
 pub(super) type FleetJob = Box<dyn FnOnce(&mut Fleet, &WitnessNetwork) + Send>;
 
-/// The loop's state.
+/// The state of the event loop.
 pub(super) struct WitnessLoop {
     pub(super) fleet: Fleet,
     pub(super) network: WitnessNetwork,

@@ -161,7 +161,7 @@ impl WitnessNetwork {
         }
     }
 
-    /// Closes links that were lost; they are opened again.
+    /// Closes lost links and schedules them for reopening.
     pub(super) fn drop_lost(&mut self) {
         while let Some((link, loss)) = self.ports.drop_lost() {
             if let Some(loss) = loss {

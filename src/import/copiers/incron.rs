@@ -40,7 +40,7 @@ const OTHERS: [(&str, u32); 10] = [
 /// `IN_ALL_EVENTS` as a number.
 const ALL_EVENTS: u32 = 0xfff;
 
-/// Reads the text of an incrontab that is registered as `file`.
+/// Parses an incrontab. `file` identifies it in diagnostics.
 pub(super) fn read(text: &str, file: usize, report: &mut Diagnostics) -> Vec<CopiedDir> {
     let mut sources = Vec::new();
     let mut offset = 0;

@@ -29,7 +29,7 @@ pub(super) struct LuaField {
     pub(super) at: At,
 }
 
-/// `name { … }` or `name(…)`.
+/// A function call: `name { … }` or `name(…)`.
 #[derive(Debug)]
 pub(super) struct LuaCall {
     pub(super) name: String,
@@ -46,7 +46,7 @@ enum LuaToken {
     Sign(char),
 }
 
-/// The calls of these functions, in the order of the file.
+/// Returns the calls to any of `functions`, in source order.
 pub(super) fn calls(
     text: &str,
     file: usize,
@@ -232,7 +232,8 @@ impl LuaParser<'_> {
         self.names.get(&name).cloned().unwrap_or(LuaValue::Name(name))
     }
 
-    /// Whether a value ends here. Outside of tables the next statement begins with a name.
+    /// Whether the current value ends at the next token. Outside tables, a name starts the next
+    /// statement.
     fn is_over(&self) -> bool {
         let ends = |sign: &char| [',', ';', '}', ')'].contains(sign);
         match self.peek() {

@@ -15,9 +15,9 @@ use std::path::{Component, Path, PathBuf};
 /// A program that copies files.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Copier {
-    /// incron: an incrontab.
+    /// incron, configured by an incrontab.
     Incron,
-    /// lsyncd: its configuration, which is Lua.
+    /// lsyncd, configured in Lua.
     Lsyncd,
 }
 

@@ -58,7 +58,7 @@ const FIXES: [(&str, &str); 9] = [
     ("dry-run list-only", "that command copied nothing, but Latido will: check that you want this"),
 ];
 
-/// What a command copies.
+/// The parsed arguments of a copy command.
 #[derive(Debug, Default)]
 pub(super) struct RsyncCommand {
     /// The positional arguments: the sources, then the target.
@@ -205,7 +205,7 @@ pub(super) fn target(text: &str) -> RsyncTarget<'_> {
     if let Some(rest) = text.strip_prefix("rsync://") {
         return RsyncTarget::Module(rest.split_once('/').map_or("", |(_, module)| module));
     }
-    // A colon after a slash is part of a name.
+    // A colon after a slash is part of a file name, not a host separator.
     match text.split_once(':').filter(|(host, _)| !host.contains('/') && !host.is_empty()) {
         Some((_, path)) => match path.strip_prefix(':') {
             Some(module) => RsyncTarget::Module(module),

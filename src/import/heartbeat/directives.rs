@@ -119,7 +119,7 @@ const CLIENTS: [(&str, &str); 8] = [
     ("attrd", "it is part of Pacemaker; remove this line"),
 ];
 
-/// `respawn` and `failfast`: a program that runs as long as the daemon does.
+/// Parses `respawn` or `failfast`, which configure a program that runs as long as the daemon does.
 pub(super) fn program(
     name: ConfigWord,
     words: &[ConfigWord],
@@ -189,7 +189,7 @@ pub(super) fn environment(
     }
 }
 
-/// Whether a shell can read a variable of this name.
+/// Whether `name` contains only characters allowed in a shell variable name, and is not empty.
 fn is_variable(name: &str) -> bool {
     let usual = |c: char| c.is_ascii_alphanumeric() || c == '_';
     !name.is_empty() && name.chars().all(usual)

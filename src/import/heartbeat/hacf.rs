@@ -9,7 +9,7 @@ use std::time::Duration;
 
 /// The contents of `ha.cf`.
 pub(super) struct HaCf {
-    /// Lower-case, in the order of the file, without repetitions.
+    /// The node names in lower case and in file order, without duplicates.
     pub(super) nodes: Vec<Located<String>>,
     pub(super) keepalive: Option<Located<Duration>>,
     pub(super) deadtime: Option<Located<Duration>>,
@@ -17,9 +17,9 @@ pub(super) struct HaCf {
     pub(super) initdead: Option<Located<Duration>>,
     /// All of the durations above that are set are valid.
     pub(super) times_readable: bool,
-    /// In force for the media lines that follow.
+    /// The UDP port for subsequent media directives.
     pub(super) port: u16,
-    /// In force for the serial lines that follow.
+    /// The baud rate for subsequent `serial` directives.
     pub(super) baud: u32,
     pub(super) media: Vec<Located<Medium>>,
     /// Some media lines were invalid and have been reported.
@@ -62,7 +62,7 @@ impl Default for HaCf {
     }
 }
 
-/// Parses the text of an `ha.cf` that is registered as `file`.
+/// Parses an `ha.cf`. `file` identifies it in diagnostics.
 pub(super) fn parse(text: &str, file: usize, report: &mut Diagnostics) -> HaCf {
     let mut hacf = HaCf::default();
     let mut offset = 0;
@@ -316,7 +316,7 @@ fn facility(word: ConfigWord, report: &mut Diagnostics) -> Option<String> {
     if name == "none" {
         return None;
     }
-    // An old name of auth, syslog(3).
+    // `security` is an old alias of `auth`; see syslog(3).
     let name = if name == "security" { "auth".to_string() } else { name };
     if values::FACILITIES.contains(&name.as_str()) {
         return Some(name);

@@ -1,4 +1,4 @@
-//! `haresources`: each line is a group: the preferred node, then its resources.
+//! The parser for `haresources`. Each line defines a group: the preferred node, then the resources.
 use super::ConfigWord;
 use super::hacf::HaCf;
 use super::script_replacements::{self, Scripts};
@@ -12,7 +12,7 @@ use std::path::{Path, PathBuf};
 
 /// Agents that Latido replaces with its built-in address resource.
 pub(super) const ADDRESS_AGENTS: [&str; 3] = ["IPaddr", "IPaddr2", "IPv6addr"];
-/// The scripts that came with Heartbeat, and DRBD's.
+/// The resource scripts shipped with Heartbeat and DRBD.
 pub(super) const AGENTS: [&str; 25] = [
     "IPaddr",
     "IPaddr2",
@@ -40,7 +40,7 @@ pub(super) const AGENTS: [&str; 25] = [
     "OCF",
     "LVM-activate",
 ];
-/// Where systemd units live.
+/// The directories that contain systemd units.
 const UNIT_DIRS: [&str; 4] = [
     "/etc/systemd/system",
     "/run/systemd/system",
@@ -50,10 +50,10 @@ const UNIT_DIRS: [&str; 4] = [
 /// The hint for an IPv4 address that does not have four octets.
 const FOUR_NUMBERS: &str =
     "an address is written as 192.168.0.20/24/eth0: four numbers, the mask, the interface";
-/// Longest word, in bytes.
+/// The maximum word length, in bytes.
 const WORD_MAX: usize = 255;
 
-/// Parses the text of a `haresources` that is registered as `file`.
+/// Parses a `haresources` file. `file` identifies it in diagnostics.
 pub(super) fn parse(
     text: &str,
     file: usize,
@@ -134,7 +134,7 @@ fn logical_lines(text: &str, file: usize, report: &mut Diagnostics) -> Vec<Resou
     let mut lines = Vec::new();
     let mut words: Vec<Located<String>> = Vec::new();
     let mut indented = false;
-    // Whether the next line's first word continues the last one.
+    // Whether the next line's first word is joined to the previous word.
     let mut glued = false;
     let mut offset = 0;
     for line in text.split_inclusive('\n') {
@@ -174,7 +174,7 @@ fn logical_lines(text: &str, file: usize, report: &mut Diagnostics) -> Vec<Resou
                     words.push(Located::new(word.to_string(), at));
                 }
             }
-            // A word at the very end of a continued line goes on in the next one.
+            // A word at the very end of a continued line is joined to the start of the next line.
             glued = continued && piece.len() == word.len();
         }
         if !continued {
@@ -344,7 +344,8 @@ pub(super) fn looks_like_address(text: &str) -> bool {
     dotted || first.parse::<IpAddr>().is_ok()
 }
 
-/// `address[/bits[/(interface[:label]|broadcast)[/broadcast]]]`, from byte `skip` of the word on.
+/// Parses `address[/bits[/(interface[:label]|broadcast)[/broadcast]]]`, starting at byte `skip` of
+/// `word`.
 fn read_address(
     word: ConfigWord,
     skip: usize,
@@ -459,7 +460,7 @@ fn check_agent(
     }
     let at = word.at.part(0, agent.len());
     let meant = suggest(agent, AGENTS).filter(|meant| {
-        // `apache2` is a service of its own, not `apache` mistyped.
+        // `apache2` is a distinct service, not a typo for `apache`.
         agent.trim_end_matches(|c: char| c.is_ascii_digit()) != *meant
     });
     if let (Some(meant), true) = (meant, has_args) {

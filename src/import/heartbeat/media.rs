@@ -50,7 +50,7 @@ fn add(
     }
 }
 
-/// Whether `word` is an interface name; reports it if not.
+/// Checks that `word` is a valid interface name, and reports an error if not.
 fn is_interface(word: ConfigWord, report: &mut Diagnostics) -> bool {
     let checked = values::interface(word.text);
     if let Err(fix) = &checked {

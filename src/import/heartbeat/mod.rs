@@ -1,4 +1,5 @@
-//! Heartbeat's `ha.cf`, `haresources` and `authkeys` → `Raw`, with the meaning of version 3.0.6.
+//! Conversion of Heartbeat's `ha.cf`, `haresources` and `authkeys` to `Raw`, with the semantics of
+//! version 3.0.6.
 //!
 //! Every directive is supported, mapped, or ignored with a warning that gives the reason. Sensible
 //! values that Heartbeat rejected silently (`keepalive 1s`) are accepted; invalid ones that it

@@ -1,4 +1,5 @@
-//! `ping`, `ping6`, `ping_group`, `deadping`, and `respawn … ipfail`.
+//! The directives for reference hosts: `ping`, `ping6`, `ping_group`, `deadping` and `respawn …
+//! ipfail`.
 //!
 //! In Heartbeat, ping nodes only had an effect through ipfail, which moved groups. In Latido they
 //! also hold back a takeover by a node that reaches fewer of them than its peer, with or without

@@ -1,8 +1,7 @@
 //! Replacement of Heartbeat's scripts by built-in resources or OCF agents.
 //!
-//! Those scripts were only a way to call an agent: their arguments are its parameters, in a fixed
-//! order. The resource keeps the name of the script, because a node that runs the script must see
-//! the same resource.
+//! Those scripts are only wrappers that pass their positional arguments to an agent as parameters.
+//! The resource keeps the script's name, so that it matches on nodes that still run the script.
 use latido_config::check::resource_name;
 use latido_config::diagnostic::Diagnostics;
 use latido_config::raw::RawResource;
@@ -24,7 +23,7 @@ const AGENTS: &str = "/usr/lib/ocf/resource.d/heartbeat";
 
 /// The scripts and agents of this machine.
 pub(super) struct Scripts {
-    /// Where scripts are searched, in this order.
+    /// The directories to search for scripts, in order.
     pub(super) dirs: Vec<PathBuf>,
     /// Always run a script if it exists.
     pub(super) preferred: bool,

@@ -80,7 +80,7 @@ pub(super) fn misspelt(words: &[ConfigWord]) -> Option<Misspelt> {
     None
 }
 
-/// The word without its commas and semicolons, if it has any.
+/// Replaces the commas and semicolons in `word` with spaces. Returns `None` if there are none.
 fn apart(word: &str) -> Option<String> {
     let words: Vec<&str> = word.split([',', ';']).filter(|part| !part.is_empty()).collect();
     word.contains([',', ';']).then(|| words.join(" "))
@@ -107,14 +107,15 @@ fn in_words(words: &[ConfigWord]) -> Option<(usize, String)> {
     (count > 1).then_some((count, meant))
 }
 
-/// Whether it can only be the name of a network interface.
+/// Whether `name` is clearly the name of a network interface.
 fn is_card(name: &str) -> bool {
     let kinds = ["eth", "eno", "enp", "ens", "enx", "wlan", "wlp", "bond", "br"];
     let number = |rest: &str| rest.starts_with(|c: char| c.is_ascii_digit());
     kinds.iter().any(|kind| name.strip_prefix(kind).is_some_and(number))
 }
 
-/// How many words an address was written in: `10.0.0.1 / 24`, `10.0.0.1 /24`, `10.0.0.1/ 24`.
+/// The number of words spanned by an address with stray spaces, such as `10.0.0.1 / 24`, `10.0.0.1
+/// /24` or `10.0.0.1/ 24`.
 fn parts(words: &[ConfigWord]) -> usize {
     let digit = |text: &str| text.starts_with(|c: char| c.is_ascii_digit());
     let continues = |pair: &&[ConfigWord]| {

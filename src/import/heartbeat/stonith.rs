@@ -8,7 +8,7 @@ use std::path::PathBuf;
 /// A `stonith` or `stonith_host` line.
 pub(super) struct StonithLine {
     at: At,
-    /// The node that may use it, lower-case; `None`: all.
+    /// The lower-case name of the node that may use the device, or `None` for all nodes.
     from: Option<String>,
     plugin: String,
     parameters: Parameters,
@@ -20,7 +20,7 @@ impl StonithLine {
     }
 }
 
-/// Reads a line.
+/// Parses a `stonith` or `stonith_host` line.
 pub(super) fn read(
     hacf: &mut HaCf,
     name: ConfigWord,

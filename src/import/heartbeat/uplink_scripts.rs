@@ -91,7 +91,7 @@ fn uplink_tables(
     ways
 }
 
-/// An address, the length of its prefix, and its interface.
+/// Returns the IPv4 address, prefix length and interface of `address`.
 fn v4(address: &AddressConfig) -> Option<(Ipv4Addr, u8, Option<String>)> {
     let IpAddr::V4(own) = address.address else { return None };
     let label = address.label.as_ref().and_then(|label| label.split(':').next());

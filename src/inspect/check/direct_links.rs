@@ -20,7 +20,7 @@ fn doubt(name: &str, here: &LocalNetwork) -> Option<HostFinding> {
     let link = here.find(name)?;
     let card = below(link, here);
     match card.kind.as_deref() {
-        // A router board's switch has a carrier for each of its ports (`dsa`).
+        // A router board's switch (`dsa`) reports the carrier of each port separately.
         None | Some("veth" | "dsa") => {}
         Some(kind) if SEVERAL_CABLES.contains(&kind) => {
             if !watches_cables(&card.name) {

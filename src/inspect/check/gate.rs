@@ -9,7 +9,7 @@ pub enum Tried {
     Works,
     /// Unsupported, for this reason.
     Missing(String),
-    /// The configuration may be another machine's.
+    /// Not tested, because the configuration may be for another machine.
     #[default]
     Elsewhere,
 }

@@ -6,7 +6,7 @@ use latido_engine::control::own_links::takes_all;
 use latido_platform::netlink::{self, Interface, Ipv4Setting, NetlinkSocket};
 use std::net::IpAddr;
 
-/// The index of `lo`.
+/// The interface index of `lo`.
 const LOOPBACK: u32 = 1;
 
 /// This machine's network configuration.
@@ -203,7 +203,8 @@ fn meant(name: &str, config: &NodeConfig, here: &LocalNetwork) -> String {
     }
 }
 
-/// A link whose only peer is this machine: a `ucast` line that was copied with the file.
+/// Detects a link whose only peer is this machine, as when a `ucast` line is copied unchanged from
+/// the other node.
 fn own_peers(link: &latido_config::Link, here: &LocalNetwork) -> Option<HostFinding> {
     let Medium::Unicast { peers, interface, .. } = &link.medium else { return None };
     let own = |peer: &String| {

@@ -4,7 +4,8 @@ use super::local_machine::HostFinding;
 use latido_config::{NodeConfig, Ocf, Resource, ResourceSpec, format_duration, suggest};
 use std::time::Duration;
 
-/// Parameters that `ocf-shellfuncs` reads for every agent, and what Pacemaker gives to `monitor`.
+/// Parameters valid for every agent: those that `ocf-shellfuncs` reads or Pacemaker passes to
+/// `monitor`.
 const COMMON: [&str; 4] = ["OCF_CHECK_LEVEL", "trace_ra", "trace_dir", "trace_file"];
 
 /// An agent's metadata.
@@ -131,7 +132,7 @@ fn span(text: &str) -> Option<Duration> {
     number.checked_mul(ms).map(Duration::from_millis)
 }
 
-/// An opening tag of an XML text.
+/// An XML start tag.
 struct XmlTag<'a> {
     name: &'a str,
     attributes: Vec<(&'a str, &'a str)>,

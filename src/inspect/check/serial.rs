@@ -3,7 +3,7 @@ use super::local_machine::HostFinding;
 use latido_config::{Medium, NodeConfig};
 use std::path::Path;
 
-/// Where the kernel lists its terminals, serial ports among them.
+/// The sysfs directory of terminals, including serial ports.
 const TERMINALS: &str = "/sys/class/tty";
 /// Name prefixes of serial ports.
 const PORTS: [&str; 5] = ["ttyS", "ttyUSB", "ttyACM", "ttyAMA", "ttymxc"];

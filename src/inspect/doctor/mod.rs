@@ -28,12 +28,12 @@ pub enum FindingLevel {
     Note,
     /// Works, but puts availability at risk.
     Warning,
-    /// Does not work.
+    /// The checked item does not work.
     Fault,
 }
 
 impl FindingLevel {
-    /// The word that is shown.
+    /// The level's display name.
     pub fn word(self) -> &'static str {
         match self {
             FindingLevel::Good => "good",
@@ -47,13 +47,13 @@ impl FindingLevel {
 /// The result of one check.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Finding {
-    /// What it is about, in one word.
+    /// The subject of the finding, in one word.
     pub topic: &'static str,
     /// The severity.
     pub level: FindingLevel,
-    /// What was seen.
+    /// A description of the finding.
     pub what: String,
-    /// What to do about it; empty if nothing.
+    /// The suggested fix, or an empty string if no action is needed.
     pub cure: String,
 }
 

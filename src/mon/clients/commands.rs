@@ -28,7 +28,7 @@ pub(super) type MonReply = Result<String, String>;
 
 /// One client.
 pub(crate) struct MonSession {
-    /// `None`: this machine's own socket, where everything is allowed.
+    /// The client's address, or `None` for the local socket, on which all commands are allowed.
     from: Option<IpAddr>,
     pub(super) user: Option<String>,
     /// The reason for the next `disable`; mon's command has no argument for it.
@@ -43,14 +43,14 @@ impl From<Option<IpAddr>> for MonSession {
     }
 }
 
-/// The first word, and the rest.
+/// Splits `text` into its first word and the rest.
 pub(crate) fn split(text: &str) -> (&str, &str) {
     let (word, rest) = text.split_once(char::is_whitespace).unwrap_or((text, ""));
     (word, rest.trim_start())
 }
 
 impl MonSession {
-    /// The whole answer to a line.
+    /// Executes a command line and returns the complete reply.
     pub(super) fn answer(&mut self, watcher: &Watcher, line: &str) -> String {
         let (command, rest) = split(line);
         let command = command.to_ascii_lowercase();

@@ -148,7 +148,7 @@ fn dependencies(scheduler: &Scheduler, slot: usize, now: &MonTime) -> Vec<String
     vec![format!("exp {name} '{whole}'"), format!("cmp {name} {parts}")]
 }
 
-/// What `get` answers: a setting, or a field of the status.
+/// The value returned by the `get` command: a setting or a status field.
 pub(super) fn value(scheduler: &Scheduler, slot: usize, key: &str, now: &MonTime) -> String {
     let (watch, service) = scheduler.slots[slot].of(&scheduler.plan);
     if let Some(text) = service.settings.text(key) {

@@ -17,7 +17,7 @@ use std::os::unix::net::{UnixListener, UnixStream};
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-/// Longest command, in bytes.
+/// The maximum command length, in bytes.
 const LINE_MAX: u64 = 64 << 10;
 /// The default client idle timeout (`cltimeout`), in seconds.
 const DEFAULT_TIMEOUT: u64 = 30;

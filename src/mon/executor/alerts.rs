@@ -52,7 +52,7 @@ pub(super) fn send(plan: &MonPlan, alert: &Alert, runtime: &Path) -> Result<RunR
     }
 }
 
-/// The options at the beginning, each with its value, and the other arguments.
+/// Splits `arguments` into the leading options, with their values, and the remaining arguments.
 fn options(mut arguments: &[String]) -> (Vec<(&str, &str)>, &[String]) {
     let mut options = Vec::new();
     while let Some((name, attached)) = arguments.first().and_then(|word| word.split_at_checked(2))
@@ -66,7 +66,7 @@ fn options(mut arguments: &[String]) -> (Vec<(&str, &str)>, &[String]) {
     (options, arguments)
 }
 
-/// `Sat Dec 26 06:07:50`
+/// Formats the alert's time like `Sat Dec 26 06:07:50`.
 fn short_time(alert: &Alert) -> String {
     format_ctime(alert.time).split_whitespace().take(4).collect::<Vec<_>>().join(" ")
 }
@@ -126,7 +126,7 @@ fn encode_header(text: &str) -> String {
     text.chars().collect::<Vec<_>>().chunks(5).map(word).collect::<Vec<_>>().join("\n ")
 }
 
-/// Adds lines to the file that this keyword names.
+/// Appends lines to the file configured by `keyword`.
 pub(super) fn log(plan: &MonPlan, keyword: &str, text: &str) -> Result<RunResult, Message> {
     append(plan, &plan.path(keyword), &lines(text))
 }

@@ -27,7 +27,7 @@ use std::process::Command;
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
-/// Longest job, in bytes.
+/// The maximum job size, in bytes.
 const JOB_MAX: u64 = 4 << 20;
 /// Maximum number of concurrent jobs. The watcher's own limits are lower.
 const JOBS_MAX: usize = 256;
@@ -48,9 +48,9 @@ pub(super) enum ExecTask {
     Examine,
     Monitor,
     Alert,
-    /// Add lines to `historicfile`.
+    /// Append lines to `historicfile`.
     History,
-    /// Add lines to `dtlogfile`.
+    /// Append lines to `dtlogfile`.
     Downtimes,
 }
 
@@ -123,7 +123,7 @@ fn run_with_watcher(
     let mut command = Command::new("/proc/self/exe");
     command.arg0("latido").args(["monitor", "watcher"]);
     let log = std::io::stdout();
-    // The type of a limit's number differs between C libraries.
+    // The type of the `RLIMIT_*` constants differs between C libraries.
     #[allow(clippy::unnecessary_cast)]
     let limits = [(libc::RLIMIT_DATA as u32, WATCHER_BYTES)];
     let launch = Launch { limits: &limits, errors: Some(log.as_fd()), ..Launch::default() };

@@ -8,7 +8,7 @@ use latido_messages::Message;
 use latido_messages::msg;
 use std::time::Duration;
 
-/// The type of the record that has a zone's serial number (RFC 1035, section 3.3.13).
+/// The DNS record type that contains a zone's serial number (RFC 1035, section 3.3.13).
 const SOA: u16 = 6;
 /// mon's exit codes: a required master fails; all masters fail or disagree.
 const ONE_MASTER: i32 = 251;

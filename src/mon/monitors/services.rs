@@ -13,7 +13,7 @@ use std::time::{Duration, Instant};
 const STATUSES: [&str; 4] = ["200", "301", "302", "401"];
 /// Maximum number of response bytes that are searched.
 const RESPONSE_MAX: usize = 1 << 20;
-/// Telnet's commands: RFC 854.
+/// Telnet command codes (RFC 854).
 const COMMAND: u8 = 255;
 const END: u8 = 240;
 const BEGIN: u8 = 250;

@@ -1,4 +1,5 @@
-//! mon's `process.monitor`: asks Net-SNMP's agent whether the `proc` lines of `snmpd.conf` hold.
+//! mon's `process.monitor`, which queries the Net-SNMP agent for the results of the `proc` checks
+//! in `snmpd.conf`.
 //!
 //! That takes one kind of request of SNMP version 2c (RFC 3416), for one column of one table.
 use super::bad;
@@ -75,7 +76,7 @@ fn take<'a>(bytes: &mut &'a [u8]) -> Option<(u8, &'a [u8])> {
     Some((tag, content))
 }
 
-/// The name and the value in the response to the request with this number.
+/// Extracts the object identifier and value from the response to request `number`.
 fn read<'a>(mut reply: &'a [u8], number: &[u8]) -> Option<(&'a [u8], &'a [u8])> {
     let mut message = take(&mut reply)?.1;
     let (_version, _community) = (take(&mut message)?, take(&mut message)?);

@@ -25,7 +25,7 @@ pub(crate) enum DisableTarget<'a> {
     Service(usize),
     /// The host is skipped in all watches.
     Host(&'a str),
-    /// Everything: mon's `stop`.
+    /// The whole scheduler, as with mon's `stop` command.
     Scheduler,
 }
 
@@ -41,7 +41,7 @@ pub(crate) struct ServiceAction {
     pub(crate) outcome: RunResult,
     /// Where a trap came from.
     pub(crate) from: String,
-    /// The unknown service that it was meant for.
+    /// The service that the trap was addressed to, if that service is unknown.
     pub(crate) intended: Option<String>,
     /// When it was queued on this node, in monotonic seconds.
     #[serde(skip)]

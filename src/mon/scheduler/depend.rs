@@ -44,7 +44,8 @@ impl Scheduler {
         })
     }
 
-    /// The hosts that fail in the services of `hostdepend`: the words of their summaries.
+    /// The failing hosts of the services in `hostdepend`, taken from the words of those services'
+    /// summaries.
     pub(super) fn failing_hosts(&self, slot: usize, now: &MonTime) -> Vec<String> {
         let expression = self.slots[slot].of(&self.plan).1.dependency(Dependency::Hosts);
         let others = depends_on(expression.unwrap_or_default());
@@ -72,12 +73,12 @@ impl Scheduler {
 }
 
 impl ServiceRecord {
-    /// The words of the last failure's summary, among which are the hosts that have failed.
+    /// The words of the last failure's summary, which include the names of the failed hosts.
     pub(super) fn failing_words(&self) -> impl Iterator<Item = &str> {
         let whole = crate::alert::summary(&self.output);
         let summary = if self.is_failing() { whole } else { &self.failure };
         let words = summary.split(|c: char| c.is_whitespace() || ",;()".contains(c));
-        // Some monitors write `host:port` or `host: why`.
+        // Some monitors print `host:port` or `host: reason`.
         words.flat_map(|word| [word, word.rsplit_once(':').map_or(word, |(host, _)| host)])
     }
 }

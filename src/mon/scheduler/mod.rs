@@ -38,7 +38,7 @@ pub(super) struct Scheduler {
     pub(super) plan: Arc<MonPlan>,
     pub(super) ledger: Ledger,
     pub(super) cluster: MonCluster,
-    /// One for each service, in the order of the plan.
+    /// One slot per service, in the order of the plan.
     pub(super) slots: Vec<ServiceSlot>,
     /// Indices into `slots`, by `WATCH SERVICE`.
     slot_by_name: BTreeMap<String, usize>,
@@ -69,9 +69,9 @@ pub(super) struct Scheduler {
     actions: VecDeque<ServiceAction>,
     /// The value of `claims` when `actions` was last scanned.
     actions_scanned: u64,
-    /// Lines for mon's log of downtimes.
+    /// Lines for mon's downtime log.
     pub(super) downtimes: Vec<String>,
-    /// The last failures that were seen here, as mon lists them.
+    /// The most recent failures seen on this node, in mon's list format.
     pub(super) failures: VecDeque<String>,
     /// Maximum number of history lines returned to mon's clients.
     pub(super) history_length: usize,

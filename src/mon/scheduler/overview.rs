@@ -59,7 +59,7 @@ impl Scheduler {
                 time: alert.time,
                 summary: text_of(alert.messages.line(summary(&alert.output)), &mut translatable),
             };
-            // A mail and a restart for the same failure are one line.
+            // Show several alerts for the same failure, such as a mail and a restart, as one line.
             if history.last() != Some(&past) && history.len() < HISTORY_MAX {
                 history.push(past);
             }
@@ -146,7 +146,7 @@ impl Scheduler {
         let (record, hosts) = (self.record(slot), &self.slots[slot].of(&self.plan).0.hosts);
         let named =
             |record: &ServiceRecord, host: &str| record.failing_words().any(|word| word == host);
-        // A summary that names no host is about all of them.
+        // A summary that names no host applies to all hosts.
         let all = !hosts.iter().any(|host| named(&record, host));
         if items.is_empty() && record.is_failing() {
             row.failed.push(format!("{watch}/{service}"));

@@ -246,7 +246,7 @@ impl Scheduler {
         }
     }
 
-    /// The conditions that services set, each with why it is bad; `None`: it is good.
+    /// The conditions set by services, each with the reason why it is bad, or `None` if it is good.
     pub(crate) fn conditions(&self) -> Vec<(String, Option<Message>)> {
         let mut all: Vec<(String, Option<Message>)> = Vec::new();
         for (at, slot) in self.slots.iter().enumerate() {

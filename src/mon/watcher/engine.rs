@@ -32,7 +32,7 @@ pub(super) fn poll(watcher: &Arc<Watcher>) {
         let Some(note) = watcher.request(&request).ok().filter(|_| !shutting_down) else {
             watcher.end()
         };
-        // The engine answers with the number of its last event, and how often it was reloaded.
+        // The reply contains the number of the engine's last event and its reload count.
         let (event, reloads) = note.split_once(' ').unwrap_or_default();
         let before = marks.replace((event.to_owned(), reloads.to_owned()));
         if before.as_ref().is_some_and(|before| before.1 != reloads) {

@@ -43,7 +43,7 @@ pub(super) struct Watcher {
     pub(super) node: String,
     /// Replaced on reload.
     keys: Mutex<Vec<(u8, [u8; 32])>>,
-    /// The one directory that it may write to.
+    /// The only directory that the watcher may write to.
     pub(super) directory: PathBuf,
     scheduler: Mutex<Scheduler>,
     /// Signalled when the scheduler may have changed.

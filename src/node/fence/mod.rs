@@ -1,4 +1,4 @@
-//! Fencing: switches other nodes off, and tests beforehand whether that would work.
+//! Fencing of other nodes, and self-tests of the fence devices.
 //!
 //! There is a thread for each node that has devices. It tests them periodically. To fence, it
 //! aborts any test and tries the devices in order: it switches the node off, confirms that, reports
@@ -27,7 +27,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::thread::JoinHandle;
 
-/// The programs of a configuration's devices that are not on this machine.
+/// The configured fence programs that are not installed on this machine.
 pub fn missing(fencing: &Fencing) -> Vec<&str> {
     programs(fencing).filter(|name| program::locate(name).is_none()).collect()
 }
@@ -50,7 +50,7 @@ fn programs(fencing: &Fencing) -> impl Iterator<Item = &str> {
 
 /// The stack size in bytes. Small, because stacks are locked into memory.
 const STACK: usize = 128 * 1024;
-/// Marks a slot that holds a request.
+/// The bit that marks a slot as holding a request.
 const ASKED: u64 = 1 << 63;
 
 /// The result of a fence request.
@@ -58,7 +58,7 @@ const ASKED: u64 = 1 << 63;
 pub struct FenceResult {
     /// The node that was to be fenced.
     pub node: NodeId,
-    /// The number given with the request.
+    /// The id of the request.
     pub request: JobId,
     /// Everything that ran on the node at the time of the request is proven to have stopped.
     pub confirmed: bool,
@@ -94,7 +94,7 @@ impl FenceSlot {
     }
 }
 
-/// Owns the threads that fence.
+/// Owns the fencing threads.
 pub struct Fences {
     slots: [Option<Arc<FenceSlot>>; VOTERS_MAX],
     threads: Vec<JoinHandle<()>>,
@@ -103,7 +103,8 @@ pub struct Fences {
 }
 
 impl Fences {
-    /// Starts a thread for each node but `me` that has devices; the first self-tests begin.
+    /// Starts a thread for each node other than `me` that has fence devices, and begins the first
+    /// self-tests.
     ///
     /// # Errors
     /// A thread or an eventfd cannot be created.
@@ -134,7 +135,8 @@ impl Fences {
         Ok(fences)
     }
 
-    /// Asks for a node to be fenced. Never blocks, allocates nothing. False: it has no device.
+    /// Requests that `node` be fenced, without blocking or allocating. Returns `false` if the node
+    /// has no fence device.
     pub fn fence(&self, node: NodeId, request: JobId) -> bool {
         let Some(Some(slot)) = self.slots.get(node.index()) else { return false };
         slot.request.store(ASKED | u64::from(request.0), Ordering::Release);

@@ -79,9 +79,9 @@ fn search_path() -> String {
 /// An action of a fence device.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum FenceAction {
-    /// Switch the node off, and confirm it.
+    /// Switch the node off and confirm that it is off.
     Off,
-    /// Switch it on.
+    /// Switch the node on.
     On,
     /// Power-cycle it.
     Reset,
@@ -135,7 +135,7 @@ impl BuiltinDevice {
 }
 
 impl FenceProgram {
-    /// The action that makes sure that the node runs nothing.
+    /// The action that guarantees that the node's resources have stopped.
     pub(super) fn fencing_action(&self) -> FenceAction {
         match self.device.method {
             Method::Off if !self.device.proves_by_reset() => FenceAction::Off,

@@ -18,7 +18,7 @@ pub(super) enum ActionResult {
     Aborted,
 }
 
-/// The coil, and the sense line.
+/// The coil output and the optional power sense input.
 type RelayPins = (Box<dyn GpioOutput>, Option<Box<dyn GpioInput>>);
 
 /// A relay and its pins, once acquired.
@@ -142,7 +142,7 @@ mod tests {
         Instant::now() + Duration::from_secs(10)
     }
 
-    /// A relay whose sense line is wired to this node's power, or to something else.
+    /// Creates a relay with simulated coil and sense pins. The sense pin initially reports power.
     fn wired(pulse: Option<u64>) -> (GpioRelay, SimulatedPin, SimulatedPin) {
         let (coil, sense) = (SimulatedPin::default(), SimulatedPin::default());
         sense.drive(true);

@@ -7,16 +7,16 @@ use latido_messages::{Message, MessageTable};
 use latido_platform::clock;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
-/// The devices of every node.
+/// The shared status of every node's fence devices.
 #[derive(Clone, Debug, Default)]
 pub struct FenceStatus(Arc<Mutex<Vec<NodeFencing>>>);
 
 /// The fencing state of one node.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct NodeFencing {
-    /// Its devices, in the order in which they are tried.
+    /// The node's fence devices, in the order in which they are tried.
     pub devices: Vec<DeviceState>,
-    /// The latest fence.
+    /// The most recent fence operation.
     pub last: Option<LastFence>,
     /// The number of finished fence operations since the engine started.
     pub count: u32,
@@ -42,7 +42,7 @@ pub struct DeviceState {
 /// The result of a self-test.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub enum Test {
-    /// None has ended yet.
+    /// No self-test has finished yet.
     #[default]
     Pending,
     /// The device works.
@@ -54,7 +54,7 @@ pub enum Test {
 /// The result of a fence operation.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct LastFence {
-    /// When it ended.
+    /// When the fence operation finished.
     pub at: Instant,
     /// The device that confirmed it, or the last device's error.
     pub outcome: Result<String, String>,

@@ -79,8 +79,8 @@ fn tested(fences: &Fences, device: usize) -> Test {
     })
 }
 
-/// A power plug as an external command: records how it is called; `broken-ACTION` makes it fail,
-/// `hang-ACTION` hang.
+/// A script that simulates a switched power outlet and records its calls. It fails if the file
+/// `broken-ACTION` exists, and hangs if `hang-ACTION` exists.
 const PLUG: &str = r#"
 echo "$# $* $LATIDO_ACTION $LATIDO_NODE $LATIDO_FROM" >> $dir/record
 if [ -e $dir/hang-$LATIDO_ACTION ]; then sleep 300 & echo $! > $dir/child; wait; fi

@@ -67,7 +67,7 @@ impl PowerMailbox {
     }
 }
 
-/// The relay of one node.
+/// A relay on a witness that switches one node's power.
 pub(super) struct WitnessRelay {
     pub(super) witness: NodeId,
     pub(super) node: NodeId,

@@ -29,11 +29,11 @@ const TEST_AGAIN: Duration = Duration::from_secs(60);
 /// The events that abort a running program.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum FenceAbort {
-    /// A waiting request, or the end of the daemon.
+    /// A pending request or daemon shutdown.
     Any,
-    /// Only the end of the daemon.
+    /// Only daemon shutdown.
     OnQuit,
-    /// Only a waiting request: a node is not left without power.
+    /// Only a pending request, so that daemon shutdown does not leave a node without power.
     OnRequest,
 }
 
@@ -49,7 +49,7 @@ struct AgentOutput {
     last: String,
 }
 
-/// A node's thread.
+/// The state of the thread that fences one node.
 pub(super) struct FenceWorker<R> {
     node: NodeId,
     name: String,
@@ -191,7 +191,7 @@ impl<R: Fn(FenceResult)> FenceWorker<R> {
         hollow.or_else(|| self.unknown_node[index].clone())
     }
 
-    /// Switches the node off, and makes sure that it is.
+    /// Switches the node off and confirms that it is off.
     fn off(&self, program: &FenceProgram, deadline: Instant) -> Result<(), AgentError> {
         let action = program.fencing_action();
         let ran = self.act(program, action, deadline, FenceAbort::OnQuit);

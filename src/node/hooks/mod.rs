@@ -39,7 +39,7 @@ const KILLED: &str = "hooks: the runner process was killed; queued events are lo
 /// The hook program and its settings.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct HookSettings {
-    /// Its path and its arguments.
+    /// The hook program's path and arguments.
     pub program: Vec<String>,
     /// It is killed after this time.
     pub timeout: Duration,
@@ -56,26 +56,26 @@ pub struct HookSettings {
     pub notify: Vec<NotifyCall>,
 }
 
-/// An event, as the program finds it on its standard input.
+/// An event in the form passed to the hook program on standard input.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
 struct HookEvent {
     event: String,
-    /// Seconds since 1970, by this machine's clock.
+    /// Unix time in seconds, from this machine's clock.
     time: f64,
     cluster: String,
     /// This node.
     node: String,
     #[serde(skip_serializing_if = "Option::is_none")]
     group: Option<String>,
-    /// The other node, or witness.
+    /// The other node or witness that the event is about.
     #[serde(skip_serializing_if = "Option::is_none")]
     peer: Option<String>,
     #[serde(skip_serializing_if = "Option::is_none")]
     link: Option<String>,
-    /// error, warning, notice or info.
+    /// The log level: `error`, `warning`, `notice` or `info`.
     level: String,
-    /// The line of the log.
+    /// The event's log message.
     text: String,
 }
 
@@ -113,7 +113,7 @@ fn to_hook_event(
     let since = SystemTime::now().duration_since(SystemTime::UNIX_EPOCH).unwrap_or_default();
     Some(HookEvent {
         event: name(event)?.to_owned(),
-        // Milliseconds are enough.
+        // Millisecond precision is sufficient.
         time: since.as_millis() as f64 / 1e3,
         cluster: names.cluster.clone(),
         node: node.to_owned(),

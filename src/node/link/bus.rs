@@ -1,4 +1,4 @@
-//! One port on an RS-485 bus: waits for its turn, switches the transceiver, skips its own echo.
+//! Access to an RS-485 bus: arbitration, transceiver direction control and echo suppression.
 use super::turn::{BusArbiter, SendTime};
 use latido_config::Direction;
 use latido_core::id::Incarnation;
@@ -15,7 +15,7 @@ pub(super) struct BusAccess {
     turn: BusArbiter,
     /// Our node number and incarnation, taken from our outgoing frames.
     me: Option<(u8, Incarnation)>,
-    /// We switch the transceiver by RTS.
+    /// Whether this process switches the transceiver's direction with RTS.
     uses_rts: bool,
     raised: bool,
     /// The number of bytes since the last frame, except delimiters.
@@ -68,7 +68,8 @@ impl BusAccess {
         if ours { FrameOwner::Ours } else { FrameOwner::Theirs }
     }
 
-    /// Whether we may send now; if not, after how many microseconds to ask again.
+    /// Returns `Ok` if this port may send now, or otherwise the microseconds to wait before
+    /// retrying.
     pub(super) fn chance(&mut self) -> Result<(), u64> {
         let now = clock::now().micros();
         let Some((me, _)) = self.me else { return Ok(()) };

@@ -26,7 +26,7 @@ const TAG: usize = 4;
 /// A subtype and a version, as IEEE Std 802 requires, because other protocols may share the
 /// experimental EtherType.
 const MARK: [u8; 2] = [b'L', 1];
-/// The mark and the length.
+/// The combined size of `MARK` and the length field, in bytes.
 const PREFIX: usize = 4;
 /// The minimum Ethernet frame length, without the checksum. A switch may strip a VLAN tag.
 const SHORTEST: usize = 60;
@@ -191,7 +191,7 @@ fn errno(error: &io::Error) -> Option<Errno> {
     Errno::from_io_error(error)
 }
 
-/// The index of an interface that can carry our frames.
+/// Returns the index of `interface` if it can carry our frames.
 pub(super) fn suitable(interface: &str) -> Result<u32, OpenFailure> {
     let failure = |error: String| OpenFailure::new(error.into(), msg!(link_retrying));
     let mut netlink = netlink::NetlinkSocket::open().map_err(|error| failure(error.to_string()))?;

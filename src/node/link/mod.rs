@@ -40,7 +40,8 @@ pub struct Port {
     tally: PortCounters,
 }
 
-// Boxed, so that a port moves through channels and tables as two words.
+// The variants are boxed so that this enum is only two words, and cheap to move through channels
+// and tables.
 #[derive(Debug)]
 enum PortKind {
     Udp(Box<udp::Udp>),
@@ -48,7 +49,7 @@ enum PortKind {
     Serial(Box<serial::Serial>),
 }
 
-/// What [`Port::receive`] found.
+/// The result of [`Port::receive`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[must_use]
 pub enum Received {
@@ -56,7 +57,8 @@ pub enum Received {
     Frame(usize),
     /// No input is pending; the descriptor becomes readable when more arrives.
     Nothing,
-    /// The peer's modem lines have dropped (false), or are all up again. There may be frames too.
+    /// The peer's modem lines have dropped (false) or are all up again (true). Frames may also be
+    /// pending.
     Lines(bool),
     /// The link is lost: pass the port to [`Opener::reopen`].
     Lost(LossCause),
@@ -78,10 +80,10 @@ pub enum Sent {
 /// Why a link was lost.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum LossCause {
-    /// The network interface was removed, renamed, replaced by a new one of its name, or (raw
-    /// Ethernet) has another address now.
+    /// The network interface was removed, renamed or recreated, or (for raw Ethernet) its MAC
+    /// address changed.
     Interface,
-    /// The serial line was hung up: the adapter was unplugged.
+    /// The serial line hung up because the adapter was unplugged.
     HangUp,
     /// The kernel reports this error.
     Failed(Errno),
@@ -120,7 +122,7 @@ pub struct OpenError {
     pub link: String,
     /// The cause.
     pub why: String,
-    /// What to do about it.
+    /// The suggested fix.
     pub cure: String,
     /// Both in one message.
     pub message: Message,
@@ -134,7 +136,8 @@ impl fmt::Display for OpenError {
 
 impl std::error::Error for OpenError {}
 
-/// Why this machine's interface cannot carry a link over raw Ethernet, without opening it.
+/// Returns an error if `link` uses raw Ethernet and its interface is unsuitable for that. Does not
+/// open the link.
 pub fn unsuitable(link: &latido_config::Link) -> Option<OpenError> {
     let Medium::Ethernet { interface, .. } = &link.medium else { return None };
     ethernet::suitable(interface).err().map(|obstacle| obstacle.of(link))
@@ -158,9 +161,9 @@ impl OpenFailure {
 }
 
 impl Port {
-    /// Opens a link, looking up names of peers if need be: may block for seconds.
+    /// Opens a link. Resolves the peers' host names if necessary, which may block for seconds.
     ///
-    /// `filter` is what our frames' headers look like; the kernel drops other datagrams.
+    /// The kernel drops datagrams whose header does not match `filter`.
     pub fn open(link: &latido_config::Link, filter: &HeaderFilter) -> Result<Port, OpenError> {
         Self::open_to(link, filter, &udp::Resolved::of(link), None)
     }
@@ -203,7 +206,8 @@ impl Port {
         }
     }
 
-    /// For epoll: readable (level-triggered) whenever [`Port::receive`] has something to do.
+    /// A descriptor for epoll that is readable (level-triggered) whenever [`Port::receive`] should
+    /// be called.
     pub fn fd(&self) -> BorrowedFd<'_> {
         match &self.kind {
             PortKind::Udp(udp) => udp.fd(),
@@ -268,12 +272,12 @@ impl Port {
         }
     }
 
-    /// Whether it is a serial line.
+    /// Whether this port is a serial line.
     pub fn is_serial(&self) -> bool {
         matches!(self.kind, PortKind::Serial(_))
     }
 
-    /// Speed of a serial line in bit/s; ten bits carry a byte.
+    /// The speed of a serial line in bit/s. Each byte takes ten bits.
     pub fn bits_per_second(&self) -> Option<u32> {
         match &self.kind {
             PortKind::Udp(_) | PortKind::Ethernet(_) => None,
@@ -289,8 +293,9 @@ impl Port {
         }
     }
 
-    /// Whether the interface or device is still the one that was opened. Ask after a netlink event
-    /// and every few seconds: a socket on a vanished interface is silent until it sends.
+    /// Whether the interface or device is still the one that was opened. Call this after a netlink
+    /// event and every few seconds, because a socket on a removed interface reports no error until
+    /// it sends.
     pub fn still_valid(&self) -> bool {
         match &self.kind {
             PortKind::Udp(udp) => udp.still_valid(),

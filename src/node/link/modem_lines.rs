@@ -25,7 +25,7 @@ const ALL: [Lines; 3] = [Lines::DSR, Lines::DCD, Lines::CTS];
 /// The state of a port's modem lines.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct LinesSeen {
-    /// Those that were up at some time since the port was opened: they are wired.
+    /// The lines known to be wired, because they have been up since the port was opened.
     pub wired: Lines,
     /// The wired lines that are up.
     pub up: Lines,

@@ -23,7 +23,7 @@ use std::time::{Duration, Instant};
 const RETRY: Backoff = Backoff::millis(200, 2000);
 /// A link that stayed open this long is reopened immediately; otherwise the back-off continues.
 const PROVEN: Duration = Duration::from_secs(2);
-/// How often the names of an open link are looked up again.
+/// The interval at which an open link's host names are resolved again.
 const LOOKUP: Duration = Duration::from_secs(60);
 /// Stack size: enough for `getaddrinfo`. The default of 2 MiB would count against the memory lock
 /// limit.
@@ -34,12 +34,12 @@ type OpenResult = (LinkId, Result<Port, OpenError>);
 /// A lost port to close and open again.
 type LostPort = (LinkId, Port);
 
-/// Opens the configured links and hands them over.
+/// Opens the configured links in background threads.
 #[derive(Debug)]
 pub struct Opener {
     opened: Receiver<OpenResult>,
     ready: Arc<OwnedFd>,
-    /// For each link the thread that opens it.
+    /// For each link, the channel to the thread that opens it.
     lost: Vec<SyncSender<LostPort>>,
 }
 
@@ -48,7 +48,8 @@ impl Opener {
     /// ignored. The threads inherit the caller's network namespace and signal mask. When this is
     /// dropped, they finish their current attempt in the background and exit.
     ///
-    /// `priority`: the engine's, for threads that must not be slower than it.
+    /// `priority` is the engine's real-time priority, for helper threads that must keep up with the
+    /// engine.
     ///
     /// Fails if a descriptor or a thread cannot be created.
     pub fn new(
@@ -57,7 +58,8 @@ impl Opener {
         priority: Option<u8>,
     ) -> io::Result<Self> {
         let ready = Arc::new(eventfd(0, EventfdFlags::CLOEXEC | EventfdFlags::NONBLOCK)?);
-        // Room for a port and a replacement of each link; a thread waits when it is full.
+        // Leave room for one port and one replacement per link. Senders block when the channel is
+        // full.
         let (send, opened) = mpsc::sync_channel(2 * LINKS_MAX);
         let links: Vec<_> = (0..).map_while(LinkId::new).zip(links).collect();
         let mut threads: [Option<SyncSender<LostPort>>; 2] = [None, None];
@@ -85,7 +87,7 @@ impl Opener {
         Ok(Opener { opened, ready, lost })
     }
 
-    /// For epoll: readable when [`Opener::take`] has something.
+    /// A descriptor for epoll that is readable when [`Opener::take`] has a result.
     pub fn fd(&self) -> BorrowedFd<'_> {
         self.ready.as_fd()
     }
@@ -103,8 +105,8 @@ impl Opener {
         self.opened.try_recv().ok()
     }
 
-    /// Hands back a port that was lost, or that is [no longer valid](Port::still_valid): closes
-    /// it and opens the link again. Does not block.
+    /// Closes a port that was lost or is [no longer valid](Port::still_valid), and reopens its
+    /// link. Does not block.
     pub fn reopen(&self, link: LinkId, lost: Port) {
         if let Some(thread) = self.lost.get(link.index()) {
             // Fails only if the thread has exited.
@@ -113,7 +115,7 @@ impl Opener {
     }
 }
 
-/// Whether opening a link has to look up names.
+/// Whether opening `link` requires resolving host names.
 fn has_names(link: &latido_config::Link) -> bool {
     match &link.medium {
         Medium::Unicast { peers, .. } => peers.iter().any(|peer| {
@@ -135,7 +137,7 @@ struct OpenJob {
     due: Option<Instant>,
     /// The delay after the next failed attempt.
     retry: Duration,
-    /// Since when it is open.
+    /// When the link was opened.
     open_since: Option<Instant>,
     /// The peers' addresses when it was opened.
     resolved: Resolved,
@@ -247,7 +249,8 @@ impl OpenWorker {
                     if self.send.send((job.id, result)).is_err() {
                         return;
                     }
-                    // The counter cannot overflow; and if it did, it would be readable.
+                    // The write fails only if the counter would overflow, and then the eventfd is
+                    // already readable.
                     let _ = rustix::io::write(&self.ready, &1u64.to_ne_bytes());
                 }
             }

@@ -38,7 +38,7 @@ impl Ports {
         Ok(epoll::add(&self.epoll, fd, EventData::new_u64(token), EventFlags::IN)?)
     }
 
-    /// The opposite of [`Ports::watch`].
+    /// Stops polling a descriptor that was added with [`Ports::watch`].
     pub fn forget(&self, fd: BorrowedFd<'_>) {
         let _ = epoll::delete(&self.epoll, fd);
     }
@@ -48,7 +48,7 @@ impl Ports {
         epoll::wait(&self.epoll, events, None)
     }
 
-    /// Readable when [`Ports::take_opened`] has something.
+    /// A descriptor that is readable when [`Ports::take_opened`] has a result.
     pub fn opener_fd(&self) -> BorrowedFd<'_> {
         self.opener.fd()
     }
@@ -58,7 +58,7 @@ impl Ports {
         usize::try_from(token).ok().and_then(LinkId::new)
     }
 
-    /// A link that was opened, or why it could not be. Call until `None`.
+    /// Returns the next result of opening a link. Call this until it returns `None`.
     pub fn take_opened(&mut self) -> Option<(LinkId, Result<(), OpenError>)> {
         loop {
             let (link, port) = match self.opener.take()? {
@@ -98,7 +98,8 @@ impl Ports {
         others.filter(quick).fold(LinkSet::EMPTY, LinkSet::with)
     }
 
-    /// Takes one frame, if one has come. A link that is lost is closed by [`Ports::drop_lost`].
+    /// Receives one frame, if available. A lost link stays open until [`Ports::drop_lost`] closes
+    /// it.
     pub fn receive(&mut self, link: LinkId, buffer: &mut [u8; FRAME_MAX]) -> Received {
         let Some(port) = &mut self.ports[link.index()] else { return Received::Nothing };
         let received = port.receive(buffer);
@@ -124,7 +125,7 @@ impl Ports {
         self.losses[link.index()] = loss.or(self.losses[link.index()]);
     }
 
-    /// Whether [`Ports::drop_lost`] has something to do.
+    /// Whether any lost port is waiting for [`Ports::drop_lost`].
     pub fn has_lost(&self) -> bool {
         !self.lost.is_empty()
     }

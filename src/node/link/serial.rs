@@ -4,8 +4,8 @@
 //! that a slow line cannot carry are dropped: at most one waits behind the driver's queue, and a
 //! newer one replaces it.
 //!
-//! DTR and RTS are up for as long as the port is open, and the kernel drops them when it is closed
-//! (HUPCL), however the program ends: the peer sees that as its DSR, DCD and CTS.
+//! DTR and RTS are up while the port is open. The kernel drops them on close (HUPCL), even after a
+//! crash. The peer sees them on its DSR, DCD and CTS inputs.
 use super::bus::{BusAccess, FrameOwner};
 use super::modem_lines::{self, LineWatcher, LinesSeen};
 use super::serial_reader::SerialReader;
@@ -44,9 +44,9 @@ pub(super) struct Serial {
     intake: SerialReader,
     /// Readable when there is input or the timer has fired.
     ready: OwnedFd,
-    /// Fires when the driver has sent enough for the waiting frame.
+    /// Fires when the driver's queue has drained enough to write the pending frame.
     timer: OwnedFd,
-    /// The timer runs or has fired.
+    /// Whether the timer is running or has fired.
     armed: bool,
     deframer: Deframer,
     input: BufferSlice<READ_LEN>,
@@ -54,13 +54,13 @@ pub(super) struct Serial {
     current: BufferSlice<ENCODED_MAX>,
     /// The next frame to send.
     next: BufferSlice<ENCODED_MAX>,
-    /// Several nodes share the line.
+    /// The bus arbitration state, if several nodes share the line.
     bus: Option<BusAccess>,
     /// The peer's modem lines, if the port has any.
     watch: Option<LineWatcher>,
 }
 
-/// A part of a buffer: `from..to`.
+/// A buffer whose valid bytes are `from..to`.
 struct BufferSlice<const N: usize> {
     bytes: [u8; N],
     from: usize,
@@ -332,11 +332,11 @@ impl Serial {
         Ok(())
     }
 
-    /// Makes `ready` readable when the line has sent `bytes`.
+    /// Makes `ready` readable after the time needed to transmit `bytes` bytes.
     fn wake_after(&mut self, bytes: usize) {
         let bits = (bytes as u64).saturating_mul(BITS_PER_BYTE);
         let nanos = bits.saturating_mul(1_000_000_000) / u64::from(self.baud.max(1));
-        // Not less than a millisecond: drivers report their queue in coarse steps.
+        // Wait at least a millisecond, because drivers report their queue length in coarse steps.
         let nanos = nanos.max(1_000_000);
         set_timer(&self.timer, nanos);
         self.armed = true;
@@ -462,7 +462,7 @@ fn watch(intake: &SerialReader) -> rustix::io::Result<(OwnedFd, OwnedFd)> {
     Ok((ready, timer))
 }
 
-/// Fires once after `nanos`; 0 stops it.
+/// Sets `timer` to fire once after `nanos` nanoseconds, or disarms it if `nanos` is 0.
 fn set_timer(timer: &OwnedFd, nanos: u64) {
     const SECOND: u64 = 1_000_000_000;
     let never = Timespec { tv_sec: 0, tv_nsec: 0 };
@@ -493,7 +493,7 @@ mod tests {
             panic!("opens")
         };
         let begin = Instant::now();
-        // 96 bytes at 9600 baud are 100 ms.
+        // Sending 96 bytes at 9600 baud takes 100 ms.
         serial.wake_after(96);
         assert!(readable(serial.fd(), 20));
         assert!(begin.elapsed() >= Duration::from_millis(100));

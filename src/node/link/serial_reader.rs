@@ -25,12 +25,12 @@ const STACK: usize = 64 * 1024;
 /// The pause after a spurious wake-up.
 const PAUSE: Duration = Duration::from_millis(10);
 
-/// The engine's end. The port is not used any more once this is dropped.
+/// The engine's handle to the reader thread. Dropping it stops the thread, which releases the port.
 #[derive(Debug)]
 pub(super) struct SerialReader {
     bytes: OwnedFd,
     stop: Arc<OwnedFd>,
-    /// Why the line cannot be read any more.
+    /// The `errno` that stopped the reader thread, or 0.
     error: Arc<AtomicI32>,
     thread: Option<JoinHandle<()>>,
 }
@@ -63,7 +63,7 @@ impl SerialReader {
         Ok(SerialReader { bytes, stop, error, thread })
     }
 
-    /// Readable when there is something to take, or the line has ended.
+    /// A descriptor that is readable when input is available or the line has hung up.
     pub(super) fn fd(&self) -> BorrowedFd<'_> {
         self.bytes.as_fd()
     }

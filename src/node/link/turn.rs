@@ -46,7 +46,7 @@ pub(super) struct BusArbiter {
     noise: Option<(u64, u64)>,
     /// The noise has lasted too long and is ignored.
     ignores_noise: bool,
-    /// Our own frame is on the wire until then.
+    /// When the transmission of this node's frame ends.
     sending: u64,
 }
 
@@ -89,12 +89,12 @@ impl BusArbiter {
         self.ignores_noise = false;
     }
 
-    /// Until when our own frame is on the wire.
+    /// When the transmission of this node's frame ends.
     pub(super) fn sending(&self) -> u64 {
         self.sending
     }
 
-    /// Whether the node `me` may begin now, or when to ask again.
+    /// Returns whether node `me` may transmit now, or else when to try again.
     pub(super) fn chance(&mut self, now: u64, me: u8) -> SendTime {
         if now < self.sending {
             return SendTime::At(self.sending);

@@ -1,4 +1,4 @@
-//! UDP links: broadcast, multicast, unicast; IPv4 and IPv6; always bound to one interface.
+//! UDP links (broadcast, multicast or unicast) over IPv4 and IPv6. Each is bound to one interface.
 use super::{LossCause, OpenFailure, PortCounters, Received, Sent, arp_refresh};
 use latido_config::Medium;
 use latido_core::limits::FRAME_MAX;
@@ -96,7 +96,7 @@ fn resolve(interface: &str, peers: &[String]) -> Resolved {
             resolved.peers.push(address);
         }
     }
-    // A stable order, so that the same addresses compare equal.
+    // Sort, so that lists of the same addresses compare equal.
     resolved.peers.sort();
     resolved
 }

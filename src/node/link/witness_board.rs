@@ -16,7 +16,7 @@ const AGAIN: Duration = Duration::from_millis(300);
 const TIMEOUT: Duration = Duration::from_secs(10);
 const PIECE: usize = 256;
 
-/// A cable to a board.
+/// A serial connection to a witness board.
 pub struct BoardCable {
     port: TTYPort,
     deframer: Box<Deframer>,
@@ -78,7 +78,7 @@ impl BoardCable {
         .into())
     }
 
-    /// Sends a request once; the answer, if one comes within `wait`.
+    /// Sends a request once, and returns the reply if it arrives within `wait`.
     ///
     /// # Errors
     /// The line is lost.

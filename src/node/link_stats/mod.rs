@@ -145,7 +145,7 @@ impl StatsRecorder {
         QualityReader::new(self.gaps.clone(), self.layout.clone())
     }
 
-    /// Counts a frame. Never blocks, allocates nothing.
+    /// Records a received frame, without blocking or allocating.
     pub fn heard(&mut self, now: Instant, frame: &Reception) {
         let Some(place) = self.places[frame.node.index()] else { return };
         let Some(peer) = self.peers.get_mut(place) else { return };

@@ -6,7 +6,7 @@ use latido_core::quality::Histogram as Counts;
 use latido_core::time::Instant;
 use std::sync::Arc;
 
-/// Reads what the engine counts. Cheap to clone.
+/// A reader of the engine's link statistics. Cheap to clone.
 #[derive(Clone, Debug, Default)]
 pub struct QualityReader(Option<(Arc<Gaps>, Arc<Layout>)>);
 

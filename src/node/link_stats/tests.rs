@@ -30,7 +30,7 @@ fn unit(random: &mut Random) -> f64 {
 /// Generates the time between two heartbeats, in microseconds.
 type Draw = fn(&mut Random) -> f64;
 
-/// Kinds of networks.
+/// Simulated networks, each with a name and a distribution of heartbeat gaps.
 const NETWORKS: [(&str, Draw); 6] = [
     ("quiet", |random| 100_000.0 + 400.0 * unit(random)),
     ("evenly late by up to 60 ms", |random| 70_000.0 + 60_000.0 * unit(random)),
@@ -105,7 +105,8 @@ fn no_more_is_asked_for_than_the_network_needs() {
         let advice = advise(&measured, &now(), TARGET);
         (advice.recommended.expect("enough data").dead_us, advice.bound)
     };
-    // Exact answers for one alarm a year, 3.2e8 heartbeats: 290 ms, 750 ms and 6.9 s.
+    // For one false alarm a year (3.2e8 heartbeats), the exact dead times of the last three
+    // networks are 290 ms, 750 ms and 6.9 s.
     assert_eq!(dead("quiet"), (500_000, Bound::Interval));
     assert!((200_000..=800_000).contains(&dead("exponentially late, 10 ms in the mean").0));
     assert!((700_000..=4_000_000).contains(&dead("a twentieth is lost").0));

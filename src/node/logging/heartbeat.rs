@@ -20,7 +20,7 @@ enum Author {
     Script(&'static str),
 }
 
-/// A line of Heartbeat's.
+/// A log line in Heartbeat's format.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct HeartbeatLine {
     author: Author,
@@ -86,7 +86,8 @@ pub(super) struct HeartbeatLog {
     begun: GroupSet,
     /// The groups in `begun` that were handed over.
     handed: GroupSet,
-    /// Since when this node may claim groups, until the first ones run.
+    /// When this node became ready to claim groups. Cleared once the initial acquisition is
+    /// complete.
     ready: Option<Instant>,
     ending: bool,
 }
@@ -259,7 +260,8 @@ fn resources(text: String) -> Vec<HeartbeatLine> {
     vec![HeartbeatLine::by("ResourceManager", "info", text)]
 }
 
-/// Heartbeat called a link by its interface or device: `eth0` of `eth0 broadcast`.
+/// Returns Heartbeat's name for a link, which is its interface or device: `eth0` for `eth0
+/// broadcast`.
 pub fn link_word(name: &str) -> &str {
     name.split(' ').next().unwrap_or(name)
 }

@@ -3,11 +3,11 @@ use std::time::{Duration, Instant};
 
 /// Maximum number of tracked sources; the least recently used one is evicted.
 const SOURCES: usize = 64;
-/// Lines that one source may write at once.
+/// The maximum burst of one source, in lines.
 const BURST: f64 = 20.0;
 /// The sustained rate of one source.
 const LINES_PER_S: f64 = 0.2;
-/// Bytes that all sources together may write at once.
+/// The maximum burst of all sources together, in bytes.
 const BURST_BYTES: f64 = 32_768.0;
 /// The sustained rate of all sources together.
 const BYTES_PER_S: f64 = 800.0;

@@ -12,7 +12,7 @@ use latido_core::limits::{GROUPS_MAX, VOTERS_MAX};
 use latido_core::time::Instant;
 use latido_messages::Message;
 
-/// The names of what an event is about.
+/// The names of the group, peer and link that an event refers to.
 pub(crate) struct EventNames {
     pub(crate) group: Option<String>,
     /// The other node, or a witness.
@@ -49,7 +49,7 @@ impl EventNames {
 struct Progress {
     /// The start of its outage, as far as this node knows, and the reason for the takeover.
     taken: Option<(Instant, &'static str)>,
-    /// Since when it is being stopped here, and why.
+    /// When this node began to stop the group, and why.
     stopping: Option<(Instant, &'static str)>,
     /// The last move that a fault has caused: when, from where, to where, and why.
     fault: Option<(Instant, NodeId, NodeId, Handicap)>,
@@ -215,7 +215,7 @@ impl RecordBuilder {
     }
 }
 
-/// Why a group is stopped here; `None`: it was not in service.
+/// The keyword for a stop reason, or `None` if the group was not in service.
 fn stop_word(reason: StopReason) -> Option<&'static str> {
     Some(match reason {
         StopReason::LeaseOver => "lease-over",

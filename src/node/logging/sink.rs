@@ -17,7 +17,7 @@ use std::time::SystemTime;
 /// Retry interval for opening a log file.
 const OPEN_APART: Duration = Duration::from_millis(60_000);
 
-/// Where the log goes, and how much of it.
+/// The log's destinations and verbosity.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct LogSettings {
     /// The configured log settings.
@@ -52,7 +52,7 @@ pub(super) struct Sinks {
     dev_log: PathBuf,
 }
 
-/// A log file, open or not.
+/// A log file, which may not be open.
 #[derive(Debug, Default)]
 struct LogFile {
     path: Option<PathBuf>,
@@ -146,12 +146,12 @@ impl Sinks {
         complaints
     }
 
-    /// The most detailed level that any sink wants.
+    /// The most verbose level enabled for any sink.
     pub(super) fn wanted(&self) -> Level {
         if self.settings.log.debug > 0 { Level::Debug } else { Level::Info }
     }
 
-    /// Whether the files are written as Heartbeat wrote them.
+    /// Whether log files are written in Heartbeat's format.
     pub(super) fn is_heartbeat(&self) -> bool {
         let log = &self.settings.log;
         log.heartbeat && (log.file.is_some() || log.debug_file.is_some())
@@ -187,7 +187,7 @@ impl Sinks {
         }
         self.debug_file.write(human.as_bytes());
         if let Some(socket) = &self.syslog {
-            // Unconnected, so that a syslog daemon may be restarted.
+            // Use an unconnected socket, so that logging survives a restart of the syslog daemon.
             let _ = socket.send_to(syslog(line, self.facility).as_bytes(), &self.dev_log);
         }
     }
@@ -226,7 +226,7 @@ fn append_to(path: &Path) -> Result<File, Message> {
         .map_err(|error| msg!(log_file_open_failed, path, error))
 }
 
-/// `2026-11-03 12:00:01.123 latido: warning: …`
+/// Formats a line as `2026-11-03 12:00:01.123 latido: warning: …`.
 fn human(line: LogLine<'_>) -> String {
     let level = match line.level {
         Level::Error => "error: ",
@@ -276,7 +276,7 @@ pub fn short_date(at: Calendar) -> String {
     format!("{month} {:2} {:02}:{:02}:{:02} ", at.day, at.hour, at.minute, at.second)
 }
 
-/// RFC 3164 as `/dev/log` takes it: no host name.
+/// Formats a line for `/dev/log`: RFC 3164 without the host name.
 fn syslog(line: LogLine<'_>, facility: u8) -> String {
     let priority = facility * 8 + line.level as u8;
     let pid = std::process::id();
@@ -284,7 +284,7 @@ fn syslog(line: LogLine<'_>, facility: u8) -> String {
     format!("<{priority}>{stamp}latido[{pid}]: {}{}", unset(line), line.text)
 }
 
-/// A facility's number, by its name in syslog.conf(5).
+/// Converts a facility name from syslog.conf(5) to its number.
 fn facility(name: &str) -> Option<u8> {
     const NAMES: [&str; 12] = [
         "kern", "user", "mail", "daemon", "auth", "syslog", "lpr", "news", "uucp", "cron",

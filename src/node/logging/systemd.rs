@@ -1,14 +1,13 @@
 //! Service status notifications to systemd: `sd_notify(3)`, without the library.
 //!
-//! The engine is not the unit's main process (the supervisor is): the unit needs
-//! `NotifyAccess=all`.
+//! The unit needs `NotifyAccess=all`, because its main process is the supervisor, not the engine.
 use rustix::fd::OwnedFd;
 use rustix::net::{AddressFamily, SendFlags, SocketAddrUnix, SocketFlags, SocketType};
 use std::ffi::{OsStr, OsString};
 use std::os::unix::ffi::OsStrExt;
 use std::time::Duration;
 
-/// The connection to the service manager; without one every call does nothing.
+/// The connection to the service manager. All calls are no-ops if there is no service manager.
 #[derive(Debug, Default)]
 pub struct SdNotify {
     socket: Option<(OwnedFd, SocketAddrUnix)>,
@@ -46,7 +45,7 @@ impl SdNotify {
         self.send(b"READY=1");
     }
 
-    /// One line about the present state, shown by `systemctl status`.
+    /// Sets the status line that `systemctl status` shows.
     pub fn status(&self, text: &str) {
         self.send(format!("STATUS={}", text.replace('\n', " ")).as_bytes());
     }

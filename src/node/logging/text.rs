@@ -40,7 +40,7 @@ fn describe(event: Event, names: &Names) -> (Level, Message) {
     let (n, v) = (|id| names.node(id), |id| names.voter_message(id));
     let (l, g, t) = (|id| names.link(id), |id| names.group(id), |it| groups::term_name(it, names));
     match event {
-        // A node, or a witness.
+        // Events about another node or a witness.
         Event::NodeSeen(id) => (Info, msg!(event_node_seen, voter = v(id))),
         Event::NodeAlive(id) => (Notice, msg!(event_node_alive, voter = v(id))),
         Event::NodeLate(id, time) => {
@@ -100,7 +100,7 @@ fn describe(event: Event, names: &Names) -> (Level, Message) {
         Event::HeldBack(id, from, doubt) => (Error, groups::held_back(g(id), n(from), doubt)),
         Event::Rival(id, by, term, held) => (Error, groups::rival(g(id), by, term, held, names)),
         Event::Health(id, change) => super::health::changed(id, change, names),
-        // This node itself.
+        // Events about this node.
         Event::Ready => (Notice, msg!(event_ready)),
         Event::InForce => (Notice, msg!(event_voters_in_force)),
         Event::Stalled(by) => (Warning, msg!(event_stalled, time = span(by))),

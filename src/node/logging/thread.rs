@@ -1,4 +1,4 @@
-//! The thread that writes the log, and the two queues that lead to it.
+//! The logging thread and its two input queues.
 use super::Notice;
 use super::heartbeat::{HeartbeatLine, HeartbeatLog};
 use super::limit::{RateDecision, RateLimiter};
@@ -25,7 +25,7 @@ use std::time::SystemTime;
 const NOTICES: usize = 256;
 /// Capacity of the log record queue.
 const RECORDS: usize = 256;
-/// Events kept for `latido status`.
+/// The number of events kept for `latido status`.
 const KEPT: usize = 64;
 /// Interval between warnings about an unwritable log file.
 const WARNING_INTERVAL: std::time::Duration = std::time::Duration::from_secs(3600);
@@ -61,7 +61,7 @@ impl PastEvent {
 pub struct History(Mutex<VecDeque<PastEvent>>);
 
 impl History {
-    /// The last `count` of them, oldest first.
+    /// The last `count` events, oldest first.
     pub fn last(&self, count: usize) -> Vec<PastEvent> {
         let past = self.lock();
         past.iter().skip(past.len().saturating_sub(count)).cloned().collect()
@@ -115,7 +115,7 @@ impl Logger {
         self.send(LogRecord::new(level, text.into().into()));
     }
 
-    /// Writes a line and keeps it among the events, with its cause in one word.
+    /// Logs a line and adds it to the event history. `cause` is a keyword for its cause.
     pub fn explain(&self, level: Level, text: impl Into<String>, cause: &'static str) {
         self.explain_silence(level, text.into().into(), None, cause);
     }
@@ -180,7 +180,7 @@ impl Logger {
         self.shared.orderly.store(true, Ordering::Release);
     }
 
-    /// The events kept.
+    /// The history of recent events.
     pub fn history(&self) -> &History {
         &self.shared.history
     }
@@ -275,7 +275,7 @@ struct LoggerShared {
     reopen: AtomicBool,
     end: AtomicBool,
     ended: AtomicBool,
-    /// No other engine follows.
+    /// Whether the daemon is shutting down, so that no new engine will start.
     orderly: AtomicBool,
     names: Mutex<Arc<Names>>,
     history: History,
@@ -299,13 +299,13 @@ impl LoggerShared {
 /// The stack size in bytes. Small, because stacks are locked into memory.
 const STACK: usize = 192 << 10;
 
-/// Starts the thread.
+/// Starts the logging thread.
 ///
 /// # Errors
 /// The thread or its eventfd cannot be created.
 pub fn start(settings: LogSettings, names: Names) -> std::io::Result<(Logger, NoticeSender)> {
     let wakeup = eventfd(0, EventfdFlags::NONBLOCK | EventfdFlags::CLOEXEC)?;
-    // Leaked on purpose, once for each process: both ends live as long as it does.
+    // Leak the queue, once per process, because both of its ends live until the process exits.
     let queue: &'static mut Queue<(Instant, Notice), NOTICES> = Box::leak(Box::default());
     let (producer, notices) = queue.split();
     let (sender, records) = sync_channel(RECORDS);

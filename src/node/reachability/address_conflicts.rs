@@ -1,4 +1,4 @@
-//! Other machines that have an address which is in service here.
+//! Conflicts with other machines that hold an address in service on this node.
 use latido_core::id::GroupId;
 use latido_core::time::{Duration, Instant};
 use latido_platform::neighbour::AddressHolder;
@@ -20,7 +20,7 @@ pub struct Rival {
     pub group: GroupId,
     /// The index of the interface that received the claim.
     pub interface: u32,
-    /// The address, and who has it.
+    /// The address and the machine that holds it.
     pub holder: AddressHolder,
     /// The time of its last claim.
     pub at: Instant,
@@ -71,7 +71,7 @@ impl Rivals {
 }
 
 impl Rival {
-    /// A claim that was heard just now.
+    /// Creates an entry for a claim that was just received.
     pub fn new(
         group: GroupId,
         interface: u32,

@@ -37,8 +37,8 @@ const RESOLVERS_MAX: usize = 16;
 const PACKET_MAX: usize = 60 + MESSAGE_MAX;
 const FRAME_MAX: usize = 128;
 
-/// A peer that has just been found dead, and what the engine knows. `Copy`, so that handing it over
-/// allocates nothing.
+/// The engine's information on a peer that was just declared dead. The type is `Copy`, so passing
+/// it to another thread does not allocate.
 #[derive(Clone, Copy, Debug)]
 pub struct SilentPeer {
     /// The peer.
@@ -47,7 +47,7 @@ pub struct SilentPeer {
     pub sources: [Option<SocketAddr>; LINKS_MAX],
     /// Links whose interface has no carrier here.
     pub no_carrier: LinkSet,
-    /// Serial links whose modem lines say that the other end is gone.
+    /// Serial links whose modem lines indicate that the other end is gone.
     pub lines_down: LinkSet,
     /// A link on which frames in its name fail authentication.
     pub unsealed: Option<LinkId>,

@@ -64,7 +64,7 @@ pub enum GuardFinding {
     Apart(u8, u8),
     /// How many references, excluding the two nodes, have answered in this probe round.
     Confirmed(ProbeId, u8),
-    /// Another machine on the LAN says that it has an address of this group.
+    /// Another machine on the LAN answers for an address of this group.
     Answered(GroupId),
     /// A machine that may be the peer also has an address of this running group, and takes
     /// precedence.

@@ -49,13 +49,13 @@ struct KnownAddresses {
     named: Vec<IpAddr>,
     /// Ethernet addresses that move with a group.
     moving: Vec<MacBytes>,
-    /// References that were found to be the other node's machine.
+    /// Reference addresses that turned out to belong to the peer.
     found: Vec<IpAddr>,
     neighbourhoods: Vec<Neighbourhood>,
     warnings: Vec<Message>,
 }
 
-/// Which machines are on the Ethernet of one interface.
+/// The machines identified on one interface's Ethernet segment.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(super) struct Neighbourhood {
     /// The interface.
@@ -102,7 +102,7 @@ impl PeerAddresses {
         self.0.heard_at.load(Ordering::Acquire)
     }
 
-    /// A number that changes when something new is known.
+    /// A counter that changes whenever the known addresses change.
     pub(super) fn version(&self) -> u64 {
         self.0.version.load(Ordering::Acquire)
     }
@@ -124,7 +124,7 @@ impl PeerAddresses {
         sorted(all.chain(known.found.iter().copied()))
     }
 
-    /// Ethernet addresses that its frames came from on a link.
+    /// The source MAC addresses of the peer's frames on `link`.
     pub(super) fn macs(&self, link: LinkId) -> Vec<MacBytes> {
         let known = self.lock();
         known.origins.iter().filter_map(|origins| origins[link.index()].mac).collect()
@@ -209,13 +209,13 @@ impl Neighbourhood {
 /// The reason for probing an address.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum AddressRole {
-    /// It moves with a group.
+    /// A group's floating address.
     Group,
-    /// The other node's frames came from there.
+    /// A source address of the peer's frames.
     Peer,
     /// A reference, which may turn out to belong to the peer.
     Reference,
-    /// It is this machine's own: nobody should answer.
+    /// This machine's own address, for which no other machine should answer.
     Own,
     /// It is probably unused.
     Free,
@@ -354,7 +354,8 @@ mod tests {
         let known = Neighbourhood { index: 2, peer: vec![PI], proxies: vec![] };
         peer_addresses.note_neighbourhood(known);
         assert!(says(PI) && !says(ROUTER));
-        // A frame in its name came from there.
+        // Record the router's MAC address as the source of an unauthenticated frame in the peer's
+        // name.
         let origin = Origin { address: None, mac: Some(ROUTER) };
         assert!(peer_addresses.note(LinkId::default(), origin, false));
         assert!(says(PI) && says(ROUTER));

@@ -29,7 +29,7 @@ const REPLIES_PER_TURN: usize = 256;
 const QUIET: u64 = 10_000_000;
 /// Number of fast pings to a silent reference before the normal interval resumes.
 const QUESTIONS: u64 = 50;
-/// Bytes of a reply that matter: IP header with all options, and the message.
+/// The number of bytes to read from a reply: an IP header with all options, plus the message.
 const PACKET_MAX: usize = 60 + MESSAGE_MAX;
 
 pub(super) struct Pinger<T> {
@@ -48,7 +48,7 @@ pub(super) struct Pinger<T> {
     began: u64,
     /// The version of the peer's addresses when the hosts were last classified.
     version: Option<u64>,
-    /// How many references are not one of the two nodes.
+    /// The number of references other than the two nodes.
     apart: u8,
     /// The current probe round, its start time, and how many references it has confirmed.
     asked: Option<(ProbeId, u64, u8)>,
@@ -73,16 +73,17 @@ struct Host {
     answered: Option<u64>,
     /// The send time of the latest answered request.
     confirmed: Option<u64>,
-    /// Its latest answer is older than `dead`.
+    /// Whether the host's last reply is older than `dead`.
     lost: bool,
     why: Option<String>,
 }
 
-/// A reference: one host, or several of which one has to answer.
+/// A set of one or more hosts that counts as reachable if any of them replies.
 struct Reference {
     name: String,
     reached: Option<bool>,
-    /// It is not one of the two nodes, so it counts also while the other node is silent.
+    /// Whether the reference is distinct from both nodes, and so counts even while the peer is
+    /// silent.
     apart: bool,
     /// Changes are not logged before this time.
     quiet: u64,
@@ -444,7 +445,7 @@ impl<T: Fn(GuardFinding)> Pinger<T> {
     }
 }
 
-/// The hosts of all references, and the names among them.
+/// Returns the hosts of all references, and the host names that must be resolved.
 fn hosts(references: &References) -> (Vec<Host>, Vec<String>) {
     let mut names = Vec::new();
     let mut hosts = Vec::new();

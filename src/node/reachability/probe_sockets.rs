@@ -20,14 +20,14 @@ const CLAIMS_MAX: usize = 512;
 /// Number of presumably unused addresses probed on each interface.
 const FREE: usize = 3;
 
-/// One interface and family, and the socket that probes there.
+/// The probe socket for one interface and address family.
 pub(super) struct ProbeSocket {
     pub(super) index: u32,
     pub(super) name: String,
     mac: MacBytes,
     pub(super) socket: packet::PacketSocket,
     pub(super) questions: Vec<AddressProbe>,
-    /// Which machine has answered for which address since this round began.
+    /// The address claims received in the current round.
     pub(super) claims: Vec<SeenClaim>,
 }
 
@@ -131,7 +131,7 @@ pub(super) struct Planner {
 struct ProbedAddress {
     group: GroupId,
     address: AddressConfig,
-    /// The interface that was found for it, if it names none.
+    /// The detected interface, if none is configured for the address.
     found: Option<u32>,
     /// A socket probes it.
     placed: bool,
@@ -174,7 +174,7 @@ impl Planner {
         own
     }
 
-    /// Ethernet addresses that the other node's frames came from on an interface.
+    /// The source MAC addresses of the peer's frames on the interface `name`.
     pub(super) fn heard_on(&self, name: &str) -> Vec<MacBytes> {
         let links = self.links.iter().zip(LinkId::all());
         let there = links.filter(|(link, _)| link.medium.interface() == Some(name));

@@ -18,7 +18,7 @@ const STACK: usize = 256 * 1024;
 
 pub(super) type LookupResult = Result<IpAddr, String>;
 
-/// The addresses of some names. The thread ends some time after this is dropped.
+/// Resolves host names in a background thread, which exits some time after this is dropped.
 pub(super) struct NameResolver {
     shared: Arc<ResolverShared>,
 }

@@ -20,17 +20,17 @@ pub struct ReferenceStatus {
 /// One reference.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct ReferenceState {
-    /// Its host, or its hosts.
+    /// The reference's host or hosts.
     pub name: String,
-    /// Whether it answers; `None`: not known yet.
+    /// Whether the reference replies, or `None` if not yet known.
     pub reached: Option<bool>,
     /// When `reached` last changed.
     pub since: Instant,
-    /// Round trip of the last answer, in microseconds.
+    /// The round-trip time of the last reply, in microseconds.
     pub rtt: Option<u64>,
     /// The error from the kernel or the name server, if any.
     pub why: Option<String>,
-    /// Its addresses, as far as they are known.
+    /// The reference's known addresses.
     pub addresses: Vec<IpAddr>,
     /// It is one of the two nodes, and so is ignored while the peer is silent.
     pub node: bool,

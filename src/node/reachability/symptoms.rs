@@ -12,19 +12,19 @@ pub(super) struct Symptoms {
     pub(super) asked: Vec<IpAddr>,
     /// This node has no route to any of them.
     pub(super) no_route: bool,
-    /// Those that answered an echo request.
+    /// The peer's addresses that answered an echo request.
     pub(super) echoed: Vec<IpAddr>,
-    /// Those whose kernel answered an ARP request.
+    /// The peer's addresses that answered an ARP request.
     pub(super) resolved: Vec<IpAddr>,
     /// How many reference hosts were probed.
     pub(super) references: usize,
-    /// How many of them answered.
+    /// How many reference hosts answered.
     pub(super) reached: usize,
     /// Names of links without a carrier.
     pub(super) no_carrier: Vec<String>,
-    /// There are several links with interfaces, and none of these has a carrier.
+    /// Whether several links use network interfaces and none of those has a carrier.
     pub(super) all_carriers: bool,
-    /// Names of serial links whose lines dropped.
+    /// Names of serial links whose modem lines dropped.
     pub(super) lines_down: Vec<String>,
     /// The link on which frames in the peer's name fail authentication.
     pub(super) unsealed: Option<String>,

@@ -5,7 +5,7 @@ use latido_platform::mapped_words::MappedWords;
 /// Header size in words: two for the boot id, one for the layout.
 const HEADER: usize = 3;
 
-/// Words in a mapped file; every thread may read them while one writes.
+/// Words in a memory-mapped file. Any thread may read them while one thread writes.
 #[derive(Debug)]
 pub struct Gaps {
     words: MappedWords,
@@ -38,12 +38,12 @@ impl Gaps {
         Gaps { words: mapped }
     }
 
-    /// The word at `index`; 0 past the end.
+    /// Returns the word at `index`, or 0 if out of bounds.
     pub fn get(&self, index: usize) -> u64 {
         self.words.get(HEADER + index)
     }
 
-    /// Stores a word; past the end nothing happens.
+    /// Stores `value` at `index`. Does nothing if `index` is out of bounds.
     pub fn set(&self, index: usize, value: u64) {
         self.words.set(HEADER + index, value);
     }

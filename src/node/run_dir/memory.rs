@@ -9,15 +9,16 @@ use std::io;
 pub const MEMORY_FILE_MAX: usize = 4096;
 
 const MAGIC: [u8; 4] = *b"LTM1";
-/// Magic, boot id, generation, length.
+/// The size of the header: magic number, boot id, generation and length.
 const HEADER: usize = 4 + 16 + 8 + 4;
 const SLOT: usize = HEADER + MEMORY_FILE_MAX + 4;
 const CRC: Crc<u32> = Crc::<u32>::new(&CRC_32_ISO_HDLC);
 
-/// What must survive the engine's death within one boot: grants, claims, ownership.
+/// The file for state that must survive an engine crash within one boot: grants, claims and
+/// ownership.
 ///
-/// A write is one `pwrite` on an open descriptor: no allocation, no fsync. The page cache outlives
-/// the process, and a power cut ends the boot, after which the content is void anyway.
+/// A write is one `pwrite` on an open descriptor and does not allocate. No fsync is needed: the
+/// page cache outlives the process, and the content is invalid after a reboot anyway.
 #[derive(Debug)]
 pub struct MemoryFile {
     file: OwnedFd,

@@ -80,7 +80,7 @@ impl BootId {
     }
 }
 
-/// Something in the runtime directory cannot be used. Nothing was started.
+/// An error in accessing the runtime directory. Nothing was started.
 #[derive(Debug)]
 pub struct RunDirError {
     path: PathBuf,
@@ -101,7 +101,7 @@ impl RunDirError {
         RunDirError { path: path.to_owned(), error, fix }
     }
 
-    /// Whether another daemon runs on this directory.
+    /// Whether another daemon is using the directory.
     pub fn busy(&self) -> bool {
         self.error.kind() == io::ErrorKind::WouldBlock
     }
@@ -119,7 +119,7 @@ impl fmt::Display for RunDirError {
 
 impl std::error::Error for RunDirError {}
 
-/// A runtime directory that this process has locked for itself.
+/// A runtime directory that this process has locked exclusively.
 #[derive(Debug)]
 pub struct RuntimeDir {
     path: PathBuf,
@@ -149,7 +149,7 @@ impl RuntimeDir {
         Ok(RuntimeDir { path: path.to_owned(), boot: BootId::current()?, _lock: lock })
     }
 
-    /// The same directory and the same lock, for another thread.
+    /// Returns a handle for another thread that shares the directory and its lock.
     ///
     /// # Errors
     /// The descriptor cannot be duplicated.
@@ -179,12 +179,13 @@ impl RuntimeDir {
         &self.path
     }
 
-    /// Where the control socket is.
+    /// The path of the control socket.
     pub fn socket(&self) -> PathBuf {
         socket_path(&self.path)
     }
 
-    /// Opens the memory file; the second value is what the last engine of this boot wrote.
+    /// Opens the memory file. Also returns the content saved by the previous engine of this boot,
+    /// if any.
     ///
     /// # Errors
     /// The file cannot be created or read.
@@ -232,7 +233,7 @@ impl RuntimeDir {
 pub struct NotedAddress {
     /// The address.
     pub address: IpAddr,
-    /// Its interface, if the configuration names one; else it is looked for on all.
+    /// The configured interface. If `None`, all interfaces are searched for the address.
     pub interface: Option<String>,
 }
 
@@ -248,7 +249,7 @@ pub fn noted_addresses(dir: &Path) -> Vec<NotedAddress> {
         .collect()
 }
 
-/// Whether an engine holds the directory at this moment.
+/// Whether an engine currently holds the directory's lock.
 pub fn is_locked(dir: &Path) -> bool {
     let flags = OFlags::RDONLY | OFlags::CLOEXEC;
     let Ok(file) = rustix::fs::open(dir.join("lock"), flags, Mode::empty()) else { return false };
@@ -270,14 +271,15 @@ pub fn draw_incarnation() -> io::Result<Incarnation> {
     }
 }
 
-/// 32 words that outlive the engine, even when it is killed: a store is one instruction.
+/// 32 memory-mapped words that outlive the engine, even if it is killed. A store takes one
+/// instruction.
 #[derive(Debug)]
 pub struct SharedDeadlines {
     words: MappedWords,
 }
 
 impl SharedDeadlines {
-    /// How many words there are.
+    /// The number of words.
     pub const WORDS: usize = 32;
     /// Header size in words; it holds the boot id.
     const HEADER: usize = 2;
@@ -321,7 +323,7 @@ impl SharedDeadlines {
 }
 
 fn create(path: &Path) -> io::Result<rustix::fd::OwnedFd> {
-    // NOFOLLOW: in a directory that others may write, a planted link must not be followed.
+    // Use NOFOLLOW, because another user with write access to the directory could plant a symlink.
     let flags = OFlags::RDWR | OFlags::CREATE | OFlags::CLOEXEC | OFlags::NOFOLLOW;
     Ok(rustix::fs::open(path, flags, Mode::RUSR | Mode::WUSR)?)
 }

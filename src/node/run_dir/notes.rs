@@ -46,7 +46,7 @@ pub fn supervisor(dir: &Path) -> Option<(u32, OwnedFd)> {
     (start_time(pid) == Some(started)).then_some((pid, process))
 }
 
-/// What the last engine on this directory could not stop, one line each.
+/// The resources that the last engine in `dir` could not stop, one line each.
 pub fn not_stopped(dir: &Path) -> Vec<String> {
     note(dir, NOT_STOPPED).load().unwrap_or_default().lines().map(str::to_owned).collect()
 }
@@ -62,8 +62,8 @@ pub fn take_uncopied(dir: &Path, group: &str) -> Option<String> {
     std::fs::read_to_string(&file).ok().inspect(|_| _ = std::fs::remove_file(file))
 }
 
-/// When a process started, in clock ticks since the boot: field 22 of proc_pid_stat(5). `None`:
-/// it has ended.
+/// A process's start time in clock ticks since boot (proc_pid_stat(5), field 22), or `None` if it
+/// has exited.
 pub(super) fn start_time(pid: u32) -> Option<u64> {
     let stat = std::fs::read_to_string(format!("/proc/{pid}/stat")).ok()?;
     // The name is in parentheses, and may itself contain any character.

@@ -25,7 +25,8 @@ pub struct RunningDaemon {
 }
 
 impl fmt::Display for RunningDaemon {
-    /// `process 4711, since 2026-03-01 10:11:12, with the runtime directory /run/latido`
+    /// Writes, for example, `process 4711, since 2026-03-01 10:11:12, with the runtime directory
+    /// /run/latido`.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self.pid {
             Some(pid) => write!(f, "process {pid}, ")?,

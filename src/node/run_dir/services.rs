@@ -7,12 +7,12 @@ use std::time::Duration;
 
 const FILE: &str = "services";
 
-/// A service of a group that runs only during its lease.
+/// A service that may run only while its group's lease is valid.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct NotedService {
     /// Its group's index in [`SharedDeadlines`].
     pub group: usize,
-    /// How long its group's lease is.
+    /// The duration of the group's lease.
     pub lease: Duration,
     /// It is killed this long before the lease expires.
     pub ahead: Duration,
@@ -51,7 +51,7 @@ impl RuntimeDir {
     }
 }
 
-/// The services noted by the last engine on this directory.
+/// The services saved by the last engine in `dir`.
 pub fn noted_services(dir: &Path) -> Vec<NotedService> {
     let text = note(dir, FILE).load().unwrap_or_default();
     let read = |line: &str| {

@@ -66,7 +66,7 @@ proptest! {
         memory.write(last).expect("write");
         let mut torn = std::fs::read(&path).expect("after");
 
-        // The slot of the last write: bytes past `kept` never arrived.
+        // Simulate a torn write by reverting the last written slot from byte `kept` on.
         let slot = if contents.len() % 2 == 0 { 0 } else { 4096 + 36 };
         for index in slot + kept..torn.len().min(slot + 4096 + 36) {
             torn[index] = before.get(index).copied().unwrap_or(0);
@@ -89,7 +89,7 @@ proptest! {
         }
     }
 
-    /// Any file at all is read without a panic.
+    /// Arbitrary file contents do not cause a panic.
     #[test]
     fn any_file_is_read(bytes in prop::collection::vec(any::<u8>(), 0..9000)) {
         let scratch = TempDir::new();

@@ -18,7 +18,7 @@ const BUFFER: usize = 64 << 10;
 const READS_MAX: usize = 64;
 /// The capacity of the cache of directory paths.
 const PATH_CACHE_MAX: usize = 8192;
-/// Longest handle: MAX_HANDLE_SZ.
+/// The maximum size of a file handle (`MAX_HANDLE_SZ`).
 const HANDLE_MAX: usize = 128;
 
 const CHANGES: u64 = libc::FAN_CREATE
@@ -57,7 +57,7 @@ impl Fanotify {
             | libc::FAN_CLOEXEC
             | libc::FAN_NONBLOCK
             | libc::FAN_REPORT_DFID_NAME;
-        // SAFETY: a call without pointers.
+        // SAFETY: the call takes no pointers.
         let fd = unsafe { libc::fanotify_init(flags, (libc::O_RDONLY | libc::O_CLOEXEC) as u32) };
         if fd < 0 {
             return Err(io::Error::last_os_error());
@@ -85,12 +85,12 @@ impl Fanotify {
     fn mark_for(&self, name: &CString, events: u64) -> io::Result<()> {
         let flags = libc::FAN_MARK_ADD | libc::FAN_MARK_FILESYSTEM | libc::FAN_MARK_ONLYDIR;
         let (fd, here) = (self.fd.as_raw_fd(), libc::AT_FDCWD);
-        // SAFETY: the name ends with a zero byte and outlives the call.
+        // SAFETY: `name` is NUL-terminated and outlives the call.
         let result = unsafe { libc::fanotify_mark(fd, flags, events, here, name.as_ptr()) };
         if result < 0 { Err(io::Error::last_os_error()) } else { Ok(()) }
     }
 
-    /// The devices whose file systems are watched, as proc_pid_fdinfo(5) writes them.
+    /// The devices of the watched file systems, in the format of proc_pid_fdinfo(5).
     fn devices(&self) -> BTreeSet<String> {
         let path = format!("/proc/self/fdinfo/{}", self.fd.as_raw_fd());
         let text = std::fs::read_to_string(path).unwrap_or_default();

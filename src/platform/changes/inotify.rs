@@ -1,7 +1,7 @@
-//! inotify(7): a watch on each directory.
+//! The inotify(7) backend, which needs one watch per directory.
 //!
-//! The directories are kept as a tree, so that a renamed one keeps its watches and those below it,
-//! with their new paths.
+//! Directories are stored as a tree, so that after a rename the watches of a directory and its
+//! descendants resolve to the new paths.
 use super::unwatched::Unwatched;
 use super::{Coverage, FsBackend, FsChangeKind, FsChanges, Means, is_readable};
 use rustix::fs::inotify::{
@@ -31,7 +31,7 @@ const DEPTH_MAX: usize = 4096;
 /// A directory's position in the tree: its parent's watch descriptor and its own name.
 type DirEntryKey = (i32, Arc<OsStr>);
 
-/// An event, taken out of the kernel's buffer.
+/// An event copied from the kernel's buffer.
 struct InotifyEvent {
     watch: i32,
     what: ReadFlags,
@@ -81,7 +81,7 @@ impl Inotify {
         })
     }
 
-    /// The path of an entry in the directory of a watch; without a name, that of the directory.
+    /// The path of `name` in a watched directory, or of the directory itself if `name` is empty.
     fn path(&self, watch: i32, name: &OsStr) -> Option<PathBuf> {
         let mut names = vec![name];
         let mut at = watch;
@@ -149,7 +149,8 @@ impl Inotify {
         (found == watch).then_some((path, directory))
     }
 
-    /// Watches an entry of an open directory. Returns its watch if it is new.
+    /// Watches an entry of an open directory. Returns the watch descriptor if the entry was not
+    /// already watched.
     fn watch_entry(&mut self, path: &Path, directory: &OwnedFd, place: DirEntryKey) -> Option<i32> {
         let name = place.1.clone();
         match add_watch(&self.fd, proc_fd_path(directory).join(&*name), flags()) {
@@ -227,7 +228,7 @@ impl Inotify {
         }
     }
 
-    /// Ends the watch of a directory and those of all below it.
+    /// Removes the watches of a directory and all its descendants.
     fn unwatch_tree(&mut self, watch: i32) {
         let mut waiting = vec![watch];
         while let Some(watch) = waiting.pop() {
@@ -235,7 +236,7 @@ impl Inotify {
             let below = self.entries.range(first..).take_while(|((parent, _), _)| *parent == watch);
             waiting.extend(below.map(|(_, watch)| *watch));
             self.drop_watch(watch);
-            // The kernel has ended it already if the directory is gone.
+            // The kernel has already removed the watch if the directory is gone.
             let _ = remove_watch(&self.fd, watch);
         }
     }

@@ -30,7 +30,7 @@ const CHECK_INTERVAL: Duration = Duration::from_secs(1);
 /// A pause after irrelevant events, which other programs may cause continuously.
 const PAUSE: Duration = Duration::from_millis(20);
 
-/// Something that has changed.
+/// A change in the file system.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct FsChange {
     /// The changed path. It starts with a watched directory's path as given, not canonicalized.
@@ -39,7 +39,7 @@ pub struct FsChange {
     pub what: FsChangeKind,
 }
 
-/// What has changed.
+/// The kind of a file system change.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum FsChangeKind {
     /// The entry was created or removed, or its content or attributes changed.
@@ -48,7 +48,7 @@ pub enum FsChangeKind {
     Tree,
     /// A file or a directory was renamed within the directories that are watched.
     Moved {
-        /// Its path before.
+        /// The previous path.
         from: PathBuf,
     },
 }
@@ -56,7 +56,7 @@ pub enum FsChangeKind {
 /// The result of one [`FsWatcher::read`].
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct FsChanges {
-    /// In the order in which it happened.
+    /// The changes, in chronological order.
     pub changes: Vec<FsChange>,
     /// Events were lost, usually in a queue overflow. The caller must rescan everything.
     pub lost: bool,
@@ -79,12 +79,12 @@ impl FsChanges {
     }
 }
 
-/// How changes are noticed.
+/// The mechanism that detects changes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Means {
-    /// fanotify(7): whole file systems.
+    /// fanotify(7), which watches whole file systems.
     Fanotify,
-    /// inotify(7): each directory.
+    /// inotify(7), which watches each directory separately.
     Inotify,
 }
 
@@ -125,7 +125,7 @@ struct Root {
 }
 
 impl Root {
-    /// Device and inode; `None`: there is no such directory. A symbolic link is followed.
+    /// The directory's device and inode numbers, or `None` if it does not exist. Follows symlinks.
     fn current_identity(&self) -> Option<(u64, u64)> {
         let found = std::fs::metadata(&self.path).ok().filter(std::fs::Metadata::is_dir)?;
         Some((found.dev(), found.ino()))
@@ -276,7 +276,7 @@ impl FsWatcher {
         WatchedDirs { roots: self.roots.clone(), mounted: self.mounted.clone() }
     }
 
-    /// What is watched.
+    /// Returns statistics on the watches.
     pub fn coverage(&self) -> Coverage {
         self.watcher.coverage()
     }
@@ -336,12 +336,12 @@ impl FsWatcher {
     }
 }
 
-/// Whether there is something to read, at once or within this time.
+/// Whether `fd` becomes readable within `limit`.
 fn is_readable(fd: BorrowedFd<'_>, limit: Duration) -> bool {
     has(fd, PollFlags::IN, limit)
 }
 
-/// Whether a descriptor has one of these events, at once or within this time.
+/// Whether `fd` reports one of `events` within `limit`.
 fn has(fd: BorrowedFd<'_>, events: PollFlags, limit: Duration) -> bool {
     let limit = Timespec::try_from(limit).ok();
     poll(&mut [PollFd::from_borrowed_fd(fd, events)], limit.as_ref()).is_ok_and(|ready| ready > 0)

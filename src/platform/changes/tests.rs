@@ -42,7 +42,7 @@ with_both_means!(
     a_waker_ends_a_wait,
 );
 
-/// Reads until a change fulfils the condition. Returns all changes up to then.
+/// Reads until a change satisfies `done`, and returns all changes read.
 fn until(changes: &mut FsWatcher, done: impl Fn(&FsChange) -> bool) -> Vec<FsChange> {
     let start = Instant::now();
     let mut all = Vec::new();
@@ -123,7 +123,7 @@ fn ten_thousand_files_that_are_renamed_with_their_directory_are_one_change(means
     });
 }
 
-/// All directories below one.
+/// Returns `root` and all directories below it.
 fn directories(root: &Path) -> Vec<PathBuf> {
     let mut all = vec![root.to_owned()];
     let mut at = 0;

@@ -18,7 +18,7 @@ const MARGIN: i64 = 2;
 pub(super) struct Unwatched {
     /// Directories with unwatched descendants. The value is true if they are unwatched themselves.
     tops: BTreeMap<PathBuf, bool>,
-    /// How many are not watched.
+    /// The number of unwatched directories.
     pub(super) count: usize,
     /// The start of the last scan, in Unix time.
     last: i64,

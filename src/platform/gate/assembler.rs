@@ -1,4 +1,4 @@
-//! A small assembler for eBPF (RFC 9669): instructions by name, jumps to labels.
+//! A small eBPF assembler (RFC 9669) with named instructions and jump labels.
 //!
 //! Registers: `R0` is the result, `R1`–`R5` are arguments (clobbered by calls), `R6`–`R9` are
 //! preserved, and `FP` is the frame pointer. Immediates are in native byte order.
@@ -28,7 +28,7 @@ pub(super) enum Size {
     Double = 0x18,
 }
 
-/// When a conditional jump is taken; comparisons are unsigned.
+/// The condition of a jump. Comparisons are unsigned.
 #[derive(Clone, Copy, Debug)]
 pub(super) enum If {
     Equal = 0x10,
@@ -37,7 +37,7 @@ pub(super) enum If {
     AtMost = 0xb0,
 }
 
-/// A place in the program that jumps go to.
+/// A jump target.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct Label(usize);
 
@@ -92,7 +92,7 @@ pub(super) struct Assembler {
     code: Vec<Instruction>,
     /// The instruction index of each label.
     places: Vec<Option<usize>>,
-    /// Jumps whose distance is not known yet.
+    /// Jumps whose offsets are not yet resolved.
     jumps: Vec<(usize, Label)>,
 }
 
@@ -128,7 +128,7 @@ impl Assembler {
         self.emit(MOVE_REG, to, from as u8, 0, 0);
     }
 
-    /// `to = from + number`: an address.
+    /// Computes an address: `to = from + number`.
     pub(super) fn address(&mut self, to: Reg, from: Reg, number: i16) {
         self.copy(to, from);
         self.add(to, i32::from(number));
@@ -184,19 +184,19 @@ impl Assembler {
         self.emit(STORE_NUMBER | size as u8, base, 0, offset, number);
     }
 
-    /// `to = map`, for calls.
+    /// `to = map`, for use as an argument of a helper call.
     pub(super) fn map(&mut self, to: Reg, map: BorrowedFd<'_>) {
         self.emit(LOAD_64, to, PSEUDO_MAP, 0, map.as_raw_fd());
         self.code.push(Instruction::default());
     }
 
-    /// `to =` the address of the only value of an array.
+    /// Loads the address of an array map's only value into `to`.
     pub(super) fn map_value(&mut self, to: Reg, map: BorrowedFd<'_>) {
         self.emit(LOAD_64, to, PSEUDO_VALUE, 0, map.as_raw_fd());
         self.code.push(Instruction::default());
     }
 
-    /// Calls a function of the kernel by its number in `linux/bpf.h`.
+    /// Calls a kernel helper function by its number in `linux/bpf.h`.
     pub(super) fn call(&mut self, helper: i32) {
         self.emit(CALL, Reg::R0, 0, 0, helper);
     }
@@ -212,7 +212,7 @@ impl Assembler {
         self.emit(JUMP_64 | how as u8, left, 0, 0, right);
     }
 
-    /// As [`jump_if`](Self::jump_if), on the lower 32 bits.
+    /// Like [`jump_if`](Self::jump_if), but compares only the lower 32 bits.
     pub(super) fn jump_if_32(&mut self, left: Reg, how: If, right: i32, label: Label) {
         self.jumps.push((self.code.len(), label));
         self.emit(JUMP_32 | how as u8, left, 0, 0, right);

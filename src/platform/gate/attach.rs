@@ -17,7 +17,7 @@ use std::{fmt, io};
 /// Our filter's name in an existing `clsact`, and in one that we added.
 const FILTER_NAME: &str = "latido";
 const FILTER_NAME_OWN_QDISC: &str = "latido+clsact";
-/// What our programs' names begin with.
+/// The name prefix of Latido's programs.
 const PREFIX: &str = "latido_";
 /// The priorities that our filter may use.
 const PRIORITIES: std::ops::RangeInclusive<u16> = 1..=1000;
@@ -53,7 +53,7 @@ pub struct Tag(u32);
 impl Tag {
     /// Derives a tag from a name with a stable hash.
     pub fn of(name: &[u8]) -> Tag {
-        // FNV-1a, 32 bits. Handles of filters are positive.
+        // Use 32-bit FNV-1a. The tag serves as a filter handle, so it must be positive.
         let hash = name.iter().fold(0x811c_9dc5_u32, |hash, byte| {
             (hash ^ u32::from(*byte)).wrapping_mul(0x0100_0193)
         });
@@ -66,13 +66,13 @@ impl Tag {
         Tag::of(path.as_os_str().as_encoded_bytes())
     }
 
-    /// The tag in a program's name.
+    /// Extracts the tag from a program's name.
     fn parse(name: &str) -> Option<Tag> {
         let digits = name.strip_prefix(PREFIX).filter(|digits| digits.len() == 8)?;
         u32::from_str_radix(digits, 16).ok().map(Tag)
     }
 
-    /// The programs' name.
+    /// The name of the programs with this tag.
     pub(super) fn program_name(self) -> String {
         format!("{self}")
     }
@@ -230,8 +230,8 @@ fn named(ids: &[u32], tag: Tag) -> io::Result<Option<BpfProgram>> {
     Ok(None)
 }
 
-/// A program that a predecessor with the same tag left on an interface of this namespace; none
-/// without CAP_SYS_ADMIN.
+/// Finds a program that an earlier daemon with the same tag left on an interface in this namespace.
+/// Returns `None` without CAP_SYS_ADMIN.
 ///
 /// # Errors
 /// A netlink or bpf(2) call fails.

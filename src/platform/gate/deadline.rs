@@ -1,4 +1,4 @@
-//! Deadlines as the kernel's program reads them: two 32-bit words that overlap.
+//! The deadline encoding that the BPF program reads: two overlapping 32-bit words.
 //!
 //! ```text
 //!  nanoseconds since boot   63        40 39        16 15         0
@@ -21,7 +21,7 @@ pub(super) const AHEAD_MAX: u32 = 1 << 22;
 /// [`AHEAD_MAX`] in microseconds, less a margin because the kernel reads the clock separately.
 const FURTHEST: u64 = (AHEAD_MAX as u64 - 16) * 65;
 
-/// The words of a gate that is closed. They mean the first instant after boot.
+/// The encoded deadline of a closed gate: the first instant after boot.
 pub(super) const CLOSED: (u32, u32) = (0, 0);
 
 /// Encodes a deadline as (lower, upper), rounded down and capped at [`FURTHEST`]. `ahead` is the
@@ -39,7 +39,7 @@ pub(super) fn words(until: Instant, now: Instant, ahead: i64) -> (u32, u32) {
 /// The offset of this process's `CLOCK_BOOTTIME` in nanoseconds. eBPF programs see the clock
 /// without the offset of a time namespace (time_namespaces(7)).
 pub(super) fn clock_ahead() -> i64 {
-    // Without time namespaces there is no such file.
+    // The file is missing on kernels without time namespaces.
     let text = std::fs::read_to_string("/proc/thread-self/timens_offsets");
     parse_offset(
         &text.or_else(|_| std::fs::read_to_string("/proc/self/timens_offsets")).unwrap_or_default(),
@@ -62,7 +62,7 @@ fn ticks((lower, upper): (u32, u32)) -> u64 {
     u64::from(upper) << ERA_BITS | u64::from(lower & ((1 << ERA_BITS) - 1))
 }
 
-/// What the program decides at `now`.
+/// Whether the BPF program would consider the gate open at `now_nanos`.
 #[cfg(test)]
 pub(super) fn is_open((lower, upper): (u32, u32), now_nanos: u64) -> bool {
     let ticks = now_nanos >> TICK_BITS;
@@ -113,7 +113,7 @@ mod tests {
         });
         assert_eq!(parse_offset("monotonic  0 0\nboottime   0   0\n"), 0);
         assert_eq!((parse_offset(""), parse_offset("boottime x y")), (0, 0));
-        // Three days ahead: the kernel's clock says 100 s.
+        // Our clock is three days ahead of the kernel's, which reads 100 s.
         let ahead = 3 * 86_400 * 1_000_000_000;
         let now = 100_000_000 + 3 * 86_400_000_000;
         let words = words(at(now + 30_000), at(now), ahead);
@@ -138,7 +138,7 @@ mod tests {
         fn a_half_stored_deadline_acts_like_the_old_one(
             now in 0..1u64 << 50, step in 1..60_000_000u64, lead in 1..1_000_000u64,
         ) {
-            // Renewed after `step`: the upper word has been stored, the lower not yet.
+            // Simulate a renewal after `step` that has stored the upper word but not yet the lower.
             let old = words(at(now + lead), at(now), 0);
             let new = words(at(now + step + lead), at(now + step), 0);
             let nanos = (now + step) * 1000;

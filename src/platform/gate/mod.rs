@@ -1,4 +1,5 @@
-//! The lease gate: the kernel silences an address when the deadline of its group is over.
+//! The lease gate, which makes the kernel drop an address's traffic when its group's deadline
+//! expires.
 //!
 //! A killed, stopped or hung daemon cannot remove its address, so the kernel silences it: a BPF
 //! program on every Ethernet-like interface drops its traffic once the deadline expires (see
@@ -43,7 +44,7 @@ use std::{fmt, io};
 
 /// The minimum capacity of the address map.
 const ADDRESSES_MIN: usize = 256;
-/// The loopback interface of every namespace.
+/// The index of the loopback interface in every namespace.
 const LOOPBACK: u32 = 1;
 /// The size of the deadline map: two words per group.
 const WORDS: usize = 2 * GROUPS_MAX;
@@ -52,7 +53,7 @@ const GROUPS_MAP: &str = "latido_groups";
 const DEADLINES_MAP: &str = "latido_due";
 /// Interval for auditing the interfaces even without events: a program may have been detached.
 const AUDIT: Duration = Duration::from_secs(10);
-/// Bytes of a thread's stack. Small, because all of it is locked into memory.
+/// The thread stack size. It is small because the whole stack is locked into memory.
 const STACK: usize = 128 * 1024;
 
 /// A user-facing explanation of why the gate is unavailable.
@@ -88,7 +89,8 @@ impl Unavailable {
     }
 }
 
-/// The gate. Dropping it leaves it in the kernel, where it closes as each deadline ends.
+/// A handle to the lease gate. If it is dropped, the gate stays in the kernel and closes as each
+/// deadline expires.
 pub struct Gate {
     deadlines: SharedWords,
     addresses: Vec<IpAddr>,
@@ -102,7 +104,7 @@ pub struct Gate {
     clock_ahead: i64,
 }
 
-/// Interfaces that are not gated, each with the reason; kept up to date.
+/// A continuously updated list of the interfaces that are not gated, each with the reason.
 #[derive(Clone, Debug, Default)]
 pub struct Ungated(Arc<Mutex<Vec<Message>>>);
 
@@ -270,7 +272,7 @@ impl Gate {
         self.store(group, deadline::words(until, clock::now(), self.clock_ahead));
     }
 
-    /// Silences the addresses of a group at once.
+    /// Immediately blocks the traffic of a group's addresses.
     pub fn close(&self, group: usize) {
         self.store(group, deadline::CLOSED);
     }
@@ -477,7 +479,7 @@ fn make_maps(groups: &[Vec<IpAddr>]) -> io::Result<(GateMaps, SharedWords)> {
     Ok((maps, words))
 }
 
-/// An address as the program looks it up.
+/// Converts an address to the BPF program's map key.
 fn key(address: IpAddr) -> [u8; 16] {
     match address {
         IpAddr::V4(v4) => v4.to_ipv6_mapped().octets(),

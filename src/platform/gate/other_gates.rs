@@ -27,9 +27,9 @@ pub struct Others {
 pub struct RivalDaemon {
     /// The address.
     pub address: IpAddr,
-    /// Its process, if it can be seen from here.
+    /// The daemon's PID, if it is visible to this process.
     pub pid: Option<u32>,
-    /// Its runtime directory, if that is known.
+    /// The daemon's runtime directory, if known.
     pub dir: Option<PathBuf>,
 }
 

@@ -41,7 +41,7 @@ use std::os::fd::BorrowedFd;
 /// Latido, is also available under the GNU General Public License, version 2.
 pub(super) const LICENCE: &CStr = c"Dual MIT/GPL";
 
-/// Go on with the next program or filter (`TCX_NEXT`, `TC_ACT_UNSPEC`).
+/// Continue with the next program or filter (`TCX_NEXT`, `TC_ACT_UNSPEC`).
 pub(super) const PASS: i32 = -1;
 /// `TCX_DROP`, `TC_ACT_SHOT`.
 pub(super) const DROP: i32 = 2;
@@ -72,24 +72,25 @@ const FIB_LEN: i16 = 64;
 const FIB_INDEX: i16 = FIB + 8;
 const FIB_TO: i16 = FIB + 32;
 
-/// Where an Ethernet frame has its EtherType.
+/// The offset of the EtherType in an Ethernet frame.
 const ETHERTYPE_AT: i32 = 12;
 const VLAN_LEN: i32 = 4;
 const VLANS_MAX: usize = 2;
 const IPV6_LEN: i32 = 40;
 const EXTENSIONS_MAX: usize = 4;
 const NEXT_ICMPV6: i32 = 58;
-/// Hop-by-hop options, routing, destination options: lengths in units of eight bytes.
+/// The IPv6 extension headers whose length is in 8-byte units: hop-by-hop options, routing and
+/// destination options.
 const EXTENSIONS: [i32; 3] = [0, 43, 60];
 const SOLICITATION: i32 = 135;
 const ADVERTISEMENT: i32 = 136;
 
-/// Two bytes of a packet as a load sees them.
+/// The register value that corresponds to two packet bytes.
 const fn half(bytes: [u8; 2]) -> i32 {
     u16::from_ne_bytes(bytes) as i32
 }
 
-/// Four bytes of a packet as a load or store sees them.
+/// The register value that corresponds to four packet bytes.
 const fn word(bytes: [u8; 4]) -> i32 {
     i32::from_ne_bytes(bytes)
 }
@@ -97,7 +98,7 @@ const fn word(bytes: [u8; 4]) -> i32 {
 /// The maps that the program works with.
 #[derive(Clone, Copy)]
 pub(super) struct ProgramMaps<'a> {
-    /// Address → number of its group, and [`HELD`].
+    /// Maps each address to its group's number and the [`HELD`] flag.
     pub(super) groups: BorrowedFd<'a>,
     /// The deadline of each group.
     pub(super) deadlines: BorrowedFd<'a>,
@@ -171,7 +172,8 @@ impl<'a> GateBuilder<'a> {
         });
     }
 
-    /// RFC 826: hardware, protocol, lengths, operation, sender (Ethernet, IPv4), target.
+    /// Emits the code for ARP packets. Their fields (RFC 826) are hardware type, protocol, lengths,
+    /// operation, sender (Ethernet, IPv4) and target.
     fn arp(&mut self, start: Label) {
         const PROTOCOL: i16 = HEAD_L3 + 2;
         const LENGTHS: i16 = HEAD_L3 + 4;
@@ -255,7 +257,7 @@ impl<'a> GateBuilder<'a> {
         self.check_deadline(self.pass, self.drop, false);
     }
 
-    /// Fills a part of the stack with zeros. Its ends are multiples of eight.
+    /// Zeroes a range of the stack. Both bounds must be multiples of eight.
     fn clear(&mut self, part: Range<i16>) {
         for at in part.step_by(8) {
             self.code.store_number(Size::Double, Fp, at, 0);
@@ -275,7 +277,7 @@ impl<'a> GateBuilder<'a> {
         self.code.jump_if(R0, If::NotEqual, 0, self.pass);
     }
 
-    /// The IPv4 address in `R1` becomes the key.
+    /// Builds the map key from the IPv4 address in `R1`.
     fn key_v4(&mut self) {
         self.code.store_number(Size::Double, Fp, KEY, 0);
         self.code.store_number(Size::Word, Fp, KEY + 8, word([0, 0, 0xff, 0xff]));
@@ -313,7 +315,7 @@ impl<'a> GateBuilder<'a> {
         self.code.jump(closed);
     }
 
-    /// Drops the packet, unless this machine only forwards it and the address is not its own.
+    /// Drops the packet unless this machine is only forwarding it and the address is not local.
     fn unless_only_forwarded(&mut self, family: i32, put_address: impl FnOnce(&mut Assembler)) {
         // The ingress interface, which is 0 for a locally generated packet.
         let ingress_index = match self.direction {

@@ -1,4 +1,4 @@
-//! The kernel's character device (`/dev/gpiochip*`, uAPI v2).
+//! GPIO access through the kernel's character device (`/dev/gpiochip*`, uAPI v2).
 use super::{GpioInput, GpioLine, GpioOutput, Pin, Rest};
 use gpiocdev::Request;
 use gpiocdev::line::{Bias, Value};
@@ -54,7 +54,7 @@ fn request(pin: &Pin, configure: impl Fn(&mut Builder)) -> io::Result<RequestedL
     Ok(RequestedLine { request, line })
 }
 
-/// The chip's device and the line's number on it.
+/// Returns the device path of the pin's chip, and the pin's line number.
 fn find(pin: &Pin) -> io::Result<(PathBuf, u32)> {
     let missing = || io::Error::new(io::ErrorKind::NotFound, msg!(pin_no_line));
     let device = |chip: &str| match chip.starts_with('/') {

@@ -81,7 +81,7 @@ pub trait GpioOutput: Send {
 
 /// An input pin.
 pub trait GpioInput: Send {
-    /// Whether it is active.
+    /// Whether the input is active.
     ///
     /// # Errors
     /// The kernel reports an error.
@@ -91,9 +91,9 @@ pub trait GpioInput: Send {
 /// The state to which an undriven input is pulled, and which a broken wire therefore reads.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Rest {
-    /// It reads active.
+    /// An undriven input reads as active.
     Active,
-    /// It reads inactive.
+    /// An undriven input reads as inactive.
     Inactive,
 }
 

@@ -1,4 +1,4 @@
-//! A Raspberry Pi's registers.
+//! GPIO access through a Raspberry Pi's registers.
 use super::{GpioInput, GpioLine, GpioOutput, Pin, Rest};
 use rppal::gpio::{Gpio, InputPin, OutputPin};
 use std::io;

@@ -18,7 +18,7 @@ impl SimulatedPin {
         self.active.load(Ordering::SeqCst)
     }
 
-    /// Drives it from outside.
+    /// Simulates an external signal on the pin.
     pub fn drive(&self, active: bool) {
         self.active.store(active, Ordering::SeqCst);
     }
@@ -28,7 +28,7 @@ impl SimulatedPin {
         self.broken.store(broken, Ordering::SeqCst);
     }
 
-    /// Everything that it was set to.
+    /// All values that the pin has been set to.
     pub fn history(&self) -> Vec<bool> {
         self.history.lock().map(|history| history.clone()).unwrap_or_default()
     }

@@ -18,7 +18,7 @@ const BATCH: usize = 256;
 /// The content of a probe. Nodes are identified by hashes. It is not authenticated.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct SyncProbe {
-    /// The node that has sent it.
+    /// The node that sent the probe.
     pub sender: u32,
     /// The nodes whose probes reach the sender.
     pub hears: Vec<u32>,

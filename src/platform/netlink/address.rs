@@ -15,7 +15,7 @@ const IFA_LABEL: u16 = 3;
 const IFA_BROADCAST: u16 = 4;
 const IFA_CACHEINFO: u16 = 6;
 const IFA_FLAGS: u16 = 8;
-/// Bytes of `struct ifaddrmsg`.
+/// The size of `struct ifaddrmsg`.
 pub(super) const IFADDRMSG: usize = 8;
 
 /// An IP address on an interface.
@@ -29,13 +29,14 @@ pub struct IfAddress {
     pub prefix: u8,
     /// Broadcast address (IPv4).
     pub broadcast: Option<IpAddr>,
-    /// Label (IPv4): the interface's name, or that with a colon and more; at most 15 bytes.
+    /// The IPv4 label: the interface name, optionally followed by a colon and a suffix. At most 15
+    /// bytes.
     pub label: Option<String>,
     /// Its scope.
     pub scope: Scope,
     /// `IFA_F_*`.
     pub flags: Flags,
-    /// How long it is valid.
+    /// How long the address is valid.
     pub lifetime: Lifetime,
 }
 
@@ -45,9 +46,9 @@ pub enum Scope {
     /// Everywhere.
     #[default]
     Global,
-    /// On this link.
+    /// Valid only on this link.
     Link,
-    /// On this machine.
+    /// Valid only on this machine.
     Host,
 }
 
@@ -64,16 +65,16 @@ impl Flags {
     pub const NODAD: Flags = Flags(0x02);
     /// IPv6: duplicate address detection found a conflict.
     pub const DADFAILED: Flags = Flags(0x08);
-    /// Its preferred lifetime is over.
+    /// The address's preferred lifetime has expired.
     pub const DEPRECATED: Flags = Flags(0x20);
-    /// IPv6: not proven unique yet, and not usable.
+    /// IPv6: not usable until duplicate address detection completes.
     pub const TENTATIVE: Flags = Flags(0x40);
-    /// It has no lifetime.
+    /// The address never expires.
     pub const PERMANENT: Flags = Flags(0x80);
     /// The kernel makes no route to its network, and changes none.
     pub const NOPREFIXROUTE: Flags = Flags(0x200);
 
-    /// Whether all of `other`'s are set.
+    /// Whether all flags in `other` are set.
     pub fn contains(self, other: Flags) -> bool {
         self.0 & other.0 == other.0
     }
@@ -149,8 +150,8 @@ impl NetlinkSocket {
         self.put_address(address, NLM_F_CREATE | NLM_F_EXCL)
     }
 
-    /// Adds an address, or sets the lifetime and flags of the one that is there (same interface
-    /// and prefix; an IPv4 label stays as it is).
+    /// Adds an address, or updates its lifetime and flags if it exists with the same interface and
+    /// prefix. An existing IPv4 label is not changed.
     ///
     /// # Errors
     /// Any error from the kernel.
@@ -206,7 +207,7 @@ impl NetlinkSocket {
     }
 }
 
-/// The header and the address itself: what both adding and removing need.
+/// Appends the header and the address, which both add and delete requests need.
 fn put_identity(request: &mut NetlinkRequest, address: &IfAddress) {
     let mut octets = [0; 16];
     let (family, octets) = match address.address {
@@ -257,8 +258,9 @@ fn parse(kind: u16, payload: &[u8]) -> Option<IfAddress> {
     Some(result)
 }
 
-/// The address that a `RTM_NEWADDR` or `RTM_DELADDR` is about. On a point-to-point line
-/// `IFA_ADDRESS` is the other end and `IFA_LOCAL` ours; IPv6 usually has only the first.
+/// Extracts the address from an `RTM_NEWADDR` or `RTM_DELADDR` message. On a point-to-point link,
+/// `IFA_ADDRESS` is the remote address and `IFA_LOCAL` the local one. IPv6 usually has only
+/// `IFA_ADDRESS`.
 pub(super) fn identity(payload: &[u8]) -> Option<IpAddr> {
     let (mut local, mut address) = (None, None);
     for (kind, value) in attributes(payload.get(IFADDRMSG..)?) {
@@ -271,7 +273,7 @@ pub(super) fn identity(payload: &[u8]) -> Option<IpAddr> {
     local.or(address)
 }
 
-/// An address of four or sixteen bytes.
+/// Parses a 4-byte or 16-byte IP address.
 pub(super) fn ip(bytes: &[u8]) -> Option<IpAddr> {
     if let Ok(v4) = <[u8; 4]>::try_from(bytes) {
         return Some(v4.into());

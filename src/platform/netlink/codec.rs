@@ -3,7 +3,7 @@
 //! An oversized request is rejected, and a truncated or malformed reply ends the iteration. No
 //! input can cause a panic.
 
-/// Bytes of `struct nlmsghdr`.
+/// The size of `struct nlmsghdr`.
 pub(super) const HEADER: usize = 16;
 /// The largest request that can be built.
 const REQUEST_MAX: usize = 1024;
@@ -15,11 +15,11 @@ pub(super) struct NetlinkRequest {
     fits: bool,
 }
 
-/// Where a nested attribute begins; given back to [`NetlinkRequest::end`].
+/// The start offset of a nested attribute, to be passed to [`NetlinkRequest::end`].
 pub(super) struct Nest(usize);
 
 impl NetlinkRequest {
-    /// A request of this message type with these `NLM_F_*` flags (`NLM_F_REQUEST` is added).
+    /// Creates a request with the given message type and `NLM_F_*` flags, plus `NLM_F_REQUEST`.
     pub(super) fn new(kind: u16, flags: u16) -> Self {
         let mut request = NetlinkRequest { buffer: [0; REQUEST_MAX], len: HEADER, fits: true };
         request.buffer[4..6].copy_from_slice(&kind.to_ne_bytes());
@@ -56,7 +56,7 @@ impl NetlinkRequest {
         self.attribute(kind, &value.to_ne_bytes());
     }
 
-    /// Appends a text attribute with its final NUL.
+    /// Appends a NUL-terminated string attribute.
     pub(super) fn text(&mut self, kind: u16, text: &str) {
         let mut bytes = [0; 64];
         if text.len() >= bytes.len() {
@@ -102,7 +102,7 @@ pub(super) struct NetlinkMessage<'a> {
     pub(super) payload: &'a [u8],
 }
 
-/// The first message of `bytes` and what follows it.
+/// Splits `bytes` into the first message and the remaining bytes.
 pub(super) fn message(bytes: &[u8]) -> Option<(NetlinkMessage<'_>, &[u8])> {
     let length = u32_at(bytes, 0)? as usize;
     if length < HEADER {
@@ -140,7 +140,7 @@ pub(super) fn u32_at(bytes: &[u8], offset: usize) -> Option<u32> {
     Some(u32::from_ne_bytes(bytes.get(offset..offset.checked_add(4)?)?.try_into().ok()?))
 }
 
-/// A text attribute up to its NUL; bytes that are not UTF-8 are replaced.
+/// Decodes a NUL-terminated string attribute, replacing invalid UTF-8.
 pub(super) fn text(payload: &[u8]) -> String {
     let end = payload.iter().position(|byte| *byte == 0).unwrap_or(payload.len());
     String::from_utf8_lossy(&payload[..end]).into_owned()

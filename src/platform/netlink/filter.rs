@@ -1,7 +1,7 @@
 //! Ingress and egress programs on an interface: `clsact` and its `bpf` filters (tc-bpf(8)).
 //!
-//! For kernels without tcx (before Linux 6.6). A filter belongs to the interface: it stays when
-//! the process that put it there ends.
+//! These filters are used on kernels without tcx (before Linux 6.6). A filter belongs to the
+//! interface and outlives the process that added it.
 use super::codec::{NetlinkRequest, attributes, text, u32_at};
 use super::{NLM_F_ACK, NLM_F_CREATE, NLM_F_EXCL, NetlinkResult, NetlinkSocket};
 use latido_messages::{Message, msg};
@@ -23,10 +23,10 @@ const TCA_BPF_FLAG_ACT_DIRECT: u32 = 1;
 const TC_H_CLSACT: u32 = 0xffff_fff1;
 const CLSACT_HANDLE: u32 = 0xffff_0000;
 const ETH_P_ALL: u16 = 3;
-/// Bytes of `struct tcmsg`.
+/// The size of `struct tcmsg`.
 const TCMSG: usize = 20;
 
-/// One side of an interface that has a `clsact`.
+/// The ingress or egress hook of an interface's `clsact` qdisc.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Hook {
     /// Index of the interface.
@@ -38,13 +38,13 @@ pub struct Hook {
 /// A filter on a [`Hook`].
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct TcFilter {
-    /// Lower ones run first.
+    /// The priority. Filters with lower values run first.
     pub priority: u16,
-    /// It sees every protocol.
+    /// Whether the filter applies to all protocols.
     pub all_protocols: bool,
-    /// `bpf`, `flower`, …
+    /// The classifier type, such as `bpf` or `flower`.
     pub kind: String,
-    /// Its number among those of the same priority.
+    /// Identifies the filter among those of the same priority.
     pub handle: u32,
     /// The program's name in the filter.
     pub name: String,
@@ -94,7 +94,7 @@ impl NetlinkSocket {
         self.command(request, || msg!(netlink_remove_clsact, index))
     }
 
-    /// The filters on a hook, in the order in which they run; none if there is no `clsact`.
+    /// The filters on a hook in execution order. Empty if the interface has no `clsact`.
     ///
     /// # Errors
     /// Any error from the kernel.

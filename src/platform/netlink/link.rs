@@ -33,9 +33,9 @@ const IFLA_BRPORT_ISOLATED: u16 = 33;
 const VETH_INFO_PEER: u16 = 1;
 const IFLA_MACVLAN_MODE: u16 = 1;
 const MACVLAN_MODE_BRIDGE: u32 = 4;
-/// Bytes of `struct ifinfomsg`.
+/// The size of `struct ifinfomsg`.
 pub(super) const IFINFOMSG: usize = 16;
-/// Longest name of an interface, without the NUL.
+/// The maximum length of an interface name, excluding the NUL.
 pub(super) const NAME_MAX: usize = 15;
 
 /// A network interface.
@@ -45,24 +45,25 @@ pub struct Interface {
     pub index: u32,
     /// Its name.
     pub name: String,
-    /// Its Ethernet address; `None` if it has none of six bytes.
+    /// The MAC address, or `None` if the interface has no 6-byte hardware address.
     pub mac: Option<[u8; 6]>,
-    /// Switched on (`IFF_UP`).
+    /// Whether the interface is administratively up (`IFF_UP`).
     pub up: bool,
     /// Has a carrier (`IFF_LOWER_UP`): the cable is plugged in and the other end is alive. Never
     /// true while it is down.
     pub carrier: bool,
     /// Its operational state (RFC 2863).
     pub oper_state: OperState,
-    /// The loopback interface.
+    /// Whether this is the loopback interface.
     pub loopback: bool,
-    /// Does no ARP (`IFF_NOARP`): a tunnel, a point-to-point line.
+    /// Whether ARP is disabled (`IFF_NOARP`), as on a tunnel or point-to-point link.
     pub no_arp: bool,
-    /// Largest packet, in bytes.
+    /// The maximum packet size in bytes.
     pub mtu: u32,
-    /// Index of the bridge or bond that it is a port of.
+    /// The index of the bridge or bond that this interface belongs to.
     pub master: Option<u32>,
-    /// What the kernel calls its kind (`veth`, `bridge`, …); `None` for plain hardware.
+    /// The kernel's name for the interface type (`veth`, `bridge`, …), or `None` for plain
+    /// hardware.
     pub kind: Option<String>,
     /// Index of its parent interface (macvlan, VLAN) or peer (veth).
     pub parent: Option<u32>,
@@ -84,8 +85,7 @@ impl Interface {
     }
 }
 
-/// A setting of an interface for IPv4 (`/proc/sys/net/ipv4/conf`), by the number that the kernel's
-/// `linux/ip.h` gives it.
+/// A per-interface IPv4 setting (`/proc/sys/net/ipv4/conf`), numbered as in `linux/ip.h`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[repr(u16)]
 pub enum Ipv4Setting {
@@ -93,7 +93,8 @@ pub enum Ipv4Setting {
     RpFilter = 8,
     /// The source address of ARP requests: 0 any local address, 2 the interface's best address.
     ArpAnnounce = 18,
-    /// ARP requests are answered for: 0 any address of this machine, 1 those of the interface.
+    /// Which ARP requests are answered: 0 for any local address, 1 only for the interface's own
+    /// addresses.
     ArpIgnore = 19,
     /// Whether secondary addresses survive the removal of the primary: 0 no, 1 yes.
     PromoteSecondaries = 20,
@@ -104,24 +105,24 @@ pub enum Ipv4Setting {
 /// Operational state of an interface (RFC 2863; `IF_OPER_*`).
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum OperState {
-    /// The driver does not say.
+    /// The driver does not report a state.
     #[default]
     Unknown,
     /// The hardware is missing.
     NotPresent,
     /// Down.
     Down,
-    /// An interface below it is down.
+    /// An underlying interface is down.
     LowerLayerDown,
     /// Being tested.
     Testing,
-    /// Waits for something outside (802.1X).
+    /// Waiting for an external event, such as 802.1X authentication.
     Dormant,
     /// Works.
     Up,
 }
 
-/// What kind of virtual interface to make.
+/// The kind of virtual interface to create.
 #[derive(Clone, Copy, Debug)]
 pub enum LinkKind<'a> {
     /// A bridge.
@@ -135,9 +136,9 @@ pub enum LinkKind<'a> {
         /// The namespace of the other end; `None` for the current one.
         peer_namespace: Option<NamespaceRef<'a>>,
     },
-    /// A further Ethernet address on another interface (bridge mode).
+    /// An additional MAC address on a parent interface (bridge mode).
     Macvlan {
-        /// Index of that interface.
+        /// Index of the parent interface.
         parent: u32,
     },
 }
@@ -145,9 +146,9 @@ pub enum LinkKind<'a> {
 /// A network namespace.
 #[derive(Clone, Copy, Debug)]
 pub enum NamespaceRef<'a> {
-    /// By an open `/proc/PID/ns/net` or bind mount of one.
+    /// An open descriptor of `/proc/PID/ns/net`, or of a bind mount of that file.
     Fd(BorrowedFd<'a>),
-    /// That of a process.
+    /// The namespace of the process with this PID.
     Pid(u32),
 }
 
@@ -160,7 +161,7 @@ impl NetlinkSocket {
         self.dump(RTM_GETLINK, &header(0, 0, 0), || msg!(netlink_list_interfaces), parse)
     }
 
-    /// The interface of this name; `None` if there is none.
+    /// Looks up an interface by name. Returns `None` if it does not exist.
     ///
     /// # Errors
     /// Any error from the kernel.
@@ -171,7 +172,7 @@ impl NetlinkSocket {
         self.one_link(request, || msg!(netlink_find_interface, name))
     }
 
-    /// The interface of this index; `None` if there is none.
+    /// Looks up an interface by index. Returns `None` if it does not exist.
     ///
     /// # Errors
     /// Any error from the kernel.
@@ -195,7 +196,7 @@ impl NetlinkSocket {
         }
     }
 
-    /// Switches an interface on or off.
+    /// Brings an interface up or down.
     ///
     /// # Errors
     /// Any error from the kernel.
@@ -366,7 +367,8 @@ impl NetlinkSocket {
         self.command(request, || msg!(netlink_set_master, index, master = format!("{master:?}")))
     }
 
-    /// Isolates a bridge's port: it exchanges nothing with other isolated ports.
+    /// Sets whether a bridge port is isolated. Isolated ports cannot exchange traffic with each
+    /// other.
     ///
     /// # Errors
     /// Any error from the kernel.
@@ -381,7 +383,7 @@ impl NetlinkSocket {
         self.command(request, || msg!(netlink_isolate, index))
     }
 
-    /// Deletes a virtual interface; a veth's other end goes with it.
+    /// Deletes a virtual interface. Deleting one end of a veth pair also deletes the other.
     ///
     /// # Errors
     /// Any error from the kernel.
@@ -398,7 +400,7 @@ fn ipv4_setting(payload: &[u8], setting: Ipv4Setting) -> Option<u32> {
     u32_at(values, (usize::from(setting as u16) - 1) * 4)
 }
 
-/// The settings for one family of addresses, from an interface's description.
+/// Extracts one address family's settings from a link message.
 fn settings(payload: &[u8], family: u16, conf: u16) -> Option<&[u8]> {
     let find = |bytes, wanted: u16| {
         attributes(bytes).find(|(kind, _)| *kind == wanted).map(|(_, value)| value)

@@ -41,7 +41,7 @@ const NLM_F_REPLACE: u16 = 0x100;
 const NLM_F_EXCL: u16 = 0x200;
 const NLM_F_DUMP: u16 = 0x300;
 const NLM_F_CREATE: u16 = 0x400;
-/// In an answer: text and offset of the extended acknowledgement follow.
+/// Set in a reply that includes the text and offset of an extended acknowledgement.
 const NLM_F_ACK_TLVS: u16 = 0x200;
 const NLMSG_ERROR: u16 = 2;
 const NLMSG_DONE: u16 = 3;
@@ -54,7 +54,7 @@ const ANSWER_TIMEOUT: Duration = Duration::from_secs(5);
 /// The maximum number of attempts at a dump that is interrupted by changes.
 const DUMP_ATTEMPTS: usize = 5;
 
-/// A request that the kernel refused, or that never reached it.
+/// The error for a request that the kernel rejected or never received.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct NetlinkError {
     message: Message,
@@ -65,7 +65,7 @@ pub struct NetlinkError {
 pub type NetlinkResult<T> = std::result::Result<T, NetlinkError>;
 
 impl NetlinkError {
-    /// The error number, for decisions.
+    /// The error number, for callers that handle specific errors.
     pub fn errno(&self) -> Errno {
         self.errno
     }
@@ -120,7 +120,7 @@ impl KernelError {
     }
 }
 
-/// A socket for requests: one at a time, each answered before the call returns.
+/// A socket for synchronous requests. Each call waits for the kernel's reply.
 pub struct NetlinkSocket {
     fd: OwnedFd,
     sequence: u32,
@@ -128,7 +128,7 @@ pub struct NetlinkSocket {
 }
 
 impl NetlinkSocket {
-    /// Opens a socket in the calling thread's network namespace; it stays there.
+    /// Opens a socket, which stays bound to the calling thread's current network namespace.
     ///
     /// # Errors
     /// The socket cannot be created.
@@ -147,8 +147,8 @@ impl NetlinkSocket {
         Ok(NetlinkSocket { fd, sequence: 0, buffer: Box::new([0; BUFFER]) })
     }
 
-    /// Sends a request and gives every message of the answer to `each`, until the kernel has
-    /// acknowledged it. `Ok(false)`: a dump changed while it was read.
+    /// Sends a request and passes each reply message to `each` until the kernel acknowledges the
+    /// request. Returns `Ok(false)` if the data changed during a dump.
     fn exchange(
         &mut self,
         request: &mut NetlinkRequest,
@@ -193,7 +193,7 @@ impl NetlinkSocket {
         }
     }
 
-    /// A request that is only acknowledged.
+    /// Sends a request whose only reply is an acknowledgement.
     fn command(
         &mut self,
         mut request: NetlinkRequest,
@@ -202,7 +202,7 @@ impl NetlinkSocket {
         self.exchange(&mut request, |_, _| ()).map(|_| ()).map_err(|failure| failure.of(what()))
     }
 
-    /// A dump, repeated when the tables changed while they were read.
+    /// Requests a dump, and retries if the tables change while they are being read.
     fn dump<T>(
         &mut self,
         kind: u16,
@@ -237,7 +237,7 @@ fn decode_status(message: &codec::NetlinkMessage<'_>) -> std::result::Result<(),
     if code == 0 {
         return Ok(());
     }
-    // An error carries the header of the request that it is about, a done message does not.
+    // `NLMSG_ERROR` includes the header of the original request, but `NLMSG_DONE` does not.
     let skip = if message.kind == NLMSG_ERROR { 4 + codec::HEADER } else { 4 };
     let mut kernel = String::new();
     if message.flags & NLM_F_ACK_TLVS != 0 {
@@ -250,7 +250,7 @@ fn decode_status(message: &codec::NetlinkMessage<'_>) -> std::result::Result<(),
     Err(KernelError { errno: Errno::from_raw_os_error(code.wrapping_neg()), kernel })
 }
 
-/// Calls again after an interruption by a signal.
+/// Retries `call` if a signal interrupts it.
 fn retry<T>(mut call: impl FnMut() -> rustix::io::Result<T>) -> rustix::io::Result<T> {
     loop {
         match call() {
@@ -275,7 +275,7 @@ fn open_socket(protocol: Option<Protocol>, flags: SocketFlags, groups: u32) -> i
 #[allow(unsafe_code)]
 fn set_option(fd: &OwnedFd, option: libc::c_int) {
     let on: libc::c_int = 1;
-    // SAFETY: the descriptor is open, the value is a live c_int and its size is given.
+    // SAFETY: the descriptor is open, and the pointer and length describe a live `c_int`.
     unsafe {
         libc::setsockopt(
             fd.as_raw_fd(),

@@ -21,7 +21,7 @@ const ADDRESSES: u32 = 0x10 | 0x100;
 /// `RTMGRP_IPV4_ROUTE | RTMGRP_IPV4_RULE | RTMGRP_IPV6_ROUTE`, and `RTNLGRP_IPV6_RULE`.
 const ROUTING: u32 = 0x40 | 0x80 | 0x400 | 1 << 18;
 
-/// Something that changed.
+/// A network change reported by the kernel.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum NetChange {
     /// An interface changed. The fields give its current state.
@@ -34,7 +34,7 @@ pub enum NetChange {
         carrier: bool,
         /// Switched on.
         up: bool,
-        /// It was removed, or moved to another namespace.
+        /// Whether the interface was removed or moved to another namespace.
         gone: bool,
     },
     /// An address.
@@ -45,7 +45,7 @@ pub enum NetChange {
         address: IpAddr,
         /// Prefix length.
         prefix: u8,
-        /// Added or changed; else removed.
+        /// True if the address was added or changed, false if it was removed.
         added: bool,
         /// The port id of the netlink socket that made the change, which is the PID for a process's
         /// first socket. 0 means the kernel.
@@ -72,7 +72,7 @@ impl IfName {
         name
     }
 
-    /// As text; `?` if it is not UTF-8.
+    /// Returns the name, or `?` if it is not valid UTF-8.
     pub fn as_str(&self) -> &str {
         std::str::from_utf8(&self.bytes[..usize::from(self.len)]).unwrap_or("?")
     }
@@ -95,14 +95,14 @@ impl fmt::Display for IfName {
 pub struct NetlinkMonitor {
     fd: OwnedFd,
     buffer: Box<[u8; BUFFER]>,
-    /// The part of the buffer that was not read yet.
+    /// The unread part of the buffer is `at..end`.
     at: usize,
     end: usize,
 }
 
 impl NetlinkMonitor {
-    /// Starts listening in the calling thread's network namespace. List the present state *after*
-    /// this, so that no change falls between.
+    /// Starts listening in the calling thread's network namespace. Query the current state *after*
+    /// this call, so that no change is missed.
     ///
     /// # Errors
     /// Any error from the kernel.
@@ -133,12 +133,12 @@ impl NetlinkMonitor {
         Ok(NetlinkMonitor { fd, buffer: Box::new([0; BUFFER]), at: 0, end: 0 })
     }
 
-    /// Readable when there is something to read.
+    /// A descriptor that is readable when notifications are pending.
     pub fn fd(&self) -> BorrowedFd<'_> {
         self.fd.as_fd()
     }
 
-    /// The next change; `None` when there is none now. Allocates nothing, never blocks.
+    /// Returns the next pending change, if any, without blocking or allocating.
     #[allow(clippy::should_implement_trait)] // it may have more later: not an ended iterator
     pub fn next(&mut self) -> Option<NetChange> {
         loop {

@@ -16,19 +16,19 @@ pub(super) const RTA_PREFSRC: u16 = 7;
 pub(super) const RTA_MULTIPATH: u16 = 9;
 const RTM_F_FIB_MATCH: u32 = 0x2000;
 pub(super) const RTPROT_STATIC: u8 = 4;
-/// Bytes of `struct rtmsg` and of `struct rtnexthop`.
+/// The sizes of `struct rtmsg` and `struct rtnexthop`.
 pub(super) const RTMSG: usize = 12;
 pub(super) const RTNEXTHOP: usize = 8;
 
 /// The route that the kernel takes to an address.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct KernelRoute {
-    /// Index of the interface; the first one of several.
+    /// The index of the outgoing interface (the first, for a multipath route).
     pub index: u32,
-    /// Prefix length of the route; 0 is the default route. Kernels before 4.17 (IPv4) give that
-    /// of the address itself.
+    /// The route's prefix length, which is 0 for the default route. For IPv4, kernels before 4.17
+    /// report the full length of the address instead.
     pub prefix: u8,
-    /// The next router; `None`: the address is on the link itself.
+    /// The next hop, or `None` if the address is on-link.
     pub gateway: Option<IpAddr>,
     /// The source address that the route prefers.
     pub source: Option<IpAddr>,
@@ -48,8 +48,8 @@ impl NetlinkSocket {
         routes.filter_map(|route| route.gateway).collect()
     }
 
-    /// The route to `address`, leaving through interface `through` if that is given; `None` if
-    /// there is none.
+    /// Looks up the route to `address`, restricted to the interface `through` if given. Returns
+    /// `None` if there is no route.
     ///
     /// # Errors
     /// Any error from the kernel.
@@ -61,8 +61,8 @@ impl NetlinkSocket {
         self.look_up(address, through, None)
     }
 
-    /// The route of packets that come from `source`, an address of this machine; `None` if there is
-    /// none.
+    /// Looks up the route for packets from the local address `source`. Returns `None` if there is
+    /// no route.
     ///
     /// # Errors
     /// Any error from the kernel.
@@ -107,7 +107,8 @@ impl NetlinkSocket {
         }
     }
 
-    /// Adds a route to `destination` (address, prefix length): over `gateway`, or on the link.
+    /// Adds a route to `destination` (address, prefix length) via `gateway`, or an on-link route if
+    /// there is no gateway.
     ///
     /// # Errors
     /// For example `EXIST` if it is there, `NETUNREACH` for a gateway that is not on the link.
@@ -148,7 +149,7 @@ impl NetlinkSocket {
     }
 }
 
-/// `AF_…` of an address.
+/// The address family (`AF_*`) of `address`.
 pub(super) fn family(address: IpAddr) -> u8 {
     if address.is_ipv4() { libc::AF_INET as u8 } else { libc::AF_INET6 as u8 }
 }

@@ -19,11 +19,11 @@ const FRA_SUPPRESS_PREFIXLEN: u16 = 14;
 const FRA_TABLE: u16 = 15;
 const FRA_FWMASK: u16 = 16;
 const FRA_PROTOCOL: u16 = 21;
-/// `FR_ACT_TO_TBL`: look into a table.
+/// `FR_ACT_TO_TBL`: the action that looks up the route in a table.
 const TO_TABLE: u8 = 1;
 /// `FIB_RULE_INVERT`
 const INVERT: u8 = 2;
-/// Bytes of `struct fib_rule_hdr`.
+/// The size of `struct fib_rule_hdr`.
 const HEADER: usize = 12;
 /// The input interface by which a rule matches locally generated packets.
 const LOOPBACK: &str = "lo";

@@ -332,7 +332,7 @@ fn clear_status_flags(next_hops: &mut [u8]) {
     }
 }
 
-/// The first address of a network.
+/// Returns `address` with its host bits cleared.
 fn masked(address: IpAddr, prefix: u8) -> IpAddr {
     let rest = u32::from(prefix);
     match address {

@@ -41,7 +41,7 @@ impl FdStore {
         Ok(FdStore { into, out })
     }
 
-    /// The environment variable by which an engine finds it.
+    /// The name and value of the environment variable that passes this store to an engine.
     pub fn variable(&self) -> (&'static str, String) {
         let (into, out) = (self.into.as_raw_fd(), self.out.as_raw_fd());
         (ENV, format!("{} {into} {out}", std::process::id()))
@@ -107,8 +107,8 @@ fn socket(number: RawFd) -> Option<OwnedFd> {
     if number <= 2 {
         return None;
     }
-    // SAFETY: the supervisor, our parent, has opened it for us alone, and this runs once, before
-    // anything else in this process has opened or closed a descriptor of its own.
+    // SAFETY: the supervisor, our parent, opened the descriptor solely for this store. This code
+    // runs once, before this process has opened or closed any descriptor of its own.
     let fd = unsafe { OwnedFd::from_raw_fd(number) };
     let mode = rustix::fs::fstat(&fd).ok()?.st_mode;
     let known = FileType::from_raw_mode(mode) == FileType::Socket;
@@ -159,7 +159,7 @@ mod tests {
         assert!(store.take_this(&elsewhere).is_none());
         let (device, asked) = store.take_this(&path).expect("still there");
         assert_eq!(asked, 10);
-        // The next engine leaves it to its own successor.
+        // Store the device again, as the next engine would for its successor.
         store.keep(device.as_fd(), 20).expect("kept");
         store.keep(device.as_fd(), 30).expect("kept");
         drop(device);
@@ -172,7 +172,7 @@ mod tests {
     fn only_a_child_of_the_supervisor_finds_it() {
         let store = FdStore::new().expect("a drawer");
         let (_, text) = store.variable();
-        // This process is the supervisor, not its child.
+        // Even the valid value is rejected, because this process is the supervisor, not its child.
         for text in [text.as_str(), "", "1", "x y z", "1 2 3 4"] {
             assert!(from_variable(text).is_none(), "{text}");
         }

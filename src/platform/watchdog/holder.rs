@@ -15,7 +15,7 @@ pub struct WatchdogHolder {
 }
 
 impl WatchdogHolder {
-    /// Whether it is the init system.
+    /// Whether the holder is the init system.
     pub fn is_init(&self) -> bool {
         self.pid == 1
     }
@@ -31,8 +31,8 @@ impl fmt::Display for WatchdogHolder {
     }
 }
 
-/// Who has this device open, as far as this process may see. `/dev/watchdog` and `/dev/watchdog0`
-/// are the same device.
+/// Finds the process that has `device` open, among those visible to this process. `/dev/watchdog`
+/// and `/dev/watchdog0` are the same device.
 pub fn holder(device: &Path) -> Option<WatchdogHolder> {
     let wanted = number(device)?;
     let processes = std::fs::read_dir("/proc").ok()?.flatten();
@@ -64,7 +64,7 @@ pub fn kept_by_init(runtime: &Path) -> Duration {
     answer.and_then(|text| parse_time_span(&text)).filter(|span| !span.is_zero()).unwrap_or(UNKNOWN)
 }
 
-/// A time as systemd writes it (systemd.time(7)), such as `1min 30s`.
+/// Parses a time span in the format of systemd.time(7), such as `1min 30s`.
 fn parse_time_span(text: &str) -> Option<Duration> {
     let mut sum = Duration::ZERO;
     for word in text.split_whitespace() {

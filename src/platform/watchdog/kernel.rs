@@ -28,7 +28,7 @@ const GETTIMEOUT: Opcode = opcode::read::<i32>(b'W', 7);
 const SETPRETIMEOUT: Opcode = opcode::read_write::<i32>(b'W', 8);
 const GETPRETIMEOUT: Opcode = opcode::read::<i32>(b'W', 9);
 
-/// An open device.
+/// An open watchdog device.
 pub struct Kernel(OwnedFd);
 
 impl From<OwnedFd> for Kernel {

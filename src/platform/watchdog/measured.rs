@@ -20,7 +20,7 @@ fn file(state_dir: &Path, identity: &str) -> PathBuf {
     state_dir.join(format!("watchdog-test-{name}"))
 }
 
-/// A test that is under way.
+/// A reset test in progress.
 #[derive(Debug)]
 pub struct ResetTest {
     file: File,
@@ -28,7 +28,7 @@ pub struct ResetTest {
 }
 
 impl ResetTest {
-    /// Begins a test of this device, whose timeout counts from now.
+    /// Begins a test of the device `identity`, whose timeout starts now.
     ///
     /// # Errors
     /// The file cannot be written.
@@ -61,7 +61,7 @@ impl ResetTest {
     }
 }
 
-/// What the last test of a device showed.
+/// The result of a device's last reset test.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum ResetResult {
     /// The device reset the machine. The fields are its timeout, and the lower and upper bound of

@@ -3,7 +3,7 @@
 //! docs/outside.md gives the source of each.
 use std::time::Duration;
 
-/// How a driver deviates.
+/// A driver's known deviations from standard behaviour.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct DriverQuirk {
     /// The longest timeout that works, in seconds. The driver accepts more, but miscounts it.

@@ -11,7 +11,7 @@ pub enum Applies {
     /// Nothing is configured.
     #[default]
     Nothing,
-    /// A device: hardware, or the kernel's timer.
+    /// A hardware watchdog or the kernel's software watchdog.
     Device(ArmedInfo),
     /// The service manager reboots the machine if the service is silent for this long.
     Manager(Duration),
@@ -42,7 +42,7 @@ struct WatchdogShared {
     errno: AtomicI32,
 }
 
-/// Shared by the engine and the commands.
+/// The watchdog's status, shared by the engine and the commands.
 #[derive(Clone, Debug, Default)]
 pub struct WatchdogStatus(Arc<WatchdogShared>);
 
@@ -74,12 +74,12 @@ impl WatchdogStatus {
         self.0.held_back.store(held_back, Ordering::Release);
     }
 
-    /// The error of the latest pet; 0: none.
+    /// The `errno` of the latest pet, or 0 if it succeeded.
     pub fn errno(&self) -> i32 {
         self.0.errno.load(Ordering::Acquire)
     }
 
-    /// Notes the error of the latest pet.
+    /// Records the `errno` of the latest pet.
     pub fn note(&self, errno: i32) {
         self.0.errno.store(errno, Ordering::Release);
     }

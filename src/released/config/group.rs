@@ -8,13 +8,13 @@ use std::time::Duration;
 /// Resources that move together.
 #[derive(Clone, Debug, PartialEq)]
 pub struct GroupConfig {
-    /// Its name, unique.
+    /// The group's unique name.
     pub name: String,
     /// Nodes that may own it, in order of preference: indices into `NodeConfig::nodes`.
     pub prefer: Vec<usize>,
     /// Whether it returns to the preferred node automatically.
     pub failback: Failback,
-    /// Started first to last, stopped last to first.
+    /// The resources, which are started in order and stopped in reverse order.
     pub resources: Vec<Resource>,
     /// Conditions that its owner must meet, provided that some node meets them.
     pub needs: Vec<String>,
@@ -49,7 +49,7 @@ impl GroupConfig {
     }
 }
 
-/// Something that is started and stopped.
+/// A resource that is started and stopped with its group.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Resource {
     /// Display name: `192.168.0.20/24`, `vsftpd`, `Filesystem::/dev/drbd0::/data`.
@@ -101,7 +101,7 @@ impl Resource {
     }
 
     forward! {
-        /// Whether it is an address.
+        /// Whether the resource is an IP address.
         fn is_address(&self) -> bool;
         /// Whether it is a load-balancing resource.
         fn is_ipvs(&self) -> bool;
@@ -137,7 +137,7 @@ impl TryFrom<latido_config::Resource> for Resource {
 pub enum ResourceSpec {
     /// An IP address on an interface.
     Address(AddressConfig),
-    /// A service by its name: systemd unit, `resource.d` or `/etc/init.d` script.
+    /// A service identified by name: a systemd unit, or a script in `resource.d` or `/etc/init.d`.
     Service {
         /// Unit or script name, without `.service`.
         name: String,
@@ -153,7 +153,7 @@ pub enum ResourceSpec {
         /// Directories searched for a bare name.
         script_dirs: Vec<PathBuf>,
     },
-    /// A program in the foreground.
+    /// A program that runs in the foreground.
     Run(RunSpec),
     /// An OCF resource agent.
     Ocf(Ocf),

@@ -8,7 +8,7 @@ use std::path::Path;
 pub struct Loaded {
     /// The configuration; `None` if there are errors.
     pub config: Option<NodeConfig>,
-    /// All errors and warnings: file by file, errors first, in the order of the lines.
+    /// All errors and warnings, sorted by file, then errors first, then by line.
     pub diagnostics: Vec<Diagnostic>,
 }
 

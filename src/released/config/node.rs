@@ -14,7 +14,7 @@ use std::time::Duration;
 /// A validated configuration.
 #[derive(Clone, Debug, PartialEq)]
 pub struct NodeConfig {
-    /// Where it was read from.
+    /// Where the configuration was read from.
     pub source: ConfigSource,
     /// The cluster's name, which distinguishes its frames from those of other clusters.
     pub cluster: String,
@@ -29,7 +29,7 @@ pub struct NodeConfig {
     pub rule: Rule,
     /// What happens when a resource cannot be stopped.
     pub stop_failure: StopFailure,
-    /// Addresses are probed (RFC 5227) before they are taken from a silent node.
+    /// Whether addresses are probed (RFC 5227) before they are taken over from a silent node.
     pub probe: bool,
     /// Reference hosts, used to test this node's connectivity.
     pub references: References,
@@ -67,7 +67,7 @@ pub struct NodeConfig {
     pub groups: Vec<GroupConfig>,
     /// Log destinations in addition to stderr.
     pub log: Log,
-    /// Real-time priority (SCHED_RR, 1 to 99) of the engine; `None`: ordinary scheduling.
+    /// The engine's real-time priority (SCHED_RR, 1 to 99), or `None` for ordinary scheduling.
     pub realtime: Option<u8>,
     /// The [digest](NodeConfig::digest) of a file with per-node values, equal on all its nodes.
     pub shared_digest: Option<u32>,
@@ -194,7 +194,8 @@ impl NodeConfig {
     }
 }
 
-/// What two nodes' configurations disagree on, one line each; empty if they can work together.
+/// Lists the differences between two nodes' configurations, one line each. Empty if they are
+/// compatible.
 pub fn differences(a: &NodeConfig, b: &NodeConfig) -> Vec<String> {
     latido_config::differences(&a.inner(), &b.inner())
 }

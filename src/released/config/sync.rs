@@ -10,7 +10,7 @@ use std::time::Duration;
 pub struct FileSync {
     /// The group.
     pub group: String,
-    /// Directories, by their full paths.
+    /// The absolute paths of the directories.
     pub paths: Vec<PathBuf>,
     /// Exclude patterns, in rsync syntax.
     pub exclude: Vec<String>,

@@ -74,7 +74,7 @@ impl Client {
     }
 
     forward! {
-        /// Events after this number, and whether there are more.
+        /// Returns the events after number `since`, and whether more are available.
         fn events(&mut self, since: u64, follow: bool) -> Result<EventsReport, ClientError>;
         /// The settings of the web companion.
         fn desk(&mut self) -> Result<DeskReport, ClientError>;
@@ -118,12 +118,12 @@ impl Client {
         fn order_meant(&mut self, order: Order, sure: bool) -> Result<ControlReply, ClientError>;
         /// Sends a request.
         fn send(&mut self, request: &ControlRequest) -> Result<ControlReply, ClientError>;
-        /// The status as the daemon wrote it: one line of JSON.
+        /// The daemon's unparsed status, as one line of JSON.
         fn status_line(&mut self) -> Result<String, ClientError>;
         /// The status.
         fn status(&mut self) -> Result<Report, ClientError>;
-        /// The status, as soon as the state of every link is known. Between nodes that have just
-        /// met it takes some heartbeats to know which links work.
+        /// Returns the status once the state of every link is known. This takes a few heartbeats
+        /// after the nodes first make contact.
         fn settled_status(&mut self) -> Result<Report, ClientError>;
         /// The heartbeat statistics.
         fn measured(&mut self) -> Result<MeasuredReport, ClientError>;

@@ -37,7 +37,7 @@ conversions! {
 }
 
 impl std::fmt::Debug for SyncSettings {
-    /// Without the secrets.
+    /// Omits the secrets.
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         write!(f, "SyncSettings({}, {}, {:?})", self.cluster, self.node, self.syncs)
     }

@@ -77,7 +77,7 @@ impl BalancedGroup {
 struct BalanceState {
     /// Indexed by `GroupId`.
     groups: Vec<BalancedGroup>,
-    /// In the order of the configuration.
+    /// The services, in configuration order.
     services: Vec<ServicePlan>,
     drains: DrainCounters,
     /// Problems of this machine.

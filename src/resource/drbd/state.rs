@@ -19,7 +19,7 @@ pub struct DrbdState {
 /// The subject of a line: resource, kind, peer and volume, where present.
 type DrbdKey = [String; 4];
 
-/// One resource on this node.
+/// The state of a DRBD resource on this node.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct DrbdResource {
     /// The name of the DRBD resource.
@@ -43,20 +43,20 @@ pub struct DrbdResource {
 /// A local volume of a resource.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Volume {
-    /// The device is `/dev/drbd` with this number.
+    /// The minor number: `N` in `/dev/drbdN`.
     pub minor: String,
-    /// `UpToDate`, `Outdated`, `Inconsistent`, `Consistent`, `Diskless` …
+    /// The disk state, such as `UpToDate`, `Outdated`, `Inconsistent`, `Consistent` or `Diskless`.
     pub disk: String,
     /// A connected peer has up-to-date data for it.
     there: bool,
 }
 
-/// Another node with the same data.
+/// Another node that replicates the resource.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct DrbdPeer {
     /// The name in DRBD 9; 8.4 has only one peer, called `peer`.
     pub name: String,
-    /// `Connected`, `Connecting`, `StandAlone` …
+    /// The connection state, such as `Connected`, `Connecting` or `StandAlone`.
     pub connection: String,
     /// It is Primary.
     pub primary: bool,
@@ -68,7 +68,7 @@ pub struct DrbdPeer {
     pub behind: u64,
 }
 
-/// Whether the data here may be written.
+/// Whether this node's copy of the data may be made writable.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum Ready {
     Yes,
@@ -121,7 +121,7 @@ impl DrbdState {
         resources.map(|[name, ..]| name.as_str())
     }
 
-    /// A resource; `None`: it is down.
+    /// The state of the resource `name`, or `None` if it is down.
     pub fn of(&self, name: &str) -> Option<DrbdResource> {
         let is = |place: [&str; 4], key: &str| {
             let object = self.objects.get(&place.map(str::to_owned));

@@ -84,7 +84,7 @@ pub(crate) fn number(path: &Path) -> Option<(u32, u32)> {
     Some((rustix::fs::major(meta.rdev()), rustix::fs::minor(meta.rdev())))
 }
 
-/// Whether two disks belong to one file system: a btrfs may have several.
+/// Whether two disks belong to the same file system. A btrfs file system can span several disks.
 pub(super) fn are_one(one: &Path, other: &Path) -> bool {
     let id = |path| {
         let disk = File::open(path).ok()?;
@@ -107,7 +107,7 @@ fn type_on(disk: &File) -> Option<&'static str> {
     KNOWN.iter().find(is).map(|(.., fs)| *fs)
 }
 
-/// The type of the file system on a disk, if it is one of the usual ones.
+/// Detects the file system type of a disk. Only common types are recognized.
 pub(super) fn type_of(path: &Path) -> std::io::Result<Option<&'static str>> {
     Ok(type_on(&File::open(path)?))
 }

@@ -90,7 +90,7 @@ impl<'a> Removal<'a> {
         Ok(is_silent)
     }
 
-    /// What is to be unmounted.
+    /// The mounts to remove.
     fn mounts<'t>(&self, table: &'t MountTable) -> Vec<&'t Mounted> {
         let of_disk = |one: &Mounted| self.disk.as_ref().is_some_and(|disk| disk.is_same_disk(one));
         table.with_all_above(|one| of_disk(one) || self.place.is_it(one, table))

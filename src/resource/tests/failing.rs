@@ -8,7 +8,7 @@ use latido_testing::wait_for;
 /// The limit for a wait that spans pauses between restarts. recover.rs tests their lengths.
 const RESTARTS: Duration = Duration::from_secs(60);
 
-/// A program in the foreground that writes its process id to `file`, unless `{file}.broken` exists.
+/// A foreground program that writes its PID to `file`, or fails if `{file}.broken` exists.
 fn program(lab: &Lab, file: &str) -> Resource {
     let path = lab.dir.join(file).display().to_string();
     // Write the PID before counting the attempt, so that a test never reads a stale PID.
@@ -85,7 +85,7 @@ fn what_is_being_mended_is_not_started_in_between() {
     // A restart may be in progress.
     std::thread::sleep(Duration::from_millis(200));
     let tries = lab.tries("server");
-    // Longer than the longest pause so far.
+    // Sleep longer than the longest restart delay so far.
     std::thread::sleep(Duration::from_secs(3));
     assert_eq!(lab.tries("server"), tries, "nothing is touched");
     lab.repair("server");

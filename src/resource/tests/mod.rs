@@ -14,7 +14,7 @@ use std::time::{Duration, Instant};
 
 const FOREVER: u64 = u64::MAX;
 
-/// A directory for scripts, a cable `veth0` – `peer0`, and the threads under test.
+/// A directory for scripts, the veth pair `veth0` and `peer0`, and the threads under test.
 struct Lab {
     // Dropped first: its scripts are in the directory.
     resources: Option<Resources>,
@@ -183,7 +183,7 @@ impl Lab {
         text.lines().map(short).filter(|line| !line.ends_with("status")).collect()
     }
 
-    /// A process id that a script wrote.
+    /// Waits for a script to write its PID to `file`, and returns the PID.
     fn pid(&self, file: &str) -> i32 {
         let path = self.dir.join(file);
         wait_until("the script wrote its process id", || {
@@ -199,7 +199,7 @@ stop) rm -f $state;;
 status) if [ -e $state ]; then echo running; else echo stopped; exit 3; fi;;
 esac";
 
-/// Whether a process runs; a zombie does not.
+/// Whether the process exists and is not a zombie.
 fn runs(pid: i32) -> bool {
     let stat = std::fs::read_to_string(format!("/proc/{pid}/stat")).unwrap_or_default();
     stat.rsplit_once(')').is_some_and(|(_, rest)| !rest.trim_start().starts_with(['Z', 'X']))

@@ -36,7 +36,7 @@ fn a_script_gets_its_arguments_and_a_clean_environment() {
     assert!(text.contains("\n/dev/null\n") && text.contains("\n/\n"), "{text}");
 }
 
-/// Everything that the resources of all tests log.
+/// The log lines from the resources of all tests.
 static LOG: Mutex<Vec<String>> = Mutex::new(Vec::new());
 
 struct Collector;

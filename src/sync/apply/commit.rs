@@ -32,7 +32,7 @@ struct CommitPlan {
 }
 
 impl Applier<'_> {
-    /// Returns when everything that was fetched is on the disk.
+    /// Flushes all fetched files to disk.
     pub(crate) fn flush(&self) -> io::Result<()> {
         self.stage.areas.iter().try_for_each(|area| flush_disk(area.parent()))
     }

@@ -17,7 +17,7 @@ const EXPLAINED_MAX: usize = 100_000;
 pub(crate) struct OwnerTrust {
     /// The owner's record; `None`: its release has none.
     pub(crate) owner: Option<Replica>,
-    /// The owner's files may have changed while nobody watched them.
+    /// The owner's files may have changed while they were not being watched.
     unseen: bool,
     /// The owner's files have no history in common with the local ones.
     pub(super) foreign: bool,

@@ -43,7 +43,7 @@ pub(super) struct SyncNotice {
     pub(super) text: Message,
 }
 
-/// All groups whose files are copied.
+/// All groups with replicated files.
 pub(super) struct SyncGroups {
     settings: SyncSettings,
     parts: Vec<SyncGroup>,
@@ -53,7 +53,7 @@ pub(super) struct SyncGroups {
 /// One synced group.
 struct SyncGroup {
     sync: FileSync,
-    /// The other nodes that may own its group.
+    /// The other nodes that may own the group.
     others: Vec<String>,
     /// The directory for persistent state.
     place: PathBuf,

@@ -75,7 +75,7 @@ struct Move {
     sequence: u64,
 }
 
-/// What the receiver is fetching now.
+/// A path that the receiver is currently fetching.
 #[derive(Clone, Debug)]
 pub(super) struct InFlightPath {
     pub(super) path: Arc<Path>,
@@ -115,14 +115,16 @@ impl StartTime {
 struct FullCompare {
     /// The sequence number of the last change that the comparison covers.
     upto: u64,
-    /// Since when something may be missing; `None`: all that is missing is known.
+    /// The time since which changes may have been missed, or `None` if all missing changes are
+    /// known.
     since: Option<Instant>,
     /// The size of the backlog that was dropped in favour of this comparison.
     amount: Amount,
-    /// What the receiver has found to differ and not fetched yet: better than the owner's count.
+    /// The amount that the receiver has yet to fetch, by its own comparison. More accurate than the
+    /// owner's count.
     left: Option<Amount>,
     wanted: Instant,
-    /// When the receiver was asked for it.
+    /// When the receiver was asked to compare.
     begun: Option<StartTime>,
     /// The receiver may have to finish an earlier comparison first.
     busy: bool,
@@ -136,7 +138,7 @@ pub(super) enum NextUpdate {
     Fetch(InFlightBatch),
 }
 
-/// What one receiver lacks.
+/// The changes that one receiver does not have yet.
 #[derive(Debug, Default)]
 pub(super) struct Backlog {
     paths: BTreeMap<Arc<Path>, BacklogEntry>,
@@ -156,7 +158,7 @@ pub(super) struct Backlog {
     pub(super) takes_cuts: bool,
 }
 
-/// When a path was sent last, and how long it rests after that.
+/// When a path was last sent, and the delay before it may be sent again.
 #[derive(Clone, Copy, Debug)]
 struct PathThrottle {
     sent: Instant,
@@ -190,7 +192,7 @@ impl Backlog {
         });
     }
 
-    /// Changes were missed: the receiver is to compare everything.
+    /// Schedules a full comparison by the receiver, because changes were missed.
     pub(super) fn lose(&mut self, sequence: u64, now: Instant) {
         let (oldest, mut amount) = self.sum();
         amount.files = amount.files.max(1);
@@ -533,13 +535,13 @@ impl Backlog {
             .whole
             .as_mut()
             .filter(|whole| whole.begun.is_some() && (self.takes_cuts || !whole.busy));
-        // The last files count as missing until they are on its disk.
+        // Ignore a count of zero: the last files are missing until they are on the receiver's disk.
         if let Some(whole) = whole.filter(|_| left.files > 0) {
             whole.left = Some(left);
         }
     }
 
-    /// The receiver has compared everything. Returns when that began, if the owner knows.
+    /// Records that the receiver has finished a full comparison. Returns its start time, if known.
     pub(super) fn compared(&mut self) -> Option<StartTime> {
         if let Some(whole) = self.whole.as_mut().filter(|whole| whole.busy) {
             whole.busy = false;

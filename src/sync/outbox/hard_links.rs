@@ -1,8 +1,8 @@
 //! Hard links: a file that changes has changed under all its names, and the kernel reports only
 //! one.
 //!
-//! Only a walk through all directories finds the others. One walk serves all files that have
-//! changed since the last, and walks take a small share of the time.
+//! Finding the other names requires a walk of all directories. Each walk covers all files changed
+//! since the previous walk, and walks are limited to a small share of the time.
 use super::backlog::PATHS_MAX;
 use super::{SyncOutbox, rested};
 use std::collections::BTreeSet;
@@ -34,14 +34,15 @@ impl HardLinks {
         }
     }
 
-    /// How long it is until the next walk; `None`: none is needed.
+    /// The time until the next walk, or `None` if no walk is needed.
     pub(super) fn wait(&self) -> Option<Duration> {
         (!self.wanted.is_empty()).then(|| self.next_walk.saturating_duration_since(Instant::now()))
     }
 }
 
 impl SyncOutbox {
-    /// Notes all names of these files at once: rsync links only what it gets in one run.
+    /// Queues all names of the changed files together, because rsync preserves hard links only
+    /// within one run.
     pub(super) fn note_twins(&self, twins: &mut HardLinks) {
         let wanted = std::mem::take(&mut twins.wanted);
         if wanted.is_empty() {

@@ -22,7 +22,7 @@ pub(super) struct GenerationMarks {
 }
 
 impl GenerationMarks {
-    /// Something has changed.
+    /// Records that a file has changed.
     pub(super) fn changed(&mut self) {
         self.is_due |= !self.is_open;
     }

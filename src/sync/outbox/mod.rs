@@ -60,7 +60,7 @@ const RECOUNT: Duration = Duration::from_secs(2);
 /// The pause after a directory walk, as a multiple of the walk's duration.
 const REST: u32 = 50;
 
-/// The files of one `[[sync]]`, while this node owns the group.
+/// The sending side of one `[[sync]]`, active while this node owns the group.
 pub(super) struct SyncOutbox {
     sync: FileSync,
     /// The receiving nodes.
@@ -88,7 +88,7 @@ struct OutboxState {
     trouble: Option<Message>,
     /// Sequence number of the latest change.
     sequence: u64,
-    /// Changes up to this one are sent at once.
+    /// Changes up to this sequence number are sent immediately.
     urgent: u64,
     /// Requests to detect all changes up to now: how many were made, and how many are complete.
     asked: u64,

@@ -56,8 +56,8 @@ struct SentSoFar {
 }
 
 impl SyncOutbox {
-    /// Tells one receiver what it lacks, until the connection or the outbox ends. Its `Hello` has
-    /// been read; `term`: the ownership under which this node sends.
+    /// Sends changes to one receiver until the connection closes or the outbox stops. `hello` has
+    /// already been read from `stream`, and `term` is the term of this node's ownership.
     pub(crate) fn serve_receiver(self: &Arc<Self>, hello: Hello, term: u32, stream: UnixStream) {
         let _ = self.run_session(&hello, term, &stream);
         let _ = stream.shutdown(std::net::Shutdown::Both);
@@ -273,7 +273,7 @@ impl SyncOutbox {
         self.changed.notify_all();
     }
 
-    /// Returns false if the session is over.
+    /// Processes a receiver's report. Returns `false` if the session has ended.
     fn take(
         &self,
         node: &str,
@@ -334,7 +334,7 @@ impl SyncOutbox {
         true
     }
 
-    /// Notes the versions that the receiver has now.
+    /// Records the file versions that the receiver now has.
     fn note_arrived(&self, known: &KnownVersions, flight: &InFlightBatch, most: u64) {
         let mut notes =
             PendingVersions { known, begun: StartTime::now(), most, versions: Vec::new() };
@@ -462,7 +462,7 @@ fn entry(handed: &InFlightPath) -> ChangeEntry {
     }
 }
 
-/// Writes one line.
+/// Writes a value as one line of JSON.
 fn send_line(mut stream: &UnixStream, words: &impl Serialize) -> io::Result<()> {
     let mut line = serde_json::to_vec(words)?;
     line.push(b'\n');

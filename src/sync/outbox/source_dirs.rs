@@ -1,7 +1,7 @@
 //! The check that the directories to be sent are present.
 //!
-//! Where a disk is not mounted its directory is empty, and all other nodes would remove their
-//! files.
+//! The mount point of an unmounted disk is empty, so sending it would make all other nodes delete
+//! their files.
 use crate::area::file_system_of;
 use crate::record::RecordWriter;
 use latido_api::replica::has_entries;
@@ -22,7 +22,7 @@ struct SourceDir {
     path: PathBuf,
     /// The mount point under which the directory was last seen.
     mount: Option<PathBuf>,
-    /// Where other disks were mounted below it.
+    /// The mount points that were seen below the directory.
     below: BTreeSet<PathBuf>,
     /// The file systems on which the files were last accepted.
     accepted: Vec<(PathBuf, Option<u64>)>,

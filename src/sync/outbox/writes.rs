@@ -77,7 +77,7 @@ impl Unrecorded {
         }
     }
 
-    /// Changes were missed.
+    /// Records that changes were missed.
     pub(super) fn lose(&mut self) {
         self.more = true;
     }
@@ -191,7 +191,7 @@ impl SyncOutbox {
         for (path, tree) in paths {
             let found = fs::symlink_metadata(path).ok();
             let is_directory = found.as_ref().is_some_and(Metadata::is_dir);
-            // The change of a directory's mode says nothing of what is in it.
+            // A change to a directory's mode does not affect its contents.
             if *tree || !is_directory {
                 logged.push(&**path);
                 written += usize::from(*tree || found.as_ref().is_none_or(|it| is_fresh(path, it)));

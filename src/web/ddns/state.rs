@@ -65,7 +65,7 @@ fn short_hash(bytes: &[u8]) -> String {
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
 pub(super) struct DdnsLedger {
-    /// When it was written.
+    /// When the ledger was written.
     pub(super) written: f64,
     names: BTreeMap<String, DdnsEntry>,
 }

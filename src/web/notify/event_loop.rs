@@ -321,7 +321,7 @@ impl Notifier {
     }
 }
 
-/// The number of the last record that is known of another node.
+/// The number of the last record received from a peer.
 fn last_of(other: &mut PeerState) -> u64 {
     other.records.last().map_or(0, |record| record.number)
 }

@@ -9,7 +9,7 @@ use serde_json::{Value, json};
 /// A topic and its payload.
 pub(super) type RetainedTopic = (String, String);
 
-/// The topics of a cluster.
+/// The MQTT topics of a cluster.
 pub(super) struct Topics<'a> {
     mqtt: &'a Mqtt,
     cluster: &'a str,

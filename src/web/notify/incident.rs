@@ -9,7 +9,7 @@ use std::collections::BTreeMap;
 const LINES_MAX: usize = 20;
 /// Maximum number of events per incident.
 const EVENTS_MAX: usize = 40;
-/// Longest text of a line, in characters.
+/// The maximum length of a line's text, in characters.
 const TEXT_MAX: usize = 600;
 
 /// Related events about one subject, such as a node, group or link.
@@ -55,10 +55,10 @@ pub(super) struct Notified {
 /// An event that can trigger a notification.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub(super) struct IncidentEvent {
-    /// The same on all nodes: `dead`, `takeover:web@4`.
+    /// An identifier that is the same on all nodes, such as `dead` or `takeover:web@4`.
     pub(super) key: String,
     pub(super) class: EventClass,
-    /// The group that it is about.
+    /// The affected group.
     pub(super) group: Option<String>,
     pub(super) weight: EventWeight,
     /// When this node learned of it.

@@ -41,7 +41,7 @@ pub(super) struct IncidentLog {
     /// By channel id.
     #[serde(rename = "courses")]
     pub(super) deliveries: BTreeMap<String, DeliveryState>,
-    /// When this was written.
+    /// When the log was written.
     pub(super) written: f64,
 }
 

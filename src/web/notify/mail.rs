@@ -73,7 +73,7 @@ fn email(mail: &Mail, message: &Notification) -> Result<lettre::Message, HttpErr
     for to in mail.to.iter().flat_map(|to| mailbox(to)) {
         builder = builder.to(to);
     }
-    // No automatic answers (RFC 3834).
+    // Suppress automatic replies (RFC 3834).
     let mut lines = vec![("Auto-Submitted", "auto-generated")];
     lines.extend((message.importance == Importance::Urgent).then_some(("X-Priority", "1")));
     for (name, value) in lines {

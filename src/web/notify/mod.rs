@@ -336,11 +336,11 @@ fn retry_after(failure: &HttpError) -> Duration {
 /// An open incident that needs attention.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct OpenIncident {
-    /// Its name: `node:laptop`.
+    /// The incident's subject, such as `node:laptop`.
     pub subject: String,
     /// The headline.
     pub text: String,
-    /// The time of day when it began.
+    /// The time of day when the incident began.
     pub since: String,
     /// Who acknowledged it.
     pub by: Option<String>,

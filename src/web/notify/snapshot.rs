@@ -254,7 +254,7 @@ impl ServingSnapshot {
         self.groups.iter().find(|group| group.name == name)
     }
 
-    /// The groups that an incident is about: those that it names, and those of a dead node.
+    /// The groups affected by an incident: the groups it names, and those of a dead node.
     pub(super) fn affected_groups(&self, incident: &Incident) -> Vec<&GroupService> {
         let (kind, name) = incident.kind();
         let named = |group: &GroupService| match kind {

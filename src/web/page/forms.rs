@@ -21,9 +21,9 @@ pub(crate) struct FormAction {
     pub(crate) resource: String,
     /// `node`: the target node, or empty for the one that serves the page.
     pub(crate) node: String,
-    /// `state`: on or off, for a maintenance.
+    /// `state`: whether to turn maintenance on or off.
     pub(crate) state: String,
-    /// `for`: minutes, for a maintenance.
+    /// `for`: the duration of the maintenance, in minutes.
     pub(crate) minutes: String,
     /// `subject`: what is acknowledged.
     pub(crate) subject: String,

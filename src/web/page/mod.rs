@@ -54,7 +54,7 @@ pub(super) fn choose_language(asked: Option<&str>, accepted: Option<&str>) -> La
     asked.into_iter().chain(accepted).find_map(Language::of).unwrap_or_default()
 }
 
-/// The whole page.
+/// Renders the whole page.
 pub(super) fn whole(view: &View, language: Language) -> String {
     let groups = serving::all(view);
     let verdict = Headline::of(view, &groups);
@@ -102,7 +102,7 @@ pub(super) fn login(view: &View, language: Language, wrong: Option<&Message>) ->
     single(language, &view.cluster, forms::login(view, language, wrong))
 }
 
-/// A refusal or an error.
+/// Renders a page that shows a refusal or an error.
 pub(super) fn message(language: Language, title: &Message, text: &Message) -> String {
     let content = html! {
         h1 { (render_message(title, language)) }

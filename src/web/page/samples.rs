@@ -435,7 +435,7 @@ pub(super) fn balanced(up: usize) -> View {
     View { balance: Some(Arc::new(report)), status: Some(Arc::new(own)), ..well() }
 }
 
-/// Nothing has happened yet, and there is one node.
+/// A view of a single node without any history.
 pub(super) fn first_day() -> View {
     let mut own = report("pi");
     own.nodes.remove(0);

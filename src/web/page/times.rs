@@ -41,7 +41,7 @@ pub(super) fn since(at: f64, now: f64, language: Language) -> String {
     }
 }
 
-/// `4 ms`, `0.3 s`, `12 s`, `3 min 20 s`, `3 h 12 min`, `5 days`.
+/// Formats a duration, such as `4 ms`, `0.3 s`, `12 s`, `3 min 20 s`, `3 h 12 min` or `5 days`.
 pub(super) fn length(seconds: f64, language: Language) -> String {
     let whole = seconds.max(0.0).round() as u64;
     match whole {
@@ -56,7 +56,8 @@ pub(super) fn length(seconds: f64, language: Language) -> String {
     }
 }
 
-/// `99.98 %`: as many digits as it takes to see the difference from 100 %, and never rounded up.
+/// Formats a ratio like `99.98 %`, with enough digits to distinguish it from 100 %. Never rounds
+/// up.
 pub(super) fn percent(ratio: f64, language: Language) -> String {
     let missing = (1.0 - ratio) * 100.0;
     if missing <= 0.0 {

@@ -48,7 +48,7 @@ impl OverallHealth {
     }
 }
 
-/// The first sentence.
+/// The summary sentence at the top of the page.
 pub(super) struct Headline {
     pub(super) level: OverallHealth,
     message: Message,

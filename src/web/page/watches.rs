@@ -84,7 +84,7 @@ pub(super) fn link(view: &View, language: Language) -> Markup {
 }
 
 impl WatchesPage<'_> {
-    /// The whole page.
+    /// Renders the whole page.
     pub(crate) fn whole(&self, language: Language) -> String {
         let (level, sentence) = self.verdict(language);
         let main = html! {
@@ -281,7 +281,7 @@ impl WatchesPage<'_> {
         let offer = |what| button(what, language, &subject);
         let name = &service.name;
         let buttons = html! {
-            // The first button is the one that the Enter key presses.
+            // The order matters: the Enter key activates the first button.
             @if service.state == ServiceHealth::Failing && service.acknowledged.is_none() {
                 (offer(("ack", msg!(page_acknowledge_service, name))))
             }

@@ -1,6 +1,6 @@
-//! Choices read from the fuzzer's bytes; all zero when they are used up.
+//! A reader of values from the fuzzer's input. It yields zeros once the input is exhausted.
 
-/// The bytes that are left.
+/// The remaining input.
 pub(crate) struct Bytes<'a>(&'a [u8]);
 
 impl<'a> Bytes<'a> {
@@ -12,7 +12,7 @@ impl<'a> Bytes<'a> {
         self.0.is_empty()
     }
 
-    /// At most `len` bytes as they are.
+    /// Takes up to `len` raw bytes.
     pub(crate) fn take(&mut self, len: usize) -> &'a [u8] {
         let (taken, rest) = self.0.split_at(len.min(self.0.len()));
         self.0 = rest;
@@ -42,7 +42,7 @@ impl<'a> Bytes<'a> {
         u64::from_le_bytes(self.array())
     }
 
-    /// A number below `end`, at most 256.
+    /// A number below `end`, which must be at most 256.
     pub(crate) fn below(&mut self, end: usize) -> usize {
         usize::from(self.u8()) % end
     }

@@ -23,7 +23,7 @@ const STEPS_MAX: usize = 2_000;
 const OUTPUTS_MAX: usize = 2 * (20 + 4 * GROUPS_MAX + 64);
 /// The first witness' name.
 const WITNESS: NameHash = NameHash(77);
-/// Beyond it sums of times saturate, and the deadline may be "never".
+/// The time beyond which additions saturate and the deadline may be "never".
 const FAR: u64 = 1 << 62;
 
 /// Runs a node on the inputs that `data` encodes. Returns a digest of its outputs.
@@ -59,7 +59,7 @@ pub(super) trait Node: Deref<Target = Cluster> + From<Cluster> {
     fn end(&mut self) {}
 }
 
-/// The core alone.
+/// The core without a recorder.
 struct Plain(Cluster);
 
 impl Deref for Plain {
@@ -147,7 +147,8 @@ fn config(bytes: &mut Bytes<'_>) -> Config {
         nodes,
         links: bytes.pick(&[1, 2, 2, 3, LINKS_MAX, 0]),
         groups: bytes.pick(&[1, 2, 2, 3, GROUPS_MAX, 0]),
-        // Two nodes and a witness are a majority only when the witness is there.
+        // Two nodes are valid under `majority` only with a witness, so set the real rule below,
+        // along with the witnesses.
         rule: if nodes == 2 { Rule::AssumeDead } else { rule },
         failback: bytes.bool(),
         ..Setup::default()
@@ -234,7 +235,7 @@ impl<N: Node> Harness<N> {
                     self.links_up.set(link, up);
                     self.hung_up.set(link, false);
                 }
-                // Every second link is a cable from machine to machine.
+                // Odd-numbered links are direct cables.
                 let cable = link.index() % 2 == 1;
                 self.handle(match up {
                     false if cable => Input::CarrierLost { link },
@@ -255,7 +256,7 @@ impl<N: Node> Harness<N> {
         }
     }
 
-    /// Time passes: not at all, a little, until the deadline, or far too much.
+    /// Advances the time by zero, by a small step, to the deadline, or by a huge step.
     fn advance(&mut self, bytes: &mut Bytes<'_>) {
         let due = self.cluster.deadline().at.micros();
         let step = match bytes.below(16) {
@@ -396,7 +397,8 @@ impl<N: Node> Harness<N> {
         self.heard = frame;
     }
 
-    /// Frames that no peer has made: noise, damage, another key, our own ones.
+    /// Delivers an invalid frame: noise, a corrupted frame, a frame with the wrong key, or the
+    /// node's own frame.
     fn invalid_frame(&mut self, bytes: &mut Bytes<'_>) {
         let link = link(bytes.below(LINKS_MAX));
         let mut frame = match bytes.below(4) {

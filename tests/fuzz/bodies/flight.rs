@@ -23,7 +23,7 @@ pub(crate) fn flight(data: &[u8]) {
 /// A node with a recorder.
 struct RecordingNode {
     node: RecordedCluster,
-    /// Inputs that it was given.
+    /// The number of inputs handled.
     inputs: u64,
     turns: u64,
 }

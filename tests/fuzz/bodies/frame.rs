@@ -4,7 +4,7 @@ use latido_core::limits::FRAME_MAX;
 use latido_core::seal::Keys;
 use latido_core::wire::{BODY_MAX, Body, FRAME_MIN, HEADER_LEN, Header, NameHash, VERSION};
 
-/// Any bytes as a frame, and as the body of one.
+/// Decodes arbitrary bytes as a frame and as a frame body.
 pub(crate) fn frame(data: &[u8]) {
     let keys = Keys::new(1, &[(1, [42; 32]), (2, [7; 32])]).expect("one of two");
     if let Ok(header) = Header::decode(data) {

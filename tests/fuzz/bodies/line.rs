@@ -3,7 +3,7 @@ use super::bytes::Bytes;
 use latido_core::framing::{Deframer, ENCODED_MAX, encode};
 use latido_core::limits::FRAME_MAX;
 
-/// Any bytes on a line, cut into any pieces, with a frame after them.
+/// Decodes arbitrary serial input, split into arbitrary chunks and followed by a valid frame.
 pub(crate) fn line(data: &[u8]) {
     let mut bytes = Bytes::new(data);
     let sizes: Vec<usize> = (0..4).map(|_| 1 + usize::from(bytes.u8())).collect();

@@ -15,7 +15,7 @@ const STEPS_MAX: usize = 2_000;
 const OUTPUTS_MAX: usize = 128;
 const NAME: NameHash = NameHash(77);
 const TAGS: [u32; 2] = [0x5151, 0x7272];
-/// Beyond it sums of times saturate.
+/// The time beyond which additions saturate.
 const FAR: u64 = 1 << 62;
 
 /// Runs a witness on the inputs that `data` encodes. Returns a digest of its outputs.
@@ -167,7 +167,7 @@ impl Harness {
         self.heard = frame;
     }
 
-    /// Noise, damage, our own frames.
+    /// Delivers an invalid frame: noise, a corrupted frame, or the witness's own frame.
     fn invalid_frame(&mut self, bytes: &mut Bytes<'_>) {
         let mut frame = match bytes.below(3) {
             0 => {

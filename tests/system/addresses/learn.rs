@@ -3,7 +3,7 @@ use super::scene::{Pair, Setup};
 use latido_lab::wait;
 use std::time::Duration;
 
-/// A client that drops every gratuitous ARP.
+/// The sysctl settings that make a client drop all gratuitous ARP packets.
 const DEAF: [(&str, &str); 4] = [
     ("ipv4/conf/all/drop_gratuitous_arp", "1"),
     ("ipv4/conf/eth0/drop_gratuitous_arp", "1"),

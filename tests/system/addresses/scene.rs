@@ -70,7 +70,7 @@ impl Pair {
         assignments(self, node, self.address)
     }
 
-    /// The interfaces of a node now.
+    /// A node's current network interfaces.
     pub(crate) fn links(&self, node: &str) -> Vec<Interface> {
         let list = || NetlinkSocket::open().expect("netlink").links().expect("a list");
         self.node(node).inside(list).expect("it is on")

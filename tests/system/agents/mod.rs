@@ -103,7 +103,7 @@ fn shell(scene: &Scene, node: &str, line: &str) -> Option<String> {
     }
 }
 
-/// Waits until a shell line prints all these words.
+/// Waits until a shell command prints all of `words`.
 fn says(scene: &Scene, node: &str, line: &str, words: &[&str]) {
     scene.wait(format!("`{line}` on {node} to say {words:?}"), || {
         let text = shell(scene, node, line)?;
@@ -120,7 +120,7 @@ fn agent(scene: &Scene, node: &str, name: &str, state: &str, restarts: Option<u6
     });
 }
 
-/// Waits until everything runs on one node, and can be used there.
+/// Waits until all services run on `node` and are usable.
 fn runs(scene: &Scene, node: &str, other: &str, restarts: u64) {
     for (name, _) in FAULTS {
         scene.settled(name, node);

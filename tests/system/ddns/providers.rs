@@ -170,7 +170,7 @@ fn a_briefly_missing_address_family_keeps_its_record() {
     assert_eq!(provider.got().len(), 1, "{:?}", provider.got());
 }
 
-/// Cloudflare, with the zone `example.org` and one record in it.
+/// A mock of Cloudflare's API, with one record in the zone `example.org`.
 fn cloudflare(got: &Request, content: &mut String) -> (u16, String) {
     if got.head("authorization") != "Bearer open sesame" {
         let error = json!({ "code": 10000, "message": "Authentication error" });

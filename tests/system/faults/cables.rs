@@ -1,4 +1,4 @@
-//! Cables pulled, broken and noisy.
+//! Tests with unplugged, broken and noisy cables.
 use super::scene::{Pair, Path, SOON, Setup};
 use crate::world::safety::Overlap;
 use crate::world::{VIRTUAL, long, ms};
@@ -115,7 +115,7 @@ fn a_one_way_link_among_several_is_reported_and_moves_nothing() {
     baseline.assert_unchanged();
 }
 
-/// The only link works in one direction only; in the end exactly one node owns the group.
+/// Makes the only link one-way, and checks that the group ends up with exactly one owner.
 fn one_way_on_the_only_link(from: &str, to: &str) {
     let setup = Setup { switch: Switch::Relay, paths: &[Path::Lan], ..Setup::default() };
     let pair = Pair::running(setup);

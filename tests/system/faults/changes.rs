@@ -42,7 +42,7 @@ fn engine(scene: &Scene, node: &str) -> i32 {
     scene.wait("an engine", || scene.node(node).engine()).pid
 }
 
-/// Changes a harmless value on a node, reloads there, and waits for the new engine.
+/// Reloads a node with the configuration `text`, and waits until the new engine runs the group.
 fn reload(scene: &Scene, node: &str, text: &str) {
     let before = engine(scene, node);
     scene.write(node, "latido.toml", text);
@@ -56,7 +56,7 @@ fn reload(scene: &Scene, node: &str, text: &str) {
 #[test]
 fn a_service_that_prints_outlives_reload_crash_and_stop() {
     let scene = Scene::pair();
-    // The same path on both nodes: it is part of the configuration.
+    // The path is part of the configuration, so it must be the same on both nodes.
     scene.write("pi", "init.d/chatty", CHATTY);
     let script = scene.path("pi", "init.d/chatty");
     let text = toml(SLOW, &format!("{}, {{ script = \"{script}\" }}", address()));

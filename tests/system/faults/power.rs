@@ -74,7 +74,7 @@ fn an_engine_killed_five_times_keeps_its_group() {
 #[test]
 fn a_second_engine_crash_during_probing_keeps_the_group() {
     let pair = Pair::running(Setup { dead: ms(2000), ..Setup::default() });
-    // The successor's probe takes longer than the kernel keeps the address.
+    // Make the next engine's probe outlast the address's lifetime in the kernel.
     pair.set_script_fault("pi", "slow-status", true);
     let baseline = pair.baseline();
     let ours = pair.mark("pi");

@@ -86,7 +86,7 @@ exit 0
 "#;
 
 impl Pair {
-    /// Both nodes powered and configured; no daemon runs yet.
+    /// A pair that is powered on and configured, with no daemons running yet.
     pub(crate) fn powered(setup: Setup) -> Pair {
         let mut builder =
             SceneBuilder::pair().switch(setup.switch).client(lan_machine(STRANGER, 4));

@@ -20,7 +20,8 @@ impl Watched {
     }
 }
 
-/// Starts a pair whose preferred node cannot start the group, and returns when the other runs it.
+/// Starts a pair whose preferred node cannot start the group, and waits until the other node runs
+/// it.
 fn with_start_fault(kind: &str) -> Pair {
     let pair = Pair::powered(Setup { start_timeout: ms(1500), ..Setup::default() });
     pair.set_script_fault("pi", kind, true);
@@ -70,7 +71,7 @@ fn a_group_whose_start_hangs_is_released_after_the_timeout() {
     assert_eq!(pair.status("pi")["groups"][0]["failed_here"], false);
 }
 
-/// No hanging script is left behind.
+/// Asserts that no hanging script is left on `node`.
 fn assert_no_sleeper(pair: &Pair, node: &str) {
     wait::until(SOON, "the hanging script to be gone", || {
         let all = pair.node(node).processes();

@@ -70,7 +70,8 @@ fn a_full_serial_buffer_blocks_nothing_else() {
     pair.node("laptop").signal(peer, Signal::STOP).unwrap();
     ours.wait("node laptop is dead");
     let baseline = pair.baseline();
-    // At 50 frames a second of 100 bytes: enough for a pseudo-terminal's 4 KiB several times.
+    // At 50 frames of 100 bytes per second, this fills a pseudo-terminal's 4 KiB buffer several
+    // times over.
     let sent = || pair.status("pi")["counters"]["sent"].as_u64().expect("a counter");
     let before = sent();
     baseline.assert_unchanged_for(ms(4000));

@@ -45,7 +45,7 @@ fn capture(socket: &UdpSocket, period: Duration) -> Vec<Vec<u8>> {
     frames
 }
 
-/// Evenly distributed numbers (xorshift64*), the same in every run.
+/// A deterministic generator of uniform random numbers (xorshift64*).
 struct Random(u64);
 
 impl Random {
@@ -235,7 +235,7 @@ fn noise_on_the_serial_cable_changes_nothing() {
         let written = mark.since();
         assert!((written.len() as f64) < limit, "{written}");
     }
-    // The line works again when it is quiet.
+    // The serial link recovers once the noise stops.
     pair.settled("pi");
     baseline.assert_unchanged();
 }
@@ -245,7 +245,8 @@ fn noise_on_the_serial_cable_changes_nothing() {
 fn heartbeats(recorded: Vec<latido_lab::relay::CapturedFrame>) -> Vec<Vec<u8>> {
     let frames = recorded.into_iter().filter(|one| one.from == "pi" || one.from == "laptop");
     let to_port = |frame: &Vec<u8>| {
-        // Ethernet 14, IPv4 20, the destination port at 2.
+        // The destination port is at offset 2, after the Ethernet (14 bytes) and IPv4 (20 bytes)
+        // headers.
         frame.get(12..14) == Some(&[8, 0])
             && frame.get(23) == Some(&17)
             && frame.get(36..38) == Some(&PORT.to_be_bytes()[..])

@@ -1,4 +1,4 @@
-//! `latido drill --yes-really power`: the fence device is tried on the other node.
+//! Tests of `latido drill --yes-really power`, which tries the fence device on the other node.
 use super::scene::Pair;
 use crate::world::GROUP;
 

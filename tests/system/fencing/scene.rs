@@ -52,7 +52,7 @@ pub(crate) struct PowerStrip {
     orders: Mutex<Vec<(Instant, String)>>,
 }
 
-/// The pair, its strip and a client.
+/// The pair, its power strip and a client.
 pub(crate) struct Pair {
     // Dropped in this order, because the client and the power strip use the nodes.
     client: Option<LabClient>,
@@ -114,7 +114,7 @@ impl Pair {
         Pair::with("rule = \"fencing\"")
     }
 
-    /// The same with other lines in `[quorum]`.
+    /// Like [`Pair::running`], with these lines in `[quorum]`.
     pub(crate) fn with(quorum: &str) -> Pair {
         let scene = Scene::pair();
         let socket = scene.lab.dir().join("outlets");
@@ -153,7 +153,7 @@ impl Pair {
         self.answered_by(self.client.as_ref().expect("a client was started"), node);
     }
 
-    /// Waits until `owner` alone has the address and says that it runs the group.
+    /// Waits until `owner` is the only holder of the address and reports the group as running.
     pub(crate) fn wait_owner(&self, owner: &str) {
         self.wait_status(owner, format!("{owner} alone runs the group"), |status| {
             self.is_sole_owner(owner, status).then_some(())
@@ -178,7 +178,7 @@ impl Pair {
         self.strip.broken.store(broken, Ordering::Release);
     }
 
-    /// Cuts every path between the nodes, or joins them again. Clients reach both.
+    /// Cuts or restores every path between the nodes. Clients can still reach both nodes.
     pub(crate) fn cut_paths(&self, cut: bool) {
         self.strip.cut.store(cut, Ordering::Release);
         self.strip.apply_cut();

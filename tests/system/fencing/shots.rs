@@ -19,7 +19,7 @@ fn a_power_cut_is_confirmed_before_the_group_is_taken() {
     pair.cut_power("pi");
     pair.wait_owner("laptop");
     taken_after_off(&pair, "laptop", "off pi");
-    // It is switched on again, hears that its peer owns the group, and leaves it there.
+    // `pi` is powered on again, learns that its peer owns the group, and does not take it back.
     pair.met();
     pair.settled(GROUP, "laptop");
     assert_eq!(pair.strip_commands(), ["off pi", "on pi"]);

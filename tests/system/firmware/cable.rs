@@ -18,7 +18,7 @@ fn a_board_can_be_provisioned_only_once() {
     let (_, after) = site.board_tool("pi", "identify", &[]);
     let of = |text: &str| text.lines().find(|line| line.starts_with("witness")).map(str::to_owned);
     assert_eq!(of(&after), of(&said));
-    // It survives a loss of power, which is counted.
+    // The provisioning survives a power cut, and the start counter increases.
     site.cut_board();
     site.power_board();
     let (_, after) = site.board_tool("laptop", "identify", &[]);

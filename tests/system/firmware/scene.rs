@@ -87,7 +87,7 @@ impl Site {
         Site::with(board, |text| text)
     }
 
-    /// The same with another configuration.
+    /// Like [`Site::new`], with `change` applied to the configuration.
     fn with(board: Board, change: impl Fn(String) -> String) -> Site {
         let scene = machines();
         scene.serve(VIRTUAL);
@@ -110,7 +110,7 @@ impl Site {
         Site::running_on(Board::Qemu)
     }
 
-    /// The same with this board.
+    /// Like [`Site::running`], with the given board.
     pub(crate) fn running_on(board: Board) -> Site {
         Site::new(board).provision_and_start()
     }
@@ -194,7 +194,7 @@ impl Site {
         self.wait("the end of the board", || self.board().is_none().then_some(()));
     }
 
-    /// The emulator's process.
+    /// The emulator's process ID.
     pub(crate) fn board(&self) -> Option<i32> {
         let all = self.node(WITNESS).processes();
         let ours =
@@ -257,7 +257,7 @@ impl Site {
         self.run_within(node, &command, Duration::from_secs(40))
     }
 
-    /// Gives the board the cluster's keys, from a node.
+    /// Provisions the board with the cluster's keys from `node`.
     pub(crate) fn provision(&self, node: &str, more: &[&str]) -> (i32, String) {
         let keys = self.path(node, "keys");
         let cluster = format!("test={keys}");

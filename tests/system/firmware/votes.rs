@@ -11,7 +11,7 @@ fn a_power_cut_of_the_owner_causes_a_takeover() {
     let cut = site.cut_power("pi");
     let taken = site.taken_by("laptop");
     site.assert_within_bound("taken over", cut, taken);
-    // The other way round: `pi` has no memory of its votes, and waits as a witness does.
+    // Swap the roles. `pi` has lost its saved votes, so it waits before voting, like a witness.
     site.boot("pi");
     site.settled(GROUP, "laptop");
     site.cut_power("laptop");
@@ -164,7 +164,7 @@ fn a_duplicate_witness_causes_no_second_owner() {
         [PROGRAM, "witness", "--name", WITNESS, "-v", "--cluster", &cluster, "--udp", "eth1"];
     node.spawn("daemon", command).unwrap();
     site.assert_holder_stays(Some("pi"), LONG);
-    // Cables cut while both of them vote.
+    // Cut the cable while both witnesses are voting.
     site.node("laptop").set_cable("pair", false).unwrap();
     site.assert_at_most_one_holder(LONG);
     site.node("laptop").set_cable("pair", true).unwrap();
@@ -180,7 +180,7 @@ fn a_duplicate_witness_causes_no_second_owner() {
 fn the_pico_votes_too() {
     let site = Site::running_on(Board::Pico);
     site.cut_power("pi");
-    // No bound: the emulator is slower than the chip.
+    // Do not check the time bound, because the emulator is slower than the chip.
     site.taken_by("laptop");
     site.assert_single_owner();
     // A power cut clears the board's memory, but not its key.

@@ -1,4 +1,4 @@
-//! A pair whose LAN has a client and a gateway; the gateway is the reference.
+//! A pair whose LAN has a client, and a gateway that serves as the reference host.
 use crate::world::{
     Config, GROUP, Link, Scene, SceneBuilder, VIRTUAL, deref_to_scene, lan_machine, ms,
 };
@@ -18,7 +18,7 @@ pub(crate) struct Setup {
     pub(crate) interval: Duration,
     pub(crate) dead: Duration,
     pub(crate) initial_dead: Duration,
-    /// Heartbeats go over the LAN, too, not only over the crossover and the serial cable.
+    /// Whether heartbeats use the LAN in addition to the crossover and serial cables.
     pub(crate) lan: bool,
     pub(crate) probe: bool,
     /// The `settle` time of the reference hosts. `None` configures no references.
@@ -69,7 +69,7 @@ impl Pair {
         pair
     }
 
-    /// No daemon runs yet.
+    /// Creates a pair without starting its daemons.
     pub(crate) fn off(setup: Setup) -> Pair {
         let scene =
             SceneBuilder::pair().switch(Switch::Relay).client(lan_machine(GATEWAY, 254)).build();
@@ -105,13 +105,13 @@ impl Pair {
         self.lan().set(other, one, fate);
     }
 
-    /// Cuts the crossover and the null-modem cable; no carrier is lost.
+    /// Cuts or restores the crossover and null-modem cables, without a loss of carrier.
     pub(crate) fn cut_crossover_and_serial(&self, cut: bool) {
         self.lab.split(CROSSOVER, cut).expect("a network");
         self.cut_serial(cut);
     }
 
-    /// Cuts every path between the nodes.
+    /// Cuts or restores every path between the nodes.
     pub(crate) fn cut_nodes(&self, cut: bool) {
         self.cut_crossover_and_serial(cut);
         self.cut("pi", "laptop", cut);

@@ -40,7 +40,7 @@ fn drill(scene: &Scene, node: &str, args: &[&str]) -> (i32, Value) {
 #[test]
 fn a_healthy_pair_passes_and_is_left_unchanged() {
     let scene = pair("");
-    // On the owner, and on the other node.
+    // Run the drill on the owner, then on the standby.
     for node in ["pi", "laptop"] {
         wait_links_up(&scene, node);
         let (code, report) = drill(&scene, node, &["--yes-really", "engine"]);

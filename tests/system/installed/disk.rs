@@ -96,7 +96,8 @@ fn processes(node: &Machine) -> String {
     node.does("systemctl show --property=MainPID --value database; pgrep --exact sleep")
 }
 
-/// Waits until the whole group runs on one node; the disk is never mounted on both.
+/// Waits until the whole group runs on `node`, asserting that the disk is never mounted on both
+/// nodes.
 fn serves(node: &Machine, other: &Machine) {
     node.until("serving", || {
         // Look at the new owner first: anything still on the old one afterwards was on both.
@@ -174,7 +175,7 @@ fn services_survive_an_engine_restart_and_an_upgrade_moves_them_once() {
     let disk = Disk::new();
     let [pi, laptop] = pair(&disk);
     let before = processes(&pi);
-    // Each resource has a control group of its own in the unit's, and systemd leaves it there.
+    // Each resource has its own cgroup below the unit's, and systemd does not move it.
     let group = || pi.does("cat /proc/$(pgrep --exact --newest sleep)/cgroup");
     let own = group();
     assert!(own.contains("/latido.service/") && own.contains("/sleep-"), "{own}");
@@ -198,6 +199,6 @@ fn services_survive_an_engine_restart_and_an_upgrade_moves_them_once() {
     serves(&pi, &laptop);
     let complaints = pi.does("journalctl --no-pager _PID=1 --priority=warning");
     assert!(!complaints.contains("latido"), "{complaints}");
-    // Nothing is left of them, neither processes nor control groups.
+    // Stopping the unit must leave no processes or cgroups behind.
     pi.does("systemctl stop latido && test ! -e /sys/fs/cgroup/system.slice/latido.service");
 }

@@ -47,7 +47,7 @@ ExecStart=/bin/true
 [Install]
 WantedBy=multi-user.target
 ";
-/// A third machine on the same network, for the witness: it is reached through `laptop`.
+/// A script that adds a third machine for the witness, bridged to the network through `laptop`.
 pub(super) const WITNESS: &str = "
 ip link set eth0 down; ip link set eth0 name cable; ip address flush dev cable
 ip netns add third; ip link add plug type veth peer name eth0 netns third
@@ -106,7 +106,7 @@ fn is_killed_in_time(database: &str) {
     laptop.does(WITNESS);
     laptop.does("systemctl start latido");
 
-    // Somebody has enabled the service, and the machine starts it a moment after Latido.
+    // Simulate an enabled service that systemd starts shortly after Latido.
     laptop.until("asked", || resource(&laptop, 0)["state"] == "stopped");
     laptop.does("systemctl enable --now database");
     pi.does("systemctl start latido");

@@ -63,8 +63,8 @@ pub(super) struct Machine {
 }
 
 impl Machine {
-    /// Two machines with a cable between their `eth0`: 10.88.0.1 and 10.88.0.2. `files` is laid
-    /// over the root of each.
+    /// Two machines, 10.88.0.1 and 10.88.0.2, with a cable between their `eth0` interfaces. `files`
+    /// are overlaid on each root file system.
     pub(super) fn pair(names: [&str; 2], files: &[(&str, &str)]) -> [Machine; 2] {
         let safety = Arc::new(SafetyCheck::new(&Ownership::default()));
         let [one, other] = [0, 1].map(|index| {

@@ -1,4 +1,4 @@
-//! Latido as it is installed: the package, the unit, the real systemd.
+//! Tests of the installed package and its unit under the real systemd.
 //!
 //! Requires root, systemd, dpkg, and the package that `./test` builds. Each machine runs the host's
 //! system in its own namespaces ([`machine`]); the host is not modified.
@@ -64,7 +64,7 @@ stop) ! mountpoint -q /srv/data || umount /srv/data;;
 status) mountpoint -q /srv/data && echo running || echo stopped;;
 esac
 ";
-/// Needs the disk; started by systemd, outside of Latido's unit.
+/// A service that needs the disk. systemd runs it outside Latido's unit.
 const DATABASE: &str = "[Service]
 ExecStartPre=/usr/bin/test -e /srv/data/table
 ExecStart=/usr/bin/sleep infinity

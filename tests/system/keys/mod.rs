@@ -22,7 +22,7 @@ resources = [{ address = "10.77.0.100/24", interface = "eth0" }]
     ..Config::PAIR
 };
 
-/// Both nodes run, and the group is on `pi`.
+/// A running pair with the group on `pi`.
 fn pair() -> Scene {
     let scene = Scene::pair();
     scene.serve(WEB);

@@ -3,7 +3,7 @@ use super::CONFIG;
 use crate::world::Scene;
 use crate::world::safety::Overlap;
 
-/// Both nodes run; laptop's configuration and keys are changed.
+/// A running pair in which `laptop` has a modified configuration and key file.
 fn mismatched_pair(change: impl Fn(String) -> String, key: &str) -> Scene {
     let scene = Scene::pair();
     let config = CONFIG.replace("initial_dead = \"30s\"", "initial_dead = \"3s\"");

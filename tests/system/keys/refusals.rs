@@ -74,7 +74,7 @@ fn a_key_change_that_would_lock_a_node_out_is_refused_with_a_fix() {
         assert!(!log.contains("is dead"), "{log}");
         assert!(!log.contains(&line[2..]), "no secret in the log");
     }
-    // Without a daemon nothing is known at all.
+    // Without a daemon, the command cannot know which keys the peers have.
     let config = scene.config_args("laptop");
     let args = ["key", "use", "1", &config[0], &config[1]];
     assert_eq!(scene.latido("laptop", &args).0, 3);

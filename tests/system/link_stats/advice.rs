@@ -15,7 +15,7 @@ const INTERVAL_MS: u64 = 10;
 /// Enough for a thousand heartbeats, even on a busy machine.
 const TIMEOUT: Duration = Duration::from_secs(120);
 const ETHERTYPE_IPV4: u16 = 0x0800;
-/// Ethernet, IPv4 without options, UDP.
+/// The total size of the Ethernet, IPv4 (without options) and UDP headers.
 const HEADERS: usize = 14 + 20 + 8;
 const YEAR: f64 = 365.25 * 86_400.0;
 

@@ -1,4 +1,4 @@
-//! Two nodes, and a gateway on their LAN that is their reference.
+//! Two nodes, and a gateway on their LAN that serves as the reference host.
 use crate::world::{Config, Link, Scene, SceneBuilder, lan_machine};
 use latido_lab::Switch;
 
@@ -11,7 +11,7 @@ pub(crate) enum Links {
     All,
 }
 
-/// Both daemons run and have met.
+/// Starts both daemons, and waits until they see each other.
 pub(crate) fn running(switch: Switch, links: Links, interval_ms: u64) -> Scene {
     let scene = SceneBuilder::pair().switch(switch).client(lan_machine("gateway", 254)).build();
     scene.toml(&Config {

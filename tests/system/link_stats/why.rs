@@ -74,7 +74,7 @@ fn a_pulled_cable_is_diagnosed() {
     scene.lab.set_cables(CROSSOVER, false).unwrap();
     scene.logged("laptop", from, &["link eth1 broadcast is lost here"]);
     scene.cut_serial(true);
-    // No carrier is lost on the LAN, where the gateway answers.
+    // Split the LAN without a loss of carrier. The gateway still answers there.
     scene.lab.split(LAN, true).unwrap();
     wait_diagnosis(&scene, from, "carrier", &["no carrier on eth1 broadcast"]);
 }
@@ -96,7 +96,7 @@ fn console_output_on_the_serial_line_is_diagnosed() {
                 std::thread::sleep(Duration::from_millis(50));
             }
         });
-        // A test that fails must not leave the other thread behind.
+        // Catch a panic, so that the other thread is stopped even if the test fails.
         let said = std::panic::catch_unwind(std::panic::AssertUnwindSafe(|| {
             wait_diagnosis(&scene, from, "noise", &["data arrives on", "but no valid frames"]);
         }));

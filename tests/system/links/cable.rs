@@ -58,7 +58,7 @@ fn carrier_loss_moves_nothing_but_speeds_up_a_takeover_after_a_power_cut() {
 fn carrier_loss_on_the_only_link_waits_for_the_dead_time() {
     let (pair, owner, _safety) = start(vec![PairLink::Ethernet(None)]);
     let other = pair.peer_of(&owner);
-    // Longer than `warn`: as long as a network card may take to negotiate its speed.
+    // Stay down for longer than `warn`, as a network card may while it negotiates its speed.
     let flap = |pair: &Pair| {
         pair.lab.set_cables(CROSSOVER, false)?;
         latido_lab::wait::pass(Duration::from_secs(4))?;

@@ -14,7 +14,7 @@ const PERIOD: Duration = Duration::from_secs(30);
 /// `ETH_P_ALL`.
 const EVERY_TYPE: u16 = 3;
 
-/// Sizes of the frames that arrive at `laptop`'s crossover, each once.
+/// The distinct sizes of the frames that arrive on `laptop`'s crossover interface.
 fn sizes(bare: &Bare) -> Vec<usize> {
     let socket = bare.node("laptop").inside(|| {
         let socket = packet::PacketSocket::sender().expect("a socket");
@@ -36,7 +36,8 @@ fn sizes(bare: &Bare) -> Vec<usize> {
     sizes
 }
 
-/// CPU time of `laptop`'s engine, and the heartbeats that it sent meanwhile.
+/// Measures the CPU time of `laptop`'s engine, and the number of heartbeats sent in the same
+/// period.
 fn cost(bare: &Bare) -> (Duration, u64) {
     let engine = bare.node("laptop").engine().expect("an engine").pid;
     let sent = || bare.status("laptop")["counters"]["sent"].as_u64().expect("a number");

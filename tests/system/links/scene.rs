@@ -31,7 +31,7 @@ pub(crate) fn link(lines: &str) -> String {
 }
 
 impl Bare {
-    /// Switched on, with these links on both nodes; no daemon runs yet.
+    /// Powers on a pair with these links, without starting the daemons.
     pub(crate) fn new(links: &str) -> Bare {
         let plan = SceneBuilder::pair().plan.without_addresses();
         let bare = Bare { scene: SceneBuilder { plan }.build() };

@@ -25,7 +25,7 @@ pub(crate) struct RemoteEnd {
     pub(crate) echo: bool,
     /// Its baud rate. A mismatch corrupts bytes in both directions.
     pub(crate) baud: u32,
-    /// Its key, and the tag of its cluster.
+    /// The remote end's key and cluster name.
     pub(crate) key: u8,
     pub(crate) cluster: &'static str,
     /// It sends random bytes.
@@ -43,7 +43,7 @@ pub(crate) const UNCONNECTED: RemoteEnd = RemoteEnd {
     noise: false,
 };
 
-/// A daemon that hears us.
+/// A remote daemon that both sends and receives.
 pub(crate) const DAEMON: RemoteEnd = RemoteEnd { speaks: true, hears: true, ..UNCONNECTED };
 
 pub(crate) struct Line {

@@ -23,7 +23,7 @@ const CONFIG: Config = Config {
     ..Config::PAIR
 };
 
-/// A directory with a configuration and its key, removed at the end.
+/// A temporary directory with a configuration and its key.
 struct ConfigDir {
     dir: TempDir,
 }
@@ -41,7 +41,7 @@ impl ConfigDir {
         ConfigDir { dir }
     }
 
-    /// Exit code and verdict of a test by `pi`.
+    /// Runs `latido link test` as `pi`, and returns the exit code and verdict.
     fn test(&self, args: &[&str]) -> (i32, Value) {
         let file = |name: &str| self.dir.join(name).display().to_string();
         let (config, runtime) = (file("latido.toml"), file("none"));

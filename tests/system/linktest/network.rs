@@ -10,7 +10,7 @@ fn scene() -> Scene {
     scene
 }
 
-/// The verdict of a test on this node.
+/// Runs `latido link test` on `node`, and returns the exit code and verdict.
 fn test(scene: &Scene, node: &str, args: &[&str]) -> (i32, Value) {
     let machine = scene.node(node);
     let config = machine.dir().join("latido.toml").display().to_string();

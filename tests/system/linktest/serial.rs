@@ -1,4 +1,4 @@
-//! Serial lines: each wiring fault.
+//! Tests of each wiring fault on a serial line.
 use super::line::{DAEMON, Line, RemoteEnd, UNCONNECTED};
 use super::{ConfigDir, assert_verdict, world};
 use std::process::{Command, Stdio};

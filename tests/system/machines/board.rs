@@ -1,4 +1,4 @@
-//! The kinds of machines, as QEMU builds them.
+//! The machine types that QEMU emulates.
 use super::parts::{Parts, Processor};
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -30,7 +30,7 @@ impl Board {
         if self == Board::Pc { Processor::X86 } else { Processor::Arm }
     }
 
-    /// The devices of its serial lines, in the order of [`Wires::serial`].
+    /// The board's serial devices, in the order of [`Wires::serial`].
     pub(crate) fn serial(self) -> &'static [&'static str] {
         match self {
             Board::Pc => &["/dev/ttyS1", "/dev/ttyS2"],
@@ -101,7 +101,7 @@ impl Board {
 fn without_bluetooth(parts: &Parts) -> PathBuf {
     const CHIP: &[u8] = b"brcm,bcm43438-bt\0";
     const NOTHING: [u8; 4] = 4_u32.to_be_bytes();
-    /// Token, length and name of a property.
+    /// The size of a device tree property's header: token, length and name offset.
     const HEAD: usize = 12;
     let folder = format!("usr/lib/linux-image-{}/broadcom", parts.version);
     let mut tree = fs::read(parts.root.join(folder).join("bcm2837-rpi-3-b.dtb")).expect("its tree");

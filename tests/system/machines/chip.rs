@@ -6,12 +6,12 @@ use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
-/// Lines of the chip.
+/// The number of GPIO lines on the chip.
 const LINES: u32 = 8;
 /// The sysfs prefix through which tests read and drive the lines.
 const WORLD: &str = "/sys/devices/platform/gpio-sim.0/gpiochip*/sim_gpio";
 
-/// The module for an emulated PC.
+/// Builds the `gpio-sim` kernel module for an emulated PC, and returns its path.
 pub(crate) fn module() -> String {
     let folder = cache().join("gpio-sim");
     build(&folder).unwrap_or_else(|why| panic!("no simulated GPIO chip: {why}"));

@@ -11,7 +11,7 @@ const SCRIPT: &str = "loudness=1\nip addr add 10.9.1.$(cat /number)/24 dev eth1\
 /// The programs of DRBD, and the library that they need.
 fn programs() -> Vec<(&'static str, PathBuf)> {
     let root = cache().join("drbd");
-    // Knows the packages afterwards.
+    // Fetching the parts also downloads the apt package lists that `unpack` needs.
     Processor::X86.parts();
     if !root.exists() {
         let packages = ["drbd-utils", "libc6"];
@@ -35,7 +35,7 @@ fn machines() -> Site {
     let (mut script, mut resource) = ([SCRIPT, drbd::SCRIPT].concat(), RESOURCE.to_owned());
     if let Some(folder) = std::env::var_os("LATIDO_DRBD9") {
         drivers.extend(["lru_cache", "libcrc32c"]);
-        // A kernel that is new enough has the first one itself.
+        // `handshake.ko` may be missing, because newer kernels provide it themselves.
         let modules = ["handshake.ko", "drbd.ko", "drbd_transport_tcp.ko"];
         let paths = modules.map(|module| (module, PathBuf::from(&folder).join(module)));
         programs.extend(paths.into_iter().filter(|(_, path)| path.exists()));

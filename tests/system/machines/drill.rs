@@ -1,4 +1,4 @@
-//! The drill's last step: a watchdog that really resets, and the other machine serves meanwhile.
+//! The drill's last step, in which a watchdog really resets one machine while the other serves.
 use super::board::Board;
 use super::site::{Kit, LONG, NODES, Site, up};
 use std::time::Instant;

@@ -24,7 +24,7 @@ pub(crate) struct Plan<'a> {
     pub(crate) board: Board,
     /// Drivers to load, such as `i6300esb`, each with its options.
     pub(crate) drivers: &'a [&'a str],
-    /// Options of QEMU.
+    /// Additional QEMU options.
     pub(crate) hardware: &'a [&'a str],
     /// Path and content of each file.
     pub(crate) files: &'a [(&'a str, &'a str)],
@@ -32,13 +32,13 @@ pub(crate) struct Plan<'a> {
     pub(crate) programs: &'a [(&'a str, PathBuf)],
     /// The script that runs after the boot.
     pub(crate) script: &'a str,
-    /// Pseudo-terminals at its serial lines.
+    /// The pseudo-terminals connected to the machine's serial ports.
     pub(crate) serial: Vec<PathBuf>,
     /// For each network card: its socket, the switch's socket and its MAC address.
     pub(crate) network: Vec<(PathBuf, PathBuf, String)>,
 }
 
-/// A machine. It is switched off when it is dropped.
+/// An emulated machine, which is powered off on drop.
 pub(crate) struct Machine {
     dir: PathBuf,
     command: (&'static str, Vec<String>),
@@ -57,7 +57,7 @@ impl Machine {
         let parts = processor.parts();
         let disk = dir.join("initrd");
         fs::write(&disk, initrd(plan)).expect("an initrd");
-        // It holds the cluster's keys.
+        // The initrd contains the cluster's keys.
         fs::set_permissions(&disk, fs::Permissions::from_mode(0o600)).expect("an initrd");
         let wires = Wires {
             console: dir.join("console"),
@@ -204,7 +204,7 @@ impl Machine {
         }
     }
 
-    /// Waits until the machine was reset or has switched itself off: both end QEMU.
+    /// Waits until QEMU exits, which happens when the machine resets or powers off.
     pub(crate) fn until_it_ends(&mut self, limit: Duration) {
         let deadline = Instant::now() + limit;
         while !self.has_ended() {
@@ -245,7 +245,7 @@ impl Drop for Machine {
     }
 }
 
-/// The machine's file system.
+/// Builds the initrd that holds the machine's file system.
 fn initrd(plan: &Plan<'_>) -> Vec<u8> {
     let parts = plan.board.processor().parts();
     let read = |path: &Path| fs::read(path).unwrap_or_else(|why| panic!("{path:?}: {why}"));

@@ -14,7 +14,8 @@ const EVERY: Duration = Duration::from_millis(100);
 const PAUSE: Duration = Duration::from_millis(200);
 const BROADCAST: [u8; 6] = [0xff; 6];
 const CLIENT: [u8; 6] = [2, 0, 0, 0, 0, 0xfe];
-/// Ethernet, IPv4, request (RFC 826); a reply ends with 2.
+/// The EtherType and header of an ARP request for IPv4 over Ethernet (RFC 826). In a reply, the
+/// last byte is 2.
 const ARP_REQUEST: [u8; 10] = [0x08, 0x06, 0, 1, 0x08, 0, 6, 4, 0, 1];
 
 /// A network: one port for each machine.
@@ -43,7 +44,8 @@ pub(crate) struct Answer {
 }
 
 impl Network {
-    /// A network with so many ports. A client asks for `address`, if there is one.
+    /// Creates a network with `ports` ports. If `address` is given, a client sends ARP requests for
+    /// it.
     pub(crate) fn new(dir: &Path, name: &str, ports: usize, address: Option<Ipv4Addr>) -> Network {
         let port = |number: usize| {
             let own = dir.join(format!("{name}-{number}.switch"));
@@ -69,7 +71,7 @@ impl Network {
         Network { shared }
     }
 
-    /// The sockets of a machine's card: its own, and the switch's.
+    /// The socket paths for a network card: the machine's end and the switch's end.
     pub(crate) fn card(&self, port: usize) -> (PathBuf, PathBuf) {
         let port = &self.shared.ports[port];
         (port.machine.clone(), port.own.clone())
@@ -95,7 +97,7 @@ impl Drop for Network {
 }
 
 impl Port {
-    /// A machine that is off, or does not keep up, loses frames.
+    /// Sends a frame to the machine. The frame is dropped if the machine is off or cannot keep up.
     fn deliver(&self, frame: &[u8]) {
         let flags = rustix::net::SendFlags::DONTWAIT;
         if let Ok(to) = rustix::net::SocketAddrUnix::new(&self.machine) {

@@ -27,11 +27,11 @@ pub(crate) struct Parts {
     /// The kernel image that QEMU boots.
     pub(crate) kernel: PathBuf,
     pub(crate) busybox: PathBuf,
-    /// The static program, as it is shipped.
+    /// The static release binary.
     pub(crate) program: PathBuf,
-    /// The packages' files.
+    /// The directory with the unpacked packages.
     pub(crate) root: PathBuf,
-    /// Such as `6.1.0-58-amd64`.
+    /// The kernel version, such as `6.1.0-58-amd64`.
     pub(crate) version: String,
     modules: BTreeMap<String, PathBuf>,
     builtin: String,

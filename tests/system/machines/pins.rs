@@ -69,7 +69,7 @@ fn pair(config: &str, script: &str, extra: [&[std::path::PathBuf]; 2]) -> Site {
     site
 }
 
-/// Waits until a line has a level.
+/// Waits until a GPIO line has the given level.
 fn until(site: &Site, node: usize, line: u32, high: bool) {
     let deadline = Instant::now() + LONG;
     while level(&site.machines[node], line) != high {

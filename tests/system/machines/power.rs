@@ -17,7 +17,7 @@ fn either_survives_the_other(other: Board) {
         let cut = site.machines[owner].cut();
         let taken = site.taken_by(heir, cut);
         println!("{} has taken over {:?} after the cut", NODES[heir], taken - cut);
-        // A PC has no pins.
+        // Machine 0 is a PC, which has no GPIO pins.
         if heir != 0 {
             wait::until(LONG, "the owner's lamp", || site.is_led_on(heir).then_some(())).unwrap();
         }

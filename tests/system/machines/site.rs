@@ -1,4 +1,5 @@
-//! Two machines joined by every kind of cable, and a client that asks for their address.
+//! Two machines connected by every kind of cable, and a client that sends ARP requests for their
+//! floating address.
 //!
 //! ```text
 //!      client ──[lan]──┬── eth0 ──┐
@@ -101,7 +102,7 @@ impl Site {
         site
     }
 
-    /// The machines, started, without a daemon.
+    /// Boots the machines without starting their daemons.
     pub(crate) fn new(kit: &Kit<'_>) -> Site {
         let (folder, begun) = (Folder::new(), Instant::now());
         let lan = Network::new(folder.path(), "lan", 2, Some(ADDRESS));

@@ -18,7 +18,7 @@ serial = "/dev/witness"
 "#;
 const FLASH_LEN: usize = 2 * 4096;
 
-/// Two machines, the board, and its line to each of them.
+/// Two machines, and a witness board with a serial line to each.
 struct Three {
     site: Site,
     lines: [NullModem; 2],
@@ -91,7 +91,7 @@ impl Three {
 #[ignore = "emulated machines: LATIDO_MACHINES=1 ./test"]
 fn the_boards_vote_decides() {
     let mut three = three();
-    // Every path between the machines is cut, and the owner's line to the board.
+    // Cut every path between the machines, and the owner's line to the board.
     let cut = Instant::now();
     three.site.isolate(true);
     three.lines[0].set(CableEnd::First, false);

@@ -103,12 +103,12 @@ struct Watchdog {
 const HARDWARE: Watchdog = Watchdog { hardware: &["-device", "i6300esb"], drivers: &["i6300esb"] };
 const SOFTWARE: Watchdog = Watchdog { hardware: &[], drivers: &["softdog"] };
 
-/// The third vote, at the other end of the cable.
+/// A script that starts a witness at the other end of the serial cable.
 const VOTE: &str = "latido witness --name witness --cluster test=/etc/latido/keys \
                     --serial /dev/ttyS2:115200 >/tmp/witness 2>&1 &\nvote=$!\n";
 const VOTE_LOST: &str = "touch /tmp/hang\nkill -KILL $vote\nsay the vote is gone\n";
 
-/// The same under `majority`, with a resource whose stop may hang.
+/// The configuration `PAIR` under `majority`, with a resource whose stop may hang.
 fn majority() -> String {
     PAIR.replace("\"assume-dead\"", "\"majority\"\n[[witness]]\nname = \"witness\"")
         .replace("{ script = \"/etc/web\" }", "{ script = \"/etc/web\", stop_timeout = \"2s\" }")

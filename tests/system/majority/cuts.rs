@@ -62,7 +62,7 @@ fn hold(trio: &Trio) -> Duration {
     trio.bound * 2 + trio.timing.dead
 }
 
-/// Waits until the clients on the owner's side are answered by it.
+/// Waits until the owner answers the clients on its side of the cut.
 fn serves(trio: &Trio, cut: &[SwitchCable]) {
     let since = Instant::now();
     trio.wait("whoever reaches the owner to be answered by it", || {

@@ -16,11 +16,11 @@ enum End {
 
 /// The times of one takeover, from the owner's failure.
 struct Takeover {
-    /// Until the address was at the other node.
+    /// The time until the new owner had the address.
     address: Duration,
-    /// Until a client was answered by it.
+    /// The time until the new owner answered a client.
     answer: Duration,
-    /// Until the old owner's last answer.
+    /// The time until the old owner's last answer.
     silent: Duration,
     /// The host's longest stall during the takeover.
     stalled: Duration,

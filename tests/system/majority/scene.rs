@@ -38,7 +38,7 @@ pub(crate) enum Third {
     Witness,
 }
 
-/// The times of the cluster.
+/// The cluster's timing settings.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Timing {
     pub(crate) interval: Duration,
@@ -67,7 +67,7 @@ pub(crate) struct Trio {
 
 deref_to_scene!(Trio);
 
-/// The network of the picture above.
+/// Builds the network shown in the module documentation.
 fn machines() -> Scene {
     let voter = |number: u8, name: &str, side: &str, cables: [(&str, u8); 2]| {
         let cable = |(network, index): (&str, u8)| {
@@ -90,8 +90,8 @@ fn machines() -> Scene {
         .build()
 }
 
-/// A cable by its two ends: `pi`, `laptop` and `witness` are machines (their first cable leads to
-/// the LAN), `west`, `middle` and `east` its switches.
+/// The cable between two endpoints. `pi`, `laptop` and `witness` are machines, whose first cable
+/// leads to the LAN. `west`, `middle` and `east` are the LAN's switches.
 pub(crate) fn wire(one: &str, two: &str) -> SwitchCable {
     let port = |machine: &str, network: &str| SwitchCable::Port {
         machine: machine.into(),
@@ -221,7 +221,8 @@ impl Trio {
         }
     }
 
-    /// Sends a signal to all of Latido's processes on a node within microseconds, and returns when.
+    /// Signals all Latido processes on a node within microseconds, and returns the time of the
+    /// signal.
     pub(crate) fn signal_daemons(&self, node: &str, signal: Signal) -> Instant {
         let pids = self.daemons(node);
         assert!(pids.len() >= 2, "supervisor and engine of {node}: {pids:?}");
@@ -338,7 +339,7 @@ impl Trio {
     }
 }
 
-/// The owner, if this status shows that all is well.
+/// The owner, if `status` shows a healthy cluster.
 fn healthy_owner(status: &Value) -> Option<&'static str> {
     let up = |link: &Value| link["state"] == "up";
     let fine = |voter: &Value| {
@@ -359,7 +360,7 @@ fn healthy_owner(status: &Value) -> Option<&'static str> {
 /// The interfaces that heartbeats use. Not every machine has all of them.
 const LINKS: [&str; 4] = ["eth0", "eth1", "eth2", "eth3"];
 
-/// The configuration, the same for all.
+/// The configuration shared by all nodes.
 fn text(third: Third, timing: Timing) -> String {
     let voters = match third {
         Third::Node => Config { nodes: &["pi", "laptop", WITNESS], ..Config::MAJORITY },

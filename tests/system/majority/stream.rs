@@ -220,7 +220,7 @@ impl Calls {
             match self.datagrams.recv(&mut buffer) {
                 Ok(length) => names.push(known(buffer.get(8..length).unwrap_or_default())),
                 Err(why) if why.kind() == ErrorKind::WouldBlock => return names,
-                // An ICMP error of an earlier datagram; reading has cleared it.
+                // Ignore an ICMP error caused by an earlier datagram. The read has cleared it.
                 Err(_) => {}
             }
         }

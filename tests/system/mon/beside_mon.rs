@@ -112,7 +112,7 @@ const FAULT_DEEDS: &[(u64, &str)] = &[
     (6, "trap w trapduration 1 again"),
 ];
 
-/// By service: a line for each alert, with its minute first.
+/// The alerts of each service, as lines that start with the alert's minute.
 type Alerts = BTreeMap<String, Vec<String>>;
 
 fn mon_cf(cases: &[Case]) -> String {
@@ -148,7 +148,8 @@ fn random_states(seed: u64, minutes: usize) -> String {
     letters
 }
 
-/// `a`: that host fails; `d`: with another detail; `x`: with another exit code; `b`: all fail.
+/// A monitor's exit code and output. For the letter `a`, host `a` fails. `d` also changes the
+/// detail, and `x` the exit code. For `b`, all hosts fail.
 fn answer(letter: u8, hosts: &[String]) -> (i32, String) {
     let fails = |host: &&String| letter == b'b' || (b"adx".contains(&letter) && *host == "a");
     let failed: Vec<&str> = hosts.iter().filter(fails).map(String::as_str).collect();
@@ -161,7 +162,7 @@ fn answer(letter: u8, hosts: &[String]) -> (i32, String) {
     }
 }
 
-/// The alerts of mon, and those of Latido.
+/// Runs the cases with mon and with Latido, and returns the alerts of each.
 fn both(cases: &[Case], deeds: &[(u64, &str)], start: u64, minutes: u64) -> (Alerts, Alerts) {
     let letters = |(seed, (name, _, letters)): (u64, &Case)| {
         let made = if *letters == "?" {
@@ -254,7 +255,7 @@ fn assert_same(cases: &[Case], (theirs, ours): (Alerts, Alerts)) {
     println!("{} alerts, the same", ours.values().map(Vec::len).sum::<usize>());
 }
 
-/// Runs the test of this name once more in [`ZONE`], unless this is that run.
+/// Returns whether this process runs in [`ZONE`]. If not, reruns `test` in that time zone.
 fn is_in_zone(test: &str) -> bool {
     if std::env::var("TZ").is_ok_and(|zone| zone == ZONE) {
         return true;

@@ -177,7 +177,8 @@ fn each_stopped_server_causes_one_mail_and_is_restarted_by_its_alert() {
     );
 }
 
-/// The IMAP server of the first node is down.
+/// Views and acknowledges the failure on the status page. The first node's IMAP server must be
+/// down.
 fn look_and_acknowledge(site: &Site) {
     add_user(&site.scene, "ana", "correct horse");
     let (jar, at) = (site.shared.0.join("cookies").display().to_string(), desk::ADDRESS);

@@ -55,10 +55,11 @@ pub(crate) struct Site {
 deref_to_scene!(Site);
 
 impl Site {
-    /// No daemon runs yet. `tables` follow the line of `[monitor]` that names the `mon.cf`.
+    /// Creates a site without starting the daemons. `tables` is inserted after the `[monitor]` line
+    /// that names the `mon.cf`.
     pub(crate) fn new(mon_cf: &str, auth_cf: &str, tables: &str) -> Site {
         let (scene, shared) = (Scene::pair(), Directory::new());
-        // Monitors and alerts of every user write to it.
+        // Monitors and alerts write to this directory as various users.
         fs::set_permissions(&shared.0, fs::Permissions::from_mode(0o1777)).expect("its mode");
         shared.write("file.monitor", MONITOR);
         shared.write("note.alert", ALERT);
@@ -136,7 +137,7 @@ impl Site {
     }
 }
 
-/// The service of this name, in whichever watch.
+/// Finds a service by name in any watch.
 pub(crate) fn service(all: &Value, name: &str) -> Value {
     let watches = all["watches"].as_array().into_iter().flatten();
     let mut services = watches.flat_map(|watch| watch["services"].as_array()).flatten();

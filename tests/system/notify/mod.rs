@@ -20,7 +20,7 @@ fn pair(tables: &str) -> Scene {
     scene
 }
 
-/// Starts both daemons; `pi` serves.
+/// Starts both daemons, and waits until `pi` serves.
 fn start(scene: &Scene) {
     scene.start_and_settle();
     // The web companions must be connected to agree on which one sends.

@@ -10,7 +10,7 @@ use serde_json::Value;
 use std::fs;
 use std::os::unix::fs::PermissionsExt;
 
-/// The tables; `{lab}` is where the receivers have their files.
+/// The `[[notify]]` tables. `{lab}` stands for the directory with the receivers' files.
 const CHANNELS: &str = r#"
 [[notify]]
 mail = "admin@example.org"
@@ -123,7 +123,7 @@ fn mail_mqtt_a_program_and_home_assistant_receive_a_notification() {
     scene.wait("the node that is left to say that the cluster lives", alive);
 }
 
-/// Home Assistant gets what it needs for each entity.
+/// Asserts that each entity has a complete Home Assistant discovery message.
 fn discovery_is_complete(scene: &Scene) {
     let entities = [
         "binary_sensor/latido_home/problem",

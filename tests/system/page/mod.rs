@@ -23,7 +23,7 @@ const SHARED: &str = "http://10.77.0.100:7694/";
 /// An open page shows a change within this time.
 const AT_ONCE: f64 = 1.0;
 
-/// A script beside this file.
+/// A command that runs a script from this file's directory.
 fn script(name: &str, words: &[&str]) -> Command {
     let root = Path::new(env!("CARGO_MANIFEST_DIR"));
     let tools = root.join("target/tools/node_modules/axe-core");
@@ -37,7 +37,7 @@ fn script(name: &str, words: &[&str]) -> Command {
     command
 }
 
-/// Pages that stay open, and what they show.
+/// A browser that keeps pages open and reports their contents.
 struct Pages {
     browser: Child,
     lines: Receiver<Value>,

@@ -1,4 +1,4 @@
-//! The commands: real outcomes, and refusals with their reason.
+//! Tests of the commands' effects, and of the reasons given for refusals.
 use super::two_groups;
 use crate::world::{Scene, group_of, node_of};
 use latido_lab::wait;
@@ -6,7 +6,7 @@ use rustix::process::Signal;
 use serde_json::Value;
 use std::time::{Duration, Instant};
 
-/// Asserts that a command was refused with exit code 1 and all these words.
+/// Asserts that a command exits with code 1 and prints all of `words`.
 fn refused(scene: &Scene, node: &str, args: &[&str], words: &[&str]) {
     let (code, text) = scene.latido(node, args);
     assert_eq!(code, 1, "{args:?}: {text}");
@@ -15,7 +15,7 @@ fn refused(scene: &Scene, node: &str, args: &[&str], words: &[&str]) {
     }
 }
 
-/// Asserts that a command was carried out.
+/// Asserts that a command succeeds and prints `words`.
 fn done(scene: &Scene, node: &str, args: &[&str], words: &str) {
     let text = scene.latido_ok(node, args);
     assert!(text.contains(words), "{args:?} says {text:?}, which lacks {words:?}");
@@ -253,7 +253,7 @@ fn reboot(scene: &Scene) {
 #[test]
 fn admin_orders_persist_until_they_are_revoked() {
     let scene = two_groups("2s");
-    // From the node that does not run it.
+    // Send the order from the node that does not run the group.
     done(&scene, "laptop", &["stop", "--group", "web"], "web is stopped");
     let stays = |why: &str| {
         let taken = || (!scene.holders(super::WEB).is_empty()).then(|| scene.holders(super::WEB));

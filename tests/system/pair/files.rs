@@ -223,7 +223,7 @@ fn play(kind: &Kind, from: &str, to: &str) {
     for node in ["pi", "laptop"] {
         assert!(!scene.log(node).contains("is dead"), "{what}\n{}", scene.log(node));
     }
-    // The power fails for both, and the files differ when it returns.
+    // Cut the power of both nodes, and boot them with different configurations.
     for node in ["pi", "laptop"] {
         scene.cut_power(node);
     }

@@ -10,7 +10,7 @@ use std::time::{Duration, Instant};
 
 /// A fixture and the network that it expects.
 struct Fixture {
-    /// Its folder, for each node.
+    /// The fixture directory of each node.
     folders: [&'static str; 2],
     /// The preferred node, then the other.
     nodes: [&'static str; 2],
@@ -18,9 +18,9 @@ struct Fixture {
     lan: (&'static str, [[u8; 4]; 2]),
     crossover: (&'static str, [[u8; 4]; 2]),
     client: [u8; 4],
-    /// The virtual address: the group's name too.
+    /// The virtual address, which is also the group's name.
     address: [u8; 4],
-    /// The scripts, and how they are called, in their order.
+    /// The scripts and their expected calls, in order.
     scripts: &'static [&'static str],
     calls: &'static [&'static str],
     /// Lines added to ha.cf.
@@ -152,7 +152,7 @@ impl Fixture {
     }
 }
 
-/// ha.cf with the laboratory's times and paths.
+/// Rewrites an `ha.cf` to use the lab's timeouts and paths.
 fn shortened(text: &str, dead: &str) -> String {
     let line = |line: &str| {
         let (word, rest) = line.split_once(char::is_whitespace).unwrap_or((line, ""));
@@ -205,7 +205,7 @@ fn power_cut_and_return(setup: &Fixture, fails_back: bool) {
         assert_eq!(held.both, Duration::ZERO, "{held:?}");
         assert_eq!(scene.holders(setup.address()), [first]);
     } else {
-        // Longer than the delay of a failback, 5 s.
+        // Wait longer than the failback delay of 5 s.
         wait::never(Duration::from_secs(6), "a failback", || {
             std::thread::sleep(Duration::from_millis(10));
             (scene.holders(setup.address()) != [second]).then(|| scene.holders(setup.address()))
@@ -379,7 +379,7 @@ fn a_migrated_and_an_unmigrated_node_form_a_pair() {
         std::fs::write(dir.join("latido.toml"), &toml).expect("written");
         let (code, text, _) = run(&["check", "--config", &path("latido.toml")]);
         assert_eq!(code, 0, "{text}");
-        // Only its scripts are needed now.
+        // After the migration, only the scripts in `ha.d` are needed.
         std::fs::remove_file(dir.join("ha.d/ha.cf")).expect("it was there");
         assert_eq!(scene.config_args(first)[0], "--config");
         scene.start_all();

@@ -62,7 +62,7 @@ fn heartbeat_programs_commands_and_log_lines_work() {
     scene.start_and_settle();
     scene.settled("mail", "laptop");
 
-    // The program runs under its user, and is started again, but never twice.
+    // The program runs as its configured user and is respawned, but never has two instances.
     scene.logged("pi", 0, &["/bin/sh: one: daemon green"]);
     let first = wait_program(&scene, "pi", &[]);
     scene.node("pi").signal(first, Signal::KILL).expect("it runs");
@@ -83,7 +83,7 @@ fn heartbeat_programs_commands_and_log_lines_work() {
     scene.wait("pi holds nothing", || (told("pi", &["rscstatus"]).1 == "none\n").then_some(()));
     assert_eq!(told("laptop", &["rscstatus"]), (0, "all\n".into()));
 
-    // Each node calls its hook for what it sees, in order.
+    // Each node calls its hook for the events that it observes, in order.
     let events = |node: &str| -> Vec<(String, String)> {
         let text = std::fs::read_to_string(scene.node(node).dir().join("events"));
         let text = text.unwrap_or_default();

@@ -7,7 +7,7 @@ use rustix::process::Signal;
 use std::time::{Duration, Instant};
 
 const HTTPD: &str = "{ service = \"httpd\", script_dirs = [\"{dir}/init.d\"] },";
-/// Its service is up long before its start returns.
+/// A script whose service is up long before `start` returns.
 const SLOW: &str = "#!/bin/sh\n\
     case $1 in\n\
     start) echo up >> {dir}/ups; touch {dir}/worker\n\

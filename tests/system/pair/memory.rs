@@ -1,7 +1,7 @@
 //! The daemon's memory use.
 use super::two_groups;
 
-/// Kilobytes of the main thread's stack that are in memory.
+/// The resident size of the main thread's stack, in kilobytes.
 fn stack(pid: i32) -> u32 {
     let maps = std::fs::read_to_string(format!("/proc/{pid}/smaps")).expect("it runs");
     let stack = maps.lines().skip_while(|line| !line.ends_with("[stack]"));

@@ -98,7 +98,7 @@ fn a_new_interval_and_a_new_group_apply_without_interruption() {
         + "[[group]]\nname = \"dns\"\nprefer = [\"laptop\", \"pi\"]\nfailback = \"auto\"\n\
            resources = [{ address = \"10.77.0.102/24\", interface = \"eth0\" }]\n";
     scene.toml(&changed);
-    // One by command, one by signal.
+    // Reload one node by command, and the other by signal.
     scene.latido_ok("pi", &["reload"]);
     let after = digest(&scene, "pi");
     assert!(after.is_string() && after != before, "in force when the command returns: {after}");
@@ -196,7 +196,7 @@ fn a_running_group_changes_in_place() {
     let held = scene.lab.ownership().held(WEB, since, Instant::now());
     assert_eq!((held.nobody, held.arrivals), (Duration::ZERO, 0), "{held:?}");
 
-    // A new address, while laptop has the old file: it takes neither.
+    // Change the address on `pi` only. `laptop` must take neither the old nor the new address.
     let moved = now.replace("10.77.0.100/24", "10.77.0.110/24");
     reload("pi", &moved, &[]);
     assert_eq!((scene.holders(NEW), scene.holders(WEB)), (vec!["pi".to_owned()], vec![]));
@@ -220,7 +220,7 @@ fn a_running_group_changes_in_place() {
     reload("pi", &named, &[]);
     let said = reload("laptop", &less, &[]);
     assert!(said.contains("stopped: group mail"), "{said}");
-    // pi, which still has the old file, leaves it alone.
+    // `pi` still has the old configuration, but must not start `mail`.
     let taken = || (!scene.holders(MAIL).is_empty()).then_some(());
     wait::never(Duration::from_secs(1), "mail runs again", taken).unwrap();
     reload("pi", &less, &[]);

@@ -26,7 +26,7 @@ pub(crate) fn three(config: &str) -> Scene {
     scene
 }
 
-/// The same before the daemons run.
+/// Like [`three`], without starting the daemons.
 fn powered(config: &str) -> Scene {
     let scene = SceneBuilder::pair().nodes([lan_machine("tower", 9)]).build();
     scene.toml(config);

@@ -20,7 +20,8 @@ const LOCALO: &[ExpectedDiagnostic] =
 const UDP: &[ExpectedDiagnostic] =
     &[("warning", "ha.cf:8:", "duplicate of the link on line 5", "remove this line")];
 
-/// The diagnostics of an output: each begins with its severity and ends at an empty line.
+/// Extracts the diagnostics from a command's output. Each begins with its severity and ends at an
+/// empty line.
 fn diagnostics(text: &str) -> Vec<&str> {
     let is_one = |part: &&str| part.starts_with("error") || part.starts_with("warning");
     text.split("\n\n").map(str::trim_start).filter(is_one).collect()
@@ -157,7 +158,7 @@ fn without_systemd_a_service_is_an_init_script_and_a_missing_one_moves_the_group
     std::fs::remove_file(&script).expect("it was written");
     scene.start_all();
     scene.met();
-    // pi is preferred, but lacks the service: it says so, and leaves the group to laptop.
+    // `pi` is preferred but lacks the service, so it logs that and leaves the group to `laptop`.
     scene.settled("web", "laptop");
     assert_eq!(scene.calls_with_action("laptop", "start", 0), ["httpd"]);
     let line = scene.logged("pi", 0, &["service httpd not found"]);

@@ -1,4 +1,4 @@
-//! Three nodes on one RS-485 bus, and nothing else.
+//! Three nodes whose only link is an RS-485 bus.
 use super::hub::Hub;
 use crate::world::{Config, Link, Scene, SceneBuilder, machine, node_of};
 use std::sync::atomic::Ordering;
@@ -39,7 +39,7 @@ fn started(echo: bool) -> Bus {
 }
 
 impl Bus {
-    /// Waits until these nodes see each other alive, and the others not.
+    /// Waits until the nodes in `on` see exactly each other as alive.
     fn alive(&self, on: &[&str]) {
         for node in on {
             self.scene.wait_status(node, format!("exactly {on:?} are alive"), |status| {

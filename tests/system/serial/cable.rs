@@ -1,4 +1,4 @@
-//! A pair with nothing but a null-modem cable: slow, under load, in noise.
+//! Tests of a pair linked only by a null-modem cable: at low speed, under load and with noise.
 use super::scene::{Pair, Path, Setup};
 use crate::world::stalls::Stalls;
 use crate::world::{VIRTUAL, ms};

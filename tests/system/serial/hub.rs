@@ -19,13 +19,13 @@ const STEP: Duration = Duration::from_millis(1);
 /// The traffic counters of the bus.
 #[derive(Debug, Default)]
 pub(crate) struct BusCounters {
-    /// Bytes that arrived whole.
+    /// The number of bytes that arrived intact.
     pub(crate) whole: AtomicU64,
-    /// Bytes that were sent while another end sent.
+    /// The number of bytes that collided with another sender's.
     pub(crate) damaged: AtomicU64,
 }
 
-/// The bus, until it is dropped.
+/// A simulated RS-485 bus, which runs until it is dropped.
 pub(crate) struct Hub {
     pub(crate) passed: Arc<BusCounters>,
     stop: Arc<AtomicBool>,
@@ -38,7 +38,8 @@ struct End {
 }
 
 impl Hub {
-    /// A bus with an end at each path. `echo`: the adapters hear their own bytes.
+    /// Creates a bus with an endpoint at each path. If `echo` is set, adapters receive their own
+    /// bytes.
     pub(crate) fn new(paths: &[PathBuf], baud: u32, echo: bool) -> Hub {
         let mut ends: Vec<End> = paths
             .iter()
@@ -113,7 +114,7 @@ fn is_open(master: &OwnedFd) -> bool {
     !look[0].revents().contains(PollFlags::HUP)
 }
 
-/// A raw pseudo-terminal, linked to from `path`.
+/// Opens a raw pseudo-terminal, and creates a symlink to it at `path`.
 fn terminal(path: &Path) -> OwnedFd {
     let master = openpt(OpenptFlags::RDWR | OpenptFlags::NOCTTY | OpenptFlags::CLOEXEC);
     let master = master.expect("a pseudo-terminal");
@@ -160,7 +161,8 @@ fn a_single_sender_is_received_and_two_senders_collide() {
     let begin = Instant::now();
     rustix::io::write(&ends[0], &[7; 96]).expect("writes");
     assert_eq!([hear(&ends[1], 96), hear(&ends[2], 96)], [vec![7; 96], vec![7; 96]]);
-    // Ten bits a byte: 100 ms. The first 20 ms of an idle bus may have been saved up.
+    // At ten bits per byte this takes 100 ms, less up to 20 ms of credit accumulated while the bus
+    // was idle.
     assert!(begin.elapsed() >= Duration::from_millis(75), "faster than 9600 baud");
     rustix::io::write(&ends[0], &[7; 96]).expect("writes");
     rustix::io::write(&ends[1], &[9; 96]).expect("writes");

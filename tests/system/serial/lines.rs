@@ -15,7 +15,7 @@ fn running(paths: &'static [Path]) -> Pair {
     let mut pair = Pair::powered(setup);
     let text = pair.text();
     let text = text.replace("baud = 115200", "baud = 115200\nmodem_lines = \"{dir}/lines\"");
-    // Half of `dead` would be longer than the tests wait.
+    // Shorten `warn`, because half of `dead` exceeds the tests' timeout.
     pair.toml(&text.replace("warn = \"10000ms\"", "warn = \"2000ms\""));
     set(&pair, "pi", ALL);
     set(&pair, "laptop", ALL);

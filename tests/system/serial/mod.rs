@@ -1,5 +1,5 @@
-//! Serial lines: real daemons on an RS-485 bus, on a slow cable alone, with modem lines, in noise.
-//! The whole program, in network namespaces; needs root.
+//! Tests of serial links with real daemons: an RS-485 bus, a single slow cable, modem lines and
+//! noise. They run in network namespaces and need root.
 //!
 //! `LATIDO_SOAK=1` lets the cable-only pairs run for ten minutes each instead of twenty seconds.
 mod bus;

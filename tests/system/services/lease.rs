@@ -26,13 +26,13 @@ esac
 /// A fault of the owner.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum OwnerFault {
-    /// All its cables are pulled.
+    /// All of the owner's cables are unplugged.
     CutOff,
-    /// Its engine hangs; its supervisor does not.
+    /// The owner's engine hangs while its supervisor keeps running.
     Frozen,
     /// Its engine is killed, and the next one adopts the running resources.
     Killed,
-    /// Its power is cut.
+    /// The owner loses power.
     PowerCut,
 }
 
@@ -41,7 +41,7 @@ const FAULTS: [OwnerFault; 4] =
 
 struct Trio {
     scene: Scene,
-    /// The longest takeover that `latido check` computes.
+    /// The worst-case takeover time, as computed by `latido check`.
     bound: Duration,
 }
 
@@ -85,7 +85,7 @@ impl Trio {
             })?;
             let heard = |node: &&str| {
                 let status = self.scene.status(node);
-                // After a boot it gives no vote for a while.
+                // A node does not vote for a while after it boots.
                 let group = group_of(&status, "web").cloned().unwrap_or_default();
                 if !group["blind_left_ms"].is_null() {
                     return false;

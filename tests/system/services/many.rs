@@ -17,7 +17,7 @@ status) test -e $0.$2 || exit 3;;
 esac
 ";
 
-/// CPU time of a process itself, and of the programs that it has run, in clock ticks.
+/// The CPU times of a process and of its finished children, in clock ticks.
 fn ticks(pid: i32) -> [u64; 2] {
     let stat = std::fs::read_to_string(format!("/proc/{pid}/stat")).expect("it lives");
     let (_, fields) = stat.rsplit_once(')').expect("a name");

@@ -1,5 +1,5 @@
-//! Services that fail: real servers in network namespaces, watched, restarted and moved; needs
-//! root.
+//! Tests in which real servers are monitored, restarted and moved when they fail. They run in
+//! network namespaces and need root.
 mod failures;
 mod lease;
 mod many;

@@ -15,7 +15,7 @@ const TIMEOUT: Duration = Duration::from_millis(500);
 /// A server from a Debian package.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Server {
-    /// Its name, and that of its group.
+    /// The name of the server and of its group.
     pub(crate) name: &'static str,
     /// A part of its main process's command line.
     process: &'static str,
@@ -90,7 +90,7 @@ pub(crate) const SERVERS: [Server; 5] = [
 ];
 
 impl Server {
-    /// The address of its group.
+    /// The address of the server's group.
     pub(crate) fn address(&self) -> Ipv4Addr {
         let place = SERVERS.iter().position(|one| one == self).expect("one of them");
         Ipv4Addr::new(10, 77, 0, 101 + u8::try_from(place).expect("few"))
@@ -107,7 +107,7 @@ impl Server {
         )
     }
 
-    /// Whether it answers a client as it should.
+    /// Whether the server answers a client correctly.
     fn answers(&self) -> bool {
         let place = SocketAddr::from((self.address(), self.port));
         match self.port {

@@ -38,14 +38,14 @@ pub(crate) trait Pair {
         self.run(node, "cat /tmp/log").1
     }
 
-    /// What `latido status` says on a machine, if its daemon answers.
+    /// The output of `latido status` on a machine, if its daemon responds.
     fn status(&self, node: usize) -> Option<Value> {
         let (code, said) = self.run(node, "latido status --json");
         (code == 0)
             .then(|| serde_json::from_str(&said).unwrap_or_else(|why| panic!("{why}: {said}")))
     }
 
-    /// Waits until a machine's status fulfils something.
+    /// Waits until `holds` accepts a machine's status.
     fn until(&self, node: usize, what: &str, holds: &dyn Fn(&Value) -> bool) -> Value {
         let deadline = Instant::now() + LONG;
         loop {

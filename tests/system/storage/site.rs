@@ -75,7 +75,7 @@ pub(super) struct Site {
 }
 
 impl Site {
-    /// The machines, started, without a daemon.
+    /// Boots the machines without starting their daemons.
     pub(super) fn new(kit: &Kit<'_>) -> Site {
         let dir = TempDir::new();
         let cable = NullModem::new(["one", "two"].map(|end| dir.path(end)), None);

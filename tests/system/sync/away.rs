@@ -99,7 +99,7 @@ fn switched_off(span: Duration) {
     misses_nothing(&files, switch, span);
 }
 
-/// Heartbeats pass, files do not.
+/// Tests a firewall that passes heartbeats but blocks file sync.
 fn behind_a_firewall(span: Duration) {
     let files = Files::pair("manual");
     let rules = "add table inet fw; add chain inet fw in { type filter hook input priority 0; }; \

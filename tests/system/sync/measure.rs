@@ -20,7 +20,7 @@ const DIRECTORIES: usize = 2_000;
 const FILES: usize = 50;
 /// One change per millisecond.
 const CHANGES: usize = 20_000;
-/// Files of the directory that is renamed.
+/// The number of files in the renamed directory.
 const RENAMED: usize = 10_000;
 const IDLE: Duration = Duration::from_secs(60);
 const LONG: Duration = Duration::from_secs(1800);

@@ -1,5 +1,4 @@
-//! Files that are the same on all nodes of a group: real daemons, with the system's rsync, ssh and
-//! sshd.
+//! Tests of file replication with real daemons and the system's rsync, ssh and sshd.
 mod applications;
 mod away;
 mod conflicts;
@@ -24,10 +23,10 @@ use std::fs;
 use std::path::PathBuf;
 use world::{PAIR, SOON, Scene};
 
-/// What the tests copy. Each node has a `/srv` of its own.
+/// The `[[sync]]` table of the tests. Each node has its own `/srv`.
 const SYNC: &str = "[[sync]]\ngroup = \"web\"\npaths = [\"/srv/www\"]\n";
 
-/// The pair with these tables; no daemon runs yet.
+/// Creates a pair with these extra tables, without starting the daemons.
 fn pair(tables: &str) -> Scene {
     let scene = Scene::pair();
     scene.toml(&format!("{PAIR}{tables}"));
@@ -35,7 +34,7 @@ fn pair(tables: &str) -> Scene {
     scene
 }
 
-/// Gives a node a `/srv` of its own, as after each start of it.
+/// Mounts a private `/srv` on a node. This is needed after each boot.
 fn own_disk(scene: &Scene, node: &str) {
     let dir = files(scene, node);
     fs::create_dir_all(dir.join("www")).expect("a directory");
@@ -43,12 +42,12 @@ fn own_disk(scene: &Scene, node: &str) {
     done(scene, node, &["mount", "--bind", &dir, "/srv"]);
 }
 
-/// Where the test finds what the node has in `/srv`.
+/// The host path of a node's `/srv`.
 fn files(scene: &Scene, node: &str) -> PathBuf {
     scene.lab.node(node).dir().join("srv")
 }
 
-/// Starts both daemons; `pi` owns the group.
+/// Starts both daemons, and waits until `pi` owns the group and sends its files.
 fn start(scene: &Scene) {
     scene.start_and_settle();
     scene.wait_status("pi", "it sends the files", |status| {
@@ -56,7 +55,7 @@ fn start(scene: &Scene) {
     });
 }
 
-/// Runs a command on a node: whether it succeeded, and all that it wrote.
+/// Runs a command on a node. Returns whether it succeeded, and its output.
 fn run(scene: &Scene, node: &str, command: &[&str]) -> (bool, String) {
     match scene.lab.node(node).run(command.iter().copied(), SOON) {
         Ok((exit, output)) => (exit == Exit::Code(0), output),
@@ -64,7 +63,7 @@ fn run(scene: &Scene, node: &str, command: &[&str]) -> (bool, String) {
     }
 }
 
-/// The same for one that must succeed: what it wrote.
+/// Runs a command that must succeed, and returns its output.
 fn done(scene: &Scene, node: &str, command: &[&str]) -> String {
     let (done, output) = run(scene, node, command);
     assert!(done, "{command:?} on {node}: {output}");

@@ -1,4 +1,4 @@
-//! Two nodes with a disk of their own each, mounted at /srv, and a vsftpd whose uploads go there.
+//! Two nodes, each with its own disk at `/srv`, and a vsftpd that stores uploads there.
 use crate::health::site::{CHECK, Site, VIEWS};
 use crate::world::safety::Overlap;
 use crate::world::{Config, NODES, Scene, group_of};
@@ -9,7 +9,7 @@ use std::fs;
 use std::path::PathBuf;
 use std::process::Command;
 
-/// Where the group's address is.
+/// The group's address.
 pub(crate) const ADDRESS: &str = "10.77.0.100";
 
 const CONFIG: Config = Config {
@@ -42,7 +42,7 @@ pub(crate) struct Files {
 }
 
 impl Files {
-    /// Both nodes run, know each other, and have the same files. `failback`: auto or manual.
+    /// A running pair that has exchanged keys and is in sync. `failback` is `auto` or `manual`.
     pub(crate) fn pair(failback: &str) -> Files {
         let files = Files::strangers(failback);
         files.set_up();
@@ -50,7 +50,7 @@ impl Files {
         files
     }
 
-    /// Both nodes run, and were never set up to copy files.
+    /// A running pair on which file sync has not been set up.
     pub(crate) fn strangers(failback: &str) -> Files {
         Files::strangers_with(failback, "")
     }
@@ -195,7 +195,7 @@ impl Files {
         nodes.iter().for_each(|node| self.scene.start(node));
     }
 
-    /// The node's own disk at /srv, as after each start of the machine.
+    /// Mounts the node's own disk at `/srv`. This is needed after each boot.
     pub(crate) fn mount(&self, node: &str) {
         let disk = self.scene.lab.node(node).dir().join("disk").display().to_string();
         self.run(node, &["mount", "--bind", &disk, "/srv"]);
@@ -206,7 +206,7 @@ impl Files {
         self.boot_together(&[node]);
     }
 
-    /// Runs a program on a node; what it prints.
+    /// Runs a program on a node, and returns its output.
     pub(crate) fn run(&self, node: &str, command: &[&str]) -> String {
         self.scene.run_ok(node, command)
     }
@@ -221,7 +221,7 @@ impl Files {
         assert!(said.iter().all(|(code, _)| *code == 0), "{said:#?}");
     }
 
-    /// Where a file below /srv/ftp of a node is for this test.
+    /// The host path of a file below a node's `/srv/ftp`.
     pub(crate) fn disk(&self, node: &str, file: &str) -> PathBuf {
         self.scene.lab.node(node).dir().join("disk/ftp").join(file)
     }
@@ -237,7 +237,7 @@ impl Files {
             .expect("given");
     }
 
-    /// Uploads a file, as people do.
+    /// Uploads a file by FTP, retrying until that succeeds.
     pub(crate) fn upload(&self, name: &str, text: &str) {
         self.scene.wait(format!("{name} to be uploaded"), || self.ftp(name, Some(text)).ok());
     }
@@ -261,7 +261,7 @@ impl Files {
         node.filter(|_| sent.status.success()).ok_or(asked && !said.contains("< 550"))
     }
 
-    /// Waits until a node has this file with this text; `None`: until it is gone.
+    /// Waits until `file` on `node` contains `text` or, if `text` is `None`, no longer exists.
     pub(crate) fn has(&self, node: &str, file: &str, text: Option<&str>) {
         self.scene.wait(format!("{file} on {node} to be {text:?}"), || {
             let now = std::fs::read_to_string(self.disk(node, file)).ok();
@@ -269,7 +269,8 @@ impl Files {
         });
     }
 
-    /// Waits until the owner says that every other node has everything, and could take the group.
+    /// Waits until the owner reports that all other nodes are up to date and could take over the
+    /// group.
     pub(crate) fn settled(&self, owner: &str) {
         self.scene.wait_status(owner, "the other node has all files", |status| {
             is_level(status)?.then_some(())
@@ -405,12 +406,12 @@ fn is_level(status: &Value) -> Option<bool> {
     Some(sync_of(status)?["role"] == "sends" && able && !peers.is_empty() && peers.iter().all(fine))
 }
 
-/// What a status says of the group's files.
+/// The group's file sync entry in a status report.
 pub(crate) fn sync_of(status: &Value) -> Option<&Value> {
     status["syncs"].as_array()?.first()
 }
 
-/// Who runs the group, by a node's status.
+/// The group's owner according to a status report.
 pub(crate) fn owner(status: &Value) -> Option<&str> {
     group_of(status, "ftp")?["owner"].as_str()
 }

@@ -1,4 +1,4 @@
-//! A file that takes long on a slow line.
+//! A long file transfer over a slow link.
 use super::scene::{Files, sync_of};
 use latido_lab::wait::until;
 use std::fs;

@@ -88,14 +88,15 @@ fn what_a_power_cut_has_taken_from_the_owner_comes_back_from_the_other_node() {
     files.has("laptop", "incoming/order.txt", Some("two loaves\n"));
     files.settled("pi");
     files.blackout();
-    // Its name had reached the disk, its content had not.
+    // Simulate a file whose directory entry reached the disk before the power cut, but whose
+    // content did not.
     fs::write(files.disk("pi", "incoming/order.txt"), "").expect("a file");
     files.boot_together(&["pi", "laptop"]);
     files.settled("laptop");
     files.has("pi", "incoming/order.txt", Some("two loaves\n"));
 }
 
-/// A pair whose owner knows that the other node has these two files.
+/// A pair whose owner knows that the standby has the files `order` and `mailbox`.
 fn with_order_and_mailbox() -> Files {
     let files = Files::pair("manual");
     // The third is sent only after the arrival of the second has been recorded.
@@ -160,7 +161,7 @@ fn a_group_does_not_return_to_a_node_that_cannot_begin_to_receive() {
     pi.power_cut().expect("power cut");
     files.scene.settled("ftp", "laptop");
     files.upload("while-away.txt", "news\n");
-    // The power cut has left its card read-only.
+    // Simulate an SD card that the power cut has left read-only.
     pi.power_on().expect("it is on");
     files.mount("pi");
     let state = pi.dir().join("state/sync-files-pi").display().to_string();

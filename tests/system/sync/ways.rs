@@ -138,7 +138,7 @@ fn each_node_is_set_up_when_it_suits_and_what_is_in_the_way_is_said() {
     assert!(code == 1 && said.contains("`ufw allow 7695/tcp`"), "{said}");
     done(&scene, "pi", &["nft", "delete table inet fw"]);
 
-    // It is enough that the other command ran a while ago.
+    // The commands need not overlap: the earlier run on `pi` still counts.
     let (code, said) = set_up_one("laptop", "20s");
     assert!(code == 0 && said.contains("laptop and pi have exchanged keys"), "{said}");
     let fetch = || rsync(&scene, "laptop", &["pi:/srv/www/", "/srv/www/"]);

@@ -45,7 +45,6 @@ fn traffic_moves_to_the_other_uplink_when_one_fails() {
     office.leaves_by("pi", "fibre");
     assert_eq!(source_address(&mut open).expect("the connection lives"), "100.64.2.2");
 
-    // Its router has no power.
     office.cut_power("router-a");
     office.leaves_by("pi", "lte");
     assert_eq!(source_address(&mut open).expect("the connection lives"), "100.64.2.2");
@@ -75,7 +74,8 @@ fn an_uplink_without_dns_is_abandoned_and_a_flapping_one_is_held_down() {
     office.restore("router-a");
     office.leaves_by("pi", "fibre");
 
-    // Long enough to count as up, and mostly too short to be trusted.
+    // Each recovery is long enough for the uplink to count as up, but usually too short for a
+    // failback.
     let flaps = 8;
     for _ in 0..flaps {
         office.drop_at("router-a", "ip saddr 192.168.1.0/24");

@@ -72,7 +72,7 @@ fn external_route_changes_are_tolerated_and_a_vpn_takes_precedence() {
     let office = Office::new(&without_policy());
     // The route that a DHCP lease would add.
     office.sh("pi", "ip route add default via 192.168.8.1 dev eth1 metric 200");
-    // As wg-quick does it; the tunnel is another network of this machine.
+    // Set up routing as wg-quick does. Another network of this machine stands in for the tunnel.
     let tunnel = "ip route add default dev eth2 table 51820; \
                   ip rule add not fwmark 51820 table 51820; \
                   ip rule add table main suppress_prefixlength 0";

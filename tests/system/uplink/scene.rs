@@ -47,7 +47,7 @@ dns = []
 every = "200ms"
 timeout = "1s"
 "#;
-/// The web server of the small Internet.
+/// The web server on the simulated Internet.
 const WEB: &str = "198.51.100.80:80";
 /// The public address of each uplink.
 const SEEN: [(&str, &str); 2] = [("fibre", "100.64.1.2"), ("lte", "100.64.2.2")];
@@ -68,7 +68,7 @@ pub(crate) struct Office {
 
 deref_to_scene!(Office);
 
-/// `mobile`: the network of the second router.
+/// Builds the network. `mobile` is the network and address of the second router.
 fn machines(mobile: (&str, [u8; 4])) -> Scene {
     let node = |name: &str, number: u8| {
         let ports = [("office", [192, 168, 1, number]), ("mobile", [192, 168, 8, number])];
@@ -100,7 +100,7 @@ impl Office {
         Self::of(machines(("mobile", [192, 168, 8, 1])), uplinks)
     }
 
-    /// The same with both routers in one network.
+    /// Like [`Office::new`], with both routers in one network.
     pub(crate) fn with_one_network(uplinks: &str) -> Office {
         Self::of(machines(("office", [192, 168, 1, 2])), uplinks)
     }

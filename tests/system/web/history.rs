@@ -31,7 +31,7 @@ fn both_nodes_record_an_outage_and_a_node_that_was_off_catches_up() {
 
     scene.boot("pi");
     scene.met();
-    // The other node's history, and its own from before the power cut.
+    // `pi` must show its peer's history, and its own from before the power cut.
     scene.wait("all of it on the node that was off", || {
         let (_, text) = scene.latido("pi", &["events", "--json"]);
         let all = events(&text);

@@ -22,7 +22,7 @@ pub(crate) fn promtool(args: &[&str], text: &str) {
     assert!(output.status.success(), "{}", String::from_utf8_lossy(&said));
 }
 
-/// The names of series in a text.
+/// The metric names that occur in `text`.
 fn names(text: &str) -> BTreeSet<String> {
     let words = text.split(|c: char| !(c.is_ascii_lowercase() || c == '_'));
     words.filter(|word| word.starts_with("latido_")).map(str::to_owned).collect()

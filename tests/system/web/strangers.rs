@@ -28,7 +28,7 @@ fn memory(pid: i32) -> u64 {
     line.trim().trim_end_matches(" kB").parse::<u64>().expect("a number") * 1024
 }
 
-/// Connections from the LAN, opened one after the other.
+/// Opens `count` connections from the LAN, one after the other.
 fn connect(scene: &Scene, count: usize) -> Vec<TcpStream> {
     scene.lab.client(CLIENT).run(move || {
         let address = SocketAddr::from(HERE);
@@ -65,7 +65,7 @@ fn many_untrusted_clients_cost_no_heartbeat_and_little_memory() {
     quiet(&scene);
     drop(open);
 
-    // A request without end, and one that announces a gigabyte.
+    // Send two requests that each announce a body of one gigabyte.
     for [mut stream] in [[b'a'], [b'b']].map(|_| {
         let one: [TcpStream; 1] = connect(&scene, 1).try_into().expect("a connection");
         one
@@ -81,7 +81,7 @@ fn many_untrusted_clients_cost_no_heartbeat_and_little_memory() {
     }
     until(&scene, &[ADDRESS], "the page again", |reply| reply.status == 200);
 
-    // Wrong passwords, as fast as they can be sent.
+    // Send wrong passwords as fast as possible.
     let login = format!("{ADDRESS}/login");
     let wrong = ["--data", "user=ana", "--data", "password=guessed", login.as_str()];
     let replies: Vec<u16> = (0..30).map(|_| curl(&scene, &wrong).status).collect();

@@ -179,7 +179,7 @@ impl Trio {
     }
 }
 
-/// The longest takeover that `latido check` computes.
+/// The worst-case takeover time, as computed by `latido check`.
 pub(crate) fn bound(scene: &Scene) -> Duration {
     let summary = scene.summary();
     assert_eq!(summary["witnesses"][0], WITNESS, "{summary}");

@@ -68,7 +68,7 @@ const DAEMON: &str = "daemon";
 pub struct Scene {
     /// Dropped before the laboratory, which shows the nodes' logs if the check fails.
     pub safety: SafetyCheck,
-    /// The laboratory: power, cables, freezing, ownership.
+    /// The lab, which controls power, cables and freezing, and tracks ownership.
     pub lab: Lab,
     /// When the nodes were powered on.
     pub begun: Instant,

@@ -20,12 +20,12 @@ esac
 /// One call of a recording script.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Call {
-    /// The node had the address of [`Scene::serve`].
+    /// Whether the node held the address passed to [`Scene::serve`] at the time of the call.
     pub had_address: bool,
     pub node: String,
     /// The script's name.
     pub script: String,
-    /// Its arguments; the last is the action.
+    /// The script's arguments, ending with the action.
     pub args: Vec<String>,
 }
 
@@ -63,7 +63,8 @@ impl Scene {
         text.lines().filter_map(call).collect()
     }
 
-    /// The calls with this action on a node, as `script arguments`, from the call number `from` on.
+    /// The calls with this action on a node, formatted as `script arguments`. Skips the first
+    /// `from` calls of the whole record.
     pub fn calls_with_action(&self, node: &str, action: &str, from: usize) -> Vec<String> {
         let calls = self.calls().into_iter().skip(from);
         calls

@@ -112,7 +112,8 @@ impl Scene {
         self.log(node).get(from..).unwrap_or_default().to_owned()
     }
 
-    /// Waits for a line of a node's log that has all these words, from byte `from` of the log on.
+    /// Waits for a line that contains all of `words` in a node's log, starting at byte offset
+    /// `from`.
     pub fn logged(&self, node: &str, from: usize, words: &[&str]) -> String {
         self.wait(format!("{words:?} in a line of {node}'s log"), || {
             let log = self.log(node);
@@ -122,12 +123,12 @@ impl Scene {
     }
 }
 
-/// A group in a status.
+/// Finds a group by name in a status report.
 pub fn group_of<'a>(status: &'a Value, name: &str) -> Option<&'a Value> {
     status["groups"].as_array()?.iter().find(|group| group["name"] == name)
 }
 
-/// A node in a status.
+/// Finds a node by name in a status report.
 pub fn node_of<'a>(status: &'a Value, name: &str) -> Option<&'a Value> {
     status["nodes"].as_array()?.iter().find(|node| node["name"] == name)
 }

@@ -9,7 +9,8 @@ use std::net::{IpAddr, SocketAddr};
 use std::time::{Duration, Instant};
 
 impl Scene {
-    /// From the next [`Scene::start`] on, each node answers at `address` whenever it has it.
+    /// Makes each node answer at `address` while it holds that address. Takes effect at the next
+    /// [`Scene::start`].
     pub fn serve(&self, address: IpAddr) {
         let address = SocketAddr::from((address, PORT));
         *self.served.lock().expect("no panic while it is held") = Some(address);

@@ -74,7 +74,7 @@ fn window(config: &NodeConfig) -> Duration {
     (config.timing.dead / 4).clamp(Duration::from_millis(5), Duration::from_secs(1))
 }
 
-/// By how much the probe delays a takeover from a node whose power was cut.
+/// The delay that the address probe adds to a takeover after a power cut.
 fn later(config: &NodeConfig) -> Duration {
     (config.timing.warn + window(config)).saturating_sub(config.timing.dead)
 }

@@ -6,7 +6,7 @@ use crate::suggest::did_you_mean;
 use crate::{Bus, Direction, Flow, Modem, SerialLine};
 use std::time::Duration;
 
-/// Reads everything but the device and its speed.
+/// Reads a serial link's settings, except for the device and the baud rate.
 pub(super) fn read(table: &TomlTable, report: &mut Diagnostics) -> SerialLine {
     let flow = choose(table, "flow", &["none", "rtscts"], report);
     let flow = if flow == Some("rtscts") { Flow::RtsCts } else { Flow::None };

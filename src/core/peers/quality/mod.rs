@@ -9,9 +9,10 @@ use crate::time::{Duration, Instant};
 use crate::wire::freshness::Freshness;
 use crate::wire::{Header, Heard};
 
-/// Buckets of a [`Histogram`].
+/// The number of buckets in a [`Histogram`].
 pub const BUCKETS: usize = 240;
-/// Sub-buckets of an octave, as a power of two: a bucket is at most 12.5 % wide.
+/// Log2 of the number of buckets per power of two. A bucket's width is at most 12.5 % of its lower
+/// bound.
 const SUB_BITS: u32 = 3;
 const SUBS: u64 = 1 << SUB_BITS;
 /// Longer durations, from about 71 minutes, all go into the last bucket.
@@ -19,7 +20,7 @@ const CLAMP: u64 = (1 << 32) - 1;
 
 /// A silence of this length is an outage, which no setting of `dead` would bridge.
 pub const OUTAGE: Duration = Duration::from_millis(30_000);
-/// Half of the window over which loss and the longest round trip are shown.
+/// Half the length of the window for the reported loss and maximum round-trip time.
 const HALF_WINDOW: Duration = Duration::from_millis(30_000);
 
 /// The measurements of one authentic frame.
@@ -31,14 +32,14 @@ pub struct Reception {
     pub incarnation: Incarnation,
     /// The link on which it arrived.
     pub link: LinkId,
-    /// Its sender's clock when it was sent, in microseconds.
+    /// The send time on the sender's clock, in microseconds.
     pub sequence: u64,
-    /// Its number among its sender's frames, modulo 2^16.
+    /// The sender's frame counter, modulo 2^16.
     pub count: u16,
     /// The silence on all links before it. `None` for a duplicate, a reordered frame, a deaf
     /// sender, or the first frame of an incarnation.
     pub gap: Option<Duration>,
-    /// How old the echo in it is; `None`: older than `dead`.
+    /// The age of the frame's echo, or `None` if it is older than `dead`.
     pub echo: Option<Duration>,
     /// The round trip, without the time that the echo spent in the peer.
     pub rtt: Option<Duration>,
@@ -77,7 +78,7 @@ impl Reception {
 #[derive(Clone, Debug)]
 pub struct Histogram {
     counts: [u32; BUCKETS],
-    /// All spans together, in microseconds.
+    /// The sum of all recorded durations, in microseconds.
     sum: u64,
     longest: Duration,
 }
@@ -117,27 +118,27 @@ impl Histogram {
         (self.sum, self.longest) = (sum, longest);
     }
 
-    /// How many spans are in `bucket`.
+    /// The number of durations recorded in `bucket`.
     pub fn count(&self, bucket: usize) -> u32 {
         self.counts.get(bucket).copied().unwrap_or(0)
     }
 
-    /// All spans together, in microseconds.
+    /// The sum of all recorded durations, in microseconds.
     pub fn sum(&self) -> u64 {
         self.sum
     }
 
-    /// The longest span.
+    /// The longest recorded duration.
     pub fn longest(&self) -> Duration {
         self.longest
     }
 
-    /// How many spans there are.
+    /// The number of recorded durations.
     pub fn total(&self) -> u64 {
         self.counts.iter().fold(0, |sum, count| sum + u64::from(*count))
     }
 
-    /// The bucket of a span.
+    /// The index of the bucket that contains `span`.
     pub fn bucket(span: Duration) -> usize {
         let us = span.micros().min(CLAMP);
         if us < SUBS {
@@ -165,7 +166,7 @@ impl Histogram {
 /// The numbers of frames that a peer has sent and that were lost.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Loss {
-    /// Sent, by the sender's count.
+    /// The number of frames sent, according to the sender's counter.
     pub sent: u64,
     /// Not received so far.
     pub lost: u64,
@@ -195,21 +196,21 @@ impl Loss {
     }
 }
 
-/// Half of the window.
+/// The statistics for one half of the measurement window.
 #[derive(Clone, Copy, Debug, Default)]
 struct Half {
     loss: Loss,
     rtt_max: Duration,
 }
 
-/// One link to one peer.
+/// The quality statistics of a link to a peer.
 #[derive(Clone, Debug, Default)]
 pub struct PathQuality {
     heard: Option<Instant>,
     /// The newest frame count received, extended to 64 bits, and a bitmap of the last 64 frames.
     newest: u64,
     came: u64,
-    /// The present half of the window, and the one before.
+    /// The current and the previous half of the window.
     halves: [Half; 2],
     began: Instant,
     total: Loss,
@@ -225,7 +226,7 @@ pub struct PathQuality {
 /// The statistics of one link, for display.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct LinkQuality {
-    /// Time since its last frame.
+    /// The time since the last frame arrived on this link.
     pub silence: Option<Duration>,
     /// The loss over the last 30 to 60 seconds.
     pub recent: Loss,
@@ -233,14 +234,14 @@ pub struct LinkQuality {
     pub total: Loss,
     /// The interarrival jitter, as defined in RFC 3550, section 6.4.1.
     pub jitter: Option<Duration>,
-    /// Round trip, smoothed.
+    /// The smoothed round-trip time.
     pub rtt_mean: Option<Duration>,
     /// The longest round trip of the last 30 to 60 seconds.
     pub rtt_max: Option<Duration>,
 }
 
 impl PathQuality {
-    /// The silences between two frames on this link.
+    /// The histogram of gaps between consecutive frames on this link.
     pub fn gaps(&self) -> &Histogram {
         &self.gaps
     }
@@ -335,11 +336,11 @@ impl PathQuality {
     }
 }
 
-/// What is known of all paths to one peer.
+/// The quality statistics of all links to a peer.
 #[derive(Clone, Debug, Default)]
 pub struct PeerQuality {
     incarnation: Option<Incarnation>,
-    /// The newest count, extended to 64 bits.
+    /// The peer's latest frame count, extended to 64 bits.
     count: u64,
     heard: Instant,
     gaps: Histogram,
@@ -360,7 +361,7 @@ pub struct Counted {
 }
 
 impl PeerQuality {
-    /// Counts a frame. `every`: its link carries every n-th heartbeat.
+    /// Records a received frame. Its link carries one in `every` heartbeats.
     pub fn heard(&mut self, now: Instant, frame: &Reception, every: u8) -> Counted {
         let every = u64::from(every.max(1));
         let same = self.incarnation.replace(frame.incarnation) == Some(frame.incarnation);
@@ -394,7 +395,7 @@ impl PeerQuality {
         self.paths[link.index()].summary(now, self.count, u64::from(every.max(1)))
     }
 
-    /// The silences over all links, as the failure detector saw them.
+    /// The histogram of gaps between frames across all links, as seen by the failure detector.
     pub fn gaps(&self) -> &Histogram {
         &self.gaps
     }
@@ -414,7 +415,7 @@ impl PeerQuality {
         &mut self.echoes
     }
 
-    /// Silences of [`OUTAGE`] or longer, which are in no histogram.
+    /// The number of gaps of [`OUTAGE`] or longer. The histograms exclude them.
     pub fn outages(&self) -> u32 {
         self.outages
     }
@@ -424,7 +425,7 @@ impl PeerQuality {
         self.outages = outages;
     }
 
-    /// One of the paths.
+    /// The statistics of `link`.
     pub fn path(&self, link: LinkId) -> &PathQuality {
         &self.paths[link.index()]
     }

@@ -44,7 +44,7 @@ fn buckets_follow_each_other_without_a_hole() {
         assert!(from < to, "{bucket}");
         assert_eq!(Histogram::bucket(from), bucket);
         assert_eq!(Histogram::bucket(us(to.micros() - 1)), bucket);
-        // At most an eighth wide.
+        // A bucket's width is at most an eighth of its lower bound.
         assert!((to - from).micros() * 8 <= from.micros().max(8), "{bucket}");
     }
     assert_eq!(Histogram::bucket(Duration::from_micros(u64::MAX)), BUCKETS - 1);
@@ -142,7 +142,7 @@ fn jitter_is_zero_on_a_steady_link_and_converges_otherwise() {
     talk(&mut peer, 1..200, |_| true);
     let quality = peer.link(link(0), at(0), 1);
     assert_eq!(quality.jitter, Some(Duration::ZERO));
-    // In turns 0 and 8 ms late: each step is 8 ms.
+    // The delay alternates between 0 and 8 ms, so it changes by 8 ms with each frame.
     for count in 200..400 {
         let late = (count % 2) * 8 * MS;
         peer.heard(at(count * 100 * MS + late), &frame(count, count * 100 * MS), 1);

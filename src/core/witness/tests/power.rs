@@ -2,7 +2,7 @@
 use super::*;
 use crate::witness::power::{DARK, HOLD, SETTLE, SwitchAnswer, SwitchOutcome, SwitchRequest};
 
-/// Two nodes that know a witness with relays, long after its start.
+/// Two nodes connected to a witness that has relays and is well past start-up.
 struct Site {
     witness: Witness<1>,
     nodes: [Fake; 2],
@@ -12,7 +12,7 @@ struct Site {
     /// Whether power is sensed at each node.
     powered: [bool; 2],
     off: [bool; 2],
-    /// Who was cut, by whom, and when.
+    /// Each power cut: the target node, the requesting node and the time.
     cuts: Vec<(usize, usize, u64)>,
 }
 
@@ -139,7 +139,7 @@ fn after_a_start_nobody_is_cut_for_a_while() {
         one.answer.map(|answer| answer.outcome)
     };
     send(&mut witness, now, None);
-    // Without relays there is nothing to wait for.
+    // A witness without relays answers `NoRelay` even just after start-up.
     assert_eq!(send(&mut witness, now + 1, request(1, 1)), Some(SwitchOutcome::NoRelay));
     witness.switch(UNWIRED);
     assert_eq!(send(&mut witness, now + 2, request(1, 2)), Some(SwitchOutcome::Young));

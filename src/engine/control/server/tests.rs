@@ -180,7 +180,7 @@ fn an_engine_that_hangs_is_reported_within_seconds() {
 #[test]
 fn strangers_cannot_occupy_the_server() {
     let scene = scene(|_| Some(Ok(())));
-    // Two requests at once, in pieces, with rubbish in between.
+    // Send two pipelined requests in fragments, with an invalid line between them.
     let mut raw = scene.raw();
     for piece in ["{\"comm", "and\":\"stop\"}\nrubbish\n", "{\"command\":\"standby\"}\n"] {
         raw.get_mut().write_all(piece.as_bytes()).expect("write");
@@ -195,7 +195,7 @@ fn strangers_cannot_occupy_the_server() {
     let mut endless = scene.raw();
     let _ = endless.get_mut().write_all(&[b'x'; 3 * REQUEST_MAX]);
     line.clear();
-    // Either the end of the stream or a reset, but no reply and no waiting.
+    // Expect an immediate EOF or reset, without a reply.
     assert_eq!(endless.read_line(&mut line).unwrap_or(0), 0, "{line}");
     drop(endless);
     drop(raw);

@@ -33,7 +33,7 @@ pub(super) struct Packet {
     pub(super) from_client: bool,
 }
 
-/// Whether a condition holds.
+/// Whether a packet matches a condition.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum RuleMatch {
     No,
@@ -50,9 +50,9 @@ impl From<bool> for RuleMatch {
 /// A condition of a rule.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) enum RuleCondition {
-    /// One of these holds.
+    /// Matches if any of the conditions matches.
     Any(Vec<RuleCondition>),
-    /// Each of these holds.
+    /// Matches if all of the conditions match.
     All(Vec<RuleCondition>),
     Not(Box<RuleCondition>),
     /// The input interface: a name, or a prefix followed by `*` or `+`.

@@ -9,7 +9,7 @@ use latido_core::id::LinkId;
 use rustix::event::{PollFd, PollFlags, Timespec, poll};
 use std::time::{Duration, Instant};
 
-/// Longer than anything here takes on a busy machine; reached only by a failing test.
+/// A timeout that only a failing test reaches, even on a busy machine.
 const TIMEOUT: Duration = Duration::from_secs(20);
 
 const TAG: u32 = 0x8A5C_1F03;

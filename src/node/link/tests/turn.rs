@@ -22,7 +22,7 @@ struct Station {
     /// Its next wake-up time.
     wake: u64,
     inbox: VecDeque<(u64, Heard)>,
-    /// When its last whole frame ended, and the longest time between two of them.
+    /// When the station's last intact frame ended, and the longest gap between two such frames.
     last: u64,
     longest: u64,
 }
@@ -262,7 +262,7 @@ fn two_that_began_together_come_apart() {
     for echo in [false, true] {
         let mut world = World::new(3, 9_600, 0, echo, 1);
         world.start();
-        // Both believe that they have the bus.
+        // Make both stations transmit at once.
         let (now, frame) = (world.now, usize::from(FRAME));
         for index in [0, 1] {
             let end = now + world.pace.byte * u64::from(FRAME);

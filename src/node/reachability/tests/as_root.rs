@@ -17,7 +17,7 @@ fn ms(millis: u64) -> Duration {
 
 type Job = Box<dyn FnOnce() + Send>;
 
-/// A network namespace, and a thread that lives in it.
+/// A network namespace and a thread that runs in it.
 struct Machine {
     jobs: Sender<Job>,
     namespace: OwnedFd,
@@ -111,7 +111,7 @@ fn hosts(lists: &[&[&str]]) -> References {
     }
 }
 
-/// Starts the threads in `here`.
+/// Starts the threads in the namespace of `cable.here`.
 fn start(
     cable: &Cable,
     references: References,

@@ -5,7 +5,7 @@ use rustix::event::{PollFd, PollFlags, Timespec, poll};
 use std::net::{IpAddr, Ipv4Addr};
 use std::time::Instant;
 
-/// A socket in a new, empty network namespace; the test thread stays in it.
+/// Moves the test thread into a new, empty network namespace and opens a socket there.
 fn lab() -> NetlinkSocket {
     new_network().expect("these tests need root: run them as root");
     NetlinkSocket::open().expect("netlink works")
@@ -28,7 +28,7 @@ fn up(socket: &mut NetlinkSocket, name: &str) -> u32 {
     index
 }
 
-/// The next change that `wanted` accepts, within two seconds.
+/// Waits up to two seconds for a change that matches `wanted`.
 fn wait_for(monitor: &mut NetlinkMonitor, wanted: impl Fn(&NetChange) -> bool) -> NetChange {
     let start = Instant::now();
     loop {
@@ -142,7 +142,7 @@ fn refusals_carry_the_errno_and_what_was_tried() {
     let lo = up(&mut socket, "lo");
     let error = socket.add_address(&IfAddress::new(lo, ip("10.0.0.1"), 77)).expect_err("77 bits");
     assert!(error.to_string().contains("10.0.0.1/77"), "{error}");
-    // The kernel explains this one in its own words (extended acknowledgement).
+    // This error includes the kernel's own message (extended acknowledgement).
     assert!(error.to_string().to_lowercase().contains("prefix"), "{error}");
 }
 

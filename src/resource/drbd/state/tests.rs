@@ -109,7 +109,7 @@ fn nothing_starts_on_data_that_is_old_or_incomplete() {
         assert!(data.flaw().is_some(), "{disk}");
     }
     assert!(matches!(lone("Consistent", "DUnknown").ready(false), Ready::Soon(_)));
-    // The peer is silent: right after a start it may be about to answer.
+    // Right after start-up, a silent peer may be about to connect.
     assert!(matches!(lone("UpToDate", "DUnknown").ready(true), Ready::Soon(_)));
     assert_eq!(lone("UpToDate", "DUnknown").ready(false), Ready::Yes);
     assert_eq!(lone("UpToDate", "Outdated").ready(true), Ready::Yes, "it has nothing newer");

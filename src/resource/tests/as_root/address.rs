@@ -1,4 +1,4 @@
-//! Addresses: added, announced, renewed, guarded, withdrawn, adopted.
+//! Tests of adding, announcing, renewing, defending, withdrawing and adopting addresses.
 use super::*;
 use latido_platform::{clock, packet};
 use smoltcp::phy::ChecksumCapabilities;
@@ -7,7 +7,8 @@ use smoltcp::wire::{
     Ipv6Packet, NdiscNeighborFlags, NdiscRepr,
 };
 
-/// ARP operations heard so far for an address, with the sender's Ethernet address.
+/// Returns the ARP operations received so far for `wanted`. Asserts that each is a gratuitous
+/// broadcast with the sender's MAC address.
 fn heard_arp(socket: &packet::PacketSocket, wanted: &str) -> Vec<ArpOperation> {
     let mut heard = Vec::new();
     let mut buffer = [0; 2048];

@@ -1,4 +1,4 @@
-//! Mounts, routes and source addresses: each test in namespaces of its own.
+//! Tests of mounts, routes and source addresses. Each runs in its own namespaces.
 use super::*;
 use crate::native::{ActionDeadline, MountContext, NativeState};
 use crate::{mount, route, source};
@@ -376,7 +376,7 @@ fn a_route_is_there_while_its_group_is() {
     assert!(why.contains("must be on a local network"), "{why}");
 }
 
-/// The address that a connection to `towards` would come from.
+/// The source address that a connection to `towards` would use.
 fn source_to(towards: &str) -> IpAddr {
     let any = if ip(towards).is_ipv4() { "0.0.0.0:0" } else { "[::]:0" };
     let socket = UdpSocket::bind(any).expect("a socket");

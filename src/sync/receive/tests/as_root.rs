@@ -102,7 +102,7 @@ fn a_disk_with_coarse_times_is_not_written_anew_at_each_comparison() {
     });
 }
 
-/// The system is on an SD card, say, and the files are on a USB disk.
+/// For example, the system is on an SD card and the files are on a USB disk.
 #[test]
 fn what_was_saved_on_another_disk_outlives_a_power_cut() {
     latido_testing::with_own_mounts(|| {
@@ -316,7 +316,7 @@ fn an_unwritable_disk_is_reported_and_catches_up_later() {
     assert_eq!(snapshot(&rig.here).len(), snapshot(&rig.there).len());
     unmount();
 
-    // A file system without extended attributes, and so without ACLs.
+    // ramfs has no extended attributes, and therefore no ACLs.
     let done = Command::new("mount").args(["-t", "ramfs", "none"]).arg(&rig.here).status();
     assert!(done.expect("mount").success());
     let small = rig.there.join("small");

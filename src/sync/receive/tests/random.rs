@@ -34,12 +34,13 @@ fn operations(most: usize) -> impl Strategy<Value = Vec<FileOperation>> {
     prop::collection::vec(action, 1..most)
 }
 
-/// Removes whatever is there.
+/// Removes the file or directory at `path`, if any.
 fn clear(path: &Path) {
     let _ = fs::remove_file(path).or_else(|_| fs::remove_dir_all(path));
 }
 
-/// Makes room for a file. Returns the highest directory that is new.
+/// Creates the parent directories of `name`, replacing any files in the way. Returns the topmost
+/// new directory.
 fn make_room(root: &Path, name: &str) -> Option<PathBuf> {
     let parents: Vec<&Path> = Path::new(name).ancestors().skip(1).collect();
     let mut first = None;
@@ -117,7 +118,7 @@ fn stamp(path: &Path) {
     utimensat(CWD, path, &times, AtFlags::SYMLINK_NOFOLLOW).expect("set");
 }
 
-/// All contents below a directory.
+/// The contents of all files below a directory.
 fn contents(root: &Path) -> BTreeSet<String> {
     snapshot(root).into_keys().filter_map(|name| text(&root.join(name))).collect()
 }
@@ -185,7 +186,7 @@ mod as_root {
             mine in operations(12),
         ) {
             let rig = Rig::new();
-            // All texts are equally long.
+            // All file contents have the same length.
             fs::write(rig.there.join("anchor"), "0000").expect("written");
             for (number, action) in before.iter().enumerate() {
                 act(&rig.there, action, &format!("b{number:03}"));

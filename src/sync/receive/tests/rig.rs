@@ -21,7 +21,7 @@ pub(super) fn until(what: &str, so: impl Fn() -> bool) {
     wait_for(Duration::from_secs(60), what, || so().then_some(()));
 }
 
-/// What ssh does for the receiver: runs the owner's end, which finds its files in `there`.
+/// A stand-in for ssh that runs the owner's side on the files in `there`.
 ///
 /// Each session has FIFOs of its own. The reader of a shared one would miss the end of a session if
 /// the next one opened it first.
@@ -187,12 +187,13 @@ impl Rig {
         self.notices.lock().expect("no panic").clone()
     }
 
-    /// From now on the owner says that nobody has watched its files for a while.
+    /// Simulates a restart: from now on, the owner reports that its files went unwatched for a
+    /// while.
     pub(super) fn restart(&self) {
         fs::write(self.dir.join("unseen"), "").expect("marked");
     }
 
-    /// A receiver comes, compares everything, and goes.
+    /// Runs a receiver until it has finished a full comparison.
     pub(super) fn compare(&self) {
         let receiver = self.receive();
         // Wait for the report, which follows the record update. Stopping earlier would leave the
@@ -212,7 +213,7 @@ impl Rig {
         receiver
     }
 
-    /// Whether the connection is a slow one.
+    /// Sets whether the connection is slow.
     pub(super) fn slow(&self, slow: bool) {
         let mark = self.dir.join("slow");
         let done = if slow { fs::write(mark, "") } else { fs::remove_file(mark) };
@@ -234,7 +235,7 @@ impl Rig {
     }
 }
 
-/// What is in a file, or where a link leads.
+/// The contents of a file, or the target of a symlink.
 pub(super) fn text(path: &Path) -> Option<String> {
     match fs::read_link(path) {
         Ok(target) => Some(target.display().to_string()),
@@ -248,7 +249,7 @@ fn write(to: &mut File, words: &impl serde::Serialize) -> io::Result<()> {
     to.write_all(&line)
 }
 
-/// Everything below a directory that is not excluded, with all that must be the same.
+/// All non-excluded paths below `dir`, each with the properties that replication must preserve.
 pub(super) fn snapshot(dir: &Path) -> BTreeMap<PathBuf, String> {
     let mut all = BTreeMap::new();
     let mut open = vec![PathBuf::new()];

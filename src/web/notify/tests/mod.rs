@@ -51,7 +51,7 @@ struct Pair {
 
 struct TestCompanion {
     notifier: Notifier,
-    /// Its machine has power.
+    /// The companion's machine is powered on.
     on: bool,
     /// It can deliver notifications.
     online: bool,

@@ -112,7 +112,7 @@ fn vlans_types_and_udp_on_one_interface_do_not_mix() {
 #[test]
 fn frames_go_to_the_machines_named_and_to_no_other() {
     let (one, two, macs) = bare_pair();
-    // The same list on both nodes; each leaves itself out.
+    // Both nodes use the same list, and each skips its own address.
     let named = ethernet(None, &macs);
     let (mut here, mut there) = (one.open(&named), two.open(&named));
     each_hears_its_own(std::slice::from_mut(&mut here), std::slice::from_mut(&mut there));
@@ -159,7 +159,7 @@ fn only_frames_of_this_cluster_arrive_and_junk_crowds_nobody_out() {
     // Nothing is read meanwhile: unfiltered, 26,000 frames would overflow any buffer.
     for round in 0..2000 {
         for junk in &junk {
-            // A full queue at the sender is not what is tested here.
+            // Ignore errors from a full send queue, which is not under test.
             let _ = stranger.socket.send(stranger.index, junk);
         }
         if round % 40 == 0 {

@@ -140,7 +140,7 @@ fn three_links_on_one_port_do_not_mix() {
     each_hears_its_own(&mut here, &mut there);
     each_hears_its_own(&mut there, &mut here);
 
-    // The network's own broadcast address belongs to none of the three.
+    // None of the three links accepts the subnet's broadcast address.
     let stranger = two.run(|| UdpSocket::bind("10.77.0.2:0")).expect("a socket");
     stranger.set_broadcast(true).expect("broadcast");
     stranger.send_to(&frame(9, 100), ("10.77.0.255", PORT)).expect("sent");
@@ -150,7 +150,7 @@ fn three_links_on_one_port_do_not_mix() {
 #[test]
 fn a_broadcast_that_was_made_a_unicast_below_ip_stays_a_broadcast() {
     let (one, two) = pair();
-    // As Wi-Fi access points do: the frame goes to the receiver's own hardware address.
+    // Send the broadcast to the receiver's own MAC address, as Wi-Fi access points do.
     two.ip("link set eth0 address 02:00:00:00:00:02");
     one.ip("link set eth0 broadcast 02:00:00:00:00:02");
     let mut here = [one.open(&broadcast())];
@@ -239,7 +239,7 @@ fn ipv6_links_do_not_mix_either() {
     let mut there = [two.open(&groups[0]), two.open(&groups[1]), two.open(&unicast(&["fd77::1"]))];
     each_hears_its_own(&mut here, &mut there);
     each_hears_its_own(&mut there, &mut here);
-    // The same unicast ports by their link-local addresses.
+    // Repeat the unicast test with link-local addresses.
     drop((here, there));
     // A datagram may be lost during neighbour discovery, which is not under test.
     wait_until_heard(&one, &two, "[fe80::2%2]:9");
@@ -284,7 +284,7 @@ fn only_frames_of_this_cluster_arrive_and_junk_crowds_nobody_out() {
     // Nothing is read meanwhile: unfiltered, 18,000 datagrams would overflow any buffer.
     for round in 0..2000 {
         for datagram in &junk {
-            // A full queue at the sender is not what is tested here.
+            // Ignore errors from a full send queue, which is not under test.
             let _ = stranger.send(datagram);
         }
         if round % 40 == 0 {

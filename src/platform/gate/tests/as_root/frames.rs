@@ -1,4 +1,4 @@
-//! The program alone, run by the kernel on frames made by hand (`BPF_PROG_TEST_RUN`).
+//! Tests that run the BPF program in isolation on constructed frames (`BPF_PROG_TEST_RUN`).
 use super::*;
 use crate::gate::program::{DROP, PASS};
 use std::net::{Ipv4Addr, Ipv6Addr};
@@ -46,7 +46,8 @@ fn arp(operation: u8, sender: Ipv4Addr, target: Ipv4Addr) -> Vec<u8> {
     ethernet(&[], 0x0806, &packet)
 }
 
-/// `extensions`: kind and length in units of eight bytes beyond the first.
+/// Builds an IPv6 packet. `extensions` gives each extension header's type and its length in 8-byte
+/// units, excluding the first unit.
 fn ipv6_packet(from: Ipv6Addr, to: Ipv6Addr, extensions: &[(u8, u8)], rest: &[u8]) -> Vec<u8> {
     let mut kinds = extensions.iter().map(|(kind, _)| *kind).chain([58]);
     let mut packet = vec![0x60, 0, 0, 0, 0, 0, kinds.next().unwrap_or(58), 255];

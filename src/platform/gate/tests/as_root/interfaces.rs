@@ -195,7 +195,7 @@ fn remove_address(place: &TestNamespace, index: u32, text: &str) {
 fn an_address_answers_only_while_its_gate_is_open() {
     for method in METHODS {
         let lab = Lab::new();
-        // Before there is a gate.
+        // Check that all addresses answer before the gate is installed.
         for text in [V4, V6, "192.0.2.2", "2001:db8::2"] {
             lab.wait_for_answer(text);
         }
@@ -311,7 +311,7 @@ fn every_interface_is_gated_and_those_that_come_later() {
     for method in METHODS {
         let lab = Lab::new();
         let gate = lab.gate(method);
-        // Linux answers for the address on any interface; here on one that is new.
+        // Linux answers for the address on any interface, so a new interface must be gated too.
         let (second, other) = cable(&lab.node, &lab.client, "near1", "far1");
         let there = |index: u32| {
             let programs = lab.node.run(move || match method {
@@ -350,7 +350,7 @@ fn every_interface_is_gated_and_those_that_come_later() {
         assert!(!answered(&request, 30 * MS), "{method:?}: on the second interface");
         gate.vouch(1, in_micros(LONG));
         assert!(answered(&request, Duration::from_secs(2)), "{method:?}");
-        // A port of a bridge is not gated, the bridge is.
+        // The gate attaches to a bridge instead of its ports.
         let bridge = lab.node.socket().add_link("bridge0", LinkKind::Bridge).expect("a bridge");
         lab.node.socket().set_master(second, Some(bridge)).expect("a port");
         wait_until("the bridge instead", || there(bridge) && !there(second));
@@ -361,7 +361,7 @@ fn bpf_attached(index: u32, direction: BpfDirection) -> Vec<u32> {
     crate::bpf::attached(index, direction).unwrap_or_default()
 }
 
-/// Who has 192.0.2.20? Tell 192.0.2.1.
+/// Builds an ARP request for 192.0.2.20 from 192.0.2.1.
 fn arp_request() -> Vec<u8> {
     let mut frame = vec![0xff; 6];
     frame.extend([2, 0, 0, 0, 0, 9, 8, 6, 0, 1, 8, 0, 6, 4, 0, 1, 2, 0, 0, 0, 0, 9]);
@@ -471,7 +471,7 @@ fn an_old_gate_is_found_with_or_without_sys_admin() {
             if hardened { without_sys_admin(open) } else { open() }
         })
     };
-    // Each leaves its gate closed, as a killed daemon does.
+    // Each iteration leaves its gate closed, as a killed daemon does.
     for hardened in [false, true, true, false, false] {
         let gate = open(hardened);
         assert_eq!(gate.ungated().list(), [""; 0], "hardened: {hardened}");
@@ -507,7 +507,7 @@ fn nothing_is_left_behind_and_others_stay() {
         lab.node.run(move || gate.remove()).expect("removed");
         assert_eq!(lab.programs(), before, "{method:?}");
 
-        // Somebody else's clsact and filters: one that accepts all, and before it one that drops.
+        // Add another program's clsact, with a dropping filter followed by an accept-all filter.
         lab.node.socket().add_clsact(lab.near).expect("a clsact");
         for egress in [false, true] {
             let hook = Hook { index: lab.near, egress };
@@ -556,7 +556,7 @@ fn foreign_filter(dropped: Option<[u8; 4]>) -> BpfProgram {
     BpfProgram::load("theirs", &code.finish().expect("a program"), c"GPL").expect("loaded")
 }
 
-/// A program that sends everything out through another interface.
+/// A program that redirects all packets out through the interface `index`.
 fn redirect_filter(index: u32) -> BpfProgram {
     use crate::gate::assembler::{Assembler, Reg};
     const REDIRECT: i32 = 23;
