@@ -175,6 +175,7 @@ impl Map {
     /// bpf(2) fails, with `E2BIG` if the map is full.
     #[allow(unsafe_code)]
     pub fn insert(&self, key: &[u8; 16], value: u32) -> io::Result<()> {
+        self.check_sizes(key.len(), size_of_val(&value))?;
         // map_fd, key, value, flags
         let mut attributes =
             BpfAttr::new().fd(0, &self.0).pointer(8, key).pointer(16, &raw const value);
@@ -202,15 +203,17 @@ impl Map {
         Ok(value)
     }
 
-    /// Copies the value of `key`, if present. Checks the key and value sizes first, because another
-    /// program may have created the map.
+    /// Fails unless keys and values have these sizes. Another program may have created the map.
+    fn check_sizes(&self, key: usize, value: usize) -> io::Result<()> {
+        let info = self.info()?;
+        let fits = (info.word(8) as usize, info.word(12) as usize) == (key, value);
+        if fits { Ok(()) } else { Err(io::ErrorKind::InvalidInput.into()) }
+    }
+
+    /// Copies the value of `key`, if present.
     #[allow(unsafe_code)]
     fn look_up(&self, key: &[u8], value: &mut [u8]) -> io::Result<bool> {
-        let info = self.info()?;
-        let sizes = (info.word(8) as usize, info.word(12) as usize);
-        if sizes != (key.len(), value.len()) {
-            return Err(io::ErrorKind::InvalidInput.into());
-        }
+        self.check_sizes(key.len(), value.len())?;
         let mut attributes =
             BpfAttr::new().fd(0, &self.0).pointer(8, key.as_ptr()).pointer(16, value.as_mut_ptr());
         // SAFETY: `key` and `value` have the sizes that the map expects (checked above), and
