@@ -346,14 +346,10 @@ proptest! {
     fn within_a_boot_the_clock_alone_is_enough(
         steps in proptest::collection::vec(step(), 1..200),
     ) {
-        let steps: Vec<Step> = steps.into_iter().map(|step| match step {
+        let steps: Vec<Step> = steps.into_iter().flat_map(|step| match step {
             // Advance the clock before each restart, because a real start takes more than a
             // microsecond.
-            Step::Restart => Step::Pass(2),
-            Step::Reboot => Step::Restart,
-            other => other,
-        }).flat_map(|step| match step {
-            Step::Restart => vec![Step::Pass(2), Step::Restart],
+            Step::Restart | Step::Reboot => vec![Step::Pass(2), Step::Restart],
             other => vec![other],
         }).collect();
         let (mut now, mut sealing, mut used) = (1_000_000, 1, BTreeSet::new());

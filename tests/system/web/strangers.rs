@@ -65,12 +65,10 @@ fn many_untrusted_clients_cost_no_heartbeat_and_little_memory() {
     quiet(&scene);
     drop(open);
 
-    // Send two requests that each announce a body of one gigabyte.
-    for [mut stream] in [[b'a'], [b'b']].map(|_| {
-        let one: [TcpStream; 1] = connect(&scene, 1).try_into().expect("a connection");
-        one
-    }) {
-        let head = "POST /login HTTP/1.1\r\nHost: x\r\nContent-Length: 1073741824\r\n\r\n";
+    // Send a header that never ends, and a body of one gigabyte.
+    for end in ["Endless: ", "Content-Length: 1073741824\r\n\r\n"] {
+        let mut stream = connect(&scene, 1).pop().expect("a connection");
+        let head = format!("POST /login HTTP/1.1\r\nHost: x\r\n{end}");
         stream.write_all(head.as_bytes()).expect("written");
         stream.set_read_timeout(Some(Duration::from_secs(20))).expect("a limit");
         let piece = [b'x'; 65536];
