@@ -3,11 +3,12 @@
 use super::external_inputs::HEALTH;
 use crate::control::Conditions;
 use latido_api::{Client, Level, Order};
-use latido_config::HealthLimits;
+use latido_config::{Durability, HealthLimits, StateFile};
 use latido_messages::{Message, msg};
 use latido_node::logging::Logger;
 use latido_platform::health::{HealthSample, HealthSensors, Unfit};
 use latido_platform::thread;
+use serde::{Deserialize, Serialize};
 use std::path::Path;
 use std::time::{Duration, Instant};
 
@@ -18,12 +19,17 @@ const COOL: i64 = 5;
 /// A file that an earlier version kept in the runtime directory during a health standby. If it
 /// exists, that standby is ended.
 pub(super) const NOTE: &str = "unfit";
+/// The file in the runtime directory that keeps the alarms across reloads. It has the supervisor's
+/// PID too, because a restart of the daemon clears them.
+const ALARMS: &str = "health-alarms";
 const STACK: usize = 128 << 10;
 
 /// One alarm: raised when a fault persists, and cleared when it has been absent for long enough.
-#[derive(Debug, Default)]
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
 struct HealthAlarm {
+    #[serde(skip)]
     since: Option<Instant>,
+    #[serde(skip)]
     well: Option<Instant>,
     unfit: Option<Message>,
 }
@@ -51,7 +57,7 @@ impl HealthAlarm {
 }
 
 /// All alarms.
-#[derive(Debug, Default)]
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
 struct HealthAlarms {
     heat: HealthAlarm,
     voltage: HealthAlarm,
@@ -75,6 +81,8 @@ impl HealthAlarms {
             let why = msg!(unfit_hot, degrees = heat / 1000);
             let cool = heat <= limit - COOL * 1000;
             self.heat.update((heat >= limit).then_some(why), cool, settings, now);
+        } else if settings.temperature.is_none() {
+            self.heat = HealthAlarm::default();
         }
         let weak = sample.under_voltage == Some(true) && settings.under_voltage;
         let why = msg!(unfit_under_voltage);
@@ -92,9 +100,11 @@ impl HealthAlarms {
             let bad = new >= u64::from(limit);
             let why = msg!(unfit_disk_errors, new);
             self.disk.update(bad.then_some(why), !bad, settings, now);
+        } else if settings.disk_errors.is_none() {
+            self.disk = HealthAlarm::default();
         }
         let all = [&self.heat, &self.voltage, &self.throttled, &self.read_only, &self.disk];
-        all.into_iter().filter_map(|evaluate| evaluate.unfit.clone()).collect()
+        all.into_iter().filter_map(|alarm| alarm.unfit.clone()).collect()
     }
 }
 
@@ -145,7 +155,11 @@ pub(super) fn start(
     logger: &Logger,
 ) -> std::io::Result<()> {
     let (runtime, unfit, conditions) = (runtime.to_owned(), unfit.clone(), conditions.clone());
+    let file: StateFile<(u32, HealthAlarms)> =
+        StateFile::json(runtime.join(ALARMS), 0o600, Durability::Process);
     let Some(settings) = settings else {
+        // A file that stays is read only if `[health]` is configured again.
+        let _ = file.remove();
         conditions.forget(HEALTH);
         if runtime.join(NOTE).exists() {
             let end = move || {
@@ -169,8 +183,10 @@ pub(super) fn start(
         logger.say(Level::Warning, text.to_owned());
     }
     let writable = settings.writable.clone();
-    let mut watch =
-        HealthWatcher { settings, alarms: HealthAlarms::default(), reported: Vec::new() };
+    let supervisor = std::os::unix::process::parent_id();
+    let saved = file.load().filter(|(pid, _)| *pid == supervisor);
+    let alarms = saved.map(|(_, alarms)| alarms).unwrap_or_default();
+    let mut watch = HealthWatcher { settings, alarms, reported: Vec::new() };
     let logger = logger.clone();
     thread::start("health", STACK, move || {
         let mut reported = None;
@@ -181,6 +197,8 @@ pub(super) fn start(
                 let why = Message::join(&reasons, "; ");
                 let _ = conditions.set(HEALTH, !reasons.is_empty(), &why, None);
                 reported = Some(reasons.clone());
+                // A full runtime directory is reported elsewhere.
+                let _ = file.write(&(supervisor, watch.alarms.clone()));
             }
             unfit.note(reasons);
             lines.into_iter().for_each(|(level, text)| logger.say(level, text));

@@ -37,6 +37,12 @@ fn a_node_with_a_read_only_disk_releases_its_groups_until_it_is_fixed() {
         problems.contains("mounted read-only").then_some(problems)
     });
     assert!(told.contains("pi is unhealthy"), "{told}");
+    // The alarm survives a reload. A new one would take ten minutes now.
+    let from = scene.log("pi").len();
+    scene.toml(&format!("{PAIR}{}", HEALTH.replace("lasts = \"1s\"", "lasts = \"10m\"")));
+    scene.latido_ok("pi", &["reload"]);
+    scene.logged("pi", from, &["unhealthy", "mounted read-only"]);
+    scene.settled("web", "laptop");
     on_pi(&scene, &["mount", "-o", "remount,rw", &card]);
     scene.wait_status("pi", "that it is fit", |status: &Value| {
         (!standby(status) && status["unfit"].as_array().is_some_and(Vec::is_empty)).then_some(())
