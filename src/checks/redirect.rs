@@ -1,5 +1,5 @@
 //! The target of an HTTP redirect (RFC 9110, section 10.2.2).
-use crate::url::HttpTarget;
+use crate::url::{HttpTarget, remove_dot_segments};
 use latido_config::CheckOptions;
 
 /// One request of a check.
@@ -33,7 +33,8 @@ impl HttpHop {
             b'?' | b'#' => path,
             _ => path.rfind('/').map_or("/", |last| &path[..=last]),
         };
-        let url = format!("{scheme}://{login}{site}{base}{location}");
+        let target = remove_dot_segments(&format!("{base}{location}"));
+        let url = format!("{scheme}://{login}{site}{target}");
         Some(HttpHop { url, name: self.name.clone() })
     }
 
@@ -71,6 +72,7 @@ mod tests {
         for (location, url, name) in [
             ("/z z?u=http://x", "http://a:b@[::1]:81/z%20z?u=http://x", Some("web")),
             ("z", "http://a:b@[::1]:81/x/z", Some("web")),
+            ("../z", "http://a:b@[::1]:81/z", Some("web")),
             ("?r", "http://a:b@[::1]:81/x/y?r", Some("web")),
             ("HTTP://WEB/z", "http://a:b@[::1]:81/z", Some("WEB")),
             ("//web:82/z", "http://[::1]:82/z", Some("web:82")),

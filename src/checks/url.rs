@@ -85,7 +85,7 @@ pub fn basic_credentials(login: impl AsRef<[u8]>) -> String {
 }
 
 /// Resolves `.` and `..` in a path that may have a query (RFC 3986, section 5.2.4).
-fn remove_dot_segments(target: &str) -> String {
+pub(super) fn remove_dot_segments(target: &str) -> String {
     let (path, query) = target.split_at(target.find('?').unwrap_or(target.len()));
     let mut kept = Vec::new();
     for segment in path.split('/').skip(1) {
