@@ -132,7 +132,9 @@ fn routed() -> Option<String> {
 /// Validates the text before it is written.
 fn check(text: &str) -> Result<(), String> {
     let draft = std::env::temp_dir().join(format!("latido-init-{}", std::process::id()));
-    fs::write(&draft, text).map_err(|error| format!("{}: {error}", draft.display()))?;
+    // Never open an existing path: another user may have put a symlink there.
+    let written = fs::File::create_new(&draft).and_then(|mut it| it.write_all(text.as_bytes()));
+    written.map_err(|error| format!("{}: {error}", draft.display()))?;
     let found = load_for_another(&draft, None).diagnostics;
     let _ = fs::remove_file(&draft);
     match found.into_iter().find(Diagnostic::is_error) {
