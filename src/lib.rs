@@ -7,8 +7,9 @@
 //! * [`config`]: the readers of `latido.toml` and of Heartbeat's files.
 //! * [`control`]: the client of a running daemon's control socket.
 //!
-//! The other modules are the inside of the `latido` program. Their released names keep compiling,
-//! but they are hidden here. ARCHITECTURE.md in the repository is the map of all crates.
+//! The other modules are internals of the `latido` program. Code that uses their released names
+//! still compiles, but they are hidden from this documentation. ARCHITECTURE.md in the repository
+//! describes all crates.
 //!
 //! # Stability
 //!

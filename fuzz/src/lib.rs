@@ -62,12 +62,12 @@ pub fn lsyncd(data: &[u8]) {
     bodies::lsyncd(data)
 }
 
-/// Any bytes as `keepalived.conf`.
+/// Fuzzes the parser of `keepalived.conf`.
 pub fn keepalived_conf(data: &[u8]) {
     bodies::keepalived_conf(data)
 }
 
-/// Any bytes as `ldirectord.cf`.
+/// Fuzzes the parser of `ldirectord.cf`.
 pub fn ldirectord_cf(data: &[u8]) {
     bodies::ldirectord_cf(data)
 }

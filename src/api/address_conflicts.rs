@@ -8,9 +8,9 @@ use serde::{Deserialize, Serialize};
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct RivalReport {
-    /// The group.
+    /// The group that the address belongs to.
     pub group: String,
-    /// The address.
+    /// The address that the other machine claims.
     pub address: String,
     /// The MAC address that it claims for the address.
     pub mac: String,

@@ -3,19 +3,20 @@ use super::states::StateWord;
 use latido_messages::MessageTable;
 use serde::{Deserialize, Serialize};
 
-/// Every virtual service with its servers. It can be large, so it is not part of the status.
+/// All virtual services and their real servers. This report can be large, so it is not part of the
+/// status.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct BalanceReport {
     /// Always true. A failure is sent as a [`ControlReply`](crate::ControlReply) instead.
     pub ok: bool,
-    /// [`SCHEMA`](crate::report::SCHEMA).
+    /// The version of the report format: [`SCHEMA`](crate::report::SCHEMA).
     pub schema: u32,
-    /// This node.
+    /// This node's name.
     pub node: String,
     /// The virtual services, in configuration order.
     pub services: Vec<VirtualServiceReport>,
-    /// The interface on which connections are synchronised; none if they are not.
+    /// The interface used for connection sync; `None` if connections are not synchronised.
     pub sync: Option<String>,
     /// Whether at least one peer is running and connection sync works both ways with every running
     /// peer; `None` if sync is not configured.
@@ -25,7 +26,7 @@ pub struct BalanceReport {
     /// Open connections to drained servers through other nodes; `None` if any virtual service has
     /// no known director.
     pub draining_elsewhere: Option<u32>,
-    /// What needs attention. The status has these too.
+    /// Problems that need attention. They also appear in the status.
     pub problems: Vec<String>,
     /// The message id and arguments of each English text in this report, for translation.
     #[serde(skip_serializing_if = "MessageTable::is_empty")]
@@ -36,17 +37,20 @@ pub struct BalanceReport {
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct VirtualServiceReport {
-    /// `tcp 192.168.0.20:80`, `udp [2001:db8::20]:53`, `fwmark 7` or `fwmark6 7`.
+    /// The service's name, such as `tcp 192.168.0.20:80`, `udp [2001:db8::20]:53`, `fwmark 7` or
+    /// `fwmark6 7`.
     pub name: String,
-    /// Its group.
+    /// The group that the service belongs to.
     pub group: String,
-    /// Its scheduler.
+    /// The IPVS scheduler.
     pub scheduler: String,
-    /// This node is its director. Other nodes check the servers, but count no traffic.
+    /// Whether this node is the service's director. Other nodes check the servers, but count no
+    /// traffic.
     pub director: bool,
-    /// The nodes that could serve fewer of the group's services than its director does.
+    /// The running nodes that have healthy servers for fewer of the group's services than the
+    /// director has.
     pub worse_nodes: Vec<String>,
-    /// The number of servers that accept new connections, without the fallback.
+    /// The number of servers that accept new connections, excluding the fallback server.
     pub available: u32,
     /// The configured servers, then the fallback, then removed servers that still have connections.
     pub servers: Vec<RealServerReport>,
@@ -56,47 +60,47 @@ pub struct VirtualServiceReport {
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct RealServerReport {
-    /// Its address and port.
+    /// The server's address and port.
     pub address: String,
-    /// direct, nat or tunnel.
+    /// The forwarding method: direct, nat or tunnel.
     pub method: String,
-    /// up, down, unchecked, drained, removed or fallback.
+    /// The server's state: up, down, unchecked, drained, removed or fallback.
     pub state: StateWord<RealServerState>,
-    /// Whether its checks pass, even if it is drained; none: unknown.
+    /// Whether the server's checks pass, even if it is drained; `None` if unknown.
     pub healthy: Option<bool>,
-    /// The result of its check, or another reason for the state.
+    /// The result of the server's check, or another reason for its state.
     #[serde(skip_serializing_if = "String::is_empty")]
     pub why: String,
-    /// Its current weight; 0: it gets no new connections.
+    /// The current weight. A server with weight 0 gets no new connections.
     pub weight: u32,
-    /// Opening and established TCP connections.
+    /// The number of TCP connections that are opening or established.
     pub active: u32,
-    /// Closing and closed TCP connections, and UDP flows.
+    /// The number of closing or closed TCP connections, plus UDP flows.
     pub inactive: u32,
     /// It has no active connection, but a half-closed one may still be carrying data.
     pub finishing: bool,
-    /// Connections since it was added to the kernel's table.
+    /// The number of connections since the server was added to the kernel's table.
     pub connections: u64,
-    /// Bytes from clients since then.
+    /// Bytes received from clients since the server was added.
     pub bytes_in: u64,
-    /// Bytes to clients since then; only with NAT.
+    /// Bytes sent to clients since the server was added. Counted only with NAT.
     pub bytes_out: u64,
 }
 
 /// The state of a real server.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum RealServerState {
-    /// Its checks pass.
+    /// The server's checks pass.
     Up,
-    /// A check fails, or it is a node of this cluster that is dead.
+    /// A check fails, or the server is a dead node of this cluster.
     Down,
-    /// Its checks have no result. It is used only while no server is up.
+    /// The checks have no result. The server is used only while no server is up.
     Unchecked,
-    /// An administrator has taken it out. Open connections continue.
+    /// An administrator has taken the server out of service. Open connections continue.
     Drained,
-    /// It is no longer configured. Open connections continue.
+    /// The server is no longer configured. Open connections continue.
     Removed,
-    /// It is the fallback server; its weight shows whether it is in use.
+    /// The fallback server. Its weight shows whether it is in use.
     Fallback,
 }
 
@@ -104,7 +108,7 @@ pub enum RealServerState {
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct BalanceSummary {
-    /// Configured servers, counted once for each virtual service.
+    /// The number of configured servers, counted once per virtual service.
     pub servers: u32,
     /// The number of servers that accept new connections.
     pub available: u32,
@@ -112,6 +116,6 @@ pub struct BalanceSummary {
     pub down: u32,
     /// The number of servers that are drained.
     pub drained: u32,
-    /// What needs attention.
+    /// Problems that need attention.
     pub problems: Vec<String>,
 }

@@ -47,7 +47,7 @@ pub struct CheckFinding {
     /// Milliseconds since the first of the current failed attempts began.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub bad_for_ms: Option<u64>,
-    /// The response times since the last finding, in microseconds; none for a bad answer.
+    /// The response times since the last finding, in microseconds; `None` for a failed check.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub times_us: Vec<Option<u32>>,
     /// When the server's certificate expires, in seconds since 1970.
@@ -74,13 +74,13 @@ pub struct ChecksReport {
 /// A tracked check, and its state when the companion starts.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct TrackingTask {
-    /// The condition that holds its result.
+    /// The condition that holds the check's result.
     pub condition: String,
     /// What is checked, and how often.
     pub check: Check,
     /// A failure counts as a pass, and a pass as a failure.
     pub invert: bool,
-    /// Whether it counts as failed; `None`: it has no result yet.
+    /// Whether the check counts as failed; `None` if it has no result yet.
     pub failed: Option<bool>,
 }
 

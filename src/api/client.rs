@@ -16,18 +16,18 @@ const TIMEOUT: Duration = Duration::from_secs(10);
 
 /// How long to keep retrying when the daemon has too many clients.
 const BUSY_TIMEOUT: Duration = Duration::from_secs(2);
-/// Pause between those retries.
+/// The pause between retries when the daemon has too many clients.
 const BUSY_PAUSE: Duration = Duration::from_millis(50);
 
 /// How long to wait for the state of new links to settle.
 const SETTLING_TIMEOUT: Duration = Duration::from_secs(5);
-/// Polling interval during that wait.
+/// The polling interval while waiting for new links to settle.
 const SETTLING_PAUSE: Duration = Duration::from_millis(20);
 
 /// Timeout of a key trial. It takes one heartbeat if all peers have the key, and otherwise 24
 /// heartbeats (at least two seconds) plus the dead time.
 const TRIAL_TIMEOUT: Duration = Duration::from_secs(120);
-/// Polling interval during a trial.
+/// The polling interval during a key trial.
 const TRIAL_PAUSE: Duration = Duration::from_millis(10);
 /// Every node has reported its current state after this many heartbeats, even if one was lost and
 /// one was sent before the change.
@@ -94,7 +94,7 @@ impl Client {
         Client { stream: BufReader::new(stream), path: PathBuf::from("the control socket") }
     }
 
-    /// The connection itself. No reply may be outstanding.
+    /// Returns the underlying stream. No reply may be outstanding.
     pub fn into_stream(self) -> UnixStream {
         self.stream.into_inner()
     }
@@ -117,7 +117,7 @@ impl Client {
         self.restricted_to("desk")
     }
 
-    /// Sends a request and parses the reply, unless it is a refusal.
+    /// Sends a request and parses the reply. A refusal is returned as an error.
     fn report<T: serde::de::DeserializeOwned>(
         &mut self,
         request: &ControlRequest,
@@ -137,7 +137,7 @@ impl Client {
         self.report(&request)
     }
 
-    /// The settings of the web companion.
+    /// Fetches the settings of the web companion.
     ///
     /// # Errors
     /// [`ClientError::Refused`] or [`ClientError::Lost`].
@@ -155,7 +155,7 @@ impl Client {
         Ok(self.into_stream().into())
     }
 
-    /// The settings of the companion `sync`.
+    /// Fetches the settings of the companion `sync`.
     ///
     /// # Errors
     /// [`ClientError::Refused`] or [`ClientError::Lost`].
@@ -163,7 +163,7 @@ impl Client {
         self.report(&ControlRequest::of(Order::Sync))
     }
 
-    /// The settings of the companion `uplink`.
+    /// Fetches the settings of the companion `uplink`.
     ///
     /// # Errors
     /// [`ClientError::Refused`] or [`ClientError::Lost`].
@@ -171,7 +171,7 @@ impl Client {
         self.report(&ControlRequest::of(Order::Uplink))
     }
 
-    /// The settings of the companion `monitor`.
+    /// Fetches the settings of the companion `monitor`.
     ///
     /// # Errors
     /// [`ClientError::Refused`] or [`ClientError::Lost`].
@@ -179,7 +179,8 @@ impl Client {
         self.report(&ControlRequest::of(Order::Monitor))
     }
 
-    /// The next events on a following connection. An empty list is a keep-alive.
+    /// Waits for the next events, after `events` was called with `follow`. An empty list is a
+    /// keep-alive.
     ///
     /// # Errors
     /// [`ClientError::Lost`].
@@ -195,7 +196,7 @@ impl Client {
         }
     }
 
-    /// The checks, and which of them should run now.
+    /// Fetches the checks, and which of them should run now.
     ///
     /// # Errors
     /// [`ClientError::Refused`] or [`ClientError::Lost`].
@@ -203,7 +204,7 @@ impl Client {
         self.report(&ControlRequest::of(Order::Checks))
     }
 
-    /// Shows a problem in the status. Repeat it every second for as long as it lasts.
+    /// Shows a problem in the status. Call this every second for as long as the problem lasts.
     ///
     /// # Errors
     /// The connection is lost.
@@ -229,7 +230,7 @@ impl Client {
         self.report(&ControlRequest::of(Order::AllChecks))
     }
 
-    /// The virtual services and their real servers.
+    /// Fetches the state of the virtual services and their real servers.
     ///
     /// # Errors
     /// [`ClientError::Refused`] or [`ClientError::Lost`].
@@ -262,8 +263,8 @@ impl Client {
         })
     }
 
-    /// Reloads the configuration. `sure`: the caller has verified that the peers accept a key
-    /// change.
+    /// Reloads the configuration. `sure` means that the caller has verified that the peers accept a
+    /// key change.
     ///
     /// # Errors
     /// [`ClientError::Refused`] or [`ClientError::Lost`].
@@ -314,7 +315,7 @@ impl Client {
         self.send_checked(&ControlRequest { key: Some(key), ..ControlRequest::of(Order::TryKey) })
     }
 
-    /// Runs a trial and returns the nodes that accept this key; `None`: it timed out.
+    /// Runs a key trial and returns the nodes that accept `key`, or `None` if the trial times out.
     ///
     /// # Errors
     /// As for [`try_key`](Self::try_key).
@@ -368,7 +369,7 @@ impl Client {
         if answer.ok { Ok(line) } else { Err(ClientError::Refused(answer)) }
     }
 
-    /// The status.
+    /// Fetches the status report.
     ///
     /// # Errors
     /// [`ClientError::Refused`] or [`ClientError::Lost`].
@@ -396,7 +397,7 @@ impl Client {
         }
     }
 
-    /// The heartbeat statistics.
+    /// Fetches the heartbeat statistics.
     ///
     /// # Errors
     /// [`ClientError::Refused`] or [`ClientError::Lost`].

@@ -1,8 +1,8 @@
 //! Start-up, exit and shared helpers of the companion processes.
 //!
 //! The engine starts a companion with a restricted connection to the control socket as its standard
-//! input, and logs what it prints. It starts with the engine's privileges, and gives them up before
-//! it does any work.
+//! input, and logs the companion's output. A companion starts with the engine's privileges, and
+//! drops those that it does not need before doing any work.
 use crate::{Client, ClientError};
 use latido_platform::launcher::{self, ProgramList};
 use latido_platform::role::{self, CompanionRole};
@@ -16,9 +16,9 @@ use std::os::unix::net::UnixStream;
 /// What happens to a companion when its engine exits.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum AfterEngine {
-    /// The kernel kills it, even if it is stopped.
+    /// The kernel kills the companion, even if it is suspended.
     Killed,
-    /// It finishes its work, and exits by itself.
+    /// The companion finishes its work and then exits.
     Finishes,
 }
 
@@ -31,11 +31,12 @@ pub const CHECK_USER: &str = "LATIDO_CHECK_USER";
 /// The privileges that a companion keeps.
 #[derive(Debug)]
 pub enum Privileges {
-    /// Root; programs that it starts as other users may gain privileges.
+    /// The companion stays root. Programs that it starts as other users may gain privileges.
     RootForPrograms,
-    /// Root; programs that it starts cannot gain privileges.
+    /// The companion stays root. Programs that it starts cannot gain privileges.
     Root,
-    /// Those of a role, and a launcher for its programs if it has any.
+    /// The companion keeps only the privileges of this role. If programs are listed, a launcher is
+    /// started for them.
     Role(CompanionRole, Option<ProgramList>),
 }
 
@@ -62,9 +63,9 @@ impl Privileges {
 /// Why a companion exits.
 #[derive(Debug, PartialEq, Eq)]
 pub enum CompanionExit {
-    /// Exit code 0: its connection has ended, or it wants to be restarted.
+    /// Exit code 0: the connection has closed, or the companion needs a restart.
     Ended,
-    /// Exit code 1, after printing this reason. An empty one is not logged.
+    /// Exit code 1, after printing this reason. An empty reason is not logged.
     Failed(String),
 }
 
@@ -76,7 +77,7 @@ impl From<ClientError> for CompanionExit {
 }
 
 /// Runs this process as the companion `name`: fetches its `settings` from the engine, keeps only
-/// the `privileges` for them, then calls `work`. Returns the exit code.
+/// the `privileges` that those settings require, then calls `work`. Returns the exit code.
 pub fn main<S>(
     name: &CStr,
     after_engine: AfterEngine,
@@ -153,8 +154,9 @@ pub fn keep_alive() {
     let _ = io::stdout().write_all(b"\n").and_then(|()| io::stdout().flush());
 }
 
-/// The hosts at which another node's companion may be, best first and each once: the source of its
-/// heartbeats, then the configured ones. These may be other nodes, so the caller must authenticate.
+/// Returns the hosts to try for a peer's companion, without duplicates: first the source of the
+/// peer's heartbeats, then the configured hosts. A host may belong to a different node, so the
+/// caller must authenticate the peer.
 pub fn peer_hosts<'a>(heard: Option<&'a str>, named: impl Iterator<Item = &'a str>) -> Vec<String> {
     let mut hosts: Vec<String> = Vec::new();
     for host in heard.into_iter().chain(named) {

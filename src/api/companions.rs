@@ -22,9 +22,9 @@ pub struct SyncSettings {
     pub ok: bool,
     /// The cluster's name.
     pub cluster: String,
-    /// This node.
+    /// This node's name.
     pub node: String,
-    /// All nodes.
+    /// The names of all nodes.
     pub nodes: Vec<String>,
     /// The `[[sync]]` tables.
     pub syncs: Vec<FileSync>,
@@ -52,7 +52,7 @@ impl std::fmt::Debug for SyncSettings {
 pub struct UplinkSettings {
     /// Always true. A failure is sent as a [`ControlReply`](crate::ControlReply) instead.
     pub ok: bool,
-    /// This node.
+    /// This node's name.
     pub node: String,
     /// The uplinks, most preferred first.
     pub uplinks: Vec<Uplink>,
@@ -75,13 +75,13 @@ pub enum SyncRole {
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct SyncReport {
-    /// The group.
+    /// The group's name.
     pub group: String,
     /// This node's role: sends, receives or waits.
     pub role: StateWord<SyncRole>,
     /// The nodes that receive from this one, or the node that sends to it.
     pub peers: Vec<SyncPeerReport>,
-    /// Conflict copies that this node keeps.
+    /// The number of conflict copies on this node.
     pub kept: u64,
     /// Problems that need attention, each with its fix.
     #[serde(skip_serializing_if = "Vec::is_empty")]
@@ -98,7 +98,7 @@ pub struct SyncReport {
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct SyncPeerReport {
-    /// Its name.
+    /// The peer's name.
     pub node: String,
     /// Whether the peer is connected.
     pub connected: bool,
@@ -140,7 +140,7 @@ pub struct UplinksReport {
     /// Problems that need attention, each with its fix.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub troubles: Vec<String>,
-    /// What else decides where packets go: a VPN, another default route, IPv6.
+    /// Notes on anything else that affects routing, such as a VPN, another default route or IPv6.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub notes: Vec<String>,
 }
@@ -160,11 +160,11 @@ pub enum UplinkState {
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct UplinkReport {
-    /// Its name.
+    /// The uplink's name.
     pub name: String,
-    /// Its interface.
+    /// The uplink's network interface.
     pub interface: String,
-    /// Its router.
+    /// The uplink's gateway.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub gateway: Option<String>,
     /// The uplink's state: up, down or unknown.

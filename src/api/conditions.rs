@@ -1,5 +1,5 @@
-//! Conditions: named facts about this node that groups can need, reported by a check, a script,
-//! cron or somebody else's monitoring.
+//! Conditions: named facts about this node that groups can depend on, reported by a check, a
+//! script, cron or an external monitoring system.
 use super::states::StateWord;
 use serde::{Deserialize, Serialize};
 
@@ -18,7 +18,7 @@ pub enum Quality {
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct ConditionReport {
-    /// Its name.
+    /// The condition's name.
     pub name: String,
     /// The condition's state: good, bad or unknown.
     pub state: StateWord<Quality>,
@@ -29,7 +29,8 @@ pub struct ConditionReport {
     pub since_s: u64,
     /// The groups that need the condition.
     pub needed_by: Vec<String>,
-    /// Only for the result of a tracked check: whether a group never runs where it is bad.
+    /// Whether the check is required, so that a group never runs on a node where it fails. `None`
+    /// unless the condition is the result of a tracked check.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub required: Option<bool>,
 }

@@ -60,7 +60,7 @@ pub fn problems(node: &NodeReport, report: &Report) -> Vec<Message> {
     problems
 }
 
-/// A setting with its value here and on `node`.
+/// Describes a setting with its values on this node and on `node`.
 fn describe(it: &DifferenceReport, node: &str) -> Message {
     let value = |value: &Option<String>| match value.as_deref() {
         Some("") => msg!(differs_value_empty),
@@ -74,7 +74,7 @@ fn describe(it: &DifferenceReport, node: &str) -> Message {
     msg!(differs_setting, what, here = value(&it.here), there = value(&it.there), node)
 }
 
-/// Whether one of the two files has the rule `majority`.
+/// Whether this node or `node` is configured with the quorum rule `majority`.
 fn counts_votes(node: &NodeReport, report: &Report) -> bool {
     let theirs = node.differences.iter().find(|it| it.effect == Cost::Rule);
     let theirs = theirs.and_then(|it| it.there.as_deref()).map(StateWord::from);

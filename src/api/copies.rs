@@ -13,7 +13,7 @@ use serde::{Deserialize, Serialize};
 pub struct CopyReport {
     /// The node that has the copy.
     pub node: String,
-    /// complete, altered, damaged, partial, foreign or empty.
+    /// The copy's integrity: complete, altered, damaged, partial, foreign or empty.
     pub state: StateWord<Integrity>,
     /// equal, older, newer, diverged or unrelated, compared with the reporting node's copy.
     pub relation: StateWord<Relation>,
@@ -22,24 +22,24 @@ pub struct CopyReport {
     /// The node whose better copy is the reason for `barred`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub better: Option<String>,
-    /// It was compared with the other copies since its daemon started.
+    /// Whether the copy has been compared with the other copies since its node's daemon started.
     pub sure: bool,
-    /// Another node has, or has had, a whole copy.
+    /// Whether another node has, or once had, a complete copy.
     pub replicated: bool,
     /// Its node gave up the group without transferring all its files.
     pub yields: bool,
-    /// Its node has conflict copies that nobody has reviewed.
+    /// Whether the node has unreviewed conflict copies.
     pub conflicts: bool,
-    /// Its node copies files before a switchover.
+    /// Whether the node is copying files in preparation for a switchover.
     pub copying: bool,
-    /// Counts the switchovers that its node has called off, modulo 256.
+    /// The number of switchovers that the node has cancelled, modulo 256.
     pub refusals: u8,
-    /// Counts how often a person has chosen it, or a copy that it descends from.
+    /// How many times an administrator has chosen this copy or one of its ancestors.
     pub decisions: u16,
 }
 
 impl GroupReport {
-    /// The copy of a node.
+    /// Returns the copy of the group's files on `node`.
     pub fn copy_on(&self, node: &str) -> Option<&CopyReport> {
         self.copies.iter().find(|copy| copy.node == node)
     }
@@ -67,7 +67,7 @@ pub fn correct(report: &mut Report) {
     }
 }
 
-/// The other nodes that may own a group and are not heard.
+/// Returns the silent peers that are allowed to own the group.
 fn away<'a>(group: &GroupReport, report: &'a Report) -> Vec<&'a str> {
     let away = report.nodes.iter().filter(|node| !node.me && !node.is_heard());
     let away = away.map(|node| node.name.as_str());

@@ -1,12 +1,13 @@
-//! Log lines of resources and fence devices that are events, too: `status`, the page and the
-//! history show them.
+//! Log lines of resources and fence devices that are also recorded as events, and so appear in
+//! `status`, the status page and the history.
 use crate::Level;
 use latido_messages::{Message, msg};
 use std::sync::OnceLock;
 
 type EventReceiver = Box<dyn Fn(Level, Option<&str>, Message) + Send + Sync>;
 
-/// The daemon's logger; a command that starts or fences something has none.
+/// The daemon's event logger. Unset in a command-line process that starts a resource or fences a
+/// node.
 static RECEIVER: OnceLock<EventReceiver> = OnceLock::new();
 
 /// Sends this process's events, with their labels, to `receiver` instead of the `log` facade. Only

@@ -1,5 +1,5 @@
-//! The history over the control socket, for `latido events` and the web companion; and the record
-//! of who has given a command.
+//! Access to the event history over the control socket, for `latido events` and the web companion,
+//! and the record of who issued a command.
 use crate::history::Record;
 use serde::{Deserialize, Serialize};
 use std::path::PathBuf;
@@ -20,7 +20,7 @@ pub const UNNAMED: &str = "names";
 pub struct EventsReport {
     /// Always true. A failure is sent as a [`ControlReply`](crate::ControlReply) instead.
     pub ok: bool,
-    /// Oldest first.
+    /// The events, oldest first.
     pub events: Vec<Record>,
     /// Whether more events follow this batch.
     pub more: bool,

@@ -48,7 +48,7 @@ pub struct LastReport {
     pub ago_ms: u64,
     /// The node was confirmed to be off.
     pub confirmed: bool,
-    /// The device that confirmed it, or the error of the last device tried.
+    /// The device that confirmed the power-off, or the error of the last device tried.
     pub text: String,
     /// Why the node could not be powered on again.
     pub stays_off: Option<String>,

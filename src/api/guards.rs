@@ -8,7 +8,7 @@ use latido_messages::{Message, ids, msg};
 use serde::{Deserialize, Serialize};
 use std::fmt;
 
-/// One reference.
+/// The state of one reference host or group of hosts.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct ReferenceReport {
@@ -32,7 +32,7 @@ pub struct ReferenceReport {
 pub struct HeldBack {
     /// The evidence that the node may be alive; `None` if this release does not know the message.
     pub sign: Option<LifeSign>,
-    /// The sentence.
+    /// The reason, as a sentence.
     pub text: String,
 }
 
@@ -108,7 +108,7 @@ fn count_reached(report: &Report) -> usize {
     external_references(report).filter(|one| one.reached == Some(true)).count()
 }
 
-/// How many references this node reaches, if one of them does not answer.
+/// Describes how many references this node reaches; `None` unless at least one is unreachable.
 pub(super) fn reached(report: &Report) -> Option<Message> {
     let (ours, all) = (count_reached(report), external_references(report).count());
     external_references(report)

@@ -13,9 +13,10 @@ use serde::{Deserialize, Serialize};
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct HealthReport {
-    /// serving, starting, failing, down, stopped or unknown. Earlier releases omit it.
+    /// The group's health: serving, starting, failing, down, stopped or unknown. Earlier releases
+    /// omit this field.
     pub state: StateWord<HealthState>,
-    /// Why it is not serving, in one word: docs/health.md.
+    /// Why the group is not serving, as a keyword. See docs/health.md.
     #[serde(skip_serializing_if = "String::is_empty")]
     pub reason: String,
     /// The reason as a phrase, without the group's name: `nginx fails its check on pi`.

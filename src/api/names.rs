@@ -1,4 +1,4 @@
-//! The names of nodes, links and groups, by the core's numbers.
+//! The names of nodes, links and groups, indexed by the core's numeric ids.
 use latido_config::{GroupConfig, ToNodeConfig};
 use latido_core::id::{GroupId, LinkId, NodeId, Term};
 use latido_messages::{Message, msg};
@@ -70,7 +70,7 @@ impl Names {
         self.groups.get(group.index()).map_or("an unknown group", String::as_str)
     }
 
-    /// `term 3/pi`.
+    /// Formats a term, such as `term 3/pi`.
     pub fn term(&self, term: Term) -> String {
         format!("term {}/{}", term.count, self.node(term.node))
     }

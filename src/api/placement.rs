@@ -9,7 +9,7 @@ use serde::{Deserialize, Serialize};
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct NodeRank {
-    /// Its name.
+    /// The node's name.
     pub node: String,
     /// The reasons against running the group there, the heaviest first.
     #[serde(skip_serializing_if = "Vec::is_empty")]

@@ -1,4 +1,4 @@
-//! The control socket's protocol: one JSON object on one line each way.
+//! The control socket's protocol: each request and each reply is one JSON object on one line.
 use super::checks::CheckFinding;
 use super::companions::{SyncReport, UplinksReport};
 use super::watched::WatchesReport;
@@ -23,7 +23,7 @@ pub const TOO_MANY: &str = "too many clients";
 pub struct ControlRequest {
     /// The command to run.
     pub command: Order,
-    /// The groups; empty means all.
+    /// The groups to act on. An empty list means all groups.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub groups: Vec<String>,
     /// For `fence` and `confirm-dead`: the target node.
@@ -50,7 +50,7 @@ pub struct ControlRequest {
     /// its time limit.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub for_ms: Option<u64>,
-    /// For `maintenance`: on all nodes.
+    /// For `maintenance`: apply the command to all nodes.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub everywhere: bool,
     /// For `checked`: the result of a check.
@@ -78,7 +78,7 @@ pub struct ControlRequest {
     /// For `told`: the state of the watched services.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub watches: Option<WatchesReport>,
-    /// The ids and arguments of its texts.
+    /// The message id and arguments of each text in this reply, for translation.
     #[serde(default, skip_serializing_if = "MessageTable::is_empty")]
     pub messages: MessageTable,
 }
@@ -110,11 +110,11 @@ impl ControlRequest {
     }
 }
 
-/// The commands.
+/// A command on the control socket.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Order {
-    /// Report everything.
+    /// Report the full status.
     Status,
     /// Report the heartbeat statistics.
     Advise,
@@ -179,13 +179,14 @@ pub enum Order {
     UseUplink,
     /// Get the settings of the companion `monitor`.
     Monitor,
-    /// The next move of these groups does not wait for their files.
+    /// Make the next move of these groups proceed without waiting for their files to be copied.
     Force,
     /// Cancel the requested move of these groups, if they have not moved yet.
     CallOff,
     /// Report the virtual services and their real servers.
     Balance,
-    /// Send no new connections to the named real server. `sure`: even if it is the last one.
+    /// Send no new connections to the named real server. Draining the last available server
+    /// requires `sure`.
     Drain,
     /// End the drain of the named real server.
     Enable,
@@ -263,7 +264,7 @@ pub struct ControlReply {
     /// The engine is restarting to apply the change.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub restarts: bool,
-    /// The ids and arguments of its texts.
+    /// The message id and arguments of each text in this reply, for translation.
     #[serde(default, skip_serializing_if = "MessageTable::is_empty")]
     pub messages: MessageTable,
 }
@@ -274,27 +275,27 @@ impl ControlReply {
         ControlReply { ok: true, note, ..ControlReply::default() }
     }
 
-    /// Done, or begun, with a note for the user.
+    /// Creates the reply for a command that has completed or begun, with a note for the user.
     pub fn noted(note: &Message) -> ControlReply {
         let mut reply = ControlReply::done(None);
         reply.note = Some(reply.messages.add(note));
         reply
     }
 
-    /// Not done: why, and how to fix it.
+    /// Creates a refusal with its reason and fix.
     pub fn refused(why: Message, fix: Message) -> ControlReply {
         let mut messages = MessageTable::default();
         let reply = ControlReply::no(messages.add(&why), messages.add(&fix));
         ControlReply { messages, ..reply }
     }
 
-    /// Why it was refused and how to fix that, as one message.
+    /// Returns the reason and the fix of a refusal as one message.
     pub fn refusal(&self) -> Message {
         let parts = [&self.why, &self.cure].into_iter().flatten().filter(|it| !it.is_empty());
         Message::join(parts.map(|text| self.messages.get(text)), "; ")
     }
 
-    /// The same as [`refused`](Self::refused), in English only: for programs.
+    /// Like [`refused`](Self::refused), but in English only, for replies that are read by programs.
     pub fn no(why: impl Into<String>, cure: impl Into<String>) -> ControlReply {
         ControlReply {
             ok: false,

@@ -7,7 +7,7 @@ use serde::{Deserialize, Serialize};
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 #[serde(default)]
 pub struct Quorum {
-    /// The rule.
+    /// The quorum rule.
     pub rule: StateWord<Rule>,
     /// Whether two nodes can never own one group at once.
     pub safe: bool,
@@ -22,7 +22,7 @@ pub struct Quorum {
 }
 
 impl Quorum {
-    /// Whether a node without a majority runs nothing.
+    /// Whether the rule is `majority`, under which a node without a majority runs no groups.
     pub fn counts_majority(&self) -> bool {
         self.rule.known() == Some(Rule::Majority)
     }

@@ -25,7 +25,7 @@ pub const SCHEMA: u32 = 1;
 pub struct Report {
     /// Always true. A failure is sent as a [`ControlReply`](crate::ControlReply) instead.
     pub ok: bool,
-    /// [`SCHEMA`].
+    /// The version of the report format: [`SCHEMA`].
     pub schema: u32,
     /// This node's name.
     pub node: String,
@@ -75,7 +75,7 @@ pub struct Report {
     pub links: Vec<LinkReport>,
     /// The reference hosts by which this node tests its connectivity.
     pub references: Vec<ReferenceReport>,
-    /// Every group.
+    /// The state of each group.
     pub groups: Vec<GroupReport>,
     /// The counters since the engine started.
     pub counters: CounterReport,
@@ -114,7 +114,7 @@ pub struct Report {
     pub realtime: Realtime,
     /// The last events, oldest first.
     pub events: Vec<EventReport>,
-    /// The ids and arguments of its texts.
+    /// The message id and arguments of each text in this report, for translation.
     #[serde(skip_serializing_if = "MessageTable::is_empty")]
     pub messages: MessageTable,
 }
@@ -133,17 +133,17 @@ pub struct MaintenanceReport {
 pub struct ConfigReport {
     /// The path of the configuration file or directory.
     pub source: String,
-    /// Digest, hexadecimal.
+    /// The configuration's digest, in hexadecimal.
     pub digest: String,
     /// Whether the configuration is in Heartbeat's format.
     pub heartbeat: bool,
 }
 
-/// One node.
+/// The state of one node.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 #[serde(default)]
 pub struct NodeReport {
-    /// Its name.
+    /// The resource's name.
     pub name: String,
     /// The node's state: unknown, seen, alive, late, dead or left.
     pub state: StateWord<NodeState>,
@@ -151,7 +151,7 @@ pub struct NodeReport {
     pub me: bool,
     /// Whether it is in standby.
     pub standby: bool,
-    /// It is in maintenance.
+    /// Whether the node is in maintenance mode.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub maintenance: bool,
     /// Milliseconds since the node's last fresh frame. `None` for the reporting node, or if no
@@ -217,7 +217,7 @@ pub struct TrialReport {
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 #[serde(default)]
 pub struct PeerLinkReport {
-    /// Its name.
+    /// The resource's name.
     pub name: String,
     /// The link's state: down, one-way or up.
     pub state: StateWord<LinkState>,
@@ -255,7 +255,7 @@ pub struct WhyReport {
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 #[serde(default)]
 pub struct LinkReport {
-    /// Its name.
+    /// The resource's name.
     pub name: String,
     /// Whether the link can carry frames.
     pub up: bool,
@@ -267,17 +267,17 @@ pub struct LinkReport {
     pub modem: Option<LinesReport>,
 }
 
-/// One group.
+/// The state of one group.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 #[serde(default)]
 pub struct GroupReport {
-    /// Its name.
+    /// The resource's name.
     pub name: String,
     /// The node that owns the group.
     pub owner: Option<String>,
     /// Its phase on the owner: stopped, starting, running, stopping, blocked or unknown.
     pub state: StateWord<Phase>,
-    /// Whether its clients are served.
+    /// Whether the group's clients are served.
     #[serde(skip_serializing_if = "HealthReport::is_unsaid")]
     pub health: HealthReport,
     /// The current or most recent term of ownership.
@@ -316,10 +316,11 @@ pub struct GroupReport {
     pub prefer: Vec<String>,
     /// The group's resources.
     pub resources: Vec<ResourceReport>,
-    /// What would make its start fail on this node, while it does not run here.
+    /// Reasons why the group would fail to start on this node. Applies only while it is not running
+    /// here.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub obstacles: Vec<String>,
-    /// With `[[sync]]`: each node's copy of its files.
+    /// With `[[sync]]`: each node's copy of the group's files.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub copies: Vec<super::CopyReport>,
     /// The availability target as a fraction, such as 0.999.
@@ -341,13 +342,14 @@ pub struct TermReport {
     pub node: String,
 }
 
-/// One resource.
+/// The state of one resource.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct ResourceReport {
-    /// Its name.
+    /// The resource's name.
     pub name: String,
-    /// address, service, script, program, ocf, mount, drbd, route, source or ipvs.
+    /// The kind of resource: address, service, script, program, ocf, mount, drbd, route, source or
+    /// ipvs.
     pub kind: StateWord<ResourceKind>,
     /// The resource's state on this node: running, stopped, failed, left-alone, unknown, stray or
     /// unpromoted.
@@ -390,7 +392,7 @@ pub struct CheckReport {
     /// What is checked, such as `smtp 192.168.0.20:25`.
     #[serde(skip_serializing_if = "String::is_empty")]
     pub question: String,
-    /// The last response times in microseconds, oldest first; none for a bad answer.
+    /// The latest response times in microseconds, oldest first; `None` for a failed check.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub times_us: Vec<Option<u32>>,
     /// When the server's certificate expires, in seconds since 1970.

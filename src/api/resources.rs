@@ -1,4 +1,5 @@
-//! Single resources in a report: the state of each on this node, and problems that need attention.
+//! Individual resources in a report: the state of each on this node, and problems that need
+//! attention.
 use super::report::{CheckReport, GroupReport, Report, ResourceReport};
 use super::states::{ResourceKind, ResourceState};
 use crate::span_message;
@@ -38,7 +39,7 @@ pub(super) fn problems(group: &GroupReport, report: &Report) -> Vec<Message> {
     group.resources.iter().filter_map(problem).chain(certificates).collect()
 }
 
-/// The checks of a group whose server's certificate expires soon, each with a warning.
+/// Returns each of the group's checks whose server certificate expires soon, with a warning.
 pub fn expiring_certificates(group: &GroupReport) -> impl Iterator<Item = (&CheckReport, Message)> {
     let now = SystemTime::now().duration_since(SystemTime::UNIX_EPOCH).unwrap_or_default();
     let now = i64::try_from(now.as_secs()).unwrap_or(i64::MAX);

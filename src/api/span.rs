@@ -2,7 +2,7 @@
 use latido_core::time::Duration;
 use latido_messages::{Message, msg};
 
-/// The same as [`span`], as an argument of a message.
+/// Like [`span`], but returns a message for use as an argument of another message.
 pub fn span_message(duration: Duration) -> Message {
     match duration.micros() / 86_400_000_000 {
         0..2 => span(duration).into(),

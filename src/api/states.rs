@@ -22,7 +22,7 @@ pub trait Worded: Copy + PartialEq + 'static {
     /// All variants.
     const ALL: &'static [Self];
 
-    /// Its word.
+    /// Returns the keyword for this value in reports.
     fn word(self) -> &'static str;
 }
 
@@ -32,7 +32,7 @@ pub trait Worded: Copy + PartialEq + 'static {
 /// (`state == NodeState::Alive`).
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum StateWord<T> {
-    /// This state.
+    /// A state that this release knows.
     Known(T),
     /// An unknown word from another release, or an empty string if the state is missing.
     Other(String),
@@ -52,7 +52,7 @@ impl<T: Worded> StateWord<T> {
         self.as_str().is_empty()
     }
 
-    /// The word.
+    /// Returns the state's keyword.
     pub fn as_str(&self) -> &str {
         match self {
             StateWord::Known(state) => state.word(),
@@ -167,7 +167,7 @@ pub enum PowerState {
 /// The mechanism that resets this machine when the engine hangs.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum WatchdogKind {
-    /// Nothing.
+    /// No watchdog.
     None,
     /// A watchdog device.
     Device,
@@ -207,7 +207,7 @@ pub enum ResourceKind {
 /// The state of a resource on the reporting node.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum ResourceState {
-    /// It runs.
+    /// The resource is running.
     Running,
     /// It is stopped, as intended.
     Stopped,

@@ -8,7 +8,7 @@ use serde::{Deserialize, Serialize};
 #[serde(default)]
 #[non_exhaustive]
 pub struct VolumeReport {
-    /// Its name.
+    /// The volume's name.
     pub name: String,
     /// The state of its copies.
     pub state: VolumeState,

@@ -13,7 +13,7 @@ use serde::{Deserialize, Serialize};
 pub struct WatchdogReport {
     /// The kind in use: none, device, software, manager or reboot (ordered by trust).
     pub kind: StateWord<WatchdogKind>,
-    /// The device.
+    /// The watchdog device.
     pub device: Option<String>,
     /// The identity that the device reports.
     pub identity: Option<String>,
@@ -41,7 +41,7 @@ pub struct WatchdogReport {
 }
 
 impl WatchdogReport {
-    /// The current state.
+    /// Creates a report from the watchdog's current status.
     pub fn of(status: &WatchdogStatus) -> WatchdogReport {
         let fact = status.fact();
         let errno = status.errno();

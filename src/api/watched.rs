@@ -27,11 +27,11 @@ const ANSWER_MAX: u64 = 16 << 20;
 pub struct MonitorSettings {
     /// Always true. A failure is sent as a [`ControlReply`](crate::ControlReply) instead.
     pub ok: bool,
-    /// This node.
+    /// This node's name.
     pub node: String,
-    /// All nodes.
+    /// The names of all nodes.
     pub nodes: Vec<String>,
-    /// All groups.
+    /// The names of all groups.
     pub groups: Vec<String>,
     /// `[monitor]` and each `[[watch]]`, in `latido.toml` syntax.
     pub plan: String,
@@ -96,15 +96,15 @@ pub struct Overview {
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct WatchReport {
-    /// Its name.
+    /// The component's name.
     pub name: String,
     /// All its hosts.
     pub hosts: Vec<String>,
     /// Hosts that are excluded from checks.
     pub disabled_hosts: Vec<String>,
-    /// Who disabled the service, and why.
+    /// Who disabled the watch, and why.
     pub disabled: Option<String>,
-    /// Its services.
+    /// The watch's services.
     pub services: Vec<WatchedService>,
 }
 
@@ -121,11 +121,11 @@ pub enum ServiceHealth {
     Unknown,
 }
 
-/// One service.
+/// The state of one watched service.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct WatchedService {
-    /// Its name.
+    /// The component's name.
     pub name: String,
     /// The description from the configuration.
     pub description: String,
@@ -139,7 +139,7 @@ pub struct WatchedService {
     pub last: Option<u64>,
     /// Seconds until the next check.
     pub next_in_s: Option<u64>,
-    /// When it started failing.
+    /// When the service started failing.
     pub failing_since: Option<u64>,
     /// Who disabled the service, and why.
     pub disabled: Option<String>,
@@ -147,13 +147,13 @@ pub struct WatchedService {
     pub acknowledged: Option<String>,
     /// Alerts are suppressed because a dependency is failing.
     pub dependency_fails: bool,
-    /// The node responsible for its alerts.
+    /// The node responsible for the service's alerts.
     pub node: Option<String>,
     /// The last 30 response times in microseconds, oldest first; `None` for a failed check. With
     /// several hosts, the slowest counts.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub times_us: Vec<Option<u32>>,
-    /// When the first of its hosts' certificates expires, in seconds since 1970.
+    /// The earliest expiry of the hosts' certificates, in seconds since 1970.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub certificate_expires: Option<i64>,
 }
@@ -162,11 +162,11 @@ pub struct WatchedService {
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct CrossView {
-    /// Its name.
+    /// The component's name.
     pub name: String,
-    /// Its description.
+    /// The service's description.
     pub description: String,
-    /// Its components.
+    /// The service's components.
     pub services: Vec<CrossRow>,
 }
 
@@ -174,9 +174,9 @@ pub struct CrossView {
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct CrossRow {
-    /// Its name.
+    /// The component's name.
     pub name: String,
-    /// Its URL.
+    /// The component's URL.
     pub url: Option<String>,
     /// The items that are failing.
     pub failed: Vec<String>,
@@ -190,9 +190,9 @@ pub struct CrossRow {
 pub struct PastAlert {
     /// The alert type in mon's terms: alert, upalert, startupalert, trapalert …
     pub kind: String,
-    /// The watch.
+    /// The watch's name.
     pub watch: String,
-    /// The service.
+    /// The service's name.
     pub service: String,
     /// When the alert was sent, in seconds since 1970.
     pub time: u64,

@@ -1,5 +1,5 @@
-//! The settings that the web companion needs and may not read itself: it is unprivileged, and faces
-//! the network.
+//! The settings that the web companion needs but cannot read itself, because it is network-facing
+//! and runs unprivileged.
 use latido_config::WebConfig;
 use latido_messages::{Message, MessageTable};
 use serde::{Deserialize, Serialize};
@@ -14,7 +14,7 @@ pub struct DeskReport {
     pub ok: bool,
     /// The cluster's name.
     pub cluster: String,
-    /// This node.
+    /// This node's name.
     pub node: String,
     /// All nodes, in their order of precedence for sending notifications.
     pub nodes: Vec<String>,
@@ -35,7 +35,7 @@ pub struct DeskReport {
     pub troubles: Vec<String>,
     /// Why the page's certificate or its key could not be read.
     pub certificate_error: Option<Message>,
-    /// The ids and arguments of its texts.
+    /// The message id and arguments of each text in this report, for translation.
     pub messages: MessageTable,
 }
 

@@ -18,7 +18,7 @@ pub const SOCKET: &str = "witness.sock";
 pub const STATUS: &str = "status";
 /// The request to reload the configuration; the reply is a [`WitnessReloaded`].
 pub const RELOAD: &str = "reload";
-/// The metrics companion's sign of life; the reply lists its addresses.
+/// The metrics companion's keep-alive request. The reply lists the addresses to listen on.
 pub const PING: &str = "ping";
 
 /// The etcd companion's question whether the witness is stopping; the reply is a [`HandOver`] or
@@ -52,13 +52,14 @@ pub struct SeatOrders<Settings> {
 /// The output of `latido witness status --json`.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct WitnessReport {
-    /// Changes only when the meaning of a field does.
+    /// The version of the report format. It changes only when the meaning of a field changes.
     pub schema: u32,
     /// The witness's name.
     pub name: String,
-    /// It answers nodes: it holds its seat, or needs none.
+    /// Whether the witness answers nodes, which it does if it holds its seat in etcd or uses no
+    /// seat.
     pub active: bool,
-    /// Its seat in etcd.
+    /// The state of the witness's seat in etcd.
     pub seat: Option<SeatReport>,
     /// Why the last reload was refused.
     pub reload_error: Option<String>,
@@ -66,7 +67,8 @@ pub struct WitnessReport {
     pub metrics_error: Option<String>,
     /// The links that are not open.
     pub links_down: Vec<String>,
-    /// The number of clusters whose authentic frames arrive, also at a standby.
+    /// The number of clusters from which authenticated frames arrive. A standby candidate counts
+    /// them too.
     pub clusters_heard: usize,
     /// Frames received since the start.
     pub received: u64,
@@ -80,14 +82,14 @@ pub struct WitnessReport {
     pub clusters: Vec<SiteReport>,
 }
 
-/// A candidate's view of its seat.
+/// A candidate's view of the seat in etcd, whose holder is the active witness.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct SeatReport {
     /// The seat's name.
     pub name: String,
-    /// This candidate has taken it.
+    /// Whether this candidate holds the seat.
     pub held: bool,
-    /// The host name of the candidate that last wrote it.
+    /// The host name of the candidate that last wrote the seat's entry in etcd.
     pub holder: Option<String>,
     /// Why etcd cannot be used.
     pub error: Option<String>,
@@ -95,33 +97,33 @@ pub struct SeatReport {
     pub settings_error: Option<String>,
 }
 
-/// One cluster of a witness.
+/// The state of one cluster that a witness serves.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct SiteReport {
     /// The cluster's name.
     pub name: String,
-    /// Its worst problem.
+    /// The cluster's state, determined by its most severe problem.
     pub state: SiteState,
-    /// What is wrong with its key file.
+    /// The error in the cluster's key file.
     pub error: Option<String>,
     /// The witness has the cluster's own key, not a vote-only one.
     pub full_key: bool,
-    /// Its nodes.
+    /// The cluster's nodes.
     pub nodes: Vec<SiteNodeReport>,
-    /// Its groups.
+    /// The witness's vote for each of the cluster's groups.
     pub votes: Vec<VoteReport>,
 }
 
 /// A node, as a witness sees it.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct SiteNodeReport {
-    /// Its name, or its number from 1 if the key file does not name it.
+    /// The node's name, or its 1-based number if the key file does not name it.
     pub name: String,
     /// Frames pass in both directions.
     pub heard: bool,
-    /// The age of its last frame; `None`: it has not been heard.
+    /// Seconds since the node's last frame; `None` if no frame has been received.
     pub silent_seconds: Option<u64>,
-    /// The source address of that frame.
+    /// The source address of the node's last frame.
     pub address: Option<String>,
 }
 
@@ -142,24 +144,24 @@ pub struct VoteReport {
 pub enum SiteState {
     /// Two machines use the name of one node, or of this witness.
     Duplicate,
-    /// Its key file cannot be used.
+    /// The cluster's key file cannot be used.
     #[default]
     Refused,
-    /// Frames arrive that its keys do not decrypt.
+    /// Incoming frames cannot be decrypted with the cluster's keys.
     WrongKey,
     /// A node's configuration does not list this witness.
     NotListed,
-    /// A node's frames arrive, but do not acknowledge the answers.
+    /// A node's frames arrive, but do not acknowledge the witness's replies.
     OneWay,
     /// No node is heard.
     Silent,
-    /// No node claims one of its groups.
+    /// At least one group is not claimed by any node.
     NoOwner,
     /// A node is not heard.
     NodeMissing,
-    /// All nodes are heard, but one of them hears no other.
+    /// The witness hears all nodes, but one node hears none of its peers.
     Partitioned,
-    /// It sends too many frames.
+    /// The cluster sends too many frames.
     Flooding,
     /// Its key file has become unusable, so the previously loaded keys are in use.
     StaleKeys,
@@ -167,17 +169,17 @@ pub enum SiteState {
     Starting,
     /// This candidate is not active.
     Standby,
-    /// All nodes are heard, and every group has the vote.
+    /// All nodes are heard, and the vote for every group is held by a node.
     Ok,
 }
 
 impl SiteState {
-    /// Its name in JSON, metrics and tables.
+    /// Returns the state's name in JSON, metrics and tables.
     pub fn word(self) -> String {
         serde_json::to_string(&self).unwrap_or_default().replace('"', "")
     }
 
-    /// Whether it needs attention.
+    /// Whether this state needs attention.
     pub fn is_problem(self) -> bool {
         self < SiteState::Starting
     }
@@ -203,7 +205,7 @@ pub struct SeatUpdate {
     pub released: Option<bool>,
     /// This candidate is about to take the seat from a holder that is still alive.
     pub displaces: bool,
-    /// The state to show.
+    /// The seat's state, for the status report.
     pub report: SeatReport,
 }
 

@@ -28,7 +28,7 @@ static READ: Mutex<BTreeMap<String, CertificateReading>> = Mutex::new(BTreeMap::
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum ServerCertificate {
     NotSeen,
-    /// Its expiry, in seconds since 1970.
+    /// The certificate's expiry, in seconds since 1970.
     #[cfg(feature = "tls")]
     Expires(i64),
     /// Not known: `curl` made the request, so reading the certificate takes another connection.
@@ -42,8 +42,8 @@ struct CertificateReading {
     expires: Option<i64>,
 }
 
-/// The `notAfter` of an X.509 certificate (RFC 5280, section 4.1), in seconds since 1970. `None`:
-/// this is no certificate.
+/// Returns the `notAfter` of an X.509 certificate (RFC 5280, section 4.1) in seconds since 1970, or
+/// `None` if `der` is not a certificate.
 pub fn certificate_expiry(der: &[u8]) -> Option<i64> {
     Some(*validity(der)?.end())
 }
@@ -76,7 +76,7 @@ fn take<'a>(bytes: &mut &'a [u8], tag: u8) -> Option<&'a [u8]> {
     Some(content)
 }
 
-/// `YYMMDDHHMMSSZ` for 1950 to 2049, or `YYYYMMDDHHMMSSZ`.
+/// Parses and consumes a time: `YYMMDDHHMMSSZ` for 1950 to 2049, or `YYYYMMDDHHMMSSZ`.
 fn take_time(bytes: &mut &[u8]) -> Option<i64> {
     let (century, text) = match take(bytes, UTC_TIME) {
         Some(text) => (if *text.first()? < b'5' { b"20" } else { b"19" }, text),

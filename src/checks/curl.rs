@@ -59,7 +59,8 @@ pub(super) fn read_expiry(
     lines.find_map(|line| expire_date(&String::from_utf8_lossy(&line)))
 }
 
-/// `*  expire date: Mar  7 11:00:00 2027 GMT`, or with GnuTLS `… Sun, 07 Mar 2027 11:00:00 GMT`.
+/// Parses curl's line `* expire date: Mar  7 11:00:00 2027 GMT`, or with GnuTLS `… Sun, 07 Mar 2027
+/// 11:00:00 GMT`.
 fn expire_date(line: &str) -> Option<i64> {
     const MONTHS: &str = "Jan Feb Mar Apr May Jun Jul Aug Sep Oct Nov Dec";
     let date = line.strip_prefix('*')?.trim_start().strip_prefix("expire date:")?;

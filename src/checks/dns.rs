@@ -55,7 +55,8 @@ pub fn records(
     Ok(Records { refusal, authoritative, is_empty, is_cut: truncated, addresses, others })
 }
 
-/// Resolves a name; the addresses must include `wanted`, and one that matches `pattern`.
+/// Resolves a name. Unless the response is truncated, it must contain the address `wanted` and an
+/// address that matches `pattern`, if these are given.
 pub(super) fn check(
     (host, port): (&str, u16),
     name: &str,

@@ -1,5 +1,5 @@
-//! Checks of services that send a greeting: it is read in full, a harmless request follows, and the
-//! session is ended as the protocol requires, so that their logs stay clean.
+//! Checks of services that send a greeting. A check reads the whole greeting, sends a harmless
+//! request, and ends the session as the protocol requires, to keep the server's log clean.
 use crate::connect::{self, TimedStream};
 use crate::outcome::{CheckError, CheckLimit, CheckResult, bad, excerpt};
 use latido_config::Protocol;
@@ -196,7 +196,7 @@ mod tests {
         use MockStep::{Pause, Receive, Send, Silence};
         let (answer, _) = run_check(Protocol::Smtp, &[Send("220-mail ESMTP\r\n"), Silence]);
         assert!(matches!(answer, Err(CheckError::Bad(why)) if why.contains("postscreen")));
-        // postconf(5), postscreen_greet_wait.
+        // Pause as postscreen does: see `postscreen_greet_wait` in postconf(5).
         let wait = Pause(Duration::from_secs(6));
         let (first, last) = (Send("220-mail ESMTP\r\n"), Send("220 mail ESMTP\r\n"));
         let mock = Mock::start(&[first, wait, last, Receive, Send("250 mail\r\n"), Receive]);

@@ -18,7 +18,7 @@ use std::io::{self, BufRead, Read, Write};
 const HEAD_MAX: usize = 256;
 /// Maximum number of body bytes searched.
 const PAGE_MAX: u64 = 8 << 20;
-/// The same for a regular expression, which needs them in memory.
+/// Maximum number of body bytes searched with a regular expression, which needs them all in memory.
 const MATCHED_MAX: usize = 1 << 20;
 /// Maximum number of redirects followed.
 const REDIRECTS_MAX: usize = 7;
@@ -251,7 +251,7 @@ fn not_http(text: &str) -> CheckError {
     CheckError::Bad(summary.into())
 }
 
-/// Passes the body to `take` piece by piece, until that returns true.
+/// Passes the body to `take` piece by piece, until `take` returns true.
 fn read_body(
     page: &mut impl BufRead,
     length: BodyLength,

@@ -94,7 +94,7 @@ fn dispatch(
     }
 }
 
-/// As [`ask`], with the response time and the expiry of the server's certificate.
+/// Like [`ask`], but also returns the response time and the expiry of the server's certificate.
 pub fn examine(check: &Check, user: Option<&User>) -> CheckOutcome {
     let limit = CheckLimit::within(check.timeout);
     let mut seen = ServerCertificate::NotSeen;

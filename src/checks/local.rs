@@ -13,7 +13,7 @@ use std::path::Path;
 /// The kernel keeps this many bytes of a process's name.
 const NAME_MAX: usize = 15;
 
-/// Passes if a process has this name, and a command line that `matches`.
+/// Passes if a process has this name and its command line matches the pattern `matches`, if given.
 pub(super) fn process(name: &str, matches: Option<&str>) -> CheckResult {
     let pattern = matches.map(|it| PerlRegex::new(it, "")).transpose();
     let pattern = pattern.map_err(|why| CheckError::NotAsked(why.into()))?;

@@ -27,7 +27,7 @@ impl CheckError {
         self.message()
     }
 
-    /// The reason.
+    /// Returns the error message.
     pub fn message(&self) -> &Message {
         match self {
             CheckError::Bad(text) | CheckError::NotAsked(text) => text,
@@ -80,7 +80,7 @@ pub(super) fn not_run<T>(why: impl Into<Message>) -> Result<T, CheckError> {
     Err(CheckError::NotAsked(why.into()))
 }
 
-/// Compiles the `matches` of a check.
+/// Compiles a check's `matches` pattern.
 pub(super) fn regex(pattern: &str) -> Result<PerlRegex, CheckError> {
     PerlRegex::new(pattern, "")
         .or_else(|why| not_run(msg!(answer_bad_option, key = "matches", why)))

@@ -67,7 +67,8 @@ impl Drop for CheckProcess {
     }
 }
 
-/// Runs a plug-in, as `user` if given. Exit code 0 passes, and 1 (warning) unless `strict`.
+/// Runs a plug-in, as `user` if given. Exit code 0 passes. Exit code 1 (warning) also passes unless
+/// `strict` is set.
 pub(super) fn check(
     command: &[String],
     strict: bool,

@@ -4,15 +4,15 @@ use latido_config::CheckOptions;
 
 /// One request of a check.
 pub(super) struct HttpHop {
-    /// Its host is the server to connect to.
+    /// The URL, whose host is the server to connect to.
     pub(super) url: String,
-    /// Replaces that host in the `Host` header and for TLS.
+    /// Replaces the URL's host in the `Host` header and for TLS.
     pub(super) name: Option<String>,
 }
 
 impl HttpHop {
-    /// The request that follows this one in a check that began with `first`. `None`: `location` is
-    /// not a valid HTTP URL.
+    /// Returns the request that follows a redirect to `location`, or `None` if `location` is not a
+    /// valid HTTP URL. `first` is the check's initial request.
     pub(super) fn redirected(&self, location: &str, first: &HttpHop) -> Option<HttpHop> {
         if location.is_empty() || location.contains(char::is_control) {
             return None;
@@ -38,7 +38,7 @@ impl HttpHop {
         Some(HttpHop { url, name: self.name.clone() })
     }
 
-    /// The request for `url` in a check that began with this one.
+    /// Returns the request for the absolute `url`. `self` must be the check's initial request.
     fn absolute(&self, url: &str) -> Option<HttpHop> {
         let (to, checked) = (HttpTarget::parse(url)?, HttpTarget::parse(&self.url)?);
         if !["http", "https"].contains(&to.scheme) || !CheckOptions::is_host(to.site) {

@@ -8,7 +8,8 @@ use std::io::{Read, Write};
 /// Maximum number of reply bytes searched.
 const REPLY_MAX: usize = 16 << 10;
 
-/// Connects, sends `send`, and reads until the reply or one of its lines `matches`.
+/// Connects, sends `send`, and reads until the reply or one of its lines matches the pattern
+/// `matches`.
 pub(super) fn check(
     host: &str,
     port: u16,

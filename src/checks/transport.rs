@@ -14,7 +14,8 @@ pub struct Dialogue {
 }
 
 impl Dialogue {
-    /// Connects to the first IPv4 address of a host, as mon's monitors do; without one, by IPv6.
+    /// Connects to the host's first IPv4 address, as mon's monitors do. Uses IPv6 if the host has
+    /// no IPv4 address.
     ///
     /// # Errors
     /// The connection fails or times out.
@@ -110,7 +111,7 @@ mod tests {
         states.all(|stat| stat.is_ok_and(|stat| stat.contains(&format!(") {state} "))))
     }
 
-    /// The client is this test again, in a process of its own that can be stopped.
+    /// The test re-runs itself as the client, in a separate process that can be suspended.
     #[test]
     fn a_check_that_is_stopped_and_continued_still_gets_its_answer() {
         const PORT: &str = "LATIDO_TEST_PORT";

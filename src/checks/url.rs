@@ -42,7 +42,7 @@ impl HttpTarget<'_> {
         (!host.is_empty() && !is_irregular).then_some(target)
     }
 
-    /// Its host with this port, as in a URL.
+    /// Formats the URL's host and `port` as `host:port`, with brackets around an IPv6 address.
     pub(super) fn with_port(&self, port: u16) -> String {
         let host = self.host;
         if host.contains(':') { format!("[{host}]:{port}") } else { format!("{host}:{port}") }

@@ -1,5 +1,6 @@
-//! `exec` checks that keep exiting with code 1. That is a warning to Nagios, so they pass; but it
-//! is how most other programs fail, so the status must show it.
+//! Warnings about `exec` checks that keep exiting with code 1. These checks pass, because Nagios
+//! defines code 1 as a warning. Most other programs use it for failure, so the status must show
+//! them.
 use latido_api::Client;
 use latido_config::Check;
 use latido_messages::{Message, ids, msg};
@@ -9,19 +10,19 @@ use std::time::{Duration, Instant};
 
 /// Maximum number of checks listed.
 const LISTED_MAX: usize = 8;
-/// A check that is this much overdue no longer runs on this node.
+/// A check that is overdue by this much is assumed to no longer run on this node.
 const OVERDUE: Duration = Duration::from_secs(2);
 
 struct CheckWarning {
     command: String,
-    /// It has happened at least twice in a row.
+    /// Whether the check has exited with code 1 at least twice in a row.
     lasts: bool,
     expires: Instant,
 }
 
 static WARNINGS: Mutex<Vec<CheckWarning>> = Mutex::new(Vec::new());
 
-/// Whether this is the answer of a program that has passed with exit code 1.
+/// Whether `answer` is the result of a program that passed with exit code 1.
 pub fn is_warning(answer: &Message) -> bool {
     answer.is(ids::answer_warning)
 }
@@ -37,10 +38,10 @@ pub fn note_warning(check: &Check, warns: bool) {
     }
 }
 
-/// Reports this process's lasting warnings to the engine. Call it every second.
+/// Reports this process's repeated warnings to the engine. Call this every second.
 pub fn report_warnings(engine: &Mutex<Client>) {
     for warning in lock(&WARNINGS).iter().filter(|it| it.lasts && it.expires > Instant::now()) {
-        // The caller's next request notices a lost connection.
+        // Ignore a lost connection: the caller's next request detects it.
         let _ = lock(engine).warn(&msg!(problem_check_warning, command = warning.command));
     }
 }

@@ -1,4 +1,4 @@
-//! `latido condition`: reports a fact about this node that groups can need.
+//! `latido condition`: reporting of a fact about this node that groups can depend on.
 use super::DaemonArgs;
 use super::command::{CommandError, conclude};
 use latido_api::{Client, ControlRequest, Order};
@@ -51,7 +51,7 @@ pub(super) fn run(args: &ConditionArgs) -> ExitCode {
     )
 }
 
-/// Whole milliseconds.
+/// Converts to milliseconds, rounding down.
 pub(super) fn millis(span: Duration) -> u64 {
     u64::try_from(span.as_millis()).unwrap_or(u64::MAX)
 }

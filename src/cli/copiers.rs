@@ -21,7 +21,8 @@ fn is_well(copied: &Copied) -> bool {
     !copied.syncs.is_empty() && !copied.diagnostics.iter().any(Diagnostic::is_error)
 }
 
-/// Reports which lines have a Latido equivalent. Exits with 1 on errors, or if none has.
+/// Reports which lines have a Latido equivalent. Exits with 1 on errors, or if no line has an
+/// equivalent.
 pub(super) fn check(files: &[CopierFile], json: bool) -> ExitCode {
     let read: Vec<(&CopierFile, Copied)> =
         files.iter().map(|file| (file, read_copier(file.0, &file.1))).collect();

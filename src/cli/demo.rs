@@ -122,8 +122,8 @@ pub fn run(args: &DemoArgs) -> ExitCode {
     }
 }
 
-/// Errors in the original files, checked in place so that diagnostics show their paths. Permissions
-/// are ignored, because the copy is private.
+/// Returns the errors in the original Heartbeat files, checked in place so that diagnostics show
+/// their paths. Permissions are ignored, because the demo runs a private copy.
 fn faults_of(dir: &Path) -> LabResult<Vec<Diagnostic>> {
     let (mut found, mut configs) = (Vec::new(), Vec::new());
     for dir in heartbeat::directories(dir)? {
@@ -287,7 +287,8 @@ impl LinkName {
     }
 }
 
-/// The paths of the built-in configuration: the LAN, which clients need, and the selected links.
+/// The network paths of the built-in configuration: the LAN, which clients need, and the selected
+/// links.
 fn paths(links: &[LinkName]) -> Vec<picture::DemoPath> {
     let all = [
         (LinkName::Lan, "LAN"),

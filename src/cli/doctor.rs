@@ -58,7 +58,7 @@ pub(super) fn run(args: &DoctorArgs) -> ExitCode {
     let source =
         if file.exists() { ConfigSource::Latido(file) } else { ConfigSource::Heartbeat(heartbeat) };
     let Loaded { config, diagnostics } = match &source {
-        // Its paths refer to the mounted card, not to this machine.
+        // The file's paths refer to the mounted card, not to this machine.
         ConfigSource::Latido(file) if args.root != Path::new("/") => {
             let keys = at(&args.root, Path::new(KEYS_FILE));
             load_for_another(file, Some(&keys).filter(|keys| keys.exists()).map(|keys| &**keys))

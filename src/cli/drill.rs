@@ -97,7 +97,7 @@ const READ_ONLY_STEPS: [DrillStep; 5] = [
     ("watchdog", read_only_steps::watchdog),
     ("fence", read_only_steps::fence),
 ];
-/// These move groups, so they require a healthy pair.
+/// The steps that move groups, and therefore require a healthy pair.
 const DISRUPTIVE_STEPS: [DrillStep; 5] = [
     ("switchover", disruptive_steps::switchover),
     ("engine", disruptive_steps::engine),
@@ -148,7 +148,7 @@ pub(super) fn run(args: &DrillArgs) -> ExitCode {
     drill.conclude(&report.node, &done);
     let mut failed = any_failed(&done);
     if let Ok(bound) = last {
-        // If the watchdog works, this does not return.
+        // If the watchdog works, `wait_for_reset` does not return.
         let mut done = Vec::new();
         drill.note(&mut done, "reset", disruptive_steps::wait_for_reset(&drill, bound));
         drill.conclude(&report.node, &done);

@@ -266,7 +266,8 @@ fn unread(path: &Path, error: &io::Error) -> String {
     format!("{}: {error}{fix}", path.display())
 }
 
-/// Returns whether the replay made the same decisions.
+/// Prints the explanation of a record, and returns whether the replay made the same decisions. With
+/// `--export`, only exports the record.
 fn explain(
     record: &Dump,
     (number, event): (Option<u32>, Option<Instant>),

@@ -143,7 +143,7 @@ fn check(text: &str) -> Result<(), String> {
     }
 }
 
-/// The board of that name, or the detected one.
+/// Returns the profile of the named board, or of the detected board if `name` is `None`.
 pub(super) fn board(name: Option<&str>) -> Result<Profile, String> {
     match name {
         Some(name) => named(name),

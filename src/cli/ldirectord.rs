@@ -6,7 +6,8 @@ use latido_messages::printable;
 use std::path::Path;
 use std::process::ExitCode;
 
-/// Reads an `ldirectord.cf`, and prints its diagnostics to stderr. `None`: it has errors.
+/// Reads an `ldirectord.cf`, and prints its diagnostics to stderr. Returns `None` if the file has
+/// errors.
 pub(super) fn load(path: &Path) -> Option<BalanceConfig> {
     let (config, found) = read_ldirectord_cf(path, system_lookup);
     print_all(&found);
@@ -16,7 +17,7 @@ pub(super) fn load(path: &Path) -> Option<BalanceConfig> {
     config
 }
 
-/// `latido check --ldirectord`: 0, or 1 with errors.
+/// Runs `latido check --ldirectord`. Exits with 1 if the file has errors, and otherwise with 0.
 pub(super) fn check(path: &Path, json: bool) -> ExitCode {
     let (config, found) = read_ldirectord_cf(path, system_lookup);
     let (ok, services) = (config.is_some(), config.unwrap_or_default().services);
@@ -48,7 +49,7 @@ pub(super) fn migrate(path: &Path, group: Option<&str>) -> ExitCode {
     if super::show(&(text + &config.tables())) { ExitCode::SUCCESS } else { ExitCode::FAILURE }
 }
 
-/// For `latido migrate --ha-dir`: says how to convert an ldirectord that still runs as a script.
+/// For `latido migrate --ha-dir`: prints how to convert an ldirectord that still runs as a script.
 pub(super) fn suggest_built_in(config: &NodeConfig) {
     let mut all = config.groups.iter().flat_map(|group| &group.resources);
     if all.any(|it| it.replaces.is_none() && it.name.split("::").next() == Some("ldirectord")) {

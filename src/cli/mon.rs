@@ -76,7 +76,8 @@ pub(super) fn migrate(path: &Path) -> ExitCode {
     if super::show(&text) { ExitCode::SUCCESS } else { ExitCode::FAILURE }
 }
 
-/// The first error in the running daemon's mon files, which it reads only after a reload.
+/// Returns the first error in the running daemon's mon files. The daemon itself reads these files
+/// only after a reload.
 pub(super) fn mistake(runtime: &Path) -> Option<String> {
     let settings = Client::connect(runtime).and_then(|mut it| it.monitor_settings()).ok()?;
     let (plan, found) = complete_plan(&plan_of(&settings.plan).ok()?, &settings.source, None);

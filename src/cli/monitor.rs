@@ -185,7 +185,7 @@ fn narrow(known: &mut Overview, name: &str) -> Result<(), CommandError> {
     if known.watches.is_empty() { Err(CommandError::Failed(none())) } else { Ok(()) }
 }
 
-/// The output, and whether all services are healthy.
+/// Returns the list of services, and whether all of them are healthy.
 fn list(place: &Path, name: Option<&str>, json: bool) -> Result<(String, bool), CommandError> {
     let mut known = overview(place)?;
     name.map_or(Ok(()), |name| narrow(&mut known, name))?;

@@ -89,7 +89,8 @@ fn list(place: &Path) -> Result<String, CommandError> {
     Ok(list + &staleness(place)?)
 }
 
-/// A line of warning if the web companion cannot save its files, from which the lists are read.
+/// Returns a warning that the list may be out of date if the web companion cannot save the files
+/// that it is read from.
 pub(super) fn staleness(place: &Path) -> Result<String, CommandError> {
     let dir = Client::connect(place)?.desk()?.place;
     let is_stuck = rustix::fs::statvfs(&dir).is_ok_and(|fs| {
@@ -115,7 +116,7 @@ fn acknowledge(place: &Path, subject: &str) -> Result<String, CommandError> {
         return Err(CommandError::Failed(why + &staleness(place)?));
     };
     let subject = found.subject.as_str();
-    // The login user, even after becoming root.
+    // Record the login user, even if they have since become root.
     let me = UnixStream::pair().ok().and_then(|(end, _other)| user::behind(&end));
     let me = me.unwrap_or_else(|| "root".to_owned());
     let text = msg!(notify_acknowledged, by = me, subject);

@@ -1,4 +1,4 @@
-//! The daemon's protection against a keepalived, ucarp or Heartbeat that has one of its addresses.
+//! Protection against a keepalived, ucarp or Heartbeat that manages one of Latido's addresses.
 use latido_api::Client;
 use latido_config::ConfigSource;
 use latido_engine::{Adoption, supervisor};
@@ -9,7 +9,7 @@ use latido_platform::thread;
 use std::path::Path;
 use std::time::Duration;
 
-/// Seconds between two searches while the daemon runs.
+/// Seconds between searches for a conflicting daemon while Latido runs.
 const SEARCH_SECONDS: u32 = 10;
 const STACK: usize = 512 << 10;
 
@@ -19,8 +19,9 @@ fn find(source: &ConfigSource, daemons: Vec<OldDaemon>) -> Option<Message> {
     Some(msg!(old_daemon_problem, problem, fix))
 }
 
-/// Refuses a first start beside such a daemon. One that appears later is shown in the status.
-// Not inlined: its stack would stay in use for as long as the engine runs.
+/// Refuses the engine's first start if a conflicting daemon is found. A conflicting daemon that
+/// appears later is reported in the status.
+// If inlined, this function's stack frame would stay in use for as long as the engine runs.
 #[inline(never)]
 pub(super) fn start(source: &ConfigSource, runtime: &Path) -> Result<(), Message> {
     if !supervisor::is_started_again() && Adoption::offered(runtime).is_none() {
@@ -32,7 +33,7 @@ pub(super) fn start(source: &ConfigSource, runtime: &Path) -> Result<(), Message
     }
     if OldProgram::ALL.into_iter().any(OldProgram::is_installed) {
         let (source, runtime) = (source.clone(), runtime.to_owned());
-        // If threads cannot start, the engine reports that.
+        // Ignore the error: the engine itself reports when threads cannot start.
         let _ = thread::start("old daemons", STACK, move || watch(&source, &runtime));
     }
     Ok(())
@@ -47,7 +48,7 @@ fn watch(source: &ConfigSource, runtime: &Path) {
             continue;
         };
         for _ in 0..SEARCH_SECONDS {
-            // The engine may be ending.
+            // Ignore the error: the engine may be shutting down.
             let _ = Client::connect(runtime).and_then(|mut client| client.warn(&problem));
             std::thread::sleep(Duration::from_secs(1));
         }

@@ -57,7 +57,7 @@ pub(super) struct PairArgs {
     force: bool,
 }
 
-/// An address with an optional prefix length, in its canonical spelling.
+/// Parses an address with an optional prefix length, and returns it in canonical form.
 fn address(text: &str) -> Result<String, String> {
     let (address, prefix) = text.split_at(text.find('/').unwrap_or(text.len()));
     let address = address.parse::<IpAddr>().ok().filter(|address| {

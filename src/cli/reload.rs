@@ -1,4 +1,4 @@
-//! `latido reload`: reloads the configuration and reports the effect on this node's groups.
+//! `latido reload`: a configuration reload, and its effect on this node's groups.
 use super::DaemonArgs;
 use super::command::{CommandError, ENGINE_BACK, POLL_INTERVAL, conclude, timed};
 use crate::cli::durations;

@@ -87,7 +87,7 @@ impl RunArgs {
     }
 }
 
-/// The supervisor.
+/// Runs the supervisor process.
 pub(super) fn run(args: &RunArgs) -> ExitCode {
     // Check this first: even if our own files are invalid, we must not disturb a running daemon.
     if let Some(other) = latido_node::run_dir::occupied(&args.runtime_dir) {
@@ -128,8 +128,8 @@ pub(super) fn run(args: &RunArgs) -> ExitCode {
     ExitCode::from(code)
 }
 
-/// The exit code for errors that no restart would fix. The units set their own, to distinguish a
-/// configuration error from a program failure.
+/// The exit code for errors that no restart would fix. The service units set it with
+/// `LATIDO_CONFIG_CODE`, to distinguish a configuration error from a program failure.
 pub(super) fn refused() -> u8 {
     let asked = std::env::var(CONFIG_CODE).ok().and_then(|code| code.parse().ok());
     asked.filter(|code| *code != 0 && !reboots_on_failure()).unwrap_or(super::FAILED)
@@ -149,7 +149,7 @@ fn show(args: &RunArgs, part: ProcessRole) -> Option<Presence> {
     Presence::show(Tag::of_directory(&args.runtime_dir), part).ok()
 }
 
-/// The engine.
+/// Runs the engine process.
 pub(super) fn engine(args: &RunArgs) -> ExitCode {
     latido_platform::sched::keep_for_myself();
     latido_platform::closer::connect();

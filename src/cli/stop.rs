@@ -175,7 +175,7 @@ fn outcome_of_end(
 fn end_supervisor(pid: u32, process: &OwnedFd, wait: Duration) -> Result<String, CommandError> {
     let started = Instant::now();
     match pidfd_send_signal(process, Signal::TERM) {
-        // It may have exited already.
+        // The supervisor may have exited already.
         Ok(()) | Err(rustix::io::Errno::SRCH) => {}
         Err(error) => {
             let why = format!("cannot stop the supervisor, process {pid}: {error}; run as root");

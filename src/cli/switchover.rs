@@ -52,7 +52,7 @@ fn switch_over(args: &SwitchoverArgs) -> Result<String, CommandError> {
     Ok(if done.is_empty() { "nothing to move".to_owned() } else { done.join("; ") })
 }
 
-/// The groups that leave this node, and those that come here.
+/// Returns the groups to move away from this node, and the groups to move to it.
 fn plan(report: &Report, names: &[String], to: Option<&str>) -> Result<[Vec<String>; 2], String> {
     if let Some(name) = names.iter().find(|name| report.groups.iter().all(|it| it.name != **name)) {
         return Err(format!("unknown group {name}: see `latido status`; a node goes after --to"));
@@ -87,7 +87,7 @@ mod tests {
     use super::*;
     use latido_api::report::NodeReport;
 
-    /// On node `a`: `web` runs here, `mail` on `b`.
+    /// Plans a switchover on node `a`, with `web` running on `a` and `mail` on `b`.
     fn moves(nodes: &[&str], names: &[&str], to: Option<&str>) -> Result<String, String> {
         let owned = |words: &[&str]| words.iter().map(ToString::to_string).collect::<Vec<_>>();
         let group = |(name, owner): (&str, &str)| GroupReport {

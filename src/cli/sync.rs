@@ -152,7 +152,7 @@ impl SyncContext {
         Ok(SyncContext { settings: client.sync_settings()?, report: client.status()? })
     }
 
-    /// The files of one group, or of all that have any.
+    /// Returns the synced files of the named group, or of all groups that sync files.
     fn files(&self, name: Option<&str>) -> Result<Vec<GroupFiles<'_>>, CommandError> {
         let SyncContext { settings, report } = self;
         let copied = |name: &str| settings.syncs.iter().any(|sync| sync.group == name);

@@ -1,4 +1,4 @@
-//! `latido trap send`: reports the state of a service to a watch.
+//! `latido trap send`: reporting of a service's state to a watch.
 use super::DaemonArgs;
 use super::command::{CommandError, conclude_as};
 use latido_api::watched;

@@ -23,7 +23,8 @@ docs/uplink.md explains what is tested, and what is changed on this machine.
 
 Exit codes: 0 success, or an uplink works; 1 refused, or none works; 3 no daemon is running; 4 the
 state is not known yet, or the daemon cannot be queried";
-/// Timeout for a selection to apply; the companion normally sees it within a second.
+/// How long to wait for an uplink selection to take effect. The companion normally sees the
+/// selection within a second.
 const TIMEOUT: Duration = Duration::from_secs(10);
 /// Interval between status polls.
 const POLL_INTERVAL: Duration = Duration::from_millis(50);
@@ -103,7 +104,8 @@ fn status(json: bool, place: &DaemonArgs) -> ExitCode {
     })
 }
 
-/// For `latido status`: which uplink is used, and why; nothing without uplinks.
+/// Formats the uplink section of `latido status`: which uplink is used, and why. Empty if there are
+/// no uplinks.
 pub(super) fn line(report: &Report) -> String {
     let Some(uplinks) = &report.uplinks else { return String::new() };
     format!("\nINTERNET\n{}", summary(uplinks, &report.messages, Language::of_locale()))
@@ -116,7 +118,7 @@ fn seconds(seconds: u64) -> Message {
     }
 }
 
-/// Problems and the summary first, then each uplink.
+/// Formats the report: the problems and the summary first, then each uplink.
 fn screen(report: &UplinksReport) -> String {
     let mut text = String::new();
     for trouble in &report.troubles {

@@ -52,7 +52,7 @@ pub(super) fn add_synonyms(parent: &mut Command) {
     }
 }
 
-/// Moves common options behind the last subcommand, where they are defined.
+/// Moves common options to after the last subcommand, which defines them.
 pub(super) fn reorder(root: &Command, words: Vec<OsString>) -> Vec<OsString> {
     let mut words = words.into_iter();
     let (mut command, mut path, mut rest) = (root, Vec::from_iter(words.next()), Vec::new());

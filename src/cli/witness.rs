@@ -137,7 +137,8 @@ pub(super) fn run(args: &WitnessArgs) -> ExitCode {
     }
 }
 
-/// Runs a command that talks to the running witness, and returns whether it succeeded.
+/// Connects to the running witness, calls `run`, and converts the result to an exit code. `run`
+/// returns whether the command succeeded.
 fn with_witness(place: &DaemonArgs, run: &dyn Fn(&UnixStream) -> io::Result<bool>) -> ExitCode {
     let path = place.runtime_dir.join(SOCKET);
     let error = match UnixStream::connect(&path).and_then(|witness| run(&witness)) {
@@ -161,7 +162,7 @@ fn reload(witness: &UnixStream) -> io::Result<bool> {
     Ok(super::show(&(status::printable(&summary) + "\n")) && errors.is_empty())
 }
 
-/// The error for a table that this build of the program lacks.
+/// Returns an error message if `config` has a table that needs a feature missing from this build.
 pub(super) fn unsupported(config: &WitnessConfig) -> Option<String> {
     let (table, feature) = if config.etcd.is_some() && !cfg!(feature = "etcd") {
         ("[etcd]", "etcd")

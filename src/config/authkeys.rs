@@ -11,8 +11,8 @@ use std::path::Path;
 const METHODS: [&str; 3] = ["sha1", "md5", "crc"];
 /// The length in bytes below which a secret is considered guessable.
 const SECRET_MIN: usize = 16;
-/// The longest word that is shown, in bytes. If the number or method is omitted, the secret takes
-/// its position; method names (`sha512`) are no longer than this.
+/// The maximum length in bytes of a word that diagnostics show unmasked. Method names (`sha512`)
+/// fit. A longer word may be the secret, on a line that omits the number or method.
 const SHOWN_MAX: usize = 6;
 /// Shown instead of a secret.
 const STARS: &str = "********";
@@ -105,7 +105,7 @@ fn blank_out_long(word: &[u8]) -> Cow<'_, str> {
     if word.len() > SHOWN_MAX { Cow::Borrowed(STARS) } else { String::from_utf8_lossy(word) }
 }
 
-/// Pairs of whitespace and the following word; the last word may be empty.
+/// Splits a line into pairs of whitespace and the following word. The last word may be empty.
 fn words(line: &[u8]) -> impl Iterator<Item = (&[u8], &[u8])> {
     let mut rest = line;
     std::iter::from_fn(move || {

@@ -95,7 +95,7 @@ pub(super) fn explain(text: &str) -> Option<String> {
     })
 }
 
-/// Whether it is a look-alike space or invisible.
+/// Whether `c` is a look-alike space or an invisible character.
 fn unseen(c: char) -> bool {
     hidden(c).is_some()
 }
@@ -240,7 +240,7 @@ impl CharScanner<'_> {
         !joins && (unseen(c) || c == char::REPLACEMENT_CHARACTER)
     }
 
-    /// Whether it is next to whitespace or to either end of the line.
+    /// Whether the character `c` at offset `at` is next to whitespace or to either end of the line.
     fn at_edge(&self, at: usize, c: char) -> bool {
         let blank = |c: Option<char>| c.is_none_or(|c| c.is_whitespace() || unseen(c));
         let after = self.text[at + c.len_utf8()..].chars().next();

@@ -535,7 +535,8 @@ fn check_broadcast(address: &AddressConfig, at: At, report: &mut Diagnostics) {
     report.warning(at, message, cure);
 }
 
-/// A duplicate address is an error; a service in two groups is a warning.
+/// Reports a resource that duplicates one in `seen`. A duplicate address is an error, and a service
+/// in two groups is a warning.
 fn check_unique(
     resource: &RawResource,
     group: usize,

@@ -46,7 +46,7 @@ pub struct CheckOptions {
 }
 
 impl CheckOptions {
-    /// Whether this is a valid `host`: a name or an address, with an optional port.
+    /// Whether `text` is a valid `host`: a name or an address, with an optional port.
     pub fn is_host(text: &str) -> bool {
         let with_port = text.rsplit_once(':').filter(|(_, port)| port.parse::<u16>().is_ok());
         let name = with_port.map_or(text, |(name, _)| name);
@@ -106,11 +106,11 @@ pub enum Question {
         /// The user to run as; `None`: an unprivileged user.
         user: Option<String>,
     },
-    /// A process of this name runs on this machine.
+    /// Passes if a process with this name is running on this machine.
     Process(String),
-    /// This interface is up and has a carrier.
+    /// Passes if this interface is up and has a carrier.
     Interface(String),
-    /// This file is missing, is empty or contains 0.
+    /// Passes if this file is missing, is empty or contains 0.
     File(String),
 }
 

@@ -100,8 +100,8 @@ pub fn describe(resource: &Resource) -> String {
     with_limits(resource, text)
 }
 
-/// Describes a resource for comparison. A replacement is named after its script, because the other
-/// file may still use the script.
+/// Describes a resource for comparison. A built-in resource that replaces a script is named after
+/// that script, because the other file may still use the script.
 fn compared(resource: &Resource) -> String {
     match &resource.replaces {
         Some(script) => {
@@ -280,8 +280,8 @@ fn other_keys(a: &NodeConfig, b: &NodeConfig) -> Vec<Disagreement> {
     found
 }
 
-/// Whether both list the same links in a different order, so that each would attribute the peer's
-/// reports to the wrong link. Links that only one node has are allowed.
+/// Whether `a` and `b` list the same links in a different order, so that each node would attribute
+/// its peer's reports to the wrong link. Links that only one node has are allowed.
 fn another_order(a: &NodeConfig, b: &NodeConfig) -> bool {
     let differ = |mut ours: Vec<String>, mut theirs: Vec<String>| {
         let differ = ours != theirs;

@@ -11,7 +11,7 @@ pub struct Ddns {
     pub provider: DdnsProvider,
     /// The update URL, or a name server with its port.
     pub server: String,
-    /// The names.
+    /// The DNS names to update.
     pub names: Vec<String>,
     /// A user and password, a token, or a TSIG key and its name.
     pub login: Login,

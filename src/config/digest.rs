@@ -46,7 +46,7 @@ pub(super) enum SettingValue<'a> {
     Time(Duration),
     /// `None`: groups do not move to a node that reaches more reference hosts.
     Settle(Option<Duration>),
-    /// One host of each reference must respond.
+    /// The references. Each is reachable if any of its hosts responds.
     References(&'a References),
     Resources(&'a [Resource]),
 }

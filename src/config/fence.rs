@@ -63,7 +63,7 @@ pub enum DeviceKind {
     Agent {
         /// The agent's name or path.
         agent: String,
-        /// Its options.
+        /// The agent's options.
         options: DeviceOptions,
     },
     /// A plug-in of cluster-glue's `stonith`.
@@ -75,7 +75,7 @@ pub enum DeviceKind {
     },
     /// A relay on a pin of this machine.
     Gpio(Relay),
-    /// A relay on the named witness, which has one per node.
+    /// A relay on the named witness. The witness has one relay per node.
     Witness(String),
 }
 
@@ -84,7 +84,8 @@ pub enum DeviceKind {
 pub struct Relay {
     /// The pin that drives the relay.
     pub pin: String,
-    /// Power returns automatically after this time; `None`: it stays off until switched on.
+    /// The time after which power returns automatically. With `None`, power stays off until it is
+    /// switched on.
     pub pulse: Option<Duration>,
     /// The pin that reads active while the node has power.
     pub sense: Option<String>,
@@ -182,8 +183,8 @@ pub struct RawDevice {
     pub device: FenceDevice,
 }
 
-/// The default `stop_failure`: it upholds the rule's guarantee with the means available on this
-/// machine.
+/// The default `stop_failure`, chosen to uphold the guarantee of `rule`. `self_fence` is whether
+/// this machine can reset itself.
 pub fn default_stop_failure(rule: Rule, self_fence: bool) -> StopFailure {
     match rule {
         Rule::AssumeDead => StopFailure::Release,
@@ -227,7 +228,7 @@ impl FenceDevice {
         }
     }
 
-    /// Why its success does not prove that the node is off, if that is the case.
+    /// The reason why success of this device does not prove that the node is off, if there is one.
     pub fn proves_nothing(&self) -> Option<&'static str> {
         self.program().and_then(fence_agents::no_proof).map(|why| why.english())
     }
@@ -238,12 +239,13 @@ impl FenceDevice {
         Some(Message::new(why.id(), why.english(), &[]))
     }
 
-    /// Whether its confirmation permits a takeover. False if it does not switch power.
+    /// Whether a confirmation from this device permits a takeover. False if the device does not
+    /// switch power.
     pub fn counts(&self) -> bool {
         self.program().is_none_or(fence_agents::counts)
     }
 
-    /// Whether only its reset action proves that the node was fenced.
+    /// Whether only the device's reset action proves that the node was fenced.
     pub fn proves_by_reset(&self) -> bool {
         self.program().is_some_and(fence_agents::proves_by_reset)
     }
@@ -253,7 +255,7 @@ impl FenceDevice {
         self.program().is_some_and(|name| !fence_agents::is_known(name))
     }
 
-    /// The longest time until it succeeds or its last attempt fails.
+    /// The maximum total duration of all attempts with this device.
     pub fn longest(&self) -> Duration {
         self.timeout.saturating_mul(self.tries)
     }
@@ -271,8 +273,8 @@ impl NodeConfig {
         self.rule == Rule::Majority && self.devices_of(node).any(proves)
     }
 
-    /// Whether `group` starts only once the other fenceable nodes are stopped or off. Its resources
-    /// may keep running there if the daemon is killed or hangs.
+    /// Whether `group` starts only once the other fenceable nodes are stopped or off. This is
+    /// needed if the group's resources may keep running on a node whose daemon is killed or hangs.
     pub fn waits_for_power(&self, group: &GroupConfig) -> bool {
         let lasts = group.resources.iter().any(|resource| resource.outlasts_daemon());
         let cycled = (0..self.nodes.len()).any(|node| self.is_cycled(node));

@@ -50,7 +50,8 @@ const PLUGINS: &str = "\
      external/ippower9258 external/libvirt external/nut external/rackpdu external/riloe \
      external/vcenter external/vmware external/xen0 external/xen0-ha";
 
-/// A program's name without its directory or the plug-in that calls it.
+/// Strips the directory or the calling plug-in from a program's name. An `external/` prefix is
+/// kept.
 fn plain(name: &str) -> &str {
     match name.strip_prefix("external/") {
         Some(_) => name,

@@ -11,12 +11,12 @@ use std::path::Path;
 /// The maximum size of a configuration file, in bytes.
 pub const FILE_MAX: u64 = 1 << 17;
 
-/// The message for a file of secrets with unsafe permissions; its mode follows.
+/// The message for a secrets file with unsafe permissions. Callers may append the file's mode.
 pub(super) const NOT_PRIVATE: &str = "other users can read or modify this file";
 
 /// A file's content and its permission bits.
 pub struct Content {
-    /// UTF-8 or a single-byte encoding, with LF line endings.
+    /// The content, in UTF-8 or a single-byte encoding, with LF line endings.
     pub bytes: Vec<u8>,
     pub(super) mode: u32,
     /// Whether the file was converted from UTF-16.

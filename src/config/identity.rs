@@ -1,4 +1,4 @@
-//! Lookup of the configuration's location, and of which of its nodes this machine is.
+//! Lookup of the configuration's location and of the local node.
 use super::{ConfigSource, NodeConfig, files};
 use std::path::{Path, PathBuf};
 
@@ -76,7 +76,8 @@ impl NodeConfig {
         })
     }
 
-    /// As [`NodeConfig::local_node`]; the error is the name and where it comes from.
+    /// Like [`NodeConfig::local_node`], but the error contains only the machine's name and the
+    /// source of that name.
     pub fn find_node(&self, name: Option<&str>) -> Result<usize, String> {
         let (name, from) = match name {
             Some(name) => (name.to_string(), "--node".to_string()),

@@ -48,7 +48,7 @@ pub fn monitor_key(frame_key: &[u8; 32]) -> [u8; 32] {
 }
 
 impl ClusterKeys {
-    /// A companion's keys, derived with one of these functions; the active key comes first.
+    /// Derives a companion's keys with `make`, such as `sync_key`. The active key comes first.
     pub fn derived(&self, make: fn(&[u8; 32]) -> [u8; 32]) -> Vec<(u8, [u8; 32])> {
         let mut keys: Vec<_> = self.keys.iter().map(|(number, key)| (*number, make(key))).collect();
         keys.sort_by_key(|(number, _)| *number != self.active);

@@ -8,10 +8,11 @@ use std::time::Duration;
 /// lifetime, plus the delay until the kernel checks for expiry.
 pub const KERNEL_LIFETIME: Duration = Duration::from_millis(1300);
 
-/// The mechanism that disables a group's addresses when its lease expires, even without the daemon.
+/// The mechanism that disables a group's addresses when the group's lease expires, even without the
+/// daemon.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Silencer {
-    /// The kernel's lease gate, immediately.
+    /// The kernel's lease gate, which acts immediately.
     Gate,
     /// The address lifetime in the kernel, which ends [`KERNEL_LIFETIME`] after the last renewal.
     Lifetime,
@@ -20,9 +21,9 @@ pub enum Silencer {
 /// One part of a duration.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct TimePart {
-    /// Its name.
+    /// The part's name.
     pub name: &'static str,
-    /// Its length.
+    /// The part's duration.
     pub span: Duration,
     /// An explanation of its origin, for display.
     pub source: String,
@@ -138,9 +139,9 @@ impl NodeConfig {
         Endings { stop_source: source, ..ends }
     }
 
-    /// How long a grant of `group` binds a voter: dead, an interval, a round trip (counted as an
-    /// interval) and the time to stop, plus 2/98 of the lease for two clocks that may each drift by
-    /// 1 %.
+    /// How long a grant of `group` binds a voter. This is the sum of `dead`, one interval, a round
+    /// trip (counted as one interval) and the time to stop, plus 2/98 of the lease for two clocks
+    /// that may each drift by 1 %.
     ///
     /// The same as [`latido_core::Config::lease`].
     pub fn lease(&self, group: &GroupConfig, silencer: Silencer) -> Account {

@@ -243,7 +243,7 @@ pub struct Timing {
 pub struct ClusterKeys {
     /// False for Heartbeat's `crc`, which lets anyone forge frames; all status output shows this.
     pub authenticated: bool,
-    /// The active key, used for sending; one of `keys`.
+    /// The number of the active key, which is used for sending. It is listed in `keys`.
     pub active: u8,
     /// The 1 to 16 accepted keys, as (number, derived 256-bit key).
     pub keys: Vec<(u8, [u8; 32])>,
@@ -271,7 +271,7 @@ impl std::fmt::Debug for ClusterKeys {
 pub struct Link {
     /// Display name, unique within the configuration: `eth0 broadcast`, `/dev/ttyUSB0`.
     pub name: String,
-    /// Its type and type-specific settings.
+    /// The link's type and type-specific settings.
     pub medium: Medium,
     /// A direct cable without a switch: loss of carrier means that the peer or the cable failed.
     pub direct: bool,
@@ -362,15 +362,16 @@ pub fn interface_of(medium: &Medium) -> Option<&str> {
 pub struct GroupConfig {
     /// The group's unique name.
     pub name: String,
-    /// Nodes that may own it, in order of preference: indices into [`NodeConfig::nodes`].
+    /// The nodes that may own the group, in order of preference, as indices into
+    /// [`NodeConfig::nodes`].
     pub prefer: Vec<usize>,
-    /// Whether it returns to the preferred node automatically.
+    /// Whether the group returns to the preferred node automatically.
     pub failback: Failback,
     /// The resources, which are started in order and stopped in reverse order.
     pub resources: Vec<Resource>,
-    /// Conditions that its owner must meet, provided that some node meets them.
+    /// Conditions that the group's owner must meet, provided that some node meets them.
     pub needs: Vec<String>,
-    /// Checks that run on every node and decide where it runs.
+    /// Checks that run on every node and determine where the group runs.
     pub tracks: Vec<Track>,
     /// Programs that are called when a node's role changes.
     pub notify: Vec<NotifyProgram>,
@@ -383,7 +384,7 @@ pub struct GroupConfig {
 pub enum Failback {
     /// The group returns once the preferred node has been stable for `failback_delay`.
     Auto,
-    /// It stays where it is until an administrator moves it.
+    /// The group stays on its current node until an administrator moves it.
     Manual,
 }
 
@@ -392,18 +393,18 @@ pub enum Failback {
 pub struct Resource {
     /// Display name: `192.168.0.20/24`, `vsftpd`, `Filesystem::/dev/drbd0::/data`.
     pub name: String,
-    /// Its type and type-specific settings.
+    /// The resource's type and type-specific settings.
     pub kind: ResourceSpec,
     /// Timeout for starting.
     pub start_timeout: Duration,
     /// Timeout for stopping, across all attempts.
     pub stop_timeout: Duration,
-    /// How it is monitored.
+    /// The monitoring and recovery settings.
     pub monitoring: Monitoring,
-    /// Health checks that apply while it is running.
+    /// Health checks that apply while the resource is running.
     pub checks: Vec<Check>,
-    /// The Heartbeat script that it replaces, with arguments. A node that runs that script treats
-    /// it as the same resource.
+    /// The Heartbeat script that this resource replaces, with arguments. A node that still runs the
+    /// script treats both as the same resource.
     pub replaces: Option<String>,
 }
 
@@ -444,7 +445,7 @@ impl Resource {
         }
     }
 
-    /// Its address settings; `None` for other kinds of resources.
+    /// The address settings, or `None` if the resource is not an address.
     pub fn address(&self) -> Option<&AddressConfig> {
         match &self.kind {
             ResourceSpec::Address(address) => Some(address),
@@ -476,8 +477,8 @@ impl Resource {
         !self.is_address() && !self.is_ipvs()
     }
 
-    /// Whether killing its processes stops it completely. A disk stays mounted, and some known
-    /// scripts also have effects that outlast their processes.
+    /// Whether killing the resource's processes stops it completely. False for disks, which stay
+    /// mounted, and for scripts whose effects are known to outlast their processes.
     pub fn ends_by_kill(&self) -> bool {
         match &self.kind {
             ResourceSpec::Service { .. } | ResourceSpec::Run(_) | ResourceSpec::Compose(_) => true,
@@ -494,8 +495,8 @@ impl Resource {
         }
     }
 
-    /// Time allowed for stopping it when the group's lease expires, however long an orderly stop
-    /// would take. `None`: it expires by itself, or may remain.
+    /// The time allowed for stopping the resource when the group's lease expires, however long an
+    /// orderly stop would take. `None` if the resource expires by itself or may stay in place.
     pub fn kill_timeout(&self) -> Option<Duration> {
         let usual = match &self.kind {
             ResourceSpec::Address(_)
@@ -569,11 +570,13 @@ pub struct AddressConfig {
     pub label: Option<String>,
     /// Broadcast address, if not the default.
     pub broadcast: Option<IpAddr>,
-    /// How it is announced to neighbours.
+    /// How the address is announced to neighbours.
     pub announcing: Announcing,
-    /// The MAC address that moves with it; `None`: the interface's own is used.
+    /// The MAC address that moves with the IP address. With `None`, the interface's MAC address is
+    /// used.
     pub virtual_mac: Option<[u8; 6]>,
-    /// It belongs to an uplink; on a node without that uplink, the group runs without it.
+    /// Whether the address belongs to an uplink. On a node without that uplink, the group runs
+    /// without the address.
     pub spare: bool,
 }
 

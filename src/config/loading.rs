@@ -35,7 +35,8 @@ pub fn check_keys(path: &Path) -> Vec<Diagnostic> {
     report.finish()
 }
 
-/// Reads and validates a `latido.toml` for `node` before it and its key file are installed.
+/// Reads and validates a draft `latido.toml` for `node`. Neither the draft nor its key file has to
+/// be installed yet.
 pub fn load_draft(path: &Path, node: &str) -> Loaded {
     load_toml(path, Some(node), KeyRing::Elsewhere)
 }

@@ -16,8 +16,8 @@ pub const KEYS_FILE: &str = "/etc/latido/keys";
 
 /// The text of an equivalent `latido.toml`.
 ///
-/// It names `/etc/latido/keys` as the key file (see [`super::key_file`]): a [`NodeConfig`] holds
-/// the keys, but not the path that they were read from.
+/// The output names `/etc/latido/keys` as the key file (see [`super::key_file`]), because a
+/// [`NodeConfig`] holds the keys but not the path that they were read from.
 pub fn migrate(config: &NodeConfig) -> String {
     migrate_with_keys(config, Path::new(KEYS_FILE))
 }

@@ -15,7 +15,7 @@ pub struct Monitoring {
     pub window: Duration,
     /// The minimum time before the group returns to a node that it left because of this resource.
     pub failure_timeout: Duration,
-    /// What is done when it fails.
+    /// The action when the resource fails.
     pub on_failure: OnFailure,
     /// The action when a resource runs on a node that does not own its group.
     pub stray: Stray,
@@ -26,7 +26,7 @@ pub struct Monitoring {
 /// What is done with a resource that fails.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum OnFailure {
-    /// It is restarted; if that does not help, its group moves.
+    /// The resource is restarted. If that does not help, the group moves to another node.
     Restart,
     /// Its group is reported as failing, without recovery.
     Report,

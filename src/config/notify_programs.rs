@@ -9,15 +9,15 @@ use std::time::Duration;
 pub struct NotifyProgram {
     /// The role that triggers it. `None`: every role, and keepalived's four arguments are appended.
     pub(super) on: Option<GroupRole>,
-    /// Its path and its own arguments.
+    /// The program's path and configured arguments.
     pub command: Vec<String>,
-    /// Its user; `None`: root.
+    /// The user to run as. Defaults to root.
     pub user: Option<String>,
-    /// Its Unix group; `None`: the user's.
+    /// The Unix group to run as. Defaults to the user's group.
     pub group: Option<String>,
-    /// It is killed after this time.
+    /// The time after which the program is killed.
     pub timeout: Duration,
-    /// The nodes that call it; empty: all.
+    /// The nodes that run the program. Empty means all nodes.
     pub(super) nodes: Vec<String>,
     /// Overrides for the arguments that are appended in keepalived's style.
     pub(super) kind: Option<String>,
@@ -28,7 +28,8 @@ pub struct NotifyProgram {
 impl NotifyProgram {
     pub(super) const TIMEOUT: Duration = Duration::from_secs(60);
 
-    /// The command line for a new role in `group`; `None`: it is not called for that role.
+    /// The command line for a change to `role` in `group`, or `None` if the program is not called
+    /// for that role.
     pub fn command_for(&self, group: &str, role: GroupRole) -> Option<Vec<String>> {
         let mut command = self.command.clone();
         if self.on.is_none() {

@@ -31,7 +31,7 @@ impl Transport {
 pub struct ServicePort {
     /// Its protocol.
     pub transport: Transport,
-    /// Its number.
+    /// The port number.
     pub number: u16,
 }
 

@@ -47,7 +47,7 @@ pub struct Raw {
     pub links: Vec<Located<Medium>>,
     /// The source locations of the links that are direct cables.
     pub direct: Vec<At>,
-    /// The source locations of the links that lead to one witness, each with its name.
+    /// The source location of each link that is dedicated to a witness, with the witness's name.
     pub to_witnesses: Vec<(At, Located<String>)>,
     /// Some links were invalid; their errors have been reported.
     pub links_unread: bool,

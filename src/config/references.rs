@@ -1,5 +1,5 @@
-//! References: addresses that show whether a node itself is still connected, and the probe of an
-//! address before it is taken over.
+//! Settings for reference hosts, which show whether this node is still connected, and for probing
+//! an address before a takeover.
 use super::check::resource_name;
 use super::diagnostic::{At, Diagnostics, Located};
 use super::raw::RawGroup;
@@ -43,7 +43,7 @@ impl References {
 /// The references before validation; unset durations have defaults.
 #[derive(Default)]
 pub struct RawReferences {
-    /// Their source location, if they are configured.
+    /// The source location of the references, if any are configured.
     pub at: Option<At>,
     /// The hosts of each reference.
     pub hosts: Vec<Vec<Located<String>>>,
@@ -156,7 +156,8 @@ fn check_hosts(
     }
 }
 
-/// Warns about reference hosts that a link shows to be nodes: they fail together with the node.
+/// Warns about reference hosts that are also peers of a unicast link. Such a host is a cluster
+/// node, so it stops responding when that node fails.
 fn warn_of_nodes(lists: &[Vec<Located<String>>], links: &[Link], report: &mut Diagnostics) {
     for host in lists.iter().flatten() {
         let sends = |link: &&Link| match &link.medium {

@@ -66,7 +66,7 @@ impl NewFile {
     /// Sets the file's permission bits, regardless of the umask.
     ///
     /// # Errors
-    /// Those of `fchmod(2)`; some file systems have no permissions.
+    /// Any error from `fchmod(2)`. Some file systems do not support permissions.
     pub fn set_mode(&self, mode: u32) -> io::Result<()> {
         self.file.set_permissions(fs::Permissions::from_mode(mode))
     }

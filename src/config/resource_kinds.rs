@@ -12,7 +12,7 @@ use std::path::PathBuf;
 pub struct RunSpec {
     /// The program's path and arguments.
     pub command: Vec<String>,
-    /// Its user; `None`: root.
+    /// The user to run as. Defaults to root.
     pub user: Option<String>,
     /// The Unix group to run as. Defaults to the user's group.
     pub group: Option<String>,
@@ -122,7 +122,7 @@ pub struct Route {
     pub src: Option<IpAddr>,
     /// The routing table; `None`: the main one.
     pub table: Option<u32>,
-    /// How it drops packets; `None`: it forwards them.
+    /// How the route drops packets, or `None` if it forwards them.
     #[serde(default)]
     pub drops: Option<DropRoute>,
 }

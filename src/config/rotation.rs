@@ -112,7 +112,8 @@ impl KeyFile {
         self.text.lines().find(|line| number_of(line) == Some(number)).map(str::trim)
     }
 
-    /// The single line of `text` (all or part of a key file) whose key number is new here.
+    /// Finds the single line of `text` (all or part of a key file) whose key number is not yet in
+    /// this file.
     ///
     /// # Errors
     /// There is not exactly one new key, or a number is already used for a different key.
@@ -144,7 +145,7 @@ impl KeyFile {
     /// Adds a key line in memory, without writing the file, and returns the key's number.
     ///
     /// # Errors
-    /// The number is used or too large.
+    /// The key number is already in use or too large.
     pub fn add(&mut self, line: &str) -> Result<u8, String> {
         let last = self.last_number();
         let number = number_of(line).filter(|number| *number <= last);
@@ -162,10 +163,10 @@ impl KeyFile {
         Ok(number)
     }
 
-    /// Makes this the active key.
+    /// Makes key `number` the active key.
     ///
     /// # Errors
-    /// It is not in the file.
+    /// The key is not in the file.
     pub fn choose(&mut self, number: u8) -> Result<(), String> {
         if !self.numbers().contains(&number) {
             return Err(format!(
@@ -207,8 +208,8 @@ impl KeyFile {
         Ok(())
     }
 
-    /// Writes the file atomically, after the daemon's parser has accepted it. It is never readable
-    /// by other users.
+    /// Validates the new text with the daemon's parser, then writes it atomically. The file is
+    /// never readable by other users.
     ///
     /// # Errors
     /// The reason for the failure; the file is unchanged.

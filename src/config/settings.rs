@@ -22,9 +22,9 @@ pub fn core_config(config: &NodeConfig, me: usize) -> Result<latido_core::Config
     settings(config, me, true, Silencer::Gate)
 }
 
-/// The core's settings for this node. `in_force`: every node has confirmed the list of voters.
-/// `silencer`: what disables addresses here. It may differ between nodes, so every claim states the
-/// length of its lease.
+/// Builds the core's settings for this node. `in_force` is whether every node has confirmed the
+/// list of voters. `silencer` is the mechanism that disables addresses on this node. The mechanism
+/// may differ between nodes, so every claim states the length of its lease.
 ///
 /// # Errors
 /// An error that validation should have caught.

@@ -49,10 +49,10 @@ impl<T> StateFile<T> {
         &self.path
     }
 
-    /// The value; `None` if the file is missing.
+    /// Reads the value. Returns `None` if the file is missing.
     ///
     /// # Errors
-    /// It cannot be read, or is damaged ([`ErrorKind::InvalidData`]).
+    /// The file cannot be read or is corrupt ([`ErrorKind::InvalidData`]).
     pub fn read(&self) -> io::Result<Option<T>> {
         let mut bytes = Vec::new();
         match File::open(&self.path) {
@@ -63,7 +63,7 @@ impl<T> StateFile<T> {
         (self.decode)(&bytes).map(Some).ok_or_else(|| io::Error::new(ErrorKind::InvalidData, why))
     }
 
-    /// The value; `None` if the file is missing, unreadable or damaged.
+    /// Reads the value. Returns `None` if the file is missing, unreadable or corrupt.
     pub fn load(&self) -> Option<T> {
         self.read().ok()?
     }
@@ -83,7 +83,7 @@ impl<T> StateFile<T> {
     /// Removes the file, if it exists.
     ///
     /// # Errors
-    /// Those of `unlink(2)`.
+    /// Any error from `unlink(2)` other than a missing file.
     pub fn remove(&self) -> io::Result<()> {
         match fs::remove_file(&self.path) {
             Err(error) if error.kind() != ErrorKind::NotFound => Err(error),
@@ -93,7 +93,7 @@ impl<T> StateFile<T> {
 }
 
 impl<T: Serialize + DeserializeOwned> StateFile<T> {
-    /// A file of JSON.
+    /// A state file in JSON format.
     pub fn json(path: PathBuf, mode: u32, durability: Durability) -> Self {
         let encode = |value: &T| serde_json::to_vec(value).ok();
         StateFile::new(path, mode, durability, encode, |bytes| serde_json::from_slice(bytes).ok())

@@ -14,18 +14,19 @@ pub struct Track {
     pub required: bool,
     /// A failure counts as a pass, and a pass as a failure.
     pub invert: bool,
-    /// The nodes that run it; empty: all.
+    /// The nodes that run the check. Empty means all nodes.
     pub nodes: Vec<String>,
 }
 
-/// A tracked check of one node. It runs once, however many groups track it.
+/// A tracked check on one node. Groups that track the same check share a single instance.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct TrackedCheck {
-    /// The condition that holds its result.
+    /// The name of the condition that holds the check's result.
     pub condition: String,
     /// The check's settings, from the first group that tracks it.
     pub track: Track,
-    /// The index of each group that tracks it, and whether that group requires it.
+    /// The index of each group that tracks the check, and whether that group requires the check to
+    /// pass.
     pub groups: Vec<(usize, bool)>,
 }
 
@@ -75,7 +76,7 @@ impl Track {
 }
 
 impl TrackedCheck {
-    /// Whether any group requires it.
+    /// Whether any group requires this check to pass.
     pub fn is_required(&self) -> bool {
         self.groups.iter().any(|(_, required)| *required)
     }

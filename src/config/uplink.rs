@@ -11,9 +11,9 @@ pub const UPLINK_CONDITION: &str = "uplink";
 /// A connection to the Internet.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Uplink {
-    /// Its name.
+    /// The uplink's name.
     pub name: String,
-    /// Its interface.
+    /// The network interface.
     pub interface: String,
     /// The router; by default that of the interface's default route.
     pub gateway: Option<Ipv4Addr>,

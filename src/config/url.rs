@@ -3,17 +3,17 @@
 /// The components of a URL. Nothing is decoded, and `{placeholders}` are preserved.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct UrlParts<'a> {
-    /// Without `://`.
+    /// The scheme, without `://`.
     pub scheme: &'a str,
-    /// `user:password`.
+    /// The credentials, as `user:password`.
     pub login: Option<&'a str>,
     /// The host, and the port if one is written.
     pub server: &'a str,
-    /// Empty, or beginning with `/`.
+    /// The path, which is empty or starts with `/`.
     pub path: &'a str,
-    /// Without the `?`.
+    /// The query, without the `?`.
     pub query: Option<&'a str>,
-    /// Without the `#`.
+    /// The fragment, without the `#`.
     pub fragment: Option<&'a str>,
 }
 

@@ -18,8 +18,8 @@ pub const FACILITIES: [&str; 20] = [
 
 /// Parses a duration with a unit: `100ms`, `1.5s`, `2m`, `1h`, `500us`.
 ///
-/// A number without a unit means seconds if `bare_seconds`, and is an error otherwise. The error
-/// suggests a fix.
+/// Parses a duration. A number without a unit means seconds if `bare_seconds` is set, and is an
+/// error otherwise. The error suggests a fix.
 pub fn duration(text: &str, bare_seconds: bool) -> Result<Duration, String> {
     const UNITS: &str = "write a number and a unit: `100ms`, `1s`, `1.5s`, `2m` or `1h`";
     let text = text.trim();
@@ -186,7 +186,8 @@ pub fn explain_zeros(text: &str) -> Option<String> {
     ))
 }
 
-/// Whether a string starts like an IPv4 address, with two numbers and dots. No service name does.
+/// Whether `text` starts like an IPv4 address: two numbers, each followed by a dot. Service names
+/// never start this way.
 pub fn looks_numeric(text: &str) -> bool {
     let number = |part: &str| !part.is_empty() && part.bytes().all(|byte| byte.is_ascii_digit());
     let mut parts = text.split('.');

@@ -20,13 +20,14 @@ const TIMEOUT_MAX: Duration = Duration::from_secs(3600);
 pub struct WatchdogConfig {
     /// The device.
     pub device: PathBuf,
-    /// The requested timeout; once the watchdog runs, the timeout that it reports.
+    /// The requested timeout. Once the watchdog is running, this is the timeout that the device
+    /// reports.
     pub timeout: Duration,
     /// How long before the reset the kernel is warned.
     pub pretimeout: Option<Duration>,
     /// The pin that feeds a watchdog chip, used instead of the device.
     pub gpio: Option<String>,
-    /// The pin that enables and disables that chip.
+    /// The pin that enables and disables the watchdog chip.
     pub enable: Option<String>,
 }
 

@@ -1,5 +1,5 @@
-//! `[page]`, `[metrics]`, `[[notify]]` and `[[ddns]]`: the settings of the web companion. Each node
-//! has its own.
+//! `[page]`, `[metrics]`, `[[notify]]` and `[[ddns]]`: the settings of the web companion, which may
+//! differ between nodes.
 use super::ddns::Ddns;
 use super::write::{ToToml, TomlEntries, entry, quoted_keys};
 use serde::{Deserialize, Serialize};
@@ -42,7 +42,7 @@ impl WebConfig {
     }
 }
 
-/// `[page]`.
+/// The settings of the status page (`[page]`).
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Page {
     /// The listening addresses.
@@ -95,7 +95,7 @@ impl Page {
     }
 }
 
-/// `[metrics]`.
+/// The metrics settings (`[metrics]`).
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Metrics {
     /// Listening addresses besides the page's. With neither, metrics are served on loopback.
@@ -174,7 +174,7 @@ pub struct Mail {
 /// A file that the daemon reads for the unprivileged web companion.
 #[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct InlinedFile {
-    /// Its path.
+    /// The file's path.
     pub file: PathBuf,
     /// Its contents, once the daemon has read it.
     #[serde(default)]
@@ -202,7 +202,7 @@ pub enum Security {
 /// A user name and password.
 #[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Login {
-    /// The name.
+    /// The user name.
     pub user: String,
     /// The file that contains the password.
     pub password_file: PathBuf,
@@ -312,7 +312,7 @@ impl Mail {
 }
 
 impl Webhook {
-    /// Whether `headers` has one of this name.
+    /// Whether `headers` contains a header called `name`, ignoring case.
     pub fn has_header(&self, name: &str) -> bool {
         self.headers.iter().any(|(given, _)| given.eq_ignore_ascii_case(name))
     }

@@ -16,22 +16,22 @@ use std::path::{Path, PathBuf};
 /// Maximum number of clusters per witness.
 pub const CLUSTERS_MAX: usize = 10_000;
 
-/// A witness.
+/// The validated configuration of a witness.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct WitnessConfig {
-    /// Its name in the clusters' configurations, in lower case.
+    /// The witness's name in the clusters' configurations, in lower case.
     pub name: String,
     /// The clusters that the witness serves.
     pub clusters: Vec<ServedCluster>,
-    /// Its links.
+    /// The witness's links.
     pub links: Vec<Link>,
-    /// UDP addresses on which it answers each node at the source address of its frames.
+    /// The UDP addresses to listen on. Replies go to the source address of each node's frames.
     pub listen: Vec<SocketAddr>,
     /// A directory with a file `NAME.keys` for each further cluster.
     pub cluster_dir: Option<PathBuf>,
-    /// The clusters in that directory whose files cannot be used.
+    /// The clusters in `cluster_dir` whose key files cannot be used.
     pub refused: Vec<RefusedCluster>,
-    /// TCP addresses on which it serves `/metrics`.
+    /// The TCP addresses on which the witness serves `/metrics`.
     pub metrics: Vec<SocketAddr>,
     /// The etcd seat that this witness must hold in order to vote.
     pub etcd: Option<EtcdConfig>,
@@ -44,9 +44,9 @@ pub struct ServedCluster {
     pub cluster: String,
     /// Its key file.
     pub file: PathBuf,
-    /// Its keys.
+    /// The keys for this cluster.
     pub keys: ClusterKeys,
-    /// The names in its key file.
+    /// The witness, node and group names from the key file.
     pub labels: ClusterLabels,
 }
 
@@ -59,14 +59,14 @@ pub struct RefusedCluster {
     pub why: Diagnostic,
 }
 
-/// `[etcd]`, with the contents of its files.
+/// The `[etcd]` settings, including the contents of the files that they name.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct EtcdConfig {
     /// The seat's name, in lower case.
     pub seat: String,
     /// The members' client URLs, without a path.
     pub endpoints: Vec<String>,
-    /// A user of etcd.
+    /// The credentials for etcd.
     pub login: Option<Login>,
     /// An additional certificate authority.
     pub ca: Option<InlinedFile>,
@@ -168,8 +168,9 @@ impl WitnessConfig {
         config
     }
 
-    /// The clusters whose frames cannot be distinguished from those of an earlier one, as indices
-    /// in descending order, each with a message and a fix. Keys distinguish colliding tags.
+    /// Finds the clusters whose frames cannot be distinguished from those of an earlier cluster.
+    /// Returns their indices in descending order, each with a message and a fix. Colliding tags are
+    /// allowed if the names and keys differ.
     fn ambiguous(&self) -> Vec<(usize, String, &'static str)> {
         let tags = self.clusters.iter().map(|served| tag_of(&served.cluster));
         let mut tags: Vec<(u32, usize)> = tags.zip(0..).collect();

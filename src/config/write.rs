@@ -43,7 +43,7 @@ pub trait ToToml {
 /// Already serialised TOML.
 pub struct RawToml(pub String);
 
-/// A value, or `false` for none.
+/// An optional value that is written as `false` if it is `None`.
 #[derive(PartialEq)]
 pub(super) struct OrFalse<T>(pub(super) Option<T>);
 
@@ -157,12 +157,12 @@ impl TomlEntries {
         self.0.iter().map(|(key, value)| format!("{key} = {value}"))
     }
 
-    /// A line for each entry.
+    /// Formats the entries, one per line.
     pub(super) fn lines(&self) -> String {
         self.assignments().map(|line| line + "\n").collect()
     }
 
-    /// An empty line, a header such as `[[link]]`, and the entries.
+    /// Formats the entries below an empty line and a header such as `[[link]]`.
     pub fn under(&self, header: &str) -> String {
         format!("\n{header}\n{}", self.lines())
     }

@@ -167,7 +167,7 @@ impl Config {
     /// Checks the settings.
     ///
     /// # Errors
-    /// [`ConfigError`] names the first rule that they break.
+    /// [`ConfigError`] names the first rule that the settings violate.
     pub fn new(settings: Settings) -> Result<Config, ConfigError> {
         let known = |node: &NodeId| node.index() < settings.nodes;
         let voters = settings.nodes + settings.witnesses.len();

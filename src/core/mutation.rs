@@ -70,11 +70,12 @@ pub enum Mutation {
     StaysOnOlderFiles,
     /// Rule 16: when two owners meet, the higher term wins even with the worse copy.
     TermBeatsFiles,
-    /// Rule 16: copies are compared by their generations, even if their files have gone.
+    /// Rule 16: copies are compared by their generations, even if their files are missing.
     IgnoresIntegrity,
     /// Rule 16: a partial copy is served while the node with a whole one is unreachable.
     ServesPartOfTheFiles,
-    /// Rule 16: a chain that a reinstalled node began alone counts like the real one.
+    /// Rule 16: a chain of epochs that a reinstalled node started on its own is trusted as much as
+    /// the original chain.
     TrustsNewChains,
     /// Rule 16: the last owner has no priority among equal copies.
     ForgetsLastOwner,
@@ -84,7 +85,8 @@ pub enum Mutation {
     HandsOverUncopied,
     /// Rule 15: a group starts before its tracked checks have a result.
     StartsUnchecked,
-    /// Rule 15: a group without a successor stays where a required check fails.
+    /// Rule 15: a group keeps running on a node where a required check fails, if no other node can
+    /// take over.
     StaysWhereForbidden,
     /// Rule 18: a witness answers until it learns that it has lost its seat.
     OutlivesSeat,

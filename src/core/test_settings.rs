@@ -5,7 +5,8 @@ use crate::time::Duration;
 use crate::wire::NameHash;
 use crate::wire::seal::Keys;
 
-/// One of two nodes with one link and no group: a heartbeat every 10 ms, dead after 100 ms.
+/// The settings of one node of a pair, with one link, no groups, a 10 ms interval and a 100 ms dead
+/// time.
 pub(crate) fn pair(me: NodeId) -> Settings {
     let span = Duration::from_millis;
     Settings {

@@ -31,7 +31,8 @@ pub struct CardContents<'a> {
 /// A description of each completed step.
 pub type CardSteps = Vec<String>;
 
-/// Installs `cargo` on the card whose partitions are mounted at `boot` and `root`. Idempotent.
+/// Installs Latido, as described by `cargo`, on the card whose partitions are mounted at `boot` and
+/// `root`. Idempotent.
 ///
 /// # Errors
 /// Invalid input, detected before anything is written, or a failed write.

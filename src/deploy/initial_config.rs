@@ -66,7 +66,7 @@ pub(crate) struct ConfigTemplate<'a> {
     /// `[[link]]` tables.
     pub(crate) links: &'a str,
     pub(crate) address: &'a str,
-    /// A TOML value.
+    /// The interface, formatted as a TOML value.
     pub(crate) interface: &'a str,
     /// Whether the status page is on, or only shown as a comment.
     pub(crate) page: bool,

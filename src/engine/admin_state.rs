@@ -19,7 +19,7 @@ const FORMAT: &str = "latido wishes 1\n";
 /// The file that holds the state.
 pub(super) struct AdminStopFile {
     file: StateFile<Wishes>,
-    /// Exists while the standby is caused by machine health.
+    /// A marker file that exists while the node is in standby because the machine is unhealthy.
     unfit: PathBuf,
 }
 

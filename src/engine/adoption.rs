@@ -17,12 +17,12 @@ pub const AWAITING_PEER: &str = "awaiting-peer";
 /// The file in the runtime directory with the offer's expiry, the owned groups and the pinned ones.
 const OFFER: &str = "adoption";
 const OFFER_LASTS: Duration = Duration::from_millis(120_000);
-/// Ten years, for `initial_dead`.
+/// An effectively unlimited `initial_dead`: ten years.
 const UNLIMITED: Duration = Duration::from_millis(3650 * 86_400_000);
 const POLL: std::time::Duration = std::time::Duration::from_millis(250);
 const STACK: usize = 256 << 10;
 
-/// The groups that the old daemon has left running, on offer to the next engine.
+/// The groups that the old daemon has left running, offered to the next engine for adoption.
 #[derive(Clone, Copy, Debug, Default, serde::Serialize, serde::Deserialize)]
 pub struct Adoption {
     /// The groups that run on this node.
@@ -32,7 +32,8 @@ pub struct Adoption {
 }
 
 impl Adoption {
-    /// Makes the offer. The old daemon must be unable to act.
+    /// Writes the offer to the runtime directory. The caller must ensure that the old daemon can no
+    /// longer act.
     ///
     /// # Errors
     /// The runtime directory is not writable.
@@ -43,7 +44,7 @@ impl Adoption {
         replace_file(&runtime.join(OFFER), text.as_bytes(), 0o600, Durability::Process)
     }
 
-    /// The open offer, if any.
+    /// Reads the offer. Returns `None` if there is none or it has expired.
     pub fn offered(runtime: &Path) -> Option<Adoption> {
         let text = fs::read_to_string(runtime.join(OFFER)).ok()?;
         let mut words = text.split(' ');
@@ -57,7 +58,8 @@ impl Adoption {
         fs::remove_file(runtime.join(OFFER)).is_ok()
     }
 
-    /// Until when the lease gate must let the groups' traffic pass without the engine's loop.
+    /// Returns the owned groups, and the time until which the lease gate must pass their traffic
+    /// without renewal by the event loop.
     pub(super) fn open_until(self) -> (GroupSet, Instant) {
         (self.owned, clock::now() + OFFER_LASTS)
     }
@@ -77,7 +79,8 @@ impl Adoption {
     }
 }
 
-/// Writes the files that a daemon's first engine continues from, and returns the open offer.
+/// Writes the initial state files for a daemon's first engine, and returns the pending adoption
+/// offer, if any.
 pub(super) fn begin(config: &NodeConfig, runtime: &Path) -> io::Result<Option<Adoption>> {
     let adoption = Adoption::offered(runtime);
     if !crate::supervisor::is_started_again() {

@@ -65,8 +65,8 @@ pub(super) fn refuse_obstacles(
     Ok(())
 }
 
-/// Refuses to go back to the ldirectord script on a director. The script would start before Latido
-/// deletes its own table, and does not repair it.
+/// Refuses a reload that switches an active director back to the ldirectord script. The script
+/// would start before Latido deletes its IPVS table, and would not restore the deleted entries.
 pub(super) fn refuse_script(facts: &Facts, new: &NodeConfig) -> Result<(), ControlReply> {
     let Some(balancer) = &facts.balancer else { return Ok(()) };
     let is_script = |it: &Resource| !it.is_ipvs() && it.name.contains("ldirectord");

@@ -1,7 +1,7 @@
 //! Dispatch of the helper processes that a takeover or a companion starts as `/proc/self/exe`.
 //!
-//! They are recognised before the command line is parsed: some depend on the name by which the
-//! program was called, and a takeover should not wait for the parser to be built.
+//! The helpers are recognised before the command line is parsed: some depend on the name by which
+//! the program was called, and a takeover should not wait for the parser to be built.
 use latido_node::hooks;
 use std::ffi::OsString;
 use std::path::Path;

@@ -30,7 +30,8 @@ const KEEPALIVE_TIMEOUT: Duration = Duration::from_secs(10);
 const PAUSES: Backoff = Backoff::millis(1_000, 60_000);
 const RESTART: RespawnPolicy =
     RespawnPolicy { pause: |step| PAUSES.nth(step), first_step: 0, stable_after: SETTLED };
-/// Memory limit of the web companion in bytes, whatever untrusted clients send.
+/// Memory limit of the web companion, in bytes. Bounds the memory that untrusted clients can make
+/// it use.
 const WEB_BYTES: u64 = 96 << 20;
 /// Resource limit numbers, whose type differs between C libraries.
 #[allow(clippy::unnecessary_cast)]
@@ -47,16 +48,16 @@ const RECONNECT: Duration = Duration::from_millis(50);
 /// How long the socket may be unreachable before that is reported.
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(5);
 
-/// How one kind of companion is started, and which requests it may send. It switches user by itself
-/// ([`latido_api::companion::Privileges`]).
+/// How one kind of companion is started, and which requests it may send. The companion switches
+/// user itself ([`latido_api::companion::Privileges`]).
 struct CompanionSpec {
-    /// Its name in the log, in the list of defects and on the control socket.
+    /// The companion's name in the log, in the list of defects and on the control socket.
     name: &'static str,
     /// The `latido` subcommand that runs the companion.
     command: &'static str,
-    /// Describes what does not work while it is down.
+    /// Describes what does not work while the companion is down.
     missing: fn() -> Message,
-    /// The log level of its output.
+    /// The log level of the companion's output.
     level: Level,
     /// For `limits` and `outlives`, see [`Launch`].
     limits: &'static [(u32, u64)],
@@ -88,7 +89,7 @@ const WEB: CompanionSpec = CompanionSpec {
     command: "desk",
     missing: || msg!(companion_no_desk),
     level: Level::Warn,
-    // No core file: its memory holds secrets.
+    // Disable core dumps, because the companion's memory holds secrets.
     limits: &[(DATA, WEB_BYTES), (CORE, 0)],
     outlives: false,
     // The actions that the status page offers to logged-in users.
@@ -113,7 +114,7 @@ const SYNC: CompanionSpec = CompanionSpec {
     name: "sync",
     command: "sync run",
     missing: || msg!(companion_no_sync),
-    // Its output is routine; problems appear in the status.
+    // This companion prints only routine messages. Problems appear in the status.
     level: Level::Info,
     limits: &[(CORE, 0)],
     outlives: false,
@@ -134,7 +135,7 @@ const MONITOR: CompanionSpec = CompanionSpec {
     missing: || msg!(companion_no_monitor),
     level: Level::Warn,
     limits: &[(CORE, 0)],
-    // It exits by itself when its connection closes, once running alerts have finished.
+    // The monitor exits by itself when its connection closes, once running alerts have finished.
     outlives: true,
     requests: &[
         Order::Status,
@@ -232,18 +233,18 @@ fn users(config: &NodeConfig, node: &str) -> BTreeSet<Option<String>> {
 
 struct Companion {
     spec: &'static CompanionSpec,
-    /// For checks: the user that its programs run as.
+    /// For a checks companion, the user that the check programs run as.
     user: Option<String>,
-    /// The directory that it may write to.
+    /// The directory that the companion may write to.
     state_dir: Option<PathBuf>,
     child: SupervisedChild,
     /// Time of its last keepalive, or of its start.
     last_keepalive: Instant,
-    /// Exits with code 0 since it last ran for [`SETTLED`].
+    /// The number of exits with code 0 since the companion last ran for at least [`SETTLED`].
     clean_exits: u32,
     /// When the control socket became unreachable.
     unreachable_since: Option<Instant>,
-    /// Why it is not running, and the consequences.
+    /// Why the companion is not running, and the consequences.
     defect: Option<Message>,
 }
 
@@ -308,7 +309,7 @@ impl Companion {
         self.fail(&failure.unwrap_or_else(|| msg!(companion_keeps_ending, command)));
     }
 
-    /// Marks it as failed until the next start.
+    /// Marks the companion as failed until its next start.
     fn fail(&mut self, why: &Message) {
         let missing = match &self.user {
             Some(user) => msg!(companion_no_user_checks, user),

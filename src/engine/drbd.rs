@@ -1,4 +1,5 @@
-//! Reporting of the state of DRBD data on this node, as a condition that their groups need.
+//! Reporting of the state of this node's DRBD data, as a condition for the groups that use the
+//! data.
 //!
 //! This favours the node with the newest data, and delays a failback until a resync has finished. A
 //! disconnected DRBD cannot know that its data is stale, but the heartbeats can show it: a node cut
@@ -34,7 +35,7 @@ use std::sync::Arc;
 use std::sync::mpsc::{SyncSender, sync_channel};
 use std::time::{Duration, Instant};
 
-/// Disk requests published by the event loop; `None`: there is no DRBD resource.
+/// Disk requests published by the event loop, or `None` if there is no DRBD resource.
 pub(super) type SharedDisks = Option<Arc<DiskRequests>>;
 
 const STACK: usize = 192 << 10;
@@ -51,7 +52,8 @@ const LIMIT: Duration = Duration::from_secs(20);
 /// If the owner is still heard this long after DRBD disconnected, only the connection has failed.
 const AFTERWARDS: Duration = Duration::from_secs(2);
 
-/// Starts reporting, if the configuration has DRBD resources. `first`: nothing runs here yet.
+/// Starts reporting, if the configuration has DRBD resources. If `first` is set (nothing runs on
+/// this node yet), waits briefly for the initial state.
 ///
 /// # Errors
 /// Cannot start a thread.
@@ -108,11 +110,12 @@ pub(super) fn start(
 /// The known state of a resource.
 #[derive(Debug, Default)]
 struct DrbdFacts {
-    /// The nodes that may use it.
+    /// The nodes that may use the resource.
     nodes: Vec<String>,
     /// It belongs to a volume, whose keeper attaches it and reports why it is not connected.
     is_volume: bool,
-    /// The last reported problem with the local data, if any. `None`: nothing reported yet.
+    /// The last reported problem with the local data, if any. The outer `Option` is `None` until
+    /// the first report.
     flaw: Option<Option<Message>>,
     /// When the last peer disconnected.
     apart: Option<Instant>,
@@ -151,7 +154,7 @@ impl DrbdWatcher {
         }
     }
 
-    /// Reports changes until the program exits.
+    /// Reports state changes until `drbdsetup events2` exits.
     fn follow(&mut self) -> Result<(), String> {
         let mut events = DrbdEvents::open().map_err(|error| format!("drbdsetup: {error}"))?;
         let (mut fresh, mut next_check) = (false, Instant::now());

@@ -106,7 +106,7 @@ pub(super) struct EngineParts {
     pub(super) wires: Wires,
     /// Requests the file copy before a switchover.
     pub(super) copier: std::sync::mpsc::SyncSender<super::file_sync::CopyOrder>,
-    /// Requests about DRBD disks, for their thread.
+    /// Requests about DRBD disks, shared with the DRBD fencing thread.
     pub(super) disks: super::drbd::SharedDisks,
     pub(super) balancer: Option<Arc<latido_resource::balance::Balancer>>,
     pub(super) containers: Arc<crate::containers::ContainerFindings>,

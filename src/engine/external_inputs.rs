@@ -100,7 +100,7 @@ fn start(
     Ok(())
 }
 
-/// Forwards changes. False: the engine has exited.
+/// Forwards changes to the engine. Returns `false` if the engine has exited.
 fn pass_on(
     conditions: &Conditions,
     (needs, tracked): (&[Vec<String>], &[TrackedCheck]),

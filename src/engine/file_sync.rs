@@ -23,13 +23,14 @@ use std::time::{Duration, Instant};
 
 /// Interval between checks for cancellation.
 const POLL_INTERVAL: Duration = Duration::from_millis(20);
-/// A disk that hangs delays the daemon's start, or a group's, by no more than this.
+/// The maximum time by which a hung disk can delay the start of the daemon or of a group.
 const DISK: Duration = Duration::from_secs(2);
 /// Upper limit for a switchover copy that keeps making progress.
 const COPYING: Duration = Duration::from_secs(86_400);
 const STACK: usize = 256 << 10;
 
-/// What the core asks for before a switchover: the group, the next owner, and the job's number.
+/// The core's request to copy files before a switchover: the group, the next owner, and the job's
+/// number.
 pub(super) type CopyOrder = (GroupId, NodeId, JobId);
 
 /// The directory for the `sync` companion's persistent state.
@@ -123,8 +124,8 @@ struct LocalCopy {
 }
 
 impl LocalCopies {
-    /// Reads the records and sends them to the core. `first`: the daemon has just started, so the
-    /// files may have changed.
+    /// Reads the generation records and sends them to the core. `first` means that the daemon has
+    /// just started, so the files may have changed.
     pub(super) fn load(
         (config, me): (&NodeConfig, usize),
         (state_dir, runtime): (&Path, &Path),

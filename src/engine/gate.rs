@@ -98,7 +98,8 @@ impl LeaseGate {
         self.silencer
     }
 
-    /// The renewal deadline for the addresses of a group that may run here up to `until`.
+    /// Returns the renewal deadline for the addresses of a group whose deadline on this node is
+    /// `until`.
     pub(super) fn renewed_until(&self, until: Instant) -> Instant {
         until - self.lifetime
     }
@@ -122,8 +123,8 @@ impl LeaseGate {
         }
     }
 
-    /// A clean shutdown removes the gate. After any other exit it remains for the next engine, and
-    /// closes at its deadline.
+    /// Removes the gate on a clean shutdown. After any other exit, the gate remains for the next
+    /// engine and closes at its deadline.
     pub(super) fn end(self, orderly: bool, logger: &Logger) {
         if let Some(gate) = self.gate.filter(|_| orderly)
             && let Err(error) = gate.remove()

@@ -35,7 +35,8 @@ struct HealthAlarm {
 }
 
 impl HealthAlarm {
-    /// `bad`: the fault, if any; `well`: clearly healthy. In between, nothing changes.
+    /// Updates the alarm with one sample. `bad` is the fault, if any, and `well` means clearly
+    /// healthy. A sample that is neither does not raise or clear the alarm.
     fn update(&mut self, bad: Option<Message>, well: bool, settings: &HealthLimits, now: Instant) {
         let lasted = |since: Instant, span| now.saturating_duration_since(since) >= span;
         if let Some(why) = bad {
@@ -69,7 +70,7 @@ struct HealthAlarms {
 }
 
 impl HealthAlarms {
-    /// The reasons why this machine is unhealthy.
+    /// Updates all alarms with a sample, and returns the reasons why this machine is unhealthy.
     fn update(
         &mut self,
         sample: &HealthSample,

@@ -1,8 +1,8 @@
 //! Monitoring of the interfaces: which links have a carrier, and which groups this node could
 //! serve.
 //!
-//! It runs on a separate thread, because the kernel may be slow to respond. Only changes are sent
-//! to the engine.
+//! Monitoring runs on a separate thread, because the kernel may be slow to respond. Only changes
+//! are sent to the engine.
 use super::home_networks::HomeNetworks;
 use super::observations::{Observations, Observer};
 use latido_config::{AddressConfig, Medium, NodeConfig, ResourceSpec};
@@ -22,7 +22,7 @@ use std::path::Path;
 /// How long to wait before the interfaces are listed again, while something is wrong.
 const AGAIN: Timespec = Timespec { tv_sec: 0, tv_nsec: 200_000_000 };
 
-/// What changed.
+/// A change that another thread reports to the event loop.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum SensorEvent {
     /// Whether a link's interface has a carrier.
@@ -71,7 +71,7 @@ type ServedAddresses = (Vec<(AddressConfig, Option<u32>)>, bool);
 /// A link that is on a network interface.
 struct WatchedLink {
     interface: String,
-    /// It is a direct cable between two machines.
+    /// Whether the link is a direct cable between two machines.
     direct: bool,
     /// The last reported carrier state.
     carrier: bool,
@@ -196,7 +196,7 @@ impl CarrierWatcher {
         unusable.any(|(address, _)| address.interface.is_none())
     }
 
-    /// Lists the interfaces and reports changes. False: the engine has exited.
+    /// Lists the interfaces and reports changes. Returns `false` if the engine has exited.
     fn update(&mut self) -> bool {
         let known = match self.netlink.links() {
             Ok(known) => known,
@@ -242,8 +242,8 @@ impl CarrierWatcher {
                         && known.iter().any(|link| Some(link.index) == *found && link.carrier)
                 }
             };
-            // One uplink is enough, and none is needed if clients arrive elsewhere. Internet access
-            // is a separate condition.
+            // Uplink addresses are optional as long as at least one of the group's addresses is
+            // usable. Internet access is a separate condition.
             let (mut all, mut any) = (true, addresses.is_empty());
             for place in addresses.iter_mut() {
                 let now = reached(place);
@@ -276,8 +276,9 @@ fn interface_towards(
     before: Option<u32>,
 ) -> Option<u32> {
     match netlink.route_to(address.address, None) {
-        // While this machine has the address, its route is local, so the earlier result is used. A
-        // restarted engine has none, and uses the interface that has the address.
+        // While this machine has the address, the route is local, so use the earlier result. A
+        // restarted engine has no earlier result, so fall back to the interface that has the
+        // address.
         Ok(Some(route)) if route.local => before.or_else(|| interface_with(netlink, address)),
         Ok(_) if homes.contains(address.address) => home_card(netlink, address.address),
         Ok(route) => route.map(|route| route.index),

@@ -1,5 +1,5 @@
-//! Key changes, passed from the threads that read files and wait for peers to the event loop, which
-//! does neither.
+//! The channel that passes key changes to the event loop. Other threads read the files and wait for
+//! peers, because the event loop must not block.
 use super::last_good;
 use latido_api::{Client, ControlReply, HEARD};
 use latido_config::{ClusterKeys, NodeConfig};
@@ -63,7 +63,7 @@ impl AsFd for KeyInbox {
 }
 
 impl KeyInbox {
-    /// The next change; `None`: the queue is empty.
+    /// Returns the next key change, or `None` if the queue is empty.
     pub(super) fn take(&self) -> Option<Keys> {
         self.letters.hush();
         self.letters.take()
@@ -84,7 +84,7 @@ impl KeyInbox {
 }
 
 impl KeyHandle {
-    /// Sends keys to the event loop; false: it has exited.
+    /// Sends keys to the event loop. Returns `false` if the loop has exited.
     pub(super) fn put(&self, keys: Keys) -> bool {
         self.letters.put(keys)
     }

@@ -9,7 +9,8 @@ use std::io;
 use std::path::{Path, PathBuf};
 
 const FILE: &str = "last-good.toml";
-/// In the runtime directory: `latido.toml` exactly as it was loaded, for `latido apply`.
+/// The file in the runtime directory that holds `latido.toml` exactly as it was loaded, for `latido
+/// apply`.
 pub const LOADED_FILE: &str = "loaded.toml";
 /// The prefix of the line that stores the shared digest. The digest cannot be computed from the
 /// copy, which has only this node's values.
@@ -59,7 +60,7 @@ pub(super) fn rename(memory: Option<Vec<u8>>, runtime: &RuntimeDir) -> Option<Ve
     }
 }
 
-/// Saves `config`. Not for the real-time loop.
+/// Saves `config`. Must not be called from the real-time loop.
 pub(super) fn keep(config: &NodeConfig, runtime: &RuntimeDir) -> io::Result<()> {
     let (file, keys) = paths(runtime);
     text_file(keys).write(&latido_config::key_file(&config.keys))?;
@@ -76,7 +77,8 @@ pub(super) fn keep(config: &NodeConfig, runtime: &RuntimeDir) -> io::Result<()> 
     text_file(file).write(&(digest.unwrap_or_default() + &text))
 }
 
-/// Copies the file that has just been found to be the active configuration.
+/// Copies the configuration file to the runtime directory. The caller has just verified that the
+/// file matches the active configuration.
 pub(super) fn keep_file(source: &ConfigSource, runtime_dir: &Path) {
     let copy = runtime_dir.join(LOADED_FILE);
     let write =

@@ -1,8 +1,8 @@
 //! The longest leases, saved on disk: how long a voter must wait after losing its state.
 //!
 //! The runtime directory does not survive a power cut, and configured leases may be shortened, so
-//! only this file shows how long earlier grants may last. Short leases, which every voter waits out
-//! anyway, are not saved.
+//! only this file shows how long earlier grants may last. Short leases are not saved, because every
+//! voter waits at least that long anyway.
 use crate::control::Defects;
 use latido_api::Level;
 use latido_config::{Durability, NodeConfig, Rule, StateFile};
@@ -22,13 +22,13 @@ use std::sync::mpsc::SyncSender;
 /// The contents of the file.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 struct NotedLeases {
-    /// Digest of the configuration that it was written under.
+    /// Digest of the configuration that was active when the file was written.
     digest: u32,
     /// The longest lease of each group, in µs.
     leases: BTreeMap<String, u64>,
 }
 
-/// The file of the longest leases.
+/// The file that stores the longest lease of each group.
 #[derive(Clone, Debug)]
 pub(super) struct LeaseNote {
     file: StateFile<NotedLeases>,
@@ -50,7 +50,7 @@ pub(super) struct LeaseWrite {
 }
 
 impl LeaseWrite {
-    /// The core's current values.
+    /// Creates a write request from the core's current longest leases.
     pub(super) fn of(cluster: &Cluster, number: JobId) -> LeaseWrite {
         let mut leases = [Duration::ZERO; GROUPS_MAX];
         for (lease, group) in leases.iter_mut().zip(GroupId::all()) {
@@ -113,7 +113,7 @@ impl LeaseNote {
     }
 
     /// Passes the saved leases to the core, and saves longer ones before anything is granted.
-    /// `waited`: how long every voter without saved state waits anyway.
+    /// `waited` is the minimum time that every voter without saved state waits.
     ///
     /// # Errors
     /// The file cannot be written. This must be reported, but is not fatal.
@@ -135,7 +135,7 @@ impl LeaseNote {
         self.write()
     }
 
-    /// Adopts the core's values.
+    /// Updates the known leases from a write request.
     fn take(&mut self, order: &LeaseWrite) {
         if order.settled && self.known.digest != self.digest {
             // No group of an earlier configuration remains.

@@ -93,7 +93,7 @@ impl Orphans {
         Ok(Orphans { groups, resources, reports, leftovers })
     }
 
-    /// Tries to stop them in parallel. Returns whether all have stopped.
+    /// Tries to stop the groups in parallel. Returns whether all have stopped.
     fn stop(&mut self) -> bool {
         for (id, group) in &self.groups {
             let name = &group.name;
@@ -129,8 +129,8 @@ fn merged(groups: Vec<GroupConfig>, config: &NodeConfig) -> Vec<GroupConfig> {
     once(groups, ours.cloned().collect())
 }
 
-/// Removes duplicate groups and resources, and those in `seen`. Addresses are equal regardless of
-/// their interface, which their owner corrects.
+/// Merges groups of the same name, and removes resources that are duplicates or in `seen`.
+/// Addresses are compared without their interface, because the owner corrects a wrong interface.
 fn once(groups: Vec<GroupConfig>, mut seen: Vec<Resource>) -> Vec<GroupConfig> {
     let mut left: Vec<GroupConfig> = Vec::new();
     let is_known = |known: &Resource, new: &Resource| match (&known.kind, &new.kind) {
@@ -195,7 +195,7 @@ fn read(place: &Path) -> Vec<GroupConfig> {
     loaded.config.map(|config| config.groups).unwrap_or_default()
 }
 
-/// The first line, which identifies the boot.
+/// Returns the file's first line, which identifies the current boot.
 fn boot() -> String {
     format!("# {:?}\n", BootId::current().ok())
 }

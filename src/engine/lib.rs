@@ -2,9 +2,9 @@
 //!
 //! Internal to `latido`, with no stable interface: depend on `latido` instead.
 //!
-//! It is one thread that never blocks and does not allocate after start-up. Anything that can block
-//! (scripts, opening links, files, clients) runs on other threads, which report through bounded
-//! mailboxes.
+//! The loop is one thread that never blocks and does not allocate after start-up. Anything that can
+//! block (scripts, opening links, files, clients) runs on other threads, which report through
+//! bounded mailboxes.
 mod admin_state;
 mod adoption;
 mod balance;
@@ -95,7 +95,7 @@ pub const EXIT_AGAIN: u8 = supervisor::EXIT_AGAIN;
 /// The options of `latido run`.
 #[derive(Clone, Debug)]
 pub struct EngineOptions {
-    /// The configuration.
+    /// Where to read the configuration from.
     pub source: ConfigSource,
     /// This node's name. Defaults to `uname -n`.
     pub node: Option<String>,
@@ -186,8 +186,9 @@ pub fn run(options: &EngineOptions) -> u8 {
     }
 }
 
-/// Whether a first engine may start without a valid file: the previous daemon used the same file
-/// and was killed. Its resources keep running even if the file is being edited.
+/// Whether a daemon's first engine may start although the configuration file is invalid. This is
+/// allowed if the previous daemon used the same file and was killed, so that its resources keep
+/// running even if the file is being edited.
 fn can_resume(options: &EngineOptions) -> bool {
     let same = last_good::source(&options.runtime_dir).as_ref() == Some(&options.source);
     if same {
@@ -199,8 +200,9 @@ fn can_resume(options: &EngineOptions) -> bool {
     same
 }
 
-/// Reads the file for the first engine. DHCP or a cloud may set the host name late in the boot, so
-/// under a service manager it waits a while for this machine to become one of the nodes.
+/// Reads the configuration file for the first engine. DHCP or a cloud provider may set the host
+/// name late in the boot, so under a service manager this waits a while for the host name to match
+/// a node.
 fn read_first(options: &EngineOptions) -> Option<NodeConfig> {
     const TIMEOUT: std::time::Duration = std::time::Duration::from_secs(10);
     const POLL_INTERVAL: std::time::Duration = std::time::Duration::from_millis(250);
@@ -215,7 +217,7 @@ fn read_first(options: &EngineOptions) -> Option<NodeConfig> {
     if renamed { read_file(options) } else { Some(config) }
 }
 
-/// Reads the configuration file; `None`: it is invalid, and the errors were printed.
+/// Reads the configuration file and prints its diagnostics. Returns `None` if the file is invalid.
 fn read_file(options: &EngineOptions) -> Option<NodeConfig> {
     let loaded = latido_import::load_as(&options.source, options.node.as_deref());
     latido_config::print_all(&loaded.diagnostics);

@@ -42,8 +42,9 @@ impl OwnedResources {
     }
 }
 
-/// Writes the files for the commands and the supervisor, which removes the addresses if the engine
-/// cannot restart and kills services if it hangs. Returns failures as warnings.
+/// Writes the files that commands and the supervisor read. The supervisor uses them to remove the
+/// addresses if the engine cannot restart, and to kill services if the engine hangs. Returns
+/// failures as warnings.
 pub(super) fn note(
     runtime: &RuntimeDir,
     owned: &OwnedResources,

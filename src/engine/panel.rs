@@ -1,6 +1,6 @@
 //! LEDs that show this node's state, and a switchover button.
 //!
-//! They run on a separate thread that uses the control socket, outside the event loop.
+//! The panel runs on a separate thread that uses the control socket, outside the event loop.
 
 use crate::control::Defects;
 use latido_api::report::Report;
@@ -122,7 +122,7 @@ impl Button {
         Button { pin, pushed: true, other: 0, since: now, acted: true }
     }
 
-    /// Whether it has just reached the hold time.
+    /// Samples the button. Returns `true` once per press, when the hold time is reached.
     fn update(&mut self, now: Instant) -> bool {
         let Ok(pushed) = self.pin.is_active() else { return false };
         self.other = if pushed == self.pushed { 0 } else { self.other + 1 };

@@ -35,7 +35,7 @@ pub const RUNTIME_DIR: &str = "LATIDO_RUNTIME_DIR";
 
 /// The exit code by which a program asks not to be restarted.
 const NOT_AGAIN: i32 = 100;
-/// A shorter run counts as an early exit.
+/// A program that exits sooner than this after its start has exited early.
 const QUICK: Duration = Duration::from_secs(30);
 /// A program is not restarted after more consecutive early exits than this.
 const QUICK_MAX: u32 = 10;
@@ -201,9 +201,10 @@ struct ProgramJob {
 enum ProgramState {
     /// Running, or waiting for its next start.
     Supervised,
-    /// It asked not to be restarted.
+    /// The program asked not to be restarted.
     Done,
-    /// It exited too often: the reason, and the state of its file at the time.
+    /// The program exited too often. Contains the reason, and the state of the program's file at
+    /// that time.
     GivenUp(Message, Option<FileState>),
 }
 
@@ -329,7 +330,7 @@ impl ProgramJob {
         Some(msg!(labelled, label = path, text = how))
     }
 
-    /// When it must be checked next, at the latest.
+    /// Returns the deadline for the next check of the program.
     fn due(&self) -> Option<Instant> {
         match &self.state {
             ProgramState::Supervised => {

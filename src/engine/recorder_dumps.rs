@@ -1,5 +1,4 @@
-//! Dumps of the flight recorder's tape to a file after an event that will need explaining: `latido
-//! explain` reads it.
+//! Flight recorder dumps, written to a file after significant events and read by `latido explain`.
 //!
 //! Related events share one file. It is written shortly after the first event, to include the
 //! aftermath, and rewritten when more events follow.
@@ -44,13 +43,13 @@ pub(super) struct DumpSender {
 /// How an event affects flight recorder dumps.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum DumpTrigger {
-    /// It needs an explanation.
+    /// The event triggers a dump.
     Asked,
     /// It needs an explanation, and may recur.
     Repeated,
     /// This machine is about to be reset.
     Last,
-    /// It shows the outcome of an event that is already recorded.
+    /// The event shows the outcome of an earlier event that is already recorded.
     Sequel,
 }
 
@@ -138,7 +137,7 @@ pub(super) fn start(
 #[derive(Default)]
 struct OpenDump {
     path: Option<PathBuf>,
-    /// How often it has been written.
+    /// The number of times that the dump has been written.
     written: usize,
     reasons: Vec<DumpReason>,
 }
@@ -244,7 +243,7 @@ impl DumpWriter {
         let record = Dump::new(head, self.text_len, parts);
         let first = open.reasons.first().map_or(Instant::NEVER, |first| first.at);
         if open.path.is_some() && record.began() > first {
-            // The tape has lost the first event, so keep the file that contains it.
+            // The tape no longer contains the first event, so keep the existing file, which does.
             return Ok(());
         }
         std::fs::DirBuilder::new().recursive(true).mode(0o700).create(&self.dir)?;

@@ -14,7 +14,7 @@ use std::time::{Duration, Instant};
 
 /// Polling interval.
 const PAUSES: Backoff = Backoff::millis(200, 10_000);
-/// Once all nodes are alive, they have reported their stopped groups within this time.
+/// The time allowed for the nodes to report their stopped groups, once all nodes are alive.
 const HEARD: Duration = Duration::from_secs(1);
 
 fn file(place: &Path) -> StateFile<String> {
@@ -25,7 +25,8 @@ fn noted(place: &Path) -> Vec<String> {
     file(place).load().unwrap_or_default().lines().map(str::to_owned).collect()
 }
 
-/// Records that these groups are about to be stopped only because the file lacks them.
+/// Records that these groups are about to be stopped only because they were removed from the
+/// configuration.
 pub(super) fn note(names: &[String], place: &Path) -> io::Result<()> {
     let mut all = noted(place);
     all.extend(names.iter().filter(|name| !noted(place).contains(name)).cloned());
@@ -79,7 +80,8 @@ impl DismissedGroups {
         }
     }
 
-    /// Returns the groups that need no further action.
+    /// Restarts the groups that a reload left stopped. Returns the groups that need no further
+    /// action.
     fn update(&mut self, status: &Report, place: &Path) -> Vec<String> {
         let there = status.nodes.iter().all(|node| node.me || node.state == NodeState::Alive);
         let returned = there && self.whole.is_none();
@@ -91,7 +93,8 @@ impl DismissedGroups {
         if self.whole.is_some_and(|since| since.elapsed() > HEARD) && stopped.is_empty() {
             return self.left.clone();
         }
-        // A group that became stopped although no node has returned was stopped manually.
+        // If a group is newly stopped and no node has just rejoined, an administrator stopped it,
+        // so leave it stopped.
         if stopped.is_empty() || known && !returned {
             return stopped;
         }

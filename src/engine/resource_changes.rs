@@ -19,7 +19,7 @@ use std::time::{Duration, Instant};
 /// Polling interval while a group is stopping.
 const POLL_INTERVAL: Duration = Duration::from_millis(10);
 
-/// Every script has reported its status or timed out within this time.
+/// The maximum time for all scripts to report their status or time out.
 const PROBE_TIMEOUT: Duration = Duration::from_secs(120);
 
 /// The maximum time to detect that a peer has loaded a new configuration: a fixed duration plus a
@@ -94,7 +94,7 @@ impl ConfigChange {
         ControlReply { restarts: true, ..ControlReply::noted(&note) }
     }
 
-    /// The error and its remedy.
+    /// Returns the error message and remedy for a failure to save the configuration.
     fn no_room(&self, error: &std::io::Error) -> (String, &'static str) {
         let path = self.place.path().display();
         let why = format!("nothing was changed: cannot save the configuration in {path}: {error}");
@@ -212,7 +212,8 @@ impl ConfigChange {
             return Ok(Vec::new());
         }
         removed_groups::note(&gone, self.place.path()).map_err(|error| error.to_string())?;
-        // Refused if a peer runs an earlier version, which never takes a group unknown to us.
+        // The order is refused if a peer runs an earlier version. That is harmless, because such a
+        // peer never takes over a group that this node does not know.
         if client.order(Order::StopGroup, &gone).is_err() {
             return Ok(Vec::new());
         }
@@ -243,7 +244,7 @@ impl ConfigChange {
     fn take_back(&self, dismissed: &[String], why: &str, fix: &str) -> ControlReply {
         if !dismissed.is_empty() {
             let client = Client::connect(self.place.path());
-            // An unresponsive engine is exiting; the next one restarts them.
+            // An unresponsive engine is exiting, and the next engine will restart the groups.
             if client.and_then(|mut it| it.order(Order::StartGroup, dismissed)).is_ok() {
                 removed_groups::forget(dismissed, self.place.path());
             }
@@ -284,9 +285,9 @@ fn missing(from: &[Resource], within: &[Resource]) -> Vec<bool> {
     from.iter().map(|one| !has(one)).collect()
 }
 
-/// The successor of `group` in the new configuration: the group of the same name, or else the new
-/// group that shares the most resources with it, unless that one is closer to another removed
-/// group. `None`: it is removed.
+/// Returns the successor of `group` in the new configuration, or `None` if the group is removed.
+/// The successor is the group of the same name, or else the new group that shares the most
+/// resources with `group`, unless another removed group matches that new group better.
 pub(super) fn twin<'a>(
     group: &GroupConfig,
     old: &NodeConfig,

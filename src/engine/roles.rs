@@ -1,7 +1,7 @@
 //! Delivery of group locations to promotable agents, so that replicas follow the promoted node.
 //!
-//! It polls the status over the control socket, outside the event loop, and only if such an agent
-//! is configured.
+//! A thread polls the status over the control socket, outside the event loop. The thread runs only
+//! if a promotable agent is configured.
 use latido_api::Client;
 use latido_api::report::{GroupReport, Report};
 use latido_config::{GroupConfig, NodeConfig, ResourceSpec};
@@ -15,8 +15,8 @@ use std::time::{Duration, Instant};
 
 /// Polling interval.
 const POLL_INTERVAL: Duration = Duration::from_secs(1);
-/// If a group has no owner for this long, its agents start anyway. Any earlier, and the node that
-/// claims it would find them half started.
+/// If a group has no owner for this long, its agents start anyway. With a shorter wait, the node
+/// that claims the group would find them half started.
 const OWNER_WAIT: Duration = Duration::from_secs(5);
 const STACK: usize = 256 << 10;
 
@@ -84,7 +84,7 @@ fn owner(group: &GroupReport) -> Option<String> {
 struct GroupRoles {
     id: GroupId,
     name: String,
-    /// Since when it has had no owner.
+    /// The time since which the group has had no owner.
     alone: Option<Instant>,
     last: Option<Roles>,
 }

@@ -165,7 +165,7 @@ impl Startup<'_> {
 }
 
 impl Startup<'_> {
-    /// The lease gate. The resource threads wait for it to cover a new interface.
+    /// Sets up the lease gate, and makes the resource threads wait until it covers a new interface.
     fn gate(&self, resources: &latido_resource::Resources) -> LeaseGate {
         let open = self.adoption.unwrap_or_default().open_until();
         let gate =
@@ -261,7 +261,7 @@ impl Startup<'_> {
         Ok((watchdog, settings))
     }
 
-    /// The core with its saved state, and the lease writer.
+    /// Creates the core from its saved state, and starts the lease writer.
     fn born(
         &self,
         settings: latido_core::Config,
@@ -320,7 +320,7 @@ impl Startup<'_> {
         Ok((cluster, wishes, flight))
     }
 
-    /// The probes of the LAN and the reference hosts, and the mailbox for their results.
+    /// Starts probing the LAN and the reference hosts. Also returns the mailbox for the results.
     fn guards(&self, resources: &Resources) -> Result<(Guards, Mailbox<GuardFinding>), String> {
         let Startup { config, me, options, .. } = *self;
         let describe = |error: io::Error| format!("cannot probe reference hosts and LAN: {error}");
@@ -400,7 +400,8 @@ fn tell_troubles(resources: &Resources, senses: Sender<SensorEvent>) {
     });
 }
 
-/// This engine's identity; the previous engine's groups may run up to `held_until`.
+/// Creates this engine's identity. `held_until` is the time until which each group of the previous
+/// engine may still run.
 fn identity(
     memory: Option<&[u8]>,
     held_until: [Instant; GROUPS_MAX],
@@ -423,7 +424,7 @@ fn opener(config: &NodeConfig) -> io::Result<Opener> {
     Opener::new(config.links.clone(), filter, config.realtime)
 }
 
-/// The fencing workers, and the mailbox for their results.
+/// Starts the fencing workers. Also returns the mailbox for their results.
 fn fences(config: &NodeConfig, me: usize) -> io::Result<(Fences, Mailbox<FenceResult>)> {
     let (results, sender) = mailbox(LETTERS)?;
     Ok((Fences::start(config, me, move |result| _ = sender.put(result))?, results))

@@ -11,8 +11,8 @@ const AGAIN: std::time::Duration = std::time::Duration::from_secs(2);
 /// The stack size in bytes. Small, because stacks are locked into memory.
 const STACK: usize = 128 << 10;
 
-/// Starts the thread `name`, which calls `write` for each value sent until that succeeds. Meanwhile
-/// its error is the defect `name`, and is logged once at `level`.
+/// Starts the thread `name`, which calls `write` for each value received and retries until the call
+/// succeeds. Meanwhile, the error is listed as the defect `name` and logged once at `level`.
 pub(super) fn start<T: Send + 'static>(
     (name, level): (&'static str, Level),
     logger: Logger,

@@ -88,7 +88,7 @@ impl StatusLine {
     }
 }
 
-/// The id of a message, and those of the messages in it.
+/// Returns the ids of a message and of all messages nested in it.
 fn ids(message: &Message) -> Vec<String> {
     let parts = message.arguments().filter_map(|(name, _)| message.part(name));
     [message.id().to_owned()].into_iter().chain(parts.flat_map(|part| ids(&part))).collect()

@@ -16,8 +16,8 @@ use std::time::{Duration, Instant};
 const COMPANION_START: Duration = Duration::from_secs(10);
 const STACK: usize = 64 << 10;
 
-/// Discards results that no longer apply, all of them in a daemon's `first` engine, and limits the
-/// wait for new ones.
+/// Discards results that no longer apply, or all results if this is the daemon's `first` engine.
+/// Starts a thread that times out checks with no first result.
 pub(super) fn start(facts: &Facts, first: bool) -> std::io::Result<()> {
     let (mut checks, conditions) = (facts.tracked.clone(), facts.conditions.clone());
     let subject = |it: &TrackedCheck| (it.condition.clone(), it.track.subject());
@@ -43,7 +43,8 @@ fn first_result_timeout(check: &TrackedCheck) -> Duration {
     COMPANION_START + if check.is_required() { check.track.check.timeout } else { Duration::ZERO }
 }
 
-/// The combined result for a group, and the beginning of its oldest failure.
+/// Returns the worst result among a group's tracked checks, and the time when the oldest current
+/// failure began.
 pub(super) fn of_group(
     group: usize,
     checks: &[TrackedCheck],

@@ -12,11 +12,12 @@ use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
 
-/// A marker in the runtime directory: the next engine may have rules and routes to remove.
+/// A marker file in the runtime directory. If it exists, the next engine may have rules and routes
+/// to remove.
 const NOTE: &str = "ways";
 /// How long to wait for the killed companion to exit.
 const GONE: Duration = Duration::from_secs(2);
-/// Polling interval during that wait.
+/// Polling interval while waiting for the companion to exit.
 const POLL_INTERVAL: Duration = Duration::from_millis(1);
 
 /// The uplinks of a node.
@@ -62,7 +63,7 @@ impl UplinkRouting {
         self.companion.set(companion);
     }
 
-    /// Records the companion's exit. True: it must not be restarted.
+    /// Records the companion's exit. Returns `true` if the companion must not be restarted.
     pub(super) fn ended(&self) -> bool {
         self.companion.clear();
         self.over.load(Ordering::Acquire)
@@ -97,7 +98,8 @@ impl UplinkRouting {
     }
 }
 
-/// Removes the rules and routes left by a killed daemon. False: there were none.
+/// Removes the rules and routes left by a killed daemon. Returns `false` if there were none or the
+/// removal failed.
 pub fn remove_left(runtime: &Path) -> bool {
     let note = runtime.join(NOTE);
     let removed = note.exists()
@@ -137,7 +139,8 @@ pub(super) fn settings_hook(
     })
 }
 
-/// The hook that selects an uplink, or (`None`) the best working one.
+/// Returns the hook that selects an uplink. Passing `None` to the hook selects the best working
+/// uplink.
 #[allow(clippy::type_complexity)]
 pub(super) fn selection_hook(
     (source, state_dir): (ConfigSource, PathBuf),

@@ -19,9 +19,9 @@ use std::sync::mpsc::SyncSender;
 /// How the configured list relates to the saved one.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum VoterListState {
-    /// It is active.
+    /// The configured list is active.
     InForce,
-    /// It is new: every node must announce it first.
+    /// The configured list is new, and becomes active once every node has announced it.
     New,
 }
 
@@ -34,7 +34,7 @@ pub(super) struct VoterListFile {
 }
 
 impl VoterListFile {
-    /// The list of `config`, saved in `dir`.
+    /// Creates a handle to the file in `dir` that stores the voter list of `config`.
     pub(super) fn new(config: &NodeConfig, dir: &Path, me: usize) -> VoterListFile {
         let node = config.nodes.get(me).map_or("", String::as_str);
         VoterListFile {
@@ -47,7 +47,7 @@ impl VoterListFile {
     /// Compares the configured list with the saved one.
     ///
     /// # Errors
-    /// They differ by more than one voter, or the file cannot be read.
+    /// The lists differ by more than one voter, or the file cannot be read.
     pub(super) fn check(&self) -> Result<VoterListState, String> {
         if !self.matters {
             return Ok(VoterListState::InForce);

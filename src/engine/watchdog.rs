@@ -15,8 +15,8 @@ use latido_platform::watchdog::{
 };
 use std::path::{Path, PathBuf};
 
-/// A file in the runtime directory while a device is armed: the next engine of this boot must keep
-/// feeding it, or stop it.
+/// A marker file that exists in the runtime directory while a device is armed. The next engine of
+/// this boot must keep feeding the device, or stop it.
 const NOTE: &str = "watchdog";
 /// The environment variable that holds the systemd unit's `FailureAction=`. Both are set in the
 /// drop-in file that `latido watchdog setup --manager` writes.
@@ -39,7 +39,7 @@ pub(super) struct WatchdogFeeder {
     /// The minimum interval between feeds.
     every: Duration,
     next: Instant,
-    /// When it was last fed.
+    /// When the watchdog was last fed.
     petted: Option<Instant>,
     note: PathBuf,
     majority: bool,
@@ -99,7 +99,8 @@ impl WatchdogFeeder {
         self.board.clone()
     }
 
-    /// The configuration with the actual timeout, from which the leases are calculated.
+    /// Returns a copy of `config` with the watchdog's actual timeout, from which the leases are
+    /// calculated.
     pub(super) fn counted(&self, config: &NodeConfig) -> NodeConfig {
         let mut counted = config.clone();
         if let Some(watchdog) = &mut counted.watchdog {
@@ -132,7 +133,8 @@ impl WatchdogFeeder {
         self.board.note(petted.err().map_or(0, |error| error.raw_os_error().unwrap_or(-1)));
     }
 
-    /// Whether the service manager's watchdog is fed only when the core permits it.
+    /// Whether the chosen watchdog is the service manager's, which is then fed only when the core
+    /// permits it.
     pub(super) fn is_manager(&self) -> bool {
         matches!(self.resetter, WatchdogBackend::Manager)
     }
@@ -189,8 +191,9 @@ fn take(wanted: &WatchdogRequest, (runtime, state): (&Path, &Path)) -> Result<Ar
         }
         _ => None,
     };
-    // Check first: opening arms the device, and some cannot be stopped. One that the previous
-    // engine left armed is opened anyway, because nothing else would feed or stop it.
+    // Check the test result first, because opening arms the device and some devices cannot be
+    // stopped. A device that the previous engine left armed is opened anyway, because nothing else
+    // would feed or stop it.
     let runs = runtime.join(NOTE).exists();
     if let Some(why) = known(&wanted.device).identity.as_deref().filter(|_| !runs).and_then(lame) {
         return Err(why);
@@ -209,7 +212,8 @@ fn take(wanted: &WatchdogRequest, (runtime, state): (&Path, &Path)) -> Result<Ar
     Ok(armed)
 }
 
-/// Tries, most reliable first: the device, the service manager, softdog, our own reboot.
+/// Finds a watchdog. Tries, in order of reliability: the device, the service manager, softdog, and
+/// a reboot by Latido itself.
 fn find(
     watchdog: &latido_config::WatchdogConfig,
     interval: std::time::Duration,
@@ -239,7 +243,7 @@ fn find(
             interval = format_duration(interval)
         ));
     } else if let Some(service) = manager {
-        // If the init system itself hangs, its device resets the machine.
+        // If the init system itself hangs, the watchdog device that it holds resets the machine.
         let machine = holder(&wanted.device).filter(|holder| holder.is_init());
         let machine = machine.map_or(std::time::Duration::ZERO, |_| {
             known(&wanted.device).bound().unwrap_or_else(|| kept_by_init(runtime))
@@ -272,7 +276,7 @@ fn device_fact(info: ArmedInfo, passed_over: &[Message]) -> Fact {
     fact
 }
 
-/// A chip on a GPIO pin, which cannot be queried.
+/// Sets up a watchdog chip on a GPIO pin. Such a chip cannot be queried.
 fn take_chip(
     pin: &str,
     watchdog: &latido_config::WatchdogConfig,

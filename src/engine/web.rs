@@ -1,5 +1,6 @@
 //! Collection of the web companion's settings: passwords, certificates and keys that only root can
-//! read. The companion gets them over its connection, and has no right to any file.
+//! read. The companion receives them over its connection, because it has no permission to read the
+//! files.
 use super::last_good;
 use latido_api::{ControlReply, DeskReport};
 use latido_config::{ConfigSource, NodeConfig, NotifyMethod, Tls, WebConfig, desk_key};

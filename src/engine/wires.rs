@@ -45,7 +45,8 @@ impl WatchedWire {
         WatchedWire { name, pin, level: false, changed: now, beats: false }
     }
 
-    /// Whether its level has changed, and whether pulses have started or stopped.
+    /// Samples the pin. Returns whether its level has changed, and `Some(true)` or `Some(false)` if
+    /// pulses have just started or stopped.
     fn update(&mut self, dead: Duration, now: Instant) -> (bool, Option<bool>) {
         let changed = self.pin.is_active().is_ok_and(|level| level != self.level);
         if changed {

@@ -26,7 +26,7 @@ pub fn load(source: &ConfigSource) -> Loaded {
     load_with(source, None, KeyRing::Named)
 }
 
-/// As [`load`], with the per-node values of `node`; `None` is this machine.
+/// Like [`load`], but with the per-node values of `node`, or of this machine if `node` is `None`.
 pub fn load_as(source: &ConfigSource, node: Option<&str>) -> Loaded {
     load_with(source, node, KeyRing::Named)
 }

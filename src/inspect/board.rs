@@ -25,7 +25,7 @@ pub struct Profile {
     pub name: String,
     /// The display name.
     pub title: String,
-    /// Prefixes of its model name in the device tree.
+    /// Prefixes of the board's model name in the device tree.
     pub models: Vec<String>,
     /// The Rust targets for this board, in order of preference.
     pub targets: Vec<String>,
@@ -33,7 +33,7 @@ pub struct Profile {
     pub interfaces: Vec<String>,
     /// The serial port for the heartbeat cable.
     pub uart: Uart,
-    /// Its watchdog.
+    /// The board's watchdog.
     pub watchdog: BoardWatchdog,
     /// Its GPIO pins, if any.
     pub gpio: Option<Gpio>,
@@ -46,11 +46,11 @@ pub struct Profile {
 #[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Uart {
-    /// Its device.
+    /// The path of the watchdog device.
     pub device: String,
     /// The maximum speed, in bit/s.
     pub max: u32,
-    /// The voltage level of its pins.
+    /// The voltage level of the port's pins.
     pub level: String,
     /// A description of the pins to connect.
     pub pins: String,
@@ -62,11 +62,11 @@ pub struct Uart {
     pub services: Vec<String>,
 }
 
-/// A watchdog.
+/// A board's hardware watchdog.
 #[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct BoardWatchdog {
-    /// Its device.
+    /// The path of the watchdog device.
     pub device: String,
     /// The name of the kernel module.
     pub driver: String,
@@ -90,7 +90,7 @@ pub struct Gpio {
     pub button: u32,
     /// Relay that cuts the peer's power.
     pub relay: u32,
-    /// Senses the peer's power.
+    /// Input that senses whether the peer has power.
     pub sense: u32,
     /// Output that toggles with each heartbeat.
     pub beat_out: u32,
@@ -149,7 +149,8 @@ pub fn detect(root: &Path) -> (Option<String>, Option<Profile>) {
     let product = read(root, "sys/class/dmi/id/product_name");
     let parts: Vec<String> =
         [maker, product].into_iter().flatten().map(|part| part.trim().to_owned()).collect();
-    // A running PC may have no DMI data; a mounted card never has any, whatever its board.
+    // Without DMI data, assume a PC only on a running x86-64 system. A mounted SD card never has
+    // DMI data, whichever board it is for.
     if parts.is_empty() && (root != Path::new("/") || !cfg!(target_arch = "x86_64")) {
         return (None, None);
     }
@@ -169,8 +170,8 @@ pub fn holds_for_all(text: &str, wanted: &str) -> bool {
     let (mut for_all, mut holds) = (true, false);
     let key = wanted.split_once('=').map_or(wanted, |(key, _)| key);
     for line in text.lines() {
-        // Comments need their own line. One after a number is harmless, but after an overlay name
-        // the firmware reads it as part of the name and loads nothing.
+        // Comments need their own line. A trailing comment is harmless after a number, but after an
+        // overlay name the firmware reads it as part of the name and loads nothing.
         let named = line.trim_start().starts_with("dtoverlay");
         let line = if named { line } else { line.split('#').next().unwrap_or("") }.trim();
         if let Some(section) = line.strip_prefix('[') {

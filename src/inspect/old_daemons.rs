@@ -68,7 +68,8 @@ impl OldProgram {
         Self::ALL.into_iter().find(|it| process.runs(it.name()) && process.may_configure_network())
     }
 
-    /// The drop-in by which `latido adopt` keeps its service from starting.
+    /// Returns the path of the systemd drop-in with which `latido adopt` keeps this program's
+    /// service from starting.
     pub fn guard_file(self) -> PathBuf {
         format!("/etc/systemd/system/{}.service.d/latido.conf", self.name()).into()
     }
@@ -80,7 +81,7 @@ impl OldProgram {
         has("/run", "pid") || has(ENABLED_UNITS, "service")
     }
 
-    /// Whether its service starts at boot.
+    /// Whether this program's service starts at boot.
     pub fn is_enabled(self) -> bool {
         let (name, is_installed) = (self.name(), self.is_installed());
         if is_installed && systemd::is_running() {
@@ -94,7 +95,7 @@ impl OldProgram {
     }
 }
 
-/// An instance of such a program.
+/// An instance of an [`OldProgram`].
 #[derive(Serialize, Deserialize)]
 pub struct OldDaemon {
     /// Which daemon it is.
@@ -258,7 +259,7 @@ impl OldDaemon {
         found
     }
 
-    /// The instance that its service would start.
+    /// Returns the instance that the service of `program` would start.
     pub fn configured(program: OldProgram) -> OldDaemon {
         let options = |dir| words_of(&Path::new(dir).join(program.name()));
         let unit = systemd::is_running().then(|| systemd::show("ExecStart", &[program.name()]));

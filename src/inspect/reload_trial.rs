@@ -14,7 +14,7 @@ pub fn refusal(runtime_dir: &Path) -> Result<Option<ControlReply>, ClientError> 
     let status = client.status()?;
     let running = if status.balance.is_some() { client.balance()?.services } else { Vec::new() };
     let source = latido_config::source_of(&status.config.source);
-    // The daemon reports an invalid file.
+    // If the file is invalid, let the daemon report the errors.
     let Some(new) = latido_import::load_as(&source, Some(&status.node)).config else {
         return Ok(None);
     };

@@ -11,8 +11,8 @@ use std::sync::atomic::{AtomicU32, Ordering};
 /// The number of lines printed from the end of each log when a test fails.
 const LOG_TAIL_LINES: usize = 80;
 
-/// A temporary directory, removed on drop or when the process is killed: the sweeper detects EOF on
-/// its standard input.
+/// A temporary directory, removed on drop or when this process is killed. A sweeper process detects
+/// the exit by EOF on its standard input.
 #[derive(Debug)]
 pub(super) struct ScratchDir {
     path: PathBuf,

@@ -460,7 +460,7 @@ mod tests {
 
     const NODES: &str = "node one\nnode two\n";
 
-    /// Parses these texts, each pair in its own directory.
+    /// Writes each pair of `ha.cf` and `haresources` texts to its own directory, and parses them.
     fn copy_of(texts: &[(&str, &str)]) -> HeartbeatFiles {
         let dir = TempDir::new();
         for (index, (hacf, haresources)) in texts.iter().enumerate() {

@@ -1,7 +1,7 @@
 //! Process 1 of a node: starts processes for the laboratory and reaps orphans.
 //!
-//! It exchanges JSON with the laboratory over the packet socket on its standard input. It exits
-//! when the laboratory does, for any reason, and the kernel then kills all of the node's processes.
+//! This process exchanges JSON with the laboratory over the packet socket on its standard input. It
+//! exits whenever the laboratory exits, and the kernel then kills all of the node's processes.
 use super::error::{ErrorContext, LabError, LabResult};
 use latido_platform::namespace;
 use rustix::mount::{MountFlags, MountPropagationFlags};

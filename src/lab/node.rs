@@ -92,13 +92,14 @@ impl Node {
         Ok(Node { name, number, program, dir, plugs, cables, ownership, boot })
     }
 
-    /// Its name.
+    /// The node's name.
     pub fn name(&self) -> &str {
         &self.name
     }
 
-    /// Its directory, kept while the power is off. The node sees the `etc` subdirectory as `etc` in
-    /// the laboratory's directory; use it for files that differ between nodes.
+    /// The node's directory, which persists while the power is off. The node sees the `etc`
+    /// subdirectory as `etc` in the laboratory's directory. Use that subdirectory for files that
+    /// differ between nodes.
     pub fn dir(&self) -> &Path {
         &self.dir
     }
@@ -159,7 +160,7 @@ impl Node {
     /// [direct](super::Lab::set_direct) cable.
     ///
     /// # Errors
-    /// When it is off already.
+    /// The node is already off.
     pub fn power_cut(&self) -> LabResult<Instant> {
         let engine = self.engine().and_then(|engine| Pid::from_raw(engine.pid));
         let mut slot = self.lock();
@@ -172,7 +173,8 @@ impl Node {
         if let Some(engine) = engine {
             let _ = rustix::process::kill_process(engine, Signal::STOP);
         }
-        // The LAN last: a node that lost only its LAN would switch over using another link.
+        // Disconnect the LAN last: a node that lost only its LAN would switch over using another
+        // link.
         for (cable, end) in &self.cables {
             cable.set(*end, false);
         }
@@ -205,7 +207,7 @@ impl Node {
     /// Runs a command and returns its exit status and output.
     ///
     /// # Errors
-    /// As [`Node::spawn`], or when it has not ended after `limit`.
+    /// The same as for [`Node::spawn`], or the command is still running after `limit`.
     pub fn run<S: Into<String>>(
         &self,
         command: impl IntoIterator<Item = S>,
@@ -229,7 +231,7 @@ impl Node {
         Ok((exit, output))
     }
 
-    /// Returns the PID in the node's namespace.
+    /// Starts a process and returns its PID in the node's namespace.
     fn start(&self, log: &str, command: Vec<String>) -> LabResult<i32> {
         let what = command.join(" ");
         let mut slot = self.lock();
@@ -268,7 +270,7 @@ impl Node {
     /// Sends a signal to a process of this node.
     ///
     /// # Errors
-    /// When the node has no such process (any more).
+    /// The node has no process with this PID.
     pub fn signal(&self, pid: i32, signal: Signal) -> LabResult<()> {
         let none = || LabError::new(format!("{} has no process {pid}", self.name));
         if !self.processes().iter().any(|process| process.pid == pid) {

@@ -39,11 +39,11 @@ pub struct Ownership {
 /// Ownership statistics of an address over a period.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct HoldingStats {
-    /// The total time during which two or more nodes held it.
+    /// The total time during which two or more nodes held the address.
     pub both: Duration,
-    /// The total time during which no node held it.
+    /// The total time during which no node held the address.
     pub nobody: Duration,
-    /// How many times a node acquired it.
+    /// How many times a node acquired the address.
     pub arrivals: usize,
 }
 

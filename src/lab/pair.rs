@@ -18,7 +18,7 @@ use std::time::{Duration, Instant};
 pub const GROUP: &str = "web";
 /// Allowance for delays on a busy machine.
 const SLACK: Duration = Duration::from_secs(20);
-/// Margin of a step's window before the action and after its effect.
+/// How far a step's measurement window extends before the action and after its effect.
 const MARGIN_BEFORE: Duration = Duration::from_millis(100);
 const MARGIN_AFTER: Duration = Duration::from_millis(500);
 /// Time after recovery by which all earlier requests have a result.
@@ -41,7 +41,7 @@ pub struct PairSettings {
     pub links: Vec<PairLink>,
     /// The kind of switch.
     pub switch: Switch,
-    /// The client's probe; `None`: no client.
+    /// The client's probe, or `None` to run without a client.
     pub probe: Option<Probe>,
     /// The floating address, in 10.77.0.0/24.
     pub address: IpAddr,
@@ -157,7 +157,7 @@ pub(super) enum ConfigFormat {
 pub struct Pair {
     // Dropped before the laboratory, whose namespace it uses.
     pub(super) client: Option<LabClient>,
-    /// Its laboratory.
+    /// The laboratory in which the pair runs.
     pub lab: Lab,
     pub(super) names: [String; 2],
     pub(super) program: PathBuf,
@@ -358,7 +358,8 @@ impl Pair {
         Ok(StepResult { name: name.to_owned(), owners, moved_after, missed, held })
     }
 
-    /// What the client missed; waits for the results of all requests sent before `to`.
+    /// Returns the interruption of service that the client observed. Waits for the results of all
+    /// requests sent before `to`.
     pub fn missed(&self, from: Instant, to: Instant) -> Missed {
         let Some(client) = &self.client else { return Missed::default() };
         std::thread::sleep(SETTLE.saturating_sub(to.elapsed()));

@@ -22,7 +22,7 @@ pub struct LabPlan {
 /// A network.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Network {
-    /// Its name.
+    /// The trunk's name.
     pub name: String,
     /// The kind of switch.
     pub switch: Switch,
@@ -31,7 +31,7 @@ pub struct Network {
 /// A cable between the switches of two networks. Both must be kernel bridges.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Trunk {
-    /// Its name.
+    /// The trunk's name.
     pub name: String,
     /// The networks that the trunk connects.
     pub between: [String; 2],
@@ -51,7 +51,7 @@ pub enum Switch {
 pub struct Machine {
     /// The machine's host name.
     pub name: String,
-    /// Its interfaces.
+    /// The machine's network interfaces.
     pub ports: Vec<MachinePort>,
 }
 

@@ -6,11 +6,11 @@ use std::time::Duration;
 /// A process of a node.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct NodeProcess {
-    /// Its PID as the laboratory sees it.
+    /// The PID in the laboratory's namespace.
     pub pid: i32,
-    /// Its PID as the node sees it.
+    /// The PID in the node's namespace.
     pub inner_pid: i32,
-    /// Its parent's PID as the laboratory sees it.
+    /// The parent's PID in the laboratory's namespace.
     pub parent: i32,
     /// The command line, which is empty for a zombie.
     pub command: Vec<String>,
@@ -73,7 +73,7 @@ pub struct Usage {
 /// otherwise 10 ms.
 ///
 /// # Errors
-/// When it has ended or `/proc` hides it.
+/// The process has exited or is not visible in `/proc`.
 pub fn usage(pid: i32) -> LabResult<Usage> {
     let read = |name: &str| {
         fs::read_to_string(format!("/proc/{pid}/{name}"))

@@ -1,4 +1,5 @@
-//! Cables between switches, and cuts of any switch cable that leave the carrier up.
+//! Cables between switches, and simulated faults that block any switch cable without a loss of
+//! carrier.
 use super::error::{ErrorContext, LabError, LabResult};
 use super::network::{Hub, LabNetwork};
 use super::plan;

@@ -1,10 +1,11 @@
-//! Queries to the running daemon about a link that it uses; a separate test would steal its input.
+//! Diagnosis of a link from the running daemon's report. A separate test would consume the daemon's
+//! input.
 use super::{LinkFault, LinkVerdict};
 use latido_api::report::{LinkReport, NodeReport, Report};
 use latido_core::io::LinkState;
 
-/// The daemon's verdict on a link; `None` if it has no such link. `means` matches the name of the
-/// link under test.
+/// Diagnoses a link from the daemon's report, or returns `None` if the daemon has no such link.
+/// `means` returns true for the name of the link under test.
 pub fn asked(report: &Report, means: impl Fn(&str) -> bool) -> Option<LinkVerdict> {
     let link = report.links.iter().find(|link| means(&link.name))?;
     Some(diagnose(link, report))

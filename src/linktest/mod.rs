@@ -47,8 +47,8 @@ pub(crate) struct LinkTest {
     pub patience: Duration,
 }
 
-/// Runs the test until a reply arrives or it times out. It only takes longer if other baud rates
-/// are tried.
+/// Runs the test until a reply arrives or the timeout expires. The test exceeds the timeout only if
+/// it tries other baud rates.
 ///
 /// # Errors
 /// A local problem prevents the test.

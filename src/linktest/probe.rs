@@ -13,7 +13,8 @@ use std::time::{Duration, Instant};
 
 /// How long to keep listening after both directions are confirmed.
 const LINGER: Duration = Duration::from_millis(300);
-/// The noise threshold: more damaged runs than a start in mid-frame can explain.
+/// The number of invalid byte sequences that counts as noise. Fewer can result from starting to
+/// read in the middle of a frame.
 const NOISE: u64 = 3;
 
 /// The observations of a test.
@@ -27,7 +28,7 @@ pub(super) struct Findings {
     pub(super) lost: Option<String>,
     /// The number of complete frames received, of any kind.
     pub(super) frames: u64,
-    /// Runs of bytes that were not frames.
+    /// The number of byte sequences that were not frames.
     pub(super) damaged: u64,
     /// Echoes of our own frames.
     pub(super) own: u64,
@@ -37,8 +38,8 @@ pub(super) struct Findings {
     pub(super) hears_us: [Option<Duration>; VOTERS_MAX],
     /// Frames with this node's name from another sender: the local daemon, or a duplicate name.
     pub(super) namesakes: u64,
-    /// A frame of our cluster that failed authentication: its key number, and whether we have that
-    /// number.
+    /// For a frame of our cluster that failed authentication: its key number, and whether we have a
+    /// key with that number.
     pub(super) unopened: Option<(u8, bool)>,
     /// A frame of another cluster: its tag, and whether our key decrypts it.
     pub(super) other_cluster: Option<(u32, bool)>,
@@ -68,7 +69,8 @@ pub(super) struct LinkProbe {
     every: Duration,
     /// The link tests heard from other nodes, whose frames we acknowledge.
     tests: Vec<Heard>,
-    /// False without a configuration: nothing can be decrypted.
+    /// Whether the cluster's keys are available. Without a configuration, no frame can be
+    /// decrypted.
     keyed: bool,
 }
 
@@ -149,7 +151,7 @@ impl LinkProbe {
         let flags = NodeFlags::default().with_testing(true);
         let now = clock::now().micros();
         let heard = self.tests.iter().map(|heard| Heard {
-            // Up to this point, `age` holds the arrival time.
+            // The stored `age` holds the arrival time, so convert it to an age.
             age: now.saturating_sub(heard.age),
             ..*heard
         });

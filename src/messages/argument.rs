@@ -5,7 +5,8 @@ use serde::de::{Error, MapAccess, SeqAccess, Visitor};
 use serde::{Deserialize, Deserializer, Serialize};
 use std::fmt;
 
-/// One value. In JSON it is the plain value, and a message is an object.
+/// The value of a message argument. In JSON, a nested message is an object and anything else is a
+/// plain value.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 #[serde(untagged)]
 pub enum Argument {
@@ -19,13 +20,13 @@ pub enum Argument {
     Text(String),
     /// A nested message, which is translated too.
     Message(Box<Message>),
-    /// It is rendered as "a, b and c".
+    /// A list, rendered as "a, b and c".
     List(Vec<Argument>),
 }
 
-/// What can be an argument of [`msg!`](crate::msg).
+/// A type that can be passed as an argument to [`msg!`](crate::msg).
 pub trait ToArgument {
-    /// Its value.
+    /// Converts the value to a message argument.
     fn to_argument(&self) -> Argument;
 }
 

@@ -1,4 +1,4 @@
-//! The languages that have a catalogue, and the choice among them.
+//! The supported languages, and language selection.
 use super::syntax::{CLOSE, ENTRY};
 use std::sync::LazyLock;
 
@@ -8,13 +8,13 @@ static SPANISH: LazyLock<Vec<(&str, &str)>> = LazyLock::new(|| {
     entries.filter_map(|entry| entry.split_once(CLOSE)).collect()
 });
 
-/// A language of messages.
+/// A language in which messages can be rendered.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Language {
     /// English, which is also the language of the log and of JSON.
     #[default]
     English,
-    /// People are addressed as «usted».
+    /// Spanish, with the formal form of address («usted»).
     Spanish,
 }
 

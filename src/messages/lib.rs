@@ -1,4 +1,4 @@
-//! Messages for people: an id with arguments, rendered from one catalogue for each language.
+//! User-facing messages. Each is an id with arguments, rendered from a per-language catalogue.
 //!
 //! Internal to `latido`, with no stable interface: depend on `latido` instead.
 //!
@@ -33,15 +33,15 @@ pub use render::TextPiece;
 pub use table::MessageTable;
 pub use template::Template;
 
-/// One constant for each message; its name is the id with `_` for `-`.
+/// One constant for each message, named after its id with `-` replaced by `_`.
 #[allow(non_upper_case_globals, missing_docs)]
 pub mod ids {
     use super::Template;
     include!(concat!(env!("OUT_DIR"), "/ids.rs"));
 }
 
-/// The [`Message`] of this id. An argument is `name = value`, or a variable of that name; it is
-/// borrowed, and implements [`ToArgument`].
+/// Creates the [`Message`] with the given id. Each argument is `name = value`, or just `name` to
+/// use the variable of that name. Values are borrowed and must implement [`ToArgument`].
 #[macro_export]
 macro_rules! msg {
     ($id:ident $(, $name:ident $(= $value:expr)?)* $(,)?) => {{

@@ -7,7 +7,7 @@ use std::borrow::Cow;
 use std::fmt;
 use std::ops::Deref;
 
-/// The id of [`Message::join`], which needs no translation.
+/// The id of messages created by [`Message::join`]. It needs no translation.
 pub(super) const JOINED: &str = "joined";
 
 type Name = Cow<'static, str>;
@@ -24,7 +24,8 @@ pub struct Message {
     source: Option<Box<MessageSource>>,
 }
 
-/// What a message was rendered from: `{"id":"node-dead","args":{"node":"pi"}}`.
+/// The id and arguments from which a message was rendered:
+/// `{"id":"node-dead","args":{"node":"pi"}}`.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct MessageSource {
@@ -41,7 +42,7 @@ impl MessageSource {
 }
 
 impl Message {
-    /// For [`msg!`](crate::msg).
+    /// The constructor that [`msg!`](crate::msg) calls.
     #[doc(hidden)]
     pub fn new(id: &'static str, english: &str, args: &[(&'static str, &dyn ToArgument)]) -> Self {
         let args = args.iter().map(|(name, value)| ((*name).into(), value.to_argument()));
@@ -66,7 +67,7 @@ impl Message {
         Message { text: text.to_owned(), source: source.cloned().map(Box::new) }
     }
 
-    /// In English.
+    /// The English text.
     pub fn as_str(&self) -> &str {
         &self.text
     }
@@ -81,12 +82,12 @@ impl Message {
         self.source().map_or("", |source| &source.id)
     }
 
-    /// Whether it is this message, with any arguments.
+    /// Whether the message has the id of `template`, regardless of its arguments.
     pub fn is(&self, template: Template) -> bool {
         self.id() == template.id()
     }
 
-    /// Its arguments, with their names.
+    /// The names and values of the message's arguments.
     pub fn arguments(&self) -> impl Iterator<Item = (&str, &Argument)> {
         self.source.iter().flat_map(|source| &source.args).map(|(name, value)| (&**name, value))
     }
@@ -100,12 +101,12 @@ impl Message {
         }
     }
 
-    /// Whether this name is among its arguments, at any depth.
+    /// Whether `name` occurs among the argument values, including nested ones.
     pub fn mentions(&self, name: &str) -> bool {
         self.arguments().any(|(_, value)| value.mentions(name))
     }
 
-    /// Its text in a language.
+    /// Renders the message in `language`.
     pub fn render(&self, language: Language) -> String {
         let mut text = String::new();
         self.render_pieces(language, &mut |piece| text.push_str(piece.text()));
@@ -217,7 +218,7 @@ impl From<&String> for Message {
     }
 }
 
-/// The message that the error was made with, or else its text.
+/// Extracts the message that the error wraps, or falls back to the error's text.
 impl From<&std::io::Error> for Message {
     fn from(error: &std::io::Error) -> Message {
         let inner = error.get_ref().and_then(|inner| {

@@ -126,7 +126,7 @@ fn take<'a>(rest: &mut &'a str, mark: char) -> Option<&'a str> {
     Some(name)
 }
 
-/// Whether a message has every argument of a pattern.
+/// Whether `source` has every argument that `pattern` uses.
 fn fits(source: &MessageSource, pattern: &str) -> bool {
     let mut names = pattern.split([VALUE, SELECT]).skip(1).filter_map(|it| it.split(CLOSE).next());
     names.all(|name| source.argument(name).is_some())

@@ -1,4 +1,4 @@
-//! The messages behind the text fields of a report.
+//! The table of messages from which a report's text fields were rendered.
 use super::Message;
 use serde::{Deserialize, Serialize};
 
@@ -8,7 +8,7 @@ use serde::{Deserialize, Serialize};
 pub struct MessageTable(Vec<Message>);
 
 impl MessageTable {
-    /// Keeps a message, and returns the text for its field.
+    /// Stores a message and returns its English text, for use in a report field.
     pub fn add(&mut self, message: &Message) -> String {
         if message.source().is_some() && !self.0.contains(message) {
             self.0.push(message.clone());

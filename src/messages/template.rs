@@ -1,6 +1,6 @@
-//! A message of the English catalogue, before it has its arguments.
+//! Message templates: entries of the English catalogue whose arguments are not yet filled in.
 
-/// A constant of [`ids`](super::ids).
+/// A message template, the type of the constants in [`ids`](super::ids).
 #[derive(Clone, Copy, Debug)]
 pub struct Template {
     id: &'static str,
@@ -17,7 +17,7 @@ impl Template {
         Template { id, english, arguments }
     }
 
-    /// As it is written in the catalogue and in JSON: `node-dead`.
+    /// The id as written in the catalogue and in JSON, such as `node-dead`.
     pub const fn id(&self) -> &'static str {
         self.id
     }
@@ -27,7 +27,7 @@ impl Template {
         self.english
     }
 
-    /// Whether these are its arguments, in any order.
+    /// Whether the template takes exactly the arguments in `names`, in any order.
     #[doc(hidden)]
     pub const fn takes(&self, names: &[&str]) -> bool {
         let mut wanted = self.arguments;

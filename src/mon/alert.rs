@@ -1,4 +1,5 @@
-//! An alert: from the decision to send it until it is recorded in the history.
+//! The representation of an alert, from the decision to send it until it is recorded in the
+//! history.
 use super::output::OutputMessages;
 use serde::{Deserialize, Serialize};
 
@@ -22,7 +23,7 @@ pub(super) struct AlertKindNames {
     pub(super) keyword: &'static str,
     /// The name used in the alert history.
     pub(super) history: &'static str,
-    /// In `MON_ALERTTYPE`.
+    /// The value of `MON_ALERTTYPE`.
     pub(super) variable: &'static str,
     /// The option passed to the alert program.
     pub(super) option: Option<&'static str>,

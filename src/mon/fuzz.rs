@@ -49,7 +49,7 @@ fn render_all(site: &mut SimSite) {
     scheduler(site).overview(&now);
 }
 
-/// A datagram at the trap port.
+/// Handles a datagram as if it had arrived on the trap port.
 ///
 /// # Panics
 /// If it is accepted without a required password, or changes when encoded and parsed again.

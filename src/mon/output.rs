@@ -1,5 +1,5 @@
-//! The messages in a monitor's output. The output is English text, as mon's programs and clients
-//! expect it; the lines that Latido has written itself are kept as messages beside it.
+//! The translatable lines of a monitor's output. The output itself is English text, as mon's
+//! programs and clients expect. Lines that Latido generated are also stored as messages.
 use super::alert::{detail, summary};
 use super::service_state::{LINE_MAX, one_line};
 use latido_messages::{Message, msg};
@@ -8,7 +8,7 @@ use serde::{Deserialize, Serialize};
 /// Maximum number of output lines kept as messages, and used in a failure reason.
 const LINES_MAX: usize = 5;
 
-/// The first lines of an output that are messages.
+/// The first few translatable lines of a monitor's output.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub(super) struct OutputMessages(Vec<Message>);
 
@@ -33,7 +33,7 @@ impl OutputMessages {
         ours.map_or_else(|| one_line(line).into(), |known| known.clone().one_line(LINE_MAX))
     }
 
-    /// The lines of the detail that are not empty.
+    /// The non-empty lines of the output's detail section.
     pub(super) fn detail(&self, output: &str) -> impl Iterator<Item = Message> {
         detail(output).lines().map(|line| self.line(line)).filter(|line| !line.trim().is_empty())
     }

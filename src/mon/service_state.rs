@@ -76,7 +76,7 @@ pub(super) struct ServiceRecord {
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub(super) struct WatchedCertificate {
-    /// In seconds since 1970.
+    /// The expiry time, in seconds since 1970.
     pub(super) expires: i64,
     /// It expires soon or has expired.
     pub(super) is_due: bool,

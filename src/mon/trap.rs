@@ -1,7 +1,7 @@
 //! Traps: reports of a service's state, in one UDP datagram of `key=value` lines.
 //!
-//! mon's senders include the password in clear text. Latido instead uses it to encrypt the whole
-//! trap with a timestamp, so that it cannot be read, modified or replayed.
+//! mon's senders include the password in clear text. Latido instead uses the password to encrypt
+//! the whole trap and a timestamp, so that the trap cannot be read, modified or replayed.
 use super::escape::{escape, unescape};
 use super::now::MonTime;
 use super::scheduler::{RunResult, Scheduler, ServiceAction};
@@ -31,15 +31,15 @@ pub struct Trap {
     pub service: String,
     /// Like a monitor's exit code: 0 is healthy.
     pub status: i32,
-    /// One line.
+    /// A one-line summary.
     pub summary: String,
-    /// Further lines.
+    /// The lines of detail that follow the summary.
     pub detail: String,
 }
 
 impl Trap {
-    /// The datagram for this Unix time. It is encrypted if a user and their `auth.cf` password are
-    /// given.
+    /// Encodes the trap as a datagram sent at the Unix time `time`. The datagram is encrypted if a
+    /// user and their `auth.cf` password are given.
     pub fn datagram(&self, time: u64, user: Option<(&str, &str)>) -> String {
         let Trap { watch, service, status, summary, detail } = self;
         let [watch, service, summary, detail] =
@@ -54,7 +54,7 @@ impl Trap {
         format!("usr='{}'\nsealed='{sealed}'\n", escape(user))
     }
 
-    /// The command that delivers it to the local companion.
+    /// The command that delivers the trap to the local companion.
     pub fn command(&self) -> String {
         format!("trap {}", escape(&self.datagram(0, None)))
     }

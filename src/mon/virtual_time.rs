@@ -14,7 +14,7 @@ use std::time::Duration;
 pub struct SentAlert {
     /// When it was raised, in Unix seconds.
     pub time: u64,
-    /// `WATCH SERVICE`.
+    /// The service's name, as `WATCH SERVICE`.
     pub service: String,
     /// The value of `MON_ALERTTYPE`.
     pub kind: String,
@@ -24,7 +24,7 @@ pub struct SentAlert {
     pub summary: String,
     /// Its hosts, separated by spaces.
     pub hosts: String,
-    /// Its variables.
+    /// The alert's environment variables.
     pub variables: Vec<(String, String)>,
     /// The node that sent the alert.
     pub node: usize,

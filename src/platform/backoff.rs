@@ -11,12 +11,12 @@ pub struct Backoff {
 }
 
 impl Backoff {
-    /// From the first pause and the longest one, in milliseconds.
+    /// Creates a back-off from the first and the longest pause, in milliseconds.
     pub const fn millis(first: u64, longest: u64) -> Backoff {
         Backoff { first: Duration::from_millis(first), longest: Duration::from_millis(longest) }
     }
 
-    /// The pause that follows this one.
+    /// Returns the next pause after `pause`.
     pub fn after(self, pause: Duration) -> Duration {
         pause.saturating_mul(2).min(self.longest)
     }

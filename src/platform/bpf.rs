@@ -82,7 +82,7 @@ impl BpfAttr {
     }
 }
 
-/// bpf(2).
+/// Calls bpf(2).
 ///
 /// # Safety
 /// Every pointer in `attributes` must be valid for what `command` reads and writes there.
@@ -261,7 +261,7 @@ impl BpfInfo {
     fn of(fd: BorrowedFd<'_>, maps: Option<&mut [u32; MAPS_MAX]>) -> io::Result<BpfInfo> {
         let mut info = BpfAttr::new();
         if let Some(maps) = maps {
-            // nr_map_ids, map_ids
+            // Set the fields `nr_map_ids` and `map_ids`.
             info = info.number(52, MAPS_MAX as u32).pointer(56, maps.as_mut_ptr());
         }
         let mut info = BpfInfo(info.0);
@@ -347,17 +347,17 @@ impl Drop for SharedWords {
 /// The direction of the packets that a program sees.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum BpfDirection {
-    /// Arriving.
+    /// Incoming packets.
     Ingress,
-    /// Leaving.
+    /// Outgoing packets.
     Egress,
 }
 
 impl BpfDirection {
-    /// Both.
+    /// Both directions.
     pub const BOTH: [BpfDirection; 2] = [BpfDirection::Ingress, BpfDirection::Egress];
 
-    /// `BPF_TCX_INGRESS`, `BPF_TCX_EGRESS`.
+    /// The attach type: `BPF_TCX_INGRESS` or `BPF_TCX_EGRESS`.
     fn tcx(self) -> u32 {
         match self {
             BpfDirection::Ingress => 46,

@@ -4,10 +4,10 @@ use crate::thread::lock;
 use std::net::{IpAddr, Ipv6Addr};
 use std::sync::{Arc, Mutex};
 
-/// Closes an idle connection. It is called with the limiter locked.
+/// A callback that closes an idle connection. It is called with the limiter locked.
 pub type Evict = Box<dyn FnOnce() + Send>;
 
-/// The open connections. Clones share them.
+/// A limiter for open connections. Clones share the same state.
 #[derive(Clone)]
 pub struct ConnLimiter {
     total: usize,
@@ -20,7 +20,7 @@ struct ConnTable {
     /// The next connection's ID. IDs are never reused, because an evicted connection may drop its
     /// permit after its successor was admitted.
     next_id: u64,
-    /// Oldest first.
+    /// The open connections, oldest first.
     slots: Vec<ConnSlot>,
 }
 
@@ -30,20 +30,22 @@ struct ConnSlot {
     evict: Option<Evict>,
 }
 
-/// One admitted connection; it counts until this is dropped.
+/// A permit for one connection, which counts towards the limits until the permit is dropped.
 pub struct ConnPermit {
     table: Arc<Mutex<ConnTable>>,
     id: u64,
 }
 
 impl ConnLimiter {
-    /// Admits `total` connections at once, of which `per_source` may have the same source.
+    /// Creates a limiter that allows `total` concurrent connections, and at most `per_source` from
+    /// one source.
     pub fn new(total: usize, per_source: usize) -> ConnLimiter {
         ConnLimiter { total, per_source, table: Arc::default() }
     }
 
-    /// Admits a connection, or returns `None`. One without a `source` counts only towards the
-    /// total. When the total is reached, the oldest connection that has an `evict` makes room.
+    /// Admits a connection, or returns `None`. A connection without a `source` counts only towards
+    /// the total. When the total is reached, the oldest connection with an `evict` callback is
+    /// evicted.
     pub fn admit(&self, source: Option<IpAddr>, evict: Option<Evict>) -> Option<ConnPermit> {
         let mut table = lock(&self.table);
         let same = table.slots.iter().filter(|slot| source.is_some() && slot.source == source);
@@ -76,7 +78,8 @@ impl Drop for ConnPermit {
     }
 }
 
-/// An IPv4 address itself, or the /64 of an IPv6 address: a host can use any address in that.
+/// Returns an IPv4 address unchanged, or the /64 network of an IPv6 address, because a host can use
+/// any address in its /64.
 pub fn network(address: IpAddr) -> IpAddr {
     match address.to_canonical() {
         IpAddr::V6(address) => Ipv6Addr::from_bits(address.to_bits() >> 64 << 64).into(),

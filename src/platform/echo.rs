@@ -7,7 +7,7 @@ use std::net::IpAddr;
 
 /// The payload's size: the process's random cookie and the send time.
 const PAYLOAD: usize = 16;
-/// Bytes of the longest request or reply.
+/// Maximum length of a request or reply, in bytes.
 pub const MESSAGE_MAX: usize = 64;
 
 /// The values that identify this process's echo requests.

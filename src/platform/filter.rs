@@ -37,7 +37,7 @@ pub struct HeaderFilter {
     count: usize,
     /// Whether to accept a sample of other clusters' frames.
     sample_others: bool,
-    /// The tag is not tested.
+    /// Whether to accept frames with any cluster tag.
     any_cluster: bool,
 }
 
@@ -80,7 +80,7 @@ impl HeaderFilter {
         filter
     }
 
-    /// Frames of this version of the format, whatever their cluster.
+    /// Creates a filter that accepts frames of this format version from any cluster.
     pub const fn any_cluster(version: u8) -> HeaderFilter {
         HeaderFilter { any_cluster: true, ..HeaderFilter::new(version, &[]) }
     }

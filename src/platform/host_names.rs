@@ -1,7 +1,7 @@
-//! The lookup of host names, as the rest of the machine does it.
+//! Host name resolution from the same sources as the rest of the system.
 //!
-//! The static program's C library (musl) knows only /etc/hosts and DNS. `getent` is asked for the
-//! other sources in nsswitch.conf(5): mDNS, systemd-resolved, WINS, LDAP.
+//! The static binary's C library (musl) supports only /etc/hosts and DNS. The other sources in
+//! nsswitch.conf(5) are queried through `getent`: mDNS, systemd-resolved, WINS, LDAP.
 use super::{process, thread, user_program};
 use std::io;
 use std::net::{IpAddr, SocketAddr, ToSocketAddrs};
@@ -13,11 +13,11 @@ use std::time::Duration;
 /// Timeout of `getent`; longer than the five seconds after which Avahi gives up.
 const GETENT_TIMEOUT: Duration = Duration::from_secs(6);
 
-/// The addresses of a host, which may be an address itself. It blocks for as long as name servers
-/// take.
+/// Resolves `host`, which is a name or an IP address. Blocks until the name servers reply or time
+/// out.
 ///
 /// # Errors
-/// That of the C library, if no source knows the name.
+/// The C library's error, if no source can resolve the name.
 pub fn resolve(host: &str, port: u16) -> io::Result<Vec<SocketAddr>> {
     Ok(resolve_and_trace(host, port)?.0)
 }
@@ -91,7 +91,7 @@ fn is_multicast_name(host: &str) -> bool {
     host.trim_end_matches('.').to_ascii_lowercase().ends_with(".local")
 }
 
-/// The sources of host names in nsswitch.conf that musl lacks, and that could know this one.
+/// The host name sources in nsswitch.conf that musl does not support and that might resolve `host`.
 fn other_sources<'a>(switch: &'a str, host: &str) -> Vec<&'a str> {
     let mut lines = switch.lines().filter_map(|line| line.split('#').next()?.split_once(':'));
     let line = lines.find(|(database, _)| database.trim() == "hosts").unwrap_or_default().1;

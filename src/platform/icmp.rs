@@ -26,7 +26,7 @@ impl IcmpSocket {
     /// echo replies with `identifier`, so other packets use no buffer space and cause no wake-ups.
     ///
     /// # Errors
-    /// `PERM` without CAP_NET_RAW; `AFNOSUPPORT` without that family.
+    /// `PERM` without CAP_NET_RAW, or `AFNOSUPPORT` if the kernel lacks the address family.
     pub fn open(v6: bool, identifier: u16) -> io::Result<Self> {
         let (domain, protocol) = match v6 {
             false => (Domain::IPV4, Protocol::ICMPV4),

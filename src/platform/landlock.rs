@@ -10,9 +10,9 @@ use std::path::Path;
 /// files and directories. Missing paths are ignored.
 ///
 /// # Errors
-/// [`io::ErrorKind::Unsupported`]: the kernel does not have it, or it is switched off.
+/// [`io::ErrorKind::Unsupported`] if the kernel lacks Landlock or has it disabled.
 pub fn read_only(paths: &[&Path]) -> io::Result<()> {
-    // Kernels before 6.2 cannot forbid truncation; the library then leaves it out.
+    // Kernels before 6.2 cannot forbid truncation, so the library omits that restriction on them.
     let status = Ruleset::default()
         .handle_access(AccessFs::from_all(ABI::V1) | AccessFs::Truncate)
         .and_then(Ruleset::create)

@@ -40,7 +40,7 @@ const STARTED: u8 = b's';
 const FAILED: u8 = b'f';
 const EXITED: u8 = b'x';
 const SIGNALLED: u8 = b'k';
-/// Longest message, in bytes.
+/// Maximum message length, in bytes.
 const MESSAGE_MAX: usize = 128 << 10;
 /// The launcher counts as hung if it takes longer to start a program.
 const TIMEOUT: Duration = Duration::from_secs(20);
@@ -52,16 +52,18 @@ static LAUNCHER: OnceLock<OwnedFd> = OnceLock::new();
 /// The programs that a companion runs.
 #[derive(Debug, Default)]
 pub struct ProgramList {
-    /// The user to run as; if set, only listed programs run. `None`: [`User::unprivileged`].
+    /// The user to run as. If set, only the listed programs may run. The default is
+    /// [`User::unprivileged`].
     pub user: Option<String>,
-    /// Whole command lines.
+    /// Command lines that must match exactly.
     pub commands: Vec<Vec<String>>,
-    /// Programs that take any arguments.
+    /// Programs that may run with any arguments.
     pub programs: Vec<String>,
 }
 
-/// Starts a launcher. From now on [`process::spawn_as`] and [`process::spawn_connected`] go through
-/// it, and ignore their [`Launch`]. It ends when this process does, and its programs with it.
+/// Starts a launcher. Afterwards, [`process::spawn_as`] and [`process::spawn_connected`] go through
+/// the launcher and ignore their [`Launch`]. The launcher and its programs end when this process
+/// exits.
 ///
 /// # Errors
 /// There is no such user, or the process cannot be started.
@@ -171,7 +173,7 @@ pub fn serve() {
     }
 }
 
-/// The command that a request asks for, and whether it is one of the listed ones.
+/// Decodes a request into a command, and returns whether that command is in `listed`.
 fn command_of(request: &[u8], listed: &[LauncherMessage]) -> (Option<Command>, bool) {
     let words = request.strip_suffix(b"\0").unwrap_or_default().split(|byte| *byte == 0);
     let mut words = words.map(OsStr::from_bytes);
@@ -219,7 +221,7 @@ fn run(command: Command, input: OwnedFd, call: BorrowedFd<'_>) -> Result<(), Err
     }
 }
 
-/// One message. At the end of the connection its tag is 0.
+/// A message to or from the launcher. Tag 0 means that the connection was closed.
 struct LauncherMessage {
     tag: u8,
     body: Vec<u8>,

@@ -125,7 +125,7 @@ pub fn give_back_stack(kept: usize) {
 mod tests {
     use super::*;
 
-    /// A figure of this process's memory; proc_pid_status(5).
+    /// Reads one of this process's memory statistics from proc_pid_status(5).
     fn kilobytes(field: &str) -> usize {
         let status = std::fs::read_to_string("/proc/self/status").expect("procfs");
         let line = status.lines().find_map(|line| line.strip_prefix(field)).expect(field);

@@ -49,7 +49,7 @@ impl Lines {
         Lines(bits & 7)
     }
 
-    /// Their names.
+    /// The names of the lines in this set.
     pub fn names(self) -> impl Iterator<Item = &'static str> {
         let here = move |(line, _): &(Lines, _)| self.0 & line.0 != 0;
         Self::NAMED.into_iter().filter(here).map(|(_, name)| name)
@@ -61,7 +61,7 @@ pub trait ModemLines: Send {
     /// The lines that are up now.
     ///
     /// # Errors
-    /// The device has none, or is gone.
+    /// The device has no modem lines, or has been removed.
     fn read(&mut self) -> io::Result<Lines>;
 }
 
@@ -82,7 +82,7 @@ impl ModemLines for FileLines {
 /// The modem lines of an open serial port (`TIOCMGET`).
 ///
 /// # Errors
-/// The device has none (a pseudo-terminal), or is gone.
+/// The device has no modem lines (as with a pseudo-terminal), or has been removed.
 pub fn read(port: BorrowedFd<'_>) -> io::Result<Lines> {
     let mut bits: libc::c_int = 0;
     // SAFETY: TIOCMGET writes one int to `bits`; the descriptor is open.
@@ -112,7 +112,7 @@ pub enum OwnLines {
 /// Raises or drops this node's output lines.
 ///
 /// # Errors
-/// The device has none (a pseudo-terminal), or is gone.
+/// The device has no modem lines (as with a pseudo-terminal), or has been removed.
 pub fn set(port: BorrowedFd<'_>, own: OwnLines, up: bool) -> io::Result<()> {
     let bits: libc::c_int = match own {
         OwnLines::Both => libc::TIOCM_DTR | libc::TIOCM_RTS,

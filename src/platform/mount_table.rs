@@ -4,7 +4,7 @@ use std::ffi::OsString;
 use std::os::unix::ffi::OsStringExt;
 use std::path::{Path, PathBuf};
 
-/// The table of the calling thread.
+/// The path of the calling thread's mount table.
 pub(super) const OWN_TABLE: &str = "/proc/thread-self/mountinfo";
 
 /// A mounted file system, or a part of one.

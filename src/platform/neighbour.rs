@@ -9,9 +9,9 @@ use smoltcp::wire::{
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, UdpSocket};
 use std::time::Duration;
 
-/// ARP.
+/// The EtherType of ARP.
 pub const ETHERTYPE_ARP: u16 = 0x0806;
-/// IPv6.
+/// The EtherType of IPv6.
 pub const ETHERTYPE_IPV6: u16 = 0x86dd;
 /// The offset of the sender's IPv4 address in an ARP frame.
 pub const ARP_SENDER_AT: u32 = 28;

@@ -51,7 +51,8 @@ impl PacketSocket {
     /// A socket that also receives the frames of one EtherType on one interface.
     ///
     /// # Errors
-    /// As [`sender`](Self::sender); `NODEV` without the interface, `NETDOWN` if it is off.
+    /// The same as for [`sender`](Self::sender). Also `NODEV` if the interface does not exist, or
+    /// `NETDOWN` if it is down.
     pub fn receiver(index: u32, ethertype: u16) -> io::Result<Self> {
         let socket = Self::sender()?;
         socket.listen(index, ethertype)?;
@@ -61,7 +62,7 @@ impl PacketSocket {
     /// Starts receiving the frames of one EtherType on one interface.
     ///
     /// # Errors
-    /// `NODEV` without the interface, `NETDOWN` if it is off.
+    /// `NODEV` if the interface does not exist, or `NETDOWN` if it is down.
     pub fn listen(&self, index: u32, ethertype: u16) -> io::Result<()> {
         let address = LinkAddr { index, protocol: ethertype, mac: [0; 6] };
         Ok(rustix::net::bind(&self.fd, &address)?)
@@ -135,8 +136,8 @@ impl PacketSocket {
     /// Sends a frame, including its Ethernet header, on an interface. Does not block.
     ///
     /// # Errors
-    /// `NETDOWN` if the interface is off, `NXIO` or `NODEV` if it has gone, `WOULDBLOCK` if its
-    /// queue is full, `INVAL` for a frame shorter than its header.
+    /// `NETDOWN` if the interface is down, `NXIO` or `NODEV` if it was removed, `WOULDBLOCK` if its
+    /// queue is full, or `INVAL` if the frame is shorter than its header.
     pub fn send(&self, index: u32, frame: &[u8]) -> io::Result<()> {
         let mac = frame.first_chunk::<6>().ok_or(Errno::INVAL)?;
         let address = LinkAddr { index, protocol: 0, mac: *mac };
@@ -149,7 +150,7 @@ impl PacketSocket {
     /// The next frame, truncated to the buffer; `None` if none is queued.
     ///
     /// # Errors
-    /// `NETDOWN` once after the interface was switched off.
+    /// `NETDOWN`, reported once after the interface goes down.
     pub fn receive<'a>(&self, buffer: &'a mut [u8]) -> io::Result<Option<&'a [u8]>> {
         match rustix::net::recv(&self.fd, &mut *buffer, RecvFlags::empty()) {
             Ok((_, length)) => Ok(buffer.get(..length)),

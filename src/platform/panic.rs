@@ -1,7 +1,8 @@
 //! The backtrace that a panic prints.
 //!
-//! It lists addresses in the program's file, which `addr2line` resolves with the release's symbol
-//! file. Looking up names here would read the disk, and delay the restart of a crashed engine.
+//! The backtrace lists addresses in the executable, which `addr2line` resolves with the release's
+//! symbol file. Looking up names here would read the disk and delay the restart of a crashed
+//! engine.
 use std::io::Write;
 use std::slice::from_raw_parts;
 
@@ -16,7 +17,7 @@ pub fn print_backtraces(version: &'static str) {
         print_message(panic);
         let program = loaded_program();
         let id = String::from_iter(program.build_id.iter().map(|byte| format!("{byte:02x}")));
-        // Without standard error there is nobody to report to.
+        // Ignore write errors: there is nowhere else to report them.
         let _ = writeln!(
             std::io::stderr(),
             "backtrace of latido {version} for {}, build {}: addr2line -Cfip -e SYMBOL_FILE {}",
@@ -66,7 +67,7 @@ fn build_id_in(mut notes: &[u8]) -> Option<&[u8]> {
 /// Reads this program's headers in memory; dl_iterate_phdr(3).
 #[allow(unsafe_code)]
 fn loaded_program() -> LoadedProgram {
-    // SAFETY: only `dl_iterate_phdr` calls it, below.
+    // SAFETY: this function is called only by `dl_iterate_phdr` below.
     unsafe extern "C" fn first(
         object: *mut libc::dl_phdr_info,
         _: libc::size_t,

@@ -21,7 +21,7 @@ const LINKS_MAX: usize = 40;
 const INTERPRETERS_MAX: usize = 5;
 /// The overflow UID, shown for owners that are unmapped in a user namespace (user_namespaces(7)).
 const UNMAPPED: u32 = 65534;
-/// Programs whose first argument is a script, without the version at the end of their names.
+/// The names, without version suffix, of programs whose first argument is a script.
 const INTERPRETERS: [&str; 9] =
     ["sh", "ash", "bash", "dash", "perl", "php", "python", "ruby", "node"];
 /// Interpreter options that take a value, by their last letter, as in `-eo pipefail`.
@@ -31,15 +31,15 @@ const WRAPPERS: [&str; 10] =
     ["env", "nice", "ionice", "nohup", "setsid", "timeout", "chrt", "taskset", "stdbuf", "flock"];
 /// The running executable, even if its file was replaced or deleted.
 const THIS_PROGRAM: &str = "/proc/self/exe";
-/// Where a program is looked for without a `PATH`.
+/// The search path if `PATH` is not set.
 const USUAL_PATH: &str = "/usr/local/bin:/usr/bin:/bin";
 
-/// Refuses a program, or a file that names programs, if somebody but root can change it: the file,
-/// a directory above it, a link on the way to it, or the interpreter of its `#!` line. A process
-/// that is not root trusts its own user, too. A missing file passes.
+/// Rejects a program, or a file that names programs, if a user other than root can modify it. The
+/// check covers the file, its ancestor directories, symlinks in its path, and the interpreter in
+/// its `#!` line. A non-root process also trusts its own user. A missing file passes.
 ///
 /// # Errors
-/// Who can change what, with the command that fixes it.
+/// A message that names who can modify which file, and the command that fixes the permissions.
 pub fn reject_untrusted(path: &Path) -> Result<(), Message> {
     let mut next = Some(path.to_owned());
     for _ in 0..INTERPRETERS_MAX {
@@ -50,8 +50,9 @@ pub fn reject_untrusted(path: &Path) -> Result<(), Message> {
     Ok(())
 }
 
-/// [`reject_untrusted`] for a command line: its program, which may be a name in `PATH`, and the
-/// script that it gives to an interpreter such as `sh`, also behind a wrapper such as `env`.
+/// Applies [`reject_untrusted`] to a command line. Checks the program, which may be a name in
+/// `PATH`, and any script passed to an interpreter such as `sh`, even through a wrapper such as
+/// `env`.
 ///
 /// # Errors
 /// As [`reject_untrusted`].
@@ -81,11 +82,11 @@ pub fn untrusted_in_path() -> Vec<(PathBuf, Message)> {
     dirs.filter_map(|dir| check_path(&dir).err().map(|why| (dir, why))).collect()
 }
 
-/// Applies the check to a command that this process is about to start as root. Its `PATH` loses the
-/// directories that others can change, so the check holds for the tools that it calls, too.
+/// Checks a command that this process is about to start as root. Also removes directories that
+/// other users can modify from the command's `PATH`, to protect the tools that the command calls.
 ///
 /// # Errors
-/// `PermissionDenied` with the reason and the fix; `NotFound` if its file is missing.
+/// `PermissionDenied` with the reason and the fix, or `NotFound` if the program's file is missing.
 pub fn admit(command: &mut Command) -> io::Result<()> {
     if !geteuid().is_root() {
         return Ok(());
@@ -115,7 +116,7 @@ pub fn admit(command: &mut Command) -> io::Result<()> {
 /// The weaker check for a program that does not run as root: it must not be world-writable.
 ///
 /// # Errors
-/// Which file it is, with the command that fixes it.
+/// A message that names the world-writable path and the command that fixes its permissions.
 pub fn reject_world_writable(path: &Path) -> Result<(), Message> {
     let open = |path: &Path, harmless: u32| {
         let mode = path.metadata().map_or(0, |meta| meta.mode());
@@ -266,7 +267,8 @@ mod tests {
         use latido_testing::{TempDir, write_script};
         use std::time::Duration;
 
-        /// `top/bin/tool`, after these commands were run in the directory above.
+        /// Creates a temporary directory that contains `top/bin/tool`, and runs `commands` in that
+        /// directory.
         fn tree(commands: &str) -> TempDir {
             let dir = TempDir::new();
             let all = format!("umask 022; mkdir -p top/bin; cp /bin/true top/bin/tool; {commands}");
@@ -317,7 +319,7 @@ mod tests {
         fn an_access_control_list_that_lets_a_user_write_is_refused() {
             let dir = tree("true");
             let path = dir.join("top/bin/tool");
-            // Version 2; then owner, the user 1, group, mask and others, each with its rights.
+            // A version 2 ACL with entries for the owner, user 1, the group, the mask and others.
             let entries =
                 [(0x01, 7, !0), (0x02, 7, 1), (0x04, 5, !0), (0x10, 7, !0), (0x20, 5, !0)];
             let words = entries.iter().flat_map(|(tag, rights, id)| [tag | rights << 16, *id]);

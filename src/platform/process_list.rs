@@ -1,4 +1,4 @@
-//! The processes that others have started on this machine, from /proc.
+//! Listing of this machine's other processes, from /proc.
 use super::clock;
 use super::process_tree::WatchedProcess;
 use latido_core::time::Instant;
@@ -10,7 +10,7 @@ use std::path::PathBuf;
 /// Its number in capabilities(7).
 const CAP_NET_ADMIN: u32 = 12;
 
-/// One process, as it was a moment ago.
+/// A snapshot of a process.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ListedProcess {
     /// Its PID.
@@ -19,14 +19,14 @@ pub struct ListedProcess {
     pub parent: i32,
     /// The first 15 bytes of its program's name, or any name that it has given itself.
     pub name: String,
-    /// When it was started.
+    /// When the process started.
     pub started: Instant,
 }
 
 impl ListedProcess {
     /// Reads a process's details; `None` if it has exited.
     pub fn of(pid: i32) -> Option<ListedProcess> {
-        // proc_pid_stat(5). The name may contain anything.
+        // See proc_pid_stat(5). The name may contain any character, including parentheses.
         let stat = fs::read(format!("/proc/{pid}/stat")).ok()?;
         let stat = String::from_utf8_lossy(&stat);
         let (name, rest) = stat.split_once('(')?.1.rsplit_once(") ")?;
@@ -49,7 +49,7 @@ impl ListedProcess {
         pids().filter(is_here).filter_map(ListedProcess::of)
     }
 
-    /// All, including those of containers. This needs no privileges.
+    /// All processes, including those in containers. Needs no privileges.
     pub fn in_all_namespaces() -> impl Iterator<Item = ListedProcess> {
         pids().filter_map(ListedProcess::of)
     }
@@ -83,17 +83,17 @@ impl ListedProcess {
                 && users(&self.pid.to_string()) == users("self"))
     }
 
-    /// Its command line.
+    /// The process's command line.
     pub fn arguments(&self) -> Vec<std::ffi::OsString> {
         let line = fs::read(format!("/proc/{}/cmdline", self.pid)).unwrap_or_default();
         let words = line.split(|byte| *byte == 0).filter(|word| !word.is_empty());
         words.map(|word| std::ffi::OsStr::from_bytes(word).to_owned()).collect()
     }
 
-    /// Lets it go on if it is stopped (SIGCONT).
+    /// Resumes the process if it is stopped (SIGCONT).
     pub fn resume(&self) {
         if let Some(pid) = rustix::process::Pid::from_raw(self.pid) {
-            // It may have ended since.
+            // The process may have exited already.
             let _ = rustix::process::kill_process(pid, rustix::process::Signal::CONT);
         }
     }

@@ -17,19 +17,21 @@ use std::sync::OnceLock;
 
 /// The environment variable that marks a resource's processes and is inherited by their children.
 pub const MARK: &str = "LATIDO_FAMILY";
-/// The limit that Linux has not enforced since 2.4.25 (getrlimit(2)), and its line in
-/// `/proc/PID/limits`. That file is public; another user's environment needs capabilities.
+/// A resource limit that Linux has not enforced since 2.4.25 (getrlimit(2)), and its label in
+/// `/proc/PID/limits`. That file is world-readable, whereas reading another user's environment
+/// needs capabilities.
 #[allow(clippy::unnecessary_cast, reason = "musl has another type")]
 const UNUSED_LIMIT: (u32, &str) = (libc::RLIMIT_LOCKS as u32, "Max file locks");
 /// Maximum number of top-level processes (whose parent is outside the family) watched for exit.
 const HEADS_MAX: usize = 16;
-/// Rounds of signals if the kernel cannot kill a whole cgroup; each catches newly forked processes.
+/// Maximum number of rounds of signals if the kernel cannot kill a whole cgroup. Each round catches
+/// newly forked processes.
 const ROUNDS: usize = 50;
 
 /// A resource's processes.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Family {
-    /// Its control group; `None` if unavailable.
+    /// The family's control group, or `None` if unavailable.
     cgroup: Option<PathBuf>,
     /// The value of [`MARK`]; `None` if another program started the processes.
     mark: Option<String>,
@@ -78,7 +80,7 @@ impl Family {
         self.mark.as_deref()
     }
 
-    /// The PIDs of its live processes, as seen from this process.
+    /// The PIDs of the family's live processes, as seen from this process.
     pub fn processes(&self) -> Vec<i32> {
         let mut found = Vec::new();
         if let Some(cgroup) = &self.cgroup {
@@ -150,14 +152,14 @@ impl Family {
         let _ = write("cgroup.freeze", b"0");
     }
 
-    /// Removes its control group if it is empty.
+    /// Removes the family's control group if it is empty.
     pub fn leave(&self) {
         if let Some(cgroup) = self.cgroup.as_ref().filter(|_| self.mark.is_some()) {
             let _ = std::fs::remove_dir(cgroup);
         }
     }
 
-    /// Recreates its control group if it was removed.
+    /// Recreates the family's control group if it was removed.
     pub fn enter(&self) {
         if let Some(cgroup) = self.cgroup.as_ref().filter(|_| self.mark.is_some()) {
             let _ = std::fs::create_dir_all(cgroup);
@@ -227,7 +229,7 @@ fn mount_detached() -> Option<PathBuf> {
     let flags = FsMountFlags::FSMOUNT_CLOEXEC;
     let mounted = fsmount(context.as_fd(), flags, MountAttrFlags::empty()).ok()?;
     let path = format!("/proc/self/fd/{}", mounted.as_raw_fd());
-    // Keep it open for the lifetime of the program.
+    // Keep the mount's descriptor open for the lifetime of the program.
     std::mem::forget(mounted);
     Some(path.into())
 }
@@ -262,7 +264,7 @@ fn limit_of(mark: &str) -> u64 {
     u64::from(CRC.checksum(mark.as_bytes()) >> 2 | 1 << 30)
 }
 
-/// The first process, those with this marker, and all their descendants.
+/// Returns the PIDs of `first`, of the processes marked with `mark`, and of all their descendants.
 fn marked(mark: &str, first: i32) -> Vec<i32> {
     let wanted = format!("{MARK}={mark}").into_bytes();
     let Ok(entries) = std::fs::read_dir("/proc") else { return Vec::new() };

@@ -1,4 +1,4 @@
-//! The users of Latido's own processes, and the step by which a process gives up its privileges.
+//! The users that Latido's own processes run as, and the dropping of privileges.
 use super::user::{self, User};
 use latido_messages::{Message, msg};
 use rustix::process::{DumpableBehavior, geteuid, set_dumpable_behavior};
@@ -14,13 +14,13 @@ const ROLES: u32 = 4;
 /// read another's memory or files, or signal it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum CompanionRole {
-    /// The page, metrics, notifications and dynamic DNS.
+    /// The status page, metrics, notifications and dynamic DNS.
     Web,
-    /// The checks of resources.
+    /// Health checks of resources.
     Checks,
     /// Watches, traps and mon's clients.
     Monitor,
-    /// The choice among uplinks.
+    /// Uplink selection.
     Uplink,
 }
 

@@ -7,7 +7,7 @@ use std::time::{Duration, Instant};
 
 /// The pause between reads while output is being discarded.
 const FLOOD_PAUSE: Duration = Duration::from_millis(10);
-/// Most bytes discarded in one read, so that endless output cannot delay the deadline.
+/// Maximum number of bytes discarded in one read, so that endless output cannot delay the deadline.
 const DISCARD_MAX: usize = 128 << 10;
 
 /// A reader of a child's non-blocking pipes; `()` reads nothing.
@@ -29,8 +29,8 @@ pub trait ChildOutput {
 impl ChildOutput for () {}
 
 impl Child {
-    /// Reads its output until it exits. At the deadline it is killed as by [`Child::kill`], and the
-    /// result is `None`.
+    /// Reads the child's output until the child exits. At the deadline, kills it as [`Child::kill`]
+    /// does and returns `None`.
     pub fn run_until(
         &mut self,
         deadline: Instant,
@@ -45,8 +45,9 @@ impl Child {
         exit
     }
 
-    /// Reads its output until it exits, the deadline passes (`None`), or `check` cancels the wait.
-    /// In the last two cases it still runs, and the caller decides how to end it.
+    /// Reads the child's output until the child exits, the deadline passes (`None`), or `check`
+    /// cancels the wait. In the last two cases the child is still running, and the caller decides
+    /// how to stop it.
     ///
     /// `check` gets the current time and returns the deadline, which may move. It is called before
     /// each wait; new output or a readable `wake` ends a wait. `wake` is not cleared.
@@ -108,7 +109,7 @@ impl CapturedOutput {
         self.pipe.is_some()
     }
 
-    /// What was kept, with invalid UTF-8 replaced.
+    /// The captured output, with invalid UTF-8 replaced.
     pub fn text(&self) -> String {
         String::from_utf8_lossy(&self.bytes).into_owned()
     }

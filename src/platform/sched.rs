@@ -61,7 +61,7 @@ pub fn ordinary() {
 /// Sets the real-time priority of any thread by its id; `None` selects ordinary scheduling.
 ///
 /// # Errors
-/// `PERM` without CAP_SYS_NICE for a process of another user; `SRCH` without the process.
+/// `PERM` for another user's process without CAP_SYS_NICE, or `SRCH` if the thread does not exist.
 pub fn lend(thread: u32, priority: Option<u8>) -> Result<(), Errno> {
     let thread = libc::pid_t::try_from(thread).map_err(|_| Errno::SRCH)?;
     match priority {

@@ -31,11 +31,11 @@ pub struct Signals {
     reader: OwnedFd,
 }
 
-/// Repeats a system call that was interrupted.
+/// Retries a system call that was interrupted.
 ///
 /// A socket with a timeout fails with `EINTR` after any signal, and after the process was stopped
-/// or the machine suspended. `read_exact`, `read_line` and `write_all` repeat by themselves; a
-/// single `read`, `peek` or `recv` needs this.
+/// or the machine suspended. `read_exact`, `read_line` and `write_all` retry automatically, but a
+/// single `read`, `peek` or `recv` needs this wrapper.
 ///
 /// # Errors
 /// Any other error of `call`.

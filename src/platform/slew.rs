@@ -43,7 +43,7 @@ pub fn look() -> io::Result<Slew> {
 fn slew_ppm(tick: i64, freq: i64, offset: i64) -> u64 {
     let tick = tick.saturating_sub(10_000).saturating_mul(100);
     let rate = tick.saturating_add(freq / 65_536).unsigned_abs();
-    // Rounded up.
+    // Round up.
     let rate = rate + u64::from(freq % 65_536 != 0);
     // The correction in one second cannot exceed the remaining offset.
     rate + offset.unsigned_abs().div_ceil(1000).min(OFFSET_PPM)

@@ -30,8 +30,8 @@ pub fn ask_secret(question: &str) -> io::Result<String> {
     read.map(|_| line.trim_end_matches(['\r', '\n']).to_owned())
 }
 
-/// Prints to stdout; on failure, reports it and returns false. A closed pipe (`| head`) is not a
-/// failure.
+/// Prints to stdout. On failure, reports the error and returns false. A closed pipe (`| head`) is
+/// not a failure.
 pub fn show(text: &str) -> bool {
     let mut out = io::stdout().lock();
     match out.write_all(text.as_bytes()).and_then(|()| out.flush()) {
@@ -49,12 +49,12 @@ pub fn complain(text: impl std::fmt::Display) {
     let _ = writeln!(io::stderr(), "latido: {text}");
 }
 
-/// Whether a person can be asked.
+/// Whether the user can be prompted: standard input and output are both terminals.
 pub fn is_interactive() -> bool {
     io::stdin().is_terminal() && io::stdout().is_terminal()
 }
 
-/// Asks on standard input. Any answer but yes is an error.
+/// Prompts for confirmation. Returns an error unless the answer on standard input is yes.
 pub fn confirm() -> Result<(), String> {
     match agrees("Continue? [y/N]") {
         true => Ok(()),

@@ -38,7 +38,7 @@ pub fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
 /// Starts `work` on a named thread with `stack` bytes of stack.
 ///
 /// # Errors
-/// The kernel has no thread or no memory for it.
+/// The thread limit is reached, or there is not enough memory.
 ///
 /// # Panics
 /// If the name contains a zero byte.

@@ -1,7 +1,9 @@
-//! A UDP port that answers many senders, and keeps floods away from the others' datagrams.
+//! A UDP server for many senders, in which a flood from some senders does not crowd out the others'
+//! datagrams.
 //!
 //! The port has two sockets (`SO_REUSEPORT`, socket(7)). A classic BPF program steers selected
-//! senders to the second one, so that they can overflow only its queue. It needs no privileges.
+//! senders to the second socket, so that they can overflow only that socket's queue. This needs no
+//! privileges.
 use super::filter::{ABS, BYTE, Cast, HALF, HeaderFilter, JEQ, LD, NETWORK_OFF, RET, WORD};
 use rustix::fd::{AsFd, AsRawFd, BorrowedFd};
 use rustix::net::sockopt;
@@ -10,7 +12,8 @@ use std::io::{self, IoSlice};
 use std::mem::MaybeUninit;
 use std::net::{IpAddr, Ipv6Addr, SocketAddr};
 
-/// Senders that can be steered at once. The program must fit into `net.core.optmem_max`.
+/// Maximum number of senders that can be steered at once. The BPF program must fit into
+/// `net.core.optmem_max`.
 pub const STEERED_MAX: usize = 64;
 /// The size of each receive buffer in bytes: about a second of frames at a fully loaded witness.
 const BUFFER: usize = 8 << 20;
@@ -28,7 +31,7 @@ pub enum UdpQueue {
     Overflow,
 }
 
-/// Senders for the overflow queue.
+/// A sender whose datagrams are steered to the overflow queue.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum SteeredSender {
     /// One port of one address.
@@ -47,7 +50,7 @@ impl std::fmt::Display for SteeredSender {
     }
 }
 
-/// The way back to the sender of a datagram.
+/// The addresses needed to reply to a datagram.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct ReturnPath {
     /// The sender.
@@ -70,7 +73,7 @@ impl UdpServer {
     /// Binds `address`, which the machine need not have yet. An IPv6 address receives only IPv6.
     ///
     /// # Errors
-    /// As bind(2); the port is not shared with other processes.
+    /// Any error from bind(2). The port is not shared with other processes.
     pub fn bind(address: SocketAddr, filter: &HeaderFilter) -> io::Result<UdpServer> {
         let (main, overflow) = (socket(address, filter)?, socket(address, filter)?);
         if sockopt::set_socket_recv_buffer_size_force(&main, BUFFER).is_err() {
@@ -80,7 +83,7 @@ impl UdpServer {
         if sockopt::set_socket_send_buffer_size_force(&main, BUFFER).is_err() {
             main.set_send_buffer_size(BUFFER)?;
         }
-        // Bound before the port is made shareable, so that it fails if the port is in use.
+        // Bind before setting `SO_REUSEPORT`, so that binding fails if the port is in use.
         main.bind(&address.into())?;
         main.set_reuse_port(true)?;
         overflow.set_reuse_port(true)?;
@@ -90,12 +93,12 @@ impl UdpServer {
         Ok(server)
     }
 
-    /// Readable when the main queue has a datagram.
+    /// A descriptor that becomes readable when the main queue has a datagram.
     pub fn fd(&self) -> BorrowedFd<'_> {
         self.main.as_fd()
     }
 
-    /// Takes the next datagram of `queue`, if there is one: its length and its sender.
+    /// Receives the next datagram from `queue`, if any, and returns its length and sender.
     pub fn receive(&self, queue: UdpQueue, buffer: &mut [u8]) -> Option<(usize, ReturnPath)> {
         let socket = if queue == UdpQueue::Main { &self.main } else { &self.overflow };
         let mut remote = SockAddr::from(SocketAddr::from((Ipv6Addr::UNSPECIFIED, 0)));
@@ -115,7 +118,8 @@ impl UdpServer {
         self.main.sendmsg(&message, 0).is_ok()
     }
 
-    /// From now on, exactly these senders go to the overflow queue; at most [`STEERED_MAX`].
+    /// Replaces the set of senders that are steered to the overflow queue. The limit is
+    /// [`STEERED_MAX`] senders.
     ///
     /// # Errors
     /// The kernel refuses the program, and keeps the previous one.
@@ -181,7 +185,7 @@ fn socket(address: SocketAddr, filter: &HeaderFilter) -> io::Result<Socket> {
     Ok(socket)
 }
 
-/// recvmsg(2): the lengths of the datagram and of its control messages.
+/// Calls recvmsg(2) and returns the lengths of the datagram and of its control messages.
 #[allow(unsafe_code)]
 fn receive(
     socket: &Socket,
@@ -225,7 +229,7 @@ mod tests {
         (server, address)
     }
 
-    /// Sends a datagram and gets the reply. Returns the queue in which it arrived.
+    /// Sends a datagram and receives the reply. Returns the queue in which the datagram arrived.
     fn round_trip(server: &UdpServer, client: &UdpSocket, to: SocketAddr) -> UdpQueue {
         client.send_to(&FRAME, to).unwrap();
         wait_readable(&[Some(server.fd()), Some(server.overflow.as_fd())], SOON);

@@ -1,9 +1,9 @@
-//! Replies of forwarded connections, which leave by the uplink that the connection came in on.
+//! Routing of a forwarded connection's replies through the uplink on which the connection arrived.
 //!
-//! The address of a reply does not show that uplink, so conntrack has to remember it. A table of
-//! nftables marks each forwarded connection that comes in by an uplink, and gives its replies the
-//! same mark; a rule of [`uplink_routes`](super::uplink_routes) routes by it. A packet or a
-//! connection that somebody else has marked keeps that mark.
+//! A reply's address does not identify the uplink, so conntrack must store it. An nftables table
+//! marks each forwarded connection that arrives on an uplink, and gives its replies the same mark.
+//! A rule in [`uplink_routes`](super::uplink_routes) routes by that mark. Packet and connection
+//! marks set by other programs are preserved.
 use super::netlink::{
     Ipv4Setting, NetlinkSocket, NftHook, NftRule, NftStep, Nftables, RoutingRule,
 };
@@ -11,21 +11,21 @@ use super::uplink_routes::reply_mark;
 use std::io;
 use std::net::IpAddr;
 
-/// `nft list table inet latido_uplink`
+/// The table's name, as in `nft list table inet latido_uplink`.
 const TABLE: &str = "latido_uplink";
 /// An empty table whose lowest-priority rules only store state. Each rule's mark is the index of an
 /// interface whose `src_valid_mark` we set, so that it can be reset after a crash.
 pub(super) const STATE_TABLE: u32 = 7610;
 const STATE_PRIORITY: u32 = 32768;
 
-/// Where the connections of an uplink come in.
+/// The interface and router through which an uplink's connections arrive.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct UplinkEntrance {
-    /// The number of the uplink, from 0.
+    /// The zero-based index of the uplink.
     pub uplink: usize,
     /// The index of the uplink's interface.
     pub index: u32,
-    /// The Ethernet address of its router, if another uplink has the same interface.
+    /// The MAC address of the uplink's router, if another uplink shares the interface.
     pub router: Option<[u8; 6]>,
     /// Set if `rp_filter` is strict: the networks on this side of the router. Packets from other
     /// sources are marked too, so that the filter finds their return route.
@@ -41,8 +41,8 @@ pub struct ReplyMarks {
 }
 
 impl ReplyMarks {
-    /// Marks the connections of these uplinks and no others. Puts back a table that was removed,
-    /// as each reload of a firewall does with `flush ruleset`.
+    /// Marks the connections of exactly these uplinks. Restores the table if it was removed, as
+    /// happens when a firewall reload runs `flush ruleset`.
     ///
     /// # Errors
     /// The kernel reports an error, for example without nftables or conntrack.
@@ -98,7 +98,7 @@ fn rules(all: &[UplinkEntrance]) -> Vec<NftRule> {
     rules
 }
 
-/// Removes the table, and resets what was set for it.
+/// Removes the table, and resets the `src_valid_mark` settings that were enabled for it.
 pub(super) fn remove(routes: &mut NetlinkSocket) -> super::netlink::NetlinkResult<()> {
     // A kernel without nftables has no table either.
     if let Ok(mut socket) = Nftables::open()

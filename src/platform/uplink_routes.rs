@@ -16,7 +16,7 @@ use std::net::{Ipv4Addr, Ipv6Addr};
 pub const USED: u32 = 7600;
 /// The maximum number of uplinks that get a table.
 pub const WAYS_MAX: usize = 8;
-/// Just before the main table's rule, which has priority 32766.
+/// The priority of our rules: just before the main table's rule, which has priority 32766.
 const PRIORITY: u32 = 32765;
 /// The mark of the first uplink's forwarded replies.
 const REPLIES: u32 = 7611;
@@ -80,8 +80,9 @@ fn rules(uplinks: &[UplinkRules], ipv4: bool, steers: bool) -> Vec<RoutingRule> 
     rules
 }
 
-/// Rules for marked packets that another program's rule sends to the main table, as Tailscale does
-/// with its own. They would otherwise bypass our rules and stay on a failed uplink.
+/// Returns rules for marked packets that another program's rule sends to the main table, as
+/// Tailscale does with its own packets. Such packets would otherwise bypass our rules and stay on a
+/// failed uplink.
 fn for_marked(others: &[RoutingRule]) -> Vec<RoutingRule> {
     let skips_ours = |rule: &&RoutingRule| {
         let whole = rule.table == TableRoute::MAIN && rule.longer_than.is_none();

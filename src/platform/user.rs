@@ -14,7 +14,7 @@ use std::time::Duration;
 /// An account that a program can run as.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct User {
-    /// Its name.
+    /// The user name.
     pub name: String,
     /// Its UID.
     pub uid: u32,
@@ -44,14 +44,14 @@ const SET_USER: libc::c_long = libc::SYS_setresuid;
 const GROUPS_MAX: usize = 1024;
 /// The account that the package creates for external programs.
 pub(super) const PROGRAMS: &str = "latido-exec";
-/// Longest wait for `getent`, which may ask a server.
+/// The timeout for `getent`, which may query a server.
 const GETENT: Duration = Duration::from_secs(3);
 
 impl User {
     /// Looks a user up by name, or else by UID. `group` overrides the primary group.
     ///
     /// # Errors
-    /// There is no such user or group; the text says which.
+    /// The user or the group does not exist. The message names the missing one.
     pub fn lookup(name: &str, group: Option<&str>) -> Result<User, Message> {
         let gid = group.map(group_of).transpose();
         let known = gid.as_ref().ok().copied().flatten();
@@ -60,7 +60,8 @@ impl User {
         gid.map(|_| user)
     }
 
-    /// As [`User::lookup`], without starting a process: the static program sees only /etc/passwd.
+    /// Like [`User::lookup`], but starts no process, so the static binary finds only the users in
+    /// /etc/passwd.
     pub fn local(name: &str) -> Option<User> {
         User::by_library(name, None)
     }
@@ -118,7 +119,7 @@ impl User {
     /// that exists. No process with secrets runs as this user.
     ///
     /// # Errors
-    /// There is none of them.
+    /// None of these users exists.
     pub fn unprivileged() -> Result<User, Message> {
         let own = User::local("latido").or_else(|| User::local(PROGRAMS));
         own.map_or_else(|| User::lookup("nobody", None), Ok)
@@ -154,7 +155,7 @@ impl User {
     /// Like [`User::switch_to`], but keeps `rights` as ambient capabilities where permitted.
     ///
     /// # Errors
-    /// Not permitted to become that user.
+    /// The process is not permitted to switch to this user.
     pub(super) fn switch_to_keeping(&self, rights: CapabilitySet) -> io::Result<()> {
         let _ = set_keep_capabilities(true);
         self.switch_to()?;
@@ -169,7 +170,7 @@ impl User {
     /// Permanently switches all threads to this user.
     ///
     /// # Errors
-    /// Not permitted.
+    /// The process is not permitted to switch to this user.
     #[allow(unsafe_code)]
     pub(super) fn switch_all_threads_to(&self) -> io::Result<()> {
         // SAFETY: the length matches the list; the other calls take no pointers.
@@ -184,7 +185,7 @@ impl User {
     /// Permanently switches the calling thread to this user. Safe to call between fork and exec.
     ///
     /// # Errors
-    /// Not permitted.
+    /// The process is not permitted to switch to this user.
     #[allow(unsafe_code)]
     pub(super) fn switch_to(&self) -> io::Result<()> {
         let done = |result: libc::c_long| match result {
@@ -211,7 +212,7 @@ pub fn behind(connection: &impl rustix::fd::AsFd) -> Option<String> {
     User::local(&uid.to_string()).map(|user| user.name)
 }
 
-/// Whether a user or a group of this machine has this number.
+/// Whether `id` is in use as a UID or GID on this machine.
 pub(super) fn is_taken(id: u32) -> bool {
     let id = id.to_string();
     let groups = std::fs::read_to_string("/etc/group").unwrap_or_default();
@@ -220,7 +221,7 @@ pub(super) fn is_taken(id: u32) -> bool {
         || getent("group", &id).is_some()
 }
 
-/// The entry of a database of nsswitch.conf(5).
+/// Looks up `key` in an nsswitch.conf(5) database by running `getent`.
 fn getent(database: &str, key: &str) -> Option<String> {
     // Reject an empty key, which lists everything, and one that looks like an option.
     if key.is_empty() || key.starts_with('-') {

@@ -8,8 +8,8 @@ use std::process::Command;
 
 const SHELL: &str = "/bin/sh";
 
-/// The command that runs a program. A script without a `#!` line goes to `/bin/sh`, as in a shell
-/// and with glibc's execvp(3); musl's would refuse it.
+/// Builds the command that runs a program. A script without a `#!` line is run by `/bin/sh`, as in
+/// a shell and with glibc's execvp(3). musl's `execvp` would reject such a script.
 pub fn command(program: impl AsRef<OsStr>) -> Command {
     let program = program.as_ref();
     match find(program, &[]).filter(|path| is_bare_script(path)) {
@@ -27,7 +27,7 @@ pub fn program_of(command: &Command) -> &OsStr {
     words_of(command).next().unwrap_or(command.get_program())
 }
 
-/// The command line that a [`command`] was made of.
+/// The original command line of a [`command`], without the shell that runs a script.
 pub(super) fn words_of(command: &Command) -> impl Iterator<Item = &OsStr> {
     let is_script = command.get_program() == SHELL
         && command.get_args().next().is_some_and(|first| first == "--");
@@ -46,13 +46,14 @@ pub fn find(program: &OsStr, also: &[&str]) -> Option<PathBuf> {
     dirs.map(|dir| dir.join(program)).find(|path| is_executable(path))
 }
 
-/// Whether this absolute path is that of an executable file.
+/// Whether `path` is absolute and refers to an executable file.
 pub(super) fn is_executable(path: &Path) -> bool {
     let file = path.metadata().ok().filter(|_| path.is_absolute());
     file.is_some_and(|file| file.is_file() && file.permissions().mode() & 0o111 != 0)
 }
 
-/// Whether a file is text that names no interpreter. Like a shell, this looks at its beginning.
+/// Whether a file is text without a `#!` line. Like a shell, this examines only the start of the
+/// file.
 fn is_bare_script(path: &Path) -> bool {
     let mut head = Vec::new();
     let read = File::open(path).and_then(|file| file.take(80).read_to_end(&mut head));

@@ -14,7 +14,8 @@ const ALIAS_PREFIX: &str = "latido";
 /// Settings for the parent: it uses only its own addresses in ARP replies and requests.
 const PARENT_SETTINGS: [(Ipv4Setting, u32); 2] =
     [(Ipv4Setting::ArpIgnore, 1), (Ipv4Setting::ArpAnnounce, 2)];
-/// The same for the macvlan, plus a loose reverse path filter: replies leave through the parent.
+/// Settings for the macvlan: the same as for the parent, plus a loose reverse path filter, because
+/// replies leave through the parent.
 const MACVLAN_SETTINGS: [(Ipv4Setting, u32); 3] =
     [(Ipv4Setting::ArpIgnore, 1), (Ipv4Setting::ArpAnnounce, 2), (Ipv4Setting::RpFilter, 2)];
 
@@ -24,13 +25,13 @@ pub fn name(mac: [u8; 6]) -> String {
     format!("latido{a:02x}{b:02x}{c:02x}{d:02x}")
 }
 
-/// Whether Latido created it.
+/// Whether Latido created or adopted this interface.
 pub fn is_ours(link: &Interface) -> bool {
     link.kind.as_deref() == Some("macvlan")
         && link.alias.as_deref().is_some_and(|alias| alias.starts_with(ALIAS_PREFIX))
 }
 
-/// Makes another daemon's macvlans with this MAC address ours. They keep their names.
+/// Adopts another daemon's macvlans that have this MAC address. They keep their names.
 ///
 /// # Errors
 /// A message with the kernel's error.
@@ -112,7 +113,8 @@ fn set_up(
                 alias.push_str(&format!(" {}={before}", setting as u16));
             }
         }
-        // Save first: after a crash in between, restoring unchanged values is harmless.
+        // Save the old values before changing them. After a crash between the two steps, restoring
+        // unchanged values is harmless.
         socket.set_alias(index, &alias).map_err(text)?;
         if !changes.is_empty() {
             socket.set_ipv4(parent.index, &changes).map_err(text)?;
@@ -136,7 +138,8 @@ fn set_up(
     }
 }
 
-/// Disables IPv6, or for an IPv6 address only autoconfiguration.
+/// Disables IPv6 on the interface. If `address` is an IPv6 address, disables only
+/// autoconfiguration.
 fn restrict_ipv6(name: &str, address: IpAddr) -> io::Result<()> {
     let dir = std::path::Path::new("/proc/sys/net/ipv6/conf").join(name);
     if !dir.exists() {
@@ -180,7 +183,7 @@ pub fn remove_link(socket: &mut NetlinkSocket, link: &Interface) -> Result<(), M
     set_back(socket, link)
 }
 
-/// The saved settings of a removed interface that [`is_ours`].
+/// The parent's original settings, as saved in the alias of a removed interface that [`is_ours`].
 fn changed(link: &Interface) -> &str {
     link.alias.as_deref().and_then(|alias| alias.strip_prefix(ALIAS_PREFIX)).unwrap_or_default()
 }
@@ -191,8 +194,8 @@ fn before(changed: &str, setting: Ipv4Setting) -> Option<u32> {
     changed.split(' ').find_map(|word| word.strip_prefix(&number)?.parse().ok())
 }
 
-/// Restores the settings changed for a removed macvlan, or passes them to another of ours on the
-/// same parent.
+/// Restores the parent's settings that were changed for a removed macvlan. If the parent has
+/// another of our macvlans, transfers the saved values to that macvlan instead.
 ///
 /// # Errors
 /// A message with the kernel's error.
@@ -286,7 +289,7 @@ mod as_root {
         socket.delete_link(link.index).expect("deleted");
         set_back(&mut socket, &link).expect("set back");
         assert_eq!(parent_settings(&mut socket, &parent), [Some(0), Some(0)]);
-        // The parent is removed too.
+        // Restoring also succeeds if the parent has been removed.
         let (link, _) = ensure(&mut socket, &parent, ONE, address, None).expect("made");
         socket.delete_link(parent.index).expect("deleted");
         assert_eq!(set_back(&mut socket, &link), Ok(()));

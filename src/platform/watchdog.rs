@@ -37,7 +37,7 @@ const SOFTDOG: &str = "Software Watchdog";
 pub struct Support {
     /// The supported `WDIOF_*` flags.
     pub options: u32,
-    /// Its name.
+    /// The name that the driver reports.
     pub identity: String,
 }
 
@@ -74,9 +74,9 @@ pub trait Driver: Send {
 /// The requested settings of a device.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct WatchdogRequest {
-    /// Its path.
+    /// The device path.
     pub device: PathBuf,
-    /// Its timeout.
+    /// The requested timeout.
     pub timeout: Duration,
     /// How long before the reset the kernel is warned.
     pub pretimeout: Option<Duration>,
@@ -92,7 +92,7 @@ impl WatchdogRequest {
 /// Information about an armed watchdog.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct ArmedInfo {
-    /// Its path.
+    /// The device path.
     pub device: PathBuf,
     /// The name that the driver reports.
     pub identity: String,

@@ -6,8 +6,8 @@
 //! | 4 | CRC-32C of the rest, little endian |
 //! | the rest | [`Dump`], in the format of postcard |
 //!
-//! Every version reads the [`DumpHeader`]. The parts are replayed by the version that has written
-//! them.
+//! Every version can read the [`DumpHeader`]. Replaying the segments requires the version that
+//! wrote them, or a compatible one.
 use super::redaction;
 use super::tape::TapeSegment;
 use crc::{CRC_32_ISCSI, Crc};
@@ -18,7 +18,7 @@ use std::fmt;
 const CRC: Crc<u32> = Crc::<u32>::new(&CRC_32_ISCSI);
 const FORMAT: &[u8] = b"latido flight 1\n";
 const VERSION: &str = env!("CARGO_PKG_VERSION");
-/// The versions whose records this one can replay.
+/// The program versions whose records this version can replay.
 const REPLAYED: [&str; 2] = ["0.1.0", VERSION];
 
 /// The metadata that can be read without a replay.
@@ -28,7 +28,7 @@ pub struct DumpHeader {
     pub version: String,
     /// The machine's boot id.
     pub boot: String,
-    /// When it was written, measured from boot.
+    /// When the dump was written, measured from boot.
     pub at: Instant,
     /// When the dump was written, in µs since the Unix epoch.
     pub wall: u64,
@@ -44,7 +44,7 @@ pub struct DumpHeader {
     pub links: Vec<String>,
     /// The groups' names.
     pub groups: Vec<String>,
-    /// The events that triggered it, oldest first.
+    /// The events that triggered the dump, oldest first.
     pub reasons: Vec<DumpReason>,
 }
 
@@ -53,7 +53,7 @@ pub struct DumpHeader {
 pub struct DumpReason {
     /// When the event occurred.
     pub at: Instant,
-    /// Its log line.
+    /// The event's log line.
     pub text: String,
 }
 
@@ -107,7 +107,7 @@ impl fmt::Display for Unreadable {
 impl std::error::Error for Unreadable {}
 
 impl Dump {
-    /// A record of what was [copied](super::Tape::copy). `text_len` is
+    /// Creates a record from segments [copied](super::Tape::copy) from the tape. `text_len` is
     /// [`Cluster::text_len`](latido_core::Cluster::text_len).
     pub fn new(head: DumpHeader, text_len: usize, parts: Vec<TapeSegment>) -> Dump {
         let parts = parts.into_iter().map(redaction::redact).collect();
@@ -115,9 +115,9 @@ impl Dump {
         Dump { head: DumpHeader { version: VERSION.to_owned(), ..head }, text_len, parts }
     }
 
-    /// The contents of the file.
+    /// Encodes the record in its file format.
     pub fn encode(&self) -> Vec<u8> {
-        // Cannot fail: it writes to a `Vec`.
+        // Serialising into a `Vec` cannot fail.
         let body = postcard::to_extend(self, Vec::new()).unwrap_or_default();
         [FORMAT, &CRC.checksum(&body).to_le_bytes(), &body].concat()
     }

@@ -27,7 +27,7 @@ pub(super) fn redact(part: TapeSegment) -> TapeSegment {
             }
             entry => entry,
         };
-        // Cannot fail: it writes to a `Vec`.
+        // Serialising into a `Vec` cannot fail.
         steps = postcard::to_extend(&entry, steps).unwrap_or_default();
     }
     TapeSegment { steps, ..part }

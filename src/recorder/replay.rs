@@ -1,4 +1,4 @@
-//! Replay: a new core gets the recorded inputs of an old one, and their outputs are compared.
+//! Replay of recorded inputs into a new core, whose outputs are compared with the recorded outputs.
 use super::delta::DeltaCodec;
 use super::entry::{RecordedFrame, TapeEntry};
 use super::record::{Dump, Unreadable};

@@ -86,5 +86,6 @@ pub mod monitor {
     }
 }
 
-/// A number of clusters for which a `Witness` fits on the stack. `latido witness` serves more.
+/// A cluster count small enough for a `Witness` to fit on the stack. `latido witness` supports more
+/// clusters.
 pub const CLUSTERS_MAX: usize = 16;

@@ -1,13 +1,13 @@
 //! The names of the released library, under their released paths.
 //!
-//! This is the one place for old names. A renamed struct is a deprecated alias. A renamed enum,
-//! tuple struct or function is a plain re-export, because an alias would not let a program import
-//! a variant or call a constructor. New items are not added here: they are in their crates.
+//! All old names are defined here. A renamed struct is a deprecated alias. A renamed enum, tuple
+//! struct or function is a plain re-export, because an alias would not let a program import a
+//! variant or call a constructor. New items belong in their own crates, not here.
 //!
-//! A released type keeps its shape: a struct gains no field and an enum no variant. Put new things
-//! into a new method or a new `#[non_exhaustive]` type. Where a type of the program must grow, and
-//! only then, this module keeps a copy of its released shape under the released name.
-//! `tests/released` pins every name, type and shape.
+//! A released type must not change: a struct gains no field and an enum no variant. Add a new
+//! method or a new `#[non_exhaustive]` type instead. Only if an internal type must be extended does
+//! this module keep a copy of its released definition under the released name. `tests/released`
+//! pins every name, type and definition.
 #![allow(deprecated, reason = "what was deprecated is re-exported, too")]
 
 /// `Old = path::New;` makes a deprecated alias.

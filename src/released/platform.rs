@@ -66,7 +66,7 @@ pub mod gate {
         sweep, sweep_directory, try_out,
     };
 
-    /// The addresses of one group that the first lease gate had room for.
+    /// The maximum number of addresses per group in the first version of the lease gate.
     #[deprecated = "the gate is as large as the configuration needs"]
     pub const ADDRESSES_MAX: usize = 8;
 }

@@ -1,4 +1,4 @@
-//! The released checks, whose answers are English strings.
+//! The released check API, which returns results as English strings.
 use latido_checks::{CheckError, CheckLimit, CheckResult};
 use latido_config::Check;
 use latido_platform::user::User;

@@ -17,7 +17,7 @@ use std::io;
 use std::process::Command;
 use std::time::{Duration, Instant};
 
-/// Attempts for a failing stop, and the pause between them (Heartbeat: 11 attempts).
+/// The number of attempts for a failing stop (Heartbeat makes 11), and the pause between them.
 const STOP_ATTEMPTS: u32 = 5;
 const STOP_PAUSE: Duration = Duration::from_secs(1);
 /// Maximum part of the stop timeout reserved for killing a hung script and querying its status.
@@ -33,11 +33,11 @@ const NOTIFY_POLL: Duration = Duration::from_millis(250);
 pub(super) enum ActionError {
     /// The script could not be started.
     NotStarted(Message),
-    /// It timed out and was killed; holds its last output.
+    /// The action timed out and was killed. Contains its last output.
     TimedOut(String),
     /// It was killed because a stop was requested, the daemon is exiting, or its resource died.
     Aborted,
-    /// It was killed with its whole group, because the lease expired.
+    /// The action was killed along with its whole group, because the lease expired.
     LeaseOver,
 }
 
@@ -241,8 +241,8 @@ impl Worker {
         Err(why)
     }
 
-    /// Whether it is a Heartbeat script without `status`. Such a script may ignore its argument and
-    /// act on every call.
+    /// Whether `resource` is a Heartbeat script without a `status` action. Such a script may ignore
+    /// its argument and act on every call.
     pub(super) fn is_mute(&self, resource: &Resource) -> bool {
         match ScriptKind::locate(&resource.kind) {
             Ok(ScriptKind::Script { path, heartbeat, .. })
@@ -307,8 +307,8 @@ impl Worker {
         Ok(program.state(ran.end, &ran.head))
     }
 
-    /// Runs one action until it exits, times out or is aborted. `index`: the resource that owns its
-    /// processes.
+    /// Runs one action until it exits, times out or is aborted. `index` identifies the resource
+    /// that owns the action's processes.
     pub(super) fn act(
         &mut self,
         label: &str,

@@ -1,4 +1,4 @@
-//! The placement of an address, and the test for its presence.
+//! Placement of floating addresses on interfaces, and detection of existing ones.
 
 use super::events::{kernel_error, log_warning};
 use latido_messages::{Message, msg};
@@ -134,7 +134,8 @@ impl OwnAddress {
     }
 }
 
-/// Makes the addresses and virtual MACs that another daemon has added look like our own leftovers.
+/// Adopts the addresses and virtual MACs that another daemon has added, by making them look as if
+/// an earlier run of Latido had left them behind.
 ///
 /// # Errors
 /// A netlink request has failed.

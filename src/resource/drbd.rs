@@ -23,7 +23,7 @@ use std::time::{Duration, Instant};
 
 /// The socket in the runtime directory through which the `fence-peer` handler reaches the daemon.
 pub const HANDLER_SOCKET: &str = "drbd.sock";
-/// The handler's exit code after which DRBD changes nothing: the peer is not fenced.
+/// The handler's exit code for a peer that was not fenced. DRBD then changes nothing.
 pub const UNFENCED: u8 = 1;
 /// The handler's exit code for an outdated peer. Only with it does DRBD promote a disk that has not
 /// been connected since it came up.
@@ -151,7 +151,7 @@ pub(super) fn status(name: &str, limit: ActionDeadline) -> Result<NativeState, M
     }
 }
 
-/// Whether a primary works.
+/// Checks that a primary resource is usable and writable.
 fn evaluate(data: &DrbdResource) -> Result<NativeState, Message> {
     let name = &data.name;
     if !data.is_usable() {

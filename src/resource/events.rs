@@ -1,4 +1,4 @@
-//! Warnings and errors of resources, which are kept among the events.
+//! Logging of resource warnings and errors to the event history.
 use latido_api::Level;
 use latido_api::event_log::log_event;
 use latido_messages::Message;

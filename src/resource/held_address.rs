@@ -25,9 +25,9 @@ pub(super) enum Missing {
     Withdrawn,
     /// Removed by another process, through this netlink port; 0 means the kernel.
     Taken(u32),
-    /// Its interface, or the interface with its virtual MAC, was removed.
+    /// The address's interface, or its virtual MAC interface, was removed.
     InterfaceGone,
-    /// Still assigned, but the interface with its virtual MAC was set down.
+    /// The address is still assigned, but its virtual MAC interface was set down.
     SwitchedOff,
     /// Kept off its interface, which has no carrier or waits for the machine's own address.
     Suspended,
@@ -42,11 +42,11 @@ pub(super) struct HeldAddress {
     /// Its interface was removed. Before the address is added to a new one of the same name, the
     /// lease gate must be attached to that interface.
     pub(super) moved: bool,
-    /// The interface with its virtual MAC is down while the parent interface is up.
+    /// The virtual MAC interface is down while its parent interface is up.
     pub(super) off: bool,
     /// The removal has been logged.
     pub(super) removal_logged: bool,
-    /// How many times it was restored without a log message.
+    /// How many times the address was restored without a log message.
     pub(super) unlogged: u32,
     /// Time of the next announcement, and the step of [`AGAIN`] that follows it.
     pub(super) announce_at: u64,
@@ -58,8 +58,8 @@ pub(super) struct HeldAddress {
     pub(super) up: bool,
     /// Claims to this address by other machines.
     pub(super) claims: AddressClaims,
-    /// Whether claims count. They do not in the first iteration, which delivers packets received
-    /// before the address was added.
+    /// Whether claims are processed. They are ignored in the first iteration, which delivers
+    /// packets received before the address was added.
     pub(super) listens: bool,
     /// The running neighbour check, and whether one should start as soon as possible.
     pub(super) check: Option<NeighbourCheck>,
@@ -106,7 +106,7 @@ impl HeldAddress {
         (self.missing, self.removed_at) = (Some(Missing::Taken(by)), now);
     }
 
-    /// Its name in the log.
+    /// The label of this address in the log.
     pub(super) fn label(&self, group: &str) -> String {
         format!("{group}/{}", self.plan.address.address)
     }
@@ -116,8 +116,8 @@ impl HeldAddress {
         (self.announce_from, self.announce_at, self.step) = (now, now, 0);
     }
 
-    /// Announces it and checks that the neighbours have learnt it, because another machine may have
-    /// announced it too.
+    /// Announces the address and verifies that the neighbours have learnt it, because another
+    /// machine may have announced it too.
     pub(super) fn announce_and_verify(&mut self, now: u64) {
         self.announce_again(now);
         self.check_wanted = true;
@@ -178,7 +178,8 @@ impl HeldAddress {
 /// The highest PID (`PID_MAX_LIMIT`). A process's additional netlink sockets have higher ports.
 const PROCESS_MAX: u32 = 4_194_304;
 
-/// Identifies the process behind a netlink port, if possible: its first socket uses its PID.
+/// Identifies the process behind a netlink port, if possible. A process's first socket uses the PID
+/// as its port.
 pub(super) fn culprit(port: u32) -> Message {
     if port == 0 {
         return msg!(address_by_kernel);

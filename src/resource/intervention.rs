@@ -27,9 +27,9 @@ const PACKAGE_MANAGERS: [&str; 6] = ["dpkg", "rpm", "dnf", "zypper", "apk", "pac
 /// The cause of an external restart.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Intervention {
-    /// Its script runs, or systemd has a job for it.
+    /// The service's script is running, or systemd has a job for the service.
     Command,
-    /// A package manager runs.
+    /// A package manager is running.
     Upgrade,
 }
 

@@ -1,6 +1,6 @@
-//! A group's part in load balancing. Wherever its `ipvs` resource is listed, the table is installed
-//! before the first resource starts and removed after the last one stops: an address without the
-//! table would reset the clients' connections.
+//! The load balancing resource of a group. Wherever the `ipvs` resource is listed, the table is
+//! installed before the first resource starts and removed after the last one stops, because an
+//! address without the table would reset the clients' connections.
 use super::Resources;
 use super::script::ScriptStatus;
 use super::serving::ResourceFailure;

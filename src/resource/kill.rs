@@ -28,8 +28,9 @@ const ASK: Duration = Duration::from_secs(1);
 const STATUS_TIMEOUT: Duration = Duration::from_millis(300);
 
 impl Worker {
-    /// When the group must be killed unless its lease is renewed: early enough for the kernel to
-    /// finish before expiry. `None`: there is no lease, or nothing to kill.
+    /// When the group must be killed unless its lease is renewed. This is early enough for the
+    /// kernel to finish before the lease expires. Returns `None` if there is no lease or nothing to
+    /// kill.
     pub(super) fn kill_due(&self) -> Option<Instant> {
         let until = self.shared.lease_until(self.id.index())?;
         let (killed, undone) = self.group.kill_times();
@@ -182,7 +183,8 @@ impl Worker {
         self.await_killed(|| family.is_empty())
     }
 
-    /// Waits for processes to exit, and signals them once more.
+    /// Waits for the processes to exit, signalling them once more after `ASK`. Returns whether they
+    /// exited in time.
     fn ends_soon(&self, family: &Family, end: Instant) -> bool {
         let begun = Instant::now();
         let end = end.min(begun + ENDING);

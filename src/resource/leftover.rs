@@ -17,7 +17,7 @@ type SaveFn = dyn Fn(&[GroupConfig]) -> io::Result<()> + Send + Sync;
 /// Resources to stop in addition to the groups' own.
 pub struct Leftovers {
     lists: Mutex<LeftoverLists>,
-    /// Saves the list.
+    /// The callback that saves the list.
     keep: Box<SaveFn>,
 }
 
@@ -25,7 +25,8 @@ pub struct Leftovers {
 struct LeftoverLists {
     /// The resources that must still be stopped.
     left: Vec<GroupConfig>,
-    /// Resources that a reload is starting; left over if the engine crashes before it completes.
+    /// Resources that a reload is starting. They become leftovers if the engine crashes before the
+    /// reload completes.
     begun: Vec<GroupConfig>,
 }
 
@@ -101,7 +102,7 @@ impl Worker {
         for resource in leftovers.of(&self.group.name).iter().rev() {
             let label = self.label(resource);
             log_warning(&label, &msg!(leftover_stopped));
-            // A resource whose script was removed cannot be stopped.
+            // A resource whose script was removed cannot be stopped, so it counts as stopped.
             match self.stop_resource(&label, None, resource, false, abort) {
                 Ok(()) => leftovers.forget(&self.group.name, |one| one == resource),
                 Err(why) => {

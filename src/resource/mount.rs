@@ -108,7 +108,7 @@ pub(super) fn status(
 /// A file system to mount, and its mount point.
 struct MountTarget<'a> {
     wanted: &'a Mount,
-    /// With symlinks resolved, as the kernel lists it.
+    /// The mount point with symlinks resolved, as the kernel lists it.
     directory: PathBuf,
     /// `None`: the disk is missing.
     device: Option<MountSource>,
@@ -223,8 +223,8 @@ impl<'a> MountTarget<'a> {
     }
 }
 
-/// Runs work that may hang on a disk or server. `None`: it timed out, and continues until this
-/// process exits.
+/// Runs `work`, which may hang on a disk or server. Returns `None` on timeout, in which case `work`
+/// continues until this process exits.
 fn within<T: Send + 'static>(
     timeout: Duration,
     work: impl FnOnce() -> T + Send + 'static,
@@ -351,7 +351,8 @@ fn refusal(disk: &Path, fs: Option<&str>, error: &io::Error) -> Message {
     msg!(mount_refused, disk, why)
 }
 
-/// Whether anything is mounted in a directory. Some FUSE programs return a moment too early.
+/// Whether anything is mounted on `directory`. Waits briefly, because some FUSE programs return
+/// before their mount appears.
 fn is_mounted_soon(directory: &Path) -> Result<bool, Message> {
     let end = Instant::now() + SHOWS;
     loop {

@@ -1,8 +1,8 @@
 //! Built-in resources that need no script: disks, DRBD, containers, routes and source addresses.
 //!
 //! Each action runs in a separate process, because it may block in the kernel: a hung disk must not
-//! block the worker, which enforces the timeout. The worker treats them like any other program and
-//! logs their output.
+//! block the worker, which enforces the timeout. The worker treats that process like any other
+//! program and logs its output.
 use super::{compose, drbd, mount, route, source};
 use latido_config::{Compose, Mount, ResourceSpec, Route};
 use latido_messages::Message;
@@ -13,7 +13,8 @@ use std::path::PathBuf;
 use std::process::Command;
 use std::time::{Duration, Instant};
 
-/// The variable that passes the resource to the process; a command line is visible to all users.
+/// The environment variable that passes the resource to the process. An argument would be visible
+/// to all users.
 const VARIABLE: &str = "LATIDO_RESOURCE";
 /// The variable by which the worker asks for a failure's reason as a JSON record too.
 const RECORDS: &str = "LATIDO_RECORDS";
@@ -35,9 +36,9 @@ pub(super) enum Native {
 /// The state that a mount needs besides its configuration.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) struct MountContext {
-    /// The directories of the earlier mounts in its group.
+    /// The directories of the earlier mounts in the same group.
     pub(super) before: Vec<PathBuf>,
-    /// It was mounted here, and no stop has succeeded since.
+    /// The file system was mounted on this node, and no stop has succeeded since.
     pub(super) ran: bool,
 }
 
@@ -144,7 +145,7 @@ fn record(why: &Message) -> String {
     format!("{}{}", char::from(RECORD_MARK), serde_json::to_string(why).unwrap_or_default())
 }
 
-/// Why the process has failed; without a record, what it printed last.
+/// Returns why the process failed: its JSON record if there is one, otherwise its last output.
 pub(super) fn reason(output: &ScriptOutput) -> Message {
     serde_json::from_slice(output.record()).unwrap_or_else(|_| output.last().into())
 }

@@ -69,7 +69,7 @@ impl NeighbourCheck {
         })
     }
 
-    /// The frames that it needs to receive.
+    /// The packet subscriptions that this check needs.
     pub(super) fn wanted(&self) -> impl Iterator<Item = Subscription> {
         let index = self.arp_sender.index;
         self.targets.iter().flat_map(move |target| {
@@ -174,7 +174,7 @@ fn targets(netlink: &mut NetlinkSocket, plan: &AddressPlan) -> Vec<Ipv4Addr> {
 }
 
 impl Learnt {
-    /// The log message, and whether it needs attention.
+    /// Returns whether the result needs attention, and its log message.
     pub(super) fn log_message(self, address: IpAddr) -> (bool, Message) {
         match self {
             Learnt::Yes(neighbour, micros, tries) => {

@@ -16,7 +16,7 @@ pub(super) enum ResourceOrder {
     Restart(usize),
     /// Clears the failures of one resource, or (`None`) of all.
     Clear(Option<usize>),
-    /// The last answer of a check.
+    /// The latest result of a check.
     Checked {
         resource: usize,
         run: u64,
@@ -30,7 +30,7 @@ pub(super) enum ResourceOrder {
 /// A worker's queue. The engine never uses it, so a lock is fine.
 pub(super) type OrderQueue = Mutex<VecDeque<ResourceOrder>>;
 
-/// Queues requests; not for the engine's thread.
+/// A handle for queuing requests. Must not be used on the engine's thread.
 #[derive(Clone)]
 pub struct Orders {
     slots: Vec<Arc<WorkerSlots>>,
@@ -74,7 +74,8 @@ impl Orders {
     }
 
     /// Reports that a check has reached its failure threshold, with the reason, or has recovered.
-    /// `run`: the run that was checked ([`ResourceStatus::run`](super::ResourceStatus::run)).
+    /// `run` identifies the run that was checked
+    /// ([`ResourceStatus::run`](super::ResourceStatus::run)).
     pub fn checked(
         &self,
         group: GroupId,
@@ -152,7 +153,7 @@ impl Worker {
                     self.take_check(resource, check, answer);
                 }
                 ResourceOrder::Roles(roles) => self.take_roles(roles),
-                // It is not running here, was removed, or has since been restarted.
+                // The resource is not running here, was removed, or has since been restarted.
                 ResourceOrder::Restart(_) | ResourceOrder::Checked { .. } => {}
             }
         }

@@ -1,7 +1,7 @@
 //! Emulation of Pacemaker's commands, which promotable agents call.
 //!
-//! A directory of symlinks to this program comes first in their PATH. Depending on the name it is
-//! called by, it emulates `crm_attribute`, `crm_mon` and others, as far as Debian's
+//! A directory of symlinks to this program comes first in the agents' PATH. Depending on the name
+//! it is called by, the program emulates `crm_attribute`, `crm_mon` and others, as far as Debian's
 //! `resource-agents` and DRBD's agent need. Attributes are local to this node. Group locations come
 //! from a file that the engine writes, so no call waits for the engine.
 use super::lock;
@@ -53,7 +53,7 @@ impl CrmView {
     }
 
     fn read(place: &Path) -> CrmView {
-        // Empty until the engine has written it.
+        // The view is empty until the engine has written the file.
         CrmView::file(place).load().unwrap_or_default()
     }
 
@@ -421,7 +421,7 @@ mod tests {
         assert_eq!(agent.says("crm_master -q -l reboot -G"), "10\n");
         assert_eq!(agent.says("crm_master -l reboot -D"), "");
         assert!(missing(agent.ask("crm_master -q -l reboot -G")));
-        // galera.
+        // The commands of the galera agent.
         agent.says("crm_attribute -N pi -l reboot --name db/1-bootstrap -v true");
         assert_eq!(
             agent.says("crm_attribute -N pi -l reboot --name db/1-bootstrap --quiet"),

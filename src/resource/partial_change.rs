@@ -218,7 +218,8 @@ impl Worker {
         let Some(resource) = self.group.resources.get(index).cloned() else { return Ok(()) };
         let label = self.label(&resource);
         if let Some(watched) = self.watched.get_mut(index) {
-            // Its exit is expected, and any pending restart is cancelled.
+            // The resource's exit is expected, so stop monitoring it and cancel any pending
+            // restart.
             watched.rest();
             watched.restarts.succeeded();
         }

@@ -1,5 +1,5 @@
-//! Comparison of a configuration with this machine before anything of it is started: which scripts
-//! are missing, and which addresses are the machine's own.
+//! Checks of a configuration against this machine before any resource is started: which scripts are
+//! missing, and which addresses are the machine's own.
 use super::address::{OwnAddress, among, machines, places};
 use super::readiness::{Inspection, obstacles};
 use super::script::ScriptKind;

@@ -16,9 +16,10 @@ use std::time::{Duration, Instant};
 
 /// Back-off from the second restart within the window on; the first is immediate.
 const PAUSES: Backoff = Backoff::millis(500, 60_000);
-/// Stop timeout for a failed resource; clients have no service meanwhile.
+/// Stop timeout for a failed resource. Clients are without service during the stop.
 const STOP_LIMIT: Duration = Duration::from_secs(10);
-/// Timeout for the first restart unless `start_timeout` is set; then a peer tries.
+/// Timeout for the first restart, unless `start_timeout` is set. After the timeout, a peer tries to
+/// run the group.
 const RESTART_LIMIT: Duration = Duration::from_secs(30);
 
 /// A group's resource is failing repeatedly, or has recovered.
@@ -26,8 +27,8 @@ const RESTART_LIMIT: Duration = Duration::from_secs(30);
 pub struct RepeatedFailure {
     /// The group.
     pub group: GroupId,
-    /// `Some`: no restart is left; if the group moves, this node does not take it back for this
-    /// long. `None`: it has recovered.
+    /// `Some` if no restart attempts are left: if the group moves, this node does not take it back
+    /// for this long. `None` if the resource has recovered.
     pub failing: Option<Duration>,
 }
 
@@ -135,14 +136,15 @@ impl Worker {
             }
             return self.board(index, ResourceHealth::Runs);
         }
-        // Suspend monitoring of it and its dependents until they run again.
+        // Suspend monitoring of the resource and its dependents until they run again.
         self.watched.iter_mut().skip(index).for_each(WatchedResource::rest);
         self.watched.iter_mut().skip(index + 1).for_each(|one| one.restarts.succeeded());
         let watched = &mut self.watched[index];
         let left = watched.restarts.next(&resource.monitoring, Instant::now()) && !unanswered;
         if unanswered {
             watched.serving.restart_failed = true;
-            // Another node may try. Meanwhile a slow resource gets its full start timeout here.
+            // Another node may try to run the group. Meanwhile, give a slow resource its full start
+            // timeout here.
             let ran = Duration::from_micros(clock::now().since(watched.serving.started).micros());
             let rest =
                 if by_check { resource.start_timeout.saturating_sub(ran) } else { Duration::ZERO };
@@ -191,7 +193,8 @@ impl Worker {
         }
     }
 
-    /// The first resource up to this one with a pending restart; later ones must wait for it.
+    /// Returns the first resource at or before `index` that has a pending restart. Later resources
+    /// must wait for that restart.
     pub(super) fn waits(&self, index: usize) -> Option<usize> {
         let first = self.watched.iter().take(index + 1);
         first.into_iter().position(|one| one.restarts.due().is_some())
@@ -271,7 +274,8 @@ impl Worker {
         resource
     }
 
-    /// Starts the resources from `first` on, in order. `index`: the one being restarted.
+    /// Starts the resources in order, beginning at `first`. `index` is the resource being
+    /// restarted.
     fn start_from(&mut self, first: usize, index: usize) -> Result<(), Message> {
         let resources = self.group.resources.clone();
         for (place, resource) in resources.iter().enumerate().skip(first) {

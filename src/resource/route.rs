@@ -135,7 +135,7 @@ fn has_static_address(socket: &mut NetlinkSocket, it: &Route) -> bool {
     })
 }
 
-/// Whether a route is the wanted one; the kernel fills in unspecified fields.
+/// Whether `route` matches `wanted`, allowing for unspecified fields that the kernel fills in.
 fn is_it(route: &TableRoute, wanted: &TableRoute) -> bool {
     let has_left_room = leaves_room(wanted)
         && route.is_ours()

@@ -134,7 +134,7 @@ impl Worker {
             let now = Instant::now();
             let due = self.kill_due().is_some_and(|at| now >= at);
             if !due && abort == ScriptAbort::OnStop && abort.is_due(&self.slots) {
-                // The group's stop waits for it to exit.
+                // The group's stop will wait for the program to exit.
                 return Err(msg!(resource_stop_wanted));
             }
             if now >= end || due || abort.is_due(&self.slots) {

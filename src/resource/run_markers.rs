@@ -25,12 +25,12 @@ impl Worker {
         Some(self.runtime_dir()?.join(DIRECTORY).join(family_name(resource)))
     }
 
-    /// Whether it has run here since the boot, and no stop has succeeded since.
+    /// Whether `resource` has run on this node since boot without a successful stop afterwards.
     pub(super) fn has_run(&self, resource: &Resource) -> bool {
         self.ran_file(resource).is_some_and(|file| file.exists())
     }
 
-    /// Records that it runs, or that it is certainly stopped.
+    /// Records that `resource` is running, or that it is definitely stopped.
     pub(super) fn note_running(&self, resource: &Resource, runs: bool) {
         let Some(file) = self.ran_file(resource).filter(|file| file.exists() != runs) else {
             return;

@@ -181,7 +181,7 @@ impl ScriptKind {
         }
     }
 
-    /// The reader of what an action prints.
+    /// Creates the reader for an action's output.
     pub(super) fn output(&self, pipe: OwnedFd, label: &str, level: log::Level) -> ScriptOutput {
         let output = ScriptOutput::new(pipe, "resource", label.to_owned(), level);
         if matches!(self, ScriptKind::Native(_)) { output.with_records() } else { output }

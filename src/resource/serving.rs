@@ -23,7 +23,7 @@ const NOT_RUN: Duration = Duration::from_millis(5_000);
 /// The last result of a check.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum CheckAnswer {
-    /// It passes.
+    /// The check passes.
     Good,
     /// It could not be run, which is not a failure of the resource.
     NotAsked,
@@ -39,7 +39,7 @@ pub(super) struct ResourceFailure {
     pub(super) why: Message,
     /// The time of the first failed result.
     pub(super) since: Instant,
-    /// It runs, and a check fails.
+    /// The resource is running, but a check fails.
     pub(super) by_check: bool,
 }
 
@@ -52,10 +52,10 @@ impl ResourceFailure {
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(super) enum ServingState {
-    /// Its group does not run here.
+    /// The resource's group does not run here.
     #[default]
     Off,
-    /// It was found running when the engine started.
+    /// The resource was already running when the engine started.
     Adopted,
     /// It was started, and has not passed its checks yet.
     Starting,
@@ -70,7 +70,7 @@ pub(super) enum ServingState {
 #[derive(Debug, Default)]
 pub(super) struct ServingRecord {
     pub(super) state: ServingState,
-    /// Its last start.
+    /// When the resource was last started.
     pub(super) started: Instant,
     /// Its status has not reported it as stopped.
     pub(super) runs: bool,
@@ -213,7 +213,7 @@ impl Worker {
         let had_failed = self.watched[index].serving.failure().is_some();
         self.watched[index].serving.prove();
         if self.watched[index].restarts.due().is_some() {
-            // It has recovered while it waited for its restart.
+            // The resource recovered while its restart was pending.
             self.watched[index].restarts.succeeded();
             let behind = self.watched.iter_mut().zip(&self.group.resources).skip(index);
             behind.for_each(|(watched, resource)| watched.resume(&resource.monitoring));

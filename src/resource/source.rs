@@ -24,13 +24,13 @@ const RENEW: u32 = 240;
 /// The amount that earlier releases added to the original route's metric when they replaced it.
 const BEHIND: u32 = 1 << 30;
 
-/// The copies required by the machine's routes.
+/// The copies of the machine's default routes that should exist.
 enum SourcePlan {
-    /// These routes.
+    /// These copies should exist.
     Copies(Vec<TableRoute>),
-    /// None for now: a VPN or another interface has the best default route.
+    /// No copies for now, because a VPN or another interface has the best default route.
     Yield,
-    /// None, for this reason.
+    /// No copy is possible, for this reason.
     Impossible(Message),
 }
 
@@ -140,7 +140,7 @@ impl DefaultRoutes {
         socket.delete_route(behind)
     }
 
-    /// The original that an earlier release has kept.
+    /// Returns the original route that an earlier release kept with a raised metric.
     fn left_behind(&self) -> Option<&TableRoute> {
         self.machines.iter().find(|route| (BEHIND..2 * BEHIND).contains(&route.metric()))
     }

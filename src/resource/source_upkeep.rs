@@ -1,4 +1,5 @@
-//! Upkeep of `source`: its route follows the machine's default route as soon as that changes.
+//! Maintenance of the `source` route, which is updated as soon as the machine's default route
+//! changes.
 //!
 //! If the copy were updated only at the next status query, it could point to a router that DHCP has
 //! replaced.

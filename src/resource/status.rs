@@ -14,11 +14,11 @@ pub enum ResourceHealth {
     /// It has not been queried yet.
     #[default]
     NotAsked,
-    /// It runs.
+    /// The resource is running.
     Runs,
     /// It is stopped because its group does not run here.
     Stopped,
-    /// It has failed, for this reason, and has not worked since.
+    /// The resource has failed for this reason, and has not recovered.
     Failed(String),
     /// It has failed for this reason, and recovery is off: `latido maintenance`, or `on_failure =
     /// "report"`.
@@ -34,7 +34,7 @@ pub enum ResourceHealth {
 /// The published status of a resource.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct ResourceStatus {
-    /// Its state.
+    /// The resource's state.
     pub health: ResourceHealth,
     /// When it entered that state.
     pub since: Instant,

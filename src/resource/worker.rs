@@ -194,7 +194,8 @@ impl Worker {
         self.end_unpromoted();
     }
 
-    /// Handles requests and monitors resources between jobs. Returns the time until more is due.
+    /// Handles requests and monitors resources between jobs. Returns the time until more work is
+    /// due.
     fn serve(&mut self) -> Option<Duration> {
         self.meet_families();
         self.follow_suspension();
@@ -365,8 +366,8 @@ impl Worker {
         if self.clear_up(ScriptAbort::OnQuit) { outcome } else { Outcome::Failed }
     }
 
-    /// `started`: it was definitely started, so a missing script is a failure. `index`: its index
-    /// in the group; `None` if it has been removed.
+    /// Stops a resource. `started` means that it was definitely started, so a missing script is a
+    /// failure. `index` is its position in the group, or `None` if it has been removed.
     pub(super) fn stop_resource(
         &mut self,
         label: &str,
@@ -393,7 +394,8 @@ impl Worker {
         let known = known.map(|held| held.plan.link.clone()).filter(virtual_mac::is_ours);
         held.retain(|held| held.plan.address.address != wanted.address);
         let mut failure = None;
-        // Its virtual MAC was removed externally: the related settings must still be restored.
+        // If the virtual MAC interface was removed externally, the related settings must still be
+        // restored.
         if let Some(link) = known
             && matches!(self.socket.link_by_index(link.index), Ok(None))
         {
@@ -419,10 +421,10 @@ impl Worker {
         let resources = self.group.resources.clone();
         let mut states = Vec::with_capacity(resources.len());
         let mut found = vec![false; resources.len()];
-        // Optional addresses that are missing.
+        // The number of optional addresses that are missing.
         let mut spare = 0;
-        // Addresses first, so that they are kept alive while slow scripts run. List them only once:
-        // with hundreds, one listing each would outlast a short lease.
+        // Probe addresses first, so that they are kept alive while slow scripts run. List them only
+        // once: with hundreds of addresses, one listing each would outlast a short lease.
         let all = self.socket.addresses().map_err(kernel_error);
         for resource in &resources {
             if let ResourceSpec::Address(address) = &resource.kind {
@@ -525,8 +527,8 @@ impl Worker {
     }
 }
 
-/// Removes an address and the interface created for it, even by an earlier configuration. Returns
-/// false if it no longer existed.
+/// Removes an address and the interface created for it, even if an earlier configuration created
+/// that interface. Returns false if the address no longer existed.
 fn remove(socket: &mut NetlinkSocket, place: &IfAddress) -> Result<bool, Message> {
     let link = socket.link_by_index(place.index).map_err(kernel_error)?;
     let removed = socket.delete_address(place).map_err(kernel_error)?;

@@ -1,5 +1,5 @@
-//! The files of group 0: clients' writes, each node's copy and its record, and the companion that
-//! copies them. `data_checker.rs` judges what is served.
+//! The simulated files of group 0: clients' writes, each node's copy and its record, and the
+//! companion that copies them. `data_checker.rs` verifies what is served.
 use super::data_checker::WriteLedger;
 use super::machine::{PendingInput, RunState};
 use super::setup::Setup;
@@ -19,7 +19,7 @@ pub(super) type Writes = u128;
 /// An event that affects the files.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub enum DataFault {
-    /// A client writes, at every node that answers.
+    /// A client writes to every node that responds.
     Write,
     /// The owner's directory is replaced with one that has only the first N writes.
     Replace(u32),
@@ -41,7 +41,7 @@ pub(super) struct SimDisk {
     /// Conflict copies.
     pub(super) saved: Writes,
     pub(super) record: Replica,
-    /// Its files were lost, or have never all arrived.
+    /// The disk's files were lost, or were never received completely.
     pub(super) incomplete: bool,
     /// Writes that the companion has not noticed yet.
     pub(super) unnoticed: Writes,
@@ -49,7 +49,7 @@ pub(super) struct SimDisk {
     pub(super) received_under_service: bool,
     /// The companion watches the files, and sends them.
     sends: bool,
-    /// This ownership has an epoch.
+    /// An epoch has been opened for the current ownership.
     has_epoch: bool,
     /// The node that it receives from.
     source: Option<usize>,
@@ -81,7 +81,8 @@ pub(super) struct SimData {
 }
 
 impl World {
-    /// Gives group 0 files, which every node lacks at first. `waits`: `when_unsure = "wait"`.
+    /// Enables file replication for group 0. All nodes start without files. `waits` corresponds to
+    /// `when_unsure = "wait"`.
     pub fn copy_files(&mut self, waits: bool) {
         let disk =
             SimDisk { record: Replica { waits, ..Replica::default() }, ..SimDisk::default() };
@@ -199,7 +200,7 @@ impl World {
         self.report_replica(node);
     }
 
-    /// The core wants the files copied before a switchover.
+    /// Handles the core's request to copy the files before a switchover.
     pub(super) fn copy_first(&mut self, node: usize, to: NodeId, job: JobId) {
         let at = self.now + self.random.between(100, self.setup.dead);
         let process = self.machines[node].process;
@@ -214,7 +215,7 @@ impl World {
         }
     }
 
-    /// One step of some of the companions.
+    /// Runs one step of a random subset of the companions.
     pub(super) fn run_companions(&mut self) {
         for node in 0..self.setup.nodes {
             if self.is_working(node) && self.random.chance(500_000) {
@@ -345,7 +346,7 @@ impl World {
         machine.runs() && !machine.frozen && machine.engine.is_some()
     }
 
-    /// Whether files get from one node to the other.
+    /// Whether files can be transferred from node `from` to node `to`.
     fn reaches(&mut self, from: usize, to: usize) -> bool {
         let cut = self.network.wire(0, from, to).cut || self.network.wire(0, to, from).cut;
         let open = !cut && self.data.blocked_since.is_none() && self.data.disks[from].sends;

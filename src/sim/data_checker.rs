@@ -1,7 +1,8 @@
-//! The invariant of the files: an acknowledged write is served from then on, unless it was unsent
-//! at an unplanned takeover or made on the losing side of a split; then it is saved and reported.
+//! The checker for the file invariant: an acknowledged write is served from then on. If it was
+//! unsent at an unplanned takeover or made on the losing side of a split, it is saved and reported
+//! instead.
 //!
-//! It is judged by which writes are on which disk, not by the generations that the core compares.
+//! The checker uses the writes that each disk contains, not the generations that the core compares.
 use super::data::Writes;
 use super::world::{Violation, World};
 use latido_core::generation::Relation;
@@ -16,7 +17,7 @@ const FORCED: u64 = 10_000_000;
 #[derive(Clone, Debug, Default)]
 pub(super) struct WriteLedger {
     acknowledged: Writes,
-    /// Written on a chain that no other node had confirmed.
+    /// Writes made on a generation chain that no other node had confirmed.
     provisional: Writes,
     /// Writes that are allowed to be missing from the served files.
     excused: Writes,
@@ -72,7 +73,7 @@ impl World {
         Some(write)
     }
 
-    /// A node's files are gone.
+    /// Erases a node's files, and records the loss in the ledger.
     pub(super) fn lose_disk(&mut self, node: usize) {
         let disk = &mut self.data.disks[node];
         let lost = std::mem::take(&mut disk.files);
@@ -83,8 +84,8 @@ impl World {
         self.data.ledger.destroyed |= lost;
     }
 
-    /// A node has lost its power before it recorded these writes. If another node has taken over
-    /// already, they were made on the losing side of a split.
+    /// Notes that `node` lost power before it recorded `writes`. If another node has already taken
+    /// over, they count as made on the losing side of a split.
     pub(super) fn leave_unrecorded(&mut self, node: usize, writes: Writes) {
         let is_up = |other: &usize| {
             let phase = self.status(*other).map(|status| status.groups[0].local);
@@ -103,7 +104,7 @@ impl World {
         }
     }
 
-    /// After every event: no acknowledged write has vanished.
+    /// Checks that no acknowledged write has been lost. Runs after every event.
     pub(super) fn check_files(&mut self) -> Result<(), Violation> {
         for node in 0..self.data.disks.len() {
             if self.data.disks[node].received_under_service {
@@ -173,7 +174,7 @@ impl World {
         if ours.record.waits && !ledger.met[node] && missing != 0 {
             return Err(self.violation(format!("n{node} does not wait, and lacks {missing:#b}")));
         }
-        // No record shows these: they were unsent at a takeover.
+        // Excuse the writes that are in no record: they were unsent at a takeover.
         let recorded = self.data.disks.iter().fold(0, |all, disk| all | disk.recorded);
         self.data.ledger.excused |= missing & !recorded;
         Ok(())
@@ -203,8 +204,8 @@ impl World {
         }
     }
 
-    /// Everything works again, and has for a while: every write is served, or is excused, saved
-    /// and shown on every node.
+    /// Checks that every write is either served, or excused, saved and reported on every node. Call
+    /// this some time after all faults have been repaired.
     pub(super) fn check_served(&self) -> Result<(), Violation> {
         let (disks, ledger) = (&self.data.disks, &self.data.ledger);
         let [owner] = self.serving(0)[..] else {

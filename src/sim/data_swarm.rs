@@ -1,5 +1,5 @@
-//! Random days of a group with files: writes, power cuts of one and of all nodes, lost disks,
-//! partitions, blocked copying and switchovers. After each round everything works again.
+//! Random scenarios for a group with files: writes, power cuts of one or all nodes, lost disks,
+//! partitions, blocked copying and switchovers. All faults are repaired after each round.
 use super::data::DataFault::{self, Block, Empty, Reinstall, Write};
 use super::fault::Fault;
 use super::random::Random;
@@ -12,7 +12,7 @@ use latido_core::io::Command;
 
 const ROUNDS: usize = 3;
 
-/// The settings that follow from `seed`: a pair under `assume-dead`, or three nodes.
+/// The settings derived from `seed`: a pair under `assume-dead`, or three nodes.
 pub fn setup(seed: u64) -> Setup {
     let mut setup =
         if seed.is_multiple_of(3) { swarm::setup_majority(seed) } else { swarm::setup(seed) };
@@ -23,7 +23,7 @@ pub fn setup(seed: u64) -> Setup {
 /// Runs the simulation for one seed.
 ///
 /// # Errors
-/// The first [`Violation`], a panic of the core included.
+/// The first [`Violation`], which may be a panic of the core.
 pub fn run(seed: u64) -> Result<Summary, Violation> {
     run_with(setup(seed), |world| play(world, seed))
 }

@@ -48,7 +48,7 @@ pub enum Fault {
     ConfirmDead(usize, usize),
     /// Cuts or repairs one direction of a link.
     Cut {
-        /// Which link.
+        /// The index of the link.
         link: usize,
         /// Sender.
         from: usize,
@@ -59,7 +59,7 @@ pub enum Fault {
     },
     /// Sets the quality of one direction of a link, without repairing a cut.
     Wire {
-        /// Which link.
+        /// The index of the link.
         link: usize,
         /// Sender.
         from: usize,
@@ -100,7 +100,7 @@ pub enum Fault {
     References(usize, u8),
     /// An operator's command.
     Command(usize, Command),
-    /// Something happens to the files of group 0.
+    /// An event that affects the files of group 0.
     Data(DataFault),
     /// Repairs links and scripts, and starts or resumes all machines except clones.
     RepairAll,

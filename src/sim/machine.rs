@@ -59,7 +59,7 @@ pub enum ScriptBehaviour {
 /// How much of a group is really running.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum RunState {
-    /// Nothing.
+    /// No part of the group.
     Nothing,
     /// Part of the group, possibly including its address.
     Some,
@@ -78,7 +78,7 @@ pub(super) enum ScriptJob {
 /// One group's resources on one machine.
 #[derive(Clone, Debug)]
 pub struct SimService {
-    /// What runs.
+    /// How much of the group is running.
     pub runs: RunState,
     /// The true time at which the address expires unless the engine renews it.
     pub address_until: u64,
@@ -111,7 +111,7 @@ pub struct SimService {
     pub(super) breaks: bool,
     /// The service runs but fails its checks.
     pub(super) mute: bool,
-    /// Its engine was last told that a restart has not helped.
+    /// The last report to the engine was that a restart has not helped.
     pub(super) restart_failed: bool,
     /// Whether all conditions that the group needs are good.
     pub(super) suits: bool,
@@ -201,7 +201,7 @@ pub struct SimMachine {
     pub(super) ended: u64,
     /// All processes are frozen.
     pub(super) frozen: bool,
-    /// It is in maintenance.
+    /// Whether the machine is in maintenance mode.
     pub(super) maintained: bool,
     /// The reference hosts that it reaches.
     pub(super) references: u8,

@@ -4,7 +4,7 @@ use super::random::Random;
 /// One direction of one link. Times in µs, chances in parts per million.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct SimWire {
-    /// Nothing passes.
+    /// Whether the wire is cut, so that all frames are lost.
     pub cut: bool,
     /// The minimum transit time.
     pub delay: u64,

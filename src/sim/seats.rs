@@ -20,7 +20,7 @@ const T: u64 = SEAT_TIME.micros();
 /// The time allowed to replace a witness: a minute, less the new one's ten blind seconds.
 pub const REPLACED_WITHIN: u64 = 50 * SECOND;
 
-/// A fault that lasts for some time. The numbers are candidates.
+/// A temporary fault. Candidates are identified by their index.
 #[derive(Clone, Copy, Debug)]
 pub enum SeatFault {
     /// The machine is off, and then boots.
@@ -29,19 +29,19 @@ pub enum SeatFault {
     Restart(usize),
     /// The companion is killed, and then restarted.
     KillCompanion(usize),
-    /// The companion is stopped.
+    /// The companion is frozen.
     FreezeCompanion(usize),
-    /// The witness is stopped.
+    /// The witness is frozen.
     FreezeWitness(usize),
-    /// Both are stopped.
+    /// The witness and its companion are frozen.
     Freeze(usize),
-    /// Its requests are lost.
+    /// The candidate's requests are lost.
     Partition(usize),
-    /// Its requests are executed, but the replies are lost.
+    /// The candidate's requests are executed, but the replies are lost.
     LoseReplies(usize),
-    /// Its reads return any earlier value.
+    /// The candidate's reads return an arbitrary earlier value.
     StaleReads(usize),
-    /// It takes the seat from a living holder.
+    /// The candidate takes the seat from a holder that is still alive.
     Displace(usize),
     /// Each request and reply takes up to this many µs.
     Slow(u64),
@@ -87,7 +87,8 @@ pub struct SeatWorld {
     leaderless: u64,
     /// The index in `values` of the last restore.
     restored: usize,
-    /// The witness that answered last: its candidate, its start, and when.
+    /// The witness that answered last: its candidate index, its start time, and the time of the
+    /// answer.
     answered: Option<(usize, u64, u64)>,
     /// Each released value, with the candidate and the start of the witness that has released it.
     releases: Vec<(SeatValue, (usize, u64))>,
@@ -328,7 +329,7 @@ fn boot(random: &mut Random, at: u64) -> SeatCandidate {
     }
 }
 
-/// Plays 40 random faults, then checks the recovery. Returns how many witnesses have answered.
+/// Injects 40 random faults, then checks the recovery. Returns how many witnesses have answered.
 ///
 /// # Errors
 /// Two witnesses vote, or none does in the end.

@@ -8,7 +8,7 @@ use latido_core::{Config, GroupSettings, Rule, Settings, StopFailure};
 
 /// The cluster's tag.
 pub(super) const TAG: u32 = 0x5151;
-/// Its key.
+/// The key of the simulated cluster.
 pub(super) const KEY: [u8; 32] = [42; 32];
 
 /// The settings of a simulated cluster; times in µs.

@@ -1,5 +1,5 @@
-//! Swarm testing: each seed draws its own settings and its own mix of faults; then everything is
-//! repaired, and every group must find exactly one owner in time, and stay there.
+//! Swarm testing. Each seed determines its own settings and mix of faults. After all faults are
+//! repaired, every group must get exactly one owner in time and stay on it.
 use super::fault::Fault;
 use super::files::ConfigSkew;
 use super::fingerprint::Fingerprint;
@@ -23,9 +23,9 @@ const SECOND: u64 = 1_000_000;
 pub struct Summary {
     /// Simulated time, in µs.
     pub simulated: u64,
-    /// Inputs handled.
+    /// The number of inputs handled.
     pub handled: u64,
-    /// Ownerships begun.
+    /// How many times a node became the owner of a group.
     pub moves: u64,
     /// The longest time with two owners in µs: overall, and under good conditions.
     pub longest_two: (u64, u64),

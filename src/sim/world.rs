@@ -57,7 +57,7 @@ pub(super) enum SimEvent {
         group: usize,
         ticket: u64,
     },
-    /// The time for a service's first good answer is over.
+    /// The deadline for a service's first successful check has passed.
     Unanswered {
         node: usize,
         group: usize,
@@ -102,9 +102,9 @@ pub(super) enum SimEvent {
         node: usize,
         since: u64,
     },
-    /// The companions that copy files take a step.
+    /// The file sync companions run one step.
     Companions,
-    /// The files were copied for a switchover, or could not be.
+    /// The copy before a switchover has succeeded or failed.
     CopiedFirst {
         node: usize,
         process: u64,
@@ -126,7 +126,7 @@ pub struct World {
     pub network: SimNetwork,
     /// How many times a node became the owner of a group.
     pub moves: u64,
-    /// Inputs handled.
+    /// The number of inputs handled.
     pub handled: u64,
     /// How often an engine woke.
     pub woken: u64,

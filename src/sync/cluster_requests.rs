@@ -30,7 +30,7 @@ pub struct GroupFiles<'a> {
     pub settings: &'a SyncSettings,
     /// The status of the cluster.
     pub report: &'a Report,
-    /// The group in that status.
+    /// The group's entry in `report`.
     pub group: &'a GroupReport,
 }
 
@@ -39,7 +39,7 @@ pub struct GroupFiles<'a> {
 pub struct Conflicts {
     /// The node that has the conflicts.
     pub node: String,
-    /// Its conflict copies, reviewed ones too.
+    /// The node's conflict copies, including reviewed ones.
     pub saved: Vec<ConflictCopy>,
     /// The node's copy was damaged or unrelated, so the other side's changes cannot be undone.
     pub is_partial: bool,
@@ -47,7 +47,7 @@ pub struct Conflicts {
     pub undeleted: Vec<PathBuf>,
     /// The number of files that the node will overwrite or delete only after a decision.
     pub held: u64,
-    /// The names of some of those files.
+    /// The names of some of the held files.
     pub held_names: Vec<PathBuf>,
 }
 
@@ -76,7 +76,7 @@ pub struct PendingFile {
     pub node: String,
     pub path: String,
     pub bytes: u64,
-    /// Seconds since it was changed.
+    /// Seconds since the file was changed.
     pub age_s: u64,
 }
 
@@ -213,7 +213,8 @@ impl GroupFiles<'_> {
                 !copy.sure || copy.state != Integrity::Complete
             }
             Some(owner) => {
-                // Relations are relative to the local copy, which is usually one of the two.
+                // Relations are relative to the local copy, which is usually one of the two copies
+                // being compared.
                 let own = |it: &latido_api::CopyReport| {
                     it.relation == Relation::Diverged || it.relation == Relation::Unrelated
                 };
@@ -256,7 +257,8 @@ impl GroupFiles<'_> {
         }
     }
 
-    /// Restores all that `from` has lost, or only its one-sided changes (`merge`).
+    /// Restores everything that node `from` has lost. With `merge`, restores only the files that no
+    /// other node has changed.
     pub fn undo(
         &self,
         from: &str,

@@ -16,23 +16,23 @@ use std::{fs, io};
 /// A conflict copy.
 #[derive(Clone, Debug, PartialEq, Serialize)]
 pub struct ConflictCopy {
-    /// Its original path.
+    /// The file's original path.
     #[serde(serialize_with = "readable")]
     pub path: PathBuf,
     /// The group that the file belongs to.
     pub group: String,
-    /// When it was saved, in seconds since 1970.
+    /// When the copy was saved, in seconds since 1970.
     pub at: f64,
-    /// Its size.
+    /// The size of the copy.
     pub bytes: u64,
-    /// Why it was saved.
+    /// Why the copy was saved.
     pub why: String,
     /// The path of the saved copy.
     #[serde(serialize_with = "readable")]
     pub place: PathBuf,
-    /// It has been reviewed, so it can expire.
+    /// Whether the copy has been reviewed, which allows it to expire.
     pub reviewed: bool,
-    /// The node that has it, in a list of several nodes.
+    /// The node that has the copy. Set only in lists that cover several nodes.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub node: Option<String>,
     #[serde(skip)]
@@ -260,7 +260,7 @@ mod as_root {
         ConflictStore { dir, lasts: Duration::from_secs(30 * DAY), room: mib << 20 }
     }
 
-    /// Saves a file, and removes it from its place.
+    /// Writes a file, saves it as a conflict copy, and removes the original.
     fn lose(store: &ConflictStore, path: &Path, text: &[u8]) {
         fs::create_dir_all(path.parent().expect("a directory")).expect("made");
         fs::write(path, text).expect("written");

@@ -1,5 +1,5 @@
 //! Conflict copies: files that were saved before they were overwritten or deleted, because no other
-//! node has them. No limit of time or space removes one before a person has reviewed it.
+//! node has them. Time and space limits never remove a copy that has not been reviewed.
 //!
 //! Each is stored under its full path in a batch directory such as
 //! `PLACE/kept/GROUP/2026-12-23T05-10-11/`. The batch's [`BatchInfo`] is next to that directory.
@@ -16,7 +16,7 @@ use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 /// An acknowledged copy is kept at least this long, even if room is needed.
 const YOUNG: Duration = Duration::from_secs(86_400);
-/// The directory of all that was saved.
+/// The name of the directory that contains all conflict copies.
 pub(super) const KEPT: &str = "kept";
 
 /// The metadata of one batch.
@@ -25,17 +25,17 @@ pub(super) const KEPT: &str = "kept";
 pub(super) struct BatchInfo {
     /// When the batch was saved, in seconds since 1970.
     pub(super) at: f64,
-    /// Why it was saved.
+    /// Why the batch was saved.
     pub(super) why: String,
     /// The number of files, without directories.
     pub(super) files: u64,
     pub(super) bytes: u64,
-    /// When a person has reviewed it, in seconds since 1970. It expires only from then on.
+    /// When the batch was reviewed, in seconds since 1970. Its retention period starts then.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(super) reviewed: Option<f64>,
 }
 
-/// The place for one group's conflict copies.
+/// The store for one group's conflict copies.
 #[derive(Debug)]
 pub(super) struct ConflictStore {
     pub(super) dir: PathBuf,
@@ -45,7 +45,7 @@ pub(super) struct ConflictStore {
     pub(super) room: u64,
 }
 
-/// Why something could not be saved. Then it must not be overwritten either.
+/// Why a file could not be saved. Such a file must not be overwritten.
 #[derive(Debug)]
 pub(super) enum SaveError {
     /// The size limit is reached, and too few batches are old enough to be removed.
@@ -69,7 +69,7 @@ fn now() -> f64 {
 }
 
 impl BatchInfo {
-    /// How long ago it was reviewed.
+    /// How long ago the batch was reviewed.
     fn age(&self) -> Duration {
         span(now() - self.reviewed.unwrap_or(f64::MAX))
     }
@@ -193,7 +193,7 @@ impl ConflictStore {
         }
     }
 
-    /// Removes what was reviewed long enough ago.
+    /// Removes the reviewed batches whose retention period has passed.
     pub(super) fn tidy(&self) {
         for (batch, note) in self.dated() {
             if note.age() > self.lasts {
@@ -346,8 +346,8 @@ impl Batch<'_> {
         }
     }
 
-    /// Returns when what was saved is on its disk. That may be another disk than the files':
-    /// without this, a power cut could leave the new version and no copy of the old one.
+    /// Flushes the saved copies to disk. They may be on a different disk from the originals, so a
+    /// power cut could otherwise leave the new version without a copy of the old one.
     pub(super) fn flush(&self) -> Result<(), SaveError> {
         let Some(dir) = self.dir.as_ref().filter(|_| !self.put.is_empty()) else { return Ok(()) };
         flush_disk(dir).map_err(SaveError::Failed)

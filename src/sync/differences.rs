@@ -1,9 +1,9 @@
 //! The list of what a copy lost when the owner's files replaced it. Together with the conflict
 //! copies, it is all that `latido sync resolve` needs to undo the replacement.
 //!
-//! It is stored in `PLACE/undo/GROUP.json`, one line per file. Versions of files that only the
-//! owner changed are stored next to it, in batches like conflict copies. Both are deleted once an
-//! administrator has resolved the conflict.
+//! The list is stored in `PLACE/undo/GROUP.json`, one line per file. Versions of files that only
+//! the owner changed are stored next to it, in batches like conflict copies. Both are deleted once
+//! an administrator has resolved the conflict.
 use super::conflict_store::ConflictStore;
 use super::protocol::WirePath;
 use latido_config::FileSync;
@@ -21,28 +21,30 @@ pub(super) const UNDO: &str = "undo";
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub(super) enum ChangedSide {
-    /// Only this node; its version is a conflict copy.
+    /// Only this node changed the file. Its version is saved as a conflict copy.
     Here,
-    /// Neither: the owner had lost this node's version, which is a conflict copy.
+    /// Neither side changed the file, but the owner lost it. This node's version is saved as a
+    /// conflict copy.
     LostThere,
-    /// This node had deleted it, and the owner had not changed it.
+    /// This node deleted the file, and the owner did not change it.
     DeletedHere,
-    /// Only the owner had changed or deleted it.
+    /// Only the owner changed or deleted the file.
     There,
-    /// The owner had created it.
+    /// The owner created the file.
     CreatedThere,
 }
 
-/// The entry for one file. A conflict copy without one is assumed to have changed on both sides.
+/// The entry for one file. A conflict copy without an entry is assumed to have changed on both
+/// sides.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) struct FileDifference {
     pub(super) path: WirePath,
     pub(super) side: ChangedSide,
-    /// The owner's version that replaced it; `None` if the owner had none.
+    /// The owner's version that replaced the local file, or `None` if the owner had no such file.
     pub(super) version: Option<u64>,
 }
 
-/// The list of one group.
+/// The list of differences for one group.
 #[derive(Debug)]
 pub(super) struct Differences {
     file: PathBuf,

@@ -1,5 +1,4 @@
-//! Duplication of a file, with its owner, mode, times and extended attributes (ACLs are some of
-//! those).
+//! Copying of a file with its owner, mode, times and extended attributes, including ACLs.
 use rustix::fs::{
     AtFlags, CWD, FileType, Gid, Mode, OFlags, SeekFrom, Timespec, Timestamps, Uid, XattrFlags,
     chmodat, chownat, ioctl_ficlone, lgetxattr, llistxattr, lremovexattr, lsetxattr, mknodat, seek,
@@ -66,7 +65,7 @@ pub(super) fn copy_version(
 /// Flushes the file system that contains `dir` to disk.
 ///
 /// # Errors
-/// The kernel's.
+/// The directory cannot be opened, or `syncfs` fails.
 pub(super) fn flush_disk(dir: &Path) -> io::Result<()> {
     Ok(rustix::fs::syncfs(File::open(dir)?)?)
 }
@@ -120,7 +119,7 @@ fn copy(from: &Path, to: &Path, meta: &Metadata, given_up: &dyn Fn() -> bool) ->
 /// Copies the owner, mode, times and extended attributes of `from` to `to`.
 ///
 /// # Errors
-/// The kernel's.
+/// A system call fails.
 pub(super) fn copy_metadata(from: &Path, to: &Path, meta: &Metadata) -> io::Result<()> {
     let (owner, group) = (Uid::from_raw(meta.uid()), Gid::from_raw(meta.gid()));
     chownat(CWD, to, Some(owner), Some(group), AtFlags::SYMLINK_NOFOLLOW)?;
@@ -157,7 +156,7 @@ fn copy_attributes(from: &Path, to: &Path) -> io::Result<()> {
     for name in &names {
         let length = match lgetxattr(from, name, &mut value) {
             Ok(length) => length,
-            // Gone meanwhile.
+            // The attribute was removed after it was listed.
             Err(Errno::NODATA) => continue,
             Err(error) => return Err(error.into()),
         };

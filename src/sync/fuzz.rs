@@ -11,8 +11,8 @@ use std::time::{Duration, Instant};
 /// Parses each line as every protocol message, and as a command forwarded by sshd.
 ///
 /// # Panics
-/// If a message changes when it is passed on, a path leaves the synchronised directory, or rsync
-/// would be started for more than reading it.
+/// If a message changes when it is forwarded, a path escapes the synchronised directory, or rsync
+/// would be started to do more than read that directory.
 pub fn lines(data: &[u8]) {
     let (mut receiver, now) = (ReceiverState::new("pi"), Instant::now());
     for line in data.split(|byte| *byte == b'\n') {

@@ -143,7 +143,8 @@ pub(super) fn lay_out(settings: &SyncSettings) -> Result<(), Message> {
     Ok(())
 }
 
-/// Allows no shell, terminal or forwarding; authorized_keys sets the remaining restrictions.
+/// The fixed part of the sshd configuration. It allows no shell, terminal or forwarding.
+/// authorized_keys sets the remaining restrictions.
 const SERVER: &str = "\
 AllowUsers root
 AuthenticationMethods publickey
@@ -175,8 +176,8 @@ LogLevel INFO
 
 fn server_config(place: &Path) -> Result<String, Message> {
     // StrictModes is off: only root can access the directory, and anyone who can modify its parents
-    // has no need of ssh. PAM is used only for a locked account, which sshd otherwise refuses,
-    // because it creates a systemd session for each connection.
+    // has no need of ssh. PAM creates a systemd session for each connection, so use it only for a
+    // locked account, which sshd otherwise refuses.
     let pam = if is_locked(&fs::read_to_string("/etc/shadow").unwrap_or_default()) {
         "yes"
     } else {

@@ -117,7 +117,7 @@ impl KnownVersions {
     /// Replaces all recorded versions with these.
     ///
     /// # Errors
-    /// It cannot be written; then everything is as it was.
+    /// The file cannot be written. The recorded versions are then unchanged.
     pub(super) fn replace(&self, all: impl Iterator<Item = u64>) -> std::io::Result<()> {
         let mut sorted: Vec<u64> = all.collect();
         sorted.sort_unstable();

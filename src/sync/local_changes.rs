@@ -27,7 +27,7 @@ const READY: Duration = Duration::from_secs(5);
 const LAST_READ_TIMEOUT: Duration = Duration::from_millis(200);
 /// The polling interval while waiting for the watcher thread.
 const POLL_INTERVAL: Duration = Duration::from_millis(2);
-/// More changed paths than this are repaired by a comparison of everything.
+/// Maximum number of changed paths that are repaired individually. More trigger a full comparison.
 const PATHS_MAX: usize = 1000;
 
 /// What other programs have changed.
@@ -46,7 +46,7 @@ pub(super) struct LocalWatcher {
     patterns: Patterns,
     /// Set when the receiver starts changing files.
     busy: Wake,
-    /// Is set when there is something to repair.
+    /// Signalled when there are changes to repair.
     found: Arc<Wake>,
     state: Mutex<LocalWatchState>,
 }
@@ -147,8 +147,8 @@ impl LocalWatcher {
         lock(&self.state).arrived.extend(paths);
     }
 
-    /// Fills an empty directory without a watch, which would double the work. What somebody else
-    /// changes meanwhile is found by the next comparison.
+    /// Runs `fill`, which fills an empty directory, with the watcher paused, because watching would
+    /// double the work. The next comparison finds any changes that other programs make meanwhile.
     pub(super) fn unwatched<T>(&self, fill: impl FnOnce() -> T) -> T {
         let mut state = lock(&self.state);
         (state.paused, state.changes) = (true, None);

@@ -65,7 +65,7 @@ impl SyncPort {
     /// Opens the port, retrying until that succeeds.
     ///
     /// # Errors
-    /// The kernel has no thread for it.
+    /// A thread cannot be started.
     pub(super) fn open(settings: SyncSettings) -> io::Result<SyncPort> {
         let port = SyncPort(Arc::new(PortShared {
             settings: Mutex::new(Arc::new(settings)),

@@ -1,9 +1,8 @@
 //! The file sync protocol between nodes: one JSON object on one line each way.
 //!
-//! The receiver connects, by ssh, and begins with a [`Hello`]. The owner answers with a
-//! [`Welcome`], and from then on with a [`ChangeBatch`] whenever something has changed. The
-//! receiver fetches the files themselves with rsync, and says what has arrived
-//! ([`ReceiverReport`]).
+//! The receiver connects over ssh and sends a [`Hello`]. The owner replies with a [`Welcome`], and
+//! then sends a [`ChangeBatch`] whenever something has changed. The receiver fetches the files
+//! themselves with rsync, and reports what has arrived in a [`ReceiverReport`].
 //!
 //! If both releases know cuts, the owner only says that changes are due. The receiver then sends a
 //! [`CutRequest`] after each batch that it has staged, until the owner allows the commit.
@@ -49,7 +48,7 @@ pub(super) struct Hello {
 pub(super) struct Welcome {
     /// The reason for a refusal, after which the connection is closed.
     pub(super) refused: Option<String>,
-    /// The id and the arguments of `refused`.
+    /// The message id and arguments of `refused`.
     #[serde(skip_serializing_if = "MessageTable::is_empty")]
     pub(super) messages: MessageTable,
     /// The term in which the sender owns the group.
@@ -157,7 +156,8 @@ pub(super) struct ChangeBatch {
     pub(super) last: bool,
     /// Changes were missed, so the receiver must run a full comparison.
     pub(super) whole: bool,
-    /// A directory was replaced, and is small enough: everything is to be compared by content.
+    /// The receiver must compare all files by content. Set when a directory was replaced and is
+    /// small enough.
     pub(super) by_content: bool,
     /// The owner's files may have changed unobserved since the receiver was last up to date (a
     /// power cut, an old backup, another disk), so missing files may be lost rather than deleted.
@@ -183,7 +183,7 @@ pub(super) struct ChangeEntry {
     pub(super) tree: bool,
     /// Its path before a rename. The receiver can repeat the rename instead of fetching it.
     pub(super) from: Option<WirePath>,
-    /// It is a directory.
+    /// Whether the path is a directory.
     pub(super) directory: bool,
     /// The size of a file.
     pub(super) bytes: u64,
@@ -219,7 +219,7 @@ pub(super) struct ReceiverReport {
     pub(super) left: Amount,
     /// Its problem, with the fix; empty: the problem has ended.
     pub(super) trouble: Option<String>,
-    /// The id and the arguments of `trouble`.
+    /// The message id and arguments of `trouble`.
     #[serde(skip_serializing_if = "MessageTable::is_empty")]
     pub(super) messages: MessageTable,
     /// What it lacks besides the batches: files changed by hand, and in release 0.2.0 big files.
@@ -230,7 +230,7 @@ pub(super) struct ReceiverReport {
     pub(super) reached: Option<Generation>,
 }
 
-/// Files that a receiver does not overwrite or delete before a person has decided.
+/// Files that a receiver does not overwrite or delete until an administrator has decided.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub(super) struct HeldFiles {

@@ -51,7 +51,7 @@ pub(super) struct OwnerLink {
     pub(super) term: u32,
     /// The ssh command line. The node name and the remote command are appended.
     pub(super) ssh: Vec<String>,
-    /// A person has moved the group there, though this node's copy may be the better one.
+    /// An administrator has moved the group to this owner, although the local copy may be better.
     pub(super) yields: bool,
 }
 
@@ -90,7 +90,7 @@ impl Receiver {
     /// Runs on threads of its own until `stop`. `notify` reports conflict copies.
     ///
     /// # Errors
-    /// The kernel has no threads or descriptors left.
+    /// A thread or a file descriptor cannot be created.
     pub(super) fn start(
         sync: FileSync,
         me: String,
@@ -190,12 +190,12 @@ impl Receiver {
         lock(&self.shared.state).behind(Instant::now(), lag)
     }
 
-    /// Whether the files only wait for their first comparison, and are not known to be too old.
+    /// Whether the first comparison is still pending, and the files are not known to be too old.
     pub(super) fn is_unverified(&self, lag: Duration) -> bool {
         lock(&self.shared.state).is_unverified(Instant::now(), lag)
     }
 
-    /// What waits for a person's decision.
+    /// Returns the files that await an administrator's decision.
     pub(super) fn held(&self) -> HeldFiles {
         lock(&self.shared.copy.held).clone()
     }

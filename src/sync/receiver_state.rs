@@ -14,7 +14,7 @@ use std::time::{Duration, Instant};
 const FRESH: Duration = Duration::from_secs(8);
 /// The grace period before a failed connection is reported, since the group may be moving.
 const GRACE_PERIOD: Duration = Duration::from_secs(10);
-/// After a failure everything is compared again, after these pauses.
+/// The back-off before the full comparison that follows a failure.
 const AGAIN: Backoff = Backoff::millis(1000, 300_000);
 /// If only some files failed, the retry delay is at most `comparison time * SHARE.0 + SHARE.1`.
 const SHARE: (u32, Duration) = (20, Duration::from_secs(5));
@@ -299,7 +299,7 @@ impl ReceiverState {
         self.local = Some(local).filter(|local| !local.more);
     }
 
-    /// Whether something that was changed by hand is not repaired yet.
+    /// Whether a local change has yet to be repaired.
     fn needs_repair(&self) -> bool {
         self.local.is_some() || self.repairing > 0
     }
@@ -478,7 +478,7 @@ impl ReceiverState {
         Some(msg!(sync_behind, text, files = report.files, mib = report.bytes >> 20))
     }
 
-    /// Whether the first comparison is still to come or under way, and has found nothing wrong.
+    /// Whether the first comparison is pending or in progress, and nothing is known to be wrong.
     pub(super) fn is_unverified(&self, now: Instant, lag: Duration) -> bool {
         let lacks_nothing = self.is_connected && self.report(now).files == 0;
         !self.is_complete && self.trouble.is_none() && (lacks_nothing || self.age(now) < lag)

@@ -8,7 +8,7 @@ use latido_core::replica::Replica;
 use latido_messages::{Message, msg};
 use std::path::{Path, PathBuf};
 
-/// Changes the record.
+/// Updates a group's generation record.
 #[derive(Debug)]
 pub(super) struct RecordWriter {
     file: RecordFile,

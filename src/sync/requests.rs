@@ -42,7 +42,7 @@ pub(super) enum QueryKind {
     Forget(Vec<WirePath>),
     /// For the owner: list the files that the peers are missing.
     Pending,
-    /// For the owner: restore what `from` has lost; `dry`: only list the steps.
+    /// For the owner: restore what `from` has lost. With `dry`, only list the steps.
     Restore { from: String, which: RestoreScope, dry: bool },
 }
 
@@ -50,15 +50,15 @@ pub(super) enum QueryKind {
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub(super) enum RestoreScope {
-    /// Everything: the files become what that node had.
+    /// Everything, so that the files match what node `from` had.
     All,
-    /// What only that node had changed.
+    /// The files that only node `from` had changed.
     Merge,
     /// The last conflict copy of each file at or below this path.
     Below(WirePath),
 }
 
-/// A line of the answer. A list has as many as it needs; the last one is `Done` or `Failed`.
+/// One line of a reply. A reply has any number of lines, and ends with `Done` or `Failed`.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub(super) enum QueryReply {
@@ -74,14 +74,14 @@ pub(super) enum QueryReply {
 /// A file that a node has saved.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub(super) struct SavedFile {
-    /// Its original path.
+    /// The file's original path.
     pub(super) path: WirePath,
     pub(super) batch: WirePath,
     pub(super) at: f64,
     pub(super) bytes: u64,
     pub(super) why: String,
     pub(super) reviewed: bool,
-    /// It is undo data for a change by the owner, not a conflict copy.
+    /// The file is undo data for a change by the owner, not a conflict copy.
     pub(super) undo: bool,
     /// The file comes from an incomplete copy, so that node's files cannot all be restored.
     #[serde(default)]
@@ -92,20 +92,20 @@ pub(super) struct SavedFile {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum RestoreStep {
-    /// The other node's version takes its place.
+    /// The file is replaced with the other node's version.
     Restore,
     /// The pending deletion is carried out.
     Delete,
     /// Both nodes have changed the file, so it and its conflict copy are both kept.
     Both,
-    /// It stays, because the other node's version was not saved for lack of room.
+    /// The file is left unchanged, because there was no space to save the other node's version.
     Unsaved,
 }
 
 /// Queries a node, and calls `each` for every line of a list.
 ///
 /// # Errors
-/// Why it was not done, with the remedy.
+/// The reason for the failure, with the remedy.
 pub(super) fn ask(
     (settings, report): (&SyncSettings, &Report),
     node: &str,
@@ -145,7 +145,8 @@ fn ask_here(
     BufReader::new(socket).split(b'\n').try_for_each(|line| line.map(|line| hear(&line)))
 }
 
-/// Returns ssh's last error message.
+/// Sends a query to `node` over ssh, and calls `hear` for each line of the reply. Returns ssh's
+/// last error message.
 fn ask_there(
     settings: &SyncSettings,
     report: &Report,

@@ -307,7 +307,7 @@ fn coarseness(dir: &Path) -> Option<u8> {
     (!lost.is_zero()).then_some(if lost.as_millis() < 500 { 1 } else { 2 })
 }
 
-/// `2026/12/26-15:50:08` in UTC, as seconds since 1970.
+/// Parses a UTC timestamp such as `2026/12/26-15:50:08` into seconds since 1970.
 fn seconds(stamp: &str) -> Option<i64> {
     let mut numbers = stamp.split(['/', '-', ':']).map(|number| number.parse::<i32>().ok());
     let mut next = || numbers.next().flatten().map(i64::from);
@@ -380,7 +380,7 @@ fn blocked(complaint: &[u8]) -> Option<Vec<u8>> {
     Some([b">f+++++++++ 0 ", name, b"//"].concat())
 }
 
-/// Reads `CODE SIZE@TIME NAME//MORE`; `None`: it is nothing of that kind.
+/// Parses `CODE SIZE@TIME NAME//MORE`. Returns `None` if the line has another format.
 pub(super) fn item(line: &[u8]) -> Option<RsyncItem> {
     let (code, rest) = line.split_at_checked(11)?;
     let rest = rest.strip_prefix(b" ")?;

@@ -1,4 +1,5 @@
-//! The result of a scan of the owner's files, kept on the disk: a million files take no memory.
+//! The result of a scan of the owner's files. It is stored on disk, so that even a million files
+//! need no memory.
 use super::rsync::{RsyncItem, item};
 use std::fs::{self, File, OpenOptions};
 use std::io::{self, BufRead, BufReader, BufWriter, Seek, Write};
@@ -44,7 +45,7 @@ impl DiffListWriter {
     /// Finishes writing and returns a reader at the start of the list.
     ///
     /// # Errors
-    /// Not everything could be written.
+    /// The list could not be written completely.
     pub(super) fn read(self) -> io::Result<DiffListReader> {
         if let Some(error) = self.failed {
             return Err(error);

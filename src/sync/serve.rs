@@ -1,6 +1,6 @@
-//! The requests allowed to another node by ssh: talk to the companion, read the files of a group
-//! that this node owns, and read its conflict copies. sshd starts this program, whatever the other
-//! node has asked for.
+//! The requests that a peer may make over ssh: talking to the companion, reading the files of a
+//! group that this node owns, and reading this node's conflict copies. sshd starts this program
+//! regardless of the command that the peer requested.
 use super::conflict_store::KEPT;
 use super::differences::UNDO;
 use super::outbox::FROZEN;

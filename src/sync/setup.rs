@@ -31,7 +31,7 @@ use std::time::{Duration, Instant};
 const GREETING: &str = "LATIDO-SYNC 1";
 /// The first byte of `GREETING`.
 pub(super) const FIRST: u8 = GREETING.as_bytes()[0];
-/// The purposes to which the encrypted lines are bound.
+/// The encryption contexts of the request and the reply.
 const ASK: &[u8] = b"latido sync setup: ask v1";
 const REPLY: &[u8] = b"latido sync setup: reply v1";
 /// The maximum line length, in bytes.
@@ -40,7 +40,7 @@ const LINE_MAX: usize = 16 << 10;
 const TIMEOUT: Duration = Duration::from_secs(5);
 /// How long a node accepts new keys after the command was run.
 const OPEN_FOR: Duration = Duration::from_secs(600);
-/// The file with that deadline: the boot id and the seconds since boot.
+/// The file that stores the deadline for accepting new keys, as a boot id and seconds since boot.
 const OPEN: &str = "open";
 /// Pause between attempts to reach the peers.
 const PAUSE: Duration = Duration::from_millis(500);
@@ -60,7 +60,7 @@ struct SetupRequest {
     key: String,
 }
 
-/// The answer.
+/// The reply to a [`SetupRequest`].
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 #[serde(default)]
 struct SetupReply {
@@ -69,7 +69,7 @@ struct SetupReply {
     key: Option<String>,
     /// The responder knows a different key for the requester.
     renewed: bool,
-    /// The reason for a refusal that running the command there cannot fix.
+    /// The reason for a refusal that running `latido sync setup` on the responder cannot fix.
     refused: Option<String>,
     /// The programs that are missing on the replying node.
     missing: Vec<String>,

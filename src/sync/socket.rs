@@ -1,6 +1,6 @@
-//! The companion's own socket in the runtime directory: there the engine's workers report that a
-//! group starts or was stopped, the other nodes' receivers connect through ssh, and users send
-//! requests.
+//! The companion's own socket in the runtime directory. The engine's workers use it to report that
+//! a group is starting or has stopped, the peers' receivers connect to it through ssh, and users
+//! send requests to it.
 use super::groups::SyncGroups;
 use super::protocol::{Hello, LINE_MAX, Welcome, WirePath};
 use super::requests::QueryReply;

@@ -8,7 +8,7 @@ use std::process::Command;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
 
-/// The length of one wait when silence has no limit.
+/// The duration of one wait when there is no inactivity timeout.
 const RECHECK: Duration = Duration::from_secs(3600);
 /// How long a program's children may take to exit after it.
 const GONE: Duration = Duration::from_millis(300);
@@ -63,7 +63,7 @@ pub(super) enum OutputEnd {
 /// call.
 ///
 /// # Errors
-/// It cannot be started.
+/// The program cannot be started.
 pub(super) fn read_lines(
     command: Command,
     input: Option<OwnedFd>,
@@ -110,7 +110,7 @@ pub(super) fn read_lines(
     Ok(ended)
 }
 
-/// Both pipes of a program, and the receiver of their lines.
+/// A program's stdout and stderr pipes, and the callback for their lines.
 struct OutputLines<'a> {
     output: Pipe,
     errors: Pipe,
@@ -213,7 +213,7 @@ impl Pipe {
         read
     }
 
-    /// Passes on a last line that has no newline, and returns what `on_line` says.
+    /// Passes an unterminated last line to `on_line`, and returns its result.
     fn last_line(&mut self, on_line: &mut dyn FnMut(&[u8]) -> bool) -> bool {
         let last = std::mem::take(&mut self.begun);
         last.is_empty() || on_line(&last)

@@ -4,7 +4,7 @@ use std::io::{self, Write};
 use std::os::unix::fs::PermissionsExt;
 use std::path::Path;
 
-/// Writes a file that every user may run, and returns when it can be run.
+/// Writes a world-executable file, and waits until it can be executed.
 ///
 /// If another thread forks meanwhile, its child holds the file open for writing until `exec`, and
 /// running the file fails with `ETXTBSY`. That child also holds the lock, so this waits for the

@@ -1,4 +1,4 @@
-//! A temporary directory that is removed with the test.
+//! A temporary directory that is removed at the end of the test.
 use std::fs::{self, Permissions};
 use std::ops::Deref;
 use std::os::unix::fs::PermissionsExt;
@@ -9,13 +9,13 @@ use std::path::{Path, PathBuf};
 pub struct TempDir(tempfile::TempDir);
 
 impl TempDir {
-    /// Makes one in the system's directory for temporary files.
+    /// Creates a directory in the system's temporary directory.
     #[expect(clippy::new_without_default, reason = "it changes the file system")]
     pub fn new() -> TempDir {
         TempDir::new_in(std::env::temp_dir())
     }
 
-    /// Makes one in `parent`.
+    /// Creates a temporary directory in `parent`.
     pub fn new_in(parent: impl AsRef<Path>) -> TempDir {
         let parent = fs::canonicalize(parent).expect("the parent directory exists");
         let mut builder = tempfile::Builder::new();
@@ -23,7 +23,7 @@ impl TempDir {
         TempDir(builder.tempdir_in(parent).expect("a temporary directory"))
     }
 
-    /// A path in it.
+    /// Returns the path of `name` in this directory.
     pub fn path(&self, name: &str) -> PathBuf {
         self.join(name)
     }

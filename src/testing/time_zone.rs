@@ -8,7 +8,7 @@ const ZONE: &str = "CET-1CEST,M3.5.0,M10.5.0/3";
 /// `test` in a child that does, because a process reads its zone only once.
 ///
 /// # Panics
-/// That test fails, or the name does not select exactly one.
+/// If the rerun test fails, or `test` does not match exactly one test.
 pub fn is_in_central_europe(test: &str) -> bool {
     if std::env::var("TZ").is_ok_and(|zone| zone == ZONE) {
         return true;

@@ -14,11 +14,11 @@ pub(super) struct NextHop {
     pub(super) index: u32,
     /// The default route through this uplink.
     pub(super) route: TableRoute,
-    /// Its router, or `None` on a point-to-point link.
+    /// The uplink's router, or `None` on a point-to-point link.
     pub(super) gateway: Option<Ipv4Addr>,
     /// The local address at which the router reaches this machine.
     pub(super) own: Ipv4Addr,
-    /// The subnet of that address: network address and prefix length.
+    /// The subnet of `own`: network address and prefix length.
     pub(super) network: (Ipv4Addr, u8),
     /// The interface's MAC address, if it uses ARP.
     pub(super) mac: Option<[u8; 6]>,
@@ -29,7 +29,7 @@ pub(super) struct NextHop {
 pub(super) struct NextHop6 {
     /// The default route through this uplink.
     pub(super) route: TableRoute,
-    /// The source networks that its router expects.
+    /// The source networks that the uplink's router expects.
     pub(super) networks: Vec<(Ipv6Addr, u8)>,
 }
 

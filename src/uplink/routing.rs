@@ -32,7 +32,7 @@ enum RoutingStep {
 #[derive(Default)]
 pub(super) struct UplinkRouter {
     marks: ReplyMarks,
-    /// Why the kernel refuses each [`RoutingStep`].
+    /// The kernel's error, if any, for each [`RoutingStep`].
     pub(super) refused: [Option<Message>; 3],
     /// Notes for the status about other influences on routing, such as a VPN.
     pub(super) notes: Vec<Message>,

@@ -15,7 +15,7 @@ const TIMEOUT: Duration = Duration::from_millis(1500);
 #[derive(Default)]
 pub(super) struct BalanceCache(Mutex<Option<(Option<Arc<BalanceReport>>, Instant)>>);
 
-/// `None`: there is no load balancing, or the engine does not respond.
+/// Returns the report, or `None` if there is no load balancing or the engine does not respond.
 pub(super) async fn report(web: &WebState) -> Option<Arc<BalanceReport>> {
     web.status()?.0.balance.as_ref()?;
     let mut cached = web.balance.0.lock().await;
@@ -27,7 +27,7 @@ pub(super) async fn report(web: &WebState) -> Option<Arc<BalanceReport>> {
     cached.as_ref()?.0.clone()
 }
 
-/// Whether it is among the `servers` of the configuration.
+/// Whether `server` is listed in `servers` in the configuration.
 pub(super) fn is_configured(server: &RealServerReport) -> bool {
     !matches!(server.state.known(), Some(RealServerState::Fallback | RealServerState::Removed))
 }

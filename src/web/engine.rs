@@ -12,7 +12,7 @@ use tokio::sync::{Mutex, mpsc};
 
 /// Timeout for a reply. The control server replies within two seconds even if the engine hangs.
 const TIMEOUT: Duration = Duration::from_secs(10);
-/// Longest line of an answer, in bytes: enough for a report on 2,000 real servers.
+/// Maximum length of a reply line, in bytes. Enough for a report on 2,000 real servers.
 const LINE_MAX: u64 = 4 << 20;
 
 /// An asynchronous client that sends one request at a time.

@@ -52,9 +52,9 @@ const TOKENS_MAX: usize = 64;
 pub(super) struct PeerRequest {
     /// The sender.
     node: String,
-    /// The number of our last event that it has received.
+    /// The number of our last event that the sender has received.
     since: u64,
-    /// The last value of our change counter that it has seen.
+    /// The last value of our change counter that the sender has seen.
     seen: u64,
     /// A command to run here, with the token that permits it.
     order: Option<(String, ControlRequest)>,
@@ -68,23 +68,23 @@ pub(super) struct PeerUpdate {
     pub(super) node: String,
     /// The sender's clock, in seconds since 1970.
     pub(super) time: f64,
-    /// Its change counter.
+    /// The sender's change counter.
     #[serde(rename = "news")]
     pub(super) changes: u64,
     /// The cluster status as the sender sees it.
     pub(super) status: Option<Report>,
-    /// The age of the status, in seconds: its engine may hang.
+    /// The age of the status, in seconds. It grows if the sender's engine hangs.
     pub(super) age: f64,
-    /// Its events since the last request.
+    /// The sender's events since the last request.
     pub(super) events: Vec<Record>,
     /// The number of the sender's last event.
     pub(super) last: u64,
-    /// The notifications that it has sent or is sending.
+    /// The notifications that the sender has delivered or is delivering.
     #[serde(rename = "told")]
     pub(super) channels: Vec<ChannelReport>,
-    /// The updates that it has sent to DNS providers.
+    /// The sender's updates to DNS providers.
     pub(super) names: Vec<ddns::SentUpdate>,
-    /// The addresses of its status page.
+    /// The addresses of the sender's status page.
     pub(super) pages: Vec<SocketAddr>,
     /// Sessions that were ended by "Log out", on any node.
     pub(super) logouts: EndedSessions,
@@ -116,7 +116,7 @@ impl OneTimeTokens {
     }
 }
 
-/// Answers a peer's request; `None`: it is not from a peer.
+/// Answers a peer's request. Returns `None` if the request is not from a peer.
 pub(super) async fn answer(web: &Arc<WebState>, sealed: &[u8]) -> Option<Vec<u8>> {
     let text = web.open(b"question", sealed).await?;
     let query: PeerRequest = serde_json::from_slice(&text).ok()?;
@@ -148,7 +148,7 @@ pub(super) async fn answer(web: &Arc<WebState>, sealed: &[u8]) -> Option<Vec<u8>
     update.logouts = web.logouts.current();
     update.ticket = web.tokens.issue();
     update.time = now();
-    // Bound to the request, so that an older reply cannot be replayed.
+    // Bind the reply to the request, so that an older reply cannot be replayed.
     Some(seal(&web.keys(), &purpose(sealed), &serde_json::to_vec(&update).ok()?))
 }
 
@@ -372,7 +372,7 @@ pub(super) fn take(
 /// Runs a command through a peer's web companion.
 ///
 /// # Errors
-/// The reason for the failure, with the remedy.
+/// A failure is returned as a refusal, with the reason and the remedy.
 pub(super) async fn order(web: &WebState, node: &str, order: ControlRequest) -> ControlReply {
     let ticket = web.with_peer(node, |other| {
         other.last_update.as_ref().map(|(update, _)| update.ticket.clone())

@@ -40,7 +40,7 @@ pub fn exchange(data: &[u8]) {
     }
 }
 
-/// The header lines of a request.
+/// Parses arbitrary bytes as the header lines of a request.
 ///
 /// # Panics
 /// If a request with a proxy's header counts as direct.

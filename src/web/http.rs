@@ -161,7 +161,7 @@ pub(super) fn encode(text: &str, kept: &str) -> String {
 /// Connects to the first reachable address of `host`.
 ///
 /// # Errors
-/// None does, or the name is not known.
+/// The name cannot be resolved, or none of its addresses is reachable.
 async fn connect(host: &str, port: u16, by_ipv6: Option<bool>) -> Result<TcpStream, HttpError> {
     let addresses = resolve::addresses(host, port)
         .await

@@ -3,9 +3,10 @@
 //!
 //! Internal to `latido`, with no stable interface: depend on `latido` instead.
 //!
-//! It is a separate process, because it faces the network, needs large libraries, and may block. It
-//! runs ([`run`]) as its own unprivileged user. Its standard input is a control socket connection
-//! restricted to what the status page offers; it exits when that connection closes.
+//! The companion is a separate process, because it faces the network, needs large libraries, and
+//! may block. It runs ([`run`]) as its own unprivileged user. Its standard input is a control
+//! socket connection restricted to what the status page offers. The process exits when that
+//! connection closes.
 //!
 //! All work runs as asynchronous tasks on one thread:
 //!

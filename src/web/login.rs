@@ -23,7 +23,7 @@ const PAUSES: Backoff = Backoff::millis(1000, 300_000);
 /// Maximum password checks running or queued: each takes memory and a good part of a second.
 const QUEUE_MAX: usize = 4;
 
-/// The hash cost: OWASP's recommendation with the least memory.
+/// Returns the password hasher, with the OWASP-recommended parameters that need the least memory.
 fn hasher() -> Argon2<'static> {
     let params = Params::new(7 << 10, 5, 1, None).unwrap_or_default();
     Argon2::new(Algorithm::Argon2id, Version::V0x13, params)
@@ -32,7 +32,7 @@ fn hasher() -> Argon2<'static> {
 /// Hashes a password for the users file.
 ///
 /// # Errors
-/// It cannot be hashed.
+/// The password cannot be hashed.
 pub fn hash(password: &str) -> Result<String, String> {
     let hash = hasher().hash_password_with_salt(password.as_bytes(), &random::<16>());
     hash.map(|hash| hash.to_string()).map_err(|error| error.to_string())
@@ -42,7 +42,7 @@ pub fn hash(password: &str) -> Result<String, String> {
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) struct Session {
     pub(super) user: String,
-    /// Its expiry, in seconds since 1970.
+    /// When the session expires, in seconds since 1970.
     pub(super) until: u64,
     /// The CSRF token that forms must send back.
     pub(super) token: String,
@@ -51,9 +51,10 @@ pub(super) struct Session {
 }
 
 impl Session {
-    /// The session in a cookie; `None`: it is invalid or expired, or its user was removed.
+    /// Reads the session from a cookie. Returns `None` if the session is invalid or expired, or its
+    /// user was removed.
     ///
-    /// Every node can decrypt it, so logins survive a takeover.
+    /// Every node can decrypt the cookie, so logins survive a takeover.
     pub(super) fn read(
         cookie: &str,
         keys: &SealKeys,
@@ -84,7 +85,7 @@ fn salt(hash: &str) -> String {
     hash.split('$').nth(4).unwrap_or_default().to_owned()
 }
 
-/// Where wrong passwords come from.
+/// The source of a login attempt, for throttling.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum LoginSource {
     Client(IpAddr),
@@ -107,7 +108,7 @@ impl std::fmt::Display for LoginSource {
     }
 }
 
-/// The wrong passwords of one source.
+/// The failed logins from one source.
 struct FailedLogins {
     from: LoginSource,
     count: u32,

@@ -20,16 +20,16 @@ const TOKEN_MAX: usize = 64;
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub(super) struct EndedSessions {
-    /// When each would have expired, and its token.
+    /// The expiry time and token of each ended session.
     each: BTreeSet<(u64, String)>,
     /// All sessions that expire by this time have ended. This covers the evicted entries.
     all_until: u64,
 }
 
-/// This node's list, and its file.
+/// This node's list of ended sessions, and the file that stores it.
 pub(super) struct Logouts {
     ended: Arc<Mutex<EndedSessions>>,
-    /// Locked while it is written.
+    /// Locked while the file is written.
     file: Arc<Mutex<StateFile<EndedSessions>>>,
 }
 
@@ -69,7 +69,7 @@ impl Logouts {
         *ended != before
     }
 
-    /// What the other nodes need: the sessions that have not expired anyway.
+    /// Returns the ended sessions to send to the peers, omitting those that expired long ago.
     pub(super) fn current(&self) -> EndedSessions {
         let mut ended = lock(&self.ended).clone();
         // Include recently expired sessions too: the peers' clocks may be behind ours.

@@ -11,13 +11,13 @@ const MARKS: [&str; 6] =
 /// The client as described by the headers. They can be forged, so they never grant access.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct RequestOrigin {
-    /// It has passed a proxy, so the connection's address is not the client's.
+    /// The request came through a proxy, so the connection's address is not the client's.
     pub(super) is_proxied: bool,
     /// The client's address or IPv6 network, according to the last proxy.
     pub(super) client: Option<IpAddr>,
     /// The client has reached the proxy by TLS.
     pub(super) is_https: bool,
-    /// Whether a form comes from our own page. `None`: the proxy has hidden the host's name.
+    /// Whether a form comes from our own page, or `None` if the proxy has hidden the host name.
     pub(super) is_our_page: Option<bool>,
 }
 

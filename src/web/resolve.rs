@@ -45,7 +45,7 @@ pub(super) fn source_towards(to: SocketAddr) -> Option<IpAddr> {
     Some(socket.local_addr().ok()?.ip())
 }
 
-/// The addresses, and whether the C library alone would not have found them.
+/// Resolves `host`. Also returns whether the C library alone would have failed to resolve it.
 async fn find(host: &str, port: u16) -> io::Result<(Vec<SocketAddr>, bool)> {
     if let Ok(address) = host.parse() {
         return Ok((vec![SocketAddr::new(address, port)], false));

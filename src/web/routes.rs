@@ -52,7 +52,8 @@ const HTML: &str = "text/html; charset=utf-8";
 #[derive(Clone, Copy, Debug)]
 pub(super) struct RouteScope {
     pub(super) page: bool,
-    /// `/health`: at the page's addresses, even if the page cannot be served.
+    /// Whether `/health` is served. It is available at the page's addresses even if the page itself
+    /// is not.
     pub(super) health: bool,
     pub(super) metrics: bool,
     pub(super) exchange: bool,
@@ -69,10 +70,10 @@ impl RouteScope {
 #[derive(Clone, Copy, Debug)]
 pub(super) struct HttpPeer {
     pub(super) from: IpAddr,
-    /// The local port that it connected to.
+    /// The local port that the client connected to.
     pub(super) port: u16,
     pub(super) scope: RouteScope,
-    /// Whether it uses TLS.
+    /// Whether the connection uses TLS.
     pub(super) secure: bool,
 }
 
@@ -185,8 +186,9 @@ impl WebRequest<'_> {
         self.session.is_none() && page.is_some_and(|page| page.login)
     }
 
-    /// Metrics reveal as much as the status page. If that needs a login, its addresses serve
-    /// metrics only to local clients that do not come through a proxy.
+    /// Whether the metrics must be refused. They reveal as much as the status page, so if the page
+    /// needs a login, its addresses serve metrics only to local clients that do not come through a
+    /// proxy.
     fn denies_metrics(&self) -> bool {
         let is_local = self.peer.from.is_loopback() && !self.origin.is_proxied;
         self.peer.scope.health && self.must_log_in() && !is_local
@@ -460,7 +462,7 @@ fn set_header(answer: &mut WebResponse, name: HeaderName, value: &str) {
     }
 }
 
-/// `None`: the body is too long or timed out.
+/// Reads a request body. Returns `None` if it exceeds `most` bytes or the read times out.
 async fn read(body: Incoming, most: usize) -> Option<Bytes> {
     let whole = timeout(TIMEOUT, Limited::new(body, most).collect()).await;
     Some(whole.ok()?.ok()?.to_bytes())

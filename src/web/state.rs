@@ -287,7 +287,7 @@ impl WebState {
         lock(&self.counts).events.clone()
     }
 
-    /// The seconds of the outages that ended on this node, by group.
+    /// The total duration in seconds of the outages that ended on this node, by group.
     pub(super) fn lost(&self) -> BTreeMap<String, f64> {
         lock(&self.counts).lost.clone()
     }
@@ -354,7 +354,7 @@ impl WebState {
         *lock(&self.last_event)
     }
 
-    /// Whether the history from before this process has arrived.
+    /// Whether the events from before this process started have been received.
     pub(super) fn has_history(&self) -> bool {
         self.last_event().is_some_and(|last| self.last_own() >= last)
     }

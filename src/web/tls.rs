@@ -63,10 +63,10 @@ impl PemFiles {
 #[derive(Clone)]
 struct LoadedCertificate {
     acceptor: TlsAcceptor,
-    /// In seconds since 1970.
+    /// When the certificate expires, in seconds since 1970.
     expires: Option<i64>,
-    /// It is the self-signed fallback for metrics and `/health`, while the configured one is
-    /// unusable.
+    /// Whether this is the self-signed fallback, used for metrics and `/health` while the
+    /// configured certificate is unusable.
     is_fallback: bool,
 }
 
@@ -79,12 +79,12 @@ impl PageCertificate {
         lock(&self.0).as_ref().map(|loaded| loaded.acceptor.clone())
     }
 
-    /// Whether the page may be served with it.
+    /// Whether the page may be served with the loaded certificate.
     pub(super) fn is_usable(&self) -> bool {
         lock(&self.0).as_ref().is_some_and(|loaded| !loaded.is_fallback)
     }
 
-    /// When a configured one expires, in seconds since 1970.
+    /// When the configured certificate expires, in seconds since 1970.
     pub(super) fn expires(&self) -> Option<i64> {
         lock(&self.0).as_ref()?.expires
     }
@@ -166,7 +166,8 @@ async fn report_unusable(web: &WebState, error: Option<Message>) {
     web.set_unserved(SUBJECT, why).await;
 }
 
-/// The cause `certificate` triggers a notification: once per warning, even across restarts.
+/// Records an expiry warning or a renewal. The cause `certificate` triggers one notification per
+/// warning, even across restarts.
 async fn report_expiry(web: &WebState, warning: Option<&Message>) {
     let Some(warning) = warning else {
         return web.note("certificate-renewed", &msg!(web_certificate_renewed)).await;

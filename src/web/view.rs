@@ -33,7 +33,7 @@ pub(super) struct View {
     pub(super) age: Duration,
     /// When each group's health last changed, in Unix seconds, without the jitter between reports.
     pub(super) health_since: BTreeMap<String, f64>,
-    /// The real servers; only for the main page.
+    /// The load balancing report. Set only for the main page.
     pub(super) balance: Option<Arc<BalanceReport>>,
     /// The other nodes.
     pub(super) others: Vec<PeerView>,
@@ -52,7 +52,7 @@ pub(super) struct View {
     pub(super) troubles: Vec<Message>,
     /// When the page's certificate expires, in seconds since 1970, if one was configured.
     pub(super) certificate_expires: Option<i64>,
-    /// Each node's own addresses of this page, to which an open page fails over.
+    /// The addresses at which each node itself serves this page. An open page fails over to them.
     pub(super) pages: Vec<(String, SocketAddr)>,
 }
 

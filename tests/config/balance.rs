@@ -1,4 +1,5 @@
-//! Mistakes in `[[balance]]` and `[ipvs]`, and their round trip through a saved configuration.
+//! Errors in `[[balance]]` and `[ipvs]`, and the round trip of these tables through a saved
+//! configuration.
 use super::written::is_written_whole;
 use super::*;
 use proptest::prelude::*;

@@ -22,7 +22,7 @@ fn vote_key() -> String {
 #[test]
 fn a_vote_key_fits_only_its_witness_and_its_cluster() {
     let (dir, key) = (Dir::new(), vote_key());
-    // As Notepad saves it, and what editors leave behind.
+    // Write the key as Notepad would, and add the copies that editors leave behind.
     dir.write("shop #1.keys", format!("\u{feff}{}", key.replace('\n', "\r\n")));
     for name in ["copy.keys", "copy.keys~", ".copy.keys"] {
         dir.write(name, &key);

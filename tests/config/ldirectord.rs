@@ -16,7 +16,7 @@ pub(crate) fn sorted(text: &str) -> Vec<&str> {
     lines
 }
 
-/// The exit code, stdout and stderr.
+/// Runs `latido`, and returns its exit code, stdout and stderr.
 pub(crate) fn latido(args: &str, path: &Path) -> (Option<i32>, String, String) {
     let mut command = std::process::Command::new(env!("CARGO_BIN_EXE_latido"));
     let output = command.args(args.split(' ')).arg(path).output().unwrap();

@@ -1,4 +1,4 @@
-//! Property tests: no input makes a reader panic; what is written is read back.
+//! Property tests: no input makes a parser panic, and every written configuration can be read back.
 use super::*;
 use proptest::prelude::*;
 

@@ -122,7 +122,7 @@ fn heartbeats_lines() {
     let timing = good(&loaded).timing;
     assert_eq!((references.interval, references.dead), (timing.interval, ms(20_000)));
     assert_eq!(references.settle, Some(ms(40_000)), "ipfail moves the groups");
-    // Without ipfail they move no group; without deadping, deadtime applies.
+    // Without ipfail, reference hosts move no group. Without deadping, deadtime applies.
     let loaded = ha_cf("ping 10.0.0.1");
     let references = &good(&loaded).references;
     assert_eq!((references.settle, references.dead), (None, good(&loaded).timing.dead));

@@ -67,7 +67,7 @@ fn nodes_must_agree_on_the_witnesses() {
     assert_ne!(one.digest(), two.digest());
     let lines = differences(one, two);
     assert!(lines[0].contains("witnesses") && lines[0].contains("nano"), "{lines:?}");
-    // Their order determines their numbers.
+    // The order of the witnesses determines their numbers.
     let (one, two) = (loaded(&with(&["a", "b", "c"])), loaded(&with(&["c", "a", "b"])));
     assert_ne!(good(&one).voters_digest(), good(&two).voters_digest());
 }

@@ -1,12 +1,12 @@
 //! The public names of the released library, each with its path, its type and its shape. The last
 //! release that is pinned is 0.2.0, commit `60bd062d`.
 //!
-//! Nothing here runs: the test is that it compiles.
+//! This code is never run: the test passes if it compiles.
 //!
 //! # If your change broke it
 //!
-//! It breaks programs written for the release, too. Leave the pin as it is, whatever the compiler
-//! suggests, and change the library:
+//! The change also breaks programs written for the release. Leave the pin as it is, whatever the
+//! compiler suggests, and change the library:
 //!
 //! * **A name is gone, or has another type.** Bring it back. A moved or renamed item keeps an alias
 //!   in `src/released`. A function that needs another argument gets a sibling with a new name.
@@ -24,15 +24,17 @@
 //! A new release adds its names to the file of their top module. `unnamed.rs` has the types without
 //! a path in `latido`.
 //!
-//! `use path as _` asks for a module, a trait or an alias. `impl Trait for Own` has exactly the
-//! required items. `_` stands for a type that this test cannot name. What is generic is checked
-//! with one choice of types. `'a` and `'b` are any lifetimes, and `'a` is the longer.
+//! `use path as _` asserts that a module, a trait or an alias exists. `impl Trait for Own` has
+//! exactly the required items. `_` stands for a type that this test cannot name. Generic items are
+//! checked with one set of type arguments. `'a` and `'b` are arbitrary lifetimes, and `'a` outlives
+//! `'b`.
 #![allow(dead_code, deprecated, unused_imports)]
 #![allow(clippy::extra_unused_lifetimes, clippy::type_complexity)]
 
-// Types are compared behind `*mut`, where the compiler turns none into another.
+// Types are compared behind `*mut`, which prevents implicit conversions.
 
-/// A struct has exactly these fields: a program can build it, and destructure it without `..`.
+/// Asserts that a struct has exactly these fields, so that a program can construct it and
+/// destructure it without `..`.
 macro_rules! fields {
     ($struct:path { $($field:tt: $type:ty),* $(,)? }) => {
         const _: () = {
@@ -44,8 +46,9 @@ macro_rules! fields {
     };
 }
 
-/// A struct has these fields, and perhaps more. Only for one that no program could ever build: it
-/// was released with a private field, as `#[non_exhaustive]`, or without a path.
+/// Asserts that a struct has at least these fields. Use this only for a struct that no program
+/// could ever construct, because it was released with a private field, as `#[non_exhaustive]`, or
+/// without a path.
 macro_rules! open_fields {
     ($struct:path { $($field:tt: $type:ty),* $(,)? }) => {
         const _: () = {
@@ -60,7 +63,8 @@ macro_rules! open_fields {
     };
 }
 
-/// An enum has exactly these variants, each with exactly these fields; they can be imported.
+/// Asserts that an enum has exactly these variants and fields, and that the variants can be
+/// imported.
 macro_rules! variants {
     (@payloads $enum:path {
         $($variant:ident $(($($item:ty),*))? $({ $($field:tt)* })?),* $(,)?
@@ -99,7 +103,7 @@ macro_rules! variants {
     };
 }
 
-/// A function, or the constructor of a tuple struct, takes and returns these types.
+/// Asserts that a function, or the constructor of a tuple struct, has this signature.
 macro_rules! signature {
     ($function:path: fn($($argument:ty),* $(,)?) -> impl $($bound:tt)+) => {
         const _: () = {
@@ -118,7 +122,7 @@ macro_rules! signature {
     };
 }
 
-/// A constant is of this type; its value may change.
+/// Asserts that a constant has this type. Its value may change.
 macro_rules! constant {
     ($constant:path: $type:ty) => {
         const _: () = {
@@ -130,7 +134,7 @@ macro_rules! constant {
     };
 }
 
-/// Two paths name the same type.
+/// Asserts that two paths name the same type.
 macro_rules! alias {
     ($alias:ty = $type:ty) => {
         const _: () = {
@@ -141,14 +145,15 @@ macro_rules! alias {
     };
 }
 
-/// A type implements `Default`.
+/// Asserts that a type implements `Default`.
 macro_rules! default {
     ($type:ty) => {
         signature!(Default::default: fn() -> $type);
     };
 }
 
-/// A field is a `heapless::Vec`, which this test cannot name, with elements of this type.
+/// Asserts the element type of a `heapless::Vec` field. This test cannot name `heapless::Vec`
+/// itself.
 macro_rules! elements {
     ($struct:path { $field:ident: $type:ty }) => {
         const _: () = {

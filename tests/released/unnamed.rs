@@ -1,9 +1,9 @@
-//! The types that have no path in `latido`, but that a released field, variant or signature hands
-//! to a program.
+//! The types that have no path in `latido`, but are exposed through a released field, variant or
+//! signature.
 //!
-//! A program can read and set their fields, call their methods and take their default. It cannot
-//! write a literal or a pattern for them, so they may gain fields and variants. If one is moved or
-//! renamed, change only its import here.
+//! A program can read and set the fields of these types, call their methods and use their default
+//! values. It cannot write a literal or a pattern for them, so they may gain fields and variants.
+//! If such a type is moved or renamed, change only its import here.
 
 use std::net::{IpAddr, SocketAddr};
 use std::ops::Deref;
@@ -454,7 +454,7 @@ const _: () = {
     }
 };
 
-// Nor has the type of `obstacles`, which a program can only take as a default.
+// The type of `obstacles` has no path either, so a program can only use its default value.
 const _: () = {
     fn check(facts: &mut control::facts::Facts) {
         facts.obstacles = Default::default();

@@ -28,9 +28,9 @@ pub(crate) struct Faults {
     pub(crate) all: u8,
     /// Lost, delayed or duplicated frames.
     pub(crate) frames: u8,
-    /// Daemons killed.
+    /// The number of daemon kills.
     pub(crate) kills: u8,
-    /// Power cuts.
+    /// The number of power cuts.
     pub(crate) cuts: u8,
     /// Frozen machines.
     pub(crate) freezes: u8,

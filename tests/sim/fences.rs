@@ -1,4 +1,4 @@
-//! Tests that a fenced node rejoins without disturbance under the rule fencing.
+//! Tests that a fenced node rejoins without disturbance under the `fencing` rule.
 use crate::scene::{MS, SECOND, ask, cut, event_time, groups, node, pair, run};
 use latido_core::io::{Command, Event, Proof};
 use latido_core::{Rule, StopFailure};

@@ -224,7 +224,7 @@ fn health_stays_known_when_the_peer_dies() {
 fn more_groups_fail_than_a_frame_has_room_for() {
     for (groups, last_link_every) in [(5, 1), (8, 2), (12, 3), (16, 4)] {
         let mut world = World::new(Setup { groups, last_link_every, ..with_health(2) });
-        // The slow link is the only one.
+        // Leave only the slow link up.
         world.apply(Fault::Carrier(0, 0, false));
         world.apply(Fault::PowerOn(0));
         run(&mut world, 5 * SECOND);

@@ -6,7 +6,8 @@ fn run(world: &mut SeatWorld, span: u64) {
     world.run(span).unwrap_or_else(|violation| panic!("{violation}"));
 }
 
-/// Two candidates, and the active one. The seed also selects the time since its last renewal.
+/// Returns a world with two candidates, and the index of the active one. The seed also selects the
+/// time since its last renewal.
 fn settled(seed: u64) -> (SeatWorld, usize) {
     let mut world = SeatWorld::new(seed, 2);
     run(&mut world, 17 * SECOND + seed * SECOND / 10);
@@ -66,7 +67,7 @@ fn a_second_restore_may_give_the_seat_back() {
         world.apply(SeatFault::Restore(usize::MAX), 0);
         run(&mut world, 7 * SECOND);
         world.apply(SeatFault::Partition(1 - holder), 60 * SECOND);
-        // Before the successor's two writes and the first restore.
+        // Restore the value from before the successor's two writes and the first restore.
         world.apply(SeatFault::Restore(3), 0);
         run(&mut world, 30 * SECOND);
         given_back += u32::from(world.active() == Some(holder) && world.witnesses == 1);

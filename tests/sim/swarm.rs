@@ -38,7 +38,7 @@ const FAILED_ONCE_FILES: &[u64] = &[
 ];
 /// Failed seeds of the data swarm.
 const FAILED_ONCE_DATA: &[u64] = &[
-    // An owner of the better files gave way, because a move had been forced seconds before.
+    // The owner with the better files yielded, because a move had been forced seconds before.
     239_258_470_737_520,
     // The checker treated diverged generations as ordered, because all files had arrived.
     243_209_404_007_739,

@@ -6,7 +6,8 @@ use latido_core::tracking::Tracking::{self, Failing, Forbidden, Passing, Pending
 use latido_sim::random::Random;
 use latido_sim::{Fault, Setup, Violation, World, swarm};
 
-/// Random results, commands, crashes and power cuts. After each, the owner must fit the results.
+/// Applies random check results, commands, crashes and power cuts. After each, the owner must be
+/// consistent with the results.
 pub(crate) fn play(seed: u64) -> Result<swarm::Summary, Violation> {
     let mut random = Random::new(seed);
     let nodes = 2 + random.index(2);

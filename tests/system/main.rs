@@ -1,7 +1,7 @@
 //! Tests of the whole program: real daemons in network namespaces and on emulated machines.
 //!
-//! Each module is a suite: `./test pair` runs one. .config/nextest.toml says which may run side by
-//! side.
+//! Each module is a suite: `./test pair` runs one. .config/nextest.toml defines which suites may
+//! run in parallel.
 mod addresses;
 mod agents;
 mod balance;

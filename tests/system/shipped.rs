@@ -1,4 +1,4 @@
-//! The shipped program's locked memory: a takeover needs nothing else.
+//! Tests that a takeover needs only the locked memory of the shipped program.
 use crate::world::{Config, Link, NODES, Scene};
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -40,8 +40,8 @@ pub(crate) fn program(scene: &Scene, node: &str) -> PathBuf {
     copy
 }
 
-/// For each part of the program's file that a process has mapped, its size and how much of it is
-/// locked, in KiB; proc_pid_smaps(5).
+/// Returns the size and the locked size, in KiB, of each mapping of `program` in a process. See
+/// proc_pid_smaps(5).
 fn mappings(pid: i32, program: &Path) -> Vec<(u64, u64)> {
     let smaps = fs::read_to_string(format!("/proc/{pid}/smaps")).expect("it runs");
     let (mut found, mut is_program, mut size, mut resident) = (Vec::new(), false, 0, 0);
@@ -60,7 +60,7 @@ fn mappings(pid: i32, program: &Path) -> Vec<(u64, u64)> {
     found
 }
 
-/// How often a process has waited for a page from the disk; proc_pid_stat(5).
+/// The number of major page faults of a process. See proc_pid_stat(5).
 fn major_faults(pid: i32) -> u64 {
     let stat = fs::read_to_string(format!("/proc/{pid}/stat")).expect("it runs");
     let (_, fields) = stat.rsplit_once(") ").expect("a name");

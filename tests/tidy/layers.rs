@@ -1,5 +1,5 @@
-//! The layers of ARCHITECTURE.md. The compiler keeps a crate to the dependencies that it declares;
-//! these tests keep the declarations to the layers.
+//! The layers of ARCHITECTURE.md. The compiler restricts a crate to its declared dependencies, and
+//! these tests check that the declarations follow the layers.
 use latido_testing::repository;
 use std::collections::BTreeSet;
 use std::fs;
@@ -7,8 +7,8 @@ use std::fs;
 const COMPANIONS: [&str; 5] =
     ["latido-checks", "latido-mon", "latido-sync", "latido-uplink", "latido-web"];
 
-/// What a crate of the workspace needs at run time: the workspace's crates, directly or not, and
-/// the libraries that these name.
+/// The run-time dependencies of a workspace crate: the workspace crates that it uses directly or
+/// indirectly, and the external libraries that any of them declares.
 fn dependencies(name: &str) -> BTreeSet<String> {
     let Some(folder) = name.strip_prefix("latido-") else { return BTreeSet::new() };
     let manifest = fs::read_to_string(repository(&format!("src/{folder}/Cargo.toml"))).expect(name);

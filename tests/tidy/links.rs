@@ -1,4 +1,4 @@
-//! Tests that links between the pages lead somewhere: the file is there, and so is the heading.
+//! Tests that every link between the pages points to an existing file and heading.
 use std::collections::BTreeSet;
 use std::fs;
 use std::path::{Path, PathBuf};

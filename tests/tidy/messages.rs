@@ -1,11 +1,11 @@
-//! The rules of messages: each one is used, and no code depends on the wording of one.
+//! The rules for messages: every message is used, and no code depends on a message's wording.
 use super::source::{Source, before, literal_end, rest, words};
 use super::{Complaints, read_sources};
 use latido_testing::repository;
 use std::collections::BTreeSet;
 use std::fs;
 
-/// The methods that take a text apart, or search it.
+/// The methods that split or search a string.
 const SEARCHES: [&str; 7] =
     ["contains", "starts_with", "ends_with", "strip_prefix", "strip_suffix", "split_once", "find"];
 
@@ -15,8 +15,8 @@ fn catalogue() -> String {
     files.map(|file| fs::read_to_string(file.expect("listed").path()).expect("text")).collect()
 }
 
-/// Complains of each search for a phrase that stands in `english`, and for the `"; "` between two
-/// messages. A single word is not seen: states and keys are single words, too.
+/// Reports each search for a phrase that occurs in `english`, or for the `"; "` between two
+/// messages. Single words are ignored, because states and keys are single words too.
 fn check_searches(source: &Source, english: &str, complaints: &mut Complaints) {
     let (code, text) = (&source.code, &source.text);
     for (at, method) in words(code) {

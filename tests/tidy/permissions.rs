@@ -3,10 +3,10 @@ use super::source::{Source, before, rest, words};
 use super::{Complaints, read_sources};
 use latido_testing::repository;
 
-/// These start only Latido itself, or run only in tests and in `latido demo`.
+/// The paths whose code starts only Latido itself, or runs only in tests and in `latido demo`.
 const EXEMPT: [&str; 3] = ["src/engine/supervisor/mod.rs", "src/lab/", "src/testing/"];
 
-/// Complains of a file that makes a `Command` and starts one itself, but never calls `admit`.
+/// Reports a file that creates and starts a `Command` but never calls `admit`.
 fn check_starts(source: &Source, complaints: &mut Complaints) {
     let code = &source.code;
     let mut all = words(code);

@@ -1,11 +1,11 @@
 //! The places that may read the wall clock.
 use std::path::PathBuf;
 
-/// The wall clock cannot be set for a test without setting the machine's; so the other half is
-/// shown: nothing that decides knows it. It is read where lines and events get their time stamps,
-/// where people see them, by the companion that looks outward, where it is compared with the times
-/// that files bear (copying and watching them) or certificates do, for the periods of alerts, which
-/// are times of the day, and in the tests' own laboratory, nowhere else.
+/// A test cannot set the wall clock without affecting the whole machine, so this test checks
+/// instead that no decision-making code reads it. The wall clock may be read only to timestamp log
+/// lines and events, to display times, in the web companion, to compare with the times of files
+/// (when copying and watching them) and certificates, for alert periods, which are times of day,
+/// and in the test lab.
 #[test]
 fn nothing_that_decides_reads_the_wall_clock() {
     const STAMPS: [&str; 19] = [
@@ -29,7 +29,7 @@ fn nothing_that_decides_reads_the_wall_clock() {
         "src/cli/explain/",
         "src/lab/",
     ];
-    // What the standard library, rustix, libc and we call it.
+    // The names for the wall clock in the standard library, rustix, libc and Latido.
     const WALL_CLOCK: [&str; 10] = [
         "SystemTime",
         "UNIX_EPOCH",

@@ -6,9 +6,9 @@ use std::collections::BTreeMap;
 /// A time interval, with bounds in seconds since 1970.
 #[derive(Clone, Copy, Debug, Default, PartialEq)]
 pub struct Span {
-    /// Its beginning.
+    /// The start time.
     pub from: f64,
-    /// Its end.
+    /// The end time.
     pub to: f64,
 }
 
@@ -25,7 +25,7 @@ impl Span {
     }
 }
 
-/// A time in which a group's clients were not served.
+/// A period during which a group's clients were not served.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Outage {
     /// Its start and end.
@@ -41,7 +41,7 @@ pub struct Outage {
 /// A group's availability on one day.
 #[derive(Clone, Copy, Debug, Default, PartialEq)]
 pub struct Day {
-    /// The day.
+    /// The start and end of the day.
     pub span: Span,
     /// The seconds of the day that the records cover.
     pub known: f64,
@@ -58,7 +58,7 @@ pub struct Availability {
     pub known: Span,
     /// The outages that overlap the period, oldest first.
     pub outages: Vec<Outage>,
-    /// How often another node took the group and started it, by cause.
+    /// The number of completed moves to another node, by cause.
     pub moves: BTreeMap<String, u32>,
 }
 
@@ -261,7 +261,7 @@ mod tests {
         assert_eq!(of(&[at(10.0, "a", "link-up", "")], 20.0).ratio(), None);
     }
 
-    /// A node says at `time` that something began `ago` seconds before.
+    /// Builds a `health` record, written at `time`, for a state that began `ago` seconds earlier.
     fn health(time: f64, node: &str, cause: &str, owner: &str, ago: f64) -> Record {
         let (peer, took_ms) = (Some(owner.to_owned()), Some(ago * 1e3));
         Record { peer, took_ms, ..at(time, node, "health", cause) }

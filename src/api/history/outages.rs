@@ -28,7 +28,7 @@ enum ServedBy {
 /// Derives the outages of one group from its records.
 pub(super) struct OutageTracker<'a> {
     nodes: BTreeSet<&'a str>,
-    /// Nodes that have noted the group's health since their last start.
+    /// Nodes that have recorded the group's health since their last start.
     recording_health: BTreeSet<&'a str>,
     /// When each node first recorded the health of a group.
     first_health: BTreeMap<&'a str, f64>,
@@ -83,7 +83,7 @@ impl<'a> OutageTracker<'a> {
         (Span { from: self.known.unwrap_or(to), to }, self.outages)
     }
 
-    /// Takes a record of the group, or of a node's start.
+    /// Processes a record about the group or about a node's start.
     pub(super) fn take(&mut self, record: &'a Record) {
         let cause = record.cause.as_deref().unwrap_or_default();
         match record.event.as_str() {
@@ -125,7 +125,7 @@ impl<'a> OutageTracker<'a> {
         if self.service == ServedBy::By(Some(record.node.clone())) {
             self.service = ServedBy::Nobody { since, planned: false, cause: "power".to_owned() };
         } else if let Some((_, index)) = self.blackout.take_if(|(node, _)| *node == record.node)
-            // A node that was reinstalled does not know when it went off.
+            // A reinstalled node has no record of when it went down.
             && since < record.time
         {
             match (self.outages.get_mut(index), &mut self.service) {
@@ -172,7 +172,7 @@ impl<'a> OutageTracker<'a> {
         let is_seen = record.lost_ms.is_some();
         let (since, planned, cause) =
             match std::mem::replace(&mut self.service, ServedBy::By(record.peer.clone())) {
-                // This node only presumed that nobody served.
+                // Discard the outage: it was only presumed, not observed.
                 ServedBy::Nobody { cause, .. }
                     if !is_seen && ["power", "node-dead"].contains(&cause.as_str()) =>
                 {

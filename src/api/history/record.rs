@@ -45,15 +45,15 @@ pub const HEALTH_EVENT: &str = "health";
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct Record {
-    /// Its sequence number on the node that recorded it.
+    /// The event's sequence number on the node that recorded it.
     pub number: u64,
-    /// The node that recorded it.
+    /// The node that recorded the event.
     pub node: String,
-    /// Seconds since 1970, by that node's clock; 0: the clock was not set.
+    /// Seconds since 1970 by the recording node's clock, or 0 if the clock was not set.
     pub time: f64,
-    /// The first digits of that machine's boot id.
+    /// The first digits of the recording node's boot id.
     pub boot: String,
-    /// Microseconds since that boot.
+    /// Microseconds since the recording node booted.
     pub up_us: u64,
     /// The event type: one of [`EVENTS`], or [`HEALTH_EVENT`].
     pub event: String,
@@ -65,7 +65,7 @@ pub struct Record {
     /// The peer or witness involved.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub peer: Option<String>,
-    /// The link.
+    /// The link that the event concerns.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub link: Option<String>,
     /// The group's term.
@@ -85,10 +85,10 @@ pub struct Record {
     pub by: Option<String>,
     /// The log line.
     pub text: String,
-    /// Its id and arguments.
+    /// The message id and arguments of `text`, for translation.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub message: Option<MessageSource>,
-    /// For the event `resource`: `web/nginx`, or a fence device.
+    /// For a `resource` event: the resource, such as `web/nginx`, or the fence device.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub resource: Option<String>,
 }
@@ -97,14 +97,14 @@ pub struct Record {
 #[derive(Clone, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(default)]
 pub struct RecordTerm {
-    /// Its number.
+    /// The term's number.
     pub count: u32,
-    /// The node that claimed it.
+    /// The node that claimed the group in this term.
     pub node: String,
 }
 
 impl fmt::Display for RecordTerm {
-    /// `4/pi`
+    /// Formats the term as, for example, `4/pi`.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "{}/{}", self.count, self.node)
     }
@@ -122,12 +122,12 @@ impl Record {
         Record { message: message.source().cloned(), ..Record::new(event, level, message.as_str()) }
     }
 
-    /// Its text as a translatable message.
+    /// Returns the event's text as a translatable message.
     pub fn says(&self) -> Message {
         Message::from_parts(&self.text, self.message.as_ref())
     }
 
-    /// Whether it is needed to calculate availability, or for the long-term audit trail.
+    /// Whether the record is needed to calculate availability, or for the long-term audit trail.
     pub fn is_of_group(&self) -> bool {
         self.group.is_some() && self.event != "resource"
             || ["started", "ending", "clock", "command"].contains(&self.event.as_str())

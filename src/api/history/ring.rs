@@ -35,7 +35,7 @@ impl Ring {
     /// Appends records and syncs them to disk.
     ///
     /// # Errors
-    /// The file cannot be written. What was kept before is still there.
+    /// The file cannot be written. Previously stored records are preserved.
     pub fn append(&self, records: &[Record]) -> io::Result<()> {
         let mut text = Vec::new();
         for record in records {

@@ -88,7 +88,7 @@ pub enum Bound {
     Tail,
     /// Twice the longest silence.
     Longest,
-    /// Five intervals.
+    /// Five heartbeat intervals.
     Interval,
     /// The round-trip time of the echoes.
     Echo,

@@ -16,11 +16,11 @@ pub struct Measured {
     pub peers: Vec<PeerStats>,
 }
 
-/// One peer.
+/// The heartbeat statistics of one peer.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct PeerStats {
-    /// Its name.
+    /// The link's name.
     pub name: String,
     /// The gaps between consecutive heartbeats on any link, as seen by the failure detector.
     pub gaps: SpanHistogram,
@@ -28,7 +28,7 @@ pub struct PeerStats {
     pub echoes: SpanHistogram,
     /// The number of silences of 30 s or longer, which the histograms exclude.
     pub outages: u32,
-    /// Each link.
+    /// The statistics of each link to the peer.
     pub links: Vec<LinkStats>,
 }
 
@@ -36,7 +36,7 @@ pub struct PeerStats {
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct LinkStats {
-    /// Its name.
+    /// The link's name.
     pub name: String,
     /// The gaps between consecutive heartbeats on this link.
     pub gaps: SpanHistogram,

@@ -38,7 +38,7 @@ pub(super) struct OrderedGroup {
     pub(super) to: Destination,
 }
 
-/// Starting, stopping, or not yet probed.
+/// Whether a group in this phase is starting, stopping, or not yet probed.
 pub fn is_under_way(phase: Phase) -> bool {
     matches!(phase, Phase::Unknown | Phase::Starting | Phase::Stopping)
 }
@@ -212,7 +212,8 @@ impl OrderedGroup {
     }
 }
 
-/// Done once the group is stopped on all nodes, as far as this node knows.
+/// Returns the outcome of a stop order, which is done once the group is stopped on all nodes, as
+/// far as this node knows.
 fn stopped(group: &GroupReport, now: &Report) -> GroupOutcome {
     let name = &group.name;
     if !group.may_still_run_on.is_empty() {

@@ -50,7 +50,7 @@ pub fn group_problem_message(group: &GroupReport, report: &Report) -> Option<Mes
     no_standby_problem(group, report).or(unable)
 }
 
-/// Why a takeover of a group would fail on the node that reports.
+/// Why a takeover of the group would fail on the reporting node.
 pub fn takeover_obstacles(group: &GroupReport, report: &Report) -> Option<Message> {
     let all = group.obstacles.iter().map(|why| report.messages.get(why));
     let matters = !group.obstacles.is_empty() && group.local != Phase::Running;

@@ -4,7 +4,7 @@ use crate::states::Mismatch;
 use crate::{ConditionReport, Quality};
 use latido_messages::{Message, msg};
 
-/// Conditions that are bad, and those that nothing sets although a group needs them.
+/// Returns a problem for each condition that is bad, or that a group needs but nothing sets.
 pub(super) fn condition_problems(report: &Report) -> Vec<Message> {
     let problem = |condition: &ConditionReport| {
         let (name, node) = (&condition.name, &report.node);

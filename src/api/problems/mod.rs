@@ -21,8 +21,8 @@ pub fn group_problem(group: &GroupReport, report: &Report) -> Option<String> {
     group_problem_message(group, report).map(String::from)
 }
 
-/// What needs attention, most urgent first, each with what to do. A node that is cut off reports
-/// that, and otherwise only what is wrong with itself.
+/// Returns the problems that need attention, most urgent first, each with its fix. A node that is
+/// cut off reports only its isolation and its local problems.
 pub fn problem_messages(report: &Report) -> Vec<Message> {
     let sentence = |field: &String| full_sentence(report.messages.get(field));
     let group_problem = |group| group_problem_message(group, report);
@@ -46,7 +46,7 @@ pub fn problem_messages(report: &Report) -> Vec<Message> {
     problems.extend(super::file_problems(report));
     problems.extend(super::companions::problems(report));
     if !report.cut_off {
-        // These may be the reason why a group runs nowhere.
+        // List cluster problems early: they may explain why a group runs nowhere.
         problems.extend(cluster_problems(report));
     }
     problems.extend(super::guards::problems(report));
@@ -65,7 +65,7 @@ pub fn problem_messages(report: &Report) -> Vec<Message> {
     problems
 }
 
-/// What keeps the nodes from working together.
+/// Returns the problems that prevent the nodes from working together.
 fn cluster_problems(report: &Report) -> Vec<Message> {
     let sentence = |field: &String| full_sentence(report.messages.get(field));
     let mut problems: Vec<_> = report.groups.iter().filter_map(config_differences::waits).collect();

@@ -1,4 +1,4 @@
-//! The wall clock, for finding the files that have changed while nothing watched them.
+//! Wall-clock timestamps, for finding files that changed while they were not being watched.
 use serde::{Deserialize, Serialize};
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
@@ -8,7 +8,7 @@ use std::time::{Duration, SystemTime, UNIX_EPOCH};
 pub struct FileTime(pub Duration);
 
 impl FileTime {
-    /// The time that a file would get now.
+    /// Returns the timestamp that a file written now would get.
     pub fn now() -> FileTime {
         FileTime(SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default())
     }

@@ -1,7 +1,7 @@
 //! The generation record: what a node keeps on disk about its copy of one group's files.
 //!
-//! The engine reads it before its first heartbeat; the companion `sync` changes it. What it means
-//! for placement is decided in the core ([`Replica`]).
+//! The engine reads the record before its first heartbeat, and the companion `sync` updates it. The
+//! core decides how it affects placement (see [`Replica`]).
 mod file_time;
 mod renaming;
 mod sample;
@@ -56,21 +56,23 @@ pub struct ReplicaRecord {
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct LiveState {
-    /// Most of the files have gone.
+    /// Whether most of the files are missing.
     pub damaged: bool,
     /// Set while the group runs here: the generation covers every change before this time.
     pub watched_until: Option<FileTime>,
-    /// A person has confirmed that the owner's files replace these, however many that deletes.
+    /// Whether an administrator has confirmed that the owner's files replace this copy, no matter
+    /// how many files are deleted.
     pub confirmed: bool,
     /// Why the record could not be saved.
     pub unsaved: Option<String>,
 }
 
-/// The paths that an owner has seen change. Any other difference to an older copy may be a loss.
+/// The paths that the owner has seen change. Any other difference from an older copy may indicate
+/// data loss.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct ChangeLog {
-    /// It begins at this generation.
+    /// The generation at which the log begins.
     pub since: Generation,
     /// The hashes of the changed paths. A directory covers everything below it.
     pub paths: Vec<u32>,
@@ -161,7 +163,7 @@ pub fn new_epoch() -> u32 {
     u32::from_le_bytes(random()).max(BEFORE_RECORDS + 1)
 }
 
-/// The generation of the files of a release without records.
+/// Returns the generation assigned to files from a release that kept no generation records.
 pub fn before_records() -> Generation {
     Generation::default().with_epoch(BEFORE_RECORDS)
 }

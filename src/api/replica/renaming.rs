@@ -1,7 +1,8 @@
 //! The transfer of a group's sync state to its new name.
 //!
-//! The state describes the files in `paths`, but is stored by the group's name. Without it a
-//! renamed group could start on outdated files, and its conflict copies would be hidden.
+//! The state describes the files in `paths`, but is stored under the group's name. Without the
+//! transfer, a renamed group could start on outdated files, and its conflict copies would be
+//! hidden.
 use super::{RECORD_PREFIX, RecordFile, ReplicaRecord, SlotFile};
 use latido_config::FileSync;
 use std::fs::{self, File};
@@ -9,20 +10,21 @@ use std::io;
 use std::path::{Path, PathBuf};
 
 impl RecordFile {
-    /// If this group has no record, takes over the state of a group that had its files and is no
-    /// longer `configured`. Returns that group's name. Call it before reading the record.
+    /// If this group has no record, takes over the state of the group that synced the same files
+    /// and is no longer `configured`. Returns that group's name. Call this before reading the
+    /// record.
     ///
     /// # Errors
     /// A file cannot be renamed. The record moves last, so the next call continues the work.
     pub fn follow_rename(&self, configured: &[FileSync]) -> io::Result<Option<String>> {
         let Some(old) = self.former_name(configured) else { return Ok(None) };
         let (place, new) = (&self.place, stored_name(&self.sync));
-        // Conflict copies, and what `sync resolve` needs to undo a decision.
+        // Move the conflict copies and the undo data of `sync resolve`.
         for (dir, suffix) in [("kept", ""), ("undo", ""), ("undo", ".json")] {
             let path = |name| place.join(format!("{dir}/{name}{suffix}"));
             rename(&path(&old), &path(&new))?;
         }
-        // The versions that each peer has had: GROUP-HASH.
+        // Move the lists of file versions that each peer has had, which are named GROUP-HASH.
         let had = place.join("had");
         for name in names_in(&had) {
             if let Some((_, hash)) = name.rsplit_once('-').filter(|(group, _)| *group == old) {
@@ -36,8 +38,8 @@ impl RecordFile {
         Ok(Some(old))
     }
 
-    /// The group that was just removed and had this one's files. Groups that are split or merged
-    /// begin a new history.
+    /// Returns the name of the just-removed group that synced this group's files. Groups that are
+    /// split or merged begin a new history.
     fn former_name(&self, configured: &[FileSync]) -> Option<String> {
         if self.disk.path().exists() {
             return None;
@@ -87,7 +89,7 @@ fn overlap(new: &[PathBuf], old: &[PathBuf]) -> bool {
     new.iter().any(|new| old.iter().any(|old| new.starts_with(old) || old.starts_with(new)))
 }
 
-/// The group's name as a part of file names.
+/// Returns the group's name in the form used in file names.
 pub(super) fn stored_name(sync: &FileSync) -> String {
     sync.group.replace('/', "_")
 }

@@ -39,7 +39,7 @@ pub struct Sample {
     disks: BTreeSet<PathBuf>,
 }
 
-/// A file as it was.
+/// A file's metadata at the time it was sampled.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 struct SampledFile {
     path: PathBuf,
@@ -48,12 +48,12 @@ struct SampledFile {
     modified: i64,
 }
 
-/// What has become of the files.
+/// The result of comparing a sample with the files on disk.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum SampleResult {
-    /// The files of the sample are there.
+    /// The sampled files are still present.
     Intact,
-    /// Some are missing, older or cut short.
+    /// Some sampled files are missing, older or truncated.
     Altered,
     /// A few files existed and now there are none, which is normal for a queue.
     Emptied,
@@ -98,7 +98,7 @@ impl Sample {
         self.add(roots, root, new);
     }
 
-    /// Considers the files that another sample has chosen.
+    /// Offers the files of `other` for inclusion in this sample.
     pub fn merge(&mut self, roots: &[PathBuf], other: Sample) {
         for new in other.spread {
             if let Some(root) = roots.iter().find(|root| new.path.starts_with(root)) {
@@ -145,7 +145,7 @@ impl Sample {
         }
     }
 
-    /// Whether it has this file, or one below this directory.
+    /// Whether the sample contains `path` or a file below it.
     pub fn concerns(&self, path: &Path) -> bool {
         self.all().any(|known| known.path.starts_with(path))
     }
@@ -184,7 +184,7 @@ impl Sample {
         false
     }
 
-    /// Whether one of its files is an older version now.
+    /// Whether any sampled file now has an older modification time than when it was sampled.
     pub fn has_reverted(&self) -> bool {
         self.all().any(|known| known.now().is_some_and(|now| now.modified < known.modified))
     }

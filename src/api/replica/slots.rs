@@ -1,9 +1,9 @@
-//! A file of fixed size with two slots, which are written in turns.
+//! A fixed-size file with two slots, which are written alternately.
 //!
-//! It is overwritten in place, so it can still be changed when its disk is full, and a change costs
-//! an SD card one write. A power cut tears at most the newer slot, and then the older one counts.
-//! A slot is a line `latido generation 1 NUMBER CRC` and a line of JSON; the CRC-32C covers the
-//! number and the JSON.
+//! The file is overwritten in place, so it can be updated even when the disk is full, and an update
+//! costs only one write to an SD card. A power cut can corrupt only the newer slot, in which case
+//! the older slot is used. A slot is a line `latido generation 1 NUMBER CRC` and a line of JSON.
+//! The CRC-32C covers the number and the JSON.
 use crc::{CRC_32_ISCSI, Crc};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
@@ -14,7 +14,7 @@ use std::path::{Path, PathBuf};
 
 const CRC: Crc<u32> = Crc::<u32>::new(&CRC_32_ISCSI);
 const FORMAT: &str = "latido generation 1";
-/// Bytes of each slot.
+/// The size of each slot, in bytes.
 const SLOT: usize = 32 << 10;
 
 #[derive(Debug)]
@@ -78,7 +78,7 @@ impl SlotFile {
     }
 }
 
-/// The number and the JSON of a slot that is not torn.
+/// Returns a slot's sequence number and JSON, or `None` if the slot is corrupt.
 fn parse_slot(slot: &[u8]) -> Option<(u64, &[u8])> {
     let mut lines = slot.split(|byte| *byte == b'\n');
     let head = std::str::from_utf8(lines.next()?).ok()?.strip_prefix(FORMAT)?;

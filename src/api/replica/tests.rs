@@ -1,9 +1,9 @@
-//! Records on real disks, as a daemon finds them at its start.
+//! Tests of how a starting daemon reads generation records from a real file system.
 use super::*;
 use latido_testing::TempDir;
 use std::fs;
 
-/// A node whose `www` has 100 files, and whose record knows them.
+/// A node with 100 files in `www` and a record that covers them.
 struct Node(TempDir);
 
 impl Node {

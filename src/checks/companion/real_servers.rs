@@ -1,8 +1,8 @@
 //! The checks of a load balancer's real servers. They run on every node, whoever owns the group.
 //!
-//! There may be thousands, so they have their own threads and cannot delay a resource's check. One
-//! thread runs quick checks in a row, and more join it when it waits for a server. Only changes
-//! are reported.
+//! There may be thousands of these checks, so they have their own threads and cannot delay a
+//! resource's check. One thread runs quick checks sequentially, and more threads are added when it
+//! blocks on a server. Only changes are reported.
 use crate::{CheckOutcome, CheckVerdict, RiseFall};
 use latido_api::checks::{CheckFinding, CheckId};
 use latido_api::{Client, ControlRequest, Order};
@@ -19,16 +19,17 @@ const THREADS_MAX: usize = 400;
 const STACK: usize = 128 << 10;
 /// Checks start in batches of this size, which saves wake-ups.
 const BATCH: usize = 25;
-/// The time between the first runs of two batches, at most.
+/// The maximum delay between the first runs of consecutive batches.
 const STAGGER: Duration = Duration::from_millis(200);
-/// If no thread has taken a check for this long, all are waiting for servers.
+/// If no thread has taken a check for this long, all threads are assumed to be blocked on servers.
 const STALL: Duration = Duration::from_millis(20);
-/// Spare threads end if no new one was needed for this long.
+/// Spare threads exit once no thread has been added for this long.
 const SPARE: Duration = Duration::from_secs(30);
 /// A result that differs only in its text is reported at most this often.
 const REPORT_EVERY: Duration = Duration::from_secs(10);
 
-/// The checks of all servers. A place is the index of the service, the server and the check.
+/// Lists the checks of all real servers. Each `CheckId` holds the indices of the service, the
+/// server and the check.
 pub(super) fn list(services: &[VirtualService]) -> Vec<(CheckId, Check)> {
     let mut all = Vec::new();
     for (first, service) in services.iter().enumerate() {
@@ -50,7 +51,7 @@ struct ServerHistory {
 struct CheckQueue {
     /// The checks that are not running: when each is due, and its index.
     due: BinaryHeap<Reverse<(Instant, usize)>>,
-    /// Checks for the next free thread.
+    /// Checks that are due and waiting for a free thread.
     ready: std::collections::VecDeque<(Instant, usize)>,
     threads: usize,
     idle: usize,
@@ -75,13 +76,13 @@ struct ServerChecks {
     checks: Vec<(CheckId, Check, Mutex<ServerHistory>)>,
     client: Arc<Mutex<Client>>,
     queue: Mutex<CheckQueue>,
-    /// A check is ready.
+    /// Signalled when a check is ready to run.
     work: Condvar,
-    /// A check is due earlier than the dispatcher expects.
+    /// Signalled when a check is due before the dispatcher's next wake-up.
     earlier: Condvar,
 }
 
-/// Runs the checks until the process ends.
+/// Starts a thread that dispatches the checks until the process exits.
 pub(super) fn start(
     checks: Vec<(CheckId, Check)>,
     client: Arc<Mutex<Client>>,

@@ -26,9 +26,9 @@ const STACK: usize = 128 << 10;
 /// A scheduled check.
 struct ActiveCheck {
     placed: PlacedCheck,
-    /// When it runs next.
+    /// When the check runs next.
     next: Instant,
-    /// It is running.
+    /// Whether the check is running now.
     is_running: bool,
     verdict: RiseFall,
     /// Start of the first of the consecutive failed runs.
@@ -39,13 +39,13 @@ struct ActiveCheck {
     reported: Option<(CheckFinding, Instant)>,
 }
 
-/// A result, with its check and run.
+/// A finished check: its id, the `run` of its resource, and the outcome.
 type FinishedCheck = (CheckId, u64, CheckOutcome);
 
 /// The scheduler of all checks in this process.
 pub(super) struct CheckLoop {
     client: Arc<Mutex<Client>>,
-    /// The user whose checks run here; `None`: all checks without a named user.
+    /// The user whose checks this process runs; `None` for the checks that name no user.
     user: Option<String>,
     checks: Vec<ActiveCheck>,
     running: usize,
@@ -200,8 +200,8 @@ fn offset(check: &PlacedCheck) -> Duration {
     check.check.every.min(SPREAD) * u32::try_from(place).unwrap_or(0) / 16
 }
 
-/// Whether the resource has just started. A database does not respond while it replays its journal,
-/// and would never finish if that caused a restart.
+/// Whether the resource is within its start-up grace period. A database does not respond while it
+/// replays its journal, and would never finish if failed checks restarted it.
 fn has_just_started(check: &PlacedCheck) -> bool {
     let since = clock::now().micros().saturating_sub(check.run);
     Duration::from_micros(since) < check.patience

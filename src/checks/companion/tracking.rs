@@ -11,7 +11,8 @@ const STACK: usize = 128 << 10;
 /// A result that differs only in its text is reported at most this often.
 const REPORT_EVERY: Duration = Duration::from_secs(10);
 
-/// The result of a tracked check. One that cannot run does not pass, even if inverted.
+/// Applies `invert` to the result of a tracked check. A check that cannot run never passes, even if
+/// inverted.
 pub fn tracked_result(result: CheckResult, invert: bool) -> CheckResult {
     match result {
         Ok(answer) if invert => Err(CheckError::Bad(msg!(answer_inverted, answer))),
@@ -20,7 +21,7 @@ pub fn tracked_result(result: CheckResult, invert: bool) -> CheckResult {
     }
 }
 
-/// Runs a check until the process ends.
+/// Starts a thread that repeats the check until the process exits.
 pub(super) fn start(task: TrackingTask, client: Arc<Mutex<Client>>) -> std::io::Result<()> {
     thread::start("track", STACK, move || run(&task, &client)).map(drop)
 }
@@ -28,7 +29,7 @@ pub(super) fn start(task: TrackingTask, client: Arc<Mutex<Client>>) -> std::io::
 fn run(task: &TrackingTask, client: &Mutex<Client>) {
     let (check, mut state) = (&task.check, RiseFall::default());
     state.failed = task.failed == Some(true);
-    // The very first result counts at once.
+    // Without a previous result, the first one takes effect regardless of `rise` and `fall`.
     let mut steps = task.failed.map_or((1, 1), |_| (check.rise, check.fall));
     let (mut reported, mut bad_since) = (None, None);
     loop {

@@ -8,7 +8,7 @@ use latido_core::io::NodeState;
 use std::net::SocketAddr;
 use std::time::{Duration, Instant};
 
-/// Interval between reports.
+/// Interval between polls of the balance report.
 const POLL_INTERVAL: Duration = Duration::from_millis(100);
 /// How long the other nodes may take to confirm a command, and the engine to restart.
 const TIMEOUT: Duration = Duration::from_secs(20);
@@ -56,7 +56,7 @@ impl ServerArgs {
         all.filter(move |it| it.address.parse().is_ok_and(is_named))
     }
 
-    /// The next report. It waits for an engine that is restarting.
+    /// Fetches the report after one poll interval. Retries while the engine is restarting.
     fn report(&self) -> Result<BalanceReport, ClientError> {
         let began = Instant::now();
         loop {

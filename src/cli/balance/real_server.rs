@@ -1,4 +1,5 @@
-//! `latido balance real-server`: a machine accepts a virtual address without announcing it.
+//! `latido balance real-server`: set-up of a machine to accept a virtual address without announcing
+//! it.
 use crate::cli::command::CommandError;
 use crate::cli::show;
 use latido_config::{Durability, replace_file};
@@ -96,7 +97,8 @@ fn configure(socket: &mut NetlinkSocket, ip: IpAddr, args: &RealServerArgs) -> i
         }
         set("net/ipv4/conf/all/arp_announce", "2")?;
     } else {
-        // Deprecated, so that it is never the source of this machine's own connections.
+        // Mark the address as deprecated, so that it is never the source of this machine's own
+        // connections.
         (address.flags, address.lifetime.preferred) = (Flags::NODAD, 0);
     }
     socket.replace_address(&address)?;

@@ -4,7 +4,7 @@ use latido_api::balance::{BalanceReport, BalanceSummary, RealServerState, Virtua
 use latido_api::report::Report;
 use latido_messages::{Language, msg};
 
-/// The section of `latido status`; empty without real servers.
+/// The load-balancing section of `latido status`; empty if there are no real servers.
 pub(in crate::cli) fn status_lines(report: &Report, language: Language) -> String {
     let Some(BalanceSummary { servers: servers @ 1.., available, down, drained, .. }) =
         &report.balance

@@ -133,7 +133,7 @@ impl Scenario<'_> {
         Expect::Owner(self.owner.name().to_owned())
     }
 
-    /// Waits long enough to detect an unexpected takeover.
+    /// Returns an expectation that lasts long enough to detect an unexpected takeover.
     fn calm(&self) -> Expect {
         Expect::Nothing((self.measure.dead * 3).max(Duration::from_secs(1)))
     }
@@ -306,7 +306,7 @@ impl Scenario<'_> {
         })
     }
 
-    /// A step after which either node may be the owner.
+    /// Runs a step after which either node may be the owner.
     fn free_step(
         &mut self,
         name: &str,

@@ -8,7 +8,7 @@ pub(super) struct DemoPath {
     pub(super) link: PairLink,
     /// Display name.
     pub(super) name: String,
-    /// Whether heartbeats use it; the clients' LAN exists either way.
+    /// Whether the path carries heartbeats. The clients' LAN is present even if it carries none.
     pub(super) heartbeats: bool,
 }
 

@@ -14,7 +14,7 @@ struct Spread {
 }
 
 impl Spread {
-    /// `None` for an empty sample.
+    /// Computes the median and range, or returns `None` for an empty sample.
     fn of(mut values: Vec<f64>) -> Option<Spread> {
         values.sort_by(f64::total_cmp);
         let (min, max) = (*values.first()?, *values.last()?);
@@ -42,7 +42,7 @@ const QUANTITIES: [Quantity; 7] = [
 ];
 
 fn ms(duration: Duration) -> f64 {
-    // Round to tenths: kernel wake-ups are no more precise.
+    // Round to 0.1 ms, because kernel wake-ups are no more precise than that.
     (duration.as_secs_f64() * 10_000.0).round() / 10.0
 }
 

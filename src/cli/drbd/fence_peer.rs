@@ -29,7 +29,7 @@ pub(in crate::cli) struct FencePeerArgs {
     timeout: Option<u32>,
 }
 
-/// The exit code for DRBD, and the reason.
+/// Runs the handler. Returns the exit code for DRBD, and the reason.
 pub(in crate::cli) fn run(args: &FencePeerArgs, runtime: &Path) -> (u8, String) {
     let variable = |name: &str| std::env::var(name).ok().filter(|value| !value.is_empty());
     let resource = args.resource.clone().or_else(|| variable("DRBD_RESOURCE"));

@@ -49,7 +49,8 @@ fn there_and_back(drill: &Drill, group: &GroupReport, report: &Report) -> Result
     })
 }
 
-/// A manual move pins a group. Unpins it if it is on its preferred node anyway.
+/// Removes the pin left by the drill's manual move, if the group was unpinned and on its preferred
+/// node before.
 fn unpin(drill: &Drill, group: &GroupReport) -> Result<(), String> {
     let able = group.prefer.iter().find(|node| group.candidates.contains(node));
     if !group.pinned && able == group.owner.as_ref() {

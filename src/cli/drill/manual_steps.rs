@@ -7,7 +7,8 @@ use latido_core::io::{LinkState, NodeState};
 
 const HANDS: &str = "manual step; requires --hands";
 
-/// Each cable is pulled and plugged in again: its link must go down, with no other effect.
+/// Prompts the administrator to pull and reconnect each cable. The cable's link must go down, with
+/// no other effect.
 pub(super) fn cables(drill: &Drill, report: &Report) -> DrillOutcome {
     if !drill.args.hands {
         return DrillOutcome::LeftOut(HANDS.into());
@@ -75,7 +76,7 @@ fn serves(config: &NodeConfig, link: &str) -> bool {
     let Some(interface) = medium.and_then(Medium::interface) else { return false };
     let resources = config.groups.iter().flat_map(|group| &group.resources);
     resources.into_iter().any(|resource| match &resource.kind {
-        // If no interface is set, routing chooses one, possibly this one.
+        // If the address names no interface, routing may choose this link's interface.
         ResourceSpec::Address(address) => {
             address.interface.as_ref().is_none_or(|name| name == interface)
         }
@@ -83,7 +84,7 @@ fn serves(config: &NodeConfig, link: &str) -> bool {
     })
 }
 
-/// The button must cause exactly one switchover. LEDs have to be checked visually.
+/// Tests that the panel button causes exactly one switchover. LEDs have to be checked visually.
 pub(super) fn panel(drill: &Drill, report: &Report) -> DrillOutcome {
     let Some(panel) = drill.config.as_ref().map(|config| &config.panel) else {
         return DrillOutcome::LeftOut("cannot read the configuration".into());

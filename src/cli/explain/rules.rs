@@ -125,7 +125,8 @@ fn ranking(timeline: &Timeline, known: &StateAtEvent, group: GroupId) -> Vec<Str
     places.map(line).collect()
 }
 
-/// Under `assume-dead`: the missing heartbeats, and any evidence that the node was still up.
+/// Explains a decision under `assume-dead`: the missing heartbeats, and any evidence that the node
+/// was still up.
 fn presumed_dead(
     timeline: &Timeline,
     known: &StateAtEvent,
@@ -178,7 +179,7 @@ fn asked(
     Some(format!("The LAN was probed for the addresses of {group} from {since}: {answer}."))
 }
 
-/// Under `fencing`: the proof that the node was down.
+/// Describes the proof that the node was down, under the rule `fencing`.
 fn proven(timeline: &Timeline, known: &StateAtEvent, node: NodeId) -> String {
     let name = timeline.names.node(node);
     let how = match known.status.nodes[node.index()].proof {

@@ -175,7 +175,7 @@ struct ReplaySummary {
     difference: Option<String>,
 }
 
-/// One line of JSON.
+/// Formats the explanation as one line of JSON.
 pub(super) fn json(record: &Dump, number: Option<u32>, timeline: &Timeline) -> String {
     let head = &record.head;
     let line = |at: Instant, level: Option<&'static str>, text: String| EventLine {

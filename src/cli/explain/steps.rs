@@ -108,7 +108,8 @@ impl RoutineTraffic {
     }
 }
 
-/// `heartbeats from pi on eth0, ttyUSB0, every 100 ms, the last at 03:12:04.120`.
+/// Summarises a series of heartbeats, such as `heartbeats from pi on eth0, ttyUSB0, every 100 ms,
+/// the last at 03:12:04.120`.
 fn sum(arrow: &str, what: &str, heard: &HeartbeatStats, times: RecordClock<'_>) -> String {
     match heard.every() {
         None => format!("{arrow} heartbeat {what}"),

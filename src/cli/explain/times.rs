@@ -24,7 +24,8 @@ impl RecordClock<'_> {
         format!("{:04}-{:02}-{:02} {}", day.year, day.month, day.day, self.clock(at))
     }
 
-    /// `03:12:04.120`.
+    /// Formats the time of day, such as `03:12:04.120`, or the uptime if the time of day is
+    /// unknown.
     pub(super) fn clock(self, at: Instant) -> String {
         let Some(now) = self.local(at) else {
             return format!("up {:.3} s", at.micros() as f64 / 1e6);

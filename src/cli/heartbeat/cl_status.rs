@@ -64,7 +64,7 @@ impl<'a> ClStatusArgs<'a> {
         self.options.contains(option)
     }
 
-    /// The bare value, or a sentence with `-m`.
+    /// Outputs `sentence` if `-m` was given, and otherwise `bare`.
     fn output(&self, code: u8, bare: &str, sentence: &str) -> CommandOutput {
         CommandOutput::out(code, format!("{}\n", if self.has('m') { sentence } else { bare }))
     }
@@ -231,14 +231,16 @@ fn about(name: &str, report: &Report, command: &str, words: &ClStatusArgs<'_>) -
             let sentence = format!("The node {name}'s heartbeat link {link} is {state}");
             words.output(u8::from(!up), state, &sentence)
         }
-        // No clients sign on: the functions of ipfail and the others are built in.
+        // Heartbeat API clients are always offline: the functions of ipfail and the other clients
+        // are built in.
         _ if words.rest.len() < 2 => CommandOutput::err(WRONG, "No enough parameter.\n"),
         _ => CommandOutput::out(1, "offline\n"),
     }
 }
 
-/// The groups this node holds. Heartbeat had two sets, those that prefer this node and the rest.
-/// Each set had one holder, even when empty.
+/// Returns Heartbeat's keyword for the groups that this node holds. Heartbeat had two sets: the
+/// groups that prefer this node (`local`) and the rest (`foreign`). Each set had one holder, even
+/// when empty.
 fn held(report: &Report) -> &'static str {
     let under_way = |phase: Option<Phase>| {
         !matches!(phase, Some(Phase::Running | Phase::Stopped | Phase::Blocked))

@@ -115,7 +115,7 @@ pub(in crate::cli) fn moment(seconds: f64) -> String {
     format!("{:<19}", moment_message(seconds))
 }
 
-/// The date and time of day.
+/// Formats a Unix time as the local date and time of day.
 pub(super) fn moment_message(seconds: f64) -> Message {
     let at = SystemTime::UNIX_EPOCH + Duration::from_secs_f64(seconds.max(0.0));
     let Some(at) = Calendar::local(at) else { return msg!(history_no_clock) };

@@ -1,4 +1,4 @@
-//! `latido events` and `latido report`: the event history, and the downtime that it has caused.
+//! `latido events` and `latido report`: the event history, and the downtime computed from it.
 pub(super) mod events;
 mod render;
 pub(super) mod report;

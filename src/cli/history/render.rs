@@ -12,7 +12,8 @@ fn long(seconds: f64) -> Message {
     span_message(Duration::from_micros((seconds * 1e6) as u64))
 }
 
-/// `99.987 %`: with enough decimals to show the difference from 100 %.
+/// Formats a ratio as a percentage, such as `99.987 %`, with enough decimals to show the difference
+/// from 100 %.
 fn percent(ratio: f64) -> String {
     let missing = 1.0 - ratio;
     let places =

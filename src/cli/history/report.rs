@@ -53,7 +53,7 @@ pub(super) struct ReportRow {
     pub(super) objective: Option<Objective>,
 }
 
-/// `2026-12`
+/// Parses a year and month, such as `2026-12`.
 fn month(text: &str) -> Result<(i32, u32), String> {
     let parts = text.split_once('-');
     let month = parts.and_then(|(year, month)| Some((year.parse().ok()?, month.parse().ok()?)));

@@ -71,8 +71,8 @@ fn is_vote_only(config: &NodeConfig, witness: &str) -> bool {
     config.links.iter().any(|link| link.witness.as_deref() == Some(witness))
 }
 
-/// A line for each `wanted` witness that says how it gets a new key. One with a vote-only key must
-/// never be sent the nodes' file.
+/// Returns one line for each `wanted` witness, explaining how to install the new key there. A
+/// witness with a vote-only key must never be sent the nodes' key file.
 pub(super) fn update_advice(target: &KeyTarget, wanted: &dyn Fn(&String) -> bool) -> String {
     let Ok(config) = config_of(target) else { return String::new() };
     let line = |name: &String| {

@@ -1,4 +1,4 @@
-//! `latido status --check`: one line and an exit code, as a Nagios plugin gives them.
+//! `latido status --check`: one line of output and an exit code, in the format of a Nagios plugin.
 use latido_api::ClientError;
 use latido_api::health::HealthState;
 use latido_api::health::health_line;
@@ -12,7 +12,7 @@ enum PluginState {
     Unknown = 3,
 }
 
-/// The exit code and the line.
+/// Returns the plugin's exit code and output line.
 pub(super) fn output(status: &Result<Report, ClientError>) -> (u8, String) {
     let (state, text) = match status {
         Ok(report) => evaluate(report),

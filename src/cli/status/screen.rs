@@ -63,7 +63,7 @@ fn seconds(seconds: u64) -> Message {
     span_message(Duration::from_millis(seconds.saturating_mul(1000)))
 }
 
-/// This node's maintenance, and that of the others.
+/// Describes the maintenance mode of this node and of its peers.
 fn maintenance(report: &Report) -> impl Iterator<Item = Message> {
     let own = report.maintenance.as_ref().map(|maintenance| {
         msg!(status_maintenance, node = report.node, left = maintenance.left_s.map(seconds))
@@ -73,7 +73,7 @@ fn maintenance(report: &Report) -> impl Iterator<Item = Message> {
     own.into_iter().chain((!nodes.is_empty()).then(|| msg!(status_maintenance_others, nodes)))
 }
 
-/// This daemon, its quorum rule, and its guards.
+/// Formats the lines about this daemon, its quorum rule and its guards.
 fn daemon_lines(report: &Report, language: Language) -> String {
     let paragraph = |message: Message| wrapped("", "  ", &message.render(language));
     let Report { node, version, quorum, gate, messages, .. } = report;

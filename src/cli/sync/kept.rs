@@ -1,4 +1,4 @@
-//! `latido sync kept`: conflict copies, and how to get them back.
+//! `latido sync kept`: listing and restoring of conflict copies.
 use super::SyncContext;
 use super::resolve::step_line;
 use crate::cli::command::{CommandError, conclude_as};

@@ -112,7 +112,7 @@ fn is_doubted(files: &GroupFiles<'_>) -> bool {
     own.is_some_and(|own| own.barred || !own.sure || is_harmed(own.state.known()))
 }
 
-/// What `--keep` of this node would do, in a few words.
+/// Describes briefly what `--keep` would do if given `node`.
 fn effect(files: &GroupFiles<'_>, node: &Conflicts) -> String {
     let (name, is_owner) = (&node.node, files.group.owner.as_ref() == Some(&node.node));
     let state = files.group.copy_on(name).map_or("", |copy| copy.state.as_str());

@@ -8,7 +8,7 @@ use latido_messages::{Language, Message, msg, printable_with};
 use std::io;
 use std::os::unix::net::UnixStream;
 
-/// Clusters of one state that are listed without `--all`.
+/// The maximum number of clusters listed per state without `--all`.
 const SHOWN: usize = 20;
 
 /// Show the clusters of the running witness, those with problems first.

@@ -21,7 +21,7 @@ pub(super) const SCHEDULER: &str = "wlc";
 /// to a failed server until its check fails.
 const CHECK_TIME: Duration = Duration::from_secs(2);
 
-/// All load balancing of a node.
+/// A node's load balancing configuration.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct BalanceConfig {
     /// The virtual services, in file order.
@@ -38,9 +38,10 @@ pub struct BalanceConfig {
 /// Settings of the kernel's connection sync daemons.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ConnectionSync {
-    /// The interface for their multicast messages.
+    /// The interface for the sync daemons' multicast messages.
     pub interface: String,
-    /// Distinguishes clusters on one network; 0 accepts the messages of all.
+    /// The sync ID, which distinguishes clusters on one network. With 0, messages from all clusters
+    /// are accepted.
     pub id: u8,
 }
 
@@ -49,11 +50,11 @@ pub struct ConnectionSync {
 pub struct VirtualService {
     /// The group whose owner acts as the load balancer (director).
     pub group: String,
-    /// Its entry in the kernel's table.
+    /// The service's entry in the kernel's IPVS table.
     pub rule: IpvsService,
     /// The real servers, in file order.
     pub servers: Vec<RealServer>,
-    /// Gets the connections while no server is available.
+    /// The server that receives connections while no real server is available.
     pub fallback: Option<IpvsServer>,
     /// The checks that each server must pass, with placeholders for [`Check::for_host`].
     pub checks: Vec<Check>,
@@ -64,23 +65,23 @@ pub struct VirtualService {
 /// A server behind a virtual service.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct RealServer {
-    /// Its entry in the kernel's table while it is healthy.
+    /// The server's entry in the kernel's IPVS table while the server is healthy.
     pub rule: IpvsServer,
-    /// Replaces the service's checks.
+    /// Checks that override the service's checks for this server.
     pub checks: Option<Vec<Check>>,
 }
 
 /// The part of load balancing that a resource stands for. The settings are in [`BalanceConfig`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum IpvsPart {
-    /// The group's virtual services. It fails while one of them has no available server.
+    /// The group's virtual services. The resource fails while any service has no available server.
     Table,
     /// Heartbeat's `LVSSyncDaemonSwap`. It has no actions: both sync daemons always run.
     Sync,
 }
 
 impl IpvsPart {
-    /// Its value in `{ ipvs = "table" }`.
+    /// The keyword for this part, as in `{ ipvs = "table" }`.
     pub(super) fn word(self) -> &'static str {
         match self {
             IpvsPart::Table => "table",
@@ -128,19 +129,19 @@ impl BalanceConfig {
 }
 
 impl VirtualService {
-    /// The checks of one of its servers, with their placeholders.
+    /// The checks of `server`, with their placeholders unexpanded.
     pub fn check_templates<'a>(&'a self, server: &'a RealServer) -> &'a [Check] {
         server.checks.as_ref().unwrap_or(&self.checks)
     }
 
-    /// The checks of one of its servers, ready to run.
+    /// The checks of `server`, with its host and port filled in.
     pub fn checks_of(&self, server: &RealServer) -> Vec<Check> {
         let (host, port) = (server.rule.address.ip().to_string(), server.rule.address.port());
         self.check_templates(server).iter().map(|check| check.for_host(&host, Some(port))).collect()
     }
 }
 
-/// A real server's check with the default times.
+/// Creates a real server's check with the default interval and timeout.
 pub(super) fn server_check(question: Question) -> Check {
     let is_smtp = matches!(question, Question::Service { protocol: Protocol::Smtp, .. });
     let usual = Check::new(question);

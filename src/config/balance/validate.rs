@@ -14,7 +14,7 @@ const SCHEDULERS: [&str; 14] =
 /// which must stay within the file size limit.
 const TEXT_MAX: usize = files::FILE_MAX as usize * 3 / 4;
 
-/// Load balancing as written.
+/// The load balancing configuration before validation.
 #[derive(Default)]
 pub struct RawBalance {
     /// The virtual services.

@@ -6,7 +6,7 @@ use latido_platform::ipvs::{Forwarding, IpvsServer, ServiceKey};
 use std::time::Duration;
 
 impl BalanceConfig {
-    /// Its tables in `latido.toml`.
+    /// Formats the configuration as `latido.toml` tables.
     pub fn tables(&self) -> String {
         let sync = self.sync.as_ref();
         let mut ipvs = TomlEntries::default()
@@ -22,7 +22,7 @@ impl BalanceConfig {
 }
 
 impl VirtualService {
-    /// Its `[[balance]]` table.
+    /// Formats the service as a `[[balance]]` table.
     pub fn table(&self) -> String {
         let (rule, key) = (&self.rule, self.rule.key);
         let first = self.servers.first().map(|server| server.rule).or(self.fallback);

@@ -6,8 +6,9 @@ use std::net::IpAddr;
 
 const CURE: &str = "remove `direct = true`: it is for a cable without a switch";
 
-/// Reports signs of a switch: an error if there must be one, otherwise a warning. An incorrect
-/// `direct` does not cause a silent node to be declared dead any sooner.
+/// Reports signs that a `direct` link goes through a network switch: an error if that is certain,
+/// otherwise a warning. An incorrect `direct` does not cause a silent node to be declared dead any
+/// sooner.
 pub(super) fn check(link: &Link, at: At, raw: &Raw, report: &mut Diagnostics) {
     let name = &link.name;
     let ends = machines_named(&link.medium);

@@ -145,7 +145,8 @@ pub(super) fn check(group: &RawGroup, source: &ConfigSource, report: &mut Diagno
     report.warning(at, message, format!("write it in this order, on both nodes: {meant}"));
 }
 
-/// Finds a DRBD mount that precedes all device resources; returns it and the first of those.
+/// Finds a DRBD mount that precedes all device resources. Returns the indices of the mount and of
+/// the first device.
 fn mounted_too_early(resources: &[RawResource], roles: &[DiskRole]) -> Option<(usize, usize)> {
     let device = roles.iter().position(|role| *role == DiskRole::Device)?;
     let of_drbd = |one: &RawResource| match &one.kind {

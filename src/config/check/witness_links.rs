@@ -1,10 +1,11 @@
-//! The checks of `witness` in a `[[link]]`, which selects a vote-only key.
+//! Validation of `witness` in a `[[link]]`, which selects a vote-only key.
 use crate::DeviceKind;
 use crate::diagnostic::{At, Diagnostics};
 use crate::raw::Raw;
 use crate::suggest::did_you_mean;
 
-/// The witness to which the link at `link` leads, in lower case.
+/// The lower-case name of the witness that a link is dedicated to. `link` is the link's source
+/// location.
 pub(super) fn witness_of(link: At, raw: &Raw, report: &mut Diagnostics) -> Option<String> {
     let (_, written) = raw.to_witnesses.iter().find(|(at, _)| *at == link)?;
     let name = written.value.to_ascii_lowercase();

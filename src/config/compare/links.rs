@@ -22,7 +22,7 @@ pub struct LinkMismatch {
 pub fn deaf_links(a: &NodeConfig, b: &NodeConfig) -> Vec<LinkMismatch> {
     let mut theirs: Vec<&Link> = b.links.iter().filter(|link| link.witness.is_none()).collect();
     let (mut unheard, mut pairs, mut connected) = (Vec::new(), Vec::new(), false);
-    // With witnesses, the single peer that both list may be a witness.
+    // If both nodes list the same single peer, that is a mistake unless the peer may be a witness.
     let lonely = a.witnesses.is_empty() && b.witnesses.is_empty();
     for ours in a.links.iter().filter(|link| link.witness.is_none()) {
         match take(&mut theirs, |link| ends(&link.medium) == ends(&ours.medium), ours) {

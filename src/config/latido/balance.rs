@@ -41,7 +41,8 @@ const SERVER_KEYS: [&str; 6] =
 const PERSISTENCE_MAX_S: u32 = 31 * 86_400;
 const CONNECTIONS_MAX: u32 = i32::MAX.unsigned_abs();
 
-/// The services in the text of [`BalanceConfig::tables`](crate::BalanceConfig::tables).
+/// Parses the virtual services from the output of
+/// [`BalanceConfig::tables`](crate::BalanceConfig::tables).
 ///
 /// # Errors
 /// The first error in the text.
@@ -87,7 +88,7 @@ pub(super) fn read(document: &TomlTable, report: &mut Diagnostics) -> RawBalance
     raw
 }
 
-/// `{ ipvs = "table" }`.
+/// Reads a resource of the form `{ ipvs = "table" }`.
 pub(super) fn resource(table: &TomlTable, report: &mut Diagnostics) -> Option<ResourceSpec> {
     if table.has("check") {
         let message = "`check` does not apply to an ipvs resource";
@@ -97,7 +98,7 @@ pub(super) fn resource(table: &TomlTable, report: &mut Diagnostics) -> Option<Re
     Some(ResourceSpec::Ipvs(parts[choice(table, "ipvs", &parts.map(IpvsPart::word), report)?]))
 }
 
-/// The position of a key's value among `words`.
+/// Reads `key` and returns the index of its value in `words`. Reports any other value.
 fn choice(
     table: &TomlTable,
     key: &'static str,
@@ -204,7 +205,7 @@ fn rule(table: &TomlTable, key: ServiceKey, report: &mut Diagnostics) -> IpvsSer
     rule
 }
 
-/// `24` or `"255.255.255.0"`.
+/// Reads `netmask`, written as `24` or `"255.255.255.0"`.
 fn netmask(table: &TomlTable, key: ServiceKey, report: &mut Diagnostics) -> Option<u8> {
     let value = table.value("netmask")?;
     if !table.has("persistence") {
@@ -220,7 +221,8 @@ fn netmask(table: &TomlTable, key: ServiceKey, report: &mut Diagnostics) -> Opti
     values::prefix(text, family).map_err(invalid).ok()
 }
 
-/// `"192.168.0.31"` or `{ address = "192.168.0.31", … }`. `usual` has the service's settings.
+/// Reads a server, written as `"192.168.0.31"` or `{ address = "192.168.0.31", … }`. `usual` holds
+/// the defaults from the service.
 fn server(
     item: &TomlValue,
     service: &TomlTable,

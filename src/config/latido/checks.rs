@@ -24,7 +24,7 @@ const HTTP_KEYS: &[&str] =
     &["status", "contains", "verify", "matches", "host", "head", "follow_redirects"];
 const TIMES: [&str; 4] = ["every", "timeout", "rise", "fall"];
 
-/// What is checked. It determines the placeholders and the default times.
+/// The subject of a check, which determines the placeholders and the default timing.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum CheckSubject {
     Resource,
@@ -38,7 +38,8 @@ pub(super) fn read(table: &TomlTable, report: &mut Diagnostics) -> Vec<Check> {
     read_list(table, CheckSubject::Resource, report)
 }
 
-/// The checks of real servers, with `{host}` and `{port}`. `None`: the key is absent.
+/// Reads the checks of real servers, which may contain `{host}` and `{port}`. Returns `None` if
+/// `check` is absent.
 pub(super) fn of_servers(table: &TomlTable, report: &mut Diagnostics) -> Option<Vec<Check>> {
     let is_off = matches!(table.value("check")?.value, DeValue::Boolean(false));
     Some(if is_off { Vec::new() } else { read_list(table, CheckSubject::RealServer, report) })
@@ -64,7 +65,7 @@ pub(super) fn of_watch(table: &TomlTable, report: &mut Diagnostics) -> Option<Ch
     read_one(&table.table("check", "a check", report)?, CheckSubject::Watch, report)
 }
 
-/// A tracked check of a group.
+/// Reads a tracked check of a group.
 pub(super) fn of_track(table: &TomlTable, report: &mut Diagnostics) -> Option<Check> {
     read_one(table, CheckSubject::Track, report)
 }

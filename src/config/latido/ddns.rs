@@ -89,7 +89,7 @@ fn names(table: &TomlTable, report: &mut Diagnostics) -> Vec<String> {
     names
 }
 
-/// Whether it is a valid DNS name: RFC 1035, plus underscores.
+/// Whether `name` is a valid DNS name (RFC 1035, with underscores allowed).
 fn is_name(name: &str) -> bool {
     let part = |part: &str| {
         let plain = |c: char| c.is_ascii_alphanumeric() || c == '-' || c == '_';

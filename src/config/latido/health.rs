@@ -35,7 +35,7 @@ pub(super) fn read(document: &TomlTable, report: &mut Diagnostics) -> Option<Hea
     Some(health)
 }
 
-/// A limit, or `false` to disable it.
+/// Reads a limit, which is a number or `false` to disable the limit.
 fn number<'a>(
     table: &TomlTable<'a>,
     key: &'a str,

@@ -23,7 +23,7 @@ pub(super) struct Links {
     pub(super) media: Vec<Located<Medium>>,
     /// The source locations of the links that are direct cables.
     pub(super) direct: Vec<At>,
-    /// The source locations of the links that lead to one witness, each with its name.
+    /// The source location of each link that is dedicated to a witness, with the witness's name.
     pub(super) to_witnesses: Vec<(At, Located<String>)>,
     /// Heartbeat wires: pairs of pins.
     pub(super) wires: Vec<Located<Wire>>,

@@ -50,8 +50,8 @@ pub use volume_edits::{has_volume, remove_volume, resize_volume, synced_paths};
 /// Longest cluster name, in bytes; enough for a name derived from eight node names.
 const CLUSTER_MAX: usize = 640;
 
-/// Reads and validates `latido.toml` for `node`, or else for this machine. `None`: it has errors,
-/// which are reported.
+/// Reads and validates `latido.toml` for `node`, which defaults to this machine. If the file has
+/// errors, reports them and returns `None`.
 pub(super) fn load(
     path: &Path,
     node: Option<&str>,
@@ -297,7 +297,8 @@ fn read_rule(table: &TomlTable, report: &mut Diagnostics) -> Rule {
     Rule::AssumeDead
 }
 
-/// Reads `stop_failure`, whose default depends on the rule. `own`: this machine can reset itself.
+/// Reads `stop_failure`, whose default depends on the rule. `own` is whether this machine can reset
+/// itself.
 fn read_stop_failure(
     table: &TomlTable,
     rule: Rule,

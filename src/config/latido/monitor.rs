@@ -14,7 +14,7 @@ const OF_SERVICE: [Keywords; 3] = [SERVICE, INHERITED, OWN_SERVICE];
 /// The keys of a service that are not mon-style keywords.
 const SERVICE_PARTS: [&str; 5] = ["name", "check", "environment", "notify", "period"];
 
-/// Reads all of this module's tables.
+/// Reads `[monitor]` and every `[[watch]]`.
 pub(super) fn read(document: &TomlTable, report: &mut Diagnostics) -> MonPlan {
     let mut plan = MonPlan::default();
     if let Some(table) = document.table("monitor", "[monitor]", report) {
@@ -141,7 +141,7 @@ fn lists(
     tables.iter().filter_map(one).collect()
 }
 
-/// A string, or a list of strings.
+/// Reads a string or a list of strings.
 fn texts(table: &TomlTable, key: &'static str, report: &mut Diagnostics) -> Vec<Located<String>> {
     match table.value(key).map(|value| value.value) {
         Some(DeValue::String(_)) => table.string(key, report).into_iter().collect(),

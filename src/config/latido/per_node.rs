@@ -1,6 +1,7 @@
 //! Per-node values: `interface = { pi = "eth0", laptop = "enp0s25" }`.
 //!
-//! They are replaced by one node's values before the rest of the file is read.
+//! Each per-node table is replaced by the selected node's value before the rest of the file is
+//! read.
 use crate::characters::{self, Syntax};
 use crate::diagnostic::{At, Diagnostics};
 use crate::identity::{host_name, position_of};
@@ -10,8 +11,8 @@ use crate::write::{ToToml, TomlEntries, toml_key};
 use toml::Spanned;
 use toml::de::{DeTable, DeValue};
 
-/// The keys of a table that may differ between nodes; `*` is all. Nothing that the nodes must agree
-/// on may be listed here. docs/configuration.md has the same list.
+/// The space-separated keys of a table that may differ between nodes, or `*` for all keys. Never
+/// list a setting that the nodes must agree on. docs/configuration.md has the same list.
 fn local_keys(name: &str, table: &DeTable<'_>) -> &'static str {
     match name {
         "" => "realtime",
@@ -125,7 +126,7 @@ pub(super) fn select(
             };
             report.error(at(value.span()), format!("`{key}` has {problem} for node {name}"), fix);
         }
-        // After an error, any value lets the rest of the file be checked.
+        // If this node has no value, use another node's so that validation can continue.
         let own = value_for(values, &nodes, me).next().or(values.values().next()).cloned();
         if let Some(own) = own {
             *value = own;
@@ -142,7 +143,8 @@ pub fn per_node_value(values: &[(&str, &str)]) -> String {
     }
 }
 
-/// The key file that the text of a `latido.toml` names for `node`, or else for this machine.
+/// Extracts the key file's path from the text of a `latido.toml` for `node`, which defaults to this
+/// machine.
 pub fn key_file_of(text: &str, node: Option<&str>) -> Option<String> {
     let plain = characters::plain(text, Syntax::Toml).text;
     let mut document = DeTable::parse_recoverable(&plain).0.into_inner();

@@ -173,7 +173,7 @@ pub fn parse_route(text: &str) -> Result<Route, (String, String)> {
     }
 }
 
-/// `{ ocf = "heartbeat:Filesystem", device = "…", directory = "…" }`: any key that is not in
+/// Reads `{ ocf = "heartbeat:Filesystem", device = "…", directory = "…" }`. Any key that is not in
 /// `common` is a parameter of the agent.
 pub(super) fn ocf(
     table: &TomlTable,
@@ -207,7 +207,7 @@ pub(super) fn ocf(
     }))
 }
 
-/// A string, number or boolean, converted to a string.
+/// Reads a string, number or boolean as a string.
 fn text_of(table: &TomlTable, key: &str, report: &mut Diagnostics) -> Option<String> {
     let value = table.value(key)?;
     plain(value.value).or_else(|| value.wrong("a string, a number, true or false", report))
@@ -223,7 +223,7 @@ fn plain(value: &DeValue) -> Option<String> {
     }
 }
 
-/// An inline table of strings.
+/// Reads an inline table of strings.
 pub(super) fn texts(
     table: &TomlTable,
     key: &'static str,

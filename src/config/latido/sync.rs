@@ -30,8 +30,8 @@ pub fn own_place(path: &Path) -> Option<&'static str> {
     OWN.into_iter().find(overlaps)
 }
 
-/// Reads every `[[sync]]`, and adds the condition for the state of its files to its group's
-/// `needs`.
+/// Reads every `[[sync]]`, and adds the condition that reflects the state of the replicated files
+/// to the group's `needs`.
 pub(super) fn read(
     document: &TomlTable,
     groups: &mut [RawGroup],
@@ -122,7 +122,8 @@ fn show(span: Duration) -> String {
     crate::format_duration(span)
 }
 
-/// The index of the group that a table refers to. `group` is optional if there is only one.
+/// The index of the group that a table refers to. The `group` key is optional if there is only one
+/// group.
 pub(super) fn group_of(
     table: &TomlTable,
     groups: &[RawGroup],
@@ -163,7 +164,7 @@ fn read_paths(table: &TomlTable, taken: &[PathBuf], report: &mut Diagnostics) ->
             report.error(at, format!("`{value}` is not an absolute path"), SAMPLE);
             continue;
         }
-        // Removes trailing and repeated slashes.
+        // Remove trailing and repeated slashes.
         let path: PathBuf = Path::new(&value).components().collect();
         let overlaps = |other: &Path| path.starts_with(other) || other.starts_with(&path);
         if let Some(own) = own_place(&path) {

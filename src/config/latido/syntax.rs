@@ -54,7 +54,7 @@ const SEE: &str = "see docs/configuration.md for the syntax";
 /// `start` is the offset of the line where the parser noticed it, `at` the offset of the error.
 fn list(text: &str, start: usize, at: usize, fault: &str) -> Option<(String, String, bool)> {
     let line = text[start..].lines().next().unwrap_or("").trim_start();
-    // Detects a new line that cannot be part of a list.
+    // A line that starts with a key or a table header indicates an unclosed list above it.
     let first = text[start..at].trim().is_empty();
     let say = |message: &str, cure: &str, last| Some((message.into(), cure.into(), last));
     let key = line.split_once('=').is_some_and(|(key, _)| !key.contains(['"', '{', ',', '[']));

@@ -352,7 +352,7 @@ impl<'a> TomlTable<'a> {
         }
     }
 
-    /// An array of strings.
+    /// Reads an array of strings.
     pub(super) fn strings(
         &self,
         key: &'a str,
@@ -433,7 +433,7 @@ impl<'a> TomlTable<'a> {
         items.iter().map(item).collect()
     }
 
-    /// One of its values as a table, if it is one.
+    /// Converts `value` to a table. Returns `None` if it has another type.
     pub(super) fn inline(&self, value: &TomlValue<'a>, name: &'static str) -> Option<Self> {
         Some(TomlTable { table: value.value.as_table()?, name, at: value.at, file: self.file })
     }

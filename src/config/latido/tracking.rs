@@ -10,7 +10,7 @@ use latido_core::tracking::GroupRole;
 use std::time::Duration;
 use toml::de::DeValue;
 
-/// The keys of a tracked check besides those of all checks.
+/// The keys that a tracked check accepts in addition to the common check keys.
 pub(super) const TRACK_KEYS: [&str; 4] = ["label", "required", "invert", "nodes"];
 const NOTIFY_KEYS: [&str; 9] =
     ["exec", "on", "user", "group", "timeout", "nodes", "type", "name", "priority"];

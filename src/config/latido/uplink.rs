@@ -225,7 +225,7 @@ fn join(group: &mut RawGroup, (address, bits): (Ipv4Addr, u8), interface: &str, 
     group.resources.insert(0, resource);
 }
 
-/// The page that is fetched through the uplink, and the text that it must contain.
+/// Reads the URL to fetch through the uplink, and the text that the page must contain.
 fn read_page(table: &TomlTable, uplink: &mut Uplink, report: &mut Diagnostics) {
     uplink.http = table.string("http", report).map(|page| {
         if !page.value.starts_with("http://") {

@@ -294,7 +294,7 @@ fn warn_unless_host(text: &str, key: &'static str, table: &TomlTable, report: &m
     }
 }
 
-/// Whether it is a plausible mail address.
+/// Whether `text` is a plausible mail address.
 fn is_address(text: &str) -> bool {
     let odd = |c: char| c.is_control() || c.is_whitespace() || "<>,;\"".contains(c);
     let parts = text.split_once('@');

@@ -12,7 +12,7 @@ const FILE_MAX: u64 = 4 << 20;
 /// The witness's metrics port. It differs from a node's, because one machine may run both.
 const METRICS_PORT: u16 = 7697;
 
-/// The settings as written.
+/// The witness configuration before validation.
 #[derive(Default)]
 pub(crate) struct RawWitness {
     pub(crate) name: Option<String>,

@@ -6,7 +6,7 @@ use crate::suggest::did_you_mean;
 use serde::{Deserialize, Serialize};
 use std::path::{Path, PathBuf};
 
-/// The commands that need a rule.
+/// The commands that are allowed only by an access rule.
 const GUARDED: [&str; 16] = [
     "ack",
     "clear",
@@ -34,7 +34,8 @@ pub const FREE_COMMANDS: [&str; 7] =
 pub struct Auth {
     /// A command and who may run it: a user, `all` or `AUTH_ANY`. A leading `!` denies access.
     pub commands: Vec<(String, String)>,
-    /// A host or `*`, a user or `*`, and the password in clear text or as a crypt(3) hash.
+    /// The trap rules. Each has a host or `*`, a user or `*`, and a password in clear text or as a
+    /// crypt(3) hash.
     pub traps: Vec<[String; 3]>,
     /// The users and their crypt(3) password hashes.
     pub users: Vec<(String, String)>,

@@ -17,16 +17,16 @@ pub struct Builtin {
     pub arguments: Vec<String>,
 }
 
-/// A `monitor` line that is built in.
+/// A `monitor` line that invokes a built-in monitor.
 #[derive(Clone, Debug, PartialEq)]
 pub struct BuiltinCall {
     /// The monitor.
     pub builtin: Builtin,
-    /// Its name, without `.monitor`.
+    /// The monitor's name, without `.monitor`.
     pub name: String,
     /// For `ping` and `fping`: the timeout of each echo request.
     pub waits: Vec<Duration>,
-    /// An argument that mon's program interprets differently, so only that program is accurate.
+    /// An argument that the built-in monitor interprets differently from mon's program, if any.
     pub(super) inexact: Option<String>,
 }
 

@@ -12,7 +12,8 @@ const LEVELS: [&[&str]; 6] = [&["or", "xor"], &["and"], &["||"], &["&&"], &["|",
 /// The lowest precedence level that is part of the operand of Perl's `not`.
 const NOT_LEVEL: usize = 2;
 
-/// Evaluates an expression. `is_well` receives a watch and a service; `SELF` is passed unchanged.
+/// Evaluates an expression, treating an invalid one as true. `is_well` is called with a watch name
+/// and a service name. `SELF` is passed unchanged.
 pub fn holds(expression: &str, is_well: &mut dyn FnMut((&str, &str)) -> bool) -> bool {
     evaluate(expression, is_well).unwrap_or(true)
 }
@@ -27,7 +28,7 @@ pub(super) fn lacks_operator(expression: &str) -> bool {
     tokens(expression).windows(2).any(|pair| pair.iter().all(|token| name(token).is_some()))
 }
 
-/// The error is a hint on how to fix the expression.
+/// Evaluates an expression. The error is a hint on how to fix it.
 pub(super) fn evaluate(
     expression: &str,
     is_well: &mut dyn FnMut((&str, &str)) -> bool,

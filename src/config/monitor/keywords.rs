@@ -24,7 +24,7 @@ pub(crate) enum ValueKind {
     AlertEvery,
     AlertAfter,
     OneOf(&'static [&'static str]),
-    /// Ignored, for this reason.
+    /// A keyword that is ignored, with the reason.
     Answered(&'static str),
 }
 use ValueKind::{Alerts, Answered, Command, Count, Depend, Flag, OneOf, Port, Text, Time};
@@ -161,7 +161,7 @@ pub(crate) fn is_tag(text: &str) -> bool {
 }
 
 impl MonSettings {
-    /// Stores a value, or reports why not. Returns whether it was stored.
+    /// Stores a valid value, or reports the problem. Returns whether the value was stored.
     pub(crate) fn set(
         &mut self,
         (keyword, kind): (&'static str, ValueKind),

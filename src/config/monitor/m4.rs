@@ -1,4 +1,5 @@
-//! Expansion of a `mon.m4` by m4(1). A macro may loop, so its time, memory and output are limited.
+//! Expansion of a `mon.m4` by m4(1). A macro may loop, so m4's run time, memory and output are
+//! limited.
 use latido_platform::process::{ChildExit, Launch, file_of, spawn_as};
 use latido_platform::runner::{CapturedOutput, ChildOutput};
 use rustix::process::Resource;
@@ -11,7 +12,7 @@ use std::time::{Duration, Instant};
 
 const PATIENCE: Duration = Duration::from_secs(10);
 const MEMORY: u64 = 256 << 20;
-/// How many bytes of its stderr are shown.
+/// The maximum number of bytes of m4's stderr that are shown.
 const COMPLAINTS: usize = 2048;
 
 /// Expands a file with m4, to at most `largest` bytes.

@@ -1,8 +1,8 @@
 //! Settings of monitored services and their alerts: `[monitor]` and `[[watch]]` of `latido.toml`,
 //! and mon's `mon.cf` and `auth.cf`.
 //!
-//! Both kinds of files use mon's keywords (`keywords.rs`), and both become a [`MonPlan`]. It keeps
-//! each value as it was written, so that it can be written again, and shown to mon's clients.
+//! Both kinds of files use mon's keywords (`keywords.rs`), and both become a [`MonPlan`]. The plan
+//! keeps the original text of each value, for serialisation and for display to mon's clients.
 mod auth_cf;
 mod builtin;
 mod depend;
@@ -59,7 +59,7 @@ impl MonSettings {
         seconds(self.text(keyword)?)
     }
 
-    /// A number.
+    /// Parses the value of `keyword` as a number.
     pub fn count(&self, keyword: &str) -> Option<u64> {
         self.text(keyword)?.parse().ok()
     }
@@ -99,7 +99,7 @@ pub struct MonPlan {
 /// Hosts and their services: mon's `hostgroup` with its `watch`.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Watch {
-    /// Its name.
+    /// The service's name.
     pub name: String,
     /// Host names or IP addresses.
     pub hosts: Vec<String>,
@@ -110,7 +110,7 @@ pub struct Watch {
 /// A service that is checked on the hosts, or reported by traps.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Service {
-    /// Its name.
+    /// The service's name.
     pub name: String,
     /// Its monitor and schedule.
     pub settings: MonSettings,

@@ -24,8 +24,8 @@ pub fn read_mon_cf(path: &Path) -> (MonPlan, Vec<Diagnostic>) {
     complete_plan(&plan, path, None)
 }
 
-/// Merges the plan from `source` with its `mon_cf`, and returns the diagnostics for this machine
-/// and these groups. `[monitor]` overrides `mon.cf`.
+/// Merges `own`, the plan read from `source`, with the file that its `mon_cf` names. Returns the
+/// merged plan and the diagnostics for this machine and `groups`. `[monitor]` overrides `mon.cf`.
 pub fn complete_plan(
     own: &MonPlan,
     source: &Path,
@@ -73,7 +73,7 @@ impl MonPlan {
     }
 }
 
-/// The current block, which an empty line ends.
+/// The block being parsed. A block ends at an empty line.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 enum Block {
     #[default]
@@ -103,7 +103,7 @@ struct MonCfParser {
     written: BTreeMap<String, At>,
     /// The differences from mon 1.3.6 that have been reported.
     noted: Vec<&'static str>,
-    /// Some line is outside every block.
+    /// Whether a line was found outside any block.
     has_strays: bool,
     report: Diagnostics,
 }
@@ -379,7 +379,7 @@ impl MonCfParser {
 }
 
 impl Service {
-    /// Adds a period. An invalid time specification means always.
+    /// Adds a period. A period with an invalid time specification always applies.
     pub(crate) fn add_period(
         &mut self,
         (name, mut when): (&str, &str),
@@ -402,8 +402,8 @@ impl Service {
     }
 }
 
-/// Reads the file, through m4 if it ends in `.m4`. Invalid UTF-8 is read as Latin-1. `by_root`: its
-/// programs run as root.
+/// Reads the file, through m4 if its name ends in `.m4`. Invalid UTF-8 is read as Latin-1.
+/// `by_root` is whether the programs named in the file run as root.
 fn text_of(path: &Path, by_root: bool) -> Result<String, String> {
     let files::Content { mut bytes, .. } = files::read_up_to(path, LARGEST)?;
     let is_made = path.extension().is_some_and(|end| end == "m4");

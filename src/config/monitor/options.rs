@@ -5,7 +5,7 @@ use std::cell::OnceCell;
 pub(super) struct MonitorOptions {
     found: Vec<(String, String)>,
     pub(super) arguments: Vec<String>,
-    /// The first word that mon's program understands differently.
+    /// The first argument that mon's program interprets differently.
     inexact: OnceCell<String>,
 }
 
@@ -73,7 +73,8 @@ impl MonitorOptions {
         number.map(Some).ok_or_else(|| format!("`-{name} {text}` is not a valid number"))
     }
 
-    /// A number that mon's program truncates to an integer and Latido caps at `most`.
+    /// Reads a numeric option and caps it at `most`. A value that is out of range, or a fraction,
+    /// which mon's program would truncate, is recorded as inexact.
     pub(super) fn count(&self, name: &str, most: f64) -> Result<Option<f64>, String> {
         let number = self.number(name)?;
         if let Some(odd) = number.filter(|it| it.fract() > 0.0 || !(1.0..=most).contains(it)) {

@@ -3,7 +3,7 @@
 //! `regex-lite` rejects these or interprets them differently, so mon's own monitors handle them.
 //! Each `skip` function returns the text after one element, or `None` if the element needs Perl.
 
-/// Whether a regular expression must be left to Perl.
+/// Whether a regular expression must be evaluated by Perl.
 pub fn needs_perl(pattern: &str) -> bool {
     let start = pattern.strip_prefix("(?i)").unwrap_or(pattern);
     !std::iter::successors(Some(start), |rest| skip(rest)).any(str::is_empty)

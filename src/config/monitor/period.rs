@@ -26,7 +26,7 @@ const MONTHS: [&str; 12] =
 const DAYS: [&str; 7] = ["su", "mo", "tu", "we", "th", "fr", "sa"];
 const SAMPLE: &str = "such as `wd {Mon-Fri} hr {9am-4pm}`; empty means always, `none` means never";
 
-/// Whether `now` is in the period. An invalid period means always, as in mon.
+/// Whether `now` is in the period. An invalid period always matches, as in mon.
 pub fn is_in_period(period: &str, now: &Moment) -> bool {
     evaluate(period, now).unwrap_or(true)
 }

@@ -9,7 +9,7 @@ const MON_PLACES: [&str; 2] = ["/usr/lib/mon", "/usr/lib64/mon"];
 /// The implementation of a monitor.
 #[derive(Clone, Debug, PartialEq)]
 pub enum MonitorBy {
-    /// Latido itself.
+    /// A built-in monitor.
     Builtin(Builtin),
     /// An external program and its arguments.
     Program(PathBuf, Vec<String>),
@@ -27,7 +27,7 @@ pub enum AlertBy {
     /// `restart.alert`: restarts the resource given as its argument. `apache.alert` and
     /// `dns.alert`: restart the resource with one of these names, if it fails on this machine.
     Restart(&'static [&'static str]),
-    /// This program.
+    /// An external program.
     Program(PathBuf),
 }
 

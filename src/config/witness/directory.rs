@@ -1,4 +1,4 @@
-//! A witness's `cluster_dir`. A bad file in it affects only its own cluster.
+//! The reader of a witness's `cluster_dir`. An invalid file affects only its own cluster.
 use super::{CLUSTERS_MAX, RefusedCluster, WitnessConfig, key_file};
 use crate::diagnostic::{At, Diagnostic, Diagnostics, Severity};
 use std::io;

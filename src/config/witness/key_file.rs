@@ -12,13 +12,14 @@ use std::path::PathBuf;
 /// The names in a witness's key file.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct ClusterLabels {
-    /// The witness whose vote-only keys the file contains; `None`: it has the cluster's own keys.
+    /// The witness whose vote-only keys the file contains, or `None` if the file contains the
+    /// cluster's own keys.
     pub witness: Option<String>,
-    /// The nodes, by number.
+    /// The node names, indexed by node number.
     pub nodes: Vec<String>,
     /// The digest of the voter list to which `nodes` applies.
     pub voters: Option<u32>,
-    /// The groups.
+    /// The group names.
     pub groups: Vec<String>,
 }
 

@@ -80,7 +80,7 @@ impl Cluster {
     }
 }
 
-/// Groups.
+/// Accessors for groups.
 impl Cluster {
     /// Until when the addresses and services of `group` may run here without a renewal. `None`:
     /// they may not run.
@@ -120,7 +120,7 @@ impl Cluster {
         )
     }
 
-    /// This node's role for a group; `None` while that is changing or not yet known.
+    /// This node's role for a group, or `None` while the role is changing or not yet known.
     pub fn role(&self, id: GroupId) -> Option<GroupRole> {
         self.placement.role(&self.cx(), id)
     }
@@ -130,7 +130,7 @@ impl Cluster {
         self.disks.copy_votes(&self.config, disk, peer)
     }
 
-    /// The replicated disks, with the requests and answers that are under way.
+    /// The replicated disks, with their pending requests and answers.
     pub fn disks(&self) -> &Disks {
         self.disks.list()
     }
@@ -191,7 +191,7 @@ impl Cluster {
         self.schedule.trial(&base_context!(self))
     }
 
-    /// A peer's state, and the last note that it sent.
+    /// A peer's state, and its latest load balancing note.
     pub fn balance_of(&self, node: NodeId) -> (NodeState, Option<BalanceNote>) {
         (
             self.cx().peers.get(node).reported_state(),
@@ -214,7 +214,8 @@ impl Cluster {
     /// an [`Input::Frame`](crate::io::Input::Frame). Returns their length, or `None` to discard
     /// them. Anything that the vote key does not decrypt stays as it is.
     ///
-    /// The result must not leave this process: the witness chose its nonce.
+    /// The re-encrypted frame must not leave this process, because its nonce was chosen by the
+    /// witness.
     pub fn admit_from_witness(
         &self,
         witness: NodeId,
@@ -233,7 +234,7 @@ impl Cluster {
     }
 }
 
-/// The status.
+/// Status reporting.
 impl Cluster {
     /// The state of all nodes and groups, for display.
     pub fn status(&self) -> Status {

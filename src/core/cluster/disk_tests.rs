@@ -87,7 +87,8 @@ impl Pair {
         self.nodes[me].as_ref().unwrap().disks()[0].peers[1 - me]
     }
 
-    /// Node 0 has written alone, and node 1 returns.
+    /// A pair in which node 0 has written to its disk while node 1 was away, and node 1 then
+    /// rejoins.
     fn apart() -> Pair {
         let mut pair = Pair::new();
         pair.step(0, Step::Ask(DISK, node(1), WRITTEN));
@@ -143,7 +144,7 @@ fn nothing_is_claimed_before_the_disk_is_marked_even_if_the_writer_dies() {
             pair.run(1000);
             assert_eq!(pair.phase(1), Phase::Stopped);
         }
-        // From now on DRBD refuses, until somebody forces it.
+        // Once the disk is marked as outdated, DRBD itself refuses to promote it unless forced.
         pair.step(1, Step::Answer(DISK, node(0), 41, Answer::Outdated));
         pair.run(50);
         assert_eq!(pair.phase(1), Phase::Running);

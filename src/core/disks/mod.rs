@@ -31,27 +31,28 @@ pub enum DiskReply {
     /// It has not echoed the request yet.
     #[default]
     None,
-    /// It has echoed a frame with the request, and does not mention it: it runs an earlier release,
-    /// or does not know the disk.
+    /// The peer has echoed a frame that carried the request, but has not answered. It runs an
+    /// earlier release or does not know the disk.
     Ignored,
-    /// It has answered.
+    /// The peer has answered.
     Given(Answer),
 }
 
 /// The pending requests and answers about one disk, exchanged with one peer.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Exchange {
-    /// What we request.
+    /// This node's request to the peer.
     pub ours: Option<Request>,
     /// The peer's reaction.
     pub reply: DiskReply,
-    /// What the peer requests.
+    /// The peer's request to this node.
     pub theirs: Option<Request>,
-    /// What we answer.
+    /// This node's answer to the peer's request.
     pub answer: Answer,
     /// The sequence number of our last frame before the present request.
     before: u64,
-    /// The peer has restarted since its request, and may not have looked at its disk yet.
+    /// Whether the peer has restarted since its request. The request is kept, because the peer may
+    /// not have inspected its disk yet.
     inherited: bool,
 }
 
@@ -61,7 +62,7 @@ pub struct Disk {
     /// The hash of the disk's name.
     pub name: NameHash,
     groups: GroupSet,
-    /// By the number of the node.
+    /// The exchange with each peer, indexed by node number.
     pub peers: [Exchange; VOTERS_MAX],
 }
 
@@ -271,7 +272,8 @@ impl DiskTable {
         crate::snapshot::load_section(Mark::Promises, sections, &mut self.promises)
     }
 
-    /// Whether this node must not claim `group`, because a disk of it misses a peer's writes.
+    /// Whether this node must not claim `group`, because one of the group's disks lacks a peer's
+    /// writes.
     ///
     /// Once the disk is marked as outdated, DRBD prevents its promotion. This check then applies
     /// only while the peer is sending, so an administrator can use the old data if the peer is
@@ -290,7 +292,7 @@ impl DiskTable {
     }
 }
 
-/// The entries of a section, as far as they can be read.
+/// Decodes the entries of a section, stopping at the first invalid one.
 fn entries(mut section: &[u8]) -> impl Iterator<Item = DiskEntry> {
     core::iter::from_fn(move || {
         let (entry, rest) = postcard::take_from_bytes(section).ok()?;

@@ -122,7 +122,7 @@ impl GroupContext<'_> {
         }
     }
 
-    /// Whether the group runs or starts on `node`.
+    /// Whether the group is starting or running on `node`, and that node is present.
     pub(crate) fn is_running_at(&self, id: GroupId, node: NodeId) -> bool {
         matches!(self.phase_at(id, node), Phase::Starting | Phase::Running)
             && self.peers.is_present(node)

@@ -84,7 +84,7 @@ crate::snapshot::stored_as! {
     }
 }
 
-/// One group.
+/// The state of one group on this node.
 #[derive(Clone, Copy, Debug, Default, Hash)]
 pub(crate) struct Group {
     phase: Phase,
@@ -195,7 +195,7 @@ impl Group {
     }
 }
 
-/// All groups.
+/// The state of all groups on this node.
 #[derive(Clone, Default)]
 pub(crate) struct GroupTable {
     groups: [Group; GROUPS_MAX],

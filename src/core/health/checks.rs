@@ -74,13 +74,13 @@ impl HealthMonitor {
         self.tracking(id) == Tracking::Pending && !on(Mutation::StartsUnchecked)
     }
 
-    /// Whether `id` must stop here, with or without a successor.
+    /// Whether group `id` must stop on this node, even if no other node can take over.
     pub(crate) fn is_forbidden(&self, cx: &GroupContext<'_>, id: GroupId) -> bool {
         let is_forbidden = self.tracking(id) == Tracking::Forbidden;
         is_forbidden && !cx.local.in_maintenance() && !on(Mutation::StaysWhereForbidden)
     }
 
-    /// What is wrong with a group on this node, while it is here.
+    /// Why the group is not serving on this node. `None` if it is serving or is not active here.
     pub(super) fn own_fault(&self, cx: &GroupContext<'_>, id: GroupId) -> Option<HealthReason> {
         let group = cx.groups.get(id);
         let local = self.table.groups[id.index()].local.fault;

@@ -13,18 +13,18 @@ use serde::{Deserialize, Serialize};
 /// An order is repeated for this many times `dead`.
 const REPEATED: u64 = 3;
 
-/// The orders under way.
+/// The state of cluster-wide orders.
 #[derive(Clone, Copy, Debug, Default, Serialize, Deserialize)]
 pub(super) struct ClusterOrders {
-    /// What this node sends, and since when.
+    /// The order that this node is sending, and the time at which sending began.
     sending: Urgent<Option<(Instant, ClusterOrder)>>,
     /// The number of each node's last order.
     numbers: [Option<u32>; VOTERS_MAX],
     /// The order that was not output yet.
     unissued: Option<ClusterOrder>,
-    /// All nodes are in maintenance until then, also one that boots meanwhile.
+    /// The end of cluster-wide maintenance, which also applies to nodes that boot in the meantime.
     maintenance_until: Option<Instant>,
-    /// The other nodes that say that they are in maintenance.
+    /// The peers that report being in maintenance.
     maintained: NodeSet,
 }
 

@@ -1,5 +1,5 @@
-//! The section of a frame about health. There is none while every group is served and no
-//! administrator is at work.
+//! The health section of a frame. It is omitted while every group is serving and no order or
+//! maintenance is in progress.
 //!
 //! A [`HealthSummary`] comes first, followed by a rotating subset of the entries. So the frame fits
 //! a slow serial link however many groups fail.
@@ -27,15 +27,15 @@ const GOLDEN_STEP: u64 = 40_503;
 #[derive(Default, PartialEq, Serialize, Deserialize)]
 struct HealthSummary {
     maintained: bool,
-    /// Groups that the sender has, and does not serve.
+    /// A bit for each group that is active on the sender but not serving.
     faulty: u32,
-    /// Those of them whose restart has failed.
+    /// A bit for each faulty group whose restart has failed.
     stuck: u32,
     /// An order for all nodes, with its number.
     order: Option<(u32, ClusterOrder)>,
 }
 
-/// One group. Times are milliseconds before the frame was sent.
+/// The health entry for one group. Times are in milliseconds before the frame was sent.
 #[derive(Serialize, Deserialize)]
 struct HealthItem {
     place: u8,
@@ -125,7 +125,7 @@ impl HealthMonitor {
             *fault = fault.or(Some(HealthReason::Unchecked)).filter(|_| faulty.contains(id));
             entry.stuck.set(node, stuck.contains(id));
         }
-        // Bounded by the frame's length.
+        // The frame's length bounds this loop.
         while let Ok((item, more)) = postcard::take_from_bytes::<HealthItem>(items) {
             items = more;
             let Some(id) = places.get(usize::from(item.place)).copied().flatten() else { continue };

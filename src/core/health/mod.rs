@@ -51,7 +51,7 @@ crate::snapshot::snapshot_fields! {
 struct Beginning(Instant);
 
 impl Beginning {
-    /// Ten years.
+    /// An offset of ten years, so that times before this machine booted can be represented.
     const BEFORE_BOOT: Duration = Duration::from_millis(3650 * 86_400_000);
 
     fn before(now: Instant, ago: Duration) -> Beginning {
@@ -73,7 +73,7 @@ impl Default for Beginning {
     }
 }
 
-/// A time without service.
+/// An outage of a group.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 struct Downtime {
     since: Beginning,
@@ -103,7 +103,7 @@ struct HealthEntry {
     faults: [Option<HealthReason>; VOTERS_MAX],
     /// Nodes on which a restart has not helped.
     stuck: NodeSet,
-    /// The present outage, or the last one.
+    /// The current or most recent outage.
     downtime: Option<Downtime>,
     /// The outage according to the last frame.
     heard: Option<Downtime>,
@@ -111,9 +111,9 @@ struct HealthEntry {
     heard_from: NodeId,
     state: HealthState,
     reason: Option<HealthReason>,
-    /// Since when it is in this state.
+    /// When the group entered its current state.
     changed: Beginning,
-    /// Who served it last.
+    /// The node that last served the group.
     served_by: Option<NodeId>,
     reported: Reported,
 }
@@ -214,7 +214,7 @@ impl HealthMonitor {
         own && cx.local.is_ready() && cx.config.others().any(|node| self.is_missing(cx, node))
     }
 
-    /// Whether a node is silent, and nothing proves that it runs nothing.
+    /// Whether `node` is silent, and has neither announced its shutdown nor been proven to be off.
     fn is_missing(&self, cx: &GroupContext<'_>, node: NodeId) -> bool {
         !self.table.heard.contains(node)
             && !cx.peers.get(node).has_left()
@@ -280,7 +280,7 @@ impl HealthMonitor {
             Some(HealthReason::Silent(node))
         } else {
             let is_unexplained = |outage: Downtime| match outage.cause {
-                // The nodes have not had time to claim it since `latido start`.
+                // The nodes have not had time to claim the group since `latido start`.
                 HealthReason::ByHand => false,
                 HealthReason::Starting => outage.since.until(cx.now) > cx.config.dead,
                 cause => cause.is_planned(),
@@ -291,7 +291,7 @@ impl HealthMonitor {
         }
     }
 
-    /// Whether a node that is not heard may be running the group.
+    /// Whether `node` is silent and may still be running the group.
     fn may_run(&self, cx: &GroupContext<'_>, guard: &Guard, id: GroupId, node: NodeId) -> bool {
         if !cx.config.prefer(id).contains(&node) || !self.is_missing(cx, node) {
             return false;

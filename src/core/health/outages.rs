@@ -134,7 +134,7 @@ impl HealthMonitor {
         last.or(there.iter().next()).unwrap_or(cx.config.me)
     }
 
-    /// An outage that this node is the first to notice.
+    /// Creates the record of an outage that this node is the first to detect.
     fn new_outage(
         &self,
         cx: &GroupContext<'_>,

@@ -2,26 +2,27 @@
 use crate::id::GroupId;
 use serde::{Deserialize, Serialize};
 
-/// What a node's load balancer shares with its peers. Unused entries are 0.
+/// The load balancer state that a node shares with its peers. Unused entries are 0.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct BalanceNote {
-    /// The digest of its configured services and servers.
+    /// The digest of the node's configured services and servers.
     pub rules: u32,
     /// A byte for each group, packed into varint-encoded words; see [`served_in`](Self::served_in).
     pub served: [u64; 4],
-    /// A bit for each group whose director it is.
+    /// A bit for each group for which the node is the director.
     pub directed: u32,
-    /// The open connections that it forwards to drained servers.
+    /// The number of open connections that the node forwards to drained servers.
     pub draining: u32,
     /// Hashes of the node's own addresses that are real servers.
     pub servers: [u32; 4],
-    /// The digest of its drain counters.
+    /// The digest of the node's drain counters.
     pub drains_digest: u32,
-    /// While a peer has another digest: some of the counters, each with its server's hash.
+    /// A subset of the drain counters, each with its server's hash. Sent only while a peer's digest
+    /// differs.
     pub drains: [(u32, u32); 4],
 }
 
-/// The highest count of services in a note.
+/// The highest service count that a note can encode.
 pub const SERVED_MAX: u8 = u8::MAX - 1;
 
 impl BalanceNote {

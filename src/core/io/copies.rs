@@ -4,7 +4,7 @@ use crate::io::generation::Relation;
 use crate::io::replica::Integrity;
 use crate::limits::VOTERS_MAX;
 
-/// What is known of all copies of one group's files.
+/// The status of all copies of one group's files.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct CopiesStatus {
     /// Each node's copy as last reported; `None`: unknown.
@@ -14,25 +14,26 @@ pub struct CopiesStatus {
 /// The status of one copy.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct CopyStatus {
-    /// Whether the files are there.
+    /// How complete the copy is.
     pub integrity: Integrity,
-    /// How it is related to this node's copy.
+    /// How the copy is related to this node's copy.
     pub relation: Relation,
-    /// Why the group does not start on it.
+    /// Why the group cannot start on this copy, if it cannot.
     pub bar: Option<Bar>,
-    /// It was compared with the others since its daemon started.
+    /// Whether the copy has been compared with the other copies since its node's daemon started.
     pub sure: bool,
-    /// Another node has, or has had, a whole copy.
+    /// Whether another node has, or has had, a complete copy.
     pub replicated: bool,
-    /// Counts how often a person has chosen it, or a copy that it descends from.
+    /// The number of times that an administrator has chosen this copy or one of its ancestors.
     pub decisions: u16,
-    /// Its node has given the group away without some of its files, or is about to.
+    /// Whether the node has released the group, or is about to, although the other nodes lack some
+    /// of its files.
     pub yields: bool,
-    /// Its node has conflict copies that nobody has reviewed.
+    /// Whether the node has unreviewed conflict copies.
     pub conflicts: bool,
-    /// Its node copies files before a switchover.
+    /// Whether the node is copying files in preparation for a switchover.
     pub copying: bool,
-    /// Counts the switchovers that its node has called off.
+    /// The number of switchovers that the node has cancelled.
     pub refusals: u8,
 }
 
@@ -44,6 +45,7 @@ pub enum Bar {
     Better(NodeId),
     /// The copy is incomplete, and another node may have a complete one.
     NotWhole,
-    /// It was not compared with the others since its daemon started, and is to wait for that.
+    /// The copy has not been compared with the other copies since its node's daemon started, and
+    /// the group must wait for that comparison.
     Unsure,
 }

@@ -6,35 +6,36 @@ use serde::{Deserialize, Serialize};
 /// A request that the peer mark its copy of a disk as outdated, because it misses writes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Request {
-    /// Chosen by the sender, different for each request, also across restarts.
+    /// The request ID, chosen by the sender. It is unique even across restarts.
     #[serde(with = "postcard::fixint::le")]
     pub number: u32,
-    /// The sender may have written already. Otherwise it waits for the answer before it writes.
+    /// Whether the sender may already have written to its disk. If false, the sender waits for the
+    /// answer before writing.
     pub written: bool,
 }
 
 /// The result of a request. Frames number these by their order.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub enum Answer {
-    /// It was received, and is not carried out yet.
+    /// The request has been received but not yet carried out.
     #[default]
     Pending,
     /// The disk is marked as outdated.
     Outdated,
     /// The disk is inconsistent or missing.
     Inconsistent,
-    /// The disk is in use there.
+    /// The disk is in use on the answering node.
     Primary,
-    /// The disk has writes of its own that the sender lacks.
+    /// The disk has writes that the requesting node's disk lacks.
     Ahead,
-    /// The disk is connected to the sender's, and misses nothing.
+    /// The disk is connected to the requesting node's disk, and is up to date.
     Connected,
-    /// The disk could not be marked; that is tried again.
+    /// Marking the disk as outdated failed and will be retried.
     Failed,
 }
 
 impl Answer {
-    /// Whether nothing more is to be done for the request.
+    /// Whether this answer completes the request.
     pub const fn is_final(self) -> bool {
         !matches!(self, Answer::Pending | Answer::Primary | Answer::Failed)
     }

@@ -1,15 +1,16 @@
 //! The history of one copy of a group's files, and how two histories are related (rule 16).
 //!
-//! An *epoch* is one ownership during which files were written. It has a random id, because neither
-//! terms (they restart at a reboot) nor clocks (a Pi has none) can order epochs. A copy descends
-//! from a chain of epochs, and has received some number of the writes of each.
+//! An *epoch* is a period of ownership during which files were written. It has a random id, because
+//! epochs cannot be ordered by terms (which restart at a reboot) or by clocks (a Raspberry Pi has
+//! no real-time clock). A copy descends from a chain of epochs, and has received some of the writes
+//! of each.
 use core::cmp::Ordering;
 use serde::{Deserialize, Serialize};
 
 /// The number of recent epochs that a generation stores.
 const RECENT: usize = 4;
 
-/// One epoch, and how far a copy has got in it.
+/// An epoch, and the number of its writes that a copy contains.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 struct Epoch {
     /// Random, or zero if unknown.
@@ -33,16 +34,16 @@ pub struct Generation {
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
 #[cfg_attr(feature = "defmt", derive(defmt::Format))]
 pub enum Relation {
-    /// Both have the same writes.
+    /// Both copies have the same writes.
     #[default]
     Equal,
-    /// It lacks writes of the other one, and has none of its own.
+    /// This copy lacks some of the other copy's writes, and has no additional writes.
     Older,
-    /// The other one is older.
+    /// This copy has all of the other copy's writes, and more.
     Newer,
-    /// Each has writes that the other one lacks.
+    /// Each copy has writes that the other lacks.
     Diverged,
-    /// They have no common ancestor.
+    /// The copies have no common ancestor.
     Unrelated,
 }
 
@@ -138,8 +139,8 @@ impl Generation {
         Generation::default()
     }
 
-    /// Orders copies that have diverged: more epochs, then more writes in the last one. An ancestor
-    /// is always smaller.
+    /// The sort key for diverged copies: the number of epochs, then the number of writes in the
+    /// newest epoch. An ancestor always has a smaller key.
     pub(crate) fn length(&self) -> (u32, u32) {
         let [newest, ..] = self.recent;
         (self.depth, newest.writes)

@@ -75,7 +75,7 @@ handicaps! {
     // 3. Standing orders.
     /// It is in standby.
     Standby = 21,
-    /// It is in maintenance.
+    /// The node is in maintenance.
     Maintenance = 22,
 
     // 4. Warnings.

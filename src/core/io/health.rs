@@ -9,17 +9,17 @@ use serde::{Deserialize, Serialize};
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[cfg_attr(feature = "defmt", derive(defmt::Format))]
 pub enum HealthState {
-    /// It runs, and its checks pass.
+    /// The group is running, and its checks pass.
     Serving,
     /// It has started, but its checks have not passed yet.
     Starting,
     /// A resource or a check has failed, and has not recovered.
     Failing,
-    /// It runs nowhere.
+    /// The group is not running on any node.
     Down,
-    /// It is stopped on purpose.
+    /// The group was stopped deliberately.
     Stopped,
-    /// This node cannot know.
+    /// This node cannot determine the group's state.
     #[default]
     Unknown,
 }
@@ -31,45 +31,45 @@ pub enum HealthState {
 pub enum HealthReason {
     /// A check of this resource fails.
     Check(u16),
-    /// This resource has ended, or does not work.
+    /// This resource has exited or is not working.
     Resource(u16),
-    /// The owner's network does not reach the clients.
+    /// The owner has no network connection to the clients.
     Unreachable,
-    /// Its resources are being started.
+    /// The group's resources are being started.
     Starting,
     /// This resource was started, and its checks have not passed yet.
     NoAnswerYet(u16),
-    /// An administrator or a package upgrade restarts this resource.
+    /// An administrator or a package upgrade is restarting this resource.
     Restart(u16),
-    /// A daemon has just started, and has not checked it yet.
+    /// A daemon has just started, and has not checked the group yet.
     Unchecked,
-    /// It moves to another node.
+    /// The group is moving to another node.
     Switchover,
-    /// Latido is being stopped on its owner.
+    /// Latido is shutting down on the group's owner.
     Shutdown,
-    /// It was stopped by hand.
+    /// The group was stopped manually.
     ByHand,
     /// The nodes have just started.
     Boot,
     /// The given node owned it, and died.
     OwnerDead(NodeId),
-    /// Its start failed.
+    /// The group failed to start.
     StartFailed,
-    /// A resource could not be stopped, so that it starts nowhere else.
+    /// A resource could not be stopped, so the group cannot start on another node.
     StopFailed,
-    /// Its owner has lost the majority.
+    /// The group's owner has lost the majority.
     NoQuorum,
-    /// A condition that it needs is bad.
+    /// A condition that the group needs is bad.
     Condition,
-    /// Two nodes had it, or its address.
+    /// Two nodes held the group or its address at the same time.
     TwoOwners,
     /// Another node has newer files.
     BetterFiles,
-    /// No node can run it.
+    /// No node can run the group.
     NoNode,
     /// This node hears no peer because of a fault in its own network.
     CutOff,
-    /// That node is silent, and may be running it.
+    /// The given node is silent, and may be running the group.
     Silent(NodeId),
     /// A tracked check fails on its owner, or failed when the owner stopped the group.
     Tracking,
@@ -89,7 +89,7 @@ impl HealthReason {
         }
     }
 
-    /// Whether it belongs to a start, a move or a stop that was asked for.
+    /// Whether this reason is part of a requested start, move or stop.
     pub const fn is_planned(self) -> bool {
         use HealthReason::{Boot, ByHand, NoAnswerYet, Restart, Shutdown, Starting, Switchover};
         matches!(self, Starting | NoAnswerYet(_) | Restart(_) | Switchover | Shutdown)
@@ -116,7 +116,7 @@ impl HealthReason {
 /// The health of a group's resources on this node.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct LocalHealth {
-    /// `None`: they serve.
+    /// The fault, or `None` if the resources are serving.
     pub fault: Option<HealthReason>,
     /// The time of the first failed check or, without a fault, of the first successful one.
     pub since: Instant,
@@ -127,13 +127,13 @@ pub struct LocalHealth {
 /// The health of a group.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct GroupHealth {
-    /// Whether its clients are served.
+    /// Whether the group's clients are served.
     pub state: HealthState,
     /// Why its clients are not served.
     pub reason: Option<HealthReason>,
     /// The duration of the outage or, without one, of the current state.
     pub lasts: Duration,
-    /// The outage was asked for.
+    /// Whether the outage is planned.
     pub planned: bool,
     /// The nodes that are not ready for it.
     pub not_ready: NodeSet,
@@ -173,7 +173,7 @@ pub enum HealthChange {
     /// An outage has begun, or is no longer planned: its cause, its age, and the owner if there is
     /// one.
     Outage(HealthReason, Duration, Option<NodeId>),
-    /// This node is cut off.
+    /// The health is unknown, because this node is cut off from its peers.
     Unknown,
     /// The serving node, how long it has served, and the length of the preceding outage. `None`:
     /// this node saw no outage, or was wrong about it.

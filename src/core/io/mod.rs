@@ -161,7 +161,7 @@ pub enum Input<'a> {
         /// The copy.
         replica: Replica,
     },
-    /// [`Output::Copy`] has ended.
+    /// The job requested by [`Output::Copy`] has finished.
     Copied {
         /// The group.
         group: GroupId,
@@ -185,7 +185,7 @@ pub enum Input<'a> {
     },
     /// Sets the load balancer's note, which every following frame carries.
     Balance {
-        /// The note.
+        /// This node's load balancer state.
         note: balance::BalanceNote,
     },
     /// The result of a group's tracked checks has changed.
@@ -486,7 +486,7 @@ pub enum Event {
     CarrierLost(LinkId),
     /// While a peer is missing, frames arrive with our key but another cluster name.
     OtherCluster(LinkId, Stranger),
-    // A group.
+    // Group events.
     /// This node is claiming a group, for the given reason.
     Claim(GroupId, Term, Reason),
     /// A claim was withdrawn, because another node's ranked higher or it got no majority.
@@ -620,9 +620,9 @@ impl Event {
 #[cfg_attr(feature = "defmt", derive(defmt::Format))]
 #[cfg_attr(feature = "_record", derive(serde::Serialize, serde::Deserialize))]
 pub struct Held {
-    /// This node.
+    /// How long this node has owned the group.
     pub ours: Duration,
-    /// The rival.
+    /// How long the other node has owned the group.
     pub theirs: Duration,
 }
 
@@ -762,7 +762,7 @@ pub enum Timer {
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[cfg_attr(feature = "defmt", derive(defmt::Format))]
 pub enum NodeState {
-    /// Never heard.
+    /// No frame has been received from the peer yet.
     #[default]
     Unknown,
     /// The peer's frames arrive, but it is not receiving ours.
@@ -773,7 +773,7 @@ pub enum NodeState {
     Late,
     /// Silent for at least the `dead` time.
     Dead,
-    /// Said goodbye.
+    /// The peer has announced its shutdown.
     Left,
 }
 
@@ -787,7 +787,7 @@ pub enum LinkState {
     Down,
     /// Frames pass in one direction only.
     OneWay,
-    /// Both directions.
+    /// The link works in both directions.
     Up,
 }
 
@@ -802,7 +802,7 @@ pub enum Phase {
     Stopped,
     /// The group is being started.
     Starting,
-    /// It runs.
+    /// The group is running.
     Running,
     /// The group is being stopped.
     Stopping,
@@ -819,7 +819,7 @@ pub struct Status {
     pub maintained: NodeSet,
     /// This node.
     pub me: NodeId,
-    /// Its incarnation.
+    /// This node's incarnation.
     pub incarnation: Incarnation,
     /// This node may claim groups, because `initial dead` has elapsed or all nodes have been seen.
     pub ready: bool,
@@ -854,7 +854,7 @@ pub struct Status {
 /// The status of one node.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct NodeStatus {
-    /// Its state.
+    /// The node's state.
     pub state: NodeState,
     /// The time since the node's last fresh frame.
     pub silence: Duration,
@@ -906,7 +906,7 @@ pub struct PeerLink {
 /// The status of one group.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct GroupStatus {
-    /// Whether its clients are served.
+    /// Whether the group's clients are served.
     pub health: GroupHealth,
     /// The group's owner: the node with a claim, a phase other than stopped, and the highest term.
     pub owner: Option<NodeId>,
@@ -943,7 +943,7 @@ pub struct GroupStatus {
     pub varies: bool,
     /// The peer that blocks its start, by possibly running one of its resources in another group.
     pub waits_for: Option<NodeId>,
-    /// The copies of its files.
+    /// The status of each node's copy of the group's files.
     pub copies: CopiesStatus,
 }
 

@@ -21,19 +21,19 @@ pub enum Integrity {
     Partial,
     /// Most files disappeared while unwatched, for example because the disk was wiped or replaced.
     Damaged,
-    /// Some files were changed or lost, and not by the group's services.
+    /// Some files were changed or removed by something other than the group's services.
     Altered,
     /// All files are present.
     Complete,
 }
 
 impl Integrity {
-    /// Whether clients would find the files, or nearly all of them.
+    /// Whether all or nearly all of the files are present.
     pub fn is_whole(self) -> bool {
         matches!(self, Integrity::Altered | Integrity::Complete)
     }
 
-    /// A copy of a higher class is better, whatever the generations are.
+    /// The rank of this state. A copy with a higher rank is better, regardless of generations.
     fn class(self) -> u8 {
         match self {
             Integrity::Empty => 0,
@@ -48,24 +48,25 @@ impl Integrity {
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[serde(default)]
 pub struct Replica {
-    /// Whether the files are there.
+    /// How complete the copy is.
     pub integrity: Integrity,
-    /// Its history.
+    /// The copy's write history.
     pub generation: Generation,
     /// How often an administrator has chosen this copy, or an ancestor, over all others.
     pub decisions: u16,
     /// Its history began before any peer was heard, so a peer may have the authoritative files.
     pub provisional: bool,
-    /// This node wrote to it last, and did not hand it over: it may have changes that its
-    /// generation does not show.
+    /// Whether this node was the last to write to the files and did not hand them over. If so, the
+    /// copy may have changes that its generation does not record.
     pub last_owner: bool,
-    /// Another node has, or has had, a whole copy.
+    /// Whether another node has, or has had, a complete copy.
     pub replicated: bool,
     /// It receives the owner's changes, within the allowed lag.
     pub follows: bool,
-    /// It was compared with the other nodes' copies since the daemon started, or a person chose it.
+    /// Whether the copy has been compared with the other nodes' copies since the daemon started, or
+    /// was chosen by an administrator.
     pub sure: bool,
-    /// The group does not start on it unless it is `sure`.
+    /// Whether the group may start on this copy only once `sure` is set.
     pub waits: bool,
     /// The node has conflict copies that nobody has reviewed.
     pub conflicts: bool,

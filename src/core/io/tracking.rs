@@ -2,34 +2,36 @@
 //! that results for this node.
 use serde::{Deserialize, Serialize};
 
-/// The result of a group's tracked checks on this node. Of several results, the greatest counts.
+/// The result of a group's tracked checks on this node. Several results are combined by taking the
+/// maximum.
 #[derive(
     Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize,
 )]
 #[cfg_attr(feature = "defmt", derive(defmt::Format))]
 pub enum Tracking {
-    /// All pass, or there are none.
+    /// All checks pass, or the group has no tracked checks.
     #[default]
     Passing,
-    /// One fails: the group runs here only if no node is better.
+    /// A check fails. The group runs on this node only if no other node is better.
     Failing,
     /// A check has no result yet: the group may keep running here, but not start. The node keeps
     /// its rank, so that the fastest check does not decide where a group starts.
     Pending,
-    /// A required one fails: the group does not run here, even if it then runs nowhere.
+    /// A required check fails. The group must not run on this node, even if no other node can run
+    /// it.
     Forbidden,
 }
 
-/// What this node is for a group, in keepalived's terms.
+/// This node's role for a group, in keepalived's terms.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum GroupRole {
-    /// It runs the group.
+    /// This node runs the group.
     Master,
-    /// It could run the group.
+    /// This node could run the group.
     Backup,
-    /// It cannot run the group.
+    /// This node cannot run the group.
     Fault,
-    /// Its daemon is shutting down, and has stopped the group.
+    /// This node's daemon is shutting down, and has stopped the group.
     Stop,
 }
 
@@ -37,7 +39,7 @@ impl GroupRole {
     /// All roles.
     pub const ALL: [GroupRole; 4] = [Self::Master, Self::Backup, Self::Fault, Self::Stop];
 
-    /// keepalived's name for it.
+    /// keepalived's name for the role.
     pub const fn word(self) -> &'static str {
         match self {
             Self::Master => "MASTER",
@@ -47,7 +49,7 @@ impl GroupRole {
         }
     }
 
-    /// The role with this name, in either case.
+    /// Parses a role name, ignoring case.
     pub fn from_word(word: &str) -> Option<GroupRole> {
         Self::ALL.into_iter().find(|role| role.word().eq_ignore_ascii_case(word))
     }

@@ -1,5 +1,5 @@
-//! Unexpected frames: from another machine of our name, a node with another key, or another cluster
-//! that has our key. They decide nothing; they are reported.
+//! Unexpected frames: from another machine with this node's name, a node with a different key, or
+//! another cluster with the same key. They are reported, but affect no decision.
 use crate::effects::Effects;
 use crate::id::{LinkId, NodeId};
 use crate::io::{Event, Stranger};

@@ -94,7 +94,7 @@ impl PlacementTable {
                 PeerPlacement { handicaps: section.map(|_| Handicaps::NONE), ..Default::default() };
         }
         let Some((places, mut items)) = section else { return };
-        // Bounded by the frame's length.
+        // The frame's length bounds this loop.
         while let Ok((item, more)) = postcard::take_from_bytes::<PlacementItem>(items) {
             items = more;
             let set = match item {

@@ -351,7 +351,7 @@ impl PlacementTable {
         all.into_iter().flatten().filter(|at| *at > cx.now).min()
     }
 
-    /// This node's role for a group; `None` while that is changing or not yet known.
+    /// This node's role for a group, or `None` while the role is changing or not yet known.
     pub(crate) fn role(&self, cx: &PlacementContext<'_>, id: GroupId) -> Option<GroupRole> {
         let (group, tracking) = (cx.groups.get(id), cx.health.tracking(id));
         let has_failed = self.has_failed(id) && group.claim().is_none();

@@ -23,9 +23,9 @@ pub(crate) struct PlacementFacts {
 /// The outcome for an owner whose rival has a higher term.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Duel {
-    /// It stops.
+    /// This node stops the group.
     Loses,
-    /// It has the better files, and waits a moment for the rival to hear it.
+    /// This node has the better files, and waits briefly for the rival to receive its frames.
     Waits,
     /// It has the better files, and takes a higher term.
     Wins,
@@ -81,7 +81,7 @@ impl Replicas {
         self.copies_mut(id).barred = if beaten == all { NodeSet::EMPTY } else { barred };
     }
 
-    /// Whether the files keep the group from starting on `node`.
+    /// Whether the state of its copy prevents `node` from starting the group.
     pub(crate) fn is_barred(&self, id: GroupId, node: NodeId) -> bool {
         self.copies(id).barred.contains(node)
     }
@@ -165,7 +165,7 @@ impl Replicas {
         if !cx.peers.is_alive(rival) {
             // Wait only briefly: a rival that stays deaf would never stop.
             let since = *self.copies_mut(id).rival_since.get_or_insert(now);
-            // Its next heartbeat may take a whole interval, and a little more to arrive.
+            // Allow one interval for the rival's next heartbeat, plus time for delivery.
             let waits = now.since(since) < cx.config.interval.times(2);
             return if waits { Duel::Waits } else { Duel::Loses };
         }
@@ -241,7 +241,7 @@ impl Replicas {
         self.announced(id, node).map(|announced| &announced.replica)
     }
 
-    /// Whether `one` has a whole copy with every write of `other`.
+    /// Whether node `one` has a complete copy that contains every write of node `other`.
     pub(super) fn has_same_files(&self, id: GroupId, one: NodeId, other: NodeId) -> bool {
         self.replica(id, one).zip(self.replica(id, other)).is_some_and(|(ours, theirs)| {
             ours.integrity.is_whole() && ours.generation.contains(&theirs.generation)

@@ -31,11 +31,11 @@ struct ReplicaReport {
     conceded: bool,
     /// It asks for the group even if it lacks files.
     forces: bool,
-    /// It copies files before a switchover.
+    /// Whether the node is copying files in preparation for a switchover.
     copying: bool,
     /// Its release compares what diverged copies have written.
     weighs: bool,
-    /// Counts the switchovers that it has called off.
+    /// The number of switchovers that the node has cancelled.
     refusals: u8,
 }
 
@@ -59,9 +59,9 @@ struct Copies {
     of: [Option<ReplicaReport>; VOTERS_MAX],
     /// Nodes that have a copy whose entry has not arrived yet.
     awaited: NodeSet,
-    /// Nodes on which the group must not start, since the last turn.
+    /// The nodes on which the group must not start, as of the last turn.
     barred: NodeSet,
-    /// Since when another node has owned the group, too.
+    /// When this node began to wait for a rival owner of the group.
     rival_since: Option<Instant>,
     switchover: Switchover,
 }
@@ -200,7 +200,7 @@ impl Replicas {
             }
             copies.awaited.set(node, listed.contains(id) && copies.of[node.index()].is_none());
         }
-        // Bounded by the frame's length.
+        // The frame's length bounds this loop.
         while let Ok((entry, more)) = postcard::take_from_bytes::<ReplicaEntry>(entries) {
             entries = more;
             let id = places.get(usize::from(entry.place)).copied().flatten();

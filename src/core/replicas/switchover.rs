@@ -1,4 +1,5 @@
-//! The switchover of a group that has files: it completes, or does not happen (rule 17).
+//! The switchover of a group with replicated files, which either completes or is cancelled (rule
+//! 17).
 //!
 //! ```text
 //!  Idle ──a reason to move──► Copying ──copied──► stop, copy the rest ──► Handed ──► Idle
@@ -25,7 +26,7 @@ const SHUTDOWN: Duration = Duration::from_millis(45_000);
 /// The least time that the next owner gets to learn that it has all files.
 const SUCCESSOR: Duration = Duration::from_millis(500);
 
-/// How far a switchover is.
+/// The progress of a switchover.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
 #[cfg_attr(feature = "_record", derive(serde::Serialize, serde::Deserialize))]
 enum SwitchoverStep {
@@ -211,7 +212,7 @@ impl Replicas {
         cx.owner(id).and_then(|owner| self.announced(id, owner)).is_some_and(|it| it.copying)
     }
 
-    /// The answer to [`Output::Copy`].
+    /// Handles the result of [`Output::Copy`].
     pub(crate) fn copied(&mut self, id: GroupId, job: JobId, all: bool, fx: &mut Effects) {
         let step = &mut self.copies_mut(id).switchover.step;
         match *step {

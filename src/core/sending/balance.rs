@@ -1,4 +1,4 @@
-//! The section of a frame about load balancing. The core only carries it; no decision reads it.
+//! The load balancing section of a frame. The core only transports it, and bases no decision on it.
 use crate::context::Context;
 use crate::id::NodeId;
 use crate::io::balance::BalanceNote;

@@ -190,7 +190,7 @@ pub struct NameHash(#[serde(with = "postcard::fixint::le")] pub u32);
 pub struct Heard {
     /// The voter.
     pub node: NodeId,
-    /// Its incarnation.
+    /// The voter's incarnation.
     pub incarnation: Incarnation,
     /// The latest sequence number received from that node.
     pub sequence: u64,
@@ -287,7 +287,7 @@ pub enum GrantPart {
     Other {
         /// The holder.
         node: NodeId,
-        /// Its incarnation.
+        /// The incarnation of the node that holds the grant.
         incarnation: Incarnation,
         /// The sequence number of the claim frame that set the expiry.
         sequence: u64,
@@ -295,7 +295,7 @@ pub enum GrantPart {
 }
 
 impl GrantPart {
-    /// The shortest form of a grant in a body that has `heard`.
+    /// The most compact encoding of a grant, given the body's `heard` entries.
     pub(crate) fn of(
         node: NodeId,
         incarnation: Incarnation,

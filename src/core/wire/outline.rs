@@ -37,7 +37,7 @@ pub struct GroupOutline {
     /// Digest of the group's ordered lists of possible owners and of resources.
     #[serde(with = "postcard::fixint::le")]
     pub contents: u32,
-    /// Its resources.
+    /// A summary of the group's resources.
     pub parts: Parts,
 }
 

@@ -16,7 +16,8 @@ use crate::wire::{
 };
 use chacha20poly1305::XChaCha20Poly1305;
 
-/// Higher terms from a witness are ignored, so that it cannot exhaust them (rule 12).
+/// The highest term accepted from a witness, so that a witness cannot exhaust the term counter
+/// (rule 12).
 const TERM_MAX: u32 = u32::MAX / 2;
 
 /// The translator for one node's frames.
@@ -77,8 +78,9 @@ impl VoteKeyFilter<'_> {
         Some(seal::cipher(&self.config.keys.vote_key(number, self.config.tag, *name)?))
     }
 
-    /// A new body with only the votes, terms and echoes of `body`. `None` if it refers to a frame
-    /// that we have not sent: that would restart this node, or extend its lease.
+    /// Builds a body with only the votes, terms and echoes of `body`. Returns `None` if `body`
+    /// refers to a frame that this node has not sent, because accepting it would restart this node
+    /// or extend its lease.
     fn votes_of(&self, body: &Body) -> Option<Body> {
         let own = self.incarnation;
         let unsent = |incarnation, sequence| incarnation == own && sequence > self.sent;

@@ -17,12 +17,12 @@ use heapless::Vec;
 /// The maximum number of unproven incarnations that one frame answers.
 const UNPROVEN_MAX: usize = 2;
 
-/// The nodes that one frame answers.
+/// The recipients of one answer frame.
 struct Recipients {
     address: Address,
     /// `None` addresses every node with this address.
     only: Option<Incarnation>,
-    /// The number of frames sent to them.
+    /// The number of frames sent to these nodes.
     count: u16,
 }
 

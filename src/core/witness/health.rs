@@ -24,9 +24,9 @@ pub struct Health {
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[cfg_attr(feature = "defmt", derive(defmt::Format))]
 pub struct Version {
-    /// Incompatible changes.
+    /// The major version, for incompatible changes.
     pub major: u8,
-    /// Additions.
+    /// The minor version, for additions.
     pub minor: u8,
     /// Bug fixes.
     pub patch: u8,

@@ -376,9 +376,10 @@ impl<const CLUSTERS: usize> Witness<CLUSTERS> {
         self.poll_addressed(frame, |_| None)
     }
 
-    /// As [`poll`](Self::poll), for a caller that can send a frame to a single node. `alone` gets
-    /// the node for which a frame is built. If only that node will receive it, it returns the
-    /// number of frames sent to the node, from which the node computes the loss rate.
+    /// Like [`poll`](Self::poll), for a caller that can send a frame to a single node. `alone` is
+    /// called with the incarnation of the frame's recipient. If only that node will receive the
+    /// frame, `alone` returns the number of frames sent to the node, from which the node computes
+    /// the loss rate.
     #[must_use]
     pub fn poll_addressed(
         &mut self,

@@ -8,8 +8,8 @@ use crate::mutation::{Mutation, on};
 use crate::time::{Duration, Instant};
 use serde::{Deserialize, Serialize};
 
-/// T: a seat whose value has not changed for this long may be taken. It is not configurable,
-/// because all candidates must agree on it.
+/// The seat timeout, T. A seat whose value has not changed for this long may be taken. The timeout
+/// is not configurable, because all candidates must agree on it.
 pub const SEAT_TIME: Duration = Duration::from_millis(15_000);
 /// How long to wait for one reply. Three attempts fit between a due renewal and the expiry.
 pub const REQUEST_TIMEOUT: Duration = Duration::from_millis(3_000);
@@ -25,9 +25,9 @@ const RETRY: Duration = Duration::from_millis(250);
 /// The value of a seat's key. No value is written twice.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct SeatValue {
-    /// The writer.
+    /// The candidate that wrote the value.
     pub holder: Incarnation,
-    /// The number of its write.
+    /// The candidate's write counter.
     pub counter: u64,
     /// The writer has stopped voting, and has given up the seat.
     pub released: bool,
@@ -40,7 +40,7 @@ pub enum SeatRequest {
     Read,
     /// Write `new` if the value is `old`; otherwise read it.
     Swap {
-        /// `None`: the key does not exist.
+        /// The expected value, or `None` if the key must not exist.
         old: Option<SeatValue>,
         /// The value to write.
         new: SeatValue,
@@ -52,7 +52,7 @@ pub enum SeatRequest {
 pub enum SeatReply {
     /// The new value was written.
     Swapped,
-    /// Nothing was written, and this is the value.
+    /// Nothing was written. Contains the current value.
     Found(Option<SeatValue>),
     /// An error or a timeout. A write may have happened, or may still happen.
     Unknown,
@@ -61,7 +61,7 @@ pub enum SeatReply {
 /// The permission to answer nodes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct SeatPermit {
-    /// The value with which the seat was taken. Renewals keep it.
+    /// The value with which the seat was taken. This field does not change on renewal.
     pub tenure: SeatValue,
     /// The expiry, in µs of this machine's clock.
     pub until_micros: u64,
@@ -112,7 +112,7 @@ pub struct Seat {
 }
 
 impl Seat {
-    /// A candidate. `incarnation` must be drawn at random for each.
+    /// Creates a candidate. Each candidate needs its own random `incarnation`.
     pub fn new(incarnation: Incarnation, now: Instant) -> Seat {
         let written = SeatValue { holder: incarnation, counter: 0, released: false };
         Seat { written, sent: now, due: now, phase: SeatPhase::Unread, last_holder: None }
@@ -146,7 +146,7 @@ impl Seat {
         self.due
     }
 
-    /// The next request. `now` must be read before it is sent.
+    /// Returns the next request. `now` must be read from the clock before the request is sent.
     pub fn request(&mut self, now: Instant) -> SeatRequest {
         self.expire(now);
         self.sent = now;
@@ -159,7 +159,8 @@ impl Seat {
         SeatRequest::Swap { old, new: self.written }
     }
 
-    /// Takes the result of the last request. `now` must be read after it has arrived.
+    /// Handles the reply to the last request. `now` must be read from the clock after the reply has
+    /// arrived.
     pub fn reply(&mut self, now: Instant, reply: SeatReply) {
         self.expire(now);
         if let SeatReply::Found(Some(SeatValue { holder, released: false, .. })) = reply {
@@ -181,7 +182,8 @@ impl Seat {
                 self.due = now + POLL;
             }
             (SeatReply::Found(value), _) => {
-                // This wait only protects a living holder. Safety does not depend on it.
+                // The wait until `free_at` only avoids displacing a live holder. Safety does not
+                // depend on it.
                 self.phase = SeatPhase::Watching { value, free_at: now };
                 let free_at = match value {
                     _ if value.is_none_or(ours) || self.inheritance(now).is_some() => now,
@@ -194,7 +196,7 @@ impl Seat {
         }
     }
 
-    /// Takes the seat with the next request, although its holder renews it.
+    /// Makes the next request take the seat, even if the holder is still renewing it.
     pub fn displace(&mut self, now: Instant) {
         if let SeatPhase::Watching { free_at, .. } = &mut self.phase {
             (*free_at, self.due) = (now, now);
@@ -206,8 +208,9 @@ impl Seat {
         matches!(self.phase, SeatPhase::Holding(_))
     }
 
-    /// The current permission. It needs a renewal that was sent after the silent time, which shows
-    /// that no restore has given the seat back to the predecessor meanwhile.
+    /// Returns the current permit, if any. A permit requires a renewal that was sent at or after
+    /// `silent_until`, which shows that no restore of the store has given the seat back to the
+    /// predecessor in the meantime.
     pub fn permit(&self) -> Option<SeatPermit> {
         let SeatPhase::Holding(tenure) = self.phase else { return None };
         let waited = tenure.renewed >= tenure.silent_until || on(Mutation::SkipsSeatWait);
@@ -239,7 +242,8 @@ impl Seat {
     }
 }
 
-/// The witness's end of a seat. It starts closed.
+/// A gate that lets the witness answer nodes only while it has a valid permit. The gate starts
+/// closed.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct SeatGate {
     open: Option<(SeatPermit, Instant)>,
@@ -258,9 +262,9 @@ impl SeatGate {
         self.open_since(now).and(self.open).map(|(permit, _)| permit)
     }
 
-    /// Since when the witness may answer without interruption; `None`: it must be silent. Another
-    /// candidate may have voted before that time, so an older [`Witness`](super::Witness) must be
-    /// replaced by a new one.
+    /// The time since which the gate has been continuously open, or `None` if the witness must not
+    /// answer. Another candidate may have voted before that time, so an older
+    /// [`Witness`](super::Witness) must be replaced by a new one.
     pub fn open_since(&self, now: Instant) -> Option<Instant> {
         let (permit, since) = self.open?;
         (now.micros() < permit.until_micros).then_some(since)

@@ -7,15 +7,15 @@ use crate::wire::NameHash;
 /// A node that has proven that it receives the witness's frames.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct WitnessedNode {
-    /// Its number in its list of voters.
+    /// The node's index in its own list of voters.
     pub node: NodeId,
-    /// The digest of that list.
+    /// The digest of the node's list of voters.
     pub voters: u32,
-    /// The number of the key that it uses.
+    /// The number of the key that the node uses.
     pub key: u8,
-    /// When its newest frame arrived.
+    /// When the node's newest frame arrived.
     pub heard_at: Instant,
-    /// It has neither gone silent nor shut down.
+    /// Whether the node has neither gone silent nor shut down.
     pub alive: bool,
     /// Its frames have not echoed a new frame of the witness for a long time.
     pub deaf: bool,
@@ -35,7 +35,8 @@ impl Witness<1> {
         })
     }
 
-    /// The groups that nodes list, each with the node that holds the vote for it.
+    /// The groups that nodes have recently listed in their frames, each with the node that holds
+    /// the witness's vote.
     pub fn votes(&self, now: Instant) -> impl Iterator<Item = (NameHash, Option<NodeId>)> {
         self.tables.iter().flat_map(move |table| {
             let groups = table.groups.iter();
@@ -44,7 +45,7 @@ impl Witness<1> {
         })
     }
 
-    /// Whether it still waits for the votes of its predecessor to expire (rule 4).
+    /// Whether the witness is still waiting for its predecessor's votes to expire (rule 4).
     pub fn is_blind(&self, now: Instant) -> bool {
         self.tables.iter().any(|table| now < table.blind_until(self.started))
     }

@@ -17,17 +17,18 @@ use latido_platform::virtual_mac;
 use serde::{Deserialize, Serialize};
 use std::path::Path;
 
-/// How long Heartbeat may be busy with its resources.
+/// How long to wait for Heartbeat to finish a resource transition.
 const TRANSITION_SECONDS: u32 = 60;
 
-/// A request. The reply is a `Result<T, String>` with the `T` named here, or `()`.
+/// A request from `latido adopt` to the agent. The reply is a `Result<T, String>`, where `T` is
+/// `()` unless the variant names a type.
 #[derive(Serialize, Deserialize)]
 pub(crate) enum AdoptRequest {
-    /// `OldNode`
+    /// Inspects the old daemon. Returns `OldNode`.
     Inspect,
-    /// `NodeReadiness`, with or without running the checks.
+    /// Returns `NodeReadiness`. The flag is whether to run the checks.
     Readiness(OldProgram, ConfigDraft, bool),
-    /// `Vec<String>`: the names in a directory.
+    /// Returns the names in a directory, as `Vec<String>`.
     List(String),
     /// Replaces the old daemon by Latido, and commits.
     Replace(OldProgram, Adoption),
@@ -40,7 +41,7 @@ pub(crate) enum AdoptRequest {
 }
 
 impl AdoptRequest {
-    /// Carries it out, and returns the encoded reply.
+    /// Executes the request, and returns the encoded reply.
     pub(crate) fn answer(self, changes: &mut Transaction) -> Vec<u8> {
         match self {
             Self::Inspect => encode(&inspect()),
@@ -221,7 +222,7 @@ pub(super) fn by_addresses(config: &NodeConfig, mut owned: GroupSet) -> Result<G
     Ok(owned)
 }
 
-/// Waits until Heartbeat is idle, and returns the groups that it claims to run here.
+/// Waits until Heartbeat is idle, and returns the groups that it reports as running on this node.
 fn heartbeat_groups(config: &NodeConfig, me: usize) -> Result<GroupSet, String> {
     let mut held = String::new();
     wait_until(TRANSITION_SECONDS, &mut || {

@@ -140,7 +140,8 @@ fn replace(nodes: &BothNodes, plan: &AdoptPlan) -> Result<(), String> {
                 return Err(node.error(replacement::MOVED));
             }
         }
-        // Two owners are replaced at the same time, or one would take over from the other.
+        // If both nodes own groups, replace both daemons at once. Otherwise one node would take
+        // over from the other.
         for (node, planned) in due() {
             node.start_adopt(AdoptRequest::Replace(plan.program, planned.adoption))?;
         }
@@ -171,7 +172,8 @@ fn recover(
     undo::go_back(nodes, plan.program, args).map(|()| None)
 }
 
-/// Waits until the nodes work together, and returns the closing message.
+/// Waits until the nodes receive each other's heartbeats and the groups are running, and returns
+/// the closing message.
 fn verify(nodes: &BothNodes) -> Result<String, String> {
     for node in nodes {
         wait_until(MEET_SECONDS, &mut || {

@@ -19,7 +19,7 @@ pub(super) struct AdoptedNode {
     pub(super) old: OldNode,
     pub(super) draft: ConfigDraft,
     pub(super) config: NodeConfig,
-    /// Its index in `config.nodes`.
+    /// The node's index in `config.nodes`.
     pub(super) index: usize,
     pub(super) adoption: Adoption,
     files: Vec<(String, FileContents)>,
@@ -147,7 +147,7 @@ impl AdoptPlan {
         Ok(FileContents::new(&text, if converted.is_private { 0o600 } else { 0o644 }))
     }
 
-    /// Gives both nodes the key that one of them has, or a new one.
+    /// Plans a key file for each node that lacks one, using the other node's key or else a new key.
     fn add_key(&mut self, nodes: &BothNodes) -> Result<(), String> {
         let (mut key, mut lacking) = (None::<FileContents>, Vec::new());
         for (node, planned) in nodes.iter().zip(&mut self.nodes) {

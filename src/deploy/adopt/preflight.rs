@@ -1,4 +1,5 @@
-//! The tests of `latido adopt` before it changes anything: machines, checks, owners and links.
+//! The preflight tests of `latido adopt`, which cover machines, checks, owners and links before
+//! anything is changed.
 use super::inspection::NodeReadiness;
 use super::plan::{AdoptPlan, AdoptedNode};
 use super::{AdoptRequest, BothNodes};

@@ -1,4 +1,5 @@
-//! The exchange of the daemons on one node, in either direction. The agent carries it out.
+//! Replacement of the old daemon by Latido on one node, and the reverse. This code runs in the
+//! agent.
 use super::inspection::by_addresses;
 use crate::remote::Transaction;
 use crate::remote::agent::output_of;
@@ -60,7 +61,7 @@ fn at_boot(verb: &str, unit: &str) -> Result<(), String> {
     output_of(&["sync", "-f", "/etc/systemd/system"]).map(drop)
 }
 
-/// Enables the old daemon, unless it was disabled before.
+/// Enables the old daemon at boot, unless it was disabled before the adoption.
 fn restore_at_boot(program: OldProgram) -> Result<(), String> {
     let was_disabled = fs::read_to_string(RECORD).is_ok_and(|it| it.contains(" disable "));
     if was_disabled { Ok(()) } else { at_boot("enable", program.name()) }

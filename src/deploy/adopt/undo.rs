@@ -9,8 +9,8 @@ use latido_inspect::old_daemons::OldProgram;
 use latido_platform::systemd;
 use std::time::{Duration, Instant};
 
-/// Time limits for the old daemons to get their addresses. Heartbeat's start can take its
-/// `initdead`.
+/// Timeouts for the old daemons to acquire their addresses. Heartbeat may wait for `initdead` at
+/// start-up.
 const KEEPALIVED_SECONDS: u32 = 45;
 const HEARTBEAT_SECONDS: u32 = 180;
 /// The default time after which keepalived takes over if it receives no advertisements.
@@ -21,7 +21,7 @@ const FIRST_ELECTION_SECONDS: u32 = 16;
 /// The time within which two owners that can communicate resolve their conflict.
 const PREEMPTION: Duration = Duration::from_secs(2);
 
-/// The daemon that was replaced on a node, and the name of its peer.
+/// Reads a node's adoption record: the daemon that was replaced, and the name of the node's peer.
 fn record(node: &AgentSession) -> Result<Option<(OldProgram, String)>, String> {
     let text = node.read(RECORD)?.unwrap_or_default().text();
     let program = OldProgram::ALL.into_iter().find(|it| text.starts_with(it.name()));
@@ -73,7 +73,7 @@ pub(super) fn run(nodes: &mut BothNodes, args: &AdoptOptions) -> Result<String, 
         return Ok(super::DRY_RUN.to_owned());
     }
     let owner = main_owner(nodes)?;
-    // A node that was reinstalled since has no record.
+    // A node that was reinstalled after the adoption has no record.
     for (node, other) in nodes.iter().zip(nodes.iter().rev()) {
         if record(node)?.is_none() {
             write_record(node, program, true, other)?;

@@ -40,7 +40,7 @@ pub struct ApplyOptions {
 /// A node before the change.
 struct ApplyTarget<'a> {
     machine: &'a AgentSession,
-    /// `None`: no daemon is running.
+    /// The daemon's status, or `None` if no daemon is running.
     status: Option<Report>,
     path: String,
     on_disk: FileContents,
@@ -82,7 +82,7 @@ impl<'a> ApplyTarget<'a> {
         loaded && self.on_disk.bytes == new.bytes
     }
 
-    /// The file that is active, or that would be after a start.
+    /// The file that the daemon has loaded or, if that is unknown, the file on disk.
     fn old_file(&self) -> &FileContents {
         self.loaded.as_ref().unwrap_or(&self.on_disk)
     }
@@ -144,7 +144,7 @@ pub fn run(args: &ApplyOptions) -> Result<String, String> {
     if !args.yes && (console().is_some_and(|it| it.is_interactive()) || diverged && !args.force) {
         confirm()?;
     }
-    // Owners first: they show whether the file works while the standby still has the old one.
+    // Update the owners first, to test the new file while the standby still has the old one.
     rollout::run(&targets, &new.file, &summary, args, rollout::owns_a_group)?;
     for node in &args.without {
         say(msg!(apply_skipped, node));

@@ -11,8 +11,8 @@ fn retry_hint(local: &ApplyTarget<'_>) -> String {
     localized(msg!(apply_retry, edited))
 }
 
-/// Restores this node's file after a failed check, or the node might not start after a reboot.
-/// Returns the complete error.
+/// Restores this node's old file after a failed check, so that the node can still start after a
+/// reboot. Returns the full error message.
 pub(super) fn reject(local: &ApplyTarget<'_>, why: &str, args: &ApplyOptions) -> String {
     let restore = || save_edits(std::slice::from_ref(local), &local.on_disk);
     match args.file {
@@ -81,8 +81,8 @@ fn save_edits(targets: &[ApplyTarget<'_>], new: &FileContents) -> Result<bool, S
     for target in targets {
         let ApplyTarget { machine, path, on_disk, loaded, .. } = target;
         let is_local = machine.destination.is_none();
-        // Without a daemon here, the peer's file is the only record of the old one, unless the peer
-        // has missed an update.
+        // If no daemon is running here, recover the old file from the peer, unless the peer has
+        // missed an update.
         let peer = targets.get(1).filter(|_| is_local && on_disk.bytes == new.bytes);
         let peer = peer.filter(|peer| target.has_skipped(peer) == Ok(false));
         let old = loaded.as_ref().or(peer.map(ApplyTarget::old_file));
@@ -98,7 +98,7 @@ fn save_edits(targets: &[ApplyTarget<'_>], new: &FileContents) -> Result<bool, S
             }
         }
     }
-    // This node last: after an error, its file still has the edits.
+    // Commit on this node last, so that its file still has the edits after an error.
     targets.iter().rev().try_for_each(|target| target.machine.commit())?;
     Ok(saved_here)
 }
@@ -117,7 +117,8 @@ fn keep_earlier_edits(target: &ApplyTarget<'_>) -> Result<(), String> {
     Ok(())
 }
 
-/// Keeps the previous file, and the list of nodes that still have an older one.
+/// Saves a backup of the previous file, and the list of skipped nodes, which still have an older
+/// file.
 fn keep_records(
     target: &ApplyTarget<'_>,
     new: &FileContents,
@@ -140,7 +141,7 @@ fn update(
     force: bool,
 ) -> Result<(), String> {
     let ApplyTarget { machine, path, on_disk, status, .. } = target;
-    // The file may contain passwords: the stricter permissions win.
+    // Use the stricter permissions, because the file may contain passwords.
     let file = FileContents { mode: new.mode & on_disk.mode, ..new.clone() };
     let Some(status) = status else {
         machine.write(path, &file)?;
@@ -166,7 +167,8 @@ fn update(
 struct Expectation<'a> {
     /// The number of checks in each group. All must have passed since the reload.
     checks: &'a [(String, usize)],
-    /// Whether new groups must serve. They may not start before all nodes know them.
+    /// Whether new groups must be serving. They might not start until all nodes have the new
+    /// configuration.
     new_groups: bool,
     /// Whether a failure is expected to clear, as after a rollback.
     recovers: bool,
@@ -210,7 +212,8 @@ impl Expectation<'_> {
     }
 }
 
-/// The group before the change: by its name or, if it ran here and was renamed, by a resource.
+/// Finds `group` in the report from before the change. Matches by name or, if the group ran on this
+/// node and was renamed, by a shared resource.
 fn predecessor<'a>(
     group: &GroupReport,
     before: &'a Report,

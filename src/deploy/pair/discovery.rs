@@ -10,7 +10,7 @@ use latido_messages::msg;
 const BAUD: u32 = 115_200;
 const HEARTBEAT_PORT: u16 = 694;
 
-/// A port to try, and the `[[link]]` table that opens it.
+/// A port to probe, and the `[[link]]` table used to open it.
 struct LinkCandidate<'a> {
     device: &'a str,
     table: String,
@@ -26,7 +26,7 @@ fn serial(device: &str, baud: u32) -> LinkCandidate<'_> {
     LinkCandidate { device, table: crate::initial_config::serial_link(device, baud) }
 }
 
-/// The result of trying some ports of each machine.
+/// The probe results, one per machine.
 struct Wiring(Vec<ProbeOutcome>);
 
 impl Wiring {
@@ -69,8 +69,8 @@ impl Wiring {
     }
 }
 
-/// Brings up the cards that may have a crossover cable, and returns their names. A rollback, and
-/// so also the end of a dry run, takes them down again.
+/// Brings up the interfaces that may have a crossover cable, and returns their names. A rollback,
+/// including the one that ends a dry run, takes them down again.
 pub(super) fn raise_spare_cards(
     machine: &AgentSession,
     survey: &Survey,
@@ -91,7 +91,8 @@ fn probe_seconds(surveys: &[Survey]) -> u32 {
     if ports.any(|port| port.spare && !port.up) { 5 } else { 2 }
 }
 
-/// The interface in the floating address's subnet. A witness may be behind a router.
+/// Finds the interface in the floating address's subnet. With `may_be_routed`, as for a witness,
+/// falls back to the interface with a route to that address.
 pub(super) fn lan_port<'a>(
     machine: &AgentSession,
     survey: &'a Survey,
@@ -243,9 +244,9 @@ pub(super) fn cable_links(
 
 /// A node that joins an existing configuration, possibly with different hardware.
 pub(super) struct Newcomer<'a> {
-    /// Its index among the two machines.
+    /// The joining node's index among the two machines.
     pub(super) index: usize,
-    /// The links that the configuration gives to it.
+    /// The joining node's configured links.
     pub(super) links: &'a [LinkEnd],
     pub(super) peer_links: &'a [LinkEnd],
 }

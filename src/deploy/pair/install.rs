@@ -57,7 +57,7 @@ pub(super) fn start_all(plan: &PairPlan<'_>) -> Result<(), String> {
             // Ignore a failure: without these accounts, Latido uses spare user IDs.
             let _ = machine.test(&["systemd-sysusers", "latido.conf"]);
         }
-        // A new pair has no data yet, so its state may be removed.
+        // A new pair has no data yet, so a rollback may remove its state directories.
         for dir in [STATE_DIR, DEFAULT_DIR].into_iter().filter(|_| plan.source.is_none()) {
             if !machine.test(&["test", "-e", dir])?.success {
                 machine.on_rollback(&["rm", "-rf", dir])?;

@@ -23,7 +23,7 @@ pub(super) struct MachinePlan<'a> {
     pub(super) is_witness: bool,
     pub(super) running: bool,
     pub(super) enabled: bool,
-    /// Its present `latido.toml` or `witness.toml`.
+    /// The machine's current `latido.toml` or `witness.toml`.
     config: Option<FileContents>,
     /// The files to write, in this order.
     pub(super) files: Vec<(String, FileContents)>,
@@ -133,7 +133,7 @@ pub(super) struct PairPlan<'a> {
     pub(super) config: FileContents,
     /// The configuration as each of the two nodes reads it.
     pub(super) summaries: Vec<ConfigSummary>,
-    /// Whether a node gets more files from /etc/latido than the key and the configuration.
+    /// Whether files in /etc/latido other than the key and the configuration are copied to a node.
     pub(super) copies_other_files: bool,
     /// Whether an existing pair gets its first witness.
     pub(super) adds_witness: bool,
@@ -374,7 +374,7 @@ impl<'a> PairPlan<'a> {
         witness.needs(WITNESS_TOML, &FileContents::new(&text, 0o644))
     }
 
-    /// The witness, then the node that has the data, then the other one.
+    /// The machines in start order: the witness, the node that has the data, then the other node.
     pub(super) fn start_order(&self) -> Vec<&MachinePlan<'a>> {
         let source = self.source.unwrap_or(0);
         [2, source, 1 - source].into_iter().filter_map(|index| self.machines.get(index)).collect()

@@ -1,4 +1,5 @@
-//! The tests of `latido pair`: of the machines before the start, and of the running pair after it.
+//! The tests that `latido pair` runs on the machines before starting the daemons, and on the
+//! running pair afterwards.
 use super::plan::PairPlan;
 use crate::console::{health_text, localized, problem_lines, say};
 use crate::remote::{ConfigSummary, InspectionOptions, progress, test_ports, wait_until};
@@ -76,7 +77,8 @@ fn test_switchover(plan: &PairPlan<'_>) -> Result<(), String> {
     Ok(())
 }
 
-/// Waits until both nodes see every group served, and could each run it.
+/// Waits until both nodes report every group as serving, and each node is able to run the groups
+/// that list it.
 fn wait_for_service(plan: &PairPlan<'_>) -> Result<(), String> {
     wait_until(SERVE_SECONDS, &mut || {
         for node in &plan.machines[..2] {

@@ -126,7 +126,7 @@ fn read(path: &str, size_max: u64) -> Result<Option<FileContents>, String> {
     Ok(Some(FileContents { bytes, mode: metadata.mode() & 0o777 }))
 }
 
-/// The output of a program. An exit code other than 0 is an error.
+/// Runs a program and returns its output. A non-zero exit code is an error.
 pub(crate) fn output_of(words: &[&str]) -> Result<String, String> {
     let RemoteOutput { success, text } =
         execute(&super::session::owned(words), &[], super::transaction::UNDO_SECONDS)?;

@@ -62,7 +62,8 @@ pub(crate) struct InspectionOptions {
     pub(crate) doctor: bool,
     /// The floating addresses that a node may own now. All others must be unused.
     pub(crate) owned: Vec<String>,
-    /// keepalived or Heartbeat has the addresses and devices, and is about to be replaced.
+    /// Whether keepalived or Heartbeat still holds the addresses and devices, and is about to be
+    /// replaced.
     pub(crate) adopting: bool,
 }
 
@@ -71,7 +72,7 @@ pub(crate) struct InspectionOptions {
 pub(super) struct Concern {
     pub(super) what: String,
     pub(super) fix: String,
-    /// Something that the configuration needs does not work on this machine.
+    /// Whether something that the configuration needs does not work on this machine.
     pub(super) serious: bool,
 }
 

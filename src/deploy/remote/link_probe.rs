@@ -1,7 +1,7 @@
-//! The search for cables: all machines send beacons on their ports and report which ones arrive.
+//! Link discovery: all machines send beacons on their ports and report which beacons arrive.
 //!
-//! Beacons use the same sockets and framing as heartbeats, so they meet the same firewall rules.
-//! They have a random cluster tag, which running daemons ignore.
+//! Beacons use the same sockets and framing as heartbeats, so the same firewall rules apply. Their
+//! tag differs from the cluster's, so running daemons ignore them.
 use latido_config::link_of;
 use latido_core::limits::FRAME_MAX;
 use latido_core::wire::{FRAME_MIN, VERSION};
@@ -11,30 +11,31 @@ use serde::{Deserialize, Serialize};
 use std::time::{Duration, Instant};
 
 const INTERVAL: Duration = Duration::from_millis(100);
-/// The most frames that are read from a port between two beacons.
+/// The maximum number of frames read from a port between two beacons.
 const BURST_MAX: usize = 256;
 
-/// One machine's part in a search.
+/// The parameters of a link probe on one machine.
 #[derive(Serialize, Deserialize)]
 pub(crate) struct BeaconPlan {
     /// The beacons' cluster tag, equal on all machines.
     pub(crate) tag: u32,
     pub(crate) machine: u8,
-    /// `[[link]]` tables.
+    /// The links to probe, as `[[link]]` tables.
     pub(crate) links: Vec<String>,
     pub(crate) seconds: u32,
 }
 
-/// A frame that has arrived.
+/// A frame received during a probe.
 #[derive(PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct HeardBeacon {
     /// An index into this machine's links.
     pub(crate) link: u8,
-    /// The sender and its link. `None`: a running daemon, on a serial line.
+    /// The indices of the sending machine and of its link. `None` for a frame from a running daemon
+    /// on a serial line.
     pub(crate) from: Option<(u8, u8)>,
 }
 
-/// The result of a search on one machine.
+/// The result of a link probe on one machine.
 #[derive(Serialize, Deserialize)]
 pub(crate) struct ProbeOutcome {
     pub(crate) received: Vec<HeardBeacon>,

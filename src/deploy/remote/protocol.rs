@@ -15,20 +15,22 @@ pub(super) const SILENCE_MAX: Duration = Duration::from_secs(20);
 pub(super) const FILE_MAX: u64 = 4 << 20;
 const MESSAGE_MAX: u64 = 4 * FILE_MAX;
 
-/// A request. The reply is a `Result<T, String>` with the `T` named here, or `()`.
+/// A request to the agent. The reply is a `Result<T, String>`, where `T` is `()` unless the variant
+/// names a type.
 #[derive(Serialize, Deserialize)]
 pub(super) enum AgentRequest {
-    /// `String`: as `uname -n`.
+    /// Returns the host name (`uname -n`) as a `String`.
     HostName,
-    /// `bool`: whether this is now the only agent that may change the machine.
+    /// Tries to take the exclusive lock for changing the machine. Returns a `bool`: whether this
+    /// agent now holds the lock.
     TryLock,
-    /// `Option<String>`: the JSON status of the daemon with this runtime directory.
+    /// Returns the JSON status of the daemon with this runtime directory, as `Option<String>`.
     Status(String),
-    /// `Option<FileContents>`
+    /// Reads a file. Returns `Option<FileContents>`.
     Read(String),
-    /// `Survey`, for this floating address.
+    /// Surveys the machine for this floating address. Returns `Survey`.
     Survey(String),
-    /// `ProbeOutcome`
+    /// Probes the links. Returns `ProbeOutcome`.
     Probe(BeaconPlan),
     /// `ConfigSummary`
     Summarise(ConfigDraft),
@@ -39,7 +41,7 @@ pub(super) enum AgentRequest {
     Run(Vec<String>, Vec<u8>, u32),
     Write(String, FileContents),
     InstallProgram,
-    /// Registers a command that undoes a change. A rollback goes from the newest to the oldest.
+    /// Registers a command that undoes a change. A rollback undoes the changes in reverse order.
     OnRollback(Vec<String>),
     Commit,
     Rollback,

@@ -30,7 +30,7 @@ const LOCK_SECONDS: u32 = 60;
 pub(crate) struct AgentSession {
     /// The host name, in lower case.
     pub(crate) name: String,
-    /// `None`: this machine.
+    /// The ssh destination, or `None` for the local machine.
     pub(crate) destination: Option<SshTarget>,
     /// Whether the program was installed before.
     pub(crate) installed: bool,
@@ -38,7 +38,8 @@ pub(crate) struct AgentSession {
     pub(crate) packaged: bool,
     pub(crate) runtime_dir: String,
     child: Child,
-    /// Shared with the keepalive thread. `None`: the connection is closed.
+    /// The agent's standard input, shared with the keepalive thread. `None` once the connection is
+    /// closed.
     input: Arc<Mutex<Option<ChildStdin>>>,
     output: ChildStdout,
     /// The timeout of the reply that is still to be read, in seconds.
@@ -123,19 +124,19 @@ impl AgentSession {
         self.reply()
     }
 
-    /// An error that names this machine.
+    /// Returns the error message `why`, prefixed with the machine's name.
     pub(crate) fn error(&self, why: &str) -> String {
         format!("{}: {}", self.name, why.trim_start_matches("latido: "))
     }
 
-    /// `None`: no daemon is running.
+    /// Returns the daemon's status, or `None` if no daemon is running.
     pub(crate) fn status(&self) -> Result<Option<Report>, String> {
         let line: Option<String> = self.call(&AgentRequest::Status(self.runtime_dir.clone()))?;
         let report = line.map(|line| serde_json::from_str(&line)).transpose();
         report.map_err(|error| self.error(&format!("invalid status: {error}")))
     }
 
-    /// The status of a daemon that must be running.
+    /// Returns the daemon's status, or an error if no daemon is running.
     pub(crate) fn report(&self) -> Result<Report, String> {
         self.status()?.ok_or_else(|| self.error(&localized(msg!(deploy_stopped))))
     }
@@ -190,7 +191,7 @@ impl AgentSession {
         self.send(&AgentRequest::Run(owned(command), Vec::new(), seconds))
     }
 
-    /// The output of the command that was started. An exit code other than 0 is an error.
+    /// Waits for the started command and returns its output. A non-zero exit code is an error.
     pub(crate) fn wait(&self) -> Result<String, String> {
         let RemoteOutput { success, text } = self.reply()?;
         if success { Ok(text) } else { Err(self.error(&text)) }
@@ -210,7 +211,7 @@ impl AgentSession {
         Ok(self.test(&["test", "-e", path])?.success)
     }
 
-    /// Runs a command that may fail.
+    /// Runs a command without treating a non-zero exit code as an error.
     pub(crate) fn test(&self, command: &[&str]) -> Result<RemoteOutput, String> {
         self.start(command, COMMAND_SECONDS)?;
         self.reply()

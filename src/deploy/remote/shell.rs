@@ -1,7 +1,7 @@
-//! The start of an agent: logs in, becomes root, and uploads the program if it is not installed.
+//! Agent start-up: logs in, becomes root, and uploads the program if it is not installed.
 //!
-//! All of it uses one ssh connection, so ssh asks for a password once. Every line that the shell
-//! evaluates is a constant of this file, apart from the program's size.
+//! All steps share one ssh connection, so ssh asks for a password only once. Every line that the
+//! shell evaluates is a constant in this file, apart from the program's size.
 use super::program_search::{BuildTarget, belongs_to, programs_in, targets_for};
 use super::{PROGRAM, SshTarget, THIS_PROGRAM, protocol};
 use crate::console::{console, localized, say, warn};
@@ -123,7 +123,8 @@ impl RemoteShell {
         for _ in 0..if installed { 3 } else { 0 } {
             let Some(password) = console().and_then(|it| it.password(&question)) else { break };
             let password = password.map_err(|error| localized(msg!(deploy_no_password, error)))?;
-            // The password is the next line of input. `printf` is built in: `ps` does not show it.
+            // The password is the next line of input. `printf` is a shell built-in, so the password
+            // does not appear in `ps`.
             let test = "IFS= read -r w; printf '%s\\n' \"$w\" | sudo -Skp '' sh -c : 2>&1";
             let (accepted, output) = self.run(&format!("{test}\n{password}"))?;
             if accepted {
@@ -210,7 +211,7 @@ impl RemoteShell {
         Ok(self.run("$p agent --protocol </dev/null 2>&1")?.1 == protocol::VERSION)
     }
 
-    /// Whether a command line succeeds, and its output.
+    /// Runs a command line. Returns whether it succeeded, and its output.
     fn run(&mut self, line: &str) -> Result<(bool, String), String> {
         self.send(format!("latido-run {line}\n").as_bytes())?;
         self.result()
@@ -220,7 +221,8 @@ impl RemoteShell {
         self.read_until("latido-done ").map(|(output, code)| (code == "0", output))
     }
 
-    /// The output before `mark`, and the rest of its line.
+    /// Reads up to the line that contains `mark`. Returns the output before `mark` and the rest of
+    /// that line.
     fn read_until(&mut self, mark: &str) -> Result<(String, String), String> {
         let (mut bytes, mut reader) = (Vec::new(), self.output.by_ref().take(OUTPUT_MAX));
         while reader.read_until(b'\n', &mut bytes).is_ok_and(|count| count > 0) {

@@ -6,10 +6,10 @@ use serde::{Deserialize, Serialize};
 use std::net::IpAddr;
 use std::path::Path;
 
-/// A machine's ports.
+/// A machine's network interfaces and serial ports.
 #[derive(Serialize, Deserialize)]
 pub(crate) struct Survey {
-    /// Wired interfaces come first.
+    /// The network interfaces, wired ones first.
     pub(crate) interfaces: Vec<NetworkPort>,
     /// The interface by which the floating address is routed.
     pub(crate) route: Option<String>,
@@ -25,12 +25,13 @@ pub(crate) struct Survey {
 #[derive(Serialize, Deserialize)]
 pub(crate) struct NetworkPort {
     pub(crate) name: String,
-    /// Its own address, of the floating address's family.
+    /// The interface's own address in the same address family as the floating address.
     pub(crate) address: Option<String>,
-    /// The prefix length, if the floating address is in its subnet.
+    /// The prefix length, if the floating address is in the interface's subnet.
     pub(crate) lan_prefix: Option<u8>,
     pub(crate) up: bool,
-    /// It is a wired card without a router, so it may be one end of a crossover cable.
+    /// Whether the interface is wired and has no router, so that it may be one end of a crossover
+    /// cable.
     pub(crate) spare: bool,
 }
 

@@ -12,12 +12,13 @@ pub(crate) const UNDO_SECONDS: u32 = 330;
 enum UndoStep {
     RemoveDirectory(PathBuf),
     RemoveFile(PathBuf),
-    /// Renames the backup, which also works on a full disk.
+    /// Restores a file by renaming its backup, which works even on a full disk.
     Restore(PathBuf),
     Run(Vec<String>),
 }
 
-/// The steps that undo all changes since the last commit. A file may be written once.
+/// The steps that undo all changes since the last commit. Each file may be written only once per
+/// transaction.
 #[derive(Default)]
 pub(crate) struct Transaction(Vec<UndoStep>);
 
@@ -26,7 +27,8 @@ fn backup_of(path: &Path) -> PathBuf {
 }
 
 impl Transaction {
-    /// Replaces a file atomically. It keeps its owner, and a symbolic link to it stays a link.
+    /// Replaces a file atomically, preserving its owner. If `path` is a symbolic link, its target
+    /// is replaced.
     pub(super) fn write(&mut self, path: &str, file: &FileContents) -> Result<(), String> {
         let real = fs::canonicalize(path).unwrap_or_else(|_| path.into());
         self.replace(&real, file).map_err(|error| format!("cannot write {path}: {error}"))

@@ -10,7 +10,8 @@ use latido_platform::netlink::NetlinkSocket;
 /// The current address conflicts.
 pub(super) fn known(nodes: &[NodeReport], snapshot: &Snapshot, facts: &Facts) -> Vec<RivalReport> {
     let heard = nodes.iter().all(|node| node.me || node.is_heard());
-    // A rival that may have been the other node counts only while that node is silent.
+    // If the conflicting host may be the peer, report the conflict only while no heartbeats arrive
+    // from the peer.
     let lasts = |rival: &Rival| rival.certain || !heard;
     let mut rivals = facts.references.rivals(snapshot.at);
     rivals.retain(lasts);

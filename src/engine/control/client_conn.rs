@@ -27,7 +27,7 @@ pub(super) struct ClientConn {
     pub(super) waiting: ClientWait,
     pub(super) active: Instant,
     pub(super) gone: bool,
-    /// The commands that it may send; `None`: all.
+    /// The commands that the client may send, or `None` if all are allowed.
     pub(super) may: Option<&'static [Order]>,
     /// For a client that follows events: the number of the last event sent, and when.
     pub(super) follows: Option<(u64, Instant)>,

@@ -1,4 +1,4 @@
-//! The latest reports of the companions, as the engine keeps them.
+//! The engine's store of the latest companion reports.
 use super::facts::Facts;
 use latido_api::companions::{SyncReport, UplinkState, UplinksReport};
 use latido_api::history::Journal;
@@ -47,7 +47,7 @@ impl std::fmt::Debug for OnRecord {
 }
 
 impl CompanionReports {
-    /// The watched services; `None` without a current report.
+    /// Returns the report on the watched services, or `None` if it is missing or has expired.
     pub fn watches(&self) -> Option<WatchesReport> {
         let table = self.lock();
         let fresh = table.watches.as_ref().filter(|(_, at)| at.elapsed() < HOLDS);
@@ -92,7 +92,7 @@ impl CompanionReports {
         self.lock().syncs.values_mut().for_each(|(report, ..)| report.peers.clear());
     }
 
-    /// The uplinks; `None` without a current report.
+    /// Returns the uplink report, or `None` if it is missing or has expired.
     pub fn uplinks(&self) -> Option<UplinksReport> {
         let table = self.lock();
         let fresh = table.uplinks.as_ref().filter(|(.., at)| at.elapsed() < HOLDS);
@@ -125,8 +125,8 @@ impl CompanionReports {
         syncs.any(|known| known == condition) || uplinks()
     }
 
-    /// Selects an uplink; `None`: the best one. The companion gets the selection in the reply to
-    /// its next report.
+    /// Selects an uplink, or the best one if `name` is `None`. The companion gets the selection in
+    /// the reply to its next report.
     pub(super) fn want_uplink(&self, name: Option<String>) {
         self.lock().wanted = name;
     }
@@ -189,7 +189,7 @@ pub(super) fn store_report(
             return ControlReply::no(why, "see `latido status`");
         }
     }
-    // For the companion `uplink`: the manually selected uplink.
+    // The reply passes the manually selected uplink to the `uplink` companion.
     ControlReply::done(wanted)
 }
 

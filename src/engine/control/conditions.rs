@@ -1,4 +1,4 @@
-//! The table of conditions and of maintenance, as the engine keeps it.
+//! The engine's table of conditions and its maintenance state.
 use latido_api::conditions::{ConditionReport, Quality};
 use latido_config::is_condition;
 use latido_core::time::{Duration, Instant};
@@ -23,7 +23,7 @@ struct ConditionEntry {
     since: u64,
     /// When it expires, unless it is reported again.
     until: Option<u64>,
-    /// What `why` was rendered from. It is missing in the file of an earlier release.
+    /// The message that `why` was rendered from. Missing in files written by earlier releases.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     message: Option<MessageSource>,
 }
@@ -47,7 +47,7 @@ struct ConditionTable {
     conditions: BTreeMap<String, ConditionEntry>,
     /// When maintenance ends, in µs since boot. `u64::MAX` if it has no time limit.
     maintained: Option<u64>,
-    /// The conditions that hold results of tracked checks, each with what is checked.
+    /// For each tracked check, the condition that holds its result and the subject of the check.
     #[serde(default)]
     tracked: Vec<(String, String)>,
     #[serde(skip)]
@@ -118,7 +118,8 @@ impl Conditions {
         }
     }
 
-    /// Sets the tracked checks. Discards the results of those that have changed, or `all` results.
+    /// Sets the tracked checks. Discards the results of checks that have changed, or every result
+    /// if `all` is set.
     pub(crate) fn track(&self, tracked: Vec<(String, String)>, all: bool) {
         let mut table = self.lock();
         for old in std::mem::replace(&mut table.tracked, tracked) {

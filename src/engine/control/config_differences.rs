@@ -21,7 +21,7 @@ pub struct OtherFiles(Arc<[Mutex<PeerText>; VOTERS_MAX]>);
 #[derive(Debug, Default)]
 struct PeerText {
     bytes: Vec<u8>,
-    /// Which units have been received.
+    /// For each chunk of `UNIT` bytes, whether it has been received.
     come: Vec<bool>,
 }
 
@@ -35,7 +35,8 @@ impl OtherFiles {
         }
     }
 
-    /// Stores a piece. Never blocks: a dropped piece is sent again.
+    /// Stores a piece of a node's configuration. Drops the piece rather than block, because the
+    /// peer will send it again.
     pub fn put(&self, node: NodeId, piece: Piece<'_>) {
         if let Some(Ok(mut text)) = self.0.get(node.index()).map(Mutex::try_lock) {
             text.put(piece);

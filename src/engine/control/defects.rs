@@ -6,7 +6,7 @@ use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 
-/// The lifetime of a brief defect, and limits for their number and length.
+/// The lifetime of a brief defect, followed by the maximum number and length of such defects.
 const BRIEF: Duration = Duration::from_secs(3);
 const BRIEF_MAX: usize = 16;
 const BRIEF_CHARACTERS: usize = 1000;
@@ -99,7 +99,7 @@ pub struct LinkProblem {
     pub why: String,
     /// The remedy.
     pub cure: String,
-    /// Both in one message.
+    /// The cause and the remedy in one message.
     pub message: Message,
 }
 

@@ -13,13 +13,13 @@ use latido_messages::msg;
 use latido_platform::clock;
 use latido_resource::{CheckAnswer, CheckStatus};
 
-/// The longest duration accepted in a request.
+/// The exclusive upper limit for a duration in a request, in milliseconds.
 const LONGEST: u64 = 366 * 86_400_000;
 
 /// A reply, and an optional order for all nodes.
 type DirectAnswer = Result<(ControlReply, Option<ClusterOrder>), ControlReply>;
 
-/// The answer, if it need not wait for the engine.
+/// Answers a request directly. Returns `None` if the request needs the engine.
 pub(super) fn answer(request: &ControlRequest, facts: &Facts) -> Option<DirectAnswer> {
     Some(match request.command {
         Order::Condition => condition(request, facts).map(|reply| (reply, None)),

@@ -1,4 +1,4 @@
-//! Reports of the origin of frames from another cluster that has our name and our key: a copied
+//! Reports on frames from another cluster with the same name and key, which indicate a copied
 //! configuration file.
 use super::Snapshot;
 use super::facts::Facts;
@@ -43,11 +43,12 @@ pub(super) fn is_copied(snapshot: &Snapshot, facts: &Facts) -> bool {
     lately(snapshot).is_some_and(|stranger| stranger.tag == ours)
 }
 
-/// A running node sends more often than this.
+/// A node counts as running for this long after a frame from it has arrived.
 const RUNS: Duration = Duration::from_millis(60_000);
 
-/// Why a missing node's frames are rejected although it is running. Applies if frames that are
-/// certainly or probably from it have arrived since its last valid heartbeat.
+/// Returns why the frames of a node that is running but appears missing are rejected. Considers
+/// only frames that are certainly or probably from that node and arrived after its last valid
+/// heartbeat.
 pub(super) fn refused(node: NodeId, snapshot: &Snapshot, facts: &Facts) -> Option<Mismatch> {
     let status = &snapshot.status;
     let there = |node: NodeId| {
@@ -85,12 +86,14 @@ fn lately(snapshot: &Snapshot) -> Option<Stranger> {
         .filter(|stranger| snapshot.at.since(stranger.at) < FOREIGN_CLUSTER_KEPT)
 }
 
-/// The latest sender. Written by the engine, read when a report is built.
+/// The origin of the latest frame from a duplicate cluster. Written by the engine, read when a
+/// report is built.
 #[derive(Clone, Debug, Default)]
 pub struct CopySender(Arc<Mutex<Option<Origin>>>);
 
 impl CopySender {
-    /// Records the origin of a frame. Never blocks: more frames will follow.
+    /// Records the origin of a frame. Skips the update rather than block, because more frames will
+    /// follow.
     pub fn note(&self, origin: Origin) {
         if let Ok(mut known) = self.0.try_lock() {
             *known = Some(origin);
@@ -127,7 +130,8 @@ mod tests {
         assert!(told.contains("most likely beta") && told.contains("alfa, beta"), "{told}");
         snapshot.status.nodes[1].state = NodeState::Alive;
         assert!(text(&snapshot).contains("another cluster on this network"));
-        // Same voters, different cluster name, after the last heartbeat: it is the node itself.
+        // A frame with the same voters but another cluster name, received after the last heartbeat,
+        // comes from the missing node itself.
         stranger.same_voters = true;
         stranger.at = Instant::from_micros(9_000_000);
         snapshot.at = Instant::from_micros(10_000_000);
@@ -137,7 +141,7 @@ mod tests {
         assert_eq!(refused(beta, &snapshot, &facts), Some(Mismatch::Cluster));
         snapshot.status.nodes[1].silence = Duration::from_millis(500);
         assert_eq!(refused(beta, &snapshot, &facts), None, "that was before it left");
-        // Its configuration has different node names.
+        // The peer's configuration has different node names.
         snapshot.status.nodes[1].silence = Duration::from_millis(5_000);
         snapshot.status.stranger = Some(Stranger { same_voters: false, ..stranger });
         assert_eq!(refused(beta, &snapshot, &facts), Some(Mismatch::Nodes));

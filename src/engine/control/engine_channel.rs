@@ -18,7 +18,7 @@ const QUEUE: usize = 32;
 /// Size of the snapshot queue.
 const SNAPSHOTS: usize = 3;
 
-/// The id of commands for whose reply nobody waits.
+/// The id for commands whose reply is not needed.
 pub(crate) const NOBODY: u32 = u32::MAX;
 
 /// A snapshot of the engine's state.

@@ -58,7 +58,7 @@ pub struct Facts {
     pub gate: GateFact,
     /// Why links could not be opened.
     pub troubles: LinkProblems,
-    /// This node.
+    /// This node's name.
     pub node: String,
     /// The devices that fence the other nodes.
     pub fences: devices::FenceStatus,
@@ -72,7 +72,7 @@ pub struct Facts {
     pub gaps: latido_node::link_stats::QualityReader,
     /// The diagnosed causes of peers becoming silent.
     pub inquests: reachability::Diagnoses,
-    /// The watchdog.
+    /// The status of the watchdog.
     pub watchdog: watchdog::WatchdogStatus,
     /// Why this machine is unhealthy.
     pub unfit: Unfit,

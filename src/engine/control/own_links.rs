@@ -45,7 +45,7 @@ impl LinkInterface {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct LinkCard {
     interface: String,
-    /// Peers send to the interface's own address: IPv4 (true) or IPv6.
+    /// Set if peers send to the interface's own address: `true` for IPv4, `false` for IPv6.
     address: Option<bool>,
     /// The cable connects two machines directly.
     direct: bool,

@@ -128,14 +128,14 @@ pub enum GateCoverage {
     Everywhere,
     /// All except these.
     Gaps(Vec<String>),
-    /// None, for this reason.
+    /// No interface is covered. Contains the reason.
     Missing(String),
 }
 
 /// The known state of a voter other than this node.
 #[derive(Clone, Debug)]
 pub struct VoterFacts {
-    /// Its name.
+    /// The voter's name.
     pub name: String,
     /// Whether it is a witness.
     pub witness: bool,
@@ -163,7 +163,7 @@ pub struct Doubts {
 /// The fence devices of a peer.
 #[derive(Clone, Debug)]
 pub struct Power {
-    /// The node.
+    /// The peer's name.
     pub node: String,
     /// The peer's fence devices, in the order in which they are tried.
     pub devices: Vec<DeviceState>,

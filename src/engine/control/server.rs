@@ -47,7 +47,8 @@ const HISTORY: usize = 64;
 
 /// The result of the first stage of a reload.
 pub enum Reloaded {
-    /// The new configuration is active, or nothing has changed: the current facts and the reply.
+    /// The new configuration is active, or nothing has changed. Contains the current facts and the
+    /// reply.
     Done(Box<Facts>, ControlReply),
     /// Resources must be stopped or started first, so the server calls this on a separate thread.
     /// The engine restarts afterwards if the reply requests it.
@@ -72,7 +73,7 @@ pub struct ServerHooks {
     pub uplink: Box<dyn FnMut() -> Result<UplinkSettings, ControlReply> + Send>,
     /// Collects the settings of the companion `monitor`.
     pub monitor: Box<dyn FnMut() -> Result<MonitorSettings, ControlReply> + Send>,
-    /// Saves the manually selected uplink; `None`: the best working one.
+    /// Saves the manually selected uplink. `None` selects the best working uplink.
     #[allow(clippy::type_complexity)]
     pub use_uplink: Box<dyn FnMut(Option<&str>) -> Result<(), ControlReply> + Send>,
 }
@@ -457,14 +458,14 @@ impl ServerLoop {
         }));
     }
 
-    /// Whether a following client has pending events and can receive them now.
+    /// Whether a client that follows events has events pending and can receive them now.
     fn is_behind(&self, client: &ClientConn) -> bool {
         let idle = client.waiting == ClientWait::Nothing && client.output.is_empty();
         let last = self.logger.journal().map_or(0, Journal::last);
         idle && client.follows.is_some_and(|(reports, _)| reports < last)
     }
 
-    /// Sends new events to a following client, or an empty list as a keep-alive.
+    /// Sends new events, or an empty list as a keep-alive, to a client that follows events.
     fn send_events(&mut self, index: usize, now: Instant) {
         let behind = self.is_behind(&self.clients[index]);
         let client = &mut self.clients[index];
@@ -479,7 +480,8 @@ impl ServerLoop {
         }
     }
 
-    /// Reads the configuration again; `None`: the answer comes later, from [`ServerLoop::changed`].
+    /// Reloads the configuration. Returns `None` if [`ServerLoop::changed`] will send the reply
+    /// later.
     fn reload(&mut self, sure: bool, mode: Option<&str>) -> Option<ControlReply> {
         if self.changing.is_some() {
             return Some(self.report_reload(ControlReply::no(

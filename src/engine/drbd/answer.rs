@@ -2,19 +2,20 @@
 use latido_core::outdating::{Answer, Request};
 use latido_resource::drbd::{self, DrbdPeer, DrbdResource};
 
-/// What is known besides DRBD's state.
+/// The facts, other than DRBD's state, that determine the answer to a request.
 #[derive(Clone, Copy, Debug, Default)]
 pub(super) struct OutdateContext {
     /// This node has also written data while disconnected.
     pub(super) ahead: bool,
-    /// DRBD is promoting the disk here, and waits for its handler: `drbdsetup outdate` would hang.
+    /// DRBD is promoting the local disk and waiting for its handler, so `drbdsetup outdate` would
+    /// hang.
     pub(super) promoting: bool,
     /// DRBD would have noticed by now if its connection were lost.
     pub(super) settled: bool,
 }
 
-/// The answer for a resource that is up; `None`: its disk is to be marked now. `peer`: DRBD's
-/// connection to the node that asks.
+/// Returns the answer for a resource that is up, or `None` if its disk must be marked as outdated
+/// now. `peer` is DRBD's connection to the requesting node.
 pub(super) fn decide(
     data: &DrbdResource,
     peer: Option<&DrbdPeer>,

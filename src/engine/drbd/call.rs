@@ -24,7 +24,7 @@ const IGNORED: Duration = Duration::from_secs(3);
 /// The voters get this long to agree before a call is refused.
 const VOTING: Duration = Duration::from_secs(1);
 
-/// The result of a call.
+/// The result of a `fence-peer` handler call.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct HandlerResult {
     pub(super) code: u8,
@@ -44,10 +44,10 @@ impl HandlerResult {
     }
 }
 
-/// A call that waits for its verdict.
+/// A `fence-peer` handler call that is waiting for its result.
 #[derive(Debug)]
 pub(super) struct HandlerCall {
-    /// The peer.
+    /// The peer's name.
     node: String,
     rule: Rule,
     end: Instant,

@@ -1,4 +1,5 @@
-//! The thread between DRBD's `fence-peer` handler, this node's disks and the core's requests.
+//! The thread that coordinates DRBD's `fence-peer` handler, this node's disks and the core's
+//! requests.
 //!
 //! It asks a peer to mark its data as outdated while the handler waits, and afterwards until DRBD
 //! reconnects. DRBD's metadata records that the peer is outdated, so the request resumes after a
@@ -30,10 +31,11 @@ use std::sync::Arc;
 use std::sync::mpsc::SyncSender;
 use std::time::{Duration, Instant};
 
-/// Polling intervals while a handler waits, and otherwise.
+/// Polling intervals: `SOON` while a handler is waiting, `LATER` otherwise.
 const SOON: Duration = Duration::from_millis(200);
 const LATER: Duration = Duration::from_secs(5);
-/// DRBD notices a lost connection within `ping-int` and `ping-timeout`: 10.5 s by default.
+/// The time allowed for DRBD to detect a lost connection. Detection takes up to `ping-int` plus
+/// `ping-timeout`, 10.5 s by default.
 const NOTICES: Duration = Duration::from_secs(30);
 
 /// One DRBD resource and one peer that may use it.
@@ -70,7 +72,7 @@ struct DrbdFencing {
 /// Starts the thread; `ready` is signalled once the core has the initial requests.
 ///
 /// # Errors
-/// The system refuses a thread, a descriptor or random numbers.
+/// Cannot start a thread, open a file descriptor or get random numbers.
 pub(super) fn start(
     (config, me): (&NodeConfig, usize),
     runtime: &Path,
@@ -154,7 +156,7 @@ fn hash(name: &str) -> NameHash {
     NameHash(name_hash(name))
 }
 
-/// Whether DRBD's name of a host means this node; either may have a domain.
+/// Whether the DRBD host name `host` refers to `node`. Either name may include a domain.
 fn is_named(host: &str, node: &str) -> bool {
     let short = |name: &str| name.split('.').next().unwrap_or_default().to_lowercase();
     let one_is_short = !host.contains('.') || !node.contains('.');
@@ -253,7 +255,8 @@ impl DrbdFencing {
         named.or(data.peers.first().filter(|_| data.peers.len() == 1).filter(nameless))
     }
 
-    /// The pair that a call is about, and its resource; or the verdict, if that is clear at once.
+    /// Returns the index of the pair that a handler call refers to, and the state of its resource.
+    /// Returns `Err` with the call's result if the call can be answered immediately.
     fn place(
         &self,
         conn: &HandlerConn,
@@ -284,7 +287,8 @@ impl DrbdFencing {
         )))
     }
 
-    /// Each call creates a new request, because an earlier answer may be stale.
+    /// Starts processing a handler call. Each call creates a new request, because an earlier answer
+    /// may be stale.
     fn begin(&mut self, index: usize, data: &DrbdResource, conn: HandlerConn) {
         let written = data.primary || self.pairs[index].request.is_some_and(|it| it.written);
         self.number = self.number.wrapping_add(1);
@@ -316,7 +320,7 @@ impl DrbdFencing {
         }
     }
 
-    /// Completes the calls of a pair that have a result.
+    /// Completes each of a pair's handler calls whose result is known.
     fn evaluate(
         &mut self,
         index: usize,
@@ -361,7 +365,8 @@ impl DrbdFencing {
         conn.answer(*code, &text);
     }
 
-    /// Carries out the request of a pair's node, unless that is done.
+    /// Carries out the peer's request to outdate the local disk, unless it already has a final
+    /// answer, and reports the answer.
     fn serve(
         &mut self,
         index: usize,
@@ -401,7 +406,8 @@ impl DrbdFencing {
         self.pairs[index].served = Some((request.number, since, answer));
     }
 
-    /// The answer for a resource that is up. Only DRBD's state afterwards confirms a mark.
+    /// Marks a resource that is up as outdated if necessary, and returns the answer. Success is
+    /// confirmed by reading DRBD's state again.
     fn mark(
         &self,
         index: usize,

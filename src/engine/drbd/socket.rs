@@ -24,7 +24,7 @@ const AT_ONCE: usize = 64;
 pub(super) struct HandlerSocket {
     path: PathBuf,
     listener: Option<UnixListener>,
-    /// It cannot be opened, and that was logged.
+    /// Opening the socket has failed, and the failure was logged.
     failed: bool,
 }
 

@@ -1,8 +1,8 @@
 //! The guard that kills services whose lease expires while the engine hangs, before another node
 //! starts them.
 //!
-//! A working engine stops or kills them in time. If it hangs, the otherwise idle supervisor still
-//! can. If both fail, the watchdog resets the machine.
+//! A working engine stops or kills the services in time. If the engine hangs, the otherwise idle
+//! supervisor kills them. If both fail, the watchdog resets the machine.
 use super::{Release, SupervisorHooks};
 use latido_api::Level;
 use latido_config::lease::Silencer;
@@ -16,7 +16,7 @@ use std::path::PathBuf;
 use std::process::{Child, Command, Stdio};
 use std::time::Duration;
 
-/// A new engine has recorded its services within this time.
+/// The time allowed for a new engine to record its services.
 const FIRST_CHECK_DELAY: Duration = Duration::from_secs(2);
 /// Polling interval without leases, which a reload may introduce.
 const NO_LEASE: Duration = Duration::from_secs(60);
@@ -175,7 +175,7 @@ mod tests {
         let mut guard = LeaseGuard::new(dir.clone());
         guard.begin();
         let now = clock::now().micros();
-        // No lease; an expired one, twice; one with a second left.
+        // The cases: no lease, an expired lease (twice), and a lease with one second left.
         for (until, longest) in [
             (0, lease - ahead),
             (now, lease - ahead),

@@ -47,7 +47,7 @@ pub const EXIT_BUSY: u8 = 75;
 /// incarnation is used up. This is not a failure.
 pub const EXIT_AGAIN: u8 = 76;
 
-/// A restart request sooner than this counts as an early crash.
+/// A restart request within this time of the engine's start counts as an early crash.
 const AGAIN_APART: Duration = Duration::from_secs(1);
 
 /// The environment variable that passes the supervisor's PID to the engine.
@@ -63,12 +63,12 @@ static FORWARDED: [i32; 4] =
 /// How the engine is started and restarted.
 #[derive(Clone, Debug)]
 pub struct SupervisorPlan {
-    /// The program.
+    /// The engine's executable.
     pub program: PathBuf,
-    /// Its arguments.
+    /// The engine's command-line arguments.
     pub args: Vec<OsString>,
-    /// Start it with the forwarded signals blocked, so that none is lost during start-up. It
-    /// unblocks them with [`Signals::install`].
+    /// Whether to start the engine with the forwarded signals blocked, so that none is lost during
+    /// start-up. The engine unblocks them with [`Signals::install`].
     pub hold_back: bool,
     /// The supervisor's exit code when a restart would not help ([`EXIT_CONFIG`]).
     pub refused: u8,
@@ -79,7 +79,7 @@ pub struct SupervisorPlan {
 /// The policy for restarting a crashed engine.
 #[derive(Clone, Copy, Debug)]
 pub struct RestartPolicy {
-    /// A shorter run counts as an early crash.
+    /// A crash within this time of the engine's start counts as an early crash.
     pub quick: Duration,
     /// The number of consecutive early crashes that still get an immediate restart.
     pub free: u32,
@@ -124,8 +124,8 @@ pub trait SupervisorHooks {
     }
 }
 
-/// For the engine: a descriptor that becomes readable when its supervisor exits. `None`: the engine
-/// was started manually, or the supervisor has already exited.
+/// Returns a descriptor that becomes readable when the calling engine's supervisor exits, or `None`
+/// if the engine was started manually or the supervisor has already exited.
 pub fn guardian() -> Option<OwnedFd> {
     rustix::process::pidfd_open(parent()?, PidfdFlags::empty()).ok()
 }
@@ -136,13 +136,13 @@ fn parent() -> Option<rustix::process::Pid> {
     (parent.as_raw_nonzero().get() as u32 == guardian_pid()?).then_some(parent)
 }
 
-/// For the engine: the supervisor's PID, if set.
+/// Returns the PID of the calling engine's supervisor, if it is set in the environment.
 pub fn guardian_pid() -> Option<u32> {
     std::env::var(ENV).ok()?.parse().ok()
 }
 
-/// For the engine: whether its supervisor is dead. When both are killed, the supervisor may start a
-/// new engine just before it dies.
+/// Whether the calling engine's supervisor is dead. When both processes are killed, the supervisor
+/// may start a new engine just before dying.
 pub fn is_gone() -> bool {
     guardian_pid().is_some() && parent().is_none()
 }
@@ -245,7 +245,7 @@ impl Supervisor<'_> {
             match child.try_wait() {
                 Ok(Some(status)) => return status,
                 Ok(None) => {}
-                // It was reaped elsewhere, so its exit code is unknown.
+                // The child was reaped elsewhere, so its exit code is unknown.
                 Err(_) => return ExitStatus::from_raw(libc::SIGKILL),
             }
             let left = next.map(|at| at.saturating_duration_since(Instant::now()));
@@ -309,7 +309,8 @@ impl Supervisor<'_> {
         let _ = poll(&mut fds, limit.as_ref());
     }
 
-    /// Handles the engine's exit; `Some`: the supervisor exits with this code.
+    /// Handles the engine's exit. Returns the supervisor's exit code, or `None` to restart the
+    /// engine.
     fn handle_exit(&mut self, status: ExitStatus, lived: Duration) -> Option<u8> {
         let is_intended = status.success() || status.code() == Some(EXIT_AGAIN.into());
         if self.goes_back(is_intended || lived >= self.plan.patience.quick, status) {
@@ -410,7 +411,7 @@ fn is_ready(fd: &OwnedFd) -> bool {
     poll(&mut fds, Some(&Timespec::default())).is_ok_and(|ready| ready > 0)
 }
 
-/// As PID 1 of a container, the supervisor must reap orphaned processes.
+/// Reaps orphaned processes if the supervisor is PID 1, as in a container.
 fn reap_orphans(engine: Pid) {
     if std::process::id() != 1 {
         return;

@@ -30,7 +30,7 @@ impl SupervisorHooks for Release {
 /// remains, the lease gate is removed too.
 ///
 /// # Errors
-/// The kernel refuses; the other addresses are still removed.
+/// The kernel fails to remove an address. The other addresses are still removed.
 pub fn release_noted(runtime_dir: &Path) -> Result<Vec<String>, String> {
     let mut noted = noted_addresses(runtime_dir);
     // Skip addresses of a running daemon with another runtime directory.
@@ -55,7 +55,7 @@ pub fn release_noted(runtime_dir: &Path) -> Result<Vec<String>, String> {
 /// Removes the addresses of all configured groups, and returns those that were assigned.
 ///
 /// # Errors
-/// The kernel refuses; the other addresses are still removed.
+/// The kernel fails to remove an address. The other addresses are still removed.
 #[deprecated(note = "use release_noted, which reads the engine's recorded addresses")]
 pub fn release_addresses(config: &NodeConfig) -> Result<Vec<String>, String> {
     remove(&addresses(config))

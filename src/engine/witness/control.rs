@@ -215,7 +215,8 @@ impl WitnessControl {
         Some(RefusedCluster { cluster: new.cluster.clone(), why })
     }
 
-    /// Returns the number of `clusters`, with their names if they are few.
+    /// Applies `change` to each of `clusters` in the event loop. Returns their count as text, with
+    /// their names if there are at most five.
     fn apply(
         &self,
         clusters: &[Arc<ServedCluster>],

@@ -20,7 +20,7 @@ use std::sync::Arc;
 
 /// Maximum number of frames read from one source before other sources and timers are handled.
 const FRAMES_PER_TURN: u32 = 64;
-/// Interval between turns of the overflow queues. This limits the CPU time that floods can use.
+/// Interval between reads of the overflow queues. This limits the CPU time that floods can use.
 const OVERFLOW: Duration = Duration::from_millis(10);
 /// Interval between checks of the links and floods, and between feeds of systemd's watchdog.
 const UPKEEP: Duration = Duration::from_millis(2_000);
@@ -29,7 +29,7 @@ const UPKEEP: Duration = Duration::from_millis(2_000);
 const BUSY_FRAMES: u32 = 400;
 const BUSY_PAUSE: std::time::Duration = std::time::Duration::from_micros(500);
 
-/// Tokens of descriptors in the epoll set; `network` has the others.
+/// Tokens of descriptors in the epoll set. The `network` module defines the remaining tokens.
 const OPENER: u64 = 100;
 const SIGNALS: u64 = 101;
 const TIMER: u64 = 102;

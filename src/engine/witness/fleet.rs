@@ -18,7 +18,7 @@ use std::sync::Arc;
 
 /// Maximum number of timers handled before frames are read again.
 const TIMERS_PER_TURN: usize = 64;
-/// Senders of unknown clusters that are remembered, and for how long.
+/// How many senders from unknown clusters are remembered, and for how long.
 const UNKNOWN_SENDERS_MAX: usize = 8;
 const UNKNOWN_SENDERS_KEPT: Duration = Duration::from_millis(30_000);
 
@@ -26,16 +26,16 @@ pub(super) struct Fleet {
     name: NameHash,
     /// The gate of this witness's seat; `None` if it needs no seat.
     gate: Option<SeatGate>,
-    /// Ordered by tag; tags may collide.
+    /// The sites, sorted by cluster tag. Several sites may have the same tag.
     sites: Vec<(u32, Box<Site>)>,
-    /// May contain entries that their site no longer needs.
+    /// The timer deadlines, each with its cluster tag. May contain stale entries.
     timers: BinaryHeap<Reverse<(Instant, u32)>>,
     unknown_senders: Vec<(FrameOrigin, Instant)>,
     log: WitnessLog,
 }
 
 impl Fleet {
-    /// A witness without clusters.
+    /// Creates a fleet with no clusters.
     pub(super) fn new(config: &WitnessConfig, logger: Logger, verbose: bool) -> Fleet {
         Fleet {
             name: NameHash(name_hash(&config.name)),
@@ -47,7 +47,7 @@ impl Fleet {
         }
     }
 
-    /// Adds a cluster, or changes the one of that name.
+    /// Adds a cluster, or updates the existing cluster with the same name.
     pub(super) fn put(&mut self, cluster: Arc<ServedCluster>) {
         let (tag, now) = (tag_of(&cluster.cluster), clock::now());
         match self.place_of(&cluster.cluster) {
@@ -59,7 +59,7 @@ impl Fleet {
         }
     }
 
-    /// As [`Site::needed_key`], for the cluster of that name.
+    /// Calls [`Site::needed_key`] for the cluster that has the same name as `new`.
     pub(super) fn needed_key(&self, new: &ServedCluster) -> Option<u8> {
         self.sites[self.place_of(&new.cluster)?].1.needed_key(new)
     }
@@ -104,7 +104,7 @@ impl Fleet {
         self.sites.iter_mut().map(|(_, site)| usize::from(site.is_reached(now, active_since))).sum()
     }
 
-    /// The number of clusters whose authentic frames arrive.
+    /// Returns the number of clusters from which an authentic frame has arrived recently.
     fn heard(&self) -> usize {
         let now = clock::now();
         self.sites.iter().filter(|(_, site)| site.is_heard(now)).count()
@@ -137,7 +137,8 @@ impl Fleet {
             self.note_unknown_sender(now, origin, network);
         }
         let opens = |place: &usize| places.len() > 1 && self.sites[*place].1.opens(&header, frame);
-        // If no key fits, any of the clusters with this tag may have the wrong one.
+        // If no key decrypts the frame, pass it to every cluster with this tag, because any of them
+        // may have a wrong key.
         let places = places.clone().find(opens).map_or(places.clone(), |place| place..place + 1);
         let mut worth = FrameWorth::Wasted;
         for place in places {
@@ -169,7 +170,7 @@ impl Fleet {
         Ok(())
     }
 
-    /// Lets a site work, then sets its timer.
+    /// Calls `work` on the site at index `place`, then schedules the site's timer.
     fn run(
         &mut self,
         place: usize,

@@ -1,6 +1,7 @@
 //! The detection of senders that flood a witness.
 //!
-//! They are throttled, not blocked: a source address can be forged, or shared by many sites.
+//! Such senders are throttled rather than blocked, because a source address can be forged or shared
+//! by many sites.
 use latido_core::time::{Duration, Instant};
 use latido_platform::connection_limit::network;
 use latido_platform::udp_server::{STEERED_MAX, SteeredSender};
@@ -13,14 +14,16 @@ const WASTED_MAX: u32 = 1_000;
 const REVIEW: Duration = Duration::from_millis(10_000);
 /// Maximum number of one host's ports that are throttled individually.
 const PORTS_MAX: usize = 4;
-/// Hosts share this many counters, so that forged addresses take no memory.
+/// The number of counters that all hosts share. It is fixed so that forged addresses cannot
+/// increase memory use.
 const COUNTERS: u16 = 1_024;
 
 /// Whether a received frame was useful.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum FrameWorth {
     Useful,
-    /// Of an unknown cluster, not authentic, or beyond its cluster's rate.
+    /// The frame belongs to an unknown cluster, is not authentic, or exceeds its cluster's rate
+    /// limit.
     Wasted,
 }
 
@@ -50,7 +53,7 @@ struct ThrottledSender {
 
 pub(super) struct Floods {
     hasher: RandomState,
-    /// Useful and wasted frames.
+    /// Pairs of counters for useful and wasted frames.
     counters: Vec<[PeriodCounter<1_000>; 2]>,
     throttled: Vec<ThrottledSender>,
 }

@@ -32,7 +32,7 @@ impl WitnessLog {
         self.logger.say(Level::Error, text);
     }
 
-    /// The level of an event; `None`: it is not logged.
+    /// Returns the log level of an event, or `None` if the event is not logged.
     pub(super) fn level_of(&mut self, now: Instant, event: WitnessEvent) -> Option<Level> {
         use WitnessEvent::*;
         let level = match event {
@@ -94,7 +94,7 @@ impl WitnessLog {
                 node(who)
             ),
             WitnessEvent::Lost(count) => format!("{count} events were lost: too many at once"),
-            // A site gets only frames with its tag.
+            // Cannot happen, because a site receives only frames with its own tag.
             WitnessEvent::UnknownCluster(_) => return,
         };
         self.logger.say(level, format!("cluster {}: {text}", site.name()));

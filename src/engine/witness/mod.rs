@@ -41,14 +41,14 @@ use std::sync::Arc;
 
 /// The lowest real-time priority, which is enough to preempt ordinary processes.
 const PRIORITY: u8 = 1;
-/// The stack of the other threads, in bytes.
+/// The stack size of the threads other than the event loop, in bytes.
 const STACK: usize = 512 << 10;
 
-/// A call of [`WitnessConfig::load`].
+/// A closure that calls [`WitnessConfig::load`].
 pub type WitnessLoader =
     Box<dyn Fn() -> (Result<WitnessConfig, String>, Vec<Diagnostic>) + Send + Sync>;
 
-/// Runs with a fixed configuration and without a control socket; otherwise as [`serve`].
+/// Like [`serve`], but with a fixed configuration and without a control socket.
 ///
 /// # Errors
 /// The witness cannot start.

@@ -79,7 +79,7 @@ impl WitnessNetwork {
         Ok(WitnessNetwork { ports, link_names, servers, floods, received: 0, sent: 0 })
     }
 
-    /// The length and the sender of the next frame.
+    /// Receives the next frame, and returns its length and sender.
     pub(super) fn receive(
         &mut self,
         source: FrameSource,
@@ -139,8 +139,8 @@ impl WitnessNetwork {
         }
     }
 
-    /// Ends throttling, and detects removed interfaces, whose sockets report no error until they
-    /// send.
+    /// Stops throttling senders whose floods have ended. Also detects removed interfaces, whose
+    /// sockets report no error until they send.
     pub(super) fn upkeep(&mut self, now: Instant) {
         if self.floods.review(now) {
             self.steer();

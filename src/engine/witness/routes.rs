@@ -13,9 +13,10 @@ const MISSED_MAX: u8 = 4;
 
 #[derive(Default)]
 pub(super) struct ReturnRoutes {
-    /// A node has used a `[[link]]`. Those cannot address one node, so all get every frame.
+    /// Whether a node has used a `[[link]]`. Links cannot address a single node, so all nodes then
+    /// receive every frame.
     shared: bool,
-    /// The node heard last is at the end.
+    /// The routes to the nodes, with the most recent sender last.
     nodes: Vec<NodeRoute>,
 }
 
@@ -29,7 +30,8 @@ struct NodeRoute {
 }
 
 impl ReturnRoutes {
-    /// Notes the sender of an authentic frame. A replay cannot displace the node's own address.
+    /// Records the sender of an authentic frame. A replayed frame cannot displace the node's real
+    /// address.
     pub(super) fn learn(&mut self, header: &Header, origin: &FrameOrigin) {
         let FrameOrigin::Server(server, path) = *origin else {
             self.shared = true;
@@ -57,14 +59,15 @@ impl ReturnRoutes {
         self.nodes.push(node);
     }
 
-    /// Counts a frame for `node`, and returns that count if no other node gets the frame.
+    /// Increments the count of frames sent to `node`. Returns the new count, unless other nodes
+    /// also receive the frame.
     pub(super) fn count(&mut self, node: Incarnation) -> Option<u16> {
         let node = self.nodes.iter_mut().find(|known| known.incarnation == node)?;
         node.sent = node.sent.wrapping_add(1);
         (!self.shared).then_some(node.sent)
     }
 
-    /// Sends a frame to `only`, or else to all nodes.
+    /// Sends a frame to the node `only`, or to all nodes if `only` is `None`.
     pub(super) fn send(
         &self,
         only: Option<Incarnation>,

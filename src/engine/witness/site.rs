@@ -23,14 +23,15 @@ const RATE_MAX: u32 = 1_000;
 const LINES_MAX: u32 = 30;
 /// Timers are set at most this far ahead, so that obsolete ones cannot accumulate.
 const HORIZON: Duration = Duration::from_millis(20_000);
-/// The core sees one link; [`ReturnRoutes`] chooses the real ones.
+/// The only link that the core knows about. [`ReturnRoutes`] chooses the actual network paths.
 const LINK: LinkId = LinkId::new(0).unwrap();
 
-/// What a site needs of the rest of the witness.
+/// The shared witness state that a site needs.
 pub(super) struct SiteContext<'a> {
     pub(super) now: Instant,
     pub(super) name: NameHash,
-    /// Since when the witness may answer; `None`: not at `now` (rule 18).
+    /// The time since which the witness may answer, or `None` if it may not answer at `now` (rule
+    /// 18).
     pub(super) active_since: Option<Instant>,
     pub(super) network: &'a mut WitnessNetwork,
     pub(super) log: &'a mut WitnessLog,
@@ -38,9 +39,9 @@ pub(super) struct SiteContext<'a> {
 
 pub(super) struct Site {
     cluster: Arc<ServedCluster>,
-    /// Votes given before then are unknown (rule 4).
+    /// Votes given before this time are unknown (rule 4).
     since: Instant,
-    /// Created at the first frame.
+    /// The voter, created when the first frame arrives.
     voter: Option<Witness<1>>,
     /// The predecessor's votes, until `voter` is created.
     inherited: Option<Box<HandedVotes>>,
@@ -49,7 +50,7 @@ pub(super) struct Site {
     routes: ReturnRoutes,
     history: SiteHistory,
     timer: Instant,
-    /// When its last useful frame arrived, whether or not the witness was active.
+    /// When the cluster's last useful frame arrived, whether or not the witness was active.
     pub(super) heard_at: Option<Instant>,
     frames: PeriodCounter<1_000>,
     lines: PeriodCounter<60_000>,
@@ -76,7 +77,8 @@ impl Site {
         &self.cluster.cluster
     }
 
-    /// Takes a new key file. The votes are kept if a key shows that the nodes are the same.
+    /// Applies a new key file. The votes are kept if the old and new files share a key, which shows
+    /// that the nodes are the same.
     pub(super) fn change(&mut self, cluster: Arc<ServedCluster>, now: Instant) {
         let same = self.cluster.shares_a_key(&cluster);
         self.cluster = cluster;
@@ -140,7 +142,8 @@ impl Site {
         }
         if self.voter.is_none() {
             let voter = Witness::new(context.name, &self.keys(), draw_incarnation()?, self.since);
-            // The configuration check has the same limits.
+            // This should not fail, because configuration validation enforces the same limits on
+            // keys.
             let voter = voter.map_err(|error| io::Error::other(format!("bad keys: {error:?}")))?;
             let up = WitnessInput::Link { link: LINK, up: true };
             let voter = self.voter.insert(voter);
@@ -246,7 +249,8 @@ impl Site {
         }
     }
 
-    /// A node's name in the key file, unless the nodes have another list of voters now.
+    /// Returns a node's name from the key file, or its number if the name is unknown or the nodes
+    /// now use a different voter list.
     pub(super) fn node_name(&self, node: NodeId) -> String {
         let name = self.node_names().get(node.index());
         name.cloned().unwrap_or_else(|| (node.index() + 1).to_string())
@@ -258,7 +262,7 @@ impl Site {
         if outdated { &[] } else { &labels.nodes }
     }
 
-    /// The digest of the list of voters that was heard last.
+    /// Returns the digest of the most recently received voter list.
     fn voters(&self) -> Option<u32> {
         Some(self.voter.as_ref()?.nodes().max_by_key(|node| node.heard_at)?.voters)
     }

@@ -14,10 +14,11 @@ use std::time::Duration;
 
 /// Longest request, in bytes. The etcd companion's may have the votes of all clusters.
 const REQUEST_MAX: u64 = 4 << 20;
-/// Commands are served one at a time, so none may stall for longer.
+/// The timeout for a client. Commands are served one at a time, so a stalled client delays all
+/// others.
 const TIMEOUT: Duration = Duration::from_secs(3);
 
-/// Starts the thread. Without its socket, the witness still votes.
+/// Starts the thread. The witness still votes if the socket is unavailable.
 pub(super) fn start(
     control: Arc<WitnessControl>,
     dir: Option<&Path>,
@@ -40,7 +41,7 @@ pub(super) fn start(
                 control.reload();
             }
             if let Some(Ok((client, _))) = listener.as_ref().map(UnixListener::accept) {
-                // The client reports a failure.
+                // Ignore errors, because the client reports them.
                 let _ = answer(&client, TIMEOUT, &mut |request| match request {
                     STATUS => Ok(serde_json::to_string(&control.status())?),
                     RELOAD => Ok(serde_json::to_string(&control.reload())?),

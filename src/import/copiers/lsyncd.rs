@@ -125,7 +125,8 @@ fn copied(call: &LuaCall, dropped: &mut Dropped) -> Option<CopiedDir> {
     Some(CopiedDir { path, exclude, bwlimit, host: host.map(str::to_owned), at: *at })
 }
 
-/// The directory that a `sync` copies to another machine; for `None`, the reason is reported.
+/// Returns the directory that a `sync` copies to another machine. If there is none, reports why and
+/// returns `None`.
 fn source(call: &LuaCall, mode: Option<&LuaField>, report: &mut Diagnostics) -> Option<PathBuf> {
     let at = call.at;
     match mode.map(|field| &field.value) {
@@ -161,7 +162,7 @@ fn source(call: &LuaCall, mode: Option<&LuaField>, report: &mut Diagnostics) -> 
     path
 }
 
-/// `rsync = { … }`: its keys are rsync's long options, with `_` for `-`.
+/// Reads `rsync = { … }`, whose keys are rsync's long options with `_` instead of `-`.
 fn rsync_table(options: &[LuaField], command: &mut RsyncCommand, dropped: &mut Dropped) {
     for one in options {
         let Some(key) = &one.key else {
@@ -185,7 +186,7 @@ fn rsync_table(options: &[LuaField], command: &mut RsyncCommand, dropped: &mut D
     }
 }
 
-/// A list of rsync's arguments.
+/// Reads a list of rsync arguments into `command`.
 fn arguments(list: &LuaField, command: &mut RsyncCommand, dropped: &mut Dropped) {
     let words = texts(list, list.key.as_deref().unwrap_or_default(), dropped.report);
     command.read(&words, false, list.at, dropped);

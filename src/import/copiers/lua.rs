@@ -8,7 +8,7 @@ const DEPTH: usize = 16;
 /// Maximum length of a list.
 const LIST_MAX: usize = 256;
 
-/// A value.
+/// A Lua value.
 #[derive(Clone, Debug, PartialEq)]
 pub(super) enum LuaValue {
     Text(String),
@@ -106,7 +106,8 @@ struct LuaParser<'a> {
     end: At,
 }
 
-/// Whether it holds only strings. Lists that include other lists by name could grow without bound.
+/// Whether `fields` is a list of at most `LIST_MAX` strings. Nested lists are rejected, because
+/// lists that include other lists by name could grow without bound.
 fn is_list(fields: &[LuaField]) -> bool {
     let is_text =
         |field: &LuaField| field.key.is_none() && matches!(field.value, LuaValue::Text(_));
@@ -309,7 +310,7 @@ fn tokens(text: &str, file: usize, report: &mut Diagnostics) -> Vec<(LuaToken, A
     tokens
 }
 
-/// A long string, `[[…]]` or `[==[…]==]`: its content and its total length.
+/// Parses a long string, `[[…]]` or `[==[…]==]`. Returns its content and its total length.
 fn long_text(text: &str) -> Option<(&str, usize)> {
     let rest = text.strip_prefix('[')?;
     let level = rest.len() - rest.trim_start_matches('=').len();
@@ -319,7 +320,8 @@ fn long_text(text: &str) -> Option<(&str, usize)> {
     Some((&inner[..length], (level + 2 + length + end.len()).min(text.len())))
 }
 
-/// A quoted string: its content, its length including quotes, and whether it is terminated.
+/// Parses a quoted string. Returns its content, its length including quotes, and whether it is
+/// terminated.
 fn quoted(text: &str, quote: char) -> (String, usize, bool) {
     let mut inner = String::new();
     let mut letters = text.char_indices().skip(1);

@@ -24,7 +24,7 @@ pub enum Copier {
 /// The result of a conversion.
 #[derive(Clone, Debug, Default)]
 pub struct Copied {
-    /// The tables, with no group set.
+    /// The `[[sync]]` tables, with no group set.
     pub syncs: Vec<FileSync>,
     /// Errors in the file, and differences in Latido's behaviour.
     pub diagnostics: Vec<Diagnostic>,
@@ -45,7 +45,7 @@ impl Copied {
 struct CopiedDir {
     path: PathBuf,
     exclude: Vec<String>,
-    /// In KiB per second.
+    /// The bandwidth limit, in KiB per second.
     bwlimit: Option<u32>,
     /// The destination host.
     host: Option<String>,
@@ -147,7 +147,8 @@ fn gather(sources: Vec<CopiedDir>, report: &mut Diagnostics) -> Vec<FileSync> {
     first.map(|first| FileSync { paths, exclude, bwlimit, ..first }).into_iter().collect()
 }
 
-/// The union of all exclude patterns. Warns about those that are new to a directory.
+/// Returns the union of all exclude patterns. Warns about each directory that gains patterns as a
+/// result.
 fn united_excludes(dirs: &[CopiedDir], report: &mut Diagnostics) -> Vec<String> {
     let mut all: Vec<String> = Vec::new();
     for pattern in dirs.iter().flat_map(|dir| &dir.exclude) {

@@ -65,7 +65,7 @@ pub(super) struct RsyncCommand {
     pub(super) places: Vec<String>,
     /// Exclude patterns.
     pub(super) exclude: Vec<String>,
-    /// In KiB per second.
+    /// The bandwidth limit, in KiB per second.
     pub(super) bwlimit: Option<u32>,
     pub(super) deletes: bool,
     /// Each file keeps its whole path below the target.
@@ -131,7 +131,7 @@ impl RsyncCommand {
             let rest = &letters[place + letter.len_utf8()..];
             let rest = Some(rest.strip_prefix('=').unwrap_or(rest)).filter(|it| !it.is_empty());
             let value = rest.or_else(|| words.next());
-            // scp counts in Kbit per second.
+            // scp's bandwidth limit is in Kbit per second.
             let bits = value.and_then(|it| it.parse::<u32>().ok()).filter(|_| is_scp);
             let kib = bits.map(|bits| bits.div_ceil(8).to_string());
             return self.take((name, kib.as_deref().or(value)), &shown, at, dropped);

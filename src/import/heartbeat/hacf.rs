@@ -328,7 +328,8 @@ fn facility(word: ConfigWord, report: &mut Diagnostics) -> Option<String> {
     None
 }
 
-/// The last valid line wins; invalid ones have been reported.
+/// Overwrites `slot` if `value` is `Some`, so that the last valid line wins. Invalid lines have
+/// already been reported.
 fn set<T>(slot: &mut Option<T>, value: Option<T>) {
     if value.is_some() {
         *slot = value;

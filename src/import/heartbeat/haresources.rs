@@ -86,7 +86,7 @@ fn is_address(word: &ConfigWord) -> bool {
 /// A logical line, with its continuations joined.
 struct ResourceLine {
     words: Vec<Located<String>>,
-    /// It starts with whitespace.
+    /// Whether the line starts with whitespace.
     indented: bool,
 }
 
@@ -263,7 +263,7 @@ fn read_resources(
             resources.extend(read(word, report));
             continue;
         };
-        // A mistake that still parses blocks only its own group.
+        // If the misspelt words still parse, block only this group instead of rejecting the file.
         let mut aside = Diagnostics::default();
         let literally: Vec<_> = taken.iter().filter_map(|word| read(word, &mut aside)).collect();
         let slashes = taken.iter().filter(|word| word.text == "/").count();
@@ -481,7 +481,8 @@ fn check_agent(
     }
     let kind = if has_args || agent.starts_with('/') { "script" } else { "service" };
     let message = format!("the {kind} `{agent}` is not on this machine");
-    // A word that cannot be a service stops the group; a real service may just be missing here.
+    // Block the group if the word cannot be a service name. A valid name may just not be installed
+    // on this node.
     if let Some(fix) = spelling::service(agent) {
         report.stops_group(at, message, fix);
         return Some(());

@@ -16,7 +16,8 @@ const SYNC: &str = "LVSSyncDaemonSwap";
 const OPT_IN: &str = "HA_LATIDO_LDIRECTORD";
 const UNUSABLE: &str = "ldirectord is not installed, and its configuration is missing or invalid";
 
-/// Replaces the scripts that are not installed, or all if the user has opted in.
+/// Replaces the load-balancing scripts with built-in resources if the scripts are not installed or
+/// the user has opted in.
 pub(super) fn replace(
     groups: &mut [RawGroup],
     dir: &Path,

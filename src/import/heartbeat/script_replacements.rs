@@ -25,7 +25,7 @@ const AGENTS: &str = "/usr/lib/ocf/resource.d/heartbeat";
 pub(super) struct Scripts {
     /// The directories to search for scripts, in order.
     pub(super) dirs: Vec<PathBuf>,
-    /// Always run a script if it exists.
+    /// Whether an installed script is always used instead of its replacement.
     pub(super) preferred: bool,
     agents: PathBuf,
 }

@@ -6,7 +6,7 @@ use std::net::Ipv4Addr;
 
 /// A resource that would not be parsed as intended.
 pub(super) struct Misspelt {
-    /// The number of words it spans.
+    /// The number of words that the resource spans.
     pub(super) words: usize,
     pub(super) message: String,
     pub(super) cure: String,
@@ -86,7 +86,8 @@ fn apart(word: &str) -> Option<String> {
     word.contains([',', ';']).then(|| words.join(" "))
 }
 
-/// For `10.0.0.1 24 eth0` or `10.0.0.1/24 eth0`: the word count and the corrected form.
+/// Detects an address split into words, such as `10.0.0.1 24 eth0` or `10.0.0.1/24 eth0`. Returns
+/// the word count and the corrected form.
 fn in_words(words: &[ConfigWord]) -> Option<(usize, String)> {
     let (address, rest) = words.split_first()?;
     let mut meant = address.text.to_owned();

@@ -11,8 +11,8 @@ const UPLINK_SCRIPTS: [&str; 4] = ["pingcheck", "checkoldping", "failcase", "bac
 /// The script that updates dynamic DNS.
 const NAMES: &str = "newdns";
 
-/// Warns about these scripts. `hosts` are the reference hosts, usually routers; `interface` faces
-/// the clients.
+/// Warns about home-made uplink scripts. `hosts` are the reference hosts, usually routers, and
+/// `interface` is the client-facing interface.
 pub(super) fn name(
     groups: &[RawGroup],
     hosts: &[Vec<Located<String>>],
@@ -54,7 +54,8 @@ fn script(resource: &RawResource) -> Option<&str> {
     }
 }
 
-/// One uplink per known router, plus one for an address outside all their networks.
+/// Returns one uplink table per known router, plus one for the group's address if it is in no
+/// router's network.
 fn uplink_tables(
     group: &RawGroup,
     hosts: &[Vec<Located<String>>],

@@ -126,7 +126,7 @@ pub(super) fn mail(hosts: &[KeepalivedHost]) -> String {
             for keyword in ["smtp_alert", "smtp_alert_vrrp", "smtp_alert_checker"] {
                 is_wanted |= block.switch(keyword) == Some(true);
             }
-            // Changes of real servers are mailed by default.
+            // By default, keepalived sends mail when a real server changes state.
             is_wanted |= block.is("virtual_server")
                 && block.switch("smtp_alert").is_none()
                 && globals.switch(["smtp_alert", "smtp_alert_checker"]).is_none();

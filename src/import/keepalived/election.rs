@@ -20,13 +20,13 @@ pub(super) struct ElectionOutcome {
 struct VrrpCandidate<'r, 'a> {
     instance: &'r VrrpInstance<'a>,
     weighted: Vec<&'r VrrpTracker<'a>>,
-    /// The effective priority for each set of failing trackers.
+    /// The effective priorities, indexed by the bit mask of failing weighted trackers.
     priorities: Vec<u32>,
-    /// The set of trackers that can change the owner.
+    /// The bit mask of the weighted trackers that can change the owner.
     movers: usize,
 }
 
-/// The priority of an instance while a set of its weighted trackers fails.
+/// Returns the priority of an instance while the weighted trackers in the bit mask `failing` fail.
 pub(super) fn priority(instance: &VrrpInstance, failing: usize) -> u32 {
     if instance.priority == ADDRESS_OWNER {
         return ADDRESS_OWNER;
@@ -41,7 +41,8 @@ impl VrrpCandidate<'_, '_> {
         self.instance.preempts && own > owner
     }
 
-    /// The set of its trackers whose result can decide between it and `other`.
+    /// Returns the bit mask of this candidate's trackers whose result can decide an election
+    /// against `other`.
     fn decisive_against(&self, other: &Self) -> usize {
         let mut found = 0;
         for &theirs in &other.priorities {
@@ -70,8 +71,8 @@ impl VrrpCandidate<'_, '_> {
     }
 }
 
-/// Maps the election of a virtual router, and appends its entries for `track`. If the peer's file
-/// is unknown, every weight is assumed to be large enough.
+/// Converts the election of a virtual router, and appends the resulting entries to `track`. If the
+/// peer's file is unknown, every weight is assumed to be large enough to move the group.
 pub(super) fn map<'a>(
     router: &[VrrpInstance<'a>],
     is_peer_unknown: bool,
@@ -116,7 +117,8 @@ fn pairs(count: usize) -> impl Iterator<Item = (usize, usize)> {
     (0..count * count).map(move |it| (it / count, it % count)).filter(|(a, b)| a != b)
 }
 
-/// Whether failures can ever move the group to a less preferred node. A tie does not.
+/// Whether failures can ever move the group to a less preferred node. Equal priorities do not move
+/// the group.
 fn can_be_overtaken(all: &[VrrpCandidate]) -> bool {
     pairs(all.len()).any(|(owner, standby)| {
         let worst = priority(all[owner].instance, usize::MAX);

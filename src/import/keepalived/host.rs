@@ -9,7 +9,7 @@ use std::path::Path;
 
 /// Maximum number of entries read from one directory.
 pub(super) const NAMES_MAX: usize = 4096;
-/// The most entries of one kind in a block.
+/// The maximum number of entries of one kind in a block.
 const ITEMS_MAX: usize = 256;
 
 /// Access to the files and users of a node, which may be another machine.
@@ -17,7 +17,7 @@ pub trait HostFiles {
     /// The content of a file.
     ///
     /// # Errors
-    /// Why it cannot be read, without the path.
+    /// The file cannot be read. The message gives the reason but not the path.
     fn read(&self, path: &Path) -> Result<Vec<u8>, String>;
     /// The names in a directory, in any order; empty if there is no such directory.
     fn list(&self, dir: &Path) -> Vec<String>;
@@ -31,7 +31,7 @@ pub trait HostFiles {
     fn has_user(&self, name: &str) -> bool;
 }
 
-/// The files of this machine. It reads only regular files of up to 128 KiB.
+/// Access to this machine's files. Reads only regular files of up to 128 KiB.
 pub struct LocalFiles;
 
 impl HostFiles for LocalFiles {

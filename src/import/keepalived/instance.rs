@@ -8,7 +8,7 @@ use super::virtual_mac::VmacInterface;
 use std::collections::BTreeSet;
 use std::net::IpAddr;
 
-/// The priority that weights do not change (RFC 5798, section 5.2.4).
+/// The priority of the address owner, which weights do not change (RFC 5798, section 5.2.4).
 pub(super) const ADDRESS_OWNER: u32 = 255;
 /// Maximum number of instances per node.
 const INSTANCES_MAX: usize = 128;
@@ -16,9 +16,9 @@ const INSTANCES_MAX: usize = 128;
 pub(super) struct VrrpInstance<'a> {
     pub(super) host: &'a KeepalivedHost<'a>,
     pub(super) block: &'a ConfStatement,
-    /// Its `vrrp_sync_group`.
+    /// The instance's `vrrp_sync_group`.
     pub(super) sync: Option<&'a ConfStatement>,
-    /// Its `virtual_router_id`.
+    /// The instance's `virtual_router_id`.
     pub(super) id: u8,
     pub(super) interface: &'a str,
     pub(super) vmac: Option<VmacInterface>,
@@ -29,7 +29,7 @@ pub(super) struct VrrpInstance<'a> {
     pub(super) advert_ms: u32,
     pub(super) peers: BTreeSet<String>,
     pub(super) addresses: Vec<IpAddr>,
-    /// One for each address.
+    /// One resource table for each address.
     pub(super) resources: Vec<NodeTable<'a>>,
     pub(super) routes: Vec<NodeTable<'a>>,
     pub(super) trackers: Vec<VrrpTracker<'a>>,
@@ -41,7 +41,7 @@ pub(super) type VirtualRouter<'a> = Vec<VrrpInstance<'a>>;
 impl<'a> VrrpInstance<'a> {
     fn read(host: &'a KeepalivedHost, block: &'a ConfStatement) -> Self {
         let priority = host.number(block, "priority", (1, ADDRESS_OWNER));
-        // An invalid value resets an earlier one.
+        // If the last `priority` is invalid, discard any earlier valid value too.
         let priority =
             priority.filter(|it| block.value("priority").map(str::parse) == Some(Ok(*it)));
         let mut starts_as_master = priority == Some(ADDRESS_OWNER) && !block.has("state");

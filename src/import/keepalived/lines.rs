@@ -39,7 +39,7 @@ fn limit(amount: usize, most: usize, what: &'static str) -> WithinLimits {
     if amount > most { Err(what) } else { Ok(()) }
 }
 
-/// A block with all statements of a node, not yet nested. Each brace is a statement.
+/// Reads all statements of a node into one flat block. Each brace is a separate statement.
 pub(super) fn read(node: &KeepalivedNode, notes: &ConversionNotes) -> ConfStatement {
     let id = node.id.as_deref().or(node.name.split('.').next()).unwrap_or_default();
     let mut reader = Preprocessor {
@@ -120,7 +120,7 @@ impl Preprocessor<'_> {
         line
     }
 
-    /// Records a `$NAME=value`; returns whether the line is one.
+    /// Records a `$NAME=value` definition. Returns whether the line is a definition.
     fn define(&mut self, line: &str) -> WithinLimits<bool> {
         let (name, rest) = identifier(line.strip_prefix('$').unwrap_or_default());
         let Some(value) = rest.trim_ascii().strip_prefix('=') else { return Ok(false) };
@@ -209,7 +209,8 @@ impl Preprocessor<'_> {
             if !quoted && matches!(byte, b'{' | b'}') {
                 self.push(&line[start.max(secret_end).min(place)..place])?;
                 self.push(&line[place..=place])?;
-                // The rest of a password with a brace must not be shown as an unknown keyword.
+                // If a password contains a brace, the text after the brace must not be shown as an
+                // unknown keyword.
                 if line[start..place].contains("auth_pass") && !line[..place].ends_with([' ', '\t'])
                 {
                     secret_end = place + first_word(&line[place..]).0.len();

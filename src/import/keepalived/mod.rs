@@ -36,9 +36,10 @@ pub use version::KeepalivedVersion;
 pub struct KeepalivedNode<'a> {
     /// The node's name in Latido.
     pub name: String,
-    /// keepalived's `--config-id`, for `@id` lines; `None`: the name up to its first dot.
+    /// keepalived's `--config-id`, for `@id` lines. Defaults to the node's name up to its first
+    /// dot.
     pub id: Option<String>,
-    /// Its `keepalived.conf`.
+    /// The path of the node's `keepalived.conf`.
     pub path: PathBuf,
     /// The version of its keepalived; `None`: unknown.
     pub version: Option<KeepalivedVersion>,

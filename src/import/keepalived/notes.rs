@@ -37,7 +37,7 @@ struct NoteTally {
     attempts: usize,
 }
 
-/// Appends `item` unless the list has it. For lists that are shown in the order of their input.
+/// Appends `item` unless `list` already contains it. Used for lists that are shown in input order.
 pub(super) fn add_once(list: &mut Vec<String>, item: &str) {
     if list.iter().all(|known| known != item) {
         list.push(item.to_owned());

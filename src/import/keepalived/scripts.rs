@@ -85,7 +85,8 @@ fn controls_keepalived(script: &str) -> bool {
     })
 }
 
-/// The user and group of a script: its `own`, or the default. The group may be empty.
+/// Returns the user and group of a script, taken from `own` if given, or else the default. The
+/// group may be empty.
 fn account<'a>(host: &'a KeepalivedHost, own: &'a [String]) -> (&'a str, &'a str) {
     match (own, host.globals.last("script_user")) {
         ([user, group @ ..], _) => (user, group.first().map_or("", String::as_str)),

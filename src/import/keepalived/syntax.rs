@@ -108,7 +108,7 @@ pub(super) struct ConfStatement {
     /// The significant bytes of an `auth_pass`, which are in neither `text` nor `words`.
     pub(super) password: Vec<u8>,
     pub(super) at: At,
-    /// Its position among all statements of the node.
+    /// The statement's position among all statements of the node.
     pub(super) position: usize,
     pub(super) body: Vec<ConfStatement>,
     pub(super) used: Cell<StatementUse>,
@@ -183,12 +183,13 @@ impl ConfStatement {
         self.last(keywords).is_some()
     }
 
-    /// The word after the last of these keywords.
+    /// Returns the first argument of the last statement that has one of the `keywords`.
     pub(super) fn value(&self, keywords: impl KeywordSet) -> Option<&str> {
         Some(self.last(keywords)?.word(1)).filter(|word| !word.is_empty())
     }
 
-    /// A keyword that may be followed by `on` or `off`.
+    /// Reads a boolean keyword, optionally followed by `on` or `off`. Returns `None` if the keyword
+    /// is absent.
     pub(super) fn switch(&self, keywords: impl KeywordSet) -> Option<bool> {
         Some(!matches!(self.last(keywords)?.word(1), "off" | "false" | "no"))
     }

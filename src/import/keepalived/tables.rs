@@ -38,7 +38,7 @@ impl<'a> NodeTable<'a> {
         self.set(key, RawToml(value.to_owned()));
     }
 
-    /// Sets a key to a string, unless that is empty.
+    /// Sets a key to a string, unless the string is empty.
     pub(super) fn text(&mut self, key: &'static str, value: &str) {
         if !value.is_empty() {
             self.set(key, value);
@@ -74,7 +74,7 @@ impl<'a> NodeTable<'a> {
         self.entries.toml()
     }
 
-    /// The only value, or else the inline table.
+    /// Returns the bare value if the table has a single entry, or else the inline table.
     pub(super) fn shortest(&self) -> String {
         if let [(_, value)] = self.entries.pairs() { value.clone() } else { self.inline() }
     }

@@ -17,7 +17,7 @@ enum TrackerKind {
 impl TrackerKind {
     const ALL: [Self; 4] = [Self::Script, Self::Process, Self::File, Self::Interface];
 
-    /// The keyword of the list.
+    /// Returns the keyword that lists trackers of this kind.
     fn list(self) -> &'static str {
         match self {
             Self::Script => "track_script",
@@ -44,16 +44,16 @@ const TRACKERS_MAX: usize = 32;
 const WEIGHTED_MAX: usize = 8;
 
 pub(super) struct VrrpTracker<'a> {
-    /// The name of its definition or interface.
+    /// The name of the tracker's definition or interface.
     pub(super) name: String,
-    /// Its entry in `track`.
+    /// The tracker's entry in `track`.
     pub(super) table: NodeTable<'a>,
     /// Added to the priority while the check passes (if positive) or fails (if negative). Zero
     /// means that the check is required.
     pub(super) weight: i32,
 }
 
-/// Everything that an instance tracks, also through its sync group.
+/// Reads all trackers of an instance, including those of its sync group.
 pub(super) fn read<'a>(instance: &VrrpInstance<'a>) -> Vec<VrrpTracker<'a>> {
     let (host, mut all) = (instance.host, Vec::<VrrpTracker>::new());
     let mut count = 0;
@@ -171,7 +171,7 @@ fn read_weight(
 ) {
     let most = match kind {
         TrackerKind::File | TrackerKind::Process => 254,
-        // In a `vrrp_script`, keepalived complains about a larger weight but uses it.
+        // In a `vrrp_script`, keepalived warns about a weight above 253 but still uses it.
         TrackerKind::Script if index == 1 => 1 << 20,
         TrackerKind::Script | TrackerKind::Interface => 253,
     };
@@ -188,7 +188,8 @@ fn read_weight(
     host.expect_end(line, index + 2);
 }
 
-/// The weight after keepalived's rules for sync groups and priority 255. `None`: not tracked.
+/// Returns the weight after applying keepalived's rules for sync groups and priority 255, or `None`
+/// if the tracker is ignored.
 fn effective_weight(
     instance: &VrrpInstance,
     block: &ConfStatement,

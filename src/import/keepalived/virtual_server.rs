@@ -70,7 +70,7 @@ fn socket(address: &str, port: &str) -> Option<SocketAddr> {
     Some(SocketAddr::new(address, if port.is_empty() { 0 } else { port.parse().ok()? }))
 }
 
-/// The services that a block stands for.
+/// Returns the keys of the services that a `virtual_server` block defines.
 fn service_keys(host: &KeepalivedHost, block: &ConfStatement) -> Vec<ServiceKey> {
     let mut keys = Vec::new();
     let complete = if block.word(1) == "group" {

@@ -44,14 +44,15 @@ impl CfChecks<'_> {
         self.section.text("service").or(names::service_of(self.key.port())).unwrap_or("none")
     }
 
-    /// The port to check; 0 for the server's own.
+    /// Returns the port to check, or 0 to use the real server's port.
     fn port(&self) -> u16 {
         let fixed = self.section.number("checkport").and_then(|port| port.try_into().ok());
         let port = fixed.or(self.server.port).or(names::port_of(self.service()));
         port.filter(|port| *port != self.server.rule.address.port()).unwrap_or(0)
     }
 
-    /// A check with ldirectord's times. Each of its two timeouts is the default for the other.
+    /// Creates a check with ldirectord's timing. If only one of `checktimeout` and
+    /// `negotiatetimeout` is set, it is used for both.
     fn timed(&self, question: Question, negotiates: bool) -> Check {
         let (own, other, default) = match negotiates {
             true => ("negotiatetimeout", "checktimeout", 30),

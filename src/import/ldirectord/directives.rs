@@ -80,7 +80,8 @@ pub(super) fn suggestion(name: &str) -> String {
 }
 
 impl DirectiveValue {
-    /// The value in its normal form; `None` if it is invalid or ignored, which is reported.
+    /// Returns the normalised value. If the value is invalid or ignored, reports that and returns
+    /// `None`.
     pub(super) fn read(
         self,
         name: &str,

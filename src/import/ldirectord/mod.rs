@@ -1,4 +1,5 @@
-//! The reader of `ldirectord.cf`, with the meaning of ldirectord 4.12 (docs/from-ldirectord.md).
+//! The reader of `ldirectord.cf`, following the semantics of ldirectord 4.12
+//! (docs/from-ldirectord.md).
 mod checks;
 mod directives;
 mod last_addresses;
@@ -16,7 +17,7 @@ use std::path::Path;
 pub use last_addresses::remember_host_names;
 pub use names::{HostLookup, system_lookup};
 
-/// Maximum number of files in one haresources.
+/// Maximum number of ldirectord files that one haresources may refer to.
 const FILES_MAX: usize = 64;
 
 /// Reads an `ldirectord.cf` by itself; `None` if it has errors. The services have no group.
@@ -71,7 +72,8 @@ pub(super) fn read(
     check_services(&raw.services, report);
     if report.errors() == errors {
         names.save();
-        // A daemon saves its configuration as latido.toml, whose rules therefore apply too.
+        // The daemon saves its configuration as latido.toml, so the services must also be valid in
+        // that format.
         for written in &raw.services {
             if let Err(why) = virtual_services_of(&written.service.table()) {
                 let fix = "correct its `request`, `receive` or `virtualhost`";

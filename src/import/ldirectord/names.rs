@@ -102,7 +102,7 @@ pub(super) fn split_port<'a>(
     port.map(|port| (host, Some(port)))
 }
 
-/// Resolves each name once, and all within [`LOOKUP_TIME`].
+/// A resolver that looks up each name only once, and spends at most [`LOOKUP_TIME`] in total.
 pub(super) struct HostNames {
     lookup: HostLookup,
     time_left: Duration,

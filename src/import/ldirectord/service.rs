@@ -18,11 +18,11 @@ const SERVER_SYNTAX: &str = "write `ADDRESS[->LAST][:PORT] gate|masq|ipip [WEIGH
 pub(super) struct ServerLine<'a> {
     /// The IPVS entry for the first address of the range.
     pub(super) rule: IpvsServer,
-    /// The number of addresses that follow in its range.
+    /// The number of addresses in the range after the first.
     more: u32,
     /// The port as written. Health checks use it even if IPVS cannot forward to it.
     pub(super) port: Option<u16>,
-    /// Its own `request` and `receive`.
+    /// The `request` and `receive` values given on this line.
     pub(super) exchange: Option<(&'a str, &'a str)>,
     pub(super) at: At,
 }
@@ -198,7 +198,8 @@ fn server_line<'a>(
     Some(ServerLine { rule, more, port, exchange, at })
 }
 
-/// The text before `"request", "receive"`, those two, and the text after them.
+/// Splits a line around `"request", "receive"`. Returns the preceding text, the two strings, and
+/// the remaining text.
 fn split_exchange(text: &str) -> Option<[&str; 4]> {
     let (before, rest) = text.split_once('"')?;
     let (request, rest) = rest.split_once('"')?;

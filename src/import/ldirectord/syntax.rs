@@ -5,10 +5,11 @@ use latido_config::diagnostic::{At, Diagnostics, Located};
 use latido_config::files;
 use std::path::Path;
 
-/// Longest value, in bytes. Each server may get a copy.
+/// Maximum length of a value, in bytes. Limited because a value may be copied for every server.
 const VALUE_MAX: usize = 2048;
 
-/// The valid global directives, or those of one virtual service, starting with `virtual`.
+/// The valid directives of the global section or of one virtual service. A service's first
+/// directive is `virtual`.
 #[derive(Default)]
 pub(super) struct CfSection(pub(super) Vec<(&'static str, Located<String>)>);
 
@@ -36,7 +37,7 @@ impl CfSection {
 struct CfParser {
     globals: CfSection,
     sections: Vec<CfSection>,
-    /// Indented lines belong to the last section.
+    /// Whether the last section is still open, so that indented lines belong to it.
     is_open: bool,
 }
 
@@ -145,7 +146,8 @@ impl CfParser {
     }
 }
 
-/// A value without its quotes. There are no escapes: the last quote ends it.
+/// Strips the quotes from a value. There are no escape sequences, and the value ends at the last
+/// quote.
 fn unquoted(text: &str, at: At, report: &mut Diagnostics) -> Option<String> {
     let is_other_quote = |c| c == '\'' || matches!(characters::odd(c), Some((_, Some('"' | '\''))));
     let (message, fix) = if text.len() > VALUE_MAX {

@@ -3,11 +3,11 @@
 /// Whether this machine's kernel supports the lease gate.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub enum Tried {
-    /// Not tested, for this reason; support is assumed.
+    /// Not tested, so support is assumed. Contains the reason.
     Not(&'static str),
     /// Supported.
     Works,
-    /// Unsupported, for this reason.
+    /// Unsupported. Contains the reason.
     Missing(String),
     /// Not tested, because the configuration may be for another machine.
     #[default]

@@ -1,6 +1,7 @@
 //! The comparison of the configured features with what systemd lets `latido.service` do.
 //!
-//! It uses the effective settings, so it also covers an older or modified hardening.conf.
+//! The comparison uses the effective settings, so it also covers an older or modified
+//! hardening.conf.
 use super::local_machine::{HostFinding, written};
 use latido_config::monitor::{AlertBy, MonitorBy};
 use latido_config::{DeviceKind, Medium, NodeConfig, NotifyMethod, Question, ResourceSpec};
@@ -166,7 +167,8 @@ fn features(config: &NodeConfig) -> Vec<(String, String, Vec<UnitNeed>)> {
         let name = device.display().to_string();
         add(&name, &format!("the device {name}"), vec![Device(device.clone())]);
     }
-    // Keys, passwords, certificates, programs: whatever file the configuration names.
+    // Check every file that the configuration names, such as keys, passwords, certificates and
+    // programs.
     let text = fs::read_to_string(config.source.path()).unwrap_or_default();
     let lines = text.lines().filter(|line| !line.trim_start().starts_with('#'));
     for name in lines.flat_map(|line| line.split(['"', '\''])).filter(|it| it.starts_with('/')) {
@@ -177,7 +179,8 @@ fn features(config: &NodeConfig) -> Vec<(String, String, Vec<UnitNeed>)> {
     all
 }
 
-/// Whether mail goes through `sendmail`; and the programs of checks, watches and notifications.
+/// Returns whether mail is sent through `sendmail`, and the programs that checks, watches and
+/// notifications run.
 fn programs(config: &NodeConfig) -> (bool, Vec<String>) {
     let (mut sends_mail, mut programs) = (false, Vec::new());
     for notify in &config.desk.notify {
@@ -262,7 +265,7 @@ impl UnitSettings {
         }
     }
 
-    /// Whether `ProtectSystem` makes this read-only.
+    /// Whether `ProtectSystem` makes `path` read-only.
     fn protects(&self, path: &Path) -> bool {
         let dirs: &[&str] = match self.values("ProtectSystem").next() {
             Some("strict") => &["/"],
@@ -270,7 +273,8 @@ impl UnitSettings {
             Some("yes") => &["/usr", "/boot"],
             _ => &[],
         };
-        // Paths with spaces are quoted, so they are the odd-numbered parts.
+        // Paths with spaces are quoted. After splitting at quotes, they have odd indices and must
+        // not be split further.
         let parts = self.values("ReadWritePaths").flat_map(|all| all.split('"').enumerate());
         let open = parts.flat_map(|(at, part)| part.split(move |c| c == ' ' && at % 2 == 0));
         let open = open.map(|dir| dir.trim_start_matches(['-', '+'])).filter(|dir| !dir.is_empty());

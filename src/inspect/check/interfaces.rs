@@ -138,7 +138,7 @@ fn named(config: &NodeConfig) -> Vec<&str> {
     names
 }
 
-/// All mismatches.
+/// Returns all mismatches between the configuration and this machine's network.
 pub(super) fn check(config: &NodeConfig, here: &LocalNetwork) -> Vec<HostFinding> {
     let mut found: Vec<HostFinding> =
         named(config).into_iter().filter_map(|name| interface(name, config, here)).collect();
@@ -221,7 +221,7 @@ fn own_peers(link: &latido_config::Link, here: &LocalNetwork) -> Option<HostFind
     })
 }
 
-/// Reference hosts that are this machine, and so always reachable.
+/// Reports reference hosts that refer to this machine and are therefore always reachable.
 fn own_references(config: &NodeConfig, here: &LocalNetwork) -> Vec<HostFinding> {
     // Addresses listed in a link are already reported, whichever node they belong to.
     let named = |host: &String| {
@@ -341,7 +341,7 @@ fn elsewhere(wanted: &AddressConfig, here: &LocalNetwork) -> Option<HostFinding>
     Some(HostFinding::warning(&address.to_string(), message, format!("did you mean {other}?")))
 }
 
-/// An address outside all local networks, on an interface that has other addresses.
+/// Reports an address that is outside all local networks, on an interface that has other addresses.
 fn outside(wanted: &AddressConfig, link: &Interface, here: &LocalNetwork) -> Option<HostFinding> {
     let address = wanted.address;
     let lasts = |own: &&netlink::IfAddress| {
@@ -363,7 +363,7 @@ fn outside(wanted: &AddressConfig, link: &Interface, here: &LocalNetwork) -> Opt
     Some(HostFinding::warning(&address.to_string(), message, fix))
 }
 
-/// An address outside all local networks, with no interface configured.
+/// Reports an address that is outside all local networks and has no interface configured.
 fn nowhere(address: IpAddr, here: &LocalNetwork) -> Option<HostFinding> {
     let known = here.addresses.iter().any(|own| own.address == address)
         || here.neighbour(address, None).is_some();

@@ -22,11 +22,12 @@ pub(super) struct HostFinding {
 /// The floating addresses to probe for duplicates. An address that a node owns is no conflict.
 #[derive(Clone, Copy)]
 pub enum DuplicateSearch<'a> {
-    /// All, unless a cluster is running here.
+    /// All addresses, unless a cluster is running on this machine.
     UnlessRunning,
-    /// All but these.
+    /// All addresses except the listed ones.
     Except(&'a [String]),
-    /// None: the daemon that is about to be replaced has them, perhaps on this machine.
+    /// No addresses, because the daemon that is about to be replaced holds them, possibly on this
+    /// machine.
     Adopting,
 }
 
@@ -36,7 +37,7 @@ impl HostFinding {
         HostFinding { severity: Severity::Warning, word: word.to_owned(), message, cure: fix }
     }
 
-    /// Converts it to a diagnostic with a file position.
+    /// Converts the finding to a diagnostic with a file position.
     pub(super) fn into_diagnostic(self, config: &NodeConfig) -> Diagnostic {
         about(&config.source, &self.word, self.severity, &self.message, &self.cure)
     }

@@ -37,7 +37,7 @@ use latido_import::load_as;
 pub struct CheckedConfigs {
     /// Each configuration and its diagnostics.
     pub checked: Vec<(ConfigSource, Loaded)>,
-    /// The differences between them.
+    /// The differences between the configurations.
     pub differences: Vec<String>,
     /// The fix for each difference.
     pub cures: Vec<String>,

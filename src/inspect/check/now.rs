@@ -63,7 +63,7 @@ pub fn ask_servers(service: &VirtualService, servers: &[RealServer]) -> Option<S
     Some(format!("{}: {}", check.question.text(), answer.as_ref().err()?.text()))
 }
 
-/// Returns the results in configuration order.
+/// Runs the checks in parallel, and returns the results in configuration order.
 fn ask_all(checks: Vec<(String, Check)>) -> Vec<TimedCheck> {
     // Run programs unprivileged by default, as the companion does.
     let is_root = rustix::process::geteuid().is_root();

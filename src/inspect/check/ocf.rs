@@ -1,5 +1,5 @@
-//! The metadata of this machine's OCF agents, compared with what the configuration gives them:
-//! unknown and missing parameters, and time limits that are too short.
+//! Checks of the configuration against the metadata of this machine's OCF agents: unknown and
+//! missing parameters, and timeouts that are too short.
 use super::local_machine::HostFinding;
 use latido_config::{NodeConfig, Ocf, Resource, ResourceSpec, format_duration, suggest};
 use std::time::Duration;
@@ -11,9 +11,9 @@ const COMMON: [&str; 4] = ["OCF_CHECK_LEVEL", "trace_ra", "trace_dir", "trace_fi
 /// An agent's metadata.
 #[derive(Debug, Default, PartialEq, Eq)]
 struct AgentMetadata {
-    /// Its parameters, and whether each is required.
+    /// The agent's parameters, and whether each is required.
     params: Vec<(String, bool)>,
-    /// Its actions and their recommended timeouts.
+    /// The agent's actions and their recommended timeouts.
     actions: Vec<(String, Option<Duration>)>,
 }
 
@@ -100,7 +100,8 @@ impl AgentMetadata {
                     let needed = value("required").is_some_and(|it| ["1", "true"].contains(&it));
                     all.params.push((title.to_owned(), needed));
                 }
-                // Deeper `monitor` levels take longer; the basic one comes first.
+                // Keep only an action's first entry. For `monitor` that is the basic level, and
+                // deeper levels take longer.
                 "action" if !all.actions.iter().any(|(known, _)| known == title) => {
                     all.actions.push((title.to_owned(), value("timeout").and_then(span)));
                 }
@@ -171,7 +172,7 @@ fn attributes(mut rest: &str) -> (Vec<(&str, &str)>, &str) {
             return (found, after);
         }
         let Some((name, after)) = rest.split_once('=') else { return (found, "") };
-        // An attribute without a value: the tag is irrelevant.
+        // Skip the rest of the tag, because no relevant tag has an attribute without a value.
         if let Some(end) = name.find('>') {
             return (found, &rest[end + 1..]);
         }
@@ -239,7 +240,7 @@ mod tests {
         for end in (0..TEXT.len()).filter(|end| TEXT.is_char_boundary(*end)) {
             let half = AgentMetadata::read(&TEXT[..end]);
             assert!(half.params.len() <= 2 && half.actions.len() <= 3, "{half:?}");
-            // Input without its beginning must not panic either.
+            // Input that is truncated at the start must not cause a panic either.
             AgentMetadata::read(&TEXT[end..]);
         }
     }

@@ -92,7 +92,8 @@ fn is_taken(address: SocketAddr) -> bool {
         for file in files.unwrap_or_else(|error| vec![Err(error)]) {
             match file {
                 Ok(file) => held.push(file),
-                // Reading these needs CAP_SYS_PTRACE; assume that the companion owns the port.
+                // Reading the companion's descriptors needs CAP_SYS_PTRACE. Without it, assume that
+                // the companion owns the port.
                 Err(error) if error.kind() == ErrorKind::PermissionDenied => return false,
                 Err(_) => {}
             }

@@ -24,7 +24,7 @@ use std::path::Path;
 pub enum FindingLevel {
     /// No problem.
     Good,
-    /// Worth knowing.
+    /// Informational.
     Note,
     /// Works, but puts availability at risk.
     Warning,
@@ -80,7 +80,7 @@ pub fn diagnose(
 ) -> Vec<Finding> {
     let mut diagnosis = Diagnosis { root, profile, config, adopting, found: Vec::new() };
     if diagnosis.names("proc").is_empty() && diagnosis.names("sys").is_empty() {
-        // A mounted card: only its files can be checked.
+        // On a mounted SD card, only the files can be checked.
         if diagnosis.profile.is_none() {
             let what = "cannot detect the board from a mounted card";
             diagnosis.report("board", FindingLevel::Note, what, "pass --board NAME");

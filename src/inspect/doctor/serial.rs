@@ -22,7 +22,7 @@ pub(super) fn check(diagnosis: &mut Diagnosis<'_>) {
     services(diagnosis, &devices);
 }
 
-/// The same checks for a mounted card.
+/// Checks the serial configuration on a mounted SD card.
 pub(super) fn card(diagnosis: &mut Diagnosis<'_>) {
     let devices = diagnosis.serial_devices();
     let taken = devices.iter().filter(|device| console(diagnosis, device)).count();
@@ -74,7 +74,7 @@ fn one(diagnosis: &mut Diagnosis<'_>, device: &str) {
     asleep(diagnosis, device);
 }
 
-/// Reports a console or a getty on the port.
+/// Reports a kernel console or a getty on the port. Returns whether one was found.
 fn console(diagnosis: &mut Diagnosis<'_>, device: &str) -> bool {
     let name = device.rsplit('/').next().unwrap_or(device).to_owned();
     let mut names = vec![name.clone()];

@@ -26,7 +26,7 @@ const STATUSES: [&str; 8] =
 /// The data lines, or an error message.
 pub(super) type MonReply = Result<String, String>;
 
-/// One client.
+/// The state of one client's session.
 pub(crate) struct MonSession {
     /// The client's address, or `None` for the local socket, on which all commands are allowed.
     from: Option<IpAddr>,
@@ -221,7 +221,7 @@ impl MonSession {
     }
 }
 
-/// The whole answer to a command: its data, and the status line.
+/// Formats the complete reply to a command: the data, then the status line.
 pub(crate) fn reply_text((command, rest): (&str, &str), reply: MonReply, node: &str) -> String {
     // Clients match these exact strings.
     match (reply, command) {

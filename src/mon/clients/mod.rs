@@ -23,7 +23,8 @@ const LINE_MAX: u64 = 64 << 10;
 const DEFAULT_TIMEOUT: u64 = 30;
 /// The requested receive buffer size for traps, in bytes.
 const TRAP_BUFFER_BYTES: usize = 4 << 20;
-/// The minimum interval between reporting refused traps and resolving the senders' names again.
+/// The minimum interval between log lines about refused traps, and between repeated lookups of the
+/// senders' names.
 const MINUTE: Duration = Duration::from_secs(60);
 
 fn settings(watcher: &Watcher) -> MonSettings {
@@ -60,7 +61,8 @@ pub(super) fn serve_network(watcher: &Arc<Watcher>) {
     });
 }
 
-/// `clientallow`: regular expressions that match whole addresses; dots are literal.
+/// Whether `from` matches `clientallow`, a list of regular expressions for whole addresses in which
+/// dots are literal.
 fn is_allowed(patterns: Option<&str>, from: IpAddr) -> bool {
     let fits = |pattern: &str| {
         let dots = pattern.replace("\\.", ".").replace('.', "\\.");

@@ -1,4 +1,4 @@
-//! Execution of external monitors and alerts by mon's contract: mon(8), "MONITOR PROGRAMS".
+//! Execution of external monitor and alert programs as specified in mon(8), "MONITOR PROGRAMS".
 use crate::alert::Alert;
 use crate::monitors;
 use crate::scheduler::RunResult;

@@ -1,4 +1,4 @@
-//! Monitors of this machine: the number of processes of a name, and free disk space.
+//! Monitors for the local machine: the number of processes with a given name, and free disk space.
 use super::bad;
 use latido_checks::{CheckError, CheckResult};
 use latido_messages::Message;

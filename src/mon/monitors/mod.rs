@@ -26,8 +26,8 @@ const STACK_BYTES: usize = 128 << 10;
 /// The remaining budget of extra threads, shared by all services.
 static SPARE_THREADS: AtomicUsize = AtomicUsize::new(512);
 
-/// What the checks of one service's hosts have measured: the slowest good answer, and the first
-/// certificate to expire.
+/// Measurements from the checks of one service's hosts: the longest successful response time and
+/// the earliest certificate expiry.
 #[derive(Default)]
 struct CheckMeasures {
     measured: Mutex<(Option<Duration>, Option<i64>)>,

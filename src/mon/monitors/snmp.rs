@@ -1,7 +1,7 @@
 //! mon's `process.monitor`, which queries the Net-SNMP agent for the results of the `proc` checks
 //! in `snmpd.conf`.
 //!
-//! That takes one kind of request of SNMP version 2c (RFC 3416), for one column of one table.
+//! The monitor needs only one kind of SNMPv2c request (RFC 3416), to read one column of one table.
 use super::bad;
 use crate::service_state::one_line;
 use latido_checks::{CheckLimit, CheckResult};

@@ -33,7 +33,7 @@ pub(crate) enum DisableTarget<'a> {
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
 pub(crate) struct ServiceAction {
-    /// `WATCH SERVICE`.
+    /// The service's name, as `WATCH SERVICE`.
     pub(crate) service: String,
     /// `test`, `clear`, `set` or `trap`.
     pub(crate) what: String,

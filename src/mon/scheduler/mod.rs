@@ -54,7 +54,7 @@ pub(super) struct Scheduler {
     reported: ((u64, u64), WatchesReport),
     /// The expiring certificates, cached together with `reported`.
     reported_certificates: Vec<(i64, String)>,
-    /// The services whose certificate is due, and has had no event yet.
+    /// The services with an expiring certificate for which no event has been recorded yet.
     certificates_to_note: BTreeSet<String>,
     /// The engine is ready, and the wait for the peers' state is over.
     ready: bool,
@@ -83,7 +83,7 @@ pub(super) struct Scheduler {
 /// A service and its timers on this node. Times are monotonic seconds.
 #[derive(Clone, Debug, Default)]
 pub(super) struct ServiceSlot {
-    /// `WATCH SERVICE`.
+    /// The service's name, as `WATCH SERVICE`.
     pub(super) name: String,
     /// The indices of the watch and the service in the plan.
     plan_index: (usize, usize),

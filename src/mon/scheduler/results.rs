@@ -25,13 +25,13 @@ pub(crate) struct RunResult {
     /// The translatable lines of `output`.
     #[serde(skip_serializing_if = "OutputMessages::is_empty")]
     pub(crate) messages: OutputMessages,
-    /// How long a monitor's answer took, in microseconds.
+    /// The response time, in microseconds.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) took_us: Option<u32>,
-    /// When the first certificate of its hosts expires, in seconds since 1970.
+    /// The earliest certificate expiry among the service's hosts, in seconds since 1970.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) certificate_expires: Option<i64>,
-    /// An `exec` check has passed with exit code 1.
+    /// Whether an `exec` check passed with a warning (exit code 1).
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub(crate) warns: bool,
 }
@@ -55,13 +55,13 @@ impl RunResult {
         RunResult { messages: OutputMessages::of(lines), ..self }
     }
 
-    /// Sets the response time, unless the monitor has measured a better one.
+    /// Sets the response time, unless the monitor has already measured it.
     pub(crate) fn or_took(self, took: Duration) -> RunResult {
         let took_us = u32::try_from(took.as_micros()).unwrap_or(u32::MAX);
         RunResult { took_us: self.took_us.or(Some(took_us)), ..self }
     }
 
-    /// Why it could not be run.
+    /// The reason why the program could not be run.
     pub(crate) fn why(&self) -> Message {
         self.messages.line(&self.output)
     }

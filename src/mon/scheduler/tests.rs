@@ -34,7 +34,7 @@ proptest! {
         cases: 64, failure_persistence: None, ..ProptestConfig::default()
     })]
 
-    /// One node is always alive and has had time to receive the others' state.
+    /// The faults always leave one node alive that has had time to receive the others' state.
     #[test]
     fn each_outage_has_one_alert_and_one_upalert_despite_node_faults(
         on in prop::sample::select(vec!["", "on = \"standby\"", "on = \"all\""]),
@@ -179,7 +179,8 @@ fn a_returning_nodes_old_failure_raises_no_alert() {
     site.kill(1);
     advance(&mut site, 30, false);
     for _ in 0..10 {
-        // Start at each second between two checks, and die before running one.
+        // Start the node at each one-second offset between two checks, and kill it before it runs a
+        // check.
         site.start(1);
         advance(&mut site, 2, false);
         site.kill(1);
@@ -236,7 +237,7 @@ fn each_node_knows_the_last_response_times() {
 #[test]
 fn a_certificate_that_expires_soon_is_a_problem_and_one_event() {
     let mut site = SimSite::new(&plan(""), 2, START);
-    // The events and the problems after half a minute.
+    // Run for 30 seconds, and return the event count and the reported problems.
     let observe = |site: &mut SimSite, days: i64| {
         site.certificate = Some(START.cast_signed() + days * 86_400);
         let (mut events, mut problems) = (0, Vec::new());

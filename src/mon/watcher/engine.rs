@@ -19,7 +19,7 @@ const IDLE_INTERVAL: u32 = 10;
 const POLLS_AFTER_EVENT: u32 = 3;
 /// How long a reported condition stays valid.
 const CONDITION_TTL_MS: u64 = 30_000;
-/// Longest reason of a failure in an event, in characters.
+/// Maximum length of the failure reason in an event, in characters.
 const REASON_MAX: usize = 500;
 
 /// Polls the engine until it exits, then ends this process.

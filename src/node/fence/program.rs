@@ -14,7 +14,7 @@ use std::time::{Duration, Instant};
 
 /// Directories that are searched besides `PATH`.
 const DIRS: &str = "/usr/local/sbin:/usr/sbin:/sbin:/usr/local/bin:/usr/bin:/bin";
-/// Where cluster-glue has the plug-ins of `stonith`.
+/// The directories in which cluster-glue installs the `stonith` plug-ins.
 const PLUGINS: [&str; 2] = ["/usr/lib/stonith/plugins", "/usr/lib64/stonith/plugins"];
 
 /// The device's program, if it uses one.
@@ -52,7 +52,8 @@ pub(super) fn rejection(words: &[String]) -> Option<Message> {
     Some(Message::join([name.into(), why], " "))
 }
 
-/// The same for a device: for its program, and for the plug-in that `stonith` loads or runs.
+/// Like [`rejection`], for a device. Checks its program and the plug-in that `stonith` loads or
+/// runs.
 pub(super) fn device_rejection(kind: &DeviceKind) -> Option<Message> {
     if let DeviceKind::Command(words) = kind {
         return rejection(words);

@@ -50,7 +50,7 @@ impl GpioRelay {
         let pin = str::parse::<Pin>;
         let describe = |error: std::io::Error| Message::from(&error);
         let coil = gpio::output(&pin(&self.settings.pin)?).map_err(describe)?;
-        // A broken wire proves nothing, so it must read as power on.
+        // A broken sense wire must read as power on, so that it cannot confirm a fence operation.
         let sense = self.settings.sense.as_deref();
         let sense = sense
             .map(|text| gpio::input(&pin(text)?, Rest::Active).map_err(describe))

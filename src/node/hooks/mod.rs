@@ -4,7 +4,7 @@
 //! order. It survives an engine restart or crash until all events are delivered. A program that
 //! hangs or fails delays only the events after it.
 //!
-//! The groups' notify programs have a runner of their own: `notify_programs.rs`.
+//! The groups' notify programs use a separate runner: see `notify_programs.rs`.
 mod notify_programs;
 
 pub use notify_programs::NotifyCall;
@@ -41,17 +41,18 @@ const KILLED: &str = "hooks: the runner process was killed; queued events are lo
 pub struct HookSettings {
     /// The hook program's path and arguments.
     pub program: Vec<String>,
-    /// It is killed after this time.
+    /// The time after which the program is killed.
     pub timeout: Duration,
     /// The events that trigger it; empty means all.
     pub events: Vec<String>,
     /// Environment variables in addition to the event's.
     pub environment: Vec<(String, String)>,
-    /// Locked by the active runner; the next runner waits, which keeps events in order.
+    /// The lock file that the active runner holds. The next runner waits for the lock, which keeps
+    /// events in order.
     pub lock: PathBuf,
     /// This node's name.
     pub node: String,
-    /// If there are any, the runner makes these calls instead of running `program`.
+    /// The notify calls, which the runner makes if `program` is empty.
     #[serde(default)]
     pub notify: Vec<NotifyCall>,
 }
@@ -163,15 +164,15 @@ pub(super) struct HookSender {
     caller: Option<HookProcess>,
     /// Consecutive events dropped because the pipe was full.
     lost: u32,
-    /// The last line about each group's role, which a new runner gets first.
+    /// The latest role event line of each group. These lines are sent to a new runner first.
     roles: [String; latido_core::limits::GROUPS_MAX],
 }
 
 /// The runner process.
 struct HookProcess {
-    /// `None` after the last event.
+    /// The pipe for sending events, or `None` after the last event.
     events: Option<OwnedFd>,
-    /// Its output; EOF means that it has exited.
+    /// The runner's output. EOF means that the runner has exited.
     words: Arc<OwnedFd>,
     process: Child,
 }
@@ -198,7 +199,7 @@ impl HookSender {
     /// Queues an event, if the configuration selects it.
     ///
     /// # Errors
-    /// What went wrong, for the log.
+    /// A description of the failure, for the log.
     pub(super) fn dispatch(
         &mut self,
         notice: Notice,
@@ -250,7 +251,7 @@ impl HookSender {
         }
     }
 
-    /// Readable when the runner has output.
+    /// A descriptor that becomes readable when the runner has output.
     pub(super) fn words(&self) -> Option<Arc<OwnedFd>> {
         self.caller.as_ref().map(|caller| caller.words.clone())
     }
@@ -326,7 +327,8 @@ pub fn call() {
     let mut lines = std::io::stdin().lock().lines().map_while(Result::ok);
     let calls = lines.next().and_then(|line| serde_json::from_str::<HookSettings>(&line).ok());
     let Some(calls) = calls else { return };
-    // Wait for the previous runner to exit. Without the lock file they run concurrently.
+    // Wait for the previous runner to exit. If the lock file cannot be created, both runners run
+    // concurrently.
     let lock = std::fs::File::create(&calls.lock);
     let _ = lock.as_ref().map(|file| flock(file, FlockOperation::LockExclusive));
     if calls.program.is_empty() {

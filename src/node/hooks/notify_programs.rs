@@ -34,7 +34,7 @@ pub struct NotifyCall {
 }
 
 impl NotifyCall {
-    /// All calls of node number `me`, in the order of the file.
+    /// All notify calls for the node with index `me`, in configuration order.
     pub fn all(config: &NodeConfig, me: usize) -> Vec<NotifyCall> {
         let mut calls = Vec::new();
         for group in &config.groups {
@@ -109,12 +109,12 @@ fn failure_file(runtime: &Path, group: &str) -> PathBuf {
     role_file(runtime, group).with_extension("failed")
 }
 
-/// The roles of a group that wait for their calls. `None` ends the queue.
+/// A queue of a group's role changes whose notify calls are pending. `None` marks the end.
 #[derive(Default)]
 struct RoleQueue(Mutex<Vec<Option<GroupRole>>>, Condvar);
 
 impl RoleQueue {
-    /// Returns whether the oldest role was dropped.
+    /// Queues a role. Returns whether the oldest role was dropped.
     fn push(&self, role: Option<GroupRole>) -> bool {
         let mut waiting = lock(&self.0);
         // Drop stale MASTER calls: they would promote a database or take an address while a peer is
@@ -180,7 +180,7 @@ fn follow(group: &str, queue: &RoleQueue, settings: &HookSettings) {
                 }
             }
         }
-        // Without the file, a reload repeats the calls.
+        // If this write fails, a reload repeats the calls.
         let _ = std::fs::write(&file, word);
         last = word.to_owned();
     }

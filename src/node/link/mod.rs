@@ -70,8 +70,8 @@ pub enum Received {
 pub enum Sent {
     /// The kernel has accepted the frame for at least one peer.
     Done,
-    /// Not sent. A serial line queues it until there is room or a newer frame replaces it; other
-    /// links drop it, because the next frame supersedes it.
+    /// The frame was not sent. A serial link queues it until there is room or a newer frame
+    /// replaces it. Other links drop it, because the next frame supersedes it.
     Busy,
     /// The link is lost: pass the port to [`Opener::reopen`].
     Lost(LossCause),
@@ -118,13 +118,13 @@ pub struct PortCounters {
 /// A user-facing explanation of why a link cannot be opened.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct OpenError {
-    /// Which link.
+    /// The link's name.
     pub link: String,
     /// The cause.
     pub why: String,
     /// The suggested fix.
     pub cure: String,
-    /// Both in one message.
+    /// The cause and the fix as one message.
     pub message: Message,
 }
 
@@ -216,8 +216,8 @@ impl Port {
         }
     }
 
-    /// Receives one frame, if available. Call until it returns something else, or as often as the
-    /// round allows. A serial line also flushes its queued frame here.
+    /// Receives one frame, if available. Call this until it returns no frame or the event loop's
+    /// limit per round is reached. On a serial link, this also flushes the queued frame.
     pub fn receive(&mut self, buffer: &mut [u8; FRAME_MAX]) -> Received {
         let received = match &mut self.kind {
             PortKind::Udp(udp) => udp.receive(buffer, &mut self.tally),
@@ -304,7 +304,7 @@ impl Port {
         }
     }
 
-    /// The counters since it was opened.
+    /// The counters since the port was opened.
     pub fn tally(&self) -> PortCounters {
         self.tally
     }

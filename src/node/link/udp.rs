@@ -79,7 +79,7 @@ impl Resolved {
 /// If a name has addresses of both families, IPv4 is used, as in Heartbeat. `interface` determines
 /// whether a loopback address counts as this machine's own.
 fn resolve(interface: &str, peers: &[String]) -> Resolved {
-    // If listing local addresses fails, none is skipped; frames to ourselves are harmless.
+    // If listing the local addresses fails, skip no peer: sending frames to ourselves is harmless.
     let own = local_addresses::addresses().unwrap_or_default();
     let mut resolved = Resolved::default();
     for peer in peers {

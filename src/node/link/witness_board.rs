@@ -27,7 +27,7 @@ impl BoardCable {
     /// Opens the device.
     ///
     /// # Errors
-    /// The cause and its fix.
+    /// A message with the cause and a suggested fix.
     pub fn open(device: &Path, baud: u32) -> Result<BoardCable, String> {
         check_device(device).map_err(|why| describe_failure(&why))?;
         let path = device.to_str().ok_or("the device's path is not UTF-8")?;
@@ -81,7 +81,7 @@ impl BoardCable {
     /// Sends a request once, and returns the reply if it arrives within `wait`.
     ///
     /// # Errors
-    /// The line is lost.
+    /// The serial connection is lost.
     pub fn ask(
         &mut self,
         request: &BoardRequest,

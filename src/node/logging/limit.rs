@@ -1,4 +1,4 @@
-//! Rate limiting of the log: token buckets for each source, and for everything.
+//! Rate limiting of the log, with per-source and global token buckets.
 use std::time::{Duration, Instant};
 
 /// Maximum number of tracked sources; the least recently used one is evicted.

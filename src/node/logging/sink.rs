@@ -76,8 +76,8 @@ impl LogFile {
         }
     }
 
-    /// Reopens the file if it was moved or removed, as by log rotation. Using a signal would also
-    /// reload a possibly half-edited configuration.
+    /// Reopens the file if it was moved or removed, for example by log rotation. This needs no
+    /// signal, which would also reload a possibly half-edited configuration.
     fn follow(&mut self) {
         if let (Some(file), Some(path)) = (&self.file, &self.path)
             && !is_at(file, path)
@@ -128,7 +128,7 @@ impl Sinks {
         self.debug_file.follow();
     }
 
-    /// Reopens everything. Returns problems other than file errors.
+    /// Reopens the log files and the syslog socket. Returns problems other than file errors.
     pub(super) fn reopen(&mut self) -> Vec<String> {
         let mut complaints = Vec::new();
         for journal in [&mut self.file, &mut self.debug_file] {
@@ -207,7 +207,7 @@ pub fn stderr(level: Level, text: &str) {
     let _ = error.lock().write_all(text.as_bytes());
 }
 
-/// Whether this open file is still the one at `path`. Assumes so if that cannot be determined.
+/// Whether `path` still refers to the open `file`. Returns true if this cannot be determined.
 fn is_at(file: &File, path: &Path) -> bool {
     let place = |known: Metadata| (known.dev(), known.ino());
     match (file.metadata(), std::fs::metadata(path)) {

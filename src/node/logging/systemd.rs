@@ -35,7 +35,7 @@ impl SdNotify {
         self.socket.is_some()
     }
 
-    /// How often [`SdNotify::watchdog`] must be called at least: half of systemd's time limit.
+    /// The maximum interval between calls to [`SdNotify::watchdog`]: half of systemd's time limit.
     pub fn watchdog_interval(&self) -> Option<Duration> {
         self.watchdog.map(|limit| limit / 2)
     }

@@ -1,4 +1,5 @@
-//! Events as messages: which node, link and group, why, and what to do about it.
+//! Conversion of events to log messages that name the node, link or group, the cause and the
+//! remedy.
 use super::{Notice, groups, keys, nodes};
 use latido_api::{Level, Names, span_message as span};
 use latido_core::io::Event;
@@ -14,7 +15,7 @@ pub struct LogMessage {
     pub level: Level,
     /// What happened, and what to do about it.
     pub text: String,
-    /// The id and the arguments of the text.
+    /// The message id and arguments from which `text` was rendered.
     pub message: Option<MessageSource>,
 }
 
@@ -76,7 +77,7 @@ fn describe(event: Event, names: &Names) -> (Level, Message) {
         Event::HungUp(id) => (Warning, msg!(event_link_hung_up, link = l(id))),
         Event::CarrierLost(id) => (Warning, msg!(event_link_no_carrier, link = l(id))),
         Event::OtherCluster(id, stranger) => (Error, keys::heard(l(id), stranger, names)),
-        // A group.
+        // Groups.
         Event::Claim(id, term, reason) => (Notice, groups::claimed(g(id), term, reason, names)),
         Event::ClaimWithdrawn(id) => (Notice, msg!(event_claim_withdrawn, group = g(id))),
         Event::Starting(id, _) => (Info, msg!(event_group_starting, group = g(id))),

@@ -29,7 +29,7 @@ const RECORDS: usize = 256;
 const KEPT: usize = 64;
 /// Interval between warnings about an unwritable log file.
 const WARNING_INTERVAL: std::time::Duration = std::time::Duration::from_secs(3600);
-/// Longest text of one record, in characters: a script may print anything.
+/// Maximum length of a record's text, in characters, because script output is unbounded.
 const TEXT_MAX: usize = 512;
 
 /// A past event, or a resource's last output.
@@ -45,7 +45,7 @@ pub struct PastEvent {
     pub text: String,
     /// For the diagnosis of a silent node: the cause in one word.
     pub cause: Option<&'static str>,
-    /// The id and the arguments of the text.
+    /// The message id and arguments from which `text` was rendered.
     pub message: Option<MessageSource>,
 }
 
@@ -102,7 +102,8 @@ impl NoticeSender {
     }
 }
 
-/// The handle for all other code: settings, shutdown, and the [`log`] facade's receiver.
+/// The logging handle for code outside the engine's loop. It controls settings and shutdown, and is
+/// the backend of the [`log`] facade.
 #[derive(Clone)]
 pub struct Logger {
     records: SyncSender<LogRecord>,
@@ -199,7 +200,8 @@ impl Logger {
         }
     }
 
-    /// Flushes the queues and stops the thread, waiting at most a second.
+    /// Flushes the queues and stops the thread, waiting at most a second each for the thread and
+    /// the journal. On a clean shutdown, also waits for the hooks.
     pub fn finish(&self) {
         self.finish_within(std::time::Duration::from_secs(1));
         if let Some(journal) = self.journal() {

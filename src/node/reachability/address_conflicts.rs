@@ -7,8 +7,9 @@ use std::sync::{Arc, Mutex, PoisonError};
 
 /// How long a claim is remembered. The announcement every minute provokes a new one.
 const RETENTION: Duration = Duration::from_millis(150_000);
-/// How long after a split brain the loser's claims are expected: its kernel answers for the address
-/// until the group's services have stopped, and a claim is noted up to ten seconds after it came.
+/// How long after a split brain the losing node may still claim an address. Its kernel answers for
+/// the address until the group's services have stopped, and a claim is recorded up to ten seconds
+/// after it arrives.
 const LETTING_GO: Duration = Duration::from_millis(150_000);
 /// Maximum number of rivals that are kept.
 const MOST: usize = 32;
@@ -34,7 +35,7 @@ pub struct Rival {
 #[derive(Clone, Debug, Default)]
 pub(super) struct Rivals {
     known: Arc<Mutex<Vec<Rival>>>,
-    /// Until when claims may be left over from a split brain, in microseconds.
+    /// The time until which claims may be left over from a split brain, in microseconds.
     letting_go: Arc<AtomicU64>,
 }
 

@@ -1,7 +1,7 @@
 //! Diagnosis, within a second, of why a dead peer is silent, so that the cause can be reported.
 //!
-//! It starts when the peer is declared dead, and neither affects nor delays any decision. A
-//! separate thread probes the peer (ICMP echo and ARP, at its frames' source addresses) and the
+//! A diagnosis starts when the peer is declared dead, and neither affects nor delays any decision.
+//! A separate thread probes the peer (ICMP echo and ARP, at its frames' source addresses) and the
 //! reference hosts, and combines the replies with the engine's link state.
 use super::peer_identity::PeerAddresses;
 use super::status::ReferenceStatus;
@@ -30,7 +30,7 @@ const REPLY_TIMEOUT: u64 = 600_000;
 const AGAIN: u64 = 150_000;
 /// A peer whose machine responds is probed again after this time.
 const LATER: Duration = Duration::from_secs(10);
-/// Queue capacity: more than there are peers.
+/// The queue capacity, which exceeds the number of peers.
 const CASES: usize = 2 * VOTERS_MAX;
 /// Maximum number of addresses probed by ARP.
 const RESOLVERS_MAX: usize = 16;
@@ -43,17 +43,17 @@ const FRAME_MAX: usize = 128;
 pub struct SilentPeer {
     /// The peer.
     pub node: NodeId,
-    /// The source address of its frames on each link.
+    /// The source address of the peer's frames on each link.
     pub sources: [Option<SocketAddr>; LINKS_MAX],
     /// Links whose interface has no carrier here.
     pub no_carrier: LinkSet,
     /// Serial links whose modem lines indicate that the other end is gone.
     pub lines_down: LinkSet,
-    /// A link on which frames in its name fail authentication.
+    /// A link on which frames that claim to be from the peer fail authentication.
     pub unsealed: Option<LinkId>,
     /// Serial links that receive bytes but no valid frames.
     pub noise: LinkSet,
-    /// A repeated diagnosis: report only a changed result.
+    /// Whether this is a repeated diagnosis, whose result is reported only if it has changed.
     pub again: bool,
 }
 
@@ -66,7 +66,7 @@ pub struct PeerDiagnosis {
     pub cause: SilenceCause,
     /// A readable description.
     pub text: String,
-    /// The same as a message.
+    /// The description as a translatable message.
     pub message: Message,
 }
 
@@ -151,7 +151,7 @@ struct DiagnosisWorker {
 
 impl DiagnosisWorker {
     fn run(self, notify: impl Fn(&PeerDiagnosis)) {
-        // Peers whose machines responded. They are probed again, because that can change.
+        // Peers whose machines responded. They are probed again, because they may stop responding.
         let mut hung: Vec<SilentPeer> = Vec::new();
         loop {
             let next = match hung.is_empty() {
@@ -261,7 +261,8 @@ impl DiagnosisWorker {
         let mut found: Vec<(SocketAddr, String)> = Vec::new();
         for (link, source) in self.links.iter().zip(case.sources) {
             let Some(interface) = link.medium.interface() else { continue };
-            // A peer that was never heard: the destinations of a unicast link that leads to it.
+            // If no frame has arrived from the peer, use the destinations of a unicast link that
+            // leads to it.
             let witness = self.witness_name(case.node);
             let is_only_peer = witness.is_some() || self.names.nodes.len() == 2;
             let named = match &link.medium {
@@ -337,7 +338,7 @@ struct PeerProbes<'a> {
 
 #[derive(Default)]
 struct ProbeReplies {
-    /// Indices into the peer's addresses.
+    /// The indices of the peer's addresses that answered an echo request.
     echoed: Vec<usize>,
     resolved: Vec<IpAddr>,
     reached: Vec<bool>,

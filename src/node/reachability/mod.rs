@@ -5,9 +5,9 @@
 //! first. If the reference hosts are also unreachable, this node has lost its own connection. If
 //! the owner's kernel still answers for the group's addresses, only the heartbeats are lost.
 //!
-//! Two threads do this, with sockets opened at startup. One pings the reference hosts continuously;
-//! the other probes a group's addresses when the core requests it. Results reach the engine through
-//! a mailbox.
+//! Two threads perform these checks, with sockets opened at startup. One pings the reference hosts
+//! continuously. The other probes a group's addresses when the core requests it. Results reach the
+//! engine through a mailbox.
 mod address_conflicts;
 mod diagnosis;
 mod lan_router;
@@ -86,7 +86,8 @@ pub struct Guards {
     dead: Option<u64>,
     /// When the peer was last heard, in microseconds.
     heard_at: u64,
-    /// Recorded sources of the peer's frames, and of other frames in its name.
+    /// The recorded sources of the peer's frames (index 0), and of invalid frames that claim to be
+    /// from the peer (index 1).
     origins: [[Origin; LINKS_MAX]; 2],
 }
 
@@ -213,8 +214,8 @@ impl Guards {
         Ok(())
     }
 
-    /// Starts or stops (`on`) probing these groups' addresses and the references, immediately and
-    /// then at the interval `every`. Never blocks or allocates.
+    /// Starts or stops probing the addresses of `groups` and the references, depending on `on`.
+    /// Probes are sent immediately and then at the interval `every`. Never blocks or allocates.
     pub fn ask(&mut self, on: bool, groups: GroupSet, every: Duration) {
         if on && !self.on {
             self.asking.0 = self.asking.0.wrapping_add(1);
@@ -228,8 +229,8 @@ impl Guards {
         self.shared.pinger.set();
     }
 
-    /// Records the source of a peer's frame, or (not `opened`) of an invalid frame in its name.
-    /// Never blocks or allocates.
+    /// Records the source of a frame from the peer. `opened` is false for an invalid frame that
+    /// claims to be from the peer. Never blocks or allocates.
     pub fn heard(&mut self, now: Instant, link: LinkId, origin: Origin, opened: bool) {
         let Some(dead) = self.dead else { return };
         let peer_addresses = &self.board.peer_addresses;
@@ -294,7 +295,7 @@ impl GuardsShared {
         ProbeRequest::of(self.asked.load(Ordering::Acquire))
     }
 
-    /// Probe interval, in microseconds: the core's value, or slightly longer.
+    /// The probe interval in microseconds: the core's value, but at least [`EVERY_MIN`].
     fn every(&self) -> u64 {
         self.every.load(Ordering::Relaxed).max(EVERY_MIN)
     }

@@ -58,7 +58,7 @@ struct KnownAddresses {
 /// The machines identified on one interface's Ethernet segment.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(super) struct Neighbourhood {
-    /// The interface.
+    /// The interface index.
     pub(super) index: u32,
     /// Ethernet addresses of the other node.
     pub(super) peer: Vec<MacBytes>,

@@ -67,8 +67,8 @@ struct Host {
     /// Its index in the resolver, if it is a host name.
     lookup: Option<usize>,
     address: Option<IpAddr>,
-    /// It is a node or a floating address, so it is no evidence of our connectivity when the peer
-    /// is silent.
+    /// Whether the host is a node or a floating address. Such a host is no evidence of our
+    /// connectivity when the peer is silent.
     node: bool,
     answered: Option<u64>,
     /// The send time of the latest answered request.

@@ -62,8 +62,8 @@ impl ProbeSocket {
         good
     }
 
-    /// Reads pending replies and returns those about groups. `own`: this machine's MAC addresses,
-    /// which identify replies from its own kernel.
+    /// Reads pending replies and returns those for probed addresses, each with its group, if any.
+    /// Ignores replies from `own`, this machine's MAC addresses.
     pub(super) fn hear(&mut self, own: &[MacBytes]) -> Vec<(AddressHolder, Option<GroupId>)> {
         let mut buffer = [0; FRAME_MAX];
         let mut heard = Vec::new();
@@ -123,7 +123,7 @@ pub(super) struct Planner {
     learns: bool,
     /// This machine's MAC addresses, which identify replies from its own kernel.
     pub(super) macs: Vec<MacBytes>,
-    /// The addresses that cannot be probed have been logged.
+    /// Whether the warning about addresses that cannot be probed has been logged.
     logged: bool,
 }
 
@@ -133,7 +133,7 @@ struct ProbedAddress {
     address: AddressConfig,
     /// The detected interface, if none is configured for the address.
     found: Option<u32>,
-    /// A socket probes it.
+    /// Whether a probe socket covers this address.
     placed: bool,
 }
 
@@ -162,7 +162,8 @@ impl Planner {
         })
     }
 
-    /// Whether an address had no interface at the last lookup; it may have one now.
+    /// Whether any address had no usable interface at the last lookup. An interface may have
+    /// appeared since.
     pub(super) fn lacks(&self) -> bool {
         self.addresses.iter().any(|wanted| !wanted.placed)
     }
@@ -210,7 +211,8 @@ impl Planner {
                 Err(error) => missing.push(format!("those on {} ({error})", plan.link.name)),
             }
         }
-        // A missing interface is reported elsewhere, and a new one needs no report.
+        // Warn only once: a missing interface is reported elsewhere, and a new interface needs no
+        // report.
         if !missing.is_empty() && !std::mem::replace(&mut self.logged, true) {
             let missing = missing.join(", ");
             warn!(
@@ -232,7 +234,8 @@ impl Planner {
                 Some(name) => links.iter().find(|link| link.name == *name),
                 None => {
                     match self.netlink.route_to(address, None) {
-                        // While we own it the route is local, so keep the earlier result.
+                        // The route is local while this node owns the address, so keep the earlier
+                        // result.
                         Ok(Some(route)) if route.local => ours = true,
                         Ok(route) => wanted.found = route.map(|route| route.index),
                         Err(_) => {}
@@ -286,7 +289,8 @@ impl Planner {
                 .for_each(|one| ask(AddressRole::Free, one));
             let theirs = peers.iter().filter(|one| !own.iter().any(|own| own.address == **one));
             theirs.for_each(|one| ask(AddressRole::Peer, *one));
-            // In this order, a proxy ARP host is detected before it answers for a group's address.
+            // Send these probes first, to detect a proxy ARP host before it answers for a group's
+            // address.
             first.append(&mut plan.questions);
             plan.questions = first;
         }
@@ -305,7 +309,7 @@ fn put(plans: &mut Vec<ProbePlan>, link: &Interface, question: AddressProbe) -> 
     true
 }
 
-/// Probably unused addresses in the interface's networks.
+/// Returns addresses in the interface's networks that are probably unused.
 fn free(
     own: &[&IfAddress],
     questions: &[AddressProbe],

@@ -6,7 +6,7 @@ use latido_config::{Durability, StateFile};
 use std::net::IpAddr;
 use std::path::PathBuf;
 
-/// The file and its contents.
+/// The state file and the addresses saved in it.
 #[derive(Clone, Debug, Default)]
 pub(super) struct ReferenceNotes {
     file: Option<StateFile<Vec<IpAddr>>>,

@@ -17,7 +17,7 @@ pub struct ReferenceStatus {
     pub(super) rivals: Rivals,
 }
 
-/// One reference.
+/// The state of one reference.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct ReferenceState {
     /// The reference's host or hosts.

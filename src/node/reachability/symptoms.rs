@@ -10,7 +10,7 @@ pub(super) struct Symptoms {
     pub(super) witness: bool,
     /// The peer's addresses that were probed.
     pub(super) asked: Vec<IpAddr>,
-    /// This node has no route to any of them.
+    /// This node has no route to any of the probed addresses.
     pub(super) no_route: bool,
     /// The peer's addresses that answered an echo request.
     pub(super) echoed: Vec<IpAddr>,
@@ -26,7 +26,7 @@ pub(super) struct Symptoms {
     pub(super) all_carriers: bool,
     /// Names of serial links whose modem lines dropped.
     pub(super) lines_down: Vec<String>,
-    /// The link on which frames in the peer's name fail authentication.
+    /// The link on which frames that claim to be from the peer fail authentication.
     pub(super) unsealed: Option<String>,
     /// Names of serial links that receive only noise.
     pub(super) noise: Vec<String>,
@@ -49,7 +49,7 @@ fn unheard(seen: &Symptoms) -> Message {
     }
 }
 
-/// `a, b`; `None` for an empty list.
+/// Joins the items with commas, or returns `None` if there are none.
 fn list<T: ToArgument>(all: &[T]) -> Option<Message> {
     (!all.is_empty()).then(|| Message::join(all, ", "))
 }

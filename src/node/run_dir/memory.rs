@@ -45,7 +45,7 @@ impl MemoryFile {
     /// Replaces the saved state. On an error, the previous state remains.
     ///
     /// # Errors
-    /// More than [`MEMORY_FILE_MAX`] bytes; those of `pwrite(2)`.
+    /// `content` is longer than [`MEMORY_FILE_MAX`] bytes, or `pwrite(2)` fails.
     pub fn write(&mut self, content: &[u8]) -> io::Result<()> {
         if content.len() > MEMORY_FILE_MAX {
             return Err(io::ErrorKind::FileTooLarge.into());

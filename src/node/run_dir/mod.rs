@@ -60,7 +60,7 @@ impl BootId {
     /// The id of the current boot.
     ///
     /// # Errors
-    /// `/proc` is not mounted, or holds something else.
+    /// `/proc` is not mounted, or the boot ID is malformed.
     pub fn current() -> Result<BootId, RunDirError> {
         let path = Path::new(clock::BOOT_ID);
         let text = clock::boot().map_err(|error| RunDirError::new(path, error, "mount /proc"))?;
@@ -158,7 +158,8 @@ impl RuntimeDir {
         Ok(RuntimeDir { path: self.path.clone(), boot: self.boot, _lock: lock })
     }
 
-    /// Recreates the directory and lock if they were removed. Returns whether it did.
+    /// Recreates the directory and the lock file if they were removed. Returns whether they were
+    /// recreated.
     ///
     /// # Errors
     /// Those of [`RuntimeDir::open`]; [`RunDirError::busy`]: another daemon has the lock.
@@ -174,7 +175,7 @@ impl RuntimeDir {
         Ok(true)
     }
 
-    /// Its path.
+    /// The directory's path.
     pub fn path(&self) -> &Path {
         &self.path
     }
@@ -196,7 +197,7 @@ impl RuntimeDir {
             .map_err(|error| RunDirError::new(&path, error, "make the runtime directory writable"))
     }
 
-    /// Opens the shared deadlines; those of another boot are cleared.
+    /// Opens the shared deadlines, and clears them if they are from another boot.
     ///
     /// # Errors
     /// The file cannot be created or mapped.
@@ -259,7 +260,7 @@ pub fn is_locked(dir: &Path) -> bool {
 /// Generates a random incarnation; never 0, which means "none".
 ///
 /// # Errors
-/// Those of `getrandom(2)`.
+/// `getrandom(2)` fails.
 pub fn draw_incarnation() -> io::Result<Incarnation> {
     loop {
         let mut bytes = [0u8; 8];
@@ -309,7 +310,7 @@ impl SharedDeadlines {
         same.then_some(SharedDeadlines { words })
     }
 
-    /// The word at `index` (below [`SharedDeadlines::WORDS`]; else 0).
+    /// Returns the word at `index`, or 0 if `index` is [`SharedDeadlines::WORDS`] or more.
     pub fn get(&self, index: usize) -> u64 {
         if index < Self::WORDS { self.words.get(Self::HEADER + index) } else { 0 }
     }

@@ -147,7 +147,7 @@ impl Root {
     }
 }
 
-/// The directories and mounts that a watcher knew at one moment.
+/// A snapshot of a watcher's directories and mounts.
 #[derive(Clone, Default)]
 pub struct WatchedDirs {
     roots: Vec<Root>,
@@ -155,7 +155,7 @@ pub struct WatchedDirs {
 }
 
 impl WatchedDirs {
-    /// Whether nothing has been replaced, mounted or unmounted since.
+    /// Whether nothing has been replaced, mounted or unmounted since the snapshot was taken.
     pub fn is_current(&self) -> bool {
         !self.roots.iter().any(Root::is_replaced) && mounts_below(&self.roots) == self.mounted
     }

@@ -1,4 +1,4 @@
-//! The file systems that are mounted below some directories: proc_pid_mountinfo(5).
+//! The file systems mounted below given directories, from proc_pid_mountinfo(5).
 use super::has;
 use crate::mount_table::{MountTable, OWN_TABLE, unescape};
 use rustix::event::PollFlags;

@@ -15,7 +15,7 @@ fn watching(means: Means, test: impl Fn(&TempDir, &dyn Fn() -> FsWatcher) + Sync
     if means == Means::Fanotify { on_own_disk(run) } else { run() }
 }
 
-/// Makes two tests of each function: one with inotify, and one with fanotify.
+/// Generates two tests from each function: one with inotify and one with fanotify.
 macro_rules! with_both_means {
     ($($test:ident),+ $(,)?) => {
         mod inotify {

@@ -218,13 +218,13 @@ impl Assembler {
         self.emit(JUMP_32 | how as u8, left, 0, 0, right);
     }
 
-    /// `return number`.
+    /// Emits `return number`.
     pub(super) fn exit_with(&mut self, number: i32) {
         self.set(Reg::R0, number);
         self.exit();
     }
 
-    /// `return R0`.
+    /// Emits `return R0`.
     pub(super) fn exit(&mut self) {
         self.emit(EXIT, Reg::R0, 0, 0, 0);
     }

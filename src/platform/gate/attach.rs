@@ -27,7 +27,7 @@ const PRIORITIES: std::ops::RangeInclusive<u16> = 1..=1000;
 pub(super) enum AttachMethod {
     /// Linux 6.6 and newer.
     Tcx,
-    /// Older kernels.
+    /// Kernels before Linux 6.6.
     Clsact,
 }
 

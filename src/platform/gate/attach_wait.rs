@@ -1,4 +1,4 @@
-//! The wait until the gate is attached to new interfaces.
+//! Synchronisation for threads that wait until the gate is attached to new interfaces.
 use super::Quit;
 use std::fmt;
 use std::sync::{Arc, Condvar, Mutex, MutexGuard, PoisonError};

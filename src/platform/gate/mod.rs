@@ -261,13 +261,15 @@ impl Gate {
         self.quit.wake.set();
     }
 
-    /// Lets threads that add addresses wait until the gate is attached to a new interface.
+    /// Returns a handle with which threads that add addresses can wait until the gate is attached
+    /// to a new interface.
     pub fn cover(&self) -> Cover {
         self.cover.clone()
     }
 
-    /// Allows a group's traffic `until` then (at most 4.6 minutes from now; renew it). A few
-    /// instructions and no system call; may be called from any thread.
+    /// Allows a group's traffic up to the deadline `until`. The deadline is at most 4.6 minutes
+    /// from now and must be renewed. This takes a few instructions and no system call, and may be
+    /// called from any thread.
     pub fn vouch(&self, group: usize, until: Instant) {
         self.store(group, deadline::words(until, clock::now(), self.clock_ahead));
     }
@@ -357,8 +359,8 @@ fn sweep_with_ids(tag: Tag, id_file: &ProgramIdFile) -> io::Result<()> {
     id_file.write(&[])
 }
 
-/// Lists the gates of other runtime directories. Without their daemons, they silence addresses
-/// permanently.
+/// Lists the gates of other runtime directories. A gate whose daemon has exited blocks its
+/// addresses permanently.
 ///
 /// # Errors
 /// A netlink or bpf(2) call fails.
@@ -372,7 +374,7 @@ pub fn strangers(tag: Tag) -> io::Result<Vec<String>> {
 /// # Errors
 /// A netlink or bpf(2) call fails.
 pub fn places(tag: Tag) -> io::Result<Vec<String>> {
-    // No gate has an empty name, so this lists all of them.
+    // Exclude only the empty name, which no gate has, to list all gates.
     let all = attach::strangers(&mut NetlinkSocket::open()?, Tag::of(b""))?;
     Ok(all.into_iter().filter(|it| it.tag == tag).map(|it| it.interface).collect())
 }
@@ -501,8 +503,8 @@ fn load(
         .map_err(|refused| Unavailable::new(msg!(gate_cannot_load), &refused.error, &refused.log))
 }
 
-/// Inherits the predecessor's deadlines. A group gets the earliest of its addresses' deadlines; an
-/// address that was not gated had none.
+/// Inherits the predecessor's deadlines. A group gets the earliest deadline of its addresses. An
+/// address that was not gated counts as closed.
 fn inherit_deadlines(
     old: &BpfProgram,
     groups: &[Vec<IpAddr>],

@@ -67,7 +67,7 @@ pub fn look_after_others(tag: Tag, addresses: &[IpAddr]) -> io::Result<Others> {
     Ok(others)
 }
 
-/// The first of these addresses that the other gate covers, if it can be inspected.
+/// The first of `addresses` that the other gate covers, if that gate can be inspected.
 fn shared(gate: &attach::ForeignProgram, addresses: &[IpAddr]) -> io::Result<Option<IpAddr>> {
     let maps = gate.program.as_ref().and_then(|program| program.maps().ok());
     for map in maps.unwrap_or_default() {

@@ -43,7 +43,7 @@ pub(super) const LICENCE: &CStr = c"Dual MIT/GPL";
 
 /// Continue with the next program or filter (`TCX_NEXT`, `TC_ACT_UNSPEC`).
 pub(super) const PASS: i32 = -1;
-/// `TCX_DROP`, `TC_ACT_SHOT`.
+/// The verdict that drops a packet: `TCX_DROP` or `TC_ACT_SHOT`.
 pub(super) const DROP: i32 = 2;
 
 /// A flag in a group's number: the address is also on the loopback interface.
@@ -55,7 +55,7 @@ const LOAD_BYTES: i32 = 26;
 const FIB_LOOKUP: i32 = 69;
 const BOOT_NS: i32 = 125;
 
-// `struct __sk_buff`
+// Field offsets in `struct __sk_buff`.
 const SKB_INGRESS_INDEX: i16 = 36;
 const SKB_INDEX: i16 = 40;
 
@@ -66,7 +66,7 @@ const KEY_V4: i16 = KEY + 12;
 const HEAD: i16 = -42;
 const HEAD_LEN: i32 = 22;
 const HEAD_L3: i16 = HEAD + 2;
-/// `struct bpf_fib_lookup`.
+/// The stack offset of a `struct bpf_fib_lookup`.
 const FIB: i16 = -112;
 const FIB_LEN: i16 = 64;
 const FIB_INDEX: i16 = FIB + 8;

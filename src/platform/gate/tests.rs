@@ -1,5 +1,5 @@
-//! Tests against the real kernel: the program on frames made by hand, and the gate in namespaces of
-//! its own. As root.
+//! Tests against the real kernel: the BPF program with crafted frames, and the gate in separate
+//! namespaces. They need root.
 use super::*;
 use crate::namespace::new_network;
 use rustix::fd::AsFd;

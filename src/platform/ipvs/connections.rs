@@ -9,9 +9,10 @@ use std::io::{self, BufRead, BufReader};
 use std::net::{IpAddr, Ipv4Addr, SocketAddr};
 use std::time::Duration;
 
-/// Where backup daemons listen.
+/// The multicast group and port on which backup daemons listen.
 pub const SYNC_GROUP: (Ipv4Addr, u16) = (Ipv4Addr::new(224, 0, 0, 81), 8848);
-/// A message is sent when it has this many bytes; one more entry still fits an MTU of 1,280.
+/// The size in bytes at which a message is sent. With one more entry, the message still fits an MTU
+/// of 1,280.
 const MESSAGE_BYTES: usize = 1100;
 /// The pause after each message, so that the receiver's socket buffer does not overflow.
 const PAUSE: Duration = Duration::from_micros(200);
@@ -23,15 +24,16 @@ const TCP: u8 = 6;
 const UDP: u8 = 17;
 const ESTABLISHED: u16 = 1;
 const SYN_RECV: u16 = 3;
-/// Stands for all states in which nothing more is transferred.
+/// Represents all states in which no more data is transferred.
 const CLOSE: u16 = 6;
-/// An entry in `SYN_RECV` expires after 60 s; with less than this left, it has waited for a second.
+/// An entry in `SYN_RECV` expires after 60 s, so an entry with fewer seconds left than this has
+/// waited for at least a second.
 const SYN_RECV_FRESH_S: u32 = 59;
 
-/// How the opening of a TCP connection went.
+/// The outcome of a TCP handshake.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Handshake {
-    /// The client has reacted to the server's answer.
+    /// The client has responded to the server's reply.
     Completed,
     /// The client has not reacted for at least a second.
     Unanswered,
@@ -42,11 +44,11 @@ pub enum Handshake {
 /// An open connection, a UDP flow, or the persistence entry of a client.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct IpvsConnection {
-    /// Its destination. Only a persistence entry shows a firewall mark.
+    /// The destination service. Only a persistence entry can have a firewall mark here.
     pub service: ServiceKey,
-    /// Its real server.
+    /// The real server that handles the connection.
     pub server: SocketAddr,
-    /// It came from another director.
+    /// Whether the entry was synchronised from another director.
     pub synced: bool,
     protocol: u8,
     client: SocketAddr,
@@ -72,7 +74,7 @@ impl IpvsConnection {
         Ok(IpvsConnection::read()?.map(|entry| (entry, entry.handshake())))
     }
 
-    /// Whether it is a persistence entry, which the kernel calls a template.
+    /// Whether this is a persistence entry, which the kernel calls a template.
     pub fn is_persistence(&self) -> bool {
         self.client.port() == 0
     }
@@ -91,7 +93,8 @@ impl IpvsConnection {
         Ok(lines.map_while(Result::ok).filter_map(|line| IpvsConnection::parse(&line)))
     }
 
-    /// `None` for the heading and for other protocols.
+    /// Parses a line of the table. Returns `None` for the heading, other protocols, expired entries
+    /// and entries that mix address families.
     fn parse(line: &str) -> Option<IpvsConnection> {
         let mut words = line.split_ascii_whitespace();
         let protocol = words.next()?;
@@ -172,7 +175,8 @@ pub struct ConnectionSender {
 }
 
 impl ConnectionSender {
-    /// Sends to the backup daemons on an interface. `to_self`: also to this machine's.
+    /// Opens a sender to the backup daemons on `interface`. If `to_self` is set, this machine's
+    /// backup daemon also receives the messages.
     ///
     /// # Errors
     /// The interface does not exist.
@@ -184,7 +188,7 @@ impl ConnectionSender {
         Ok(ConnectionSender { socket, id, entries: Vec::new(), count: 0, expires: false })
     }
 
-    /// From now on, sends only to this machine, where each entry then expires within a second.
+    /// Makes the sender deliver only to this machine, with entries that expire within a second.
     ///
     /// # Errors
     /// The kernel refuses the socket options.

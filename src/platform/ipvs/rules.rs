@@ -2,12 +2,12 @@
 use std::fmt;
 use std::net::{Ipv4Addr, SocketAddr};
 
-/// The packets that a virtual service receives. It identifies the service.
+/// The key that identifies a virtual service by the packets that it receives.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum ServiceKey {
-    /// TCP to this address and port. Port 0, with persistence, is every port.
+    /// TCP to this address and port. With persistence, port 0 matches every port.
     Tcp(SocketAddr),
-    /// The same for UDP.
+    /// Like `Tcp`, for UDP.
     Udp(SocketAddr),
     /// IPv4 packets with this firewall mark.
     Mark(u32),
@@ -29,12 +29,12 @@ impl ServiceKey {
         self.listen().map_or(0, |listen| listen.port())
     }
 
-    /// Whether it receives IPv6.
+    /// Whether the service receives IPv6 packets.
     pub fn is_ipv6(self) -> bool {
         matches!(self, ServiceKey::Mark6(_)) || self.listen().is_some_and(|it| it.is_ipv6())
     }
 
-    /// The length of its addresses, in bits.
+    /// The length of the service's addresses, in bits.
     pub fn address_bits(self) -> u8 {
         if self.is_ipv6() { 128 } else { 32 }
     }
@@ -60,7 +60,8 @@ impl ServiceKey {
     }
 }
 
-/// `tcp 192.168.0.20:80`, `fwmark 7`. Reports and metrics use this as the service's name.
+/// Formats the key like `tcp 192.168.0.20:80` or `fwmark 7`. Reports and metrics use this as the
+/// service's name.
 impl fmt::Display for ServiceKey {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
@@ -72,14 +73,14 @@ impl fmt::Display for ServiceKey {
     }
 }
 
-/// How packets get to a real server. The numbers are the kernel's.
+/// How packets are forwarded to a real server. The discriminants are the kernel's values.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Forwarding {
-    /// With a rewritten destination; replies must return through the director.
+    /// The destination is rewritten. Replies must return through the director.
     Nat = 0,
-    /// Encapsulated, IP in IP.
+    /// Packets are encapsulated (IP in IP).
     Tunnel = 2,
-    /// Unchanged, to the server's MAC address.
+    /// Packets are sent unchanged to the server's MAC address.
     Direct = 3,
 }
 
@@ -87,7 +88,7 @@ impl Forwarding {
     /// Every method.
     pub const ALL: [Forwarding; 3] = [Forwarding::Direct, Forwarding::Nat, Forwarding::Tunnel];
 
-    /// Its name in `latido.toml` and in reports.
+    /// The method's name in `latido.toml` and in reports.
     pub fn word(self) -> &'static str {
         match self {
             Forwarding::Nat => "nat",
@@ -124,10 +125,10 @@ impl SchedulerFlags {
     }
 }
 
-/// A client's new connections go to the server that it used before.
+/// Persistence settings, which send a client's new connections to the server that it used before.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Persistence {
-    /// For how long.
+    /// The persistence timeout.
     pub seconds: u32,
     /// Clients whose addresses share this many leading bits count as one.
     pub prefix: u8,
@@ -143,13 +144,13 @@ impl Persistence {
 /// A virtual service.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct IpvsService {
-    /// The packets that it receives.
+    /// The packets that the service receives.
     pub key: ServiceKey,
     /// The scheduler's name, such as `wlc`.
     pub scheduler: String,
     /// The scheduler's flags.
     pub flags: SchedulerFlags,
-    /// `None`: each connection is scheduled separately.
+    /// The persistence settings, or `None` to schedule each connection separately.
     pub persistence: Option<Persistence>,
     /// Each UDP datagram is scheduled separately.
     pub one_packet: bool,
@@ -167,7 +168,7 @@ impl IpvsService {
         matches!(&*self.scheduler, "sh" | "mh")
     }
 
-    /// Its line in `ipvsadm -Sn`.
+    /// Formats the service as a line of `ipvsadm -Sn`.
     pub fn line(&self) -> String {
         let mut line = format!("-A {} -s {}", self.key.options(), self.scheduler);
         if let Some(persistence) = self.persistence {
@@ -191,13 +192,13 @@ impl IpvsService {
 /// A real server of a virtual service.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct IpvsServer {
-    /// Its address and port. Only NAT can use another port than the service's.
+    /// The server's address and port. The port can differ from the service's only with NAT.
     pub address: SocketAddr,
-    /// How packets get there.
+    /// How packets are forwarded to the server.
     pub method: Forwarding,
-    /// Its share of new connections; 0: none.
+    /// The server's share of new connections. With weight 0 it gets none.
     pub weight: u32,
-    /// With this many connections it gets no new ones; 0: no limit.
+    /// The connection count at which the server gets no new connections, or 0 for no limit.
     pub max_connections: u32,
     /// After reaching the limit, it gets new connections again below this number; 0: three quarters
     /// of the limit.
@@ -210,7 +211,7 @@ impl IpvsServer {
         IpvsServer { address, method, weight: 1, max_connections: 0, resume_connections: 0 }
     }
 
-    /// Its line in `ipvsadm -Sn`, which omits the connection limits.
+    /// Formats the server as a line of `ipvsadm -Sn`, which omits the connection limits.
     pub fn line(&self, service: ServiceKey) -> String {
         let (method, tunnel) = match self.method {
             Forwarding::Nat => ('m', ""),
@@ -231,8 +232,8 @@ pub struct TrafficCounts {
     pub inactive: u32,
     /// Connections scheduled since the server was added.
     pub connections: u64,
-    /// Bytes from clients since then.
+    /// Bytes from clients since the server was added.
     pub bytes_in: u64,
-    /// Bytes to clients since then; the director sees them only with NAT.
+    /// Bytes to clients since the server was added. The director sees them only with NAT.
     pub bytes_out: u64,
 }

@@ -43,7 +43,7 @@ pub struct IfAddress {
 /// Scope of an address.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Scope {
-    /// Everywhere.
+    /// Valid everywhere.
     #[default]
     Global,
     /// Valid only on this link.
@@ -57,7 +57,7 @@ pub enum Scope {
 pub struct Flags(pub u32);
 
 impl Flags {
-    /// None.
+    /// No flags.
     pub const NONE: Flags = Flags(0);
     /// IPv4: another address of the same network on the same interface is preferred.
     pub const SECONDARY: Flags = Flags(0x01);
@@ -71,7 +71,7 @@ impl Flags {
     pub const TENTATIVE: Flags = Flags(0x40);
     /// The address never expires.
     pub const PERMANENT: Flags = Flags(0x80);
-    /// The kernel makes no route to its network, and changes none.
+    /// The kernel does not add or change a route to the address's network.
     pub const NOPREFIXROUTE: Flags = Flags(0x200);
 
     /// Whether all flags in `other` are set.

@@ -67,7 +67,7 @@ impl Hook {
 }
 
 impl NetlinkSocket {
-    /// Adds a `clsact` to an interface; false if it already has one.
+    /// Adds a `clsact` qdisc to an interface. Returns false if the interface already has one.
     ///
     /// # Errors
     /// For example `NOENT` or `NOTSUP` without `CONFIG_NET_SCH_INGRESS`.

@@ -13,7 +13,8 @@ const CONTROLLER: u16 = 0x10;
 const GET_FAMILY: u8 = 3;
 const FAMILY_ID: u16 = 1;
 const FAMILY_NAME: u16 = 2;
-/// `IPVS_CMD_*`. For services and servers, the commands to change and to delete follow `NEW`.
+/// `IPVS_CMD_*`. For services and servers, the change command is `NEW` + 1 and the delete command
+/// is `NEW` + 2.
 const NEW_SERVICE: u8 = 1;
 const GET_SERVICE: u8 = 4;
 const NEW_SERVER: u8 = 5;
@@ -76,9 +77,9 @@ mod daemon {
 /// What to do with an entry of the table.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum TableEdit {
-    /// Fails with `EXIST` if it is there.
+    /// Adds the entry. Fails with `EXIST` if it already exists.
     Add = 0,
-    /// Replaces its settings and keeps its connections.
+    /// Replaces the entry's settings and keeps its connections.
     Change = 1,
     /// Deletes the entry with this key or address; its other fields are ignored.
     Delete = 2,
@@ -95,7 +96,7 @@ impl TableEdit {
 pub enum SyncDaemon {
     /// Sends this machine's connections.
     Master = 1,
-    /// Receives those of other machines.
+    /// Receives other machines' connections.
     Backup = 2,
 }
 
@@ -203,10 +204,12 @@ impl IpvsSocket {
         Ok(found)
     }
 
-    /// Starts a sync daemon with this interface and ID; `None` stops it.
+    /// Starts a sync daemon with the interface and ID in `on`, or stops the daemon if `on` is
+    /// `None`.
     ///
     /// # Errors
-    /// `NODEV`: no such interface. `EXIST`: it is running. `SRCH`: it is not.
+    /// `NODEV`: no such interface. `EXIST`: the daemon is already running. `SRCH`: the daemon is
+    /// not running.
     pub fn set_daemon(&mut self, role: SyncDaemon, on: Option<(&str, u8)>) -> NetlinkResult<()> {
         let (command, verb) = on.map_or((DELETE_DAEMON, "stop"), |_| (NEW_DAEMON, "start"));
         let mut request = request(self.family, command, NLM_F_ACK);
@@ -293,7 +296,7 @@ fn put_address(request: &mut NetlinkRequest, (ip, port): (u16, u16), address: So
     request.attribute(port, &address.port().to_be_bytes());
 }
 
-/// The attributes of a reply by type. A missing one reads as empty or 0.
+/// The attributes of a reply, indexed by type. A missing attribute reads as empty or 0.
 struct IpvsFields<'a>([&'a [u8]; 16]);
 
 impl<'a> IpvsFields<'a> {
@@ -305,7 +308,7 @@ impl<'a> IpvsFields<'a> {
         IpvsFields(fields)
     }
 
-    /// Skips `struct genlmsghdr`.
+    /// Parses the attributes that follow `struct genlmsghdr`.
     fn of_message(payload: &'a [u8]) -> Self {
         IpvsFields::of(payload.get(4..).unwrap_or_default())
     }

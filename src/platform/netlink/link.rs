@@ -43,7 +43,7 @@ pub(super) const NAME_MAX: usize = 15;
 pub struct Interface {
     /// Its index, unique in its network namespace.
     pub index: u32,
-    /// Its name.
+    /// The interface name.
     pub name: String,
     /// The MAC address, or `None` if the interface has no 6-byte hardware address.
     pub mac: Option<[u8; 6]>,
@@ -67,19 +67,19 @@ pub struct Interface {
     pub kind: Option<String>,
     /// Index of its parent interface (macvlan, VLAN) or peer (veth).
     pub parent: Option<u32>,
-    /// Its alias, a free-form description.
+    /// The interface alias, a free-form description.
     pub alias: Option<String>,
 }
 
 impl Interface {
-    /// Whether it is of a kind that VPNs use.
+    /// Whether the interface is of a kind that VPNs use.
     pub fn is_vpn(&self) -> bool {
         let kinds = ["tun", "wireguard", "amneziawg", "ovpn", "ovpn-dco", "xfrm", "vti", "vti6"];
         self.kind.as_deref().is_some_and(|kind| kinds.contains(&kind))
     }
 
-    /// Whether it may be a VPN's: also any other virtual interface without neighbours, such as PPP
-    /// (L2TP, SSTP) or the dummy of a kill switch.
+    /// Whether the interface may belong to a VPN. Besides the known VPN kinds, this includes any
+    /// virtual interface without ARP, such as PPP (L2TP, SSTP) or a kill switch's dummy interface.
     pub fn may_be_vpn(&self) -> bool {
         self.is_vpn() || self.no_arp && self.kind.is_some()
     }
@@ -98,7 +98,8 @@ pub enum Ipv4Setting {
     ArpIgnore = 19,
     /// Whether secondary addresses survive the removal of the primary: 0 no, 1 yes.
     PromoteSecondaries = 20,
-    /// The reverse path lookup of [`RpFilter`](Self::RpFilter): 0 ignores the packet's mark.
+    /// Whether the reverse path lookup of [`RpFilter`](Self::RpFilter) uses the packet's mark: 0
+    /// no, 1 yes.
     SrcValidMark = 24,
 }
 
@@ -110,15 +111,15 @@ pub enum OperState {
     Unknown,
     /// The hardware is missing.
     NotPresent,
-    /// Down.
+    /// The interface is down.
     Down,
     /// An underlying interface is down.
     LowerLayerDown,
-    /// Being tested.
+    /// The interface is in test mode.
     Testing,
     /// Waiting for an external event, such as 802.1X authentication.
     Dormant,
-    /// Works.
+    /// The interface is operational.
     Up,
 }
 
@@ -153,7 +154,7 @@ pub enum NamespaceRef<'a> {
 }
 
 impl NetlinkSocket {
-    /// Every interface.
+    /// Lists all interfaces.
     ///
     /// # Errors
     /// Any error from the kernel.
@@ -242,7 +243,8 @@ impl NetlinkSocket {
         self.command(request, || msg!(netlink_set_alias, index))
     }
 
-    /// Reads an IPv4 setting of an interface; `None` without IPv4.
+    /// Reads an IPv4 setting of an interface. Returns `None` if the interface has no IPv4
+    /// configuration.
     ///
     /// # Errors
     /// For example `NODEV` without the interface.

@@ -136,7 +136,7 @@ impl NetlinkSocket {
         Self::of(None)
     }
 
-    /// A socket of this netlink family; `None`: `NETLINK_ROUTE`.
+    /// Opens a socket of the given netlink family. `None` selects `NETLINK_ROUTE`.
     fn of(protocol: Option<Protocol>) -> io::Result<Self> {
         let fd = open_socket(protocol, SocketFlags::CLOEXEC, 0)?;
         rustix::net::sockopt::set_socket_timeout(

@@ -26,18 +26,18 @@ const ROUTING: u32 = 0x40 | 0x80 | 0x400 | 1 << 18;
 pub enum NetChange {
     /// An interface changed. The fields give its current state.
     Link {
-        /// Its index.
+        /// The interface index.
         index: u32,
-        /// Its name.
+        /// The interface name.
         name: IfName,
         /// Has a carrier; see [`Interface::carrier`](super::Interface::carrier).
         carrier: bool,
-        /// Switched on.
+        /// Whether the interface is administratively up.
         up: bool,
         /// Whether the interface was removed or moved to another namespace.
         gone: bool,
     },
-    /// An address.
+    /// An address was added, changed or removed.
     Address {
         /// Index of its interface.
         index: u32,
@@ -51,8 +51,8 @@ pub enum NetChange {
         /// first socket. 0 means the kernel.
         by: u32,
     },
-    /// Changes were lost: there were more than the socket's buffer holds. Ask a
-    /// [`NetlinkSocket`](super::NetlinkSocket) for the present state.
+    /// Changes were lost because the socket's buffer overflowed. Query the current state with a
+    /// [`NetlinkSocket`](super::NetlinkSocket).
     Overrun,
 }
 
@@ -110,7 +110,7 @@ impl NetlinkMonitor {
         Self::of(LINKS | ADDRESSES)
     }
 
-    /// As [`NetlinkMonitor::open`], but of links alone.
+    /// Like [`NetlinkMonitor::open`], but reports only interface changes.
     ///
     /// # Errors
     /// Any error from the kernel.

@@ -9,7 +9,7 @@ use std::net::IpAddr;
 const RTM_GETNEIGH: u16 = 30;
 const NDA_DST: u16 = 1;
 const NDA_LLADDR: u16 = 2;
-/// Bytes of `struct ndmsg`.
+/// The size of `struct ndmsg`.
 const NDMSG: usize = 12;
 
 impl NetlinkSocket {

@@ -156,7 +156,8 @@ fn chain(table: &str, hook: NftHook) -> NetlinkRequest {
     request
 }
 
-/// One expression: its numeric attributes, and those that hold a value.
+/// Appends an expression with the numeric attributes `numbers` and the nested data attributes
+/// `data`.
 fn expression(to: &mut NetlinkRequest, name: &str, numbers: &[(u16, u32)], data: &[(u16, &[u8])]) {
     let element = to.nest(1);
     to.text(1, name);

@@ -1,4 +1,4 @@
-//! Rules that say which routing table a packet is looked up in: ip-rule(8), `RTM_*RULE`.
+//! Policy routing rules, which select the routing table for a packet: ip-rule(8), `RTM_*RULE`.
 use super::address::ip;
 use super::codec::{NetlinkRequest, attributes, text, u32_at};
 use super::table::RTPROT_LATIDO;
@@ -41,7 +41,7 @@ pub struct RoutingRule {
     pub mark: Option<u32>,
     /// Matches only locally generated packets.
     pub own: bool,
-    /// The table.
+    /// The routing table that the rule selects.
     pub table: u32,
     /// `suppress_prefixlength`: ignores routes whose prefix is this long or shorter.
     pub longer_than: Option<u32>,
@@ -49,7 +49,7 @@ pub struct RoutingRule {
     pub mask: u32,
     /// Inverts the match.
     pub inverted: bool,
-    /// It is a rule for IPv6.
+    /// Whether the rule applies to IPv6.
     pub ipv6: bool,
     /// The IPv6 source network.
     pub from6: Option<(Ipv6Addr, u8)>,
@@ -156,7 +156,8 @@ impl NetlinkSocket {
         Ok(self.rules(true)?.0)
     }
 
-    /// The rules of one address family: ours, and those of others that [`RoutingRule`] can hold.
+    /// Returns the rules of one address family in two lists: our rules, and the other rules that
+    /// [`RoutingRule`] can represent.
     pub(crate) fn rules(
         &mut self,
         ipv4: bool,

@@ -23,7 +23,7 @@ const RTA_NH_ID: u16 = 30;
 pub(super) const RTPROT_LATIDO: u8 = 76;
 /// The protocol number for a copy of a default route with a different source address.
 const RTPROT_SOURCE: u8 = 77;
-/// The protocol numbers of keepalived's routes, since and before its version 2.1.
+/// The protocol numbers of keepalived's routes: 18 since version 2.1, and 112 before.
 const RTPROT_KEEPALIVED: [u8; 2] = [18, 112];
 /// A route that the kernel has cloned for one destination.
 const RTM_F_CLONED: u32 = 0x200;
@@ -38,16 +38,16 @@ const IPV6_METRIC: u32 = 1024;
 #[derive(Clone, Copy, Debug, PartialEq, Eq, serde::Serialize, serde::Deserialize)]
 #[repr(u8)]
 pub enum DropRoute {
-    /// Silently.
+    /// Drops packets silently.
     Blackhole = libc::RTN_BLACKHOLE,
-    /// With the ICMP error "host unreachable".
+    /// Rejects packets with the ICMP error "host unreachable".
     Unreachable = libc::RTN_UNREACHABLE,
-    /// With the ICMP error "administratively prohibited".
+    /// Rejects packets with the ICMP error "administratively prohibited".
     Prohibit = libc::RTN_PROHIBIT,
 }
 
 impl DropRoute {
-    /// Its name in `ip route`.
+    /// The route type's name in `ip route`.
     pub fn word(self) -> &'static str {
         match self {
             Self::Blackhole => "blackhole",
@@ -99,22 +99,24 @@ impl TableRoute {
         (self.ip(RTA_DST).unwrap_or(any), self.header[1])
     }
 
-    /// Whether it was created by [`TableRoute::new`] rather than by the system.
+    /// Whether the route was created by Latido, as with [`TableRoute::new`], rather than by the
+    /// system.
     pub fn is_ours(&self) -> bool {
         self.header[5] == RTPROT_LATIDO
     }
 
-    /// Whether keepalived added it.
+    /// Whether keepalived added the route.
     pub fn is_from_keepalived(&self) -> bool {
         RTPROT_KEEPALIVED.contains(&self.header[5])
     }
 
-    /// Makes it drop packets.
+    /// Makes the route drop packets.
     pub fn set_drops(&mut self, drops: DropRoute) {
         (self.header[6], self.header[7]) = (libc::RT_SCOPE_UNIVERSE, drops as u8);
     }
 
-    /// Whether both forward packets, or drop them in the same way.
+    /// Whether both routes have the same type: both forward packets, or both drop them in the same
+    /// way.
     pub fn has_type_of(&self, other: &TableRoute) -> bool {
         self.header[7] == other.header[7]
     }
@@ -144,7 +146,7 @@ impl TableRoute {
         route
     }
 
-    /// Whether it was created by [`TableRoute::source_copy`].
+    /// Whether the route was created by [`TableRoute::source_copy`].
     pub fn is_source_copy(&self) -> bool {
         self.header[5] == RTPROT_SOURCE
     }
@@ -153,7 +155,7 @@ impl TableRoute {
     pub fn unreachable6() -> TableRoute {
         let mut route = TableRoute::new(Ipv6Addr::UNSPECIFIED.into(), 0);
         route.header[7] = libc::RTN_UNREACHABLE;
-        // The kernel puts it on the loopback interface.
+        // The kernel assigns such a route to the loopback interface.
         route.set_index(1);
         route
     }
@@ -170,12 +172,12 @@ impl TableRoute {
         self.number(RTA_EXPIRES)
     }
 
-    /// Whether it is a default route of the main table.
+    /// Whether this is a default route in the main table.
     pub fn is_main_default(&self) -> bool {
         self.header[1] == 0 && self.header[2] == 0 && self.table() == Self::MAIN
     }
 
-    /// Whether both have the same next hops.
+    /// Whether both routes have the same next hops.
     pub fn leads_like(&self, other: &TableRoute) -> bool {
         let same = |kind| self.get(kind) == other.get(kind);
         [RTA_OIF, RTA_GATEWAY, RTA_VIA, RTA_MULTIPATH].into_iter().all(same)

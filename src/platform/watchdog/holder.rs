@@ -10,7 +10,7 @@ use std::time::Duration;
 pub struct WatchdogHolder {
     /// Its PID.
     pub pid: u32,
-    /// Its name.
+    /// The process name.
     pub name: String,
 }
 

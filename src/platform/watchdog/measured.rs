@@ -1,5 +1,5 @@
-//! The measured timeout of a watchdog: `latido watchdog test` writes marks until the machine is
-//! reset, and the last one that reached the disk gives the time.
+//! Measurement of a watchdog's timeout. `latido watchdog test` writes timestamps (marks) until the
+//! machine is reset. The last mark that reached the disk gives the timeout.
 use super::ArmedInfo;
 use crate::clock;
 use std::fs::{File, OpenOptions};

@@ -1,4 +1,5 @@
-//! The watchdog's status for the commands; and `latido watchdog test`, which stops the feeding.
+//! The watchdog status that commands report, and support for `latido watchdog test`, which stops
+//! feeding the watchdog.
 use super::ArmedInfo;
 use latido_messages::MessageTable;
 use std::sync::atomic::{AtomicBool, AtomicI32, Ordering};

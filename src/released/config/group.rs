@@ -12,13 +12,13 @@ pub struct GroupConfig {
     pub name: String,
     /// Nodes that may own it, in order of preference: indices into `NodeConfig::nodes`.
     pub prefer: Vec<usize>,
-    /// Whether it returns to the preferred node automatically.
+    /// Whether the group returns to the preferred node automatically.
     pub failback: Failback,
     /// The resources, which are started in order and stopped in reverse order.
     pub resources: Vec<Resource>,
-    /// Conditions that its owner must meet, provided that some node meets them.
+    /// Conditions that the group's owner must meet, provided that some node meets them.
     pub needs: Vec<String>,
-    /// Checks that run on every node and decide where it runs.
+    /// Checks that run on every node and decide where the group runs.
     pub tracks: Vec<Track>,
     /// Programs that are called when a node's role changes.
     pub notify: Vec<NotifyProgram>,
@@ -54,18 +54,18 @@ impl GroupConfig {
 pub struct Resource {
     /// Display name: `192.168.0.20/24`, `vsftpd`, `Filesystem::/dev/drbd0::/data`.
     pub name: String,
-    /// Its type and type-specific settings.
+    /// The resource's type and type-specific settings.
     pub kind: ResourceSpec,
     /// Timeout for starting.
     pub start_timeout: Duration,
     /// Timeout for stopping, across all attempts.
     pub stop_timeout: Duration,
-    /// How it is monitored.
+    /// How the resource is monitored.
     pub monitoring: Monitoring,
-    /// Health checks that apply while it is running.
+    /// Health checks that apply while the resource is running.
     pub checks: Vec<Check>,
-    /// The Heartbeat script that it replaces, with arguments. A node that runs that script treats
-    /// it as the same resource.
+    /// The Heartbeat script that this resource replaces, with arguments. A node that runs the
+    /// script treats the two as the same resource.
     pub replaces: Option<String>,
 }
 
@@ -92,7 +92,7 @@ impl Resource {
         self.clone().into()
     }
 
-    /// Its address settings; `None` for other kinds of resources.
+    /// Returns the address settings, or `None` for other kinds of resources.
     pub fn address(&self) -> Option<&AddressConfig> {
         match &self.kind {
             ResourceSpec::Address(address) => Some(address),

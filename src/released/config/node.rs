@@ -142,9 +142,9 @@ impl NodeConfig {
         self.inner().reset_budget(&group.inner())
     }
 
-    /// How long a grant of `group` binds a voter: dead, an interval, a round trip (counted as
-    /// an interval) and the time to stop, plus 2/98 of the lease for two clocks that may each
-    /// drift by 1 %.
+    /// How long a grant of `group` binds a voter. This is the sum of the dead time, one heartbeat
+    /// interval, a round trip (counted as one interval) and the stop time, plus 2/98 of the lease
+    /// for two clocks that may each drift by 1 %.
     ///
     /// The same as [`latido_core::Config::lease`].
     pub fn lease(&self, group: &GroupConfig, silencer: Silencer) -> Account {
@@ -175,7 +175,8 @@ impl NodeConfig {
         /// `nodeinfo` file, otherwise `uname -n`. Either it or the node's name may omit the domain.
         /// The error lists the configured nodes.
         fn local_node(&self, name: Option<&str>) -> Result<usize, String>;
-        /// As [`NodeConfig::local_node`]; the error is the name and where it comes from.
+        /// Like [`NodeConfig::local_node`], but the error contains only the unmatched machine name
+        /// and its source.
         fn find_node(&self, name: Option<&str>) -> Result<usize, String>;
         /// Returns n if `link` carries every n-th heartbeat; 1 unless it is too slow.
         fn every(&self, link: &Link) -> u8;
@@ -212,8 +213,8 @@ pub fn deaf_links(a: &NodeConfig, b: &NodeConfig) -> Vec<LinkMismatch> {
 
 /// The text of an equivalent `latido.toml`.
 ///
-/// It names `/etc/latido/keys` as the key file (see [`super::key_file`]): a [`NodeConfig`] holds
-/// the keys, but not the path that they were read from.
+/// The text names `/etc/latido/keys` as the key file (see [`super::key_file`]), because a
+/// [`NodeConfig`] holds the keys but not the path that they were read from.
 pub fn migrate(config: &NodeConfig) -> String {
     latido_config::migrate(&config.inner())
 }

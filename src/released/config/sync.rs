@@ -8,7 +8,7 @@ use std::time::Duration;
 /// Files that the owner of a group sends to the other nodes.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct FileSync {
-    /// The group.
+    /// The name of the group that the files belong to.
     pub group: String,
     /// The absolute paths of the directories.
     pub paths: Vec<PathBuf>,
@@ -108,7 +108,7 @@ impl TryFrom<latido_config::FileSync> for FileSync {
 /// The result of a conversion.
 #[derive(Clone, Debug, Default)]
 pub struct Copied {
-    /// The tables, with no group set.
+    /// The `[[sync]]` tables, with no group set.
     pub syncs: Vec<FileSync>,
     /// Errors in the file, and differences in Latido's behaviour.
     pub diagnostics: Vec<Diagnostic>,

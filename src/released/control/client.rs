@@ -44,7 +44,7 @@ impl Client {
         Client(latido_api::Client::inherited(stream))
     }
 
-    /// The connection itself. No reply may be outstanding.
+    /// Returns the underlying stream. No reply may be outstanding.
     pub fn into_stream(self) -> UnixStream {
         self.0.into_stream()
     }
@@ -82,11 +82,12 @@ impl Client {
         fn uplink_settings(&mut self) -> Result<UplinkSettings, ClientError>;
         /// The settings of the companion `monitor`.
         fn monitor_settings(&mut self) -> Result<MonitorSettings, ClientError>;
-        /// The next events on a following connection. An empty list is a keep-alive.
+        /// Returns the next events on a connection that is subscribed to events. An empty list is a
+        /// keep-alive.
         fn next_events(&mut self) -> Result<EventsReport, ClientError>;
         /// The checks, and which of them should run now.
         fn checks(&mut self) -> Result<ChecksReport, ClientError>;
-        /// Shows a problem in the status. Repeat it every second for as long as it lasts.
+        /// Shows a problem in the status. Call this every second for as long as the problem lasts.
         fn warn(&mut self, problem: &Message) -> Result<(), ClientError>;
         /// Like [`checks`](Self::checks), with the checks of real servers.
         fn all_checks(&mut self) -> Result<ChecksReport, ClientError>;
@@ -94,13 +95,14 @@ impl Client {
         fn companion_checks(&mut self) -> Result<CompanionChecks, ClientError>;
         /// The virtual services and their real servers.
         fn balance(&mut self) -> Result<BalanceReport, ClientError>;
-        /// Sends a command. The reply confirms that it has begun; the status shows the outcome.
+        /// Sends a command. The reply only confirms that the command has started. The status shows
+        /// the outcome.
         fn order(&mut self, order: Order, groups: &[String]) -> Result<ControlReply, ClientError>;
         /// Sends a command about a node. Without `sure`, the reply only describes what it would do.
         fn order_node(&mut self, order: Order, node: &str, sure: bool)
             -> Result<ControlReply, ClientError>;
-        /// Reloads the configuration. `sure`: the caller has verified that the peers accept a key
-        /// change.
+        /// Reloads the configuration. `sure` means that the caller has verified that the peers
+        /// accept a key change.
         fn reload(&mut self, sure: bool) -> Result<ControlReply, ClientError>;
         /// Like `reload`, with a longer timeout: removed resources may take `patience` to stop.
         fn reload_within(&mut self, sure: bool, patience: Duration)
@@ -111,7 +113,7 @@ impl Client {
         /// Sends trial frames with this key to see which nodes accept it. The status shows the
         /// result.
         fn try_key(&mut self, key: u8) -> Result<ControlReply, ClientError>;
-        /// Runs a trial and returns the nodes that accept this key; `None`: it timed out.
+        /// Runs a key trial and returns the nodes that accept `key`, or `None` on timeout.
         fn who_accepts(&mut self, key: u8) -> Result<Option<Vec<String>>, ClientError>;
         /// Sends a command about this machine. Without `sure`, the reply only describes what it
         /// would do.

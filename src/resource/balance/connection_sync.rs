@@ -1,10 +1,10 @@
 //! Replication of open connections to the standby.
 //!
-//! Both of the kernel's sync daemons run on every node, so a takeover swaps nothing. Three gaps
-//! remain, and [`resend`] closes them: the newest connections are not sent yet at a switchover; a
-//! node that starts late gets none of the old ones; and a standby, which has no table, cannot link
-//! them to their servers. Unlinked ones are not counted, lose their persistence, and stay with a
-//! failed server.
+//! Both of the kernel's sync daemons run on every node, so they need no reconfiguration at a
+//! takeover. [`resend`] covers three remaining gaps. At a switchover, the newest connections have
+//! not been sent yet. A node that starts late receives no existing connections. A standby has no
+//! table, so it cannot link connections to their servers. Unlinked connections are not counted,
+//! lose their persistence, and stay with a failed server.
 use super::Balancer;
 use latido_config::ConnectionSync;
 use latido_messages::{Message, msg};
@@ -19,9 +19,10 @@ use std::time::Duration;
 
 /// The kernel's sync daemons.
 pub(super) struct SyncDaemons {
-    /// Latido started them, so it may stop them.
+    /// Whether Latido started the daemons, and may therefore stop them.
     pub(super) ours: bool,
-    /// The index of their interface. They stop working if it is removed and comes back.
+    /// The index of the daemons' interface. They stop working if the interface is removed and
+    /// recreated.
     pub(super) index: Option<u32>,
 }
 
@@ -73,7 +74,7 @@ pub(super) enum ResendFor {
 pub(super) struct Resending(Receiver<()>);
 
 impl Resending {
-    /// Waits for at most `limit`, and returns whether it has finished.
+    /// Waits for at most `limit`, and returns whether the resend has finished.
     pub(super) fn wait(&self, limit: Duration) -> bool {
         self.0.recv_timeout(limit) != Err(RecvTimeoutError::Timeout)
     }

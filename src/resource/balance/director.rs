@@ -60,19 +60,20 @@ pub enum BalanceEvent {
     Able(GroupId, bool),
     /// The health of the group's virtual services has changed.
     Health(GroupId),
-    /// Whether the named group's servers fail from here, although a peer reaches them.
+    /// Whether the named group's real servers are unreachable from this node but reachable from a
+    /// peer.
     Isolated(String, bool),
 }
 
-/// What the director remembers of a group that has virtual services.
+/// The director's state for a group that has virtual services.
 #[derive(Default)]
 struct DirectedGroup {
     id: GroupId,
     name: String,
     /// The role in the last update.
     role: DirectorRole,
-    /// Until when the previous engine's table is kept although the group is stopped. Its addresses
-    /// expire during a slow restart, and deleting the table would end all connections.
+    /// The deadline for keeping the previous engine's table while the group is stopped. The group's
+    /// addresses expire during a slow restart, and deleting the table would end all connections.
     keep_until: Option<Instant>,
     /// Set while this node, as the new director, links inherited connections to their servers.
     linking: Option<(Resending, Instant)>,

@@ -1,4 +1,5 @@
-//! The drain counters on disk. A separate thread writes them, so a slow disk delays no takeover.
+//! Persistent storage of the drain counters. A separate thread writes them, so that a slow disk
+//! cannot delay a takeover.
 use super::drains::DrainCounters;
 use latido_api::Level;
 use latido_api::event_log::log_node_event;
@@ -26,7 +27,7 @@ impl DrainSaver {
         DrainSaver { file, saved: saved.unwrap_or_default(), writing: None, problem: None }
     }
 
-    /// Starts a write if the file differs and none is in progress.
+    /// Starts writing `drains` if they differ from the file and no write is in progress.
     pub(super) fn save(&mut self, drains: DrainCounters) {
         match self.writing.take_if(|it| it.is_finished()).and_then(|it| it.join().ok()) {
             Some(Ok(saved)) => (self.saved, self.problem) = (saved, None),

@@ -95,7 +95,7 @@ impl DrainCounters {
         self.counters.iter().map(hash).fold(0, u32::wrapping_add)
     }
 
-    /// The counters for a heartbeat: always the newest, and the others in turn.
+    /// Selects the counters to send in a heartbeat: always the newest, and the others in rotation.
     pub(super) fn sample(&self, turn: usize) -> [(u32, u32); 4] {
         let first = turn % self.counters.len().max(1) * 3;
         let at = |place: usize| {
@@ -106,7 +106,8 @@ impl DrainCounters {
 }
 
 impl Balancer {
-    /// Drains `ADDRESS` or `ADDRESS:PORT`. `force`: even the last available server of a service.
+    /// Drains `ADDRESS` or `ADDRESS:PORT`. `force` allows draining the last available server of a
+    /// service.
     ///
     /// # Errors
     /// The reply that explains why the request was refused.
@@ -139,7 +140,7 @@ impl Balancer {
         Ok(())
     }
 
-    /// Ends a drain. `ADDRESS` also ends the drains of its single ports.
+    /// Ends a drain. An `ADDRESS` without a port also ends the drains of its individual ports.
     ///
     /// # Errors
     /// The reply that explains why the request was refused.

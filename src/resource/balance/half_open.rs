@@ -10,7 +10,7 @@ use latido_platform::ipvs::{Handshake, IpvsConnection, ServiceKey};
 use latido_platform::thread::lock;
 use std::net::SocketAddr;
 
-/// A server is reported with this many half-open connections, if it has no others.
+/// The number of half-open connections at which a server with no other connections is reported.
 const HALF_OPEN_MIN: u32 = 3;
 /// The sample size. The kernel lists connections slowly, but in hash order, so the first ones are
 /// representative.

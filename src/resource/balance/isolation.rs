@@ -1,11 +1,12 @@
-//! The decision that a peer would serve a group better, because it reaches more real servers.
+//! Detection of isolation: a peer reaches more real servers than this node, and would serve the
+//! group better.
 use std::time::{Duration, Instant};
 
 /// How long a newly started standby may lack check results before it counts as isolated.
 const FIRST_RESULTS: Duration = Duration::from_secs(1);
 /// If a director is still isolated after this time, its peers are in standby or cannot take over.
 const HAND_OVER: Duration = Duration::from_secs(2);
-/// A node that gave a group up takes it again if it has had no director for this long.
+/// A node that gave up a group takes it back once the group has had no director for this long.
 const ORPHANED: Duration = Duration::from_secs(5);
 /// How long a node keeps a group that it took back, unless none of its services works here.
 const RETRY: Duration = Duration::from_secs(1800);
@@ -66,7 +67,7 @@ impl Isolation {
     }
 }
 
-/// Who directs a group.
+/// Which node is the director of a group.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum DirectedBy {
     ThisNode,
@@ -112,7 +113,7 @@ impl Resignation {
     }
 }
 
-/// The state in which a restarted engine continues a resignation.
+/// The initial state of a restarted engine whose predecessor had given up the group.
 pub(super) fn resigned() -> (Isolation, Resignation) {
     let isolation = Isolation { reported: Some(true), ..Isolation::default() };
     (isolation, Resignation::Until(Instant::now() + ORPHANED))
@@ -122,8 +123,9 @@ pub(super) fn resigned() -> (Isolation, Resignation) {
 mod tests {
     use super::*;
 
-    /// One word a second: the role, two services (`+` served, `!` failing, `?` unchecked), and the
-    /// peer's count. The result has an `X` for each second in which the node is isolated.
+    /// Runs a scenario with one word per second. A word consists of the role, two services (`+`
+    /// served, `!` failing, `?` unchecked), and the peer's count. The result has an `X` for each
+    /// second in which the node is isolated.
     fn play(seconds: &str) -> String {
         let (mut isolation, mut now, mut state) = (Isolation::default(), Instant::now(), false);
         let step = |word: &str| {

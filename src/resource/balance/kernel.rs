@@ -12,7 +12,8 @@ use std::path::Path;
 /// The firewall mark ("Lati") of a temporary service that tests a scheduler.
 const TEST_MARK: u32 = 0x4c61_7469;
 
-/// Why this kernel cannot run a group's services, with the fix. It loads the missing modules.
+/// Loads any missing modules. If the kernel still cannot run the group's services, returns the
+/// reason and the fix.
 pub fn obstacle(config: &BalanceConfig, group: &str) -> Option<Message> {
     let mut services = config.services.iter().filter(|it| it.group == group).peekable();
     services.peek()?;
@@ -47,8 +48,8 @@ fn with_services(mut socket: IpvsSocket) -> NetlinkResult<(IpvsSocket, Vec<IpvsS
     socket.services().map(|services| (socket, services))
 }
 
-/// The problem, if NAT is used while forwarding is off. Whether a machine routes is for its
-/// administrator to decide.
+/// Returns a problem if NAT is used while IP forwarding is off. Enabling forwarding is left to the
+/// administrator.
 pub fn forwarding_problem(config: &BalanceConfig, group: &str) -> Option<Message> {
     let settings = [(false, "net/ipv4/ip_forward"), (true, "net/ipv6/conf/all/forwarding")];
     let (_, name) = settings.into_iter().find(|(is_ipv6, name)| {
@@ -88,8 +89,8 @@ pub(super) fn apply_settings(config: &BalanceConfig) -> Result<(), Message> {
     Ok(())
 }
 
-/// The problem, if a service listens on an address that this machine lacks. The group's own
-/// addresses, `managed`, are monitored as resources.
+/// Returns a problem if a service listens on an address that this machine lacks. The group's own
+/// addresses (`managed`) are monitored as resources instead.
 pub(super) fn missing_address(
     config: &BalanceConfig,
     group: &str,
@@ -114,7 +115,7 @@ pub(super) fn own_servers(config: &BalanceConfig) -> Vec<IpAddr> {
     own.filter(|ip| !ip.is_loopback() && servers().any(|it| it.rule.address.ip() == *ip)).collect()
 }
 
-/// The problem, if this machine is a real server that does not accept its virtual address.
+/// Returns a problem if this machine is a real server that does not accept its virtual address.
 pub fn real_server_problem(config: &BalanceConfig) -> Option<Message> {
     unprepared_among(config, &own_servers(config))
 }

@@ -1,9 +1,9 @@
 //! Load balancing with the kernel's IPVS.
 //!
 //! Other threads record facts in [`Balancer`]: which groups run here, check results, drains and the
-//! peers' states. One thread, the director, derives the table from them (`plan`) and makes the
-//! kernel's match it (`table`), after each change and once a second. It runs in the engine's
-//! process, so a takeover needs no companion.
+//! peers' states. After each change and once a second, the director thread derives the desired
+//! table from these facts (`plan`) and applies it to the kernel (`table`). The thread runs in the
+//! engine's process, so a takeover does not depend on a companion.
 mod connection_sync;
 mod director;
 mod drain_file;
@@ -56,11 +56,11 @@ struct BalancedGroup {
     role: DirectorRole,
     /// The role that the kernel's table reflects.
     applied: DirectorRole,
-    /// Why the kernel cannot run its services.
+    /// Why the kernel cannot run the group's services.
     obstacle: Option<Message>,
-    /// Why one of its services cannot serve.
+    /// Why one of the group's services cannot serve.
     failure: Option<Message>,
-    /// How many of its services have a healthy server; `None`: not known yet.
+    /// How many of the group's services have a healthy server, or `None` if not known yet.
     served: Option<u8>,
     /// See [`Resignation`](isolation::Resignation).
     has_resigned: bool,
@@ -72,7 +72,8 @@ impl BalancedGroup {
     }
 }
 
-/// The facts and the plan. No thread waits for the kernel or a disk while it holds the lock.
+/// The recorded facts and the plan derived from them. No thread waits for the kernel or a disk
+/// while holding the lock on this state.
 #[derive(Default)]
 struct BalanceState {
     /// Indexed by `GroupId`.

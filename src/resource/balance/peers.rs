@@ -1,4 +1,4 @@
-//! The exchange with the other directors, through a section of the heartbeats.
+//! State exchange with the other directors, through a section of the heartbeat frames.
 use super::drains::DrainCounters;
 use latido_core::balance::BalanceNote;
 use latido_core::id::GroupId;
@@ -16,11 +16,11 @@ pub(super) fn running(peers: &PeerNotes) -> impl Iterator<Item = (usize, Balance
     })
 }
 
-/// What the director has learnt from its peers.
+/// The state that the director has received from its peers.
 pub(super) struct PeerExchange {
     /// Real servers that are dead nodes: the node's index, and the hash of the address.
     pub(super) dead_servers: Vec<(usize, u32)>,
-    /// For each group, the most services that one peer can serve.
+    /// For each group, the highest number of services that any single peer can serve.
     pub(super) served: [Option<u8>; GROUPS_MAX],
     /// The groups whose director is a peer.
     pub(super) directed: u32,
@@ -30,7 +30,7 @@ pub(super) struct PeerExchange {
     running: u32,
     /// Since when a peer's drain counters have differed from ours.
     differing: Option<Instant>,
-    /// How long one sample of the counters is sent.
+    /// How long each sample of the drain counters is sent before the next one.
     turn: Duration,
 }
 
@@ -81,7 +81,8 @@ impl PeerExchange {
         self.running & !before != 0
     }
 
-    /// Completes this node's note. `own`: the hashes of its addresses that are real servers.
+    /// Completes this node's note. `own` contains the hashes of the local addresses that are real
+    /// servers.
     pub(super) fn note(
         &self,
         drains: &DrainCounters,

@@ -1,8 +1,8 @@
 //! The renewal of a standby's persistence entries after clients were moved to other servers.
 //!
-//! Sync messages only prolong such an entry, and never change its server. So the standby lets the
-//! entries of a server expire when that goes out of use or returns, and the director then
-//! resends its own.
+//! Sync messages only extend a persistence entry's lifetime, and never change its server. When a
+//! server is taken out of use or returns, the standby therefore expires that server's entries, and
+//! the director then resends its own entries.
 use super::connection_sync::ResendFor;
 use std::net::SocketAddr;
 use std::time::{Duration, Instant};
@@ -15,12 +15,13 @@ const RESEND: Duration = Duration::from_secs(8);
 #[derive(Default)]
 pub(super) struct PersistenceRenewal {
     unused: Vec<SocketAddr>,
-    /// Servers whose use has changed lately, and the time of the last change.
+    /// The servers recently taken into or out of use, and the time of the last change.
     changed: Option<(Vec<SocketAddr>, Instant)>,
 }
 
 impl PersistenceRenewal {
-    /// What to send now. `unused`: the servers of persistent services that get no clients.
+    /// Returns what to send now. `unused` lists the servers of persistent services that get no
+    /// clients.
     pub(super) fn update(
         &mut self,
         unused: Vec<SocketAddr>,

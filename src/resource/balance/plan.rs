@@ -17,11 +17,11 @@ struct ServerVerdict {
     message: Message,
 }
 
-/// A reason other than its checks for sending no new connections to a server.
+/// A reason, other than failed checks, to send no new connections to a server.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) enum Exclusion {
     Drained,
-    /// There is a file for it in `maintenance_dir`.
+    /// The server has a file in `maintenance_dir`.
     Maintenance,
     /// The server is a dead node, which may still have a table and would send the packets back.
     NodeDead {
@@ -36,22 +36,23 @@ pub(super) struct ServerPlan {
     pub(super) hashes: [u32; 2],
     verdicts: Vec<ServerVerdict>,
     pub(super) exclusion: Option<Exclusion>,
-    /// Whether the log last showed it as down.
+    /// Whether the server was last logged as down.
     pub(super) logged_down: bool,
-    /// None of its recent connections was established.
+    /// None of the server's recent connections was established.
     pub(super) only_half_open: bool,
-    /// It has reached `max_connections`, and not yet fallen below `resume_connections`.
+    /// The server has reached `max_connections`, and has not yet fallen below `resume_connections`.
     pub(super) is_full: bool,
 }
 
 impl ServerPlan {
-    /// Whether all its checks pass; `None`: none fails, but not all have run.
+    /// Whether all of the server's checks pass. Returns `None` if none fails but some have not run
+    /// yet.
     pub(super) fn healthy(&self) -> Option<bool> {
         let any = |passes| self.verdicts.iter().any(|verdict| verdict.passes == passes);
         if any(Some(false)) { Some(false) } else { (!any(None)).then_some(true) }
     }
 
-    /// Continues with the result that the previous engine had.
+    /// Initialises the check results from the health that the previous engine recorded.
     pub(super) fn inherit(&mut self, healthy: bool) {
         self.verdicts.iter_mut().for_each(|verdict| verdict.passes = Some(healthy));
         self.logged_down = self.healthy() == Some(false);
@@ -83,7 +84,7 @@ impl ServerPlan {
         }
     }
 
-    /// The reason for its state.
+    /// The reason for the server's state.
     pub(super) fn why(&self) -> Message {
         let rank = |it: &&ServerVerdict| (it.passes != Some(false), !it.not_run);
         match (&self.exclusion, self.verdicts.iter().min_by_key(rank)) {
@@ -97,21 +98,21 @@ impl ServerPlan {
         }
     }
 
-    /// Whether it is up, but its clients seem to get no answer.
+    /// Whether the server is up, but its clients seem to get no response.
     pub(super) fn fails_clients(&self) -> bool {
         self.only_half_open && self.state() == RealServerState::Up
     }
 
-    /// Whether one of its checks cannot be run.
+    /// Whether one of the server's checks cannot be run.
     pub(super) fn has_broken_check(&self) -> bool {
         self.verdicts.iter().any(|verdict| verdict.not_run)
     }
 }
 
-/// The kernel's servers of a service, sorted by address.
+/// A service's servers in the kernel's table, sorted by address.
 pub(super) type KernelServers = Vec<(IpvsServer, TrafficCounts)>;
 
-/// A configured server's place in the table.
+/// The desired table entry for a configured server.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum WantedEntry {
     Present(IpvsServer),
@@ -129,7 +130,7 @@ impl WantedEntry {
 
 /// A configured service.
 pub(super) struct ServicePlan {
-    /// The index of its group.
+    /// The index of the service's group.
     pub(super) group: usize,
     pub(super) servers: Vec<ServerPlan>,
     /// Servers that had failed when a reload removed them. Their connections are not waited for.
@@ -201,7 +202,7 @@ impl ServicePlan {
             .collect()
     }
 
-    /// Whether a server with a weight is up.
+    /// Whether a server with a non-zero weight is up.
     pub(super) fn has_server_up(&self, service: &VirtualService) -> bool {
         let mut all = self.servers.iter().zip(&service.servers);
         all.any(|(plan, server)| plan.state() == RealServerState::Up && server.rule.weight > 0)
@@ -219,7 +220,7 @@ impl ServicePlan {
         }
     }
 
-    /// Whether its clients go to servers that have not been checked.
+    /// Whether the service sends clients to servers that have not been checked.
     pub(super) fn uses_unchecked(&self, service: &VirtualService) -> bool {
         !self.has_server_up(service) && self.weights(service).iter().any(|weight| *weight > 0)
     }
@@ -232,7 +233,7 @@ impl ServicePlan {
         all.map(|(plan, it)| if plan.state() == usable { it.rule.weight } else { 0 }).collect()
     }
 
-    /// The entries for the table, in the order of the file: `sh` depends on that order.
+    /// Returns the table entries in configuration order, on which the `sh` scheduler depends.
     pub(super) fn entries(&self, service: &VirtualService) -> Vec<WantedEntry> {
         let (rule, weights) = (&service.rule, self.weights(service));
         // With `sh`, keep failed servers at weight 0: deleting one would rehash all clients.
@@ -271,7 +272,7 @@ impl ServicePlan {
         entries
     }
 
-    /// The open connections of its drained servers.
+    /// The number of open connections to the service's drained servers.
     pub(super) fn draining(&self, service: &VirtualService) -> u32 {
         let all = self.servers.iter().zip(&service.servers);
         let drained = all.filter(|(plan, _)| plan.state() == RealServerState::Drained);
@@ -284,7 +285,7 @@ impl ServicePlan {
     }
 }
 
-/// Finds a server among the kernel's.
+/// Returns the index of `address` in the kernel's server list.
 pub(super) fn position(kernel: &KernelServers, address: SocketAddr) -> Option<usize> {
     kernel.binary_search_by_key(&address, |(rule, _)| rule.address).ok()
 }

@@ -1,5 +1,6 @@
-//! The file `ipvs` in the runtime directory: what this daemon has put into the kernel, and the
-//! servers' health. With it a reload changes no server's state, and a crash leaves nothing behind.
+//! The file `ipvs` in the runtime directory, which records what this daemon has added to the
+//! kernel, and the servers' health. It preserves the servers' states across a reload, and allows
+//! clean-up after a crash.
 use latido_config::{Durability, StateFile};
 use latido_platform::ipvs::ServiceKey;
 use latido_platform::netlink::{IpvsSocket, SyncDaemon, TableEdit};
@@ -61,8 +62,8 @@ impl IpvsRecord {
     }
 }
 
-/// Records what another daemon has put into the kernel for these services as our own. A server that
-/// it has taken out counts as failed until it passes its checks.
+/// Records the kernel entries that another daemon has created for these services as our own. A
+/// server that the other daemon has taken out of use counts as failed until it passes its checks.
 ///
 /// # Errors
 /// The table cannot be read, or the record cannot be written.
@@ -87,7 +88,7 @@ pub fn record_kernel(config: &latido_config::BalanceConfig, runtime: &Path) -> i
 /// Removes the virtual services and sync daemons that the daemon of this runtime directory created.
 ///
 /// # Errors
-/// The kernel refuses; the record then remains for another attempt.
+/// The kernel rejects a request. The record is then kept for another attempt.
 pub fn remove_recorded(runtime: &Path) -> io::Result<()> {
     let file = IpvsRecord::file(runtime);
     let Some(record) = file.load() else { return Ok(()) };

@@ -15,7 +15,7 @@ use latido_platform::thread::lock;
 /// The maximum number of servers named in a message, and of services named in the status.
 const NAMED_MAX: usize = 4;
 
-/// Some servers of a service, for one message.
+/// A subset of a service's servers, to be named in one message.
 struct ServerList {
     service: String,
     names: String,
@@ -48,7 +48,7 @@ fn unanswered(ServerList { service, names, .. }: ServerList, config: &VirtualSer
     msg!(balance_unanswered, service, names, nat)
 }
 
-/// The problem, if no server of a service accepts connections.
+/// Returns a problem if no server of the service accepts connections.
 pub(super) fn unserved(plan: &ServicePlan, service: &VirtualService) -> Option<Message> {
     let used = plan.servers.iter().zip(plan.weights(service)).filter(|it| it.1 > 0);
     let all_full = used.map(|(it, _)| it.is_full).min();
@@ -209,7 +209,7 @@ fn service_report(
     let mut servers = Vec::new();
     for (index, entry) in plan.entries(service).into_iter().enumerate() {
         let at = position(&plan.kernel, entry.rule().address).inspect(|at| is_listed[*at] = true);
-        // A director shows the kernel's weights, and a standby those that it would set.
+        // A director reports the kernel's weights. A standby reports the weights that it would set.
         let weight = if director { 0 } else { entry.rule().weight };
         let absent = (IpvsServer { weight, ..entry.rule() }, TrafficCounts::default());
         let mut report =

@@ -10,7 +10,7 @@ use std::time::{Duration, Instant};
 /// inactive, so only the traffic counters, updated about every two seconds, reveal it.
 const QUIET: Duration = Duration::from_secs(5);
 
-/// What the director remembers of a service between two updates.
+/// The director's state for a service, kept between updates.
 #[derive(Default)]
 pub(super) struct ServiceTable {
     /// The entries of the last complete update.

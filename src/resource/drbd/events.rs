@@ -28,7 +28,8 @@ impl DrbdEvents {
         &self.state
     }
 
-    /// Waits up to `limit` for events and reads them. `None`: no events; false: it has exited.
+    /// Waits up to `limit` for events and reads them. Returns `None` if there were none, and
+    /// `Some(false)` if `drbdsetup` has exited.
     pub fn read(&mut self, limit: Duration) -> Option<bool> {
         wait_readable(&[Some(self.pipe.as_fd())], Some(limit));
         let (mut part, mut news) = ([0; 4096], None);

@@ -34,9 +34,9 @@ pub struct DrbdResource {
     no_quorum: bool,
     /// DRBD 9: all I/O fails after a forced demotion.
     fails_io: bool,
-    /// Its volumes on this node.
+    /// The resource's volumes on this node.
     pub volumes: Vec<Volume>,
-    /// Its connections.
+    /// The resource's connections to its peers.
     pub peers: Vec<DrbdPeer>,
 }
 
@@ -47,22 +47,22 @@ pub struct Volume {
     pub minor: String,
     /// The disk state, such as `UpToDate`, `Outdated`, `Inconsistent`, `Consistent` or `Diskless`.
     pub disk: String,
-    /// A connected peer has up-to-date data for it.
+    /// A connected peer has up-to-date data for this volume.
     there: bool,
 }
 
 /// Another node that replicates the resource.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct DrbdPeer {
-    /// The name in DRBD 9; 8.4 has only one peer, called `peer`.
+    /// The peer's name in DRBD 9. DRBD 8.4 has only one peer, called `peer`.
     pub name: String,
     /// The connection state, such as `Connected`, `Connecting` or `StandAlone`.
     pub connection: String,
-    /// It is Primary.
+    /// Whether the peer is Primary.
     pub primary: bool,
     /// Replication state of each volume: `Established`, `SyncSource`, `SyncTarget`, `Off` …
     replication: Vec<String>,
-    /// Its disk states.
+    /// The peer's disk states.
     pub disks: Vec<String>,
     /// Out-of-sync data, in KiB.
     pub behind: u64,
@@ -76,7 +76,7 @@ pub(crate) enum Ready {
     Taken(String),
     /// Probably ready in a moment.
     Soon(Message),
-    /// Not without manual intervention.
+    /// Not ready without manual intervention.
     No(Message),
 }
 
@@ -244,7 +244,7 @@ impl DrbdResource {
         self.volumes.iter().all(|volume| volume.disk == "UpToDate" || volume.there)
     }
 
-    /// Why writes hang or fail, whatever the role and the disks are.
+    /// Why writes hang or fail, regardless of the role and the disk states.
     pub fn obstacle(&self) -> Option<Message> {
         let name = &self.name;
         if self.no_quorum {
@@ -256,7 +256,8 @@ impl DrbdResource {
         self.fails_io.then(|| msg!(drbd_fails_io))
     }
 
-    /// Whether it may be written here. `young`: its peers may not have had time to connect.
+    /// Whether the resource may be made writable on this node. `young` means that the peers may not
+    /// have had time to connect.
     pub(crate) fn ready(&self, young: bool) -> Ready {
         if let Some(peer) = self.peers.iter().find(|peer| peer.primary) {
             return Ready::Taken(peer.name.clone());
@@ -289,7 +290,7 @@ impl DrbdResource {
         }
     }
 
-    /// Why another node would be a better owner; `None` if this one is as good as any.
+    /// Why another node would be a better owner, or `None` if no node would be.
     pub fn flaw(&self) -> Option<Message> {
         // The lost peer is no better, even if it has not noticed the disconnection yet.
         let awaits_handler =

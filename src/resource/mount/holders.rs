@@ -12,7 +12,7 @@ pub(super) struct MountHolder {
     pub(super) pid: i32,
     name: String,
     how: &'static str,
-    /// It must not be signalled: it is init or one of Latido's own processes.
+    /// The process must not be signalled, because it is init or belongs to Latido.
     pub(super) spared: bool,
 }
 
@@ -36,7 +36,7 @@ pub(super) fn mount_of(path: &Path) -> Option<u64> {
     (found.stx_mask & StatxFlags::MNT_ID.bits() != 0).then_some(found.stx_mnt_id)
 }
 
-/// The processes that keep these mounts busy, or their copies in another namespace.
+/// Returns the processes that use these mounts or their copies in another namespace.
 pub(super) fn of(mounts: &[&Mounted]) -> Vec<MountHolder> {
     let mut ids: BTreeSet<u64> = mounts.iter().map(|one| one.id).collect();
     let processes = Processes::read();
@@ -64,7 +64,7 @@ pub(super) fn elsewhere(wanted: impl Fn(&Mounted) -> bool) -> Option<(i32, Mount
         .find(|(_, table)| table.iter().any(&wanted))
 }
 
-/// How a process keeps a mount busy: the entry in its /proc directory that shows it.
+/// Returns the entry of `/proc/PID` that shows how the process keeps a mount busy.
 fn how(pid: i32, mounts: &BTreeSet<u64>, disks: &BTreeSet<(u32, u32)>) -> Option<&'static str> {
     let process = PathBuf::from(format!("/proc/{pid}"));
     let is_there = |path: &Path| mount_of(path).is_some_and(|id| mounts.contains(&id));

@@ -21,7 +21,7 @@ const PAUSES: Backoff = Backoff::millis(5, 250);
 /// An unmount in progress.
 pub(super) struct Removal<'a> {
     place: MountTarget<'a>,
-    /// Every mount of this disk must be removed: another node may own it next.
+    /// The disk, all of whose mounts must be removed because another node may own it next.
     disk: Option<Mounted>,
     /// When the remaining processes are killed.
     kill: Instant,
@@ -96,7 +96,8 @@ impl<'a> Removal<'a> {
         table.with_all_above(|one| of_disk(one) || self.place.is_it(one, table))
     }
 
-    /// Logs the processes that keep it busy, sends SIGTERM, and kills them after the timeout.
+    /// Logs the processes that keep the mount busy, sends them SIGTERM, and kills them after the
+    /// timeout.
     fn end_holders(&mut self, holders: &[MountHolder]) {
         let kill = Instant::now() >= self.kill;
         let (signal, known, what) = match kill {
@@ -121,7 +122,8 @@ fn list(holders: &[&MountHolder]) -> Message {
     Message::join(names, ", ")
 }
 
-/// Unmounts a mount without submounts, in a process's namespace or in ours.
+/// Unmounts one of `mounts` that has no submounts, in the namespace of process `space` or else in
+/// ours.
 fn unmount_one(
     mounts: &[&Mounted],
     table: &MountTable,

@@ -19,9 +19,9 @@ const LINKS_MAX: usize = 16;
 /// The method used to find obstacles.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Inspection {
-    /// By looking at files: cheap enough for every few seconds.
+    /// Only reads files, which is cheap enough to repeat every few seconds.
     Files,
-    /// By running programs: the agent itself, `systemctl`, `drbdadm`, `findfs`, `modprobe`.
+    /// Runs programs: the agent itself, `systemctl`, `drbdadm`, `findfs`, `modprobe`.
     Programs,
 }
 
@@ -34,7 +34,7 @@ pub struct Obstacle {
     pub why: Message,
 }
 
-/// The obstacles of one group among `all`. It may block for seconds.
+/// Returns the obstacles to starting `group`, which is one of `all`. May block for seconds.
 pub fn obstacles(group: &GroupConfig, all: &[GroupConfig], how: Inspection) -> Vec<Obstacle> {
     let mut earlier = EarlierResources::among(all);
     let mut found = Vec::new();
@@ -53,8 +53,8 @@ pub fn obstacles(group: &GroupConfig, all: &[GroupConfig], how: Inspection) -> V
     found
 }
 
-/// Why the program of a real server's check cannot run. It must not depend on any resource, because
-/// standbys run it too.
+/// Why the check program of a real server cannot run. The program must not depend on any resource,
+/// because standbys run it too.
 pub fn server_check_obstacle(command: &[String], user: Option<&str>) -> Option<Message> {
     programs::check(command, user, &EarlierResources::default()).err()
 }
@@ -102,7 +102,7 @@ fn of_resource(resource: &Resource, earlier: &EarlierResources, how: Inspection)
     }
 }
 
-/// The first obstacle of a resource.
+/// The result of a readiness check. The error is the resource's first obstacle.
 type Readiness = Result<(), Message>;
 
 fn interface(name: &str) -> Readiness {
@@ -117,7 +117,7 @@ fn interface(name: &str) -> Readiness {
 struct EarlierResources {
     /// The directories of all groups' mounts.
     mounts: Vec<PathBuf>,
-    /// Paths among the arguments of scripts and agents: `Filesystem` mounts there.
+    /// Paths in the arguments of scripts and agents, which may be mount points of `Filesystem`.
     named: Vec<PathBuf>,
     /// An earlier resource can make a device or an interface appear.
     opaque: bool,

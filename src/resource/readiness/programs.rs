@@ -16,7 +16,7 @@ use std::time::{Duration, Instant};
 
 /// Timeout of an agent's `validate-all`.
 const VALIDATION: Duration = Duration::from_secs(10);
-/// What `check_binary` of resource-agents prints before the name.
+/// The text that `check_binary` of resource-agents prints before the name of a missing command.
 const NO_COMMAND: &str = "couldn't find command: ";
 
 pub(super) fn run(run: &RunSpec, earlier: &EarlierResources) -> Readiness {
@@ -87,7 +87,7 @@ fn reachable(program: &Path, user: Option<&str>) -> Readiness {
     closed.map_or(Ok(()), |directory| Err(msg!(standby_closed_directory, directory)))
 }
 
-/// The script in a command such as `sh /opt/start.sh`.
+/// Checks that the script in a command such as `sh /opt/start.sh` exists.
 fn script_argument(command: &[String], earlier: &EarlierResources) -> Readiness {
     match command {
         [program, script, ..] if is_interpreter(Path::new(program)) => {

@@ -1,4 +1,4 @@
-//! Readiness of systemd units, by what `systemctl show` prints.
+//! Readiness of systemd units, based on the output of `systemctl show`.
 use super::programs::{file, interpreter};
 use super::storage::installed;
 use super::{EarlierResources, Readiness};
@@ -59,7 +59,7 @@ pub(super) fn evaluate_unit(
     found.map_err(|text| msg!(labelled, label = unit, text))
 }
 
-/// The programs, files and directory that a unit names.
+/// Checks the programs, environment files and working directory of a unit.
 fn paths(unit: &str, shown: &UnitProperties, earlier: &EarlierResources) -> Readiness {
     let value = |key| shown.values(key).next();
     let starts = ["ExecStartPre", "ExecStart", "ExecStartPost"].into_iter().filter_map(value);
@@ -73,7 +73,7 @@ fn paths(unit: &str, shown: &UnitProperties, earlier: &EarlierResources) -> Read
     files.chain(directory).try_for_each(|path| file(path, unit, earlier))
 }
 
-/// One command, shown as `{ path=/bin/sh ; argv[]=/bin/sh /opt/start ; … }`.
+/// Checks one command, which systemd shows as `{ path=/bin/sh ; argv[]=/bin/sh /opt/start ; … }`.
 fn command(unit: &str, line: &str, has_own_path: bool, earlier: &EarlierResources) -> Readiness {
     let field = |key: &str| line.split_once(key)?.1.split(" ; ").next();
     let Some(program) = field("{ path=").map(Path::new) else { return Ok(()) };

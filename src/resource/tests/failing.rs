@@ -5,7 +5,8 @@ use latido_platform::process::{Launch, spawn_as};
 use latido_platform::process_tree::Family;
 use latido_testing::wait_for;
 
-/// The limit for a wait that spans pauses between restarts. recover.rs tests their lengths.
+/// The timeout for a wait that includes pauses between restarts. The pause lengths are tested in
+/// recover.rs.
 const RESTARTS: Duration = Duration::from_secs(60);
 
 /// A foreground program that writes its PID to `file`, or fails if `{file}.broken` exists.

@@ -16,7 +16,7 @@ const FOREVER: u64 = u64::MAX;
 
 /// A directory for scripts, the veth pair `veth0` and `peer0`, and the threads under test.
 struct Lab {
-    // Dropped first: its scripts are in the directory.
+    // Must be dropped before `dir`, which contains the resources' scripts.
     resources: Option<Resources>,
     dir: TempDir,
     socket: NetlinkSocket,
@@ -58,8 +58,8 @@ fn plug_in(socket: &mut NetlinkSocket, ends: [u32; 2]) {
 }
 
 impl Lab {
-    /// For groups without addresses, which need neither root nor a namespace. No interface has the
-    /// index 0.
+    /// Creates a lab for groups without addresses, which need neither root nor a namespace. The
+    /// interface index 0 matches no interface.
     fn without_cable() -> Self {
         let (dir, socket) = (TempDir::new(), NetlinkSocket::open().expect("netlink"));
         let deadlines = Arc::from([AtomicU64::new(FOREVER), AtomicU64::new(FOREVER)]);

@@ -211,7 +211,7 @@ fn a_missing_script_cannot_start_but_counts_as_stopped() {
     };
     lab.run(vec![resource("nowhere", kind, Duration::from_secs(5))]);
     assert_eq!(lab.probe(), Outcome::Stopped);
-    // If it is not installed it cannot be running, so the node must be able to release the group.
+    // A missing script cannot be running, so the node must be able to release the group.
     assert_eq!(lab.stop(), Outcome::Stopped);
     assert_eq!(lab.start(), Outcome::Failed);
     assert_eq!(lab.stop(), Outcome::Stopped);

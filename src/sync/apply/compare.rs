@@ -51,7 +51,7 @@ struct CompareTotals {
     deleted: u64,
     /// The deletions that nobody has observed.
     unexplained: HeldFiles,
-    /// Some file would be replaced or deleted that the owner may have lost.
+    /// A file that the owner may have lost would be replaced or deleted.
     doubtful: bool,
     /// The space figures of each disk, by device number.
     disks: BTreeMap<u64, DiskRoom>,

@@ -1,5 +1,4 @@
-//! The decision whether the owner may have lost a file that it has had, rather than changed or
-//! deleted it.
+//! Detection of files that the owner may have lost, rather than changed or deleted on purpose.
 use crate::protocol::{ChangeBatch, Welcome};
 use latido_api::replica::{ChangeLog, hash_of};
 use latido_core::generation::Relation;
@@ -15,7 +14,7 @@ const EXPLAINED_MAX: usize = 100_000;
 /// The evidence for whether the owner's changes are intentional or data loss.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct OwnerTrust {
-    /// The owner's record; `None`: its release has none.
+    /// The owner's generation record, or `None` if the owner runs a release without records.
     pub(crate) owner: Option<Replica>,
     /// The owner's files may have changed while they were not being watched.
     unseen: bool,

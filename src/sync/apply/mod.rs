@@ -56,7 +56,7 @@ pub(super) struct StandbyCopy {
 /// Which superseded versions are saved, in addition to those that the owner may have lost.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Caution {
-    /// None.
+    /// No additional versions.
     Usual,
     /// Those that differ only in their content: one of the disks may be failing.
     Content,

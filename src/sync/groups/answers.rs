@@ -1,4 +1,4 @@
-//! The companion's answers to the requests of `latido sync`: `requests.rs`.
+//! The companion's handlers for the requests of `latido sync`, which are defined in `requests.rs`.
 use super::{SyncGroup, SyncGroups, SyncMode};
 use crate::conflict_store::{
     ConflictStore, batches, recount, remove_with_parents, review, room_of, walk,
@@ -21,7 +21,7 @@ const PENDING_MAX: usize = 10_000;
 const SENDING: Duration = Duration::from_secs(5);
 
 impl SyncGroups {
-    /// Answers a query from `node`, which may be this one.
+    /// Answers a query from `node`, which may be the local node.
     ///
     /// # Errors
     /// The reason for the failure, with the remedy.

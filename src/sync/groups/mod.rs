@@ -59,7 +59,8 @@ struct SyncGroup {
     place: PathBuf,
     recorder: Arc<RecordWriter>,
     state: Mutex<SyncGroupState>,
-    /// The length of the list of differences, and how many deleted files it names.
+    /// The size in bytes of the differences file, and the cached number of deleted files that it
+    /// lists.
     undeleted: Mutex<(u64, u64)>,
     /// Held during a restore, so that another one cannot start the group meanwhile.
     restoring: Mutex<()>,
@@ -88,9 +89,9 @@ enum SyncMode {
     /// The group has no owner, or the owner is unreachable.
     #[default]
     Nothing,
-    /// A peer owns it, but receiving cannot begin, for this reason.
+    /// A peer owns the group, but receiving cannot begin for this reason.
     Hindered(Message),
-    /// This node owns it in this term, or has the best copy while it has no owner.
+    /// This node owns the group in this term, or has the best copy while the group has no owner.
     Sends(Arc<SyncOutbox>, u32),
     /// This node receives from the named peer, in this term.
     Receives(String, u32, Receiver),
@@ -220,7 +221,7 @@ impl SyncGroups {
     /// Copies the files to `node` before a switchover, while the group still runs.
     ///
     /// # Errors
-    /// What it lacks, and why.
+    /// Which files `node` is missing, and why.
     pub(super) fn copy_first(&self, group: &str, node: &str) -> Result<(), String> {
         let Some(part) = self.part(group) else { return Ok(()) };
         if !ssh::is_known(&self.settings, node) {
@@ -247,7 +248,7 @@ impl SyncGroups {
             let SyncMode::Sends(outbox, _) = &state.work else { return Ok(()) };
             (outbox.clone(), state.heard.clone())
         };
-        // Not under the lock: receivers must be able to connect meanwhile.
+        // Flush without holding the lock, so that receivers can connect meanwhile.
         let (recorded, late) = outbox.flush(limit, given_up);
         part.recorder.update(|record| {
             record.live.watched_until.take_if(|_| recorded);
@@ -336,7 +337,8 @@ impl SyncGroups {
         self.parts.iter().any(|part| waits(&part.lock()))
     }
 
-    /// Starts a full comparison of this group, or of all if empty. Returns a description.
+    /// Starts a full comparison of `group`, or of all groups if the name is empty. Returns a
+    /// description.
     pub(super) fn compare_now(&self, group: &str) -> String {
         let mut said = Vec::new();
         for part in self.parts.iter().filter(|part| group.is_empty() || part.sync.group == group) {

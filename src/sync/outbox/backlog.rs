@@ -21,7 +21,7 @@ pub(super) const PATHS_MAX: usize = 100_000;
 /// Smaller batches are acknowledged sooner.
 const NAMES_MAX: usize = 512 << 10;
 const BYTES_MAX: u64 = 256 << 20;
-/// A path that changes all the time is sent with these pauses.
+/// The back-off between transfers of a path that changes constantly.
 const PAUSES: Backoff = Backoff::millis(500, 1000);
 /// A big file pauses for twice its transfer time, up to this limit.
 const BIG_PAUSE_MAX: Duration = Duration::from_secs(10);

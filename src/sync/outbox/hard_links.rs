@@ -1,5 +1,5 @@
-//! Hard links: a file that changes has changed under all its names, and the kernel reports only
-//! one.
+//! Tracking of hard links. A change to a file affects all its names, but the kernel reports only
+//! one of them.
 //!
 //! Finding the other names requires a walk of all directories. Each walk covers all files changed
 //! since the previous walk, and walks are limited to a small share of the time.

@@ -8,10 +8,11 @@ use std::collections::VecDeque;
 /// The most sealed generations kept. A receiver that is further behind is sent none for a while.
 const SEALED_MAX: usize = 64;
 
-/// The generations of one ownership.
+/// The generations of one period of ownership.
 #[derive(Debug, Default)]
 pub(super) struct GenerationMarks {
-    /// The last change that each generation stands for, the oldest first.
+    /// The sealed generations, oldest first, each with the sequence number of the last change that
+    /// it covers.
     sealed: VecDeque<(u64, Replica)>,
     /// The current generation has not been announced, so it also covers further changes.
     is_open: bool,
@@ -47,7 +48,8 @@ impl GenerationMarks {
         (self.is_due, self.is_open, self.has_epoch) = (false, true, true);
     }
 
-    /// From now on `replica` stands for the changes up to `sequence`, and for no later one.
+    /// Seals the generation of `replica`, so that it covers the changes up to `sequence` and no
+    /// later ones.
     pub(super) fn seal(&mut self, sequence: u64, replica: Replica) {
         let Replica { generation, decisions, provisional, .. } = replica;
         let replica = Replica { generation, decisions, provisional, ..Replica::default() };

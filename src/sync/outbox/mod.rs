@@ -82,7 +82,8 @@ struct OutboxState {
     /// Wakes the watcher thread; `None` until it is watching.
     waker: Option<Arc<Wake>>,
     coverage: Option<Coverage>,
-    /// The directories that the watcher thread has evaluated. Any other may be an old backup.
+    /// The directories that the watcher thread has evaluated. Any other directory may be an old
+    /// backup.
     evaluated: WatchedDirs,
     /// Why the watch failed.
     trouble: Option<Message>,
@@ -129,14 +130,15 @@ struct OutboxPeer {
     trouble: Option<Message>,
     /// The session number, connection and start time; `None` if disconnected.
     session: Option<(u64, UnixStream, Instant)>,
-    /// Whether its release keeps a generation record, and the last generation it reported.
+    /// Whether the receiver's release keeps a generation record, and the last generation that the
+    /// receiver reported.
     has_record: bool,
     reached: Option<Generation>,
-    /// A request to compare by content has yet to be sent to it.
+    /// A request to compare by content has yet to be sent to the receiver.
     by_content: bool,
     /// The additional backlog that the receiver itself reports, and when it began.
     deferred: Option<(Amount, Instant)>,
-    /// The big files in that backlog: their size, and when they were deferred.
+    /// The big files in `deferred`, each with its size and the time at which it was deferred.
     big: BTreeMap<Arc<Path>, (u64, Instant)>,
 }
 

@@ -1,5 +1,5 @@
-//! The wait until receivers have the owner's files: before a switchover, and after the group's
-//! stop.
+//! Synchronisation with the receivers, which must catch up before a switchover and after the group
+//! has stopped.
 use super::{OutboxPeer, OutboxState, POLL_INTERVAL, SyncOutbox};
 use crate::protocol::Amount;
 use latido_core::generation::Generation;
@@ -95,7 +95,7 @@ impl SyncOutbox {
         (upto.is_some(), late.map(|(node, _)| state.lack_of(node)).collect())
     }
 
-    /// The group starts here again.
+    /// Resumes normal operation when the group starts on this node again.
     pub(crate) fn resume(&self) {
         let mut state = self.lock();
         state.handed_until = None;

@@ -54,7 +54,7 @@ impl Ground {
 struct Open(Arc<SyncOutbox>);
 
 impl Open {
-    /// The error lists the receivers that are behind.
+    /// Flushes the outbox. The error lists the receivers that are behind.
     fn flush(&self, limit: Duration, given_up: &dyn Fn() -> bool) -> Result<(), String> {
         let (_, late) = self.0.flush(limit, given_up);
         if late.is_empty() { Ok(()) } else { Err(late.join("; ")) }

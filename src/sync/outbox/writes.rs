@@ -32,7 +32,7 @@ const GATHERED_MAX: usize = 1024;
 /// How many files at the end of each batch of changes are sampled immediately.
 const SAMPLED_AT_ONCE: usize = 8;
 
-/// The changes that the record does not have yet.
+/// The changes that are not yet in the generation record.
 pub(super) struct Unrecorded {
     /// The changed paths, each with whether its whole subtree is included.
     paths: BTreeMap<Arc<Path>, bool>,
@@ -43,7 +43,7 @@ pub(super) struct Unrecorded {
     /// A change has removed a sampled file.
     urgent: bool,
     record_at: Instant,
-    /// When the sample may be filled again, and the files be verified.
+    /// The earliest times for refilling the sample and for verifying the files.
     refill_at: Instant,
     verify_at: Instant,
     /// When something last changed while the files were not trusted.
@@ -102,7 +102,8 @@ fn is_fresh(path: &Path, meta: &Metadata) -> bool {
 }
 
 impl SyncOutbox {
-    /// Records what is due, or everything (`now`). Every change before `watched` has been noticed.
+    /// Records the changes that are due, or all changes if `now` is set. Every change before
+    /// `watched` has been detected.
     pub(super) fn record(&self, changes: &mut Unrecorded, watched: FileTime, now: bool) {
         let state = self.lock();
         if state.handed_until.is_some_and(|until| Instant::now() < until) {
@@ -173,7 +174,8 @@ impl SyncOutbox {
         }
     }
 
-    /// Samples changed files before a receiver can have them; the record follows seconds later.
+    /// Adds changed files to the sample before a receiver can fetch them. The record is updated
+    /// only seconds later.
     pub(super) fn sample_writes(&self, changes: &mut Unrecorded, found: &[NoticedChange]) {
         let (mut sample, evaluated) = (Sample::default(), self.lock().evaluated.clone());
         for NoticedChange { path, .. } in found.iter().rev().take(SAMPLED_AT_ONCE) {
@@ -209,8 +211,8 @@ impl SyncOutbox {
         (sample, logged, files as u32)
     }
 
-    /// Walks through all files and fills the sample. Whatever has changed after `since`, before the
-    /// watch began, counts as written.
+    /// Walks all files and fills the sample. Files that changed between `since` and the start of
+    /// the watch count as written.
     pub(super) fn survey(&self, since: Option<FileTime>) {
         // Ignore times in the future: old files have them if the clock is not set.
         let is_new = |at: Duration| {
@@ -308,7 +310,7 @@ impl SyncOutbox {
             record.forget_log();
             record.log.replaced_on_purpose = lacks_files && !was_damaged;
         });
-        // Nothing is sent before the record has the verdict.
+        // Resume sending only after the result has been recorded.
         let mut state = self.lock();
         (state.suspect_since, state.filling) = (None, false);
         if lacks_files || !was_damaged {
@@ -335,7 +337,7 @@ impl SyncOutbox {
         )
     }
 
-    /// Whether all files may be compared by content.
+    /// Whether the files are small enough in total to be compared by content.
     fn is_small(&self) -> bool {
         let mut bytes = 0;
         for root in &self.sync.paths {

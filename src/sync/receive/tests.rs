@@ -80,7 +80,8 @@ fn batches_are_applied() {
     until("it has arrived", || rig.reports().iter().any(|report| report.done == 1));
     assert_eq!(inode("new/name/deep/7"), before, "renamed, and not copied");
 
-    // Directories whose contents are not listed, in either direction.
+    // Remove one directory and replace another with a file, without listing their contents in the
+    // batch.
     fs::remove_dir_all(there("new")).expect("removed");
     fs::remove_dir_all(there("turns")).expect("removed");
     fs::write(there("turns"), "a file again").expect("written");

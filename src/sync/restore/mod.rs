@@ -30,13 +30,13 @@ use std::{fs, io};
 /// Limits, in files and bytes, for each batch of a peer's files staged in the state directory.
 const AT_ONCE: (usize, u64) = (1000, 64 << 20);
 
-/// One restoration.
+/// A restore operation.
 pub(super) struct RestoreJob<'a> {
     pub(super) cluster: (&'a SyncSettings, &'a Report),
     pub(super) sync: &'a FileSync,
-    /// The node that has the conflict copies; it may be this one.
+    /// The node that has the conflict copies, which may be the local node.
     pub(super) from: &'a str,
-    /// Whether this node still has the group.
+    /// Checks that this node still owns the group.
     pub(super) owns: &'a dyn Fn() -> Result<(), String>,
 }
 

@@ -14,10 +14,11 @@ pub(super) struct ServedFile {
     pub(super) is_database: bool,
 }
 
-/// What is done with each path, and the version that is restored.
+/// The action for each path, and the version to restore.
 type RestorePlan<'a> = BTreeMap<PathBuf, (RestoreStep, Option<&'a SavedFile>)>;
 
-/// What to do about the files that another node has saved. `now`: this node's version of a file.
+/// Plans the restore of the files that another node has saved. `now` returns this node's current
+/// version of a file.
 pub(super) fn plan<'a>(
     (saved, differences): (&'a [SavedFile], &'a [FileDifference]),
     which: &RestoreScope,

@@ -12,7 +12,7 @@ const TTL: u32 = 60;
 
 /// Error codes: the token is malformed, unknown or lacks a permission.
 const BAD_TOKEN: [u32; 7] = [6003, 6111, 9103, 9106, 9109, 10000, 10001];
-/// Error codes: a CNAME or NS record has this name.
+/// The error codes which mean that a CNAME or NS record already has the name.
 const OTHER_TYPE: [u32; 4] = [81053, 81054, 81055, 81056];
 
 /// The envelope of every response.

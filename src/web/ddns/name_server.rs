@@ -1,4 +1,4 @@
-//! Updates of one's own name server by RFC 2136, signed with a key (TSIG, RFC 8945).
+//! Updates of a self-hosted name server (RFC 2136), signed with a TSIG key (RFC 8945).
 use super::provider::DdnsError;
 use domain::base::iana::{Class, Opcode, Rcode, Rtype};
 use domain::base::message_builder::{AdditionalBuilder, PushError, QuestionBuilder};

@@ -486,7 +486,7 @@ mod tests {
         assert!(pi.is_due(&name, &ip(2), 1100.0) && laptop.is_due(&name, &ip(2), 1100.0));
     }
 
-    /// The ledger as a new process reads it.
+    /// Returns the ledger as a restarted process would load it.
     fn restarted(ledger: &DdnsLedger) -> DdnsLedger {
         serde_json::from_value(serde_json::to_value(ledger).expect("JSON")).expect("a ledger")
     }

@@ -12,7 +12,7 @@ use std::time::Duration;
 
 /// After this much silence from a peer's web companion, it may have updated names unnoticed.
 const MISSING: Duration = Duration::from_secs(10);
-/// Longest time between two verifications while in doubt: the records' TTL.
+/// Maximum interval between verifications of a record that may be stale. Equal to the records' TTL.
 const INTERVAL: Duration = Duration::from_secs(60);
 /// Timeouts per name, for the system resolver and for the provider.
 const RESOLVER_TIMEOUT: Duration = Duration::from_secs(4);
@@ -25,7 +25,8 @@ pub(super) struct RecordVerifier {
 }
 
 impl RecordVerifier {
-    /// Verifies the names that are in doubt, if it is time, and makes wrong ones due for an update.
+    /// Looks up the names that may be stale, if a verification is due, and schedules an update for
+    /// the wrong ones.
     pub(super) async fn run(&mut self, web: &WebState, table: &DdnsTable, wanted: &[IpAddr]) {
         let (names, alone) = (&web.names, is_any_node_missing(web));
         let mut doubted = Vec::new();

@@ -142,7 +142,7 @@ mod tests {
     use super::*;
     use serde_json::json;
 
-    /// The series of a group with two resources of one name, of which the second has failed.
+    /// The series of a group with two resources of the same name, the second of which has failed.
     fn series(owner: &str) -> Vec<String> {
         let check = json!({ "ok": true, "question": "tcp a:1", "times_us": [null, 1500] });
         let one = |state| json!({ "name": "IPaddr2", "state": state, "checks": [check] });

@@ -153,7 +153,7 @@ fn test_all(web: &Arc<WebState>) {
 #[derive(Default)]
 struct StateSaver {
     in_flight: Option<JoinHandle<io::Result<()>>>,
-    /// Saving fails, and this was logged.
+    /// Saving is failing, and the failure has been logged.
     failing: bool,
 }
 
@@ -331,7 +331,8 @@ fn newer(other: &mut PeerState, since: u64) -> Vec<Record> {
     new.take(BATCH).cloned().collect()
 }
 
-/// The age of a record in seconds; `None`: its clock was not set. `boot`: this machine's boot id.
+/// The age of a record in seconds, or `None` if its node's clock was not set. `boot` is this
+/// machine's boot id.
 fn age(record: &Record, me: &str, boot: &str) -> Option<f64> {
     if record.node == me && !record.boot.is_empty() && boot.starts_with(&record.boot) {
         return Some(clock::now().micros().saturating_sub(record.up_us) as f64 / 1e6);

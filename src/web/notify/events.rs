@@ -99,7 +99,8 @@ pub(super) fn effects(record: &Record) -> Vec<Effect> {
     }
 }
 
-/// Conflict copies are reported every time; a switchover that keeps failing is reported once.
+/// Returns the incident event for a file sync record. Conflict copies are reported every time, but
+/// a switchover that keeps failing is reported only once.
 fn data(record: &Record) -> Option<IncidentEvent> {
     let (node, number) = (&record.node, record.number);
     let (key, weight) = match record.cause.as_deref()? {

@@ -1,5 +1,5 @@
-//! The record of what has happened, and of what has been notified. No clock and no I/O: the caller
-//! passes the time, in seconds.
+//! The record of incidents and of the notifications sent for them. It uses no clock and no I/O: the
+//! caller passes the time, in seconds.
 use super::events::{Effect, effects};
 use super::incident::{EventClass, EventWeight, Incident, IncidentEvent, IncidentLine, Notified};
 use super::outage::OutageFacts;

@@ -19,7 +19,7 @@ use std::time::Duration;
 /// Timeout for QUIT. It is short because the server has already accepted the mail.
 const QUIT_TIMEOUT: Duration = Duration::from_secs(1);
 
-/// The recipients that do not get a mail, each with the reason.
+/// The recipients for which delivery failed, each with the reason.
 type MailFailures = Vec<(String, HttpError)>;
 
 /// Sends a message to every recipient that is accepted.

@@ -46,7 +46,7 @@ impl Importance {
 /// A rendered notification.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub(super) struct Notification {
-    /// One line.
+    /// A one-line title.
     pub(super) title: String,
     /// The title in translatable form.
     pub(super) headline: Message,

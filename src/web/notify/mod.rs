@@ -102,7 +102,7 @@ pub(super) struct Notifier {
     state: Mutex<NotifierState>,
 }
 
-/// The incidents on disk, in the one directory that this process may write to.
+/// The file that stores the incidents, in the only directory that this process may write to.
 fn store(directory: &Path) -> StateFile<IncidentLog> {
     StateFile::json(directory.join("notices.json"), 0o600, Durability::PowerCut).at_most(4 << 20)
 }

@@ -1,5 +1,5 @@
-//! Notification programs: those of the configuration, and this machine's `sendmail`. The launcher
-//! runs them, as another user than the web companion.
+//! Notification programs: the configured ones, and this machine's `sendmail`. The launcher runs
+//! them as a different user from the web companion.
 use super::message::Notification;
 use crate::http::HttpError;
 use latido_messages::msg;

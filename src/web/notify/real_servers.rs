@@ -1,7 +1,7 @@
 //! Incidents for real servers that are down: one for each group, however many servers fail.
 //!
-//! The group's owner records their beginning and end in the history. All nodes therefore have the
-//! same incident, and a new owner continues it.
+//! The group's owner records the start and end of each incident in the history. All nodes therefore
+//! have the same incident, and a new owner continues it.
 use super::events::Effect;
 use super::incident::{EventClass, EventWeight, Incident, IncidentEvent, IncidentLine};
 use super::ledger::IncidentLog;

@@ -28,7 +28,7 @@ impl RetainedTopics {
         self.sent.clear();
     }
 
-    /// Publishes what has changed. `publish` says whether the message was queued.
+    /// Publishes the topics that have changed. `publish` returns whether the message was queued.
     pub(super) fn update(
         &mut self,
         wanted: &[RetainedTopic],

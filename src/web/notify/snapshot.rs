@@ -16,7 +16,7 @@ pub(super) const STAYS_OFF: &str = "off";
 const REBOOT: u32 = 180;
 /// Conditions that affect the whole machine.
 const MACHINE_CONDITIONS: [&str; 2] = ["health", "failfast"];
-/// A state directory that cannot be written is notified as a condition of this name.
+/// The name of the pseudo-condition that reports an unwritable state directory.
 const STATE_DIR: &str = "state-dir";
 /// Prefix of the pseudo-condition for a standby that cannot start a group. Real conditions have no
 /// spaces in their names.
@@ -58,7 +58,7 @@ pub(super) struct GroupService {
 }
 
 impl GroupService {
-    /// The node that serves it.
+    /// The node that serves the group.
     pub(super) fn server(&self) -> Option<&str> {
         self.owner.as_deref().filter(|_| self.health == HealthState::Serving)
     }

@@ -1,4 +1,4 @@
-//! Webhook requests: ready-made ones for popular services, and a custom text for all others.
+//! Webhook requests: built-in templates for popular services, and a custom body for all others.
 use super::message::{Importance, Notification};
 use crate::http::{self, HttpCall, HttpError};
 use latido_config::{UrlParts, Webhook};

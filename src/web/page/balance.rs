@@ -9,10 +9,10 @@ use maud::{Markup, html};
 const SERVICES_MAX: usize = 16;
 /// Maximum number of servers listed, divided among the services.
 const SERVERS_MAX: usize = 128;
-/// Maximum number of a service's servers that are visible without expanding it.
+/// Maximum number of servers visible while a service's list is collapsed.
 const VISIBLE_MAX: usize = 5;
 
-/// The order of the list.
+/// The sort key of the server list.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 enum ServerRank {
     ActiveFallback,

@@ -1,4 +1,4 @@
-//! The days until certificates expire: those that checks have seen, and the page's own.
+//! Expiry of certificates: those seen by checks, and that of the status page.
 use super::serving::GroupView;
 use super::times;
 use crate::tls::WARNING_S;

@@ -17,7 +17,7 @@ pub(crate) struct FormAction {
     pub(crate) what: String,
     /// `group`: empty for all groups.
     pub(crate) group: String,
-    /// `resource`: of that group, for restart and clear.
+    /// `resource`: the resource of `group` to restart or clear.
     pub(crate) resource: String,
     /// `node`: the target node, or empty for the one that serves the page.
     pub(crate) node: String,
@@ -104,7 +104,7 @@ pub(super) fn of_group(view: &View, language: Language, serving: &GroupView) -> 
     } }
 }
 
-/// Restart and clear, for one resource. Only its owner can restart it.
+/// The restart and clear forms for one resource. Only the group's owner can restart a resource.
 pub(super) fn of_resource(
     view: &View,
     language: Language,

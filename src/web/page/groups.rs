@@ -69,7 +69,7 @@ fn parts(view: &View, language: Language, serving: &GroupView, number: usize) ->
     }
 }
 
-/// `serving since 03:12`, and the names of its resources.
+/// Renders a group's state, such as `serving since 03:12`, and the names of its resources.
 fn summary(view: &View, language: Language, serving: &GroupView) -> Markup {
     let state = match serving.health() {
         HealthState::Serving => Some(msg!(page_is_serving)),
@@ -103,7 +103,7 @@ fn volumes(view: &View, language: Language, serving: &GroupView) -> Markup {
     } }
 }
 
-/// The response times of its checks.
+/// Renders the response times of a group's checks.
 fn charts(language: Language, serving: &GroupView) -> Markup {
     let checks = serving.resources.iter().flat_map(|resource| &resource.checks);
     html! { @for check in checks.filter(|check| !check.times_us.is_empty()) {

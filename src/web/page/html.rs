@@ -1,4 +1,4 @@
-//! Pieces of HTML that all pages use, and the last step before a page is sent.
+//! HTML fragments shared by all pages, and the final processing of a page before it is sent.
 use latido_messages::{Language, Message, TextPiece};
 use maud::{Markup, html};
 

@@ -42,9 +42,9 @@ use maud::{DOCTYPE, Markup, html};
 use serving::GroupView;
 use verdict::Headline;
 
-/// `/style.css`
+/// The stylesheet served at `/style.css`.
 pub(super) const STYLE: &str = include_str!("page.css");
-/// `/page.js`
+/// The script served at `/page.js`.
 pub(super) const SCRIPT: &str = include_str!("page.js");
 
 /// The language in `?lang=`, or else the first supported one in `Accept-Language` (RFC 9110,

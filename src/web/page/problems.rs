@@ -1,4 +1,4 @@
-//! The problems that all nodes report, each one once.
+//! The problems reported by all nodes, without duplicates.
 use super::serving;
 use crate::view::View;
 use latido_api::problem_messages;
@@ -7,9 +7,9 @@ use latido_messages::{Argument, Message};
 
 /// Something that needs attention.
 pub(super) struct Problem<'a> {
-    /// The node that reports it first.
+    /// The first node that reports the problem.
     pub(super) by: &'a str,
-    /// Another node reports it, too.
+    /// Whether another node reports the problem too.
     pub(super) shared: bool,
     pub(super) message: Message,
 }

@@ -398,7 +398,8 @@ pub(super) fn logged_in() -> View {
     }
 }
 
-/// Real servers in every state, after `up` healthy ones; and a service of the other director.
+/// A view with `up` healthy real servers followed by one in every other state, and a service of the
+/// other director.
 pub(super) fn balanced(up: usize) -> View {
     let mut report = BalanceReport { node: "pi".into(), ..BalanceReport::default() };
     let refused = report.messages.add(&msg!(answer_refused));

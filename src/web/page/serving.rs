@@ -20,13 +20,13 @@ pub(super) struct GroupView<'a> {
     pub(super) group: &'a GroupReport,
     /// The nodes that run it. More than one means split brain.
     pub(super) nodes: Vec<&'a str>,
-    /// Why it is not serving; empty if it is.
+    /// Why the group is not serving. Empty while it is serving.
     pub(super) why: Message,
     /// When its health last changed, in Unix seconds.
     pub(super) since: Option<f64>,
     /// From the owner's report.
     pub(super) resources: &'a [ResourceReport],
-    /// The messages of that report.
+    /// The messages of the owner's report.
     pub(super) messages: &'a MessageTable,
     pub(super) past: Option<&'a GroupUptime>,
 }

@@ -59,7 +59,7 @@ fn a_report_from_before_a_takeover_is_no_second_owner() {
     assert_eq!(first_sentence(&page), "All services are running, but debian is offline.");
     assert!(shown(&page).contains("web on pi"), "{}", shown(&page));
 
-    // Its engine hangs while its web companion keeps serving the last known state.
+    // The peer's engine hangs while its web companion keeps serving the last known state.
     let mut view = samples::two_owners();
     view.others[0].age = Duration::from_secs(60);
     assert!(!whole(&view, English).contains("Split brain"));

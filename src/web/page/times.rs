@@ -15,7 +15,7 @@ pub(super) fn date(seconds: f64, now: f64, language: Language) -> String {
     if same { text } else { format!("{text} {}", day.year) }
 }
 
-/// `03:12`
+/// Formats a time as `03:12`.
 pub(super) fn clock(seconds: f64) -> String {
     calendar(seconds).map_or(String::new(), |at| format!("{:02}:{:02}", at.hour, at.minute))
 }
@@ -32,7 +32,7 @@ pub(super) fn moment(seconds: f64, now: f64, language: Language) -> String {
     format!("{} {clock}", date(seconds, now, language))
 }
 
-/// `since 03:12`
+/// Formats a time as `since 03:12`.
 pub(super) fn since(at: f64, now: f64, language: Language) -> String {
     let time = moment(at, now, language);
     match midnight(at) == midnight(now) {

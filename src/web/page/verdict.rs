@@ -17,7 +17,7 @@ const SHOWN: usize = 3;
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum OverallHealth {
     Well,
-    /// Everything is served, and something needs attention.
+    /// All groups are served, but something needs attention.
     Warning,
     /// Clients are without service, or may lose data.
     Alarm,
@@ -197,7 +197,7 @@ fn lead(verdict: &Headline, groups: &[GroupView]) -> Option<Message> {
     }
 }
 
-/// Who would take over if the serving node failed.
+/// Describes which node would take over if the serving node failed.
 fn ready(groups: &[GroupView]) -> Option<Message> {
     let running = groups.iter().filter(|group| group.health() == HealthState::Serving);
     let pairs: Vec<[&str; 2]> = running

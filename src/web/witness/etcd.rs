@@ -47,7 +47,7 @@ pub(super) struct EtcdClient {
     turn: usize,
     token: Option<String>,
     tls: Option<Arc<ClientConfig>>,
-    /// The value read or written last, as it is stored.
+    /// The raw bytes of the value that was last read or written.
     stored: Option<Vec<u8>>,
     /// The errors since the last success, at most one for each endpoint.
     errors: Vec<String>,
@@ -87,7 +87,7 @@ impl EtcdClient {
         self.send(SeatRequest::Swap { old: Some(never), new: never }).await != SeatReply::Unknown
     }
 
-    /// Continues with the settings and the login of `other`.
+    /// Switches to the settings and the login of `other`.
     pub(super) fn switch_to(&mut self, other: EtcdClient) {
         let votes = std::mem::take(&mut self.votes);
         *self = EtcdClient { heard: self.heard, stored: self.stored.take(), votes, ..other };
@@ -202,7 +202,8 @@ impl EtcdClient {
         Ok(SeatReply::Found(self.stored.as_deref().map(parse)))
     }
 
-    /// The TLS settings. They are kept, because loading the system's authorities is slow.
+    /// Returns the TLS settings. They are cached, because loading the system's CA certificates is
+    /// slow.
     fn tls(&mut self) -> Result<Arc<ClientConfig>, HttpError> {
         let new = || trust::client(&self.config.ca, self.config.identity.as_ref());
         Ok(self.tls.insert(self.tls.clone().map_or_else(new, Ok)?).clone())

@@ -14,7 +14,7 @@ use std::os::unix::net::UnixStream;
 use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
 
-/// How long a text is reused, so that requests cannot keep the witness busy.
+/// How long the metrics are cached, so that requests cannot keep the witness busy.
 const CACHED: Duration = Duration::from_secs(2);
 const TEXT: &str = "text/plain; version=0.0.4; charset=utf-8";
 

@@ -17,12 +17,12 @@ struct ModelNode {
     priority: i32,
     state_master: bool,
     nopreempt: bool,
-    /// Weight and `reverse`.
+    /// The weight and the `reverse` flag of each script.
     scripts: Vec<(i32, bool)>,
 }
 
 impl ModelNode {
-    /// The priority in its advertisements; `None` in the FAULT state.
+    /// The priority that the node advertises, or `None` in the FAULT state.
     fn advertised(&self, results: u8) -> Option<i32> {
         let mut sum = self.priority;
         for (index, &(weight, reverse)) in self.scripts.iter().enumerate() {
@@ -60,7 +60,8 @@ fn keepalived_owner(nodes: &[ModelNode; 2], results: u8, last: usize) -> Option<
     }
 }
 
-/// What decides the owner in a `latido.toml`; the last three are sets of scripts.
+/// The settings in a `latido.toml` that determine the owner. The last three fields are bit sets of
+/// scripts.
 #[derive(Clone, Copy, Default)]
 struct LatidoChoice {
     preferred: usize,

@@ -38,19 +38,21 @@ fn node<'a>(name: &str, files: &'a MemoryFiles) -> KeepalivedNode<'a> {
     KeepalivedNode { name: name.into(), id: None, path: files.0[0].0.into(), version, files }
 }
 
-/// All nodes read the first file; `@` lines make the differences.
+/// Converts `files`. All nodes read the first file, in which `@` lines provide the per-node
+/// differences.
 fn convert_files(names: &[&str], files: &[(&str, &str)]) -> KeepalivedConversion {
     let files = MemoryFiles(files);
     let nodes = Vec::from_iter(names.iter().map(|name| node(name, &files)));
     convert_keepalived(&nodes, Path::new("keys"))
 }
 
-/// `;` stands for the end of a line.
+/// Converts `text`, in which `;` stands for a newline.
 fn convert(text: &str) -> KeepalivedConversion {
     convert_files(&["a", "b"], &[("/k/main", &text.replace(';', "\n"))])
 }
 
-/// An instance in which `a` has the higher priority, with more text before it and in it.
+/// A VRRP instance in which `a` has the higher priority, preceded by `before` and containing
+/// `inside`.
 fn instance(before: &str, inside: &str) -> String {
     format!(
         "{before}\nvrrp_instance V {{\ninterface eth0\nvirtual_router_id 7\n@a priority 110\n\
@@ -63,8 +65,9 @@ fn shown(result: &KeepalivedConversion) -> String {
     messages.chain(result.toml.clone()).collect()
 }
 
-/// Each line of `cases` has text before the instance, text in it, and what the user must then see
-/// (or, after `!`, not see), separated by ` | `. A case has a loss only if it expects `# Warning`.
+/// Checks each line of `cases`. Its fields, separated by ` | `, are the text before the instance,
+/// the text inside it, and the strings that the output must contain (or, after `!`, must not
+/// contain). A conversion may be lossy only if its case expects `# Warning`.
 #[track_caller]
 fn assert_cases(cases: &str) {
     assert_cases_with(convert, cases);

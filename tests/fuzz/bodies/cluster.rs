@@ -94,7 +94,7 @@ struct Harness<N> {
     ahead: u64,
     /// Sequence number of the last frame sent.
     sent: u64,
-    /// That frame.
+    /// The last frame sent.
     last: Vec<u8>,
     /// The last authentic frame of a peer.
     heard: Vec<u8>,

@@ -9,7 +9,7 @@ use latido_core::outdating::{Answer, Request, Step};
 use latido_core::replica::{Integrity, Replica};
 use latido_core::wire::NameHash;
 
-/// The marks of the two sections (docs/protocol.md).
+/// The marker bytes of the two frame sections (docs/protocol.md).
 const REPLICAS: u8 = 0xd2;
 const DISKS: u8 = 0xd8;
 
@@ -34,7 +34,8 @@ pub(super) fn input(
     Input::Disk { step }
 }
 
-/// What follows the body of a peer's frame: mostly well formed, now and then damaged or cut.
+/// Generates the sections after the body of a peer's frame. They are usually well formed, but
+/// sometimes corrupt or truncated.
 pub(super) fn sections(bytes: &mut Bytes<'_>, config: &Config) -> Vec<u8> {
     let (mut files, mut disks, mut all) = (Vec::new(), Vec::new(), Vec::new());
     put(&mut files, &if bytes.rarely(16) { bytes.u32() } else { u32::MAX });

@@ -168,7 +168,7 @@ fn check_loaded(dir: &mut Scratch, loaded: &Loaded) -> String {
     let Some(mut back) = again.config else {
         panic!("what was written is refused: {:?}\n{written}", again.diagnostics);
     };
-    // The written file has only one node's values. The engine stores these two beside it.
+    // The written file has only one node's values. The engine stores these two fields separately.
     (back.source, back.shared_digest) = (config.source.clone(), config.shared_digest);
     assert_eq!(&back, config, "{written}");
     output

@@ -9,7 +9,7 @@ use latido_core::id::GroupSet;
 use latido_core::io::{Command, Input};
 use latido_core::time::{Duration, Instant};
 
-/// The mark of the section (docs/protocol.md).
+/// The marker byte of the frame section (docs/protocol.md).
 const HEALTH: u8 = 0xd9;
 
 /// An input from a worker or an administrator.
@@ -32,7 +32,8 @@ pub(super) fn input(bytes: &mut Bytes<'_>, config: &Config, now: u64) -> Input<'
     }
 }
 
-/// The section of a peer's frame: mostly well formed, now and then missing, damaged or cut.
+/// Generates the health section of a peer's frame. It is usually well formed, but sometimes
+/// missing, corrupt or truncated.
 pub(super) fn section(bytes: &mut Bytes<'_>, config: &Config) -> Vec<u8> {
     if bytes.rarely(64) {
         return Vec::new();
@@ -71,7 +72,7 @@ fn order(bytes: &mut Bytes<'_>) -> ClusterOrder {
     }
 }
 
-/// Any reason, by its number in a frame; or none.
+/// Decodes an arbitrary reason from its number in a frame. Returns `None` for an invalid number.
 fn fault(bytes: &mut Bytes<'_>) -> Option<HealthReason> {
     postcard::from_bytes(&[bytes.u8() % 32, node(bytes.below(8)).into()]).ok()
 }

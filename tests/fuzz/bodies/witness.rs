@@ -1,5 +1,5 @@
-//! A witness, fed with arbitrary frames of the nodes of two clusters, of unknown senders, and
-//! noise.
+//! The fuzz target for a witness, which receives noise and arbitrary frames from two clusters and
+//! from unknown senders.
 use super::bytes::Bytes;
 use latido_core::id::{Incarnation, LinkId, LinkSet, NodeId, Term};
 use latido_core::limits::{FRAME_MAX, GROUPS_MAX, LINKS_MAX, VOTERS_MAX};

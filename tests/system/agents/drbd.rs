@@ -56,7 +56,7 @@ case "$1 $2" in
 esac
 "#;
 
-/// Also hides the real programs, which may come first in `PATH`.
+/// Installs the mock. Also hides the real programs, which may come first in `PATH`.
 const INSTALL: &str = "mount -t tmpfs tmpfs /sys/module && mkdir /sys/module/drbd && \
     mount -t tmpfs -o mode=755 tmpfs /usr/local/bin && \
     install {dir}/drbd/program /usr/local/bin/drbdadm && \
@@ -88,7 +88,7 @@ const CONNECTED: [(&str, &str); 3] =
     [("disk", "UpToDate"), ("peer", "UpToDate"), ("connection", "Connected")];
 const APART: [(&str, &str); 2] = [("connection", "Connecting"), ("peer", "DUnknown")];
 
-/// The group runs on `pi`, the disks are connected, and `link` is the only one for heartbeats.
+/// Starts a pair with the group on `pi`, connected disks, and `link` as the only heartbeat link.
 fn pair(link: &str) -> Scene {
     let scene = Scene::pair();
     scene.toml(&CONFIG.replace("{link}", link));
@@ -166,7 +166,7 @@ fn a_takeover_by_hand_is_refused_until_the_node_has_all_data() {
 #[test]
 fn the_peer_is_outdated_over_a_serial_line_and_gets_no_group_until_it_is_connected() {
     let scene = pair(SERIAL);
-    // The owner notices it first.
+    // The owner notices the disconnection first.
     set(&scene, "pi", &APART);
     std::thread::scope(|threads| {
         let called = threads.spawn(|| handler(&scene, "pi"));

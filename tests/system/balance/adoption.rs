@@ -1,5 +1,5 @@
 //! A converted `virtual_server`, and the adoption of the table that keepalived leaves behind.
-//! User-mode Linux has no systemd here, so the test plays the part of `latido adopt`.
+//! User-mode Linux has no systemd here, so the test performs the steps of `latido adopt` itself.
 use super::client::assert_alive;
 use super::site::{Site, WEB, eventually, lan_servers};
 use crate::world::{NODES, uml};

@@ -22,7 +22,8 @@ fn two_machines_are_director_and_server() {
     });
 }
 
-/// A packet that bounces ends with the ICMP error "time exceeded".
+/// Asserts that requests are served and that no packet loops, which would cause the ICMP error
+/// "time exceeded".
 #[track_caller]
 fn assert_served(site: &Site, expected: &str) {
     assert_eq!(site.requests(WEB, 40), expected);
@@ -48,7 +49,7 @@ fn the_recipe(site: &Site) {
 }
 
 fn a_switchover_keeps_the_connections_of_both(site: &Site) {
-    // With any service left, the old owner's IPVS keeps looking at its stale connection entries.
+    // While any service remains, the old owner's IPVS keeps using its stale connection entries.
     site.ipvsadm("pi", "-A -t 10.0.0.11:9 -s rr");
     let open = site.open(WEB, 20);
     site.synced("laptop", &open);

@@ -72,8 +72,8 @@ fn connect(from: Option<SocketAddr>, to: SocketAddr) -> io::Result<TcpStream> {
     Ok(socket.into())
 }
 
-/// A source for a connection to `to`, with a port that no connection has had. For a port that is
-/// still in its connection table, a director skips the scheduler.
+/// Returns a source address for a connection to `to`, with a port that has never been used. A
+/// director skips the scheduler for a port that is still in its connection table.
 fn unused_source(to: SocketAddr) -> SocketAddr {
     static NEXT: AtomicU16 = AtomicU16::new(2_000);
     let port = NEXT.fetch_add(1, Ordering::Relaxed);
@@ -90,7 +90,7 @@ pub(super) struct Connection {
 }
 
 impl Connection {
-    /// The server that answers another request, or the error.
+    /// Sends another request, and returns the name of the responding server or the error.
     pub(super) fn ask(&self) -> String {
         get(&self.stream, "keep-alive").unwrap_or_else(|why| why.kind().to_string())
     }
@@ -100,7 +100,7 @@ impl Connection {
 pub(super) struct Flow(UdpSocket);
 
 impl Flow {
-    /// The server that answers, or the error.
+    /// Sends a query, and returns the name of the responding server or the error.
     pub(super) fn ask(&self) -> String {
         let mut reply = [0; 512];
         match self.0.send(QUERY).and_then(|_| self.0.recv(&mut reply)) {
@@ -124,8 +124,8 @@ impl Site {
         all.expect(to)
     }
 
-    /// One request: the server that answers, or the error. The server closes the connection, so
-    /// the client's port is free again immediately.
+    /// Sends one request, and returns the name of the responding server or the error. The server
+    /// closes the connection, so the client's port is free again immediately.
     pub(super) fn request(&self, from: Option<&str>, to: &str) -> String {
         let (from, to) = (from.map(|it| it.parse().unwrap()), to.parse().unwrap());
         let answer = self.lab.client(CLIENT).run(move || get(&connect(from, to)?, "close"));

@@ -43,7 +43,7 @@ pub(super) fn a_drain_survives_a_takeover_and_reports_the_last_connection(site: 
     });
 }
 
-/// `pi` is off, and has saved the drain of the other server.
+/// Expects `pi` to be off, with a saved drain of 192.168.0.31.
 pub(super) fn a_drain_reaches_a_node_that_was_off(site: &Site) {
     site.command("laptop", "balance enable 192.168.0.31");
     let text = site.command("laptop", "balance drain 192.168.0.32 --no-wait");

@@ -90,7 +90,7 @@ fn a_udp_flow_leaves_its_failed_server(site: &Site) {
         flow.ask();
         site.ipvsadm("pi", "-Sn").matches("-a -u").count()
     });
-    // The kernel may drop the packet with which it expires the old entry.
+    // The kernel may drop the packet that triggers the expiry of the old entry.
     flow.ask();
     assert_eq!(flow.ask(), if first == "web1" { "web2" } else { "web1" });
     site.start_dnsmasq(&first);
@@ -116,7 +116,7 @@ fn without_a_healthy_server_the_group_fails_but_stays(site: &Site) {
     SERVERS.into_iter().for_each(|server| site.set_healthy(server, false));
     health_is(site, "pi", "failing");
     health_is(site, "laptop", "failing");
-    // A result that arrives during an update reaches the kernel with the next one.
+    // A result that arrives during an update reaches the kernel with the next update.
     site.weights_are("pi", &[]);
     assert_eq!(site.request(None, WEB), "connection refused");
     let (_, status) = site.latido("pi", &["status"]);
@@ -128,8 +128,8 @@ fn without_a_healthy_server_the_group_fails_but_stays(site: &Site) {
     assert_never_moved(site);
 }
 
-/// DNS is down for both nodes, which must not keep the web service down too. Nor must the
-/// peer's standby mode.
+/// The web service must recover even though DNS is down for both nodes and the peer is in standby
+/// mode.
 fn an_owner_that_alone_cannot_reach_the_servers_hands_over(site: &Site) {
     let routes =
         |verb| format!("for n in 31 32; do ip route {verb} unreachable 192.168.0.$n; done");
@@ -139,7 +139,7 @@ fn an_owner_that_alone_cannot_reach_the_servers_hands_over(site: &Site) {
     site.runs_on("laptop");
     SERVERS.into_iter().for_each(|server| site.start_dnsmasq(server));
     health_is(site, "laptop", "serving");
-    // One server is enough for that.
+    // One healthy server is enough for `serving`, so wait for both.
     site.weights_are("laptop", &["192.168.0.31=1", "192.168.0.32=1"]);
     assert_eq!(site.requests(WEB, 4), "web1=2 web2=2");
     site.table_is("pi", "");
@@ -182,7 +182,7 @@ fn a_restarted_engine_removes_the_table_of_a_lost_group(site: &Site) {
 fn a_restarted_engine_keeps_its_table_while_it_waits(site: &Site) {
     let open = site.open(WEB, 4);
     site.cut_power("laptop");
-    // The length of the fault; without an engine, the table must stay as it is.
+    // Keep the engine down for longer than `dead`. The table must not change meanwhile.
     site.without_engine("pi", || {
         throughout(DEAD + ms(1000), ["192.168.0.32=1"], || site.weights("pi"))
     });

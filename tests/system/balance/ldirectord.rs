@@ -1,4 +1,5 @@
-//! ldirectord's files through haresources. `EXPECT` is the table that ldirectord itself built.
+//! ldirectord configurations loaded through haresources. `EXPECT` is the table that ldirectord
+//! itself built.
 use super::client::tally;
 use super::site::{Site, eventually, lan_port};
 use crate::world::{NODES, fixture, machine, port, uml};
@@ -81,13 +82,13 @@ fn run_fixture(site: &Site, name: &str, look: impl FnOnce()) {
     let node = "pi";
     site.write(node, "ha.d/ha.cf", HA_CF);
     site.write(node, "ha.d/authkeys", KEYS);
-    // For the fixture that has none.
+    // Provide a default for the fixture that has no haresources.
     site.write(node, "ha.d/haresources", "pi 192.168.50.23/24/eth0 ldirectord\n");
     site.ha_dir(node, &dir, |_, text| text.replace("norte", "pi"));
     site.start(node);
     let expected = fs::read_to_string(dir.join("EXPECT")).unwrap();
     eventually("the group", "running", || site.status("pi")["groups"][0]["state"].clone());
-    // Unchecked servers would be in the table too.
+    // Wait for the checks, because unchecked servers would be in the table too.
     site.states_are("pi", &vec!["up"; expected.matches("\n-a ").count()]);
     site.table_is("pi", &expected);
 

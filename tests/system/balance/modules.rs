@@ -23,7 +23,7 @@ fn missing_kernel_modules() {
     });
 }
 
-/// The change stays in the memory of user-mode Linux.
+/// Renames an IPVS module's file. The change exists only in the memory of user-mode Linux.
 fn rename_module(site: &Site, from: &str, to: &str) {
     site.sh(
         "pi",
@@ -44,7 +44,7 @@ fn assert_named(site: &Site, node: &str, module: &str) {
 
 fn the_plain_pair_recipe_needs_no_ipvs(site: &Site) {
     for node in NODES {
-        // For the PID file of Debian's init script.
+        // Debian's init script writes its PID file to /run.
         site.sh(node, "mount -t tmpfs -o mode=755 tmpfs /run");
     }
     site.start_directors(recipes().block("## A plain pair"));

@@ -1,4 +1,4 @@
-//! The kernel's table through reloads, outside changes and a stop.
+//! The kernel's table across reloads, external changes and a stop.
 use super::client::assert_alive;
 use super::site::{MANUAL_GROUP, Site, WEB, eventually, lan_servers, throughout, web_service};
 use crate::world::{NODES, ms, uml};

@@ -16,9 +16,9 @@ use std::time::{Duration, Instant};
 pub(super) const WEB: &str = "192.168.0.20:80";
 /// The real servers, whose addresses end in 31 and 32.
 pub(super) const SERVERS: [&str; 2] = ["web1", "web2"];
-/// The limit for every wait. User-mode Linux is slow on a busy machine.
+/// The timeout for every wait. User-mode Linux is slow on a busy machine.
 pub(super) const LIMIT: Duration = Duration::from_secs(45);
-/// Fails after one error response, but tolerates a stalled machine.
+/// A check that fails after one error response, but tolerates a stalled machine.
 pub(super) const CHECK: &str =
     r#"check = { http = "http://{host}/health", every = "1s", timeout = "10s", fall = 1 }"#;
 /// A group that moves only when it must.
@@ -27,7 +27,7 @@ name = "web"
 failback = "manual"
 resources = [{ address = "192.168.0.20/24", interface = "eth0" }]
 "#;
-/// As in [`CLUSTER`].
+/// The dead time of [`CLUSTER`].
 pub(super) const DEAD: Duration = Duration::from_secs(5);
 const CLUSTER: Config = Config {
     name: "balance",
@@ -145,7 +145,7 @@ impl Site {
         self.node(machine).run(command.iter().copied(), LIMIT).unwrap()
     }
 
-    /// Runs shell commands that must succeed, as the manual has them.
+    /// Runs shell commands as written in the manual, and asserts that they succeed.
     #[track_caller]
     pub(super) fn sh(&self, machine: &str, script: &str) -> String {
         let functions = format!("sudo() {{ \"$@\"; }}; latido() {{ '{PROGRAM}' \"$@\"; }}");
@@ -166,12 +166,12 @@ impl Site {
         self.run(node, &[&[PROGRAM], command, &[&option, &path]].concat()).1
     }
 
-    /// Returns once it listens.
+    /// Starts nginx, and returns once it is listening.
     pub(super) fn start_nginx(&self, machine: &str) {
         self.sh(machine, &format!("nginx -g 'master_process off; pid /run/nginx-{machine}.pid;'"));
     }
 
-    /// Its TXT record for www.example.org is the machine's name.
+    /// Starts dnsmasq, with the machine's name as the TXT record of www.example.org.
     pub(super) fn start_dnsmasq(&self, machine: &str) {
         let options = "-C /dev/null --no-resolv --no-hosts --pid-file \
                        --host-record=www.example.org,probe.example.org,192.0.2.7";
@@ -301,7 +301,7 @@ impl Site {
         eventually(&format!("the table of {node}"), sorted_lines(rules), || self.table(node));
     }
 
-    /// Waits until all servers are up, and the kernel has the output of `latido balance rules`.
+    /// Waits until all servers are up, and the kernel's table matches `latido balance rules`.
     #[track_caller]
     pub(super) fn all_up(&self, node: &str) {
         let rules = self.offline(node, &["balance", "rules"]);

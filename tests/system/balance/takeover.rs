@@ -16,7 +16,8 @@ fn connections_and_drains_survive_takeovers() {
             Site::new(lan_servers())
                 .with_direct_routing(&format!("{group}{}{persistent}", web_service(""))),
             [
-                // First: the nodes share a kernel, where mass deletions disturb the peer's list.
+                // Run this first: the nodes share a kernel, where mass deletions disturb the peer's
+                // list.
                 a_client_that_moved_keeps_its_new_server,
                 a_power_cut_and_an_immediate_failback_under_1000_connections,
                 drain::mistakes_are_refused,
@@ -28,8 +29,8 @@ fn connections_and_drains_survive_takeovers() {
     });
 }
 
-/// Clients ask in another order than at first, so that round robin cannot make the same choices
-/// again by chance.
+/// Asserts that each client still reaches its server. The clients connect in a different order than
+/// before, so that round robin cannot repeat its choices by chance.
 #[track_caller]
 fn assert_persistent(site: &Site, clients: &[(u8, &String)]) {
     for (host, server) in clients {

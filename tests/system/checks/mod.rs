@@ -133,7 +133,7 @@ fn check_companion_failures(scene: &Scene) {
 #[test]
 fn checks_run_with_only_the_privileges_that_they_need() {
     let scene = Scene::pair();
-    // capabilities(7): check programs must not inherit those needed for echo requests.
+    // Check programs must not inherit the capabilities(7) needed for echo requests.
     let who = "echo $(id -un) $(grep CapEff /proc/self/status)";
     let resources = format!(
         r#"resources = [

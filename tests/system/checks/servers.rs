@@ -30,7 +30,7 @@ fn until_answered(scene: &Scene, expected: &[[&str; 3]]) {
 fn chrony_without_a_source_fails_the_ntp_check() {
     let chronyd = latido_testing::repository("target/tools/chrony/usr/sbin/chronyd");
     assert!(chronyd.exists(), "./test --set-up unpacks {}", chronyd.display());
-    // With -x it leaves this machine's clock alone.
+    // With -x, chronyd does not adjust this machine's clock.
     let start = |port: u16, more: &str| {
         format!(
             "{} -x -u root 'port {port}' 'cmdport 0' 'bindcmdaddress /' allow \

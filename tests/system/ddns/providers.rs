@@ -42,14 +42,14 @@ fn each_new_owner_updates_the_record_once() {
     let told = |count: usize| provider.got().get(count - 1).cloned();
     let first = scene.wait("the provider to be told", || told(1));
     assert_eq!(first.line, "GET /nic/update?hostname=office.example.org&myip=203.0.113.1");
-    // ana:open sesame
+    // Base64 of `ana:open sesame`.
     assert_eq!(first.head("authorization"), "Basic YW5hOm9wZW4gc2VzYW1l");
     let agent = first.head("user-agent");
     assert!(agent.starts_with("Latido latido/Linux-"), "{agent}");
     let text = "office.example.org now points to 203.0.113.1";
     scene.wait("the history to say so", || (events(&scene, "pi") == [text]).then_some(()));
 
-    // It keeps polling, and sends no update while the address is unchanged.
+    // The owner keeps polling, but sends no update while the address is unchanged.
     let looked = page.got().len();
     scene.wait("it to look again", || (page.got().len() > looked).then_some(()));
     assert_eq!(provider.got().len(), 1, "{:?}", provider.got());

@@ -81,7 +81,7 @@ fn a_second_engine_crash_during_probing_keeps_the_group() {
     let first = pair.node("pi").engine().expect("an engine").pid;
     pair.kill("pi", first);
     let second = wait::until(SOON, "a second engine", || {
-        // Its control socket responds: it has started and is probing.
+        // Once its control socket responds, the new engine has started and is probing.
         let status = pair.node("pi").status().ok()?;
         let local = status["groups"][0]["local"] == "unknown";
         pair.node("pi").engine().filter(|one| one.pid != first && local)
@@ -101,7 +101,7 @@ fn the_engine_reports_a_dead_supervisor_and_keeps_running() {
     ours.wait("the supervisor has exited");
     baseline.assert_unchanged_for(ms(3000));
     assert!(pair.node("pi").processes().iter().any(|one| one.pid == engine), "the engine ended");
-    // It still shuts down cleanly.
+    // The engine still shuts down cleanly.
     pair.latido_ok("pi", &["stop"]);
     pair.wait_sole_owner("laptop");
 }
@@ -152,7 +152,7 @@ fn a_thawed_owner_notices_its_stall_and_releases_at_once() {
     assert_eq!(pair.lab.ownership().of(VIRTUAL).len(), arrivals, "the address moved again");
     assert_eq!(pair.record(), ["laptop start", "pi stop"]);
     ours.never("claimed by this node");
-    // It attributes the silence to its own stall, not to its peer.
+    // The thawed node attributes the silence to its own stall, not to its peer.
     ours.never("node laptop is dead");
     theirs.never("stopping here");
     pair.answered_by("laptop");
@@ -163,7 +163,7 @@ fn a_standby_node_that_wakes_from_a_long_pause_does_not_take_over() {
     let pair = Pair::running(Setup { dead: ms(700), ..Setup::default() });
     let baseline = pair.baseline();
     let theirs = pair.mark("laptop");
-    // It receives nothing for three dead times, but only because it is frozen.
+    // The standby receives nothing for three dead times, but only because it is frozen.
     let frozen = pair.node("laptop").freeze();
     while frozen.elapsed() < pair.setup.dead * 3 {
         std::thread::sleep(ms(10));

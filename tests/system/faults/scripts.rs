@@ -5,7 +5,7 @@ use latido_lab::{process, wait};
 use std::cell::Cell;
 use std::time::{Duration, Instant};
 
-/// The group's local state that each node's status showed during a wait.
+/// Whether either node's status ever showed the group as running on `pi` during a wait.
 struct Watched {
     running_at_pi: Cell<bool>,
 }

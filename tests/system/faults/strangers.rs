@@ -168,8 +168,8 @@ fn a_flood_of_forged_and_replayed_frames_changes_nothing_but_counters() {
     let begin = Instant::now();
     let flood = Flood::begin(socket, forger);
     baseline.assert_unchanged_for(ms(5000));
-    // On a slow machine the flood lasts longer, until each node has rejected enough of it and has
-    // heard its peer through it.
+    // On a slow machine, keep flooding until each node has rejected enough frames and has received
+    // its peer's heartbeats meanwhile.
     for (node, (fresh, unsealed, stale)) in ["pi", "laptop"].into_iter().zip(before) {
         pair.wait(format!("{node} to count heartbeats, forgeries and replays"), || {
             (counter(&pair, node, &["fresh", "doubled"]) > fresh + 100

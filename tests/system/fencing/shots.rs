@@ -49,7 +49,8 @@ fn in_a_partition_the_owner_fences_first_and_its_peer_waits() {
     pair.wait("laptop to be shot and switched on again", || {
         (pair.strip_commands() == ["off laptop", "on laptop"]).then_some(())
     });
-    // It has not seen pi since it started, so it neither fences nor takes over, and reports that.
+    // laptop has not seen pi since its restart, so it neither fences nor takes over, and reports
+    // why.
     let text = pair.wait_problem("laptop", &["pi has not been seen since this node started"]);
     assert!(text.contains("latido confirm-dead pi"), "{text}");
     let moved = || (pair.holders(VIRTUAL) != ["pi"]).then(|| pair.holders(VIRTUAL));

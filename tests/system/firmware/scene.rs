@@ -266,8 +266,8 @@ impl Site {
         self.board_tool(node, "provision", &args)
     }
 
-    /// Waits until the board has read all that has arrived. The emulator can be slower than its
-    /// lines, and then its terminals keep thousands of bytes that a UART would not.
+    /// Waits until the board has read all pending input. The emulator can be slower than its serial
+    /// lines, and its terminals then buffer thousands of bytes, unlike a UART.
     pub(crate) fn wait_lines_drained(&self) {
         use rustix::fs::{Mode, OFlags, open};
         let flags = OFlags::RDONLY | OFlags::NOCTTY | OFlags::NONBLOCK | OFlags::CLOEXEC;

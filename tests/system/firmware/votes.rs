@@ -1,4 +1,5 @@
-//! The benefit of the board's vote, and the cost of its failures: time, never a second owner.
+//! Tests of the board's vote. A failure of the board may delay a takeover, but never causes a
+//! second owner.
 use super::scene::{Board, LONG, Site};
 use crate::witness::scene::WITNESS;
 use crate::world::{GROUP, NODES, PROGRAM, key_file};
@@ -115,14 +116,15 @@ fn a_frozen_board_moves_nothing() {
     let site = Site::running();
     let board = site.board().expect("a board");
     let node = site.node(WITNESS);
-    // First its clock and watchdog keep running during the freeze.
+    // In the first freeze, the board's clock and watchdog keep running.
     node.signal(board, Signal::STOP).unwrap();
     site.wait_witness(WITNESS, "dead");
     site.assert_holder_stays(Some("pi"), site.bound);
     node.signal(board, Signal::CONT).unwrap();
     site.wait_witness(WITNESS, "alive");
     site.wait_vote();
-    // Then they stop too: the board resumes unaware that time has passed.
+    // In the second freeze, the clock and watchdog stop too, so the board cannot detect that time
+    // has passed.
     site.qmp("stop");
     site.wait_witness(WITNESS, "dead");
     let cut = site.cut_power("pi");

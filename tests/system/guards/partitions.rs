@@ -21,7 +21,8 @@ enum Cut {
 /// How long a cut lasts.
 const LASTS: Duration = Duration::from_secs(4);
 
-/// How long there were two owners, and how long the client could have reached both.
+/// Partitions the network. Returns how long there were two owners, and how many nodes served the
+/// client.
 fn two_owners(cut: Cut, guards: bool) -> (Duration, usize) {
     let settle = guards.then_some(ms(1_500));
     let lan = cut != Cut::Heartbeats;

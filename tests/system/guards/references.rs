@@ -18,7 +18,7 @@ fn a_group_goes_once_to_the_node_that_reaches_the_reference() {
     assert!(moved >= ms(1_500), "{moved:?}: not before it has settled");
     pair.logged("pi", from, &["web", "moving to a better connected node"]);
     pair.wait_problem("pi", &["this node reaches 0 of 1 reference hosts"]);
-    // Its connectivity equals its peer's again, which causes no failback.
+    // Restore pi's connectivity, which must not cause a failback.
     for other in [CLIENT, GATEWAY] {
         pair.cut("pi", other, false);
     }

@@ -20,7 +20,8 @@ const APART: Setup = Setup {
 fn a_proxy_arp_router_is_reported_and_ignored() {
     for lan in [true, false] {
         let pair = Pair::off(Setup { lan, ..APART });
-        // Before the nodes' first survey: the next one is a minute later.
+        // Start the router before the nodes' first survey, because the next survey is a minute
+        // later.
         let router = pair.start_proxy_arp();
         pair.start_and_settle();
         let words = ["on eth0", "answers ARP for addresses that are not its own", "proxy ARP"];
@@ -62,7 +63,8 @@ fn a_node_that_boots_alone_takes_over_despite_proxy_arp() {
 
 #[test]
 fn a_reference_that_is_the_silent_node_does_not_count() {
-    // First only its address on a LAN without heartbeats; then both nodes and the router.
+    // First use only the silent node's address, on a LAN without heartbeats. Then use both nodes,
+    // with and without the router.
     for (lan, hosts) in [
         (false, "\"10.77.0.1\""),
         (true, "\"10.77.0.1\", \"10.77.0.2\", \"10.77.0.254\""),

@@ -47,7 +47,7 @@ fn a_node_with_a_read_only_disk_releases_its_groups_until_it_is_fixed() {
     scene.wait_status("pi", "that it is fit", |status: &Value| {
         (!standby(status) && status["unfit"].as_array().is_some_and(Vec::is_empty)).then_some(())
     });
-    // It fails back automatically, as configured.
+    // The group fails back automatically, as configured.
     scene.settled("web", "pi");
 }
 

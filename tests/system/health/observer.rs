@@ -11,8 +11,8 @@ use std::path::Path;
 use std::sync::{Arc, Mutex, Weak};
 use std::time::{Duration, SystemTime};
 
-/// Seconds that [`CHECK`](super::site::CHECK) needs to notice a server that hangs: a pause and two
-/// timeouts, and a second for the rest.
+/// The seconds that [`CHECK`](super::site::CHECK) needs to detect a hung server: one interval, two
+/// timeouts, and a margin of one second.
 pub(crate) const NOTICE: f64 = 0.5 + 2.0 * 2.0 + 1.0;
 /// How long the client waits for an answer.
 const PATIENCE: Duration = Duration::from_secs(1);
@@ -32,7 +32,7 @@ struct Seen {
 /// Takes and records one sample.
 type Look = Box<dyn Fn(&Weak<Mutex<Seen>>) + Send>;
 
-/// Its threads end when it is dropped.
+/// Takes samples in background threads, which exit when the observer is dropped.
 pub(crate) struct Observer(Arc<Mutex<Seen>>);
 
 impl Observer {
@@ -82,7 +82,8 @@ impl Observer {
         self.0.lock().expect("no panic").answers.last().is_some_and(|(at, ok)| *ok && *at > since)
     }
 
-    /// The client's outages since then, each from its first bad answer to its first good one.
+    /// The client's outages after `since`, each from the first failed request to the next
+    /// successful one.
     pub(crate) fn outages(&self, since: f64) -> Vec<(f64, f64)> {
         let (mut outages, mut bad) = (Vec::new(), None);
         for (at, ok) in self.0.lock().expect("no panic").answers.iter().filter(|it| it.0 >= since) {

@@ -1,4 +1,4 @@
-//! Tests that recovery is quick, and leaves alone what has not failed.
+//! Tests that recovery is quick, and does not affect healthy resources.
 use super::site::{CHECK, Flaw, Site, wait_health};
 use crate::world::{NODES, PAIR, Scene, group_of, node_of};
 use latido_lab::wait;

@@ -7,7 +7,7 @@ use serde_json::Value;
 use std::fs;
 use std::os::unix::fs::PermissionsExt;
 
-/// A check that notices within [`NOTICE`](super::observer::NOTICE).
+/// A check that detects a failure within [`NOTICE`](super::observer::NOTICE).
 pub(crate) const CHECK: &str = r#"start_timeout = "4s", check = { http = "http://10.77.0.100/", every = "500ms", timeout = "2s" }"#;
 /// The tables that give a pair its page, its metrics and its notifications.
 pub(crate) const VIEWS: &str = "[page]\nlisten = \"0.0.0.0:7694\"\n[[notify]]\n\
@@ -38,13 +38,13 @@ esac
 /// A fault of the server on one node.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Flaw {
-    /// It does not start.
+    /// The server fails to start.
     Broken,
-    /// Its start never ends.
+    /// The server's start hangs.
     Stuck,
-    /// It answers 403.
+    /// The server responds with 403.
     Wrong,
-    /// It answers 503 for two seconds after each start.
+    /// The server responds with 503 for two seconds after each start.
     Slow,
 }
 
@@ -56,7 +56,7 @@ pub(crate) struct Alert {
     pub(crate) is_urgent: bool,
 }
 
-/// The server on both nodes, and the receiver.
+/// The server on both nodes, and the notification receiver.
 pub(crate) struct Site {
     script: String,
     receiver: Web,
@@ -129,13 +129,13 @@ impl Site {
         self.receiver.got().iter().map(|got| alert(&got.body)).collect()
     }
 
-    /// Waits for the notification of this number.
+    /// Waits for the notification with index `number`.
     pub(crate) fn alert(&self, scene: &Scene, number: usize) -> Alert {
         scene.wait(format!("notification {number}"), || self.alerts().get(number).cloned())
     }
 }
 
-/// Waits until every daemon says that `web` has this health, and this owner. Returns their reports.
+/// Waits until every daemon reports this health and owner for `web`. Returns their reports.
 pub(crate) fn wait_health(scene: &Scene, state: &str, owner: Option<&str>) -> Vec<Value> {
     let on = NODES.into_iter().filter(|node| scene.node(node).daemon().is_some());
     let wait = |node| {

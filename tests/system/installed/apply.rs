@@ -17,7 +17,7 @@ fn serving_pair(lan: &Lan) -> [Machine; 2] {
     [laptop, pi]
 }
 
-/// Both nodes have this file, have loaded it, and serve.
+/// Checks that both nodes have this file, have loaded it, and serve.
 fn both_run(nodes: [&Machine; 2], text: &str) {
     for node in nodes {
         let loaded = || node.does("cat /run/latido/loaded.toml");
@@ -27,7 +27,8 @@ fn both_run(nodes: [&Machine; 2], text: &str) {
     }
 }
 
-/// A script for a group that runs only on `pi`, which is the second node to reload.
+/// Installs a script on `pi`, and returns a group that runs it only there. `pi` is the second node
+/// to reload.
 fn group_on_pi(pi: &Machine, start: &str) -> &'static str {
     let script = format!(
         "#!/bin/sh\ncase $1 in\nstart) {start} && touch /run/extra;;\nstop) rm -f /run/extra;;\n\

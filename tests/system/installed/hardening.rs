@@ -165,7 +165,7 @@ fn sync_works_with_the_settings_that_check_suggests_even_after_sshd_stops() {
     pi.until("serving", || pi.has(ADDRESS));
     laptop
         .until("with its peer", || pi.run("latido status").text.contains("laptop           alive"));
-    // Each waits for the other.
+    // Run both commands concurrently, because each waits for the other.
     std::thread::scope(|scope| {
         for node in [&pi, &laptop] {
             scope.spawn(|| node.does("timeout 60 latido sync setup"));

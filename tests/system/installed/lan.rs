@@ -243,9 +243,10 @@ impl Lan {
         client
     }
 
-    /// Returns the machine's disk.
+    /// Cuts the machine's power, and returns its disk.
     pub(super) fn cut_power(&self, model: Model, mut machine: Machine) -> Arc<TempDir> {
-        // Frozen first: it must neither notice the lost carrier nor close its connections.
+        // Freeze the machine first, so that it neither notices the lost carrier nor closes its
+        // connections.
         let group = machine.control_group().expect("a control group");
         std::fs::write(group.join("cgroup.freeze"), "1").expect("frozen");
         machine.record_power_off();
@@ -269,7 +270,7 @@ impl Drop for Lan {
 }
 
 impl Machine {
-    /// Runs commands as `ana`, who answers yes to every question. The first failure ends them.
+    /// Runs commands as `ana`, answering yes to every prompt. Stops at the first failure.
     pub(super) fn ana(&self, lines: &str) -> Ran {
         self.run(&format!("yes | timeout 150 runuser -u ana -- bash -ec {}", quoted(lines)))
     }
@@ -300,7 +301,7 @@ impl Machine {
         });
     }
 
-    /// Drops the incoming packets that match, instead of those that were dropped before.
+    /// Drops the matching incoming packets. Replaces any earlier rule.
     pub(super) fn block(&self, matching: &str) {
         let chain =
             format!("chain input {{ type filter hook input priority 0; {matching} drop; }}");

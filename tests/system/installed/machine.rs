@@ -53,9 +53,10 @@ pub(super) struct Machine {
     name: String,
     pub(super) dir: Arc<TempDir>,
     boot: Child,
-    /// The PID of its systemd, as seen from the host.
+    /// The PID of the machine's systemd, as seen from the host.
     pub(super) pid: u32,
-    /// Its network namespace, kept so that the peer's `eth0` survives when this machine is off.
+    /// The machine's network namespace, kept so that the peer's `eth0` survives when this machine
+    /// is off.
     _network: fs::File,
     addresses: Option<AddressWatcher>,
     /// Shared by the machines of a site.
@@ -211,7 +212,7 @@ impl Machine {
 }
 
 impl Machine {
-    /// Whether its process 1 has exited.
+    /// Whether the machine's init process has exited.
     pub(super) fn is_off(&mut self) -> bool {
         self.boot.try_wait().expect("a child").is_some()
     }

@@ -3,7 +3,7 @@ use super::lan::{FILE, LAPTOP, Lan, NAS, PAIR, PI};
 use super::machine::Machine;
 use std::collections::BTreeSet;
 
-/// An HTTPS server in the place of ntfy.sh, which logs what is posted to it.
+/// An HTTPS server that mocks ntfy.sh and logs what is posted to it.
 const NTFY: &str = r#"set -e
 openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=ntfy.sh \
     -addext subjectAltName=DNS:ntfy.sh -addext basicConstraints=CA:FALSE -keyout /key -out /cert
@@ -12,7 +12,8 @@ server { listen 443 ssl; ssl_certificate /cert; ssl_certificate_key /key;
     access_log /tmp/posted body; location / { proxy_pass http://127.0.0.1:81; } }
 server { listen 81; return 200; }' >/etc/nginx/conf.d/ntfy.conf
 nginx"#;
-/// Debian has no Pi-hole. Its DNS server is based on dnsmasq.
+/// A substitute for Pi-hole, which Debian does not package. Pi-hole's DNS server is based on
+/// dnsmasq.
 const PI_HOLE: &str = "[Service]\nType=forking\n\
     ExecStart=/usr/sbin/dnsmasq -C /dev/null --no-resolv --host-record=pi.hole,192.168.0.20\n\
     [Install]\nWantedBy=multi-user.target\n";

@@ -137,7 +137,7 @@ fn a_package_is_installed_serves_is_upgraded_and_removed() {
         assert_eq!(broken, "", "the pages lead where they say");
     }
 
-    // Without a configuration it is started once, and reports what is missing.
+    // Without a configuration, the daemon is started once and reports what is missing.
     assert_ne!(pi.run("systemctl start latido").code, Some(0));
     let said = pi.does("systemctl status latido --no-pager -l || true");
     assert!(said.contains("no configuration") && said.contains("latido init"), "{said}");
@@ -240,7 +240,8 @@ fn addresses_are_reachable_after_a_kill_and_a_hardened_restart() {
     let drop_in = "/etc/systemd/system/latido.service.d";
     let example = "/usr/share/doc/latido/examples/hardening.conf";
     pi.does(&format!("mkdir {drop_in} && cp {example} {drop_in} && systemctl daemon-reload"));
-    // A fully privileged run left its gate behind; the next run may not inspect BPF programs.
+    // A fully privileged run leaves its gate behind, and the next run is not permitted to inspect
+    // BPF programs.
     let main = pi.unit("MainPID");
     pi.does("systemctl kill --signal=KILL latido");
     pi.until("started again", || pi.unit("MainPID") != main && pi.unit("SubState") == "running");
@@ -332,7 +333,7 @@ fn dhcp_and_slaac_addresses_are_left_alone() {
             assert!(text.contains("DHCP"), "{text}");
         }
     }
-    // A floating address is added and removed alongside them.
+    // A floating address is added and removed alongside the DHCP and SLAAC addresses.
     install(&laptop);
     for node in [&pi, &laptop] {
         node.does("cp /etc/site/latido.toml /etc/site/keys /etc/latido/");

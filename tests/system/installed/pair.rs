@@ -5,7 +5,8 @@ use super::network::Card;
 use latido_lab::cable::CableEnd;
 use serde_json::Value;
 
-/// Everything of Latido on a machine: files, processes, addresses, and the interfaces that are up.
+/// Lists all traces of Latido on a machine: files, processes, addresses, and the interfaces that
+/// are up.
 fn traces(machine: &Machine) -> String {
     machine.does(
         "find /etc /usr/bin /var/lib/latido -path '*latido*' 2>/dev/null | sort; echo /var/tmp/tmp.*
@@ -61,7 +62,7 @@ fn different_machines_are_paired_survive_a_power_cut_and_get_a_new_node() {
     until_three_links_work(&pi);
     laptop.until("a failback", || laptop.has(ADDRESS));
 
-    // Other hardware, with names that a shell or systemd would take for code.
+    // Replace the hardware, using device names that a shell or systemd would interpret as code.
     lan.cut_power(PI, pi);
     let cables = Some(("$x;'\\`>b`", "/dev/serial/by-id/a b$(>c)'", CableEnd::Second));
     let model = Model { lan: "$(>a)&x", cables, ..PI };

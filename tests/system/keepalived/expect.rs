@@ -1,7 +1,7 @@
 //! The steps of each `EXPECT` in `tests/fixtures/keepalived`, which were recorded with keepalived.
 //!
-//! Only the programs are replaced, by stubs. A change of owner is awaited; a step that changes
-//! nothing is watched for its whole time.
+//! Only the programs are replaced, by stubs. If a step changes the owner, the test waits for the
+//! change. Otherwise it watches for the step's whole duration.
 use crate::world::safety::TWO_OWNERS;
 use crate::world::{SOON, Scene, SceneBuilder, fixture, port, run};
 use latido_lab::{CLIENT, LAN};
@@ -21,7 +21,7 @@ struct ConvertedPair {
 }
 
 impl ConvertedPair {
-    /// `programs`: each program in the files, with the name and text of its stub.
+    /// `programs` lists each program in the files, with the name and text of its stub.
     fn new(name: &str, programs: &[(&str, &str, &str)]) -> Self {
         let mut builder = SceneBuilder::pair_named(["a", "b"]);
         let plan = &mut builder.plan;

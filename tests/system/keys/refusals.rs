@@ -116,7 +116,8 @@ fn heartbeats_authkeys_are_rotated_in_place_and_a_checksum_is_no_key() {
     for node in ["pi", "laptop"] {
         assert!(!scene.log(node).contains("is late"), "{}", scene.log(node));
     }
-    // The same manually, each step on both nodes: add a third key, activate it, remove the second.
+    // Repeat the rotation manually, each step on both nodes: add a third key, activate it, remove
+    // the second.
     let second = text(&out);
     let third = "3 sha1 another-secret-of-some-length\n";
     for lines in [

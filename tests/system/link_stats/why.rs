@@ -82,7 +82,7 @@ fn a_pulled_cable_is_diagnosed() {
 #[test]
 fn console_output_on_the_serial_line_is_diagnosed() {
     let (scene, from) = scene();
-    // It reboots, and the kernel writes to its serial port.
+    // pi reboots, and its kernel writes to the serial port.
     scene.cut_power("pi");
     let (cable, end) = (scene.lab.cable(0).expect("a cable"), AtomicBool::new(false));
     cable.set(CableEnd::First, true);

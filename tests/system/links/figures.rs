@@ -1,5 +1,5 @@
-//! The cost of each kind of link, for docs/links.md and docs/performance.md, by hand:
-//! `cargo test --test system links::figures -- --ignored --nocapture --test-threads=1`.
+//! Measurements of the cost of each kind of link, for docs/links.md and docs/performance.md. Run
+//! them with `cargo test --test system links::figures -- --ignored --nocapture --test-threads=1`.
 use super::scene::{Bare, link, toml};
 use latido_config::{ETHERTYPE, Link, Medium, PORT};
 use latido_core::limits::FRAME_MAX;

@@ -79,7 +79,7 @@ fn a_port_can_be_tested_without_a_configuration() {
         (UNCONNECTED, 1, "silence"),
     ] {
         let line = Line::new(far);
-        // An empty location instead of /etc.
+        // Use a runtime directory that does not exist.
         let none = ["--runtime-dir", "/nonexistent/latido"];
         let path = line.path();
         let args = [&["link", "test", "--json", "serial", &path, "--seconds", "1"], &none[..]];

@@ -5,7 +5,7 @@ use crate::storage::drbd::{self, CONFIG, RESOURCE};
 use crate::storage::pair::Pair;
 use std::path::PathBuf;
 
-/// The kernel keeps silent: its alert of a split brain would stand in the middle of an answer.
+/// Suppresses kernel messages, because a split-brain alert would be mixed into a command's output.
 const SCRIPT: &str = "loudness=1\nip addr add 10.9.1.$(cat /number)/24 dev eth1\n";
 
 /// The programs of DRBD, and the library that they need.

@@ -1,7 +1,7 @@
 //! Emulated machines, for what namespaces cannot test: watchdog resets, other architectures and
 //! stopped clocks.
 //!
-//! They take minutes and packages from Debian, so they are ignored unless asked for:
+//! These tests take minutes and need Debian packages, so they are ignored by default. Run them with
 //! `LATIDO_MACHINES=1 ./test`, or `cargo test --test system machines:: -- --ignored`.
 mod archive;
 mod board;

@@ -128,7 +128,7 @@ impl Shared {
         }
     }
 
-    /// The client.
+    /// Runs the client, which sends a request to `address` at regular intervals.
     fn ask(&self, address: Ipv4Addr) {
         let question = question(address);
         while !self.ended() {

@@ -1,4 +1,4 @@
-//! A pair of a PC and an arm64 machine, in which either survives the other.
+//! A pair of a PC and an arm64 machine, each of which takes over when the other fails.
 use super::board::Board;
 use super::site::{LONG, NODES, Site};
 use latido_lab::wait;

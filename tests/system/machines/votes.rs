@@ -33,7 +33,7 @@ impl Drop for Three {
     }
 }
 
-/// Starts all three: `alpha` owns the group and has the board's vote.
+/// Starts both machines and the board. `alpha` owns the group and has the board's vote.
 fn three() -> Three {
     let folder = Folder::new();
     let line = |number: usize| {
@@ -105,7 +105,6 @@ fn the_boards_vote_decides() {
     three.lines[0].set(CableEnd::Second, true);
     three.all_vote();
     assert_eq!(three.site.owners(cut), NODES, "who comes back takes nothing");
-    // A power cut.
     let cut = three.site.machines[1].cut();
     let taken = three.site.taken_by(0, cut);
     println!("{} has taken over {:?} after the cut", NODES[0], taken - cut);
@@ -116,7 +115,8 @@ fn the_boards_vote_decides() {
 fn a_frozen_owner_releases_its_group_when_it_resumes() {
     let mut three = three();
     let lease = three.lease();
-    // Its clocks keep running while it is frozen, so its lease has expired when it resumes.
+    // This owner's clocks keep running while it is frozen, so its lease has expired when it
+    // resumes.
     let frozen = Instant::now();
     three.site.machines[0].signal(Signal::STOP);
     three.site.taken_by(1, frozen);
@@ -124,7 +124,8 @@ fn a_frozen_owner_releases_its_group_when_it_resumes() {
     three.site.machines[0].signal(Signal::CONT);
     three.all_vote();
     assert_eq!(three.site.owners(woken), NODES[1..], "its clocks have jumped");
-    // Its clocks freeze too: it considers its lease valid until it hears from the new owner.
+    // This owner's clocks freeze too, so it considers its lease valid until it hears from the new
+    // owner.
     let by_term = |site: &Site| site.log(1).contains("owns it with a higher term");
     assert!(!by_term(&three.site), "{}", three.site.log(1));
     let frozen = Instant::now();

@@ -197,7 +197,8 @@ fn a_lease_that_expires_during_a_hung_stop_resets_the_machine() {
 #[test]
 #[ignore = "an emulated machine: LATIDO_MACHINES=1 ./test"]
 fn a_node_whose_stop_fails_resets_itself() {
-    // The process that holds the device is named; the fallback is for the machine to reboot itself.
+    // Another process holds the watchdog. The daemon must name that process, and fall back to
+    // rebooting the machine itself.
     let held = "exec 7>/dev/watchdog0\n(while :; do echo >&7; sleep 1; done) &\n";
     let mut machine = play(&HARDWARE, &majority(), &(held.to_owned() + VOTE), VOTE_LOST);
     machine.until("petted", START);

@@ -126,7 +126,7 @@ fn cutting_any_one_or_two_cables_leaves_one_owner() {
 /// The directions in which a voter is cut off.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Isolation {
-    /// Both directions.
+    /// The node can neither send nor receive.
     Whole,
     /// It can send, but not receive.
     Deaf,

@@ -4,7 +4,7 @@ use latido_config::Diagnostic;
 use latido_config::monitor::{AlertBy, Auth, MonPlan, MonitorBy, read_mon_cf};
 use latido_testing::repository;
 
-/// One of these is a valid value of each keyword.
+/// Every keyword accepts at least one of these values.
 const VALUES: [&str; 7] = ["7", "7m", "yes", "hm", "w:s", "hr {7}", "userfile"];
 
 /// The source of one of mon's functions.

@@ -289,7 +289,7 @@ fn monitors_and_alerts_find_their_daemon() {
                    test ! -e {shared}/full\n";
     site.shared.write("disk.monitor", monitor);
     std::os::unix::fs::symlink(PROGRAM, site.shared.0.join("hb_standby")).expect("linked");
-    // Without the variable it would contact the test host's own daemon.
+    // Without the variable, `hb_standby` would contact the test host's own daemon.
     let alert = "#!/bin/sh\n[ \"$LATIDO_RUNTIME_DIR\" ] && exec {shared}/hb_standby\n";
     site.shared.write("leave.alert", alert);
     site.start();

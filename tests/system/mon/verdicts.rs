@@ -146,7 +146,7 @@ const BUILT_IN: &str = r"
     1 freespace ~/link:1
     1 freespace /proc:0";
 
-/// Lines that only Debian's program understands exactly.
+/// Monitor lines that only Debian's programs handle exactly, so no built-in monitor is used.
 const NOT_BUILT_IN: &str = r"
     ping -6 ::1
     ping -c 0 a
@@ -189,7 +189,7 @@ fn split(line: &str) -> (&str, &str) {
     line.split_once(' ').expect("two words")
 }
 
-/// The line as `mon.cf` has it, without `;;`.
+/// Expands an abbreviated line to its form in `mon.cf`, without `;;`.
 fn whole(line: &str) -> String {
     line.replacen(' ', ".monitor ", 1).replace('@', "127.0.0.").replace('~', "{shared}")
 }

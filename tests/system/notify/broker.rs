@@ -1,11 +1,11 @@
-//! Mosquitto with retained topics that are out of date, and with a certificate made by its manual.
+//! Mosquitto with outdated retained topics, and with a certificate created as its manual describes.
 use super::receivers::{broker, create_certificates, last_message, listen, run, write};
 use super::world::Scene;
 use super::{PAIR, RECEIVER, pair, tested};
 use latido_lab::CLIENT;
 use std::process::Command;
 
-/// A pair that uses the broker in this way; no daemon runs yet.
+/// A pair that uses the broker with these configuration keys. No daemon is running yet.
 fn with_broker(keys: &str) -> Scene {
     let scene = pair("");
     create_certificates(&scene);
@@ -51,7 +51,7 @@ fn obsolete_topics_are_deleted_and_overwritten_ones_are_corrected() {
     scene.start("pi");
     old.iter().for_each(|topic| holds(topic, ""));
 
-    // As the other node would, on the far side of a partition.
+    // Overwrite the topic, as the other node would during a partition.
     let own = "latido/home/node/pi";
     holds(own, "ON");
     let (before, _) = last_message(&scene, own).expect("it was heard");
@@ -69,7 +69,7 @@ fn a_certificate_with_only_a_common_name_is_explained() {
     scene.start("pi");
     let dir = scene.lab.dir().join("receivers").display().to_string();
     write(&scene, "v3", "basicConstraints=CA:FALSE\n");
-    // Without extensions OpenSSL 3.0 makes version 1.
+    // Without extensions, OpenSSL 3.0 creates a version 1 certificate.
     for extensions in ["", "-extfile v3"] {
         let sign = "openssl x509 -req -in server.csr -CA ca.pem -CAkey ca.key -out server.pem";
         run("sh", &["-ec", &format!("cd $0; {sign} {extensions}"), &dir]);

@@ -25,7 +25,7 @@ hosts = ["nas.local"]
 check = { http = "http://{host}:8000/watched", every = "1s" }
 "#;
 
-/// The test binary uses glibc, which would query a real NSS module directly.
+/// A mock `getent`. The test binary uses glibc, which would query a real NSS module directly.
 const GETENT: &str = r#"#!/bin/sh
 case "$*" in
 "-s hosts:lab_minimal -- ahosts "*.local) echo "{host}       STREAM $5" ;;

@@ -33,7 +33,8 @@ fn start(scene: &Scene) {
     });
 }
 
-/// Runs `latido notify test` on `pi` until its output is `fine`: a receiver may still be starting.
+/// Runs `latido notify test` on `pi` until `fine` accepts the result, because a receiver may still
+/// be starting.
 fn tested(scene: &Scene, fine: impl Fn(i32, &str) -> bool) -> String {
     scene.wait("the outcome of `notify test`", || {
         let (code, text) = scene.latido("pi", &["notify", "test"]);

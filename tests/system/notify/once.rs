@@ -66,7 +66,7 @@ fn the_peer_does_not_repeat_what_a_node_sent_before_it_died() {
     let told = || Some(titles(&web, "/moved")).filter(|titles| !titles.is_empty());
     let told = wait::until(SOON, "the switchover", told).expect("it is told");
     assert_eq!(told, ["web runs on laptop now"]);
-    // The node that sent it dies a moment later.
+    // The node that sent the notification dies a moment later.
     std::thread::sleep(Duration::from_millis(500));
     let message: Value = serde_json::from_str(&web.got()[0].body).expect("JSON");
     let node = message["node"].as_str().expect("a node");

@@ -1,4 +1,4 @@
-//! The requests that webhooks get: every part of their URL, and no more than their server allows.
+//! Tests that webhook requests use every part of their URL, and respect the server's limits.
 use super::receivers::{respond_ok, titles};
 use super::world::web::{RETRY_AFTER, Web};
 use super::{RECEIVER, pair, start, tested};
@@ -57,7 +57,7 @@ fn the_login_the_path_and_the_query_reach_the_server_in_every_format() {
     }
     assert!(all.iter().any(|got| got.line == "GET /ping?a=b"), "{all:#?}");
     for got in all {
-        // ana@home:p/w+
+        // Base64 of `ana@home:p/w+`.
         assert_eq!(got.head("authorization"), "Basic YW5hQGhvbWU6cC93Kw==", "{got:?}");
         assert_eq!(got.head("host"), format!("{RECEIVER}:8000"));
     }

@@ -164,7 +164,7 @@ fn nothing_is_handed_to_a_node_that_has_just_fallen_silent() {
     refused(&scene, "pi", &["standby"], &["no other node can take over web", "laptop is late"]);
     refused(&scene, "pi", &["standby", "--group", "web"], &["no other node can take over web"]);
     assert_eq!(node_of(&scene.status("pi"), "laptop").expect("it")["state"], "late", "not dead");
-    // The same applies long after it has been declared dead.
+    // The same applies long after laptop has been declared dead.
     scene.settled("mail", "pi");
     let (_, text) = scene.latido("pi", &["status"]);
     assert!(text.contains("PROBLEMS") && text.contains("laptop is dead"), "{text}");

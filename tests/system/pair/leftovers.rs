@@ -15,7 +15,7 @@ const SLOW: &str = "#!/bin/sh\n\
     stop) rm -f {dir}/worker;;\n\
     status) [ -e {dir}/worker ] || exit 3;;\n\
     esac\n";
-/// Its `status` blocks until the test releases it.
+/// A script whose `status` action blocks until the test releases it.
 const SLOW_STATUS: &str = "#!/bin/sh\n\
     case $1 in\n\
     start) touch {dir}/worker;;\n\
@@ -52,7 +52,7 @@ fn a_resource_started_by_a_reload_is_stopped_if_the_engine_dies_during_it() {
     kill_engine(&scene, "pi");
     scene.wait("its end", || (!there("worker")).then_some(()));
     scene.settled("web", "pi");
-    // Again, this time to completion.
+    // Reload again, this time to completion.
     scene.write("pi", "go", "");
     scene.latido_ok("pi", &["reload"]);
     assert!(there("worker"));

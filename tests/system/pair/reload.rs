@@ -234,8 +234,8 @@ fn a_running_group_changes_in_place() {
 mod shipped {
     use super::*;
 
-    /// With hundreds of addresses, a new engine takes longer to start than the old one's last
-    /// renewal was due to last. The other node is off, so nothing else can interrupt the service.
+    /// With hundreds of addresses, the old engine's last renewal would expire before a new engine
+    /// has started. The other node is off, so nothing else can interrupt the service.
     #[test]
     fn with_short_times_and_many_addresses_a_reload_interrupts_nothing() {
         let scene = Scene::pair();

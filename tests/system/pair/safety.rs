@@ -1,4 +1,4 @@
-//! The safety verdict of `status`: true only while everything it rests on works.
+//! The safety verdict of `status`, which is true only while everything that it depends on works.
 use super::WEB;
 use crate::world::safety::Overlap;
 use crate::world::{Config, Link, PROGRAM, Scene, SceneBuilder, lan_machine};
@@ -135,7 +135,8 @@ fn the_address_of_a_killed_daemon_expires_with_and_without_the_gate() {
         let _client = scene.slow_client();
         let begin = Instant::now();
         let daemon = scene.node("pi").daemon().expect("a daemon").pid;
-        // Freeze them first, so that the supervisor cannot start a new engine between two signals.
+        // Freeze the processes first, so that the supervisor cannot start a new engine between two
+        // signals.
         scene.node("pi").signal_family(daemon, Signal::STOP);
         scene.node("pi").signal_family(daemon, Signal::KILL);
         let gone = || (!scene.holders(WEB).contains(&"pi".to_owned())).then_some(());

@@ -1,4 +1,4 @@
-//! Least privilege: whom each process runs as, and what root refuses to run.
+//! Least privilege: the user that each process runs as, and the programs that root refuses to run.
 mod permissions;
 mod processes;
 

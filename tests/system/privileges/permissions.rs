@@ -67,7 +67,7 @@ fn check(scene: &Scene) -> String {
     shell(scene, &format!("{PROGRAM} check --node pi --config latido.toml || true"))
 }
 
-/// Each fix is named by `latido check` and by the daemon, and nothing has run.
+/// Asserts that `latido check` and the daemon both report each fix, and that no program has run.
 fn all_are_refused(scene: &Scene, programs: &[(&str, &str, &str)]) {
     let said = check(scene);
     scene.start("pi");

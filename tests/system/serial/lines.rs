@@ -82,7 +82,7 @@ fn dropped_modem_lines_speed_up_the_takeover_after_a_power_cut() {
     let pair = running(&[Path::Crossover, Path::Serial]);
     let mark = pair.mark("laptop");
     let begin = Instant::now();
-    // Its last frame is truncated, which does not indicate the cause.
+    // pi's last frame is truncated, which does not indicate the cause.
     pair.lab.cable(0).unwrap().inject(CableEnd::Second, b"half of a frame\0");
     pair.cut_power("pi");
     set(&pair, "laptop", "");

@@ -12,7 +12,7 @@ fn a_server_is_restarted_and_then_moved_for_each_kind_of_failure() {
         all.restarted("pi", server, 1);
         all.wait_for(server);
     }
-    // Their ports are still open, but nothing responds.
+    // The servers' ports are still open, but nothing responds.
     for server in &SERVERS {
         all.signal("pi", server, Signal::STOP);
     }
@@ -20,7 +20,7 @@ fn a_server_is_restarted_and_then_moved_for_each_kind_of_failure() {
         all.restarted("pi", server, 2);
         all.wait_for(server);
     }
-    // Their configuration files are corrupted, which shows only at the next start.
+    // Corrupt the servers' configuration files, which has no effect until the next start.
     for server in &SERVERS {
         all.0.write("pi", &format!("etc/{}", server.file), "this is } no configuration {\n");
         all.signal("pi", server, Signal::KILL);

@@ -25,7 +25,7 @@ const SCRIPTS: [(&str, &str, &[&str]); 6] = [
 fn each_script_error_is_logged_in_one_line() {
     let scene = Scene::pair();
     let group = |(name, ..): &(&str, &str, &[&str])| {
-        // Only one of them should time out, however slow this machine is.
+        // Only `endless` should time out, however slow this machine is.
         let limit = if *name == "endless" { "2s" } else { "60s" };
         format!(
             "[[group]]\nname = \"{name}\"\nprefer = [\"pi\"]\nresources = [{{ script = \

@@ -1,4 +1,4 @@
-//! The check of a standby, by `check`, `status` and a notification.
+//! The readiness of a standby, as reported by `check`, `status` and a notification.
 use crate::notify::receivers::{respond_ok, titles};
 use crate::world::web::Web;
 use crate::world::{PAIR, PROGRAM, SOON, Scene, group_of};
@@ -72,7 +72,7 @@ resources = [
     assert!(!warnings.iter().any(|line| line.contains("data/bin/server")), "{checked}");
     assert!(!check(&scene, "pi").contains("no-such-user:"), "mail never runs there");
 
-    // Alone, it waits for its peer and starts nothing.
+    // Started alone, laptop waits for its peer and starts no group.
     scene.start("laptop");
     scene.wait_problem("laptop", &["cannot take over web", missing[0], missing[1]]);
     scene.wait_problem("laptop", &["cannot take over mail", missing[2], missing[3], missing[4]]);

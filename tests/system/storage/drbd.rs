@@ -13,7 +13,7 @@ name = "data"
 resources = [{ drbd = "r0" }]
 "#;
 
-/// As docs/drbd.md recommends, but slow enough to observe a resync.
+/// The DRBD resource that docs/drbd.md recommends, but slow enough to observe a resync.
 pub(crate) const RESOURCE: &str = r#"
 global { usage-count no; }
 resource r0 {
@@ -28,7 +28,8 @@ resource r0 {
 }
 "#;
 
-/// Each block contains its number, and is on both disks by the time it is reported.
+/// Brings DRBD up, and defines shell functions that write and read blocks. Each block contains its
+/// number, and is on both disks by the time it is reported.
 pub(crate) const SCRIPT: &str = r#"
 mkdir -p /var/lib/drbd /var/lock /var/run/drbd /run/lock
 drbdadm up r0
@@ -128,7 +129,7 @@ pub(crate) fn power_cut(mut site: impl Pair) {
     for number in 1..=acknowledged {
         assert!(words.contains(&&*format!("written {number}")), "{number} of {acknowledged}");
     }
-    // More than can be resynced within the failback delay.
+    // Write more than can be resynced within the failback delay.
     site.does(1, "dd if=/dev/urandom of=/dev/drbd0 bs=1M seek=1 count=16 conv=notrunc,fsync");
     let sum = site.does(1, "md5sum </dev/drbd0");
     // Pause the resync, so that the other node sees it however slowly it starts.
@@ -173,7 +174,7 @@ pub(crate) fn outdated_peer(mut site: impl Pair) {
     site.does(1, "block 7 later");
     site.cut_networks();
     site.power_on(0);
-    // Then its metadata is marked.
+    // Take the resource down, so that it must be marked as outdated in its metadata.
     site.does(0, "drbdadm down r0");
     site.does(0, "up");
     logged(&site, 0, "marked as outdated");

@@ -1,4 +1,4 @@
-//! docs/nfs.md, with the kernel's server and client.
+//! The recipe in docs/nfs.md, with the kernel's NFS server and client.
 use super::pair::{LONG, Pair};
 use super::recipe::{Page, Recipe};
 use super::site::THIRD;
@@ -18,7 +18,7 @@ fn clients_of_every_version_keep_their_files_locks_and_writes() {
         "/etc/systemd/system/nfs-server.service.d/latido.conf",
     ];
     let mut recipe = Recipe::follow(&page, &paths);
-    // What systemd starts on a client, for the locks of version 3.
+    // Start the daemons for NFSv3 locking, as systemd would on a client.
     recipe.site.does(THIRD, "mkdir -p /run/rpcbind && rpcbind && rpc.statd");
     for version in VERSIONS {
         let mount = page.commands("## On the clients").replace("4.2", version);

@@ -1,4 +1,4 @@
-//! Two nodes with a kernel each, whatever runs them.
+//! An interface to two nodes with separate kernels, independent of how they are emulated.
 use serde_json::Value;
 use std::time::{Duration, Instant};
 
@@ -9,10 +9,11 @@ pub(crate) const LONG: Duration = Duration::from_secs(180);
 /// The machines have the shell functions `up`, which starts the daemon with its log in /tmp/log,
 /// and `say`.
 pub(crate) trait Pair {
-    /// Runs a line of shell on a machine: its status and what it printed.
+    /// Runs a shell command on a machine, and returns its exit code and output.
     fn run(&self, node: usize, line: &str) -> (i32, String);
 
-    /// Has a line `MARK …` for each `say …` on a machine, also after a power cut.
+    /// Returns a machine's output, with a line `MARK …` for each call of `say …`. The output
+    /// survives a power cut.
     fn said(&self, node: usize) -> String;
 
     fn cut_power(&mut self, node: usize);
@@ -20,13 +21,13 @@ pub(crate) trait Pair {
     /// Starts a machine again, without its daemon.
     fn power_on(&mut self, node: usize);
 
-    /// Leaves the nodes only their serial line.
+    /// Cuts all connections between the nodes except the serial line.
     fn cut_networks(&self);
 
     /// Cuts every path between the nodes, or restores all of them.
     fn isolate(&self, cut: bool);
 
-    /// Runs a line that must succeed.
+    /// Runs a shell command that must succeed, and returns its output.
     fn does(&self, node: usize, line: &str) -> String {
         let (code, said) = self.run(node, line);
         assert_eq!(code, 0, "machine {node}: {line}: {said}\n{}", self.log(node));

@@ -32,7 +32,8 @@ impl Page {
         block.unwrap_or_else(|| panic!("no block after {after}")).1
     }
 
-    /// Such a block as a script that stops at the first failure.
+    /// Returns the first fenced block after these words, as a script that stops at the first
+    /// failure.
     pub(crate) fn commands(&self, after: &str) -> String {
         format!("set -e\n{}", self.block(after))
     }
@@ -60,7 +61,8 @@ pub(super) struct Recipe {
 }
 
 impl Recipe {
-    /// `paths`: the files whose text is on the page.
+    /// Sets up the site as `page` describes. `paths` lists the files whose contents are on the
+    /// page.
     pub(super) fn follow(page: &Page, paths: &[&str]) -> Recipe {
         let resource = drbd_conf();
         let mut files = vec![("/etc/drbd.conf", &*resource), ("/writer.pl", WRITER)];

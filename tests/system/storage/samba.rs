@@ -1,4 +1,4 @@
-//! docs/samba.md, with Samba and the kernel's client.
+//! The recipe in docs/samba.md, with Samba and the kernel's client.
 use super::pair::Pair;
 use super::recipe::{Page, Recipe};
 use super::site::THIRD;

@@ -32,7 +32,7 @@ const STATUS: &str = r#"LATIDO_TIMEOUT=1 LATIDO_RESOURCE='{"Mount": [
     {"directory": "/srv/photos", "device": "nas:/export/photos", "options": "", "fsck": false},
     {"before": [], "ran": true}]}' latido resource-action status"#;
 
-/// Starts a program for each share that writes a file of this name, and waits until they do.
+/// Starts a writer of the file `name` on each share, and waits until all are writing.
 fn write(site: &Site, node: usize, name: &str) {
     for share in SHARES {
         let log = format!("{name}-{share}");
@@ -76,7 +76,7 @@ fn shares_are_unmounted_without_their_server_and_mounted_again_when_it_is_back()
     site.logged(1, 0, RUNS);
     write(&site, 1, "second");
 
-    // With one node left and no manual intervention.
+    // The last remaining node recovers from a server outage without manual intervention.
     site.cut_power(0);
     let from = site.log(1).len();
     site.set_lan(THIRD, false);

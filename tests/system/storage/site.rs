@@ -1,4 +1,4 @@
-//! Two nodes, and a third machine where one is needed: a user-mode Linux each.
+//! Two nodes and an optional third machine, each running user-mode Linux.
 //!
 //! ```text
 //!     alpha ─ eth0 ──[lan]── eth0 ─ beta        192.168.0.1 and .2; the third has .3
@@ -18,7 +18,7 @@ use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Stdio};
 use std::time::Duration;
 
-/// The machine that is no node: a client, or a server of shares.
+/// The index of the machine that is not a node: a client or a file server.
 pub(super) const THIRD: usize = 2;
 const NAMES: [&str; 3] = [NODES[0], NODES[1], "third"];
 const NETWORKS: [&str; 2] = ["lan", "crossover"];
@@ -43,20 +43,20 @@ interface = "eth0"
 ethernet = "eth1"
 "#;
 
-/// What a site is made of.
+/// The settings of a [`Site`].
 #[derive(Default)]
 pub(super) struct Kit<'a> {
-    /// What the configuration has besides the nodes, their timing and two links.
+    /// The configuration in addition to the nodes, their timing and two links.
     pub(super) config: &'a str,
     /// Path and text of files on every machine.
     pub(super) files: &'a [(&'a str, &'a str)],
-    /// What the nodes do when they have started.
+    /// The script that each node runs after booting.
     pub(super) script: &'a str,
-    /// Bytes of each node's /dev/ubda, which keeps what is written when the power is cut.
+    /// The size in bytes of each node's /dev/ubda, whose contents survive a power cut.
     pub(super) disk: u64,
     /// The memory of each machine; by default 512 MiB.
     pub(super) memory_mib: Option<u32>,
-    /// Whether systemd is the nodes' first process.
+    /// Whether the nodes use systemd as their init process.
     pub(super) systemd: bool,
     /// Whether there is a [`THIRD`] machine.
     pub(super) third: bool,
@@ -128,7 +128,7 @@ impl Site {
         String::from_utf8_lossy(&bytes).into_owned()
     }
 
-    /// Pulls a machine's cable out of the LAN's switch, or puts it back. It keeps its carrier.
+    /// Connects a machine to the LAN's switch, or disconnects it. The machine keeps its carrier.
     pub(super) fn set_lan(&self, machine: usize, plugged: bool) {
         let master = if plugged { "master lan" } else { "nomaster" };
         self.switch(&format!("ip link set lan{machine} {master}"));

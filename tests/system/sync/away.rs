@@ -18,7 +18,7 @@ fn write(dir: &Path, span: Duration) {
         let file = shelf(number).join(format!("{}.txt", number % 1999));
         fs::write(file, format!("written as number {number}\n")).expect("a file");
         if number % 7 == 0 {
-            // Some of them no longer exist.
+            // The file may no longer exist.
             let _ = fs::remove_file(shelf(number / 3).join(format!("{}.txt", number / 3 % 1999)));
         }
         if number % 100 == 99 {

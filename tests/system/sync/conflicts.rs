@@ -1,9 +1,9 @@
-//! Tests that conflict copies are reported until a person has decided.
+//! Tests that conflict copies are reported until an administrator has resolved them.
 use super::scene::{Files, other};
 use crate::world::NODES;
 use std::fs;
 
-/// Both nodes serve, and do not hear each other.
+/// Partitions the pair, so that both nodes serve.
 pub(super) fn split(files: &Files) {
     files.part(true);
     files.scene.wait_status("laptop", "it takes over", |status| {
@@ -11,7 +11,7 @@ pub(super) fn split(files: &Files) {
     });
 }
 
-/// Both nodes have written during a split. Returns the winner.
+/// Makes both nodes write during a split. Returns the winner.
 fn diverged(files: &Files) -> &'static str {
     let of =
         |node| ["edited-by", "deleted-by", "directory-on"].map(|name| format!("{name}-{node}"));
@@ -127,8 +127,8 @@ fn what_does_not_fit_among_the_conflict_copies_stays_in_place() {
     files.settled("pi");
 }
 
-/// In a split each node has moved one directory and left a link, and has written into the other
-/// one. Returns the node that has lost.
+/// Causes a split in which each node moves one directory, leaves a link in its place, and writes to
+/// the other directory. Returns the losing node.
 fn linked(files: &Files) -> &'static str {
     for node in NODES {
         files.write("pi", &format!("{node}/old"), "old");

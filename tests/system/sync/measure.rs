@@ -1,7 +1,7 @@
 //! A benchmark of file sync between two nodes. docs/performance.md explains how to run it.
 //!
-//! It is compared with lsyncd over sshd, in the same lab and with the same files. For both, only
-//! the sync program on each node and its child processes are measured.
+//! Latido is compared with lsyncd over sshd, in the same lab and with the same files. For both,
+//! only the sync program on each node and its child processes are measured.
 use super::scene::{Files, sync_of};
 use crate::world::{NODES, Scene};
 use latido_lab::process::{descendants, usage};
@@ -18,7 +18,7 @@ use std::time::{Duration, Instant};
 const DIRECTORIES: usize = 2_000;
 /// Files per directory.
 const FILES: usize = 50;
-/// One change per millisecond.
+/// The number of changes, made at a rate of one per millisecond.
 const CHANGES: usize = 20_000;
 /// The number of files in the renamed directory.
 const RENAMED: usize = 10_000;
@@ -28,9 +28,9 @@ const LONG: Duration = Duration::from_secs(1800);
 /// A program's resource use.
 #[derive(Clone, Copy, Default)]
 struct Cost {
-    /// In ms, including children that have exited.
+    /// CPU time in ms, including children that have exited.
     cpu: u64,
-    /// Bytes written to disk on its behalf.
+    /// Bytes written to disk on behalf of the program.
     written: u64,
     pss_kib: u64,
 }
@@ -306,7 +306,8 @@ fn figures_of_latido() {
     kept.renames("many");
 }
 
-/// The first copy of the same files by `rsync -a` over ssh with a `sync` after it, and by Latido.
+/// Measures the initial copy of the same files with Latido, and with `rsync -a` over ssh followed
+/// by `sync`.
 #[test]
 #[ignore = "figures, not a verdict"]
 fn figures_of_the_first_copy() {

@@ -31,7 +31,7 @@ fn first_owner(files: &Files) -> &'static str {
     files.scene.wait("the group to start", || NODES.into_iter().find(runs))
 }
 
-/// pi dies on Monday, laptop serves until the power fails on Friday.
+/// Simulates a week in which pi dies on Monday, and laptop serves until the power fails on Friday.
 fn after_a_week(more: &str) -> Files {
     let files = Files::strangers_with("manual", more);
     files.set_up();
@@ -71,7 +71,7 @@ fn a_renamed_group_still_runs_on_the_newest_files() {
     NODES.iter().for_each(|node| files.has(node, "incoming/prices", Some("friday\n")));
     files.scene.settled("shop", "laptop");
 
-    // Back again with reloads, while the group runs and is written to.
+    // Rename the group back with reloads, while it runs and its files are written.
     for node in NODES {
         rename_group(&files, node, "shop", "ftp");
         assert_eq!(files.scene.latido(node, &["reload"]).0, 0);
@@ -245,7 +245,7 @@ fn a_reinstalled_node_does_not_become_the_source() {
     files.write("pi", "index.html", "Welcome\n");
     files.boot("pi");
     files.has_problem("laptop", "pi has not received all files of ftp");
-    // An upgrade of the node with the files, before `sync setup`.
+    // Simulate an upgrade of the node that has the files, before `sync setup`.
     assert_eq!(files.scene.latido("laptop", &["stop"]).0, 0);
     files.scene.wait_for_end("laptop");
     files.has_problem("pi", "pi does not have all its files");

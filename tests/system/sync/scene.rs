@@ -55,7 +55,7 @@ impl Files {
         Files::strangers_with(failback, "")
     }
 
-    /// The same with more lines at the end of `[[sync]]`.
+    /// Like `strangers`, with `more` appended to `[[sync]]`.
     pub(crate) fn strangers_with(failback: &str, more: &str) -> Files {
         let files = Files::stopped(failback, more);
         files.scene.start_all();
@@ -106,8 +106,8 @@ impl Files {
         self.run(node, &["sh", "-ec", &format!("cd /srv; {script}")])
     }
 
-    /// A pair that is set up, each node with one disk of 8 MiB for its files and its state, and
-    /// with a web server in the group, too. From now on this thread has mounts of its own.
+    /// Sets up a pair in which each node has one 8 MiB disk for its files and state, and the group
+    /// also has a web server. Moves the calling thread into a private mount namespace.
     pub(crate) fn on_small_disks(failback: &str) -> (Files, Site) {
         latido_platform::namespace::new_machine().expect("mounts of its own");
         let private = MountPropagationFlags::PRIVATE | MountPropagationFlags::REC;
@@ -135,7 +135,7 @@ impl Files {
         (files, site)
     }
 
-    /// Both nodes are on, and no daemon runs.
+    /// Creates a pair with both nodes powered on and no daemon running.
     pub(crate) fn stopped(failback: &str, more: &str) -> Files {
         let files = Files { scene: Scene::pair() };
         files.scene.toml(&(CONFIG.replace("{failback}", failback) + more));
@@ -149,7 +149,7 @@ impl Files {
         files
     }
 
-    /// What the installation of the FTP server leaves on a node's disk.
+    /// Creates the files that installing the FTP server would leave on a node's disk.
     fn install(&self, node: &str) {
         self.scene.write(
             node,
@@ -163,7 +163,7 @@ impl Files {
         assert!(Command::new("chown").arg("ftp").arg(own).status().expect("chown").success());
     }
 
-    /// A node that is off gets a new SD card.
+    /// Simulates a new SD card in a powered-off node.
     pub(crate) fn reinstall(&self, node: &str) {
         let state =
             self.scene.lab.node(node).dir().join("state").canonicalize().expect("it has run");
@@ -186,7 +186,7 @@ impl Files {
         on.for_each(|node| self.cut(node));
     }
 
-    /// The power returns for these nodes at the same time.
+    /// Powers these nodes on at the same time.
     pub(crate) fn boot_together(&self, nodes: &[&str]) {
         for node in nodes {
             self.scene.lab.node(node).power_on().unwrap_or_else(|why| panic!("{why}"));
@@ -231,7 +231,7 @@ impl Files {
         let path = self.disk(node, file);
         fs::create_dir_all(path.parent().expect("a directory")).expect("made");
         fs::write(&path, text).expect("a file");
-        // So that it can be overwritten by FTP.
+        // Give the file to the directory's owner, so that FTP clients can overwrite it.
         let owner = fs::metadata(path.parent().expect("a directory")).expect("there");
         std::os::unix::fs::chown(path, Some(std::os::unix::fs::MetadataExt::uid(&owner)), None)
             .expect("given");
@@ -242,8 +242,8 @@ impl Files {
         self.scene.wait(format!("{name} to be uploaded"), || self.ftp(name, Some(text)).ok());
     }
 
-    /// One attempt to upload a file or to delete it: the node that has acknowledged it. The error:
-    /// whether the file may have changed all the same.
+    /// Makes one attempt to upload or delete a file, and returns the node that acknowledged it. The
+    /// error indicates whether the file may have changed anyway.
     pub(crate) fn ftp(&self, name: &str, text: Option<&str>) -> Result<&'static str, bool> {
         let mut curl = Command::new("curl");
         curl.args(["-sv", "--connect-timeout", "1", "--max-time", "5"]);
@@ -277,8 +277,7 @@ impl Files {
         });
     }
 
-    /// Waits until the group has come to rest and both nodes have the same files. Returns the
-    /// owner.
+    /// Waits until the group has settled and both nodes have the same files. Returns the owner.
     pub(crate) fn calm(&self) -> &'static str {
         let config = fs::read_to_string(self.scene.lab.node("pi").dir().join("latido.toml"));
         let returns = config.expect("read").contains("failback = \"auto\"");
@@ -317,14 +316,14 @@ impl Files {
         });
     }
 
-    /// `latido sync resolve`, which must succeed: what it prints.
+    /// Runs `latido sync resolve`, which must succeed, and returns its output.
     pub(crate) fn resolve(&self, node: &str, args: &[&str]) -> String {
         let (code, said) = self.scene.latido(node, &[&["sync", "resolve"], args].concat());
         assert_eq!(code, 0, "{said}");
         said
     }
 
-    /// `latido sync kept`.
+    /// Runs `latido sync kept`.
     pub(crate) fn kept_command(&self, node: &str, args: &[&str]) -> (i32, String) {
         let state = self.scene.lab.node(node).dir().join("state").display().to_string();
         let (code, out, err) = match self.scene.lab.node(node).is_on() {
@@ -350,7 +349,7 @@ impl Files {
         all.filter(wanted).map(entry).collect()
     }
 
-    /// A node's conflict copies: paths and texts.
+    /// The path and contents of each of a node's conflict copies.
     pub(crate) fn kept(&self, node: &str) -> Vec<(String, String)> {
         self.kept_where(node, |_| true)
     }
@@ -365,7 +364,7 @@ impl Files {
         self.kept(node).into_iter().map(|(_, text)| text).collect()
     }
 
-    /// Has a node's firewall refuse the port by which files are copied, or let it through again.
+    /// Blocks or unblocks the sync port in a node's firewall.
     pub(crate) fn block(&self, node: &str, blocked: bool) {
         let rules = "add table inet f; add chain inet f i { type filter hook input priority 0; }; \
                      add rule inet f i tcp dport 7695 reject with tcp reset";
@@ -381,7 +380,7 @@ impl Files {
 }
 
 impl Drop for Files {
-    /// The laboratory cannot remove a directory with a small disk on it.
+    /// Unmounts the small disks, because the lab cannot remove a directory that is a mount point.
     fn drop(&mut self) {
         for node in NODES {
             let _ = mount::unmount(
@@ -397,7 +396,7 @@ pub(crate) fn other(node: &str) -> &'static str {
     NODES[usize::from(node == NODES[0])]
 }
 
-/// Whether an owner says that every other node has everything, and could take the group.
+/// Whether the owner's status shows that every peer has all files and could take over the group.
 fn is_level(status: &Value) -> Option<bool> {
     let peers = sync_of(status)?["peers"].as_array()?;
     let fine =

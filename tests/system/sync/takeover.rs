@@ -99,7 +99,7 @@ fn what_a_power_cut_has_taken_from_the_owner_comes_back_from_the_other_node() {
 /// A pair whose owner knows that the standby has the files `order` and `mailbox`.
 fn with_order_and_mailbox() -> Files {
     let files = Files::pair("manual");
-    // The third is sent only after the arrival of the second has been recorded.
+    // The third file is sent only after the arrival of the second has been recorded.
     for name in ["order", "mailbox", "third"] {
         files.upload(name, "two loaves\n");
         files.has("laptop", &format!("incoming/{name}"), Some("two loaves\n"));
@@ -111,12 +111,12 @@ fn with_order_and_mailbox() -> Files {
 #[test]
 fn what_was_removed_by_hand_on_the_node_that_takes_over_is_kept_on_the_other() {
     let files = with_order_and_mailbox();
-    // Otherwise the standby may fetch them again before the power cut.
+    // Block the port, or the standby may fetch the removed files again before the power cut.
     files.block("pi", true);
     files.run("laptop", &["rm", "/srv/ftp/incoming/order", "/srv/ftp/incoming/mailbox"]);
     files.cut("pi");
     files.scene.settled("ftp", "laptop");
-    // The service recreates one of them.
+    // The service recreates one of the removed files.
     files.upload("mailbox", "one more\n");
     files.boot("pi");
     files.settled("laptop");
@@ -182,7 +182,7 @@ fn a_group_does_not_return_to_a_node_that_cannot_begin_to_receive() {
 #[test]
 fn an_owner_whose_disks_are_full_sends_what_it_has() {
     let files = Files::pair("manual");
-    // Its sync state and some of the files are on a 1 MiB disk.
+    // Put the owner's sync state and some of its files on a 1 MiB disk.
     let had = files.scene.lab.node("pi").dir().join("state/sync-files-pi/had");
     let script = format!(
         "cd /srv/ftp; mkdir -p small {had}; mount -t tmpfs -o size=1m none small; \
@@ -302,7 +302,7 @@ fn a_power_cut_in_the_middle_leaves_whole_files_and_loses_none() {
     files.scene.lab.node("pi").power_cut().expect("power cut");
     files.scene.settled("ftp", "laptop");
     arrived();
-    // Nothing was written meanwhile, so the group returns to the node that has them all.
+    // Nothing was written meanwhile, so the group returns to the node that has all files.
     files.boot("pi");
     files.calm();
     assert_eq!(arrived(), 3000);

@@ -4,7 +4,7 @@ use crate::world::NODES;
 use std::fs;
 use std::os::unix::fs::MetadataExt;
 
-/// laptop has a conflict copy, and both have some files. Returns their inodes.
+/// Gives both nodes some files, and laptop a conflict copy. Returns the inodes of the files.
 fn fill(files: &Files) -> Vec<u64> {
     files.write("laptop", "draft", "only here\n");
     (0..20).for_each(|number| files.write("pi", &format!("page-{number}"), "text\n"));

@@ -43,7 +43,7 @@ fn a_group_never_runs_where_a_required_check_has_not_passed() {
     set_broken(&scene, "laptop", false);
     scene.settled("web", "laptop");
 
-    // Neither a dead companion, a new engine nor a wrong new check interrupts it.
+    // The group is not interrupted by a dead companion, a new engine or a wrong new check.
     let laptop = scene.node("laptop");
     let companion = laptop.processes().into_iter().find(|it| it.command.contains(&"watch".into()));
     laptop.signal(companion.expect("the companion").pid, Signal::KILL).expect("killed");

@@ -3,7 +3,7 @@ use super::{SCRIPT, configure, set_broken, until_status_shows};
 use crate::world::Scene;
 use rustix::process::Signal;
 
-/// Records its arguments, once the file `hold` is gone.
+/// A notify program that waits until the file `hold` is removed, then records its arguments.
 const RECORDER: &str = "#!/bin/sh
 while [ -e {dir}/hold ]; do sleep 0.02; done
 echo \"$*\" >>{dir}/calls
@@ -16,7 +16,7 @@ fn pair(lines: &str) -> Scene {
     scene
 }
 
-/// Waits for so many calls, compares them, and forgets them.
+/// Waits for as many calls as `expected` lists, asserts that they match, and clears the record.
 fn expect_calls(scene: &Scene, node: &str, expected: &[&str]) {
     let file = scene.node(node).dir().join("calls");
     let calls = scene.wait(format!("{expected:?} on {node}"), || {
@@ -46,7 +46,7 @@ fn each_change_is_reported_once_and_in_order() {
     let runner = laptop.processes().into_iter().find(|it| it.command.contains(&"hooks".into()));
     laptop.signal(runner.expect("the runner").pid, Signal::KILL).expect("killed");
 
-    // A program that hangs delays no move, and loses no state.
+    // A hung program does not delay a move, and no state change is lost.
     scene.write("pi", "hold", "");
     for (broken, owner) in [(true, "laptop"), (false, "pi")] {
         set_broken(&scene, "pi", broken);
@@ -60,7 +60,7 @@ fn each_change_is_reported_once_and_in_order() {
         &["INSTANCE web FAULT 150", "INSTANCE web BACKUP 150", "a $b", "INSTANCE web MASTER 150"],
     );
 
-    // A MASTER that is outdated when its turn comes is skipped.
+    // A queued MASTER call is skipped if it is outdated by the time it would run.
     scene.write("pi", "hold", "");
     for (broken, owner) in [(true, "laptop"), (false, "pi"), (true, "laptop")] {
         set_broken(&scene, "pi", broken);
@@ -95,7 +95,7 @@ fn failures_are_shown_and_a_group_may_have_only_notify_programs() {
     expect_calls(&scene, "pi", &["GROUP C BACKUP 100", "GROUP C MASTER 100"]);
     scene.latido_ok("pi", &["switchover", "--group", "cloud"]);
     expect_calls(&scene, "pi", &["GROUP C BACKUP 100"]);
-    // A crash ends what the programs have started, so they are called again.
+    // A crash kills whatever the notify programs have started, so they are called again.
     let pi = scene.node("pi");
     let runner = pi.processes().into_iter().find(|it| it.command.contains(&"hooks".into()));
     for process in [pi.daemon(), pi.engine(), runner] {

@@ -1,4 +1,4 @@
-//! Leases: the real dhclient with Debian's script, and dnsmasq on the office's router.
+//! DHCP leases, with the real dhclient and Debian's script, and dnsmasq on the office's router.
 use super::scene::{Office, TWO_UPLINKS};
 use super::source::{ADDRESS, SOURCE, group};
 
@@ -12,7 +12,7 @@ const DHCLIENT: &str = "mount -t tmpfs tmpfs /etc/dhcp && \
     exec dhclient -4 -d --no-pid -lf /etc/dhcp/leases eth0";
 
 impl Office {
-    /// From now on the office's router leases this address.
+    /// Makes the office's router lease this address from now on.
     fn lease(&self, address: &str, router: &str) {
         self.end("router-a", "dnsmasq");
         let options = format!(

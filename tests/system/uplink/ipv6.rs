@@ -1,4 +1,4 @@
-//! IPv6, with routers that announce themselves by dnsmasq.
+//! IPv6 uplinks, with router advertisements from dnsmasq.
 use super::scene::{Office, TWO_UPLINKS, serve_at, source_address};
 use std::io::ErrorKind;
 use std::net::TcpStream;
@@ -6,7 +6,8 @@ use std::net::TcpStream;
 const WEB: &str = "[2001:db8:ff::80]:80";
 
 impl Office {
-    /// A router gets the network 2001:db8:NUMBER::/64, and drops senders from any other.
+    /// Gives a router the network 2001:db8:NUMBER::/64, and makes it drop packets from other source
+    /// networks.
     fn give_ipv6(&self, router: &str, number: u8) {
         let own = format!(
             "echo 1 > /proc/sys/net/ipv6/conf/all/forwarding; \
@@ -120,7 +121,7 @@ fn ipv6_changes_the_uplink_and_is_refused_while_the_one_in_use_has_none() {
 fn replies_of_forwarded_ipv6_connections_leave_by_the_uplink_that_they_came_in_on() {
     let office = Office::new(TWO_UPLINKS).with_ipv6();
     office.give_ipv6("router-b", 2);
-    // The second provider has delegated a network, in which the laptop is.
+    // The laptop is in a network delegated by the second provider.
     let router = "echo 2 | tee /proc/sys/net/ipv6/conf/eth[01]/accept_ra; \
                   echo 1 > /proc/sys/net/ipv6/conf/all/forwarding; \
                   ip address add 2001:db8:2::10/64 dev eth1 nodad; \

@@ -117,8 +117,8 @@ fn the_failure_of_a_shared_uplink_moves_no_group() {
     nodes.iter().for_each(|node| office.start(node));
     nodes.iter().for_each(|node| is(node, "good"));
     office.settled("web", "pi");
-    // The node that probes first sees both failure and recovery first; one of the two would move
-    // the group.
+    // The node that probes first is the first to see both the failure and the recovery. One of
+    // these would otherwise move the group.
     office.drop_at("router-a", "ip saddr 192.168.1.0/24");
     nodes.iter().for_each(|node| is(node, "bad"));
     office.restore("router-a");
@@ -224,7 +224,7 @@ fn a_group_runs_without_the_address_of_a_missing_uplink() {
             (scene.holders(address) == nodes).then_some(())
         });
     };
-    // Its USB modem is not plugged in.
+    // pi's USB modem is not plugged in.
     office.sh("pi", "ip link set eth1 down; ip link set eth1 name stick0");
     scene.start("pi");
     scene.settled("web", "pi");

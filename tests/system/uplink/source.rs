@@ -4,7 +4,7 @@ use rustix::process::Signal;
 
 pub(super) const ADDRESS: &str = "192.168.1.100";
 
-/// A group with an address of the office's network, and these resources behind it.
+/// A group with an address in the office's network, followed by these resources.
 pub(super) fn group(resources: &str) -> String {
     format!(
         "[[group]]\nname = \"web\"\nprefer = [\"pi\", \"laptop\"]\n\
@@ -38,7 +38,7 @@ impl Office {
     }
 }
 
-/// With a second default route, which must not take the place of the first.
+/// Runs with a second default route, which must not replace the first.
 fn survives_everything(metric: u32, uplinks: &str) {
     let office = Office::new(&(group(SOURCE) + uplinks));
     let routes = format!(
@@ -107,7 +107,7 @@ fn the_source_follows_external_changes_of_the_default_route() {
     assert_eq!(office.active_uplink("pi"), Some("lte"));
     assert!(!office.defaults().contains("192.168.1.1 "), "{}", office.defaults());
 
-    // As NetworkManager and systemd-networkd name their routes.
+    // Use `proto dhcp`, as NetworkManager and systemd-networkd do.
     office.sh("pi", "ip route add default via 192.168.1.1 metric 100 proto dhcp");
     office.sh("pi", "ip route del default via 192.168.1.2 proto boot");
     office.leaves_by("pi", "fibre");

@@ -101,7 +101,7 @@ fn a_vpn_that_has_the_default_route_keeps_it_and_another_interface_is_named() {
     assert!(text.contains("default route is via eth2"), "{text}");
 }
 
-/// Debian has no Tailscale: these are the rules that it sets on Linux.
+/// Debian does not package Tailscale, so the test adds the rules that Tailscale sets on Linux.
 #[test]
 fn packets_with_the_mark_of_tailscale_change_the_uplink_too() {
     let office = Office::new(TWO_UPLINKS);

@@ -70,7 +70,8 @@ fn from_manual(language: &str) -> String {
     rest.split("```").next().unwrap_or_default().to_owned()
 }
 
-/// On `pi`: nginx as documented (8080), bare (8081), with Debian's `proxy_params` (8082); Caddy.
+/// Starts Caddy and nginx on `pi`. nginx is configured as documented (8080), with only `proxy_pass`
+/// (8081), and with Debian's `proxy_params` (8082).
 fn start_proxies(scene: &Scene) {
     let bare = "location / { proxy_pass http://127.0.0.1:7694;";
     let temporary = ["client_body", "proxy", "fastcgi", "uwsgi", "scgi"];

@@ -1,4 +1,4 @@
-//! The benefit of the third vote, and the cost of its loss.
+//! Tests of the witness's third vote, and of the effects of losing it.
 use super::scene::{LONG, Trio, WITNESS, WitnessLink};
 use crate::world::{GROUP, NODES, VIRTUAL};
 

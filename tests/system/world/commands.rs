@@ -103,7 +103,7 @@ pub fn run(args: &[&str]) -> (i32, String, String) {
     (output.status.code().unwrap_or(-1), text(&output.stdout), text(&output.stderr))
 }
 
-/// The longest takeover of the first group in a [`Scene::summary`].
+/// The maximum takeover time of the first group in a [`Scene::summary`].
 pub fn takeover_bound(summary: &Value) -> Duration {
     let micros = summary["groups"][0]["takeover_us_max"].as_u64();
     Duration::from_micros(micros.unwrap_or_else(|| panic!("no bound in {summary}")))

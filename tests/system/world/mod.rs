@@ -54,7 +54,7 @@ resources = [{ address = "10.77.0.100/24", interface = "eth0" }]
 pub const NODES: [&str; 2] = ["pi", "laptop"];
 /// The group of most scenes.
 pub const GROUP: &str = "web";
-/// That group's address.
+/// The address of [`GROUP`].
 pub const VIRTUAL: IpAddr = IpAddr::V4(Ipv4Addr::new(10, 77, 0, 100));
 
 /// The default time limit for waits and commands, long enough for a busy machine.
@@ -192,7 +192,8 @@ impl Scene {
         self.node(node).spawn(DAEMON, command.concat()).unwrap_or_else(|why| panic!("{why}"));
     }
 
-    /// Keeps a daemon out of the host's /var/lib/latido.
+    /// The arguments that give a daemon its own state directory instead of the host's
+    /// /var/lib/latido.
     pub fn state_args(&self, node: &str) -> [String; 2] {
         ["--state-dir".to_owned(), self.path(node, "state")]
     }

@@ -4,8 +4,8 @@
 //! files, but keeps its changes in memory, and cannot reach the host's network. It has one CPU and
 //! slow system calls, so use generous time limits.
 //!
-//! Its modules are in /usr/lib/uml/modules. There is no WireGuard among them (wg-quick then runs
-//! `wireguard-go`), and nftables has only the family `bridge`.
+//! The kernel's modules are in /usr/lib/uml/modules. They do not include WireGuard, so wg-quick
+//! runs `wireguard-go`, and nftables supports only the `bridge` family.
 use latido_testing::{TempDir, repository, wait_for};
 use rustix::thread::{CpuSet, sched_getaffinity};
 use std::fs::{self, File};
@@ -20,7 +20,7 @@ use std::time::Duration;
 const INSIDE: &str = "LATIDO_IN_UML";
 /// The modules that the laboratory and the daemon need.
 const MODULES: &str = "ipv6 veth bridge macvlan tun af_packet unix sch_ingress cls_bpf";
-/// [`Kernel::shared`], as the kernel sees it.
+/// The path of [`Kernel::shared`] inside the guest.
 pub const SHARED: &str = "/run/shared";
 /// The time limit for a test in the guest, below that of cargo-nextest.
 const LIMIT: Duration = Duration::from_secs(280);
@@ -96,13 +96,14 @@ impl Kernel {
         kernel
     }
 
-    /// The directory that both this machine and the kernel may write to: [`SHARED`].
+    /// The host's path of the directory that both host and guest may write to. The guest sees it as
+    /// [`SHARED`].
     pub fn shared(&self) -> PathBuf {
         self.dir.path("shared")
     }
 
-    /// Starts it. `network` is a command that runs another in a network namespace; `options` are
-    /// the kernel's, such as its memory, disks and network cards.
+    /// Starts the kernel. `network` is a wrapper command that enters a network namespace. `options`
+    /// are kernel options, such as memory, disks and network cards.
     pub fn power_on(&mut self, network: &[&str], options: &[&str]) {
         assert!(self.process.is_none(), "it is on");
         let console = File::options().create(true).append(true).open(self.dir.path("console"));
@@ -128,7 +129,7 @@ impl Kernel {
         self.process = Some(process.expect("setpriv, of util-linux"));
     }
 
-    /// Types a line on its terminal /dev/tty1.
+    /// Types a line on the guest's terminal /dev/tty1.
     pub fn type_line(&self, line: &str) {
         let mut keys = self.process.as_ref().and_then(|it| it.stdin.as_ref()).expect("it is on");
         keys.write_all(format!("{line}\n").as_bytes()).expect("it is on");

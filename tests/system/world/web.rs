@@ -12,7 +12,7 @@ pub const RETRY_AFTER: Duration = Duration::from_secs(12);
 /// A received request.
 #[derive(Clone, Debug, Default)]
 pub struct Request {
-    /// `GET /path?query`.
+    /// The method and target, such as `GET /path?query`.
     pub line: String,
     /// The headers, with lower-case names.
     pub head: Vec<(String, String)>,

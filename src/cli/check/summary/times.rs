@@ -82,7 +82,8 @@ fn parts(account: &Account) -> String {
     text
 }
 
-/// The times on a node with the opposite gate support, if they differ.
+/// Describes the lease and takeover times for a node whose lease gate support is the opposite of
+/// `silencer`. Empty if the takeover time is the same.
 fn with_opposite_gate(config: &NodeConfig, group: &GroupConfig, silencer: Silencer) -> String {
     let (other, how) = match silencer {
         Silencer::Gate => (Silencer::Lifetime, "on a node without the lease gate"),
@@ -201,7 +202,7 @@ fn micros(span: Duration) -> u64 {
     u64::try_from(span.as_micros()).unwrap_or(u64::MAX)
 }
 
-/// Rounded up.
+/// Converts to milliseconds, rounding up.
 fn millis(span: Duration) -> u64 {
     u64::try_from(span.as_nanos().div_ceil(1_000_000)).unwrap_or(u64::MAX)
 }

@@ -3,7 +3,8 @@ use latido_config::{NodeConfig, format_duration};
 use latido_platform::watchdog::{holder, known};
 use std::path::Path;
 
-/// The configured watchdog and its state. `elsewhere`: the configuration may be another machine's.
+/// Describes the configured watchdog and its state. `elsewhere` means that the configuration may
+/// belong to another machine.
 pub(super) fn summary(config: &NodeConfig, elsewhere: bool) -> String {
     let Some(watchdog) = &config.watchdog else { return String::new() };
     if let Some(pin) = &watchdog.gpio {

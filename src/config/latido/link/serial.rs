@@ -32,7 +32,8 @@ pub(super) fn read(table: &TomlTable, report: &mut Diagnostics) -> SerialLine {
     SerialLine { flow: Flow::None, modem: Modem::Off, bus: Some(bus) }
 }
 
-/// One of `words`; `None` if the key is absent or invalid. An invalid value is reported.
+/// Reads a value that must be one of `words`. Returns `None` if the key is absent or invalid, and
+/// reports an invalid value.
 fn choose(
     table: &TomlTable,
     key: &'static str,
@@ -54,7 +55,7 @@ fn read_modem(table: &TomlTable, report: &mut Diagnostics) -> Modem {
     match text.value.as_str() {
         "auto" => Modem::Device,
         "off" => Modem::Off,
-        // For tests only, so undocumented: a pseudo-terminal has no modem lines.
+        // An undocumented option for tests, whose pseudo-terminals have no modem lines.
         path if path.starts_with('/') => Modem::File(path.into()),
         other => {
             let cure = "\"auto\" (monitor the detected lines) or \"off\"";

@@ -28,7 +28,7 @@ const HALF_WINDOW: Duration = Duration::from_millis(30_000);
 pub struct Reception {
     /// The sender.
     pub node: NodeId,
-    /// Its incarnation.
+    /// The sender's incarnation.
     pub incarnation: Incarnation,
     /// The link on which it arrived.
     pub link: LinkId,

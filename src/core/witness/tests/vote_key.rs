@@ -1,4 +1,4 @@
-//! A witness with a vote-only key, honest or stolen.
+//! Tests of vote-only keys, used by an honest witness or by an attacker.
 use super::*;
 use crate::wire::GrantPart;
 
@@ -32,8 +32,8 @@ impl Scene {
         node.admit_from_witness(pico(), &mut frame, bytes.len()).map(|len| frame[..len].to_vec())
     }
 
-    /// Switches the witness off. For 20 s, a thief with `key` sends frames that are fresh for both
-    /// nodes, each changed by `forge`. Returns whether the nodes carried on undisturbed.
+    /// Switches the witness off. For 20 s, an attacker with `key` sends frames that both nodes
+    /// consider fresh, each modified by `forge`. Returns whether the nodes were unaffected.
     fn withstands(mut self, key: [u8; 32], mut forge: impl FnMut(&mut Header, &mut Body)) -> bool {
         let (keys, mut frame) = (Keys::new(1, &[(1, key)]).unwrap(), [0; FRAME_MAX]);
         let last = self.from_witness.last().unwrap().1.clone();
@@ -64,7 +64,7 @@ impl Scene {
 
 #[test]
 fn vote_keys_are_stable_and_distinct() {
-    // Computed with libsodium. Exported key files depend on it.
+    // The expected value was computed with libsodium. Exported key files depend on this derivation.
     assert_eq!(vote_key()[..8], [43, 131, 70, 137, 13, 136, 232, 109]);
     assert_ne!(keys().vote_key(1, TAG + 1, PICO), Some(vote_key()));
     assert_ne!(keys().vote_key(1, TAG, GROUP), Some(vote_key()));

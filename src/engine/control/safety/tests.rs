@@ -54,7 +54,8 @@ fn fenced(basis: &Basis) -> Evidence<'_> {
     Evidence { voters: vec![voter("laptop")], power: power(Test::Good), ..well(basis) }
 }
 
-/// Asserts that this is the only reason for an unsafe verdict, and whether it is urgent.
+/// Asserts that the verdict is unsafe for exactly one reason, which matches `what`, `fix` and
+/// `urgent`.
 fn unsafe_because(evidence: &Evidence<'_>, what: &str, fix: &str, urgent: bool) {
     let judged = judge(evidence);
     assert!(!judged.safe, "{judged:?}");

@@ -17,7 +17,7 @@ const PERSISTENT: Duration = Duration::from_millis(3_000);
 /// A cluster that did not hear this candidate counts as unreached for this long.
 const UNANSWERED: Duration = Duration::from_millis(600_000);
 
-/// The first and the last frame of a series that indicates a problem.
+/// The arrival times of the first and last frames in a series that indicates a problem.
 #[derive(Clone, Copy, Default)]
 struct Symptom(Option<(Instant, Instant)>);
 
@@ -50,7 +50,8 @@ pub(super) struct SiteHistory {
 }
 
 impl SiteHistory {
-    /// Notes a frame that the voter has handled, and its counters before and after that.
+    /// Records a frame that the voter has handled, given the voter's counters before and after the
+    /// frame.
     pub(super) fn note_frame(
         &mut self,
         &SiteContext { now, name, .. }: &SiteContext<'_>,
@@ -64,7 +65,8 @@ impl SiteHistory {
         let is_node = || body().is_some_and(|body| !body.flags.witness());
         self.not_listed.note(now, new.unlisted > old.unlisted && is_node());
         self.one_way.note(now, new.unproven > old.unproven);
-        // A node that hears a witness of our name, but does not acknowledge us, hears another one.
+        // If a node receives frames from a witness with this name but does not acknowledge this
+        // witness, a second witness has the same name.
         let other =
             new.unproven > old.unproven && body().is_some_and(|it| hears_witness(&it, name));
         let twice = other || new.replaced > old.replaced || new.namesakes > old.namesakes;
@@ -103,14 +105,14 @@ fn hears_witness(body: &Body, name: NameHash) -> bool {
 }
 
 fn hears_a_node(body: &Body) -> bool {
-    // Witnesses are numbered from the end.
+    // Witnesses have the highest voter IDs.
     let is_node = |heard: &&Heard| heard.node.index() + body.witnesses.len() < VOTERS_MAX;
     let limit = QUIET.max(Duration::from_millis(body.longest.into()));
     body.heard.iter().filter(is_node).any(|heard| heard.age <= limit.micros())
 }
 
 impl Site {
-    /// Whether authentic frames arrive.
+    /// Whether an authentic frame has arrived recently.
     pub(in crate::witness) fn is_heard(&self, now: Instant) -> bool {
         self.heard_at.is_some_and(|at| now.since(at) <= QUIET)
     }

@@ -21,7 +21,7 @@ use std::process::{Command, Stdio};
 enum FirewallManager {
     Ufw,
     Firewalld,
-    /// Rules written directly with this tool.
+    /// The rules are written directly with `nft`.
     Nft,
     Iptables,
 }

@@ -317,7 +317,7 @@ fn garbage_at_full_rate_costs_no_frame_and_little_processor() {
     }
     let end = cpu();
     let used = (end.tv_sec - begin.tv_sec) as f64 + (end.tv_nsec - begin.tv_nsec) as f64 / 1e9;
-    // Holds for an unoptimised build, including the writer.
+    // This limit holds even in an unoptimised build and with the writer's CPU time included.
     let lasts = bytes as f64 / 300_000.0;
     assert!(used < lasts, "{bytes} bytes last {lasts} s and cost {used} s of a processor");
 }

@@ -43,7 +43,7 @@ fn the_machines_ipv6_route_keeps_its_lifetime_whenever_it_comes() {
         let mut routes = lab.socket.routes(false).expect("a list").into_iter();
         routes.find(|route| route.to() == (ip(network), 64)).map(|route| route.seconds_left())
     };
-    // As after a router advertisement.
+    // Simulate a router advertisement.
     let advertise = |lab: &mut Lab, own: &str| {
         let mut own = netlink::IfAddress::new(lab.veth, ip(own), 64);
         own.flags = netlink::Flags::NODAD;
@@ -166,7 +166,7 @@ fn an_address_that_nobody_renews_vanishes_by_itself() {
     assert!(lab.find("192.168.7.1").is_some());
 }
 
-/// Ends the engine's lease of a running group; returns for how long its address outlives that.
+/// Lets the lease of a running group expire, and returns how long its address remains afterwards.
 fn withdrawal_delay(lab: &mut Lab) -> Duration {
     let until = clock::now().micros() + 400_000;
     lab.deadlines[0].store(until, Ordering::Relaxed);

@@ -12,7 +12,7 @@ use std::net::UdpSocket;
 use std::path::Path;
 use std::process::{Child, Command, Stdio};
 
-/// The first mount of its group, before its first start.
+/// The context of a group's first mount, before its first start.
 const ALONE: &MountContext = &MountContext { before: Vec::new(), ran: false };
 
 /// A directory, a disk with a file system on it, and mounts that only this thread sees.
@@ -54,7 +54,8 @@ impl Disk {
         Mount { directory, device, options: "noatime".into(), ..Mount::default() }
     }
 
-    /// Whether it is unmounted in all namespaces; only then does an exclusive open succeed.
+    /// Whether the disk is unmounted in all namespaces. An exclusive open succeeds only in that
+    /// case.
     fn is_free(&self) -> bool {
         use rustix::fs::{Mode, OFlags, open};
         open(&*self.device, OFlags::RDONLY | OFlags::EXCL | OFlags::CLOEXEC, Mode::empty()).is_ok()
@@ -285,7 +286,7 @@ fn a_disk_is_not_stopped_while_a_container_has_it() {
         let it = disk.mount();
         mount::start(&it, ALONE, soon()).expect("mounted");
         let _container = container();
-        // Unmounted manually, or by a stop that failed halfway.
+        // Simulate a manual unmount, or a stop that failed halfway.
         run(&format!("umount {}", it.directory.display()));
         let ran = &MountContext { ran: true, ..MountContext::default() };
         let why = mount::status(&it, ran, soon()).expect_err("the kernel still writes to it");
@@ -442,7 +443,8 @@ fn connections_come_from_the_groups_address_while_the_group_is_here() {
         assert_eq!((way.gateway, source_to(towards)), (Some(ip(gateway)), ip(own)));
         let routes = lab.socket.routes(it.is_ipv4()).expect("a list");
         assert!(routes.iter().all(|route| route.source() != Some(it)), "{routes:?}");
-        // With the address, the kernel removes an IPv4 copy; other routes only lose their source.
+        // The kernel removes an IPv4 copy along with the address. Other routes only lose their
+        // source.
         assert_eq!(source::status(it).ok(), it.is_ipv4().then_some(NativeState::Stopped));
         source::stop(it).expect("put back");
         let after = lab.socket.routes(it.is_ipv4()).expect("a list");

@@ -1,4 +1,5 @@
-//! Tests that addresses are restored, but only by a node that may hold them, and behind the gate.
+//! Tests that addresses are restored, but only by a node that may hold them, and only behind the
+//! lease gate.
 use super::*;
 use latido_config::Rule;
 use latido_platform::clock;

@@ -1,4 +1,5 @@
-//! Tests that mount disks or save conflict copies, which keep the owners of their directories.
+//! Tests that need root to mount disks or to save conflict copies, which preserve the ownership of
+//! their directories.
 use super::*;
 
 #[test]

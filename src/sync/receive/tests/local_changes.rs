@@ -1,4 +1,4 @@
-//! Tests that a node that takes over knows whether its files are still those that it has received.
+//! Tests that a node that takes over detects whether its files have changed since it received them.
 use super::rig::{Rig, text, until};
 use crate::protocol::ChangeEntry;
 use crate::receive::Receiver;

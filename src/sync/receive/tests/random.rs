@@ -1,4 +1,4 @@
-//! Random changes on both sides: both are the same in the end, and nothing is lost.
+//! Tests with random changes on both sides: the copies must end up identical, with nothing lost.
 use super::rig::{Rig, snapshot, text, until};
 use crate::protocol::ChangeEntry;
 use proptest::prelude::*;

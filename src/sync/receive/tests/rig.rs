@@ -23,8 +23,8 @@ pub(super) fn until(what: &str, so: impl Fn() -> bool) {
 
 /// A stand-in for ssh that runs the owner's side on the files in `there`.
 ///
-/// Each session has FIFOs of its own. The reader of a shared one would miss the end of a session if
-/// the next one opened it first.
+/// A mock ssh. Each session has its own FIFOs, because the reader of a shared FIFO would miss the
+/// end of a session if the next session opened the FIFO first.
 const SSH: &str = r#"#!/bin/sh
 shift
 if [ "$1" = session ]; then
@@ -62,7 +62,7 @@ struct Owner {
 }
 
 impl Owner {
-    /// Welcomes the receiver, and collects its reports until the session ends.
+    /// Sends `welcome` to the receiver, and collects its reports until the session ends.
     fn serve(&self, session: &Path, welcome: &Welcome) -> io::Result<()> {
         let up = File::open(session.join("up"))?;
         let mut lines = BufReader::new(up).lines().map_while(Result::ok);
@@ -117,7 +117,7 @@ impl Rig {
         rig
     }
 
-    /// The owner's companion: it serves each session that the script announces.
+    /// Simulates the owner's companion, serving each session that the mock ssh announces.
     fn own(&self, sync: FileSync) {
         // Open for writing too, so that reads never return EOF.
         let sessions = OpenOptions::new().read(true).write(true).open(self.dir.join("sessions"));
@@ -202,8 +202,8 @@ impl Rig {
         receiver.stop();
     }
 
-    /// Starts a receiver, and does something after it has looked at the owner's files and before it
-    /// acts on that.
+    /// Starts a receiver, and calls `meanwhile` after it has scanned the owner's files but before
+    /// it acts on the result.
     pub(super) fn after_the_look(&self, meanwhile: impl FnOnce(&Receiver)) -> Receiver {
         fs::write(self.dir.join("pause"), "").expect("marked");
         let (receiver, paused) = (self.receive(), self.dir.join("paused"));
@@ -220,7 +220,7 @@ impl Rig {
         done.expect("marked");
     }
 
-    /// What was saved: names below the directory, and contents.
+    /// Returns the relative path and the contents of each conflict copy.
     pub(super) fn kept(&self) -> Vec<(String, String)> {
         let mut all = Vec::new();
         let Ok(batches) = fs::read_dir(self.dir.join("state/kept/www")) else { return all };

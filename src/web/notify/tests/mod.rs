@@ -1,4 +1,5 @@
-//! Tests with two web companions and a simulated clock: which one notifies of what, and how often.
+//! Tests with two web companions and a simulated clock: which companion sends which notification,
+//! and how often.
 mod outages;
 mod real_servers;
 
@@ -53,9 +54,9 @@ struct TestCompanion {
     notifier: Notifier,
     /// The companion's machine is powered on.
     on: bool,
-    /// It can deliver notifications.
+    /// Whether this companion can deliver notifications.
     online: bool,
-    /// The other web companion can reach it.
+    /// Whether the other companion can reach this one.
     heard: bool,
     sent: Vec<(f64, Notification)>,
     /// A notification being sent, and when it completes.

@@ -122,7 +122,7 @@ fn a_peers_all_clear_does_not_cover_a_later_outage() {
     ledger.merge_notified(&channel.id, "group:web", 101.0, &all_clear);
     assert!(ledger.incidents[0].notified.is_empty());
 
-    // Nor does an all-clear cancel a notification that was sent after it.
+    // An all-clear does not cancel a later notification either.
     let sent = |over, at| crate::notify::incident::Notified { over, at, ..all_clear.clone() };
     ledger.merge_notified(&channel.id, "group:web", 103.0, &sent(false, 110.0));
     ledger.merge_notified(&channel.id, "group:web", 103.0, &sent(true, 105.0));

@@ -5,7 +5,8 @@ use crate::installed::machine::Ran;
 use crate::world::safety::{Overlap, TWO_OWNERS};
 use std::time::{Duration, Instant};
 
-/// Pauses before the command in /run/step, for as long as /run/paused exists.
+/// A `systemctl` wrapper that pauses before the command in /run/step, for as long as /run/paused
+/// exists.
 const SYSTEMCTL: &str = "#!/bin/sh
 if [ \"$*\" = \"$(cat /run/step 2>/dev/null)\" ]; then
     mv /run/step /run/paused
@@ -13,13 +14,13 @@ if [ \"$*\" = \"$(cat /run/step 2>/dev/null)\" ]; then
 fi
 exec /bin/systemctl \"$@\"
 ";
-/// Longer than any of the daemons waits for its peer.
+/// How long a cable stays unplugged: longer than any of the daemons waits for its peer.
 const CABLE_OUT: Duration = Duration::from_secs(5);
 
 /// Whether a step is on the owner, and its arguments to systemctl.
 type Step = (bool, &'static str);
 
-/// The steps of `adopt`, each with one of `--undo`.
+/// The steps of `adopt`, each paired with a step of `--undo`.
 const STEPS: [(Step, Step); 5] = [
     ((false, "enable latido"), (false, "stop latido")),
     ((false, "disable OLD"), (true, "enable OLD")),
@@ -33,7 +34,7 @@ enum Mishap {
     LostSsh,
     /// The command and its ssh are killed.
     Killed,
-    /// The cable of the node with this index.
+    /// The cable of the node with this index is unplugged.
     Cable(usize),
 }
 
@@ -59,7 +60,7 @@ fn disturbed(site: &OldSite, owner: usize, command: &str, step: Step, mishap: Mi
         node.does("rm /run/paused");
         if let Mishap::Cable(index) = mishap {
             std::thread::sleep(CABLE_OUT);
-            // Only two daemons of one kind can sort out a partition.
+            // A partition can be resolved only if both nodes run the same daemon.
             let kinds = site.nodes.each_ref().map(|it| it.run("latido status").code == Some(0));
             if kinds[0] != kinds[1] {
                 assert!(!site.nodes[1 - owner].has(ADDRESS), "{TWO_OWNERS}");
@@ -95,7 +96,7 @@ fn keepalived(owner: usize) -> OldSite {
     OldSite::keepalived(|node| instance(node, 20, if node == owner { 150 } else { 100 }, ""))
 }
 
-/// Two tests, because each step takes up to a minute.
+/// Splits the steps between two tests, because each step takes up to a minute.
 macro_rules! at_each_step {
     ($name:ident, $site:expr, $owner:literal, $mishap:expr) => {
         mod $name {

@@ -49,7 +49,7 @@ fn a_database_stays_on_the_less_preferred_node_and_is_not_restarted() {
     pi.until("notified", || {
         site.service(0).ends_with("running\n") && site.service(1).ends_with("stopped\n")
     });
-    // Nothing of the adoption keeps a node from serving alone.
+    // No state left by the adoption prevents a node from serving alone.
     site.lan.safety.set(Overlap::Allowed);
     site.lan.set_cables(LAPTOP, false);
     pi.does("rm /run/broken; systemctl enable keepalived; systemctl restart latido");
@@ -76,7 +76,7 @@ fn each_node_keeps_its_own_address() {
     site.lan.safety.set(Overlap::Allowed);
     site.undo(0);
 
-    // If only one node gets as far as Latido, that one gives way, whatever it knew before.
+    // If only one node switches to Latido, that node yields, regardless of its earlier state.
     let [laptop, pi] = &site.nodes;
     site.lan.safety.set(Overlap::Allowed);
     pi.until("its address", || pi.has("192.168.0.21") && !laptop.has("192.168.0.21"));

@@ -1,4 +1,4 @@
-//! The refusals of `adopt`, `doctor` and the daemon, and the way back after a failed step.
+//! The refusals of `adopt`, `doctor` and the daemon, and the rollback after a failed step.
 use super::site::{ADOPT, CONF, OldSite, UNDO, instance};
 use crate::installed::install_package;
 use crate::installed::lan::{ADDRESS, FILE, LAPTOP, Lan, Model, PAIR};

@@ -71,7 +71,8 @@ impl OldSite {
         OldSite::new("keepalived", |index, node| node.write(CONF, &conf(index)))
     }
 
-    /// With a serial link too: two Heartbeats that are partitioned both take the address.
+    /// Creates a Heartbeat pair. It also has a serial link, because partitioned Heartbeat nodes
+    /// both take the address.
     pub(super) fn heartbeat(preferred: usize) -> OldSite {
         OldSite::new("heartbeat", |index, node| {
             let Model { lan, cables, .. } = MODELS[index];
@@ -112,7 +113,7 @@ impl OldSite {
         self.lan.safety.set(Overlap::Forbidden);
     }
 
-    /// Runs `script` before each start of a unit. Returns the command that ends that.
+    /// Makes `script` run before each start of `unit`. Returns the command that undoes this.
     pub(super) fn break_unit(&self, node: usize, unit: &str, script: &str) -> String {
         let path = format!("/run/systemd/system/{unit}.service.d/broken.conf");
         self.nodes[node].write(&path, &format!("[Service]\nExecStartPre=/bin/sh -c '{script}'\n"));
@@ -125,7 +126,8 @@ impl OldSite {
         self.nodes[node].run("cat /run/app.log /run/app.pid; /etc/init.d/app status").text
     }
 
-    /// Runs `work`, which must cost the client no request and leave the owner's service alone.
+    /// Runs `work`, and asserts that no client request fails and the owner's service is not
+    /// touched.
     pub(super) fn unnoticed<T>(&self, owner: usize, work: impl FnOnce() -> T) -> T {
         let (service, since) = (self.service(owner), Instant::now());
         let result = work();

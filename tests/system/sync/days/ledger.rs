@@ -1,22 +1,22 @@
-//! The ledger of writes acknowledged to clients, and the invariant: an acknowledged write is served
-//! from then on, unless it was unsent at an unplanned takeover or made on the losing side of a
-//! split; then it is saved and reported.
+//! The ledger of writes acknowledged to clients, and the invariant that such a write is served from
+//! then on. If it was unsent at an unplanned takeover or made on the losing side of a split, it is
+//! saved and reported instead.
 use std::collections::BTreeMap;
 
-/// The files of one disk: names and texts. No text is written twice.
+/// The names and contents of the files on one disk. Each write has unique contents.
 pub(super) type Disk = BTreeMap<String, String>;
 
 /// An upload or a deletion.
 #[derive(Debug)]
 struct Write {
     name: String,
-    /// `None`: it was deleted.
+    /// The new contents, or `None` for a deletion.
     text: Option<String>,
     /// The writes that overwrote it. There can be two after a split.
     replaced_by: Vec<usize>,
-    /// It need not be served.
+    /// The write is allowed to be missing from the served files.
     excused: bool,
-    /// Every disk that had it was wiped.
+    /// Every disk that had the write was wiped.
     destroyed: bool,
 }
 
@@ -25,7 +25,7 @@ struct Write {
 pub(super) struct Ledger(Vec<Write>);
 
 impl Ledger {
-    /// Begins with the files that are served.
+    /// Creates a ledger from the files that are currently served.
     pub(super) fn of(disk: &Disk) -> Ledger {
         let mut ledger = Ledger::default();
         disk.iter().for_each(|(name, text)| ledger.push(name, Some(text), false));
@@ -37,7 +37,7 @@ impl Ledger {
         self.0.push(Write { name, text, replaced_by: Vec::new(), excused, destroyed: false });
     }
 
-    /// Whether a disk has this write, or one that was made over it.
+    /// Whether `disk` has this write, or a later write that replaced it.
     fn is_on(&self, write: &Write, disk: &Disk) -> bool {
         disk.get(&write.name) == write.text.as_ref()
             || write.replaced_by.iter().any(|later| self.is_on(&self.0[*later], disk))
@@ -50,12 +50,14 @@ impl Ledger {
         (0..self.0.len()).filter(|index| lacks(&self.0[*index])).collect()
     }
 
-    /// A node serves without the other one: what it lacks need not be served any more.
+    /// Records that a node with this disk serves without its peer. The writes that it lacks are
+    /// excused.
     pub(super) fn taken_over(&mut self, disk: &Disk) {
         self.missing(&[disk]).into_iter().for_each(|index| self.0[index].excused = true);
     }
 
-    /// A node was wiped. This is what the other one has, in place and as conflict copies.
+    /// Records that a node was wiped. `left` and `saved` are the other node's files and conflict
+    /// copies.
     pub(super) fn wiped(&mut self, left: &Disk, saved: &[String]) {
         for index in self.missing(&[left]) {
             let write = &mut self.0[index];
@@ -64,12 +66,13 @@ impl Ledger {
         }
     }
 
-    /// A write that failed may have done anything to its file.
+    /// Stops tracking a file, whose state is unknown after a failed write.
     pub(super) fn forget(&mut self, name: &str) {
         self.0.iter_mut().filter(|it| it.name == name).for_each(|it| it.destroyed = true);
     }
 
-    /// A node whose disk was `before` and `after` has acknowledged a write.
+    /// Records an acknowledged write. `before` and `after` are the serving node's files before and
+    /// after the write.
     pub(super) fn acknowledge(
         &mut self,
         (name, text): (&str, Option<&str>),
@@ -99,12 +102,12 @@ impl Ledger {
         Ok(())
     }
 
-    /// Judges what is served after everything was repaired. Returns how many writes are only among
-    /// the conflict copies: these have to be reported.
+    /// Checks the served files after all faults have been repaired. Returns the number of writes
+    /// that exist only as conflict copies, which must be reported.
     pub(super) fn check(&self, served: &Disk, saved: &[String]) -> Result<usize, String> {
         let mut conflicts = 0;
         for write in self.missing(&[served]).into_iter().map(|index| &self.0[index]) {
-            // What replaced it may have been lost, and is judged itself.
+            // The write that replaced this one may have been lost, and is checked separately.
             let is_moot =
                 |later: &usize| self.0[*later].excused && !served.contains_key(&write.name);
             if !write.excused && !write.replaced_by.iter().any(is_moot) {
@@ -129,7 +132,7 @@ pub(super) enum Side {
     Together,
     /// The nodes have lost contact since the last check.
     Apart,
-    /// It was wiped, and has not received the files.
+    /// The node was wiped, and has not received the files yet.
     Reinstalled,
 }
 

@@ -1,9 +1,9 @@
-//! Random days of a real pair: uploads and deletions by FTP between power cuts, reboots, wiped
-//! nodes, full disks, splits, switchovers and blocked ports. `ledger.rs` judges the files, and
-//! `services.rs` adds failing services and judges what the nodes say.
+//! Random scenarios ("days") for a real pair: FTP uploads and deletions between power cuts,
+//! reboots, wiped nodes, full disks, splits, switchovers and blocked ports. `ledger.rs` checks the
+//! files, and `services.rs` adds failing services and checks what the nodes report.
 //!
-//! A seed decides the faults, not their timing. `LATIDO_DAY=…` is the first seed, `LATIDO_DAYS=…`
-//! plays so many, `LATIDO_DAYS_AT_ONCE=…` of them at the same time.
+//! A seed determines the faults, but not their timing. `LATIDO_DAY=…` sets the first seed,
+//! `LATIDO_DAYS=…` the number of days, and `LATIDO_DAYS_AT_ONCE=…` how many run in parallel.
 mod ledger;
 mod services;
 
@@ -20,7 +20,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 const FAULTS: usize = 5;
 /// The number of service failures per day.
 const MISHAPS: usize = 3;
-/// No client touches it: a node without it has not received the files.
+/// A file that no client changes. A node that lacks it has not received the files.
 const ANCHOR: &str = "anchor";
 
 #[test]
@@ -50,7 +50,7 @@ pub(super) fn play_days(day: fn(u64)) {
     assert!(failed.is_empty(), "replay with LATIDO_DAYS=1 and LATIDO_DAY= one of {failed:?}");
 }
 
-/// One day.
+/// The state of one random scenario.
 struct Day {
     files: Files,
     site: Site,
@@ -59,17 +59,17 @@ struct Day {
     judged: usize,
     /// The wiped node, and the notification count when it lost its record of what it had sent.
     forgotten: Option<(&'static str, usize)>,
-    /// From when until when the nodes were split: the client may reach either.
+    /// The start and end time of each split, during which the client may reach either node.
     splits: Vec<(f64, f64)>,
     random: Random,
     ledger: Ledger,
     /// The event log, printed if the test fails.
     story: Vec<String>,
     written: usize,
-    /// The nodes have not always heard each other since the last check.
+    /// The nodes have lost contact at some point since the last check.
     apart: bool,
     split: bool,
-    /// The node whose port is blocked, whose disk is full, and that was wiped.
+    /// The nodes with a blocked port, a full disk and a wiped disk, respectively.
     blocked: Option<&'static str>,
     full: Option<&'static str>,
     wiped: Option<&'static str>,
@@ -175,7 +175,8 @@ impl Day {
         }
     }
 
-    /// What a client on one side of a split does. The error: whether a file may have changed.
+    /// Writes or deletes a file on `node`, as a client on that side of a split would. The error
+    /// indicates whether the file may have changed.
     fn write_on(
         &self,
         node: &'static str,
@@ -237,7 +238,7 @@ impl Day {
         self.take_over();
     }
 
-    /// Waits until a node that is alone serves, or says that its files are the reason.
+    /// Waits until each node without a peer either serves, or reports that its files prevent that.
     fn take_over(&mut self) {
         let alone = |node: &&str| self.is_on(node) && (self.split || !self.is_on(other(node)));
         for node in NODES.into_iter().filter(alone).collect::<Vec<_>>() {
@@ -260,7 +261,7 @@ impl Day {
     fn cut(&mut self, node: &'static str) {
         if self.is_on(node) {
             self.files.scene.lab.node(node).freeze();
-            // The laboratory forgets a split when a node is switched on.
+            // The lab resets a partition when a node is switched on.
             if std::mem::take(&mut self.split) {
                 self.files.part(false);
                 self.splits.last_mut().into_iter().for_each(|split| split.1 = now());
@@ -290,7 +291,7 @@ impl Day {
 
     fn wipe(&mut self, node: &'static str) {
         self.cut(node);
-        // It may have served until now, and the other one begins after that.
+        // The wiped node may have been serving, so wait for the other node to take over.
         self.take_over();
         let rest = other(node);
         self.ledger.wiped(&self.disk(rest), &self.files.saved_texts(rest));
@@ -329,7 +330,8 @@ impl Day {
             }
         }
         if !split && NODES.iter().all(|node| self.is_on(node)) {
-            // Until then a client's packets may go to either owner.
+            // Wait for the split to be resolved. Until then, a client's packets may go to either
+            // owner.
             self.files.scene.met();
             self.files.scene.wait("one owner at most", || {
                 (!NODES.iter().all(|node| self.serves(node))).then_some(())

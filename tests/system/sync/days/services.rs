@@ -1,5 +1,5 @@
-//! The second oracle of a day: services die, hang, answer wrongly and start slowly, and what the
-//! nodes say, notify and report of it must be what the client has seen.
+//! The second test oracle of a day. Services die, hang, respond wrongly and start slowly, and the
+//! nodes' status, notifications and reports must match what the client has seen.
 use super::Day;
 use crate::health::observer::{NOTICE, downtime, now};
 use crate::health::site::{Alert, Flaw, reported_outages};
@@ -7,8 +7,9 @@ use crate::sync::scene::other;
 use crate::world::{NODES, group_of};
 use rustix::process::Signal;
 
-/// With a healthy node, service is back within so many seconds: the check notices, a restart gets
-/// its `start_timeout`, and so does the start on the other node, to which the files are copied.
+/// The maximum recovery time in seconds if a healthy node exists. It covers detection by the check,
+/// one `start_timeout` each for the restart and for the start on the other node, and copying the
+/// files.
 const RECOVERY: f64 = NOTICE + 2.0 * 4.0 + 5.0;
 /// The tolerance for each end of a reported outage, in seconds: one check interval plus the
 /// client's timeout.
@@ -40,7 +41,7 @@ const MISHAPS: [Mishap; 9] = [
 ];
 
 impl Day {
-    /// One mishap, until everything is repaired and notified.
+    /// Injects one random fault, and waits until it is repaired and all notifications have arrived.
     pub(super) fn mishap(&mut self) {
         let (mishap, owner) = (MISHAPS[self.random.index(MISHAPS.len())], self.served());
         self.tell(format!("-- {mishap:?}, {owner}"));
@@ -100,10 +101,12 @@ impl Day {
                 self.take_over();
             }
             Mishap::Blackout => {
-                // A real system writes something now and then, by which a blackout is dated.
+                // Cause a disk write, as a real system does occasionally. A blackout is dated by
+                // the last write.
                 assert_eq!(scene.latido(owner, &["maintenance", "off"]).0, 0);
                 scene.wait("the disk", || (now() > begun + 0.5).then_some(()));
-                // At the same moment, however busy this machine is.
+                // Freeze both engines first, so that they fail simultaneously even on a busy
+                // machine.
                 let engines = NODES.map(|node| (node, scene.node(node).engine().expect("one").pid));
                 for (node, pid) in engines {
                     scene.node(node).signal(pid, Signal::STOP).expect("stopped");
@@ -130,7 +133,7 @@ impl Day {
         assert!(took < RECOVERY, "a healthy node was there for {took:.1} s");
     }
 
-    /// Waits until the group rests, and both nodes say that it is served. Returns the owner.
+    /// Waits until the group has settled and both nodes report it as serving. Returns the owner.
     pub(super) fn served(&self) -> &'static str {
         let owner = self.files.calm();
         for node in NODES {
@@ -141,7 +144,7 @@ impl Day {
         owner
     }
 
-    /// The notifications that have not been judged.
+    /// The notifications that have not been checked yet.
     fn news(&self) -> Vec<Alert> {
         self.site.alerts().split_off(self.judged)
     }
@@ -156,7 +159,7 @@ impl Day {
         self.judged += news.len();
         let titles: Vec<&str> = news.iter().map(|alert| &*alert.title).collect();
         self.story.push(format!("{titles:?}"));
-        // The node may return with files that the other one lacks, and get the group back for them.
+        // The node may return with files that its peer lacks, and therefore get the group back.
         let of_node = |alert: &&Alert| {
             let is_return = alert.title.ends_with("is back") || alert.title.contains("newer files");
             mishap == Mishap::PowerCut && is_return

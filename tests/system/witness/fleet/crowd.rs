@@ -15,11 +15,11 @@ use std::os::fd::AsFd;
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
-/// What the simulated nodes have seen.
+/// The statistics collected by the simulated nodes.
 #[derive(Default)]
 pub(super) struct CrowdTally {
     pub(super) sent: usize,
-    /// The time to each answer, in µs.
+    /// The latency of each answer, in µs.
     pub(super) answer_times: Vec<u64>,
     /// Answers that did not give the vote to the owner.
     pub(super) without_vote: usize,
@@ -28,12 +28,12 @@ pub(super) struct CrowdTally {
 /// A sending thread, which ends when this is dropped.
 pub(super) struct Crowd(Arc<Mutex<CrowdTally>>);
 
-/// Node 0 owns the only group.
+/// A simulated pair in which node 0 owns the only group.
 struct CrowdPair {
     tag: u32,
     witness: NameHash,
     keys: Keys,
-    /// For each node, the witness's last frame and its arrival.
+    /// For each node, the witness's last frame and its arrival time.
     echoes: [Option<(Header, u64)>; 2],
 }
 
@@ -45,7 +45,7 @@ pub(super) fn key_file(cluster: &str) -> String {
     format!("use 1\n1 {}\n", key_of(cluster).map(|byte| format!("{byte:02x}")).concat())
 }
 
-/// Installs the keys of so many clusters, and returns their names.
+/// Installs the keys of `count` clusters, and returns their names.
 pub(super) fn install(chain: &Chain, count: usize) -> Vec<String> {
     let names: Vec<String> = (0..count).map(|number| format!("site-{number}")).collect();
     names.iter().for_each(|name| chain.install(name, &key_file(name)));
@@ -111,7 +111,7 @@ impl Crowd {
         Crowd(tally)
     }
 
-    /// One pair for each name. Their frames are spread evenly over the second.
+    /// Starts one pair for each name. Their frames are spread evenly over each second.
     pub(super) fn start(chain: &Chain, names: &[String]) -> Crowd {
         let sockets = [(); 2].map(|()| socket(chain, "crowd"));
         let mut pairs: Vec<CrowdPair> = names.iter().map(|name| CrowdPair::new(name)).collect();
@@ -129,7 +129,7 @@ impl Crowd {
             let mut tally = tally.lock().unwrap();
             for (node, socket) in sockets.iter().enumerate() {
                 for turn in due.clone() {
-                    // It fails while the witness is not running.
+                    // Sending fails while the witness is not running.
                     let _ = socket.send(&pairs[turn % pairs.len()].frame(node));
                     tally.sent += 1;
                 }
@@ -158,7 +158,7 @@ impl Crowd {
         std::mem::take(&mut self.0.lock().unwrap())
     }
 
-    /// The same, once the tally has so many answers.
+    /// Like `tally`, but first waits for at least `answers` answers.
     pub(super) fn tally_of(&self, chain: &Chain, answers: usize) -> CrowdTally {
         let is_full = || self.0.lock().unwrap().answer_times.len() >= answers;
         chain.eventually("answers to the crowd", || is_full().then(|| self.tally()))

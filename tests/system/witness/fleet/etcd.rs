@@ -1,4 +1,4 @@
-//! Three members of Debian's etcd, with TLS.
+//! A three-member cluster of Debian's etcd, with TLS.
 use super::{Chain, wan_address};
 use crate::world::SOON;
 use latido_lab::Exit;
@@ -55,7 +55,7 @@ impl Etcd<'_> {
         fs::write(format!("{}/password", self.dir), format!("{password}\n")).unwrap();
     }
 
-    /// The table `[etcd]`, which lists `first` first.
+    /// The `[etcd]` table, with member `first` as the first endpoint.
     pub(super) fn table(&self, first: &str) -> String {
         let mut members = MEMBERS;
         members.sort_by_key(|member| *member != first);
@@ -136,7 +136,7 @@ impl Etcd<'_> {
         self.chain.eventually("a leader of etcd", || MEMBERS.into_iter().find(leads))
     }
 
-    /// Waits until the seat has been written so many more times.
+    /// Waits until the seat has been written `count` more times.
     pub(super) fn wait_for_writes(&self, count: u64) {
         let leader = self.leader();
         let writes =

@@ -29,7 +29,7 @@ use std::time::{Duration, Instant};
 const PAIRS: [(&str, [&str; 2], u8); 2] =
     [("shop", ["pi", "laptop"], 100), ("school", ["east", "west"], 200)];
 const WITNESSES: [&str; 2] = ["w1", "w2"];
-/// Their addresses are 10.99.0.11 and up.
+/// The machines in the data centre, with addresses from 10.99.0.11 upwards.
 const DATA_CENTRE: [&str; 6] = ["w1", "w2", "e1", "e2", "e3", "crowd"];
 const QUICK: &str = "interval=200ms dead=2s";
 
@@ -105,7 +105,8 @@ impl Chain {
 
     fn start_node(&self, node: &str) {
         self.sh(node, "ip route replace default via 10.77.0.254");
-        // Set it to see that a released pair can use this witness.
+        // Set `LATIDO_PREVIOUS` to test that a pair running an earlier release can use this
+        // witness.
         match std::env::var("LATIDO_PREVIOUS") {
             Ok(previous) if PAIRS[1].1.contains(&node) => self.start_program(node, &previous),
             _ => self.start(node),
@@ -116,7 +117,7 @@ impl Chain {
         self.latido_ok("pi", &["key", "witness", "--config", &self.config_args("pi")[1]])
     }
 
-    /// Both witnesses read the same directory.
+    /// The path of a cluster's key file. Both witnesses read the same directory.
     fn key_path(&self, cluster: &str) -> PathBuf {
         self.lab.dir().join(format!("clusters/{cluster}.keys"))
     }
@@ -155,7 +156,8 @@ impl Chain {
             .unwrap_or_default()
     }
 
-    /// Waits for longer than a seat takes to change hands.
+    /// Polls `look` until it returns a value. The timeout is longer than a seat takes to move to
+    /// another candidate.
     fn eventually<T>(&self, what: &str, mut look: impl FnMut() -> Option<T>) -> T {
         let found = wait::until(SOON * 3, what, || {
             std::thread::sleep(Duration::from_millis(250));
@@ -217,7 +219,7 @@ impl Chain {
     }
 }
 
-/// One cluster of a witness's status; null if it has none of this name.
+/// Returns the named cluster in a witness's status, or null if there is none.
 fn site<'a>(report: &'a Value, name: &str) -> &'a Value {
     let mut all = report["clusters"].as_array().into_iter().flatten();
     all.find(|site| site["name"] == name).unwrap_or(&Value::Null)

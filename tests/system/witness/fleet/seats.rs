@@ -55,7 +55,7 @@ fn a_frozen_holder_is_replaced_and_stays_silent_when_it_wakes() {
     let before = chain.report("w1")["received"].as_u64().unwrap();
     chain.node("w1").freeze();
     chain.voting(&["w2"]);
-    // Only the witness wakes up. It finds hundreds of claims in its queue, and no news of its seat.
+    // Resume only the witness. It has hundreds of queued claims, but no update about its seat.
     let sent = || chain.sh("w1", "awk '/^Udp: [0-9]/ { printf $5 }' /proc/net/snmp").parse::<u64>();
     let frozen = sent().unwrap();
     chain.node("w1").signal(chain.pid("w1", "--config"), Signal::CONT).unwrap();
@@ -63,7 +63,7 @@ fn a_frozen_holder_is_replaced_and_stays_silent_when_it_wakes() {
     chain.node("w1").thaw();
     chain.logged("w1", 0, &["last renewed by w2"]);
     chain.take_over();
-    // It may have been stopped in the middle of one answer, which has expired since.
+    // The witness may have been frozen in the middle of one answer, which has since expired.
     assert!(sent().unwrap() <= frozen + 1, "two witnesses have answered");
 }
 
@@ -82,7 +82,7 @@ fn etcd_loses_its_leader_and_then_its_majority() {
     chain.repair();
     assert!(!chain.log("w1").contains("is lost"));
 
-    // The member that is left believes for a moment that it still leads.
+    // The remaining member briefly continues to act as the leader.
     let leader = etcd.leader();
     let follower = MEMBERS.into_iter().find(|it| *it != leader && chain.node(it).is_on()).unwrap();
     chain.cut_power(follower);
@@ -109,7 +109,7 @@ fn etcd_is_restored_from_snapshots() {
     chain.block("w1", "tcp sport 2379");
     etcd.restore("free.db");
     chain.eventually("w2 to start", || is_active("w2").then(|| assert!(!is_active("w1"))));
-    // The seat shows w1 again, whose process has long lost it.
+    // The restored seat names w1 as its holder, although w1 lost it long ago.
     chain.unblock("w1");
     etcd.restore("held.db");
     chain.logged("w2", 0, &["is lost"]);

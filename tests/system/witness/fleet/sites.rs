@@ -40,7 +40,7 @@ fn reloads_and_bad_files_do_not_disturb_the_other_clusters() {
     ] {
         assert!(text.contains(said), "{text}");
     }
-    // Another witness may have served it until now.
+    // Another witness may have served the new cluster until now.
     assert_eq!(site(&chain.report("w1"), "new")["state"], "starting");
     for (tables, why) in [("[metrics]", "restart the witness"), ("[[", "witness.toml:4")] {
         chain.configure("w1", tables);
