@@ -42,8 +42,9 @@ pub(super) fn inherit(new: &NodeConfig, runtime: &RuntimeDir) {
     }
 }
 
-/// Stops the leftovers, each by its group's worker. Groups missing from `config` are stopped by a
-/// separate thread: a peer starts such a group only after its lease, which allows time for a stop.
+/// Has each group's worker stop that group's leftovers. Groups missing from `config` have no
+/// worker, so a background thread stops them. It has time to do so, because a peer starts such a
+/// group only after this node's lease expires.
 pub(super) fn clear_up(
     config: &NodeConfig,
     (runtime, who): (&RuntimeDir, NodeContext<'_>),
@@ -61,7 +62,8 @@ pub(super) fn clear_up(
         return Ok(leftovers);
     }
     let orphans = Orphans::new(orphans, who, leftovers.clone())?;
-    // Use the same output directory, by which the orphans' processes are identified.
+    // Use the same output directory as the configured groups: `keep_output` derives from its parent
+    // the tag that identifies the processes to stop.
     orphans.resources.keep_output(&runtime.path().join("output"));
     let defects = defects.clone();
     let insist = move || orphans.insist(&defects);
@@ -129,8 +131,9 @@ fn merged(groups: Vec<GroupConfig>, config: &NodeConfig) -> Vec<GroupConfig> {
     once(groups, ours.cloned().collect())
 }
 
-/// Merges groups of the same name, and removes resources that are duplicates or in `seen`.
-/// Addresses are compared without their interface, because the owner corrects a wrong interface.
+/// Merges groups of the same name, and removes resources that are duplicates or in `seen`. Unlike
+/// `is_same`, it compares addresses by IP alone, ignoring the virtual MAC: stopping an address
+/// removes it from whichever interface has it.
 fn once(groups: Vec<GroupConfig>, mut seen: Vec<Resource>) -> Vec<GroupConfig> {
     let mut left: Vec<GroupConfig> = Vec::new();
     let is_known = |known: &Resource, new: &Resource| match (&known.kind, &new.kind) {
@@ -152,7 +155,9 @@ fn once(groups: Vec<GroupConfig>, mut seen: Vec<Resource>) -> Vec<GroupConfig> {
     left
 }
 
-/// Writes a configuration without keys, because a clean shutdown removes the saved keys.
+/// Saves `groups` as a configuration in `leftover.toml`, or removes the file if there are none.
+/// Omits the cluster keys: the file must still load after a clean shutdown has deleted
+/// `last-good.keys`.
 fn write(base: &NodeConfig, groups: &[GroupConfig], place: &Path) -> io::Result<()> {
     let file = last_good::text_file(place.join(FILE));
     if groups.is_empty() {

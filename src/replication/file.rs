@@ -41,16 +41,19 @@ pub enum SaveReason {
     Local,
     /// The owner may have lost it: a conflict copy.
     Lost,
-    /// The copies have diverged, and a person may choose this side.
+    /// The owner changed or deleted it, but the copies have diverged. It is saved so that the
+    /// change can be undone if an administrator keeps the standby's side.
     Undo,
 }
 
 /// What is done with a path, in this order.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct FileDecision {
-    /// If this fails for a conflict copy, the path is left as it is.
+    /// Why the standby's version must be saved first, if at all. If a conflict copy (`Local` or
+    /// `Lost`) cannot be saved, the path is left unchanged.
     pub save: Option<SaveReason>,
-    /// What is there is deleted. A file that replaces a file does not need that.
+    /// Whether to delete the standby's file or directory. False when a file replaces a file,
+    /// because installing overwrites it.
     pub delete: bool,
     /// The owner's version is put in place.
     pub install: bool,
@@ -87,8 +90,9 @@ pub struct FileCounts {
 }
 
 impl FileCounts {
-    /// Whether this many unobserved deletions need an administrator's confirmation. `on_purpose`:
-    /// the owner saw its directory being replaced, for example by a restore.
+    /// Whether deleting files on the standby needs an administrator's confirmation. `files`: how
+    /// many the owner lacks but did not see being deleted. `on_purpose`: the owner saw its
+    /// directory being replaced, for example by a restore.
     pub fn is_mass_deletion(self, files: u64, on_purpose: bool) -> bool {
         const MANY: u64 = 10;
         // Allow for packed files: `git gc` or an archiver may have run just before a power cut.

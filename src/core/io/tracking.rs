@@ -14,8 +14,9 @@ pub enum Tracking {
     Passing,
     /// A check fails. The group runs on this node only if no other node is better.
     Failing,
-    /// A check has no result yet: the group may keep running here, but not start. The node keeps
-    /// its rank, so that the fastest check does not decide where a group starts.
+    /// A check has no result yet: the group may keep running here, but not start. This does not
+    /// lower the node's rank; otherwise the group would start on whichever node finished its checks
+    /// first.
     Pending,
     /// A required check fails. The group must not run on this node, even if no other node can run
     /// it.

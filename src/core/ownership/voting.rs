@@ -54,8 +54,8 @@ impl OwnershipRules<'_> {
         }
     }
 
-    /// Whether this node leaves the group to `node`. It withdraws its own claim if it has started
-    /// nothing, and `node` runs the group or ranks higher.
+    /// Returns whether we let `node` have the group. If we claim it too, we yield and withdraw our
+    /// claim only if the group is stopped here and `node` either runs it or outranks us.
     fn yield_to(&mut self, id: GroupId, node: NodeId, phase: Phase) -> bool {
         let group = self.groups.get(id);
         if !self.config.rule.votes_expire() && group.phase() != Phase::Stopped {

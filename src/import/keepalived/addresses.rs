@@ -57,7 +57,8 @@ pub(super) fn is_ipv6_instance(block: &ConfStatement) -> bool {
     block.body.iter().find_map(implied).unwrap_or(false)
 }
 
-/// Whether keepalived uses an address in one of the [`LISTS`] of an instance.
+/// Whether keepalived accepts `address` in `list`: `virtual_ipaddress` takes only the instance's IP
+/// version, `virtual_ipaddress_excluded` takes both.
 pub(super) fn fits(list: &str, address: IpAddr, is_ipv6_instance: bool) -> bool {
     list == "virtual_ipaddress_excluded" || address.is_ipv6() == is_ipv6_instance
 }
@@ -192,7 +193,8 @@ fn route<'a>(instance: &VrrpInstance<'a>, line: &ConfStatement) -> Option<NodeTa
     }
     let prefix = if route.via.is_some_and(|via| via.is_ipv6()) { "IPv6 route" } else { "route" };
     let text = route.text();
-    // Identify the route without these fields: per-node variants of it cannot coexist.
+    // Tables are merged by subject. Leave these fields out of it, so that a route that differs
+    // between nodes is reported as a conflict instead of becoming two routes.
     (route.via, route.dev, route.src) = (None, None, None);
     let subject = format!("{prefix} {}", route.text());
     let mut table = NodeTable::new(instance.host, &subject, line.at);

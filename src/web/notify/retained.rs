@@ -43,7 +43,8 @@ impl RetainedTopics {
         }
     }
 
-    /// Marks wrong topics for the next update, and deletes those neither wanted nor `spared`.
+    /// Makes the next `update` republish each wanted topic for which the broker sent a different
+    /// payload. Deletes unwanted topics from the broker, unless `spared` returns true for them.
     pub(super) fn repair(
         &mut self,
         wanted: &[RetainedTopic],

@@ -14,7 +14,8 @@ const SH: &str = "192.168.0.20:8086";
 const MH: &str = "192.168.0.20:8087";
 const LIMITED: &str = "192.168.0.20:8080";
 
-/// Loads the services of the following scenes, and one for every other scheduler and option.
+/// Configures the services that the following scenes use, plus the remaining schedulers and
+/// options. `all_up` then compares `latido balance rules` with the kernel's table.
 pub(super) fn rules_prints_what_ipvsadm_prints(site: &Site) {
     let schedulers = "rr wrr lc wlc lblc sh mh lblcr dh sed nq fo ovf".split(' ').zip(8081..);
     let plain =

@@ -27,7 +27,8 @@ enum FirewallManager {
 }
 
 pub(super) fn check(diagnosis: &mut Diagnosis<'_>) {
-    // Skip a mounted card: its rules are not in the running kernel.
+    // Skip a system given with `--root`, such as a mounted SD card: its rules are not in the
+    // running kernel.
     if !diagnosis.running() {
         return;
     }
@@ -168,7 +169,8 @@ fn complaints(
 /// The evidence that a port is blocked.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub enum Certainty {
-    /// Only the rules are known, so they must drop the port for every sender.
+    /// No test result is available. The port counts as blocked only if the rules drop its packets
+    /// from every sender.
     ByRules,
     /// Test packets did not arrive.
     Observed,
