@@ -316,6 +316,16 @@ mod tests {
         assert_eq!(lengths(&records), [("power".into(), false, 212)], "a served until 300");
     }
 
+    #[test]
+    fn an_outage_after_a_reload_is_no_blackout() {
+        let records = [
+            health(0.0, "b", "serving", "a", 0.0),
+            health(510.0, "b", "boot", "b", 0.0),
+            ends(512.0, "b", "b", 2.0),
+        ];
+        assert_eq!(lengths(&records), [("boot".into(), false, 2)]);
+    }
+
     /// The standby `b` goes off at 100, boots at 500, and cannot run the group at 530.
     fn standby_boots_unable(then: &[Record]) -> Vec<(String, bool, i64)> {
         let before = [

@@ -140,9 +140,11 @@ impl<'a> OutageTracker<'a> {
         let (began, planned) = (record.time - seconds(record.took_ms), is_planned(cause));
         let new = ServedBy::Nobody { since: began, planned, cause: cause.to_owned() };
         // An outage that began before the node's start is one that a running peer has reported.
-        let is_since_start =
-            self.started_at.get(record.node.as_str()).is_some_and(|at| began >= *at);
-        let found_no_owner = cause == "boot" || cause == "nowhere" && is_since_start;
+        let started = self.started_at.get(record.node.as_str());
+        let is_since_start = started.is_some_and(|at| began >= *at);
+        // A reloaded engine reports `boot` too, but has no start record.
+        let found_no_owner =
+            cause == "boot" && started.is_some() || cause == "nowhere" && is_since_start;
         self.service = match self.service.clone() {
             // The owner has not returned, so assume that it went down together with this node.
             ServedBy::By(Some(owner)) if found_no_owner && owner != record.node => {
