@@ -129,7 +129,9 @@ fn send(runtime_dir: &Path, request: &ControlRequest, wait: u32) -> Result<Strin
             _ => std::thread::sleep(POLL_INTERVAL),
         }
     }
-    let stopped = answer.messages.get(&note).is(ids::reload_stopped).then(|| format!("; {note}"));
+    let message = answer.messages.get(&note);
+    let affects_clients = message.is(ids::reload_stopped) || message.is(ids::reload_longer_lease);
+    let stopped = affects_clients.then(|| format!("; {note}"));
     Ok(timed("applied", started) + &stopped.unwrap_or_default())
 }
 

@@ -8,7 +8,7 @@
 use super::{last_good, reload_conflicts, removed_groups};
 use latido_api::report::{GroupReport, Report};
 use latido_api::{Client, ClientError, ControlReply, Order};
-use latido_config::{GroupConfig, NodeConfig, Resource, identity};
+use latido_config::{GroupConfig, NodeConfig, Resource, Rule, identity};
 use latido_core::io::Phase;
 use latido_messages::msg;
 use latido_node::run_dir::RuntimeDir;
@@ -87,11 +87,30 @@ impl ConfigChange {
         }
         self.leftovers.settle();
         stopped.extend(dismissed.iter().map(|name| format!("group {name}")));
-        let note = match stopped.is_empty() {
-            true => "the engine is restarting; resources keep running".into(),
-            false => msg!(reload_stopped, stopped = stopped.join(", ")),
+        let groups = self.outgrown_leases();
+        let stopped = (!stopped.is_empty()).then(|| stopped.join(", "));
+        let note = match stopped {
+            _ if !groups.is_empty() => msg!(reload_longer_lease, groups, stopped),
+            Some(stopped) => msg!(reload_stopped, stopped),
+            None => "the engine is restarting; resources keep running".into(),
         };
         ControlReply { restarts: true, ..ControlReply::noted(&note) }
+    }
+
+    /// The local groups that now take longer to stop. The next engine restarts them unless the rest
+    /// of their present lease covers that time.
+    fn outgrown_leases(&self) -> Vec<&String> {
+        let stop_time = |group: &GroupConfig| group.kill_times().0 + group.kill_times().1;
+        let has_grown = |old: &&GroupConfig| {
+            twin(old, &self.old, &self.new).is_some_and(|new| stop_time(new) > stop_time(old))
+        };
+        let runs_here = |name: &&String| {
+            let status = Client::connect(self.place.path()).and_then(|mut it| it.status());
+            let groups = status.map(|it| it.groups).unwrap_or_default();
+            groups.iter().any(|it| it.name == **name && it.local == Phase::Running)
+        };
+        let leased = self.old.groups.iter().filter(|_| self.old.rule == Rule::Majority);
+        leased.filter(has_grown).map(|group| &group.name).filter(runs_here).collect()
     }
 
     /// Returns the error message and remedy for a failure to save the configuration.

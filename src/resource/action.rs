@@ -280,7 +280,12 @@ impl Worker {
                 return Ok(ScriptStatus::Stopped);
             }
         };
-        if self.is_mute(resource) {
+        // An inherited lease is not renewed until the probe ends, so a slow status query would lose
+        // the group. Trust the record: the start or stop that follows queries the status anyway.
+        let group = self.id.index();
+        let has_lease =
+            self.shared.lease_until(group).is_some() && self.shared.is_within_deadline(group);
+        if self.is_mute(resource) || ran && has_lease {
             return Ok(if ran { ScriptStatus::Running } else { ScriptStatus::Stopped });
         }
         let limit = Instant::now() + resource.start_timeout.min(STATUS_LIMIT);

@@ -37,4 +37,9 @@ refusal-restricted = command not permitted on this connection
 refusal-engine-busy = the engine is busy
 refusal-engine-busy-fix = try again in a moment
 refusal-too-many = too many clients
+reload-longer-lease = { $groups } may restart once, because the new resources need a longer
+    lease{ $stopped ->
+        [none] {""}
+       *[other] ; stopped: { $stopped }
+    }
 reload-stopped = stopped: { $stopped }

@@ -38,4 +38,9 @@ refusal-restricted = orden no permitida en esta conexión
 refusal-engine-busy = el motor está ocupado
 refusal-engine-busy-fix = vuelva a intentarlo en un momento
 refusal-too-many = demasiados clientes
+reload-longer-lease = { $groups } puede reiniciarse una vez: los nuevos recursos necesitan una
+    concesión más larga{ $stopped ->
+        [none] {""}
+       *[other] ; detenido: { $stopped }
+    }
 reload-stopped = detenido: { $stopped }

@@ -151,6 +151,18 @@ fn no_service_runs_on_both_nodes_however_the_owner_fails() {
 }
 
 #[test]
+fn a_status_query_that_outlasts_the_lease_does_not_stop_the_group_at_an_engine_restart() {
+    let trio = Trio::running();
+    let (scene, owner) = (&trio.scene, trio.settled());
+    scene.write(owner, "etc/init.d/stubborn", &STUBBORN.replace("status)", "status) sleep 3;"));
+    let service = || std::fs::read(scene.path(owner, "etc/init.d/stubborn.pid")).expect("a PID");
+    let (before, from) = (service(), scene.log(owner).len());
+    trio.inject(OwnerFault::Killed);
+    scene.logged(owner, from, &["stubborn: already running"]);
+    assert_eq!((trio.settled(), service()), (owner, before));
+}
+
+#[test]
 #[ignore = "prints figures for docs/performance.md"]
 fn figures_of_takeovers_with_services() {
     let trio = Trio::running();
