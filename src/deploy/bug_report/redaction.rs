@@ -145,21 +145,32 @@ impl Redactor {
 
     /// A command's output without secrets.
     pub(super) fn clean(&self, output: &str) -> String {
-        let mut text: String = output.lines().map(without_quotation).collect();
+        // URLs first: they are no longer recognisable once a part of them is hidden.
+        let mut text: String = without_url_secrets(output).lines().map(without_quotation).collect();
         let mut secrets: Vec<&String> = self.secrets.difference(&self.public).collect();
         secrets.sort_by_key(|secret| std::cmp::Reverse(secret.len()));
         for secret in secrets {
             text = text.replace(secret, HIDDEN);
         }
-        without_url_secrets(&text)
+        text
     }
 }
 
-/// Hides a line of a file, which a diagnostic quotes after its number: `12 | key = "value"`.
+/// Hides what a diagnostic quotes from a file, which may have been corrected since: a line after
+/// its number (`12 | key = "value"`), or a value in backticks.
 fn without_quotation(line: &str) -> String {
+    let is_diagnostic =
+        ["error: ", "warning: ", "help: ", ".toml:"].iter().any(|it| line.contains(it));
     match line.split_once(" | ") {
         Some((head, _)) if head.ends_with(|c: char| c.is_ascii_digit()) => {
             format!("{head} | {HIDDEN}\n")
+        }
+        _ if is_diagnostic => {
+            let spans = line.split('`').enumerate().map(|(index, span)| {
+                let is_value = index % 2 == 1 && span.contains(['/', '=', '#', '@']);
+                if is_value { HIDDEN } else { span }
+            });
+            spans.collect::<Vec<_>>().join("`") + "\n"
         }
         _ => format!("{line}\n"),
     }
@@ -194,7 +205,8 @@ mod tests {
         ddns = [{ password_file = "SECRET6" }]
     "#;
     const LOG: &str = "pi: SECRET1 987654 SECRET2 SECRET3 -pSECRET4 a\\\"SECRET5 SECRET6 SECRET7\n\
-        2 | cluster = 1 # was SECRET0\nhttp://ana:SECRET8@nas:80/SECRET9 http://a:SECRET/x@nas\n";
+        2 | cluster = 1 # was SECRET0\nhttp://ana:SECRET8@nas:80/SECRET9 http://a:SECRET/x@nas\n\
+        error: `nas/SECRET_A` is not a valid URL\nwarning: the fragment `#SECRET_B` is not sent\n";
 
     #[test]
     fn secrets_leave_the_configuration_and_the_log() {

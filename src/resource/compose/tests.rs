@@ -166,3 +166,9 @@ fn a_container_is_attributed_to_the_command_that_starts_it() {
         assert_eq!(found, expected, "{commands}");
     }
 }
+
+#[test]
+fn a_password_that_cannot_be_interpolated_is_not_quoted() {
+    let error = r#"Escape any $ in service "web": "PASSWORD=ab$!c""#;
+    assert_eq!(super::tools::without_values(error), r#"Escape any $ in service "web": <hidden>"#);
+}

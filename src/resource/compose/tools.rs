@@ -143,9 +143,16 @@ fn capture(command: Command, directory: &Path, limit: ActionDeadline) -> io::Res
             errors
                 .seek(SeekFrom::Start(errors.metadata()?.len().saturating_sub(QUOTE_MAX.into())))?;
             errors.take(QUOTE_MAX.into()).read_to_end(&mut end)?;
-            Err(io::Error::other(one_line(&String::from_utf8_lossy(&end))))
+            Err(io::Error::other(without_values(&one_line(&String::from_utf8_lossy(&end)))))
         }
     }
+}
+
+/// Hides the values that Compose quotes when it cannot interpolate them. They are often passwords,
+/// and the status page shows the error.
+pub(super) fn without_values(error: &str) -> String {
+    let is_value = |word: &str| word.contains('$') && word.contains(char::is_alphanumeric);
+    Vec::from_iter(error.split(' ').map(|it| if is_value(it) { "<hidden>" } else { it })).join(" ")
 }
 
 /// The start of a program's output, as one line of printable text.
