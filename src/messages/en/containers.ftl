@@ -7,6 +7,8 @@ container-unhealthy = the container { $name } is unhealthy{ $output ->
         [none] {""}
        *[other] : { $output }
     }
+container-old-directory = { $path } was replaced, but the container { $name } has kept using the old
+    directory: look there for its latest writes
 container-foreign = the container { $name } was not started by Latido
 container-stray = The container { $name } of { $resource } is running on { $node } without its group. Run
     `{ $engine } stop { $name }`, then remove its restart policy or use a `compose` resource.

@@ -7,6 +7,8 @@ container-unhealthy = el contenedor { $name } no supera su comprobación de salu
         [none] {""}
        *[other] : { $output }
     }
+container-old-directory = { $path } fue reemplazado, pero el contenedor { $name } ha seguido usando el
+    directorio anterior: busque allí sus últimas escrituras
 container-foreign = el contenedor { $name } no fue iniciado por Latido
 container-stray = El contenedor { $name } de { $resource } se ejecuta en { $node } sin su grupo. Ejecute
     `{ $engine } stop { $name }` y después quite su política de reinicio o use un recurso `compose`.

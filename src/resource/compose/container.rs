@@ -6,6 +6,7 @@ use latido_config::ContainerEngine;
 use latido_messages::{Message, msg};
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
+use std::os::unix::fs::MetadataExt;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
@@ -30,6 +31,8 @@ pub(super) struct Container {
     pub(super) started_at: String,
     /// Its `stop_grace_period`.
     pub(super) grace: Option<Duration>,
+    /// The host's paths that are bind-mounted into it.
+    pub(super) binds: Vec<PathBuf>,
 }
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -51,6 +54,30 @@ pub(super) struct StartedContainer {
     pub(super) name: String,
     /// Another service waits for it to complete.
     pub(super) may_exit: bool,
+    /// The host's directories that it has mounted.
+    #[serde(default)]
+    pub(super) directories: Vec<BoundDirectory>,
+}
+
+/// The directory that a path named when a container started. If it is replaced on the host, the
+/// container keeps the old one, whose files are no longer replicated.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub(super) struct BoundDirectory {
+    path: PathBuf,
+    device: u64,
+    inode: u64,
+}
+
+impl BoundDirectory {
+    pub(super) fn at(path: &Path) -> Option<BoundDirectory> {
+        let found = path.metadata().ok().filter(|it| it.is_dir())?;
+        Some(BoundDirectory { path: path.to_owned(), device: found.dev(), inode: found.ino() })
+    }
+
+    /// A missing path does not count: a restart would create an empty directory there.
+    fn is_replaced(&self) -> bool {
+        BoundDirectory::at(&self.path).is_some_and(|now| now != *self)
+    }
 }
 
 impl Container {
@@ -105,6 +132,10 @@ impl Container {
                 .as_u64()
                 .filter(|it| *it > 0)
                 .map(Duration::from_secs),
+            binds: items(&json["Mounts"])
+                .filter(|it| it["Type"] == "bind")
+                .map(|it| text(&it["Source"]).into())
+                .collect(),
         }
     }
 
@@ -125,22 +156,28 @@ impl Container {
 
 /// The first difference between the containers that were `started` and those `found` now.
 pub(super) fn first_failure(started: &[StartedContainer], found: &[Container]) -> Option<Message> {
-    let failure = |StartedContainer { id, name, may_exit }: &StartedContainer| match found
-        .iter()
-        .find(|it| it.id == *id)
-        .map(|it| &it.state)
-    {
-        Some(ContainerState::Working) => None,
-        None | Some(ContainerState::Exited(0)) if *may_exit => None,
-        None => Some(msg!(container_gone, name)),
-        Some(ContainerState::Exited(code)) => {
-            Some(msg!(container_exited, name, code = code.to_string()))
-        }
-        Some(ContainerState::Unhealthy(output)) => {
-            Some(msg!(container_unhealthy, name, output = Some(output).filter(|it| !it.is_empty())))
-        }
-        Some(ContainerState::Other(state)) => Some(msg!(container_state, name, state)),
-    };
+    let failure =
+        |StartedContainer { id, name, may_exit, directories }: &StartedContainer| match found
+            .iter()
+            .find(|it| it.id == *id)
+            .map(|it| &it.state)
+        {
+            Some(ContainerState::Working) => {
+                let path = &directories.iter().find(|it| it.is_replaced())?.path;
+                Some(msg!(container_old_directory, name, path))
+            }
+            None | Some(ContainerState::Exited(0)) if *may_exit => None,
+            None => Some(msg!(container_gone, name)),
+            Some(ContainerState::Exited(code)) => {
+                Some(msg!(container_exited, name, code = code.to_string()))
+            }
+            Some(ContainerState::Unhealthy(output)) => Some(msg!(
+                container_unhealthy,
+                name,
+                output = Some(output).filter(|it| !it.is_empty())
+            )),
+            Some(ContainerState::Other(state)) => Some(msg!(container_state, name, state)),
+        };
     let foreign = found.iter().find(|it| it.runs && started.is_empty());
     started.iter().find_map(failure).or(foreign.map(|it| msg!(container_foreign, name = it.name)))
 }

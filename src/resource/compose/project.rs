@@ -1,5 +1,5 @@
 //! A Compose file, after Compose has resolved its variables, paths and includes.
-use super::container::{Container, StartedContainer};
+use super::container::{BoundDirectory, Container, StartedContainer};
 use super::tools::{ContainerTools, entries, text};
 use super::yaml;
 use latido_messages::{Message, msg};
@@ -100,6 +100,7 @@ impl ComposeProject {
             text(&it.settings["depends_on"][service]["condition"])
                 == "service_completed_successfully"
         });
-        Some(StartedContainer { id: id.clone(), name: name.clone(), may_exit })
+        let directories = container.binds.iter().filter_map(|it| BoundDirectory::at(it)).collect();
+        Some(StartedContainer { id: id.clone(), name: name.clone(), may_exit, directories })
     }
 }

@@ -105,7 +105,12 @@ fn only_an_init_container_may_exit_and_only_with_success() {
         // After `docker system prune`.
         (None, true, false),
     ] {
-        let started = StartedContainer { id: String::new(), name: "web".into(), may_exit };
+        let started = StartedContainer {
+            id: String::new(),
+            name: "web".into(),
+            may_exit,
+            directories: Vec::new(),
+        };
         let found = state.map(|state| Container { state, ..Container::default() });
         assert_eq!(first_failure(&[started], found.as_slice()).is_some(), fails, "{found:?}");
     }

@@ -179,6 +179,10 @@ fn the_example_survives_a_power_cut_and_stays_off_on_the_old_owner() {
         laptop.does("docker events --since 1h --until 0s --filter event=start; docker ps -q");
     assert_eq!(starts, "", "{TWO_OWNERS}");
     until_says(&laptop, get, "hello");
+
+    pi.does("cd /srv; mkdir new; echo deployed >new/index.html; mv site old; mv new site");
+    until_says(&pi, "latido events", "/srv/site was replaced, but the container");
+    until_says(&laptop, get, "deployed");
 }
 
 #[test]
