@@ -213,7 +213,7 @@ impl Worker {
     pub(super) fn restart_on_request(&mut self, index: usize) -> Result<(), Message> {
         let serving = &mut self.watched[index].serving;
         if serving.failure().is_none() {
-            serving.state = ServingState::Restarting(clock::now());
+            (serving.state, serving.runs) = (ServingState::Restarting(clock::now()), false);
             self.update_serving();
         }
         let Err((place, why)) = self.stop_from(index, false) else {

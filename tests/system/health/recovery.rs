@@ -72,6 +72,16 @@ fn a_manual_restart_is_no_failure_and_a_later_crash_is_noticed_at_once() {
 }
 
 #[test]
+fn a_requested_restart_is_an_outage_from_its_beginning() {
+    let (scene, site) = Site::pair(CHECK, "");
+    site.set(&scene, "pi", Flaw::Slow, true);
+    let (from, name) = (scene.log("pi").len(), web(&scene, "pi")["resources"][1]["name"].clone());
+    scene.latido_ok("pi", &["resource", "restart", name.as_str().expect("a name")]);
+    scene.logged("pi", from, &["group web", "is being restarted"]);
+    wait_health(&scene, "serving", Some("pi"));
+}
+
+#[test]
 fn a_maintenance_can_cover_all_nodes_and_one_that_boots_meanwhile() {
     let (scene, _site) = Site::pair("", "");
     let is_on = |node: &str| !scene.status(node)["maintenance"].is_null();
