@@ -126,8 +126,10 @@ pub(super) fn drain(args: &DrainArgs) -> Result<String, CommandError> {
         }
         // The connection count is unknown while a group moves.
         let elsewhere = report.draining_elsewhere;
-        let own = target.entries(&report).map(|it| it.active.max(it.finishing.into()));
-        let open = elsewhere.map(|n| own.fold(n, u32::saturating_add));
+        let own = target.entries(&report).map(|it| it.active);
+        // Half-closed connections cannot be counted, so they only keep the count above zero.
+        let is_finishing = target.entries(&report).any(|it| it.finishing);
+        let open = elsewhere.map(|n| own.fold(n, u32::saturating_add).max(is_finishing.into()));
         if open == Some(0) {
             if busy_at.elapsed() >= SETTLE {
                 return Ok(format!("{server} is drained: its last connection has ended"));

@@ -39,6 +39,7 @@ fn the_recipe(site: &Site) {
 fn connections_survive_a_switchover_and_a_power_cut(site: &Site) {
     let mut open = site.open(WEB, 20);
     assert_eq!(spread(&open), "web1=10 web2=10");
+    site.states_are("laptop", &["up", "up"]);
     site.move_to("laptop");
     assert_alive(&open);
     open.extend(site.open(WEB, 20));
