@@ -49,7 +49,7 @@ pub fn run(args: &UninstallOptions) -> Result<String, String> {
     removals.iter().for_each(MachineRemoval::show);
     match &standalone {
         Some(service) => service.show(),
-        None => consequences(&members, args).into_iter().for_each(say),
+        None => consequences(&members, args)?.into_iter().for_each(say),
     }
     if args.dry_run {
         return Ok(localized(msg!(deploy_dry_run)));
@@ -61,8 +61,9 @@ pub fn run(args: &UninstallOptions) -> Result<String, String> {
     stop_all(&members, standalone.as_ref())?;
     // This machine last, so that the command can be repeated after an error.
     let (here, others): (Vec<_>, Vec<_>) = removals.iter().partition(|it| it.is_local());
-    others.into_iter().chain(here).try_for_each(MachineRemoval::carry_out)?;
     let names: Vec<&String> = members.iter().map(ClusterMember::name).collect();
+    let removed = others.into_iter().chain(here).try_for_each(MachineRemoval::carry_out);
+    removed.map_err(|why| localized(msg!(uninstall_not_removed, why, names)))?;
     Ok(localized(msg!(uninstall_done, names)))
 }
 
@@ -108,16 +109,28 @@ fn refuse_volumes(machine: &AgentSession) -> Result<(), String> {
 }
 
 /// What happens to the clients and to the machines that stay.
-fn consequences(members: &[ClusterMember<'_>], args: &UninstallOptions) -> Vec<Message> {
+fn consequences(
+    members: &[ClusterMember<'_>],
+    args: &UninstallOptions,
+) -> Result<Vec<Message>, String> {
     let mut lines = Vec::new();
-    let groups: Vec<&String> = members.iter().flat_map(ClusterMember::groups).collect();
     if !args.all {
-        lines.extend(members.iter().flat_map(|it| &it.status).flat_map(forecast::of_stop));
+        for member in members {
+            lines.extend(member.status.iter().flat_map(forecast::of_stop));
+            for site in member.witness_report()?.unwrap_or_default().clusters {
+                let missing = site.nodes.iter().find(|node| !node.heard).map(|node| &node.name);
+                lines.push(msg!(uninstall_loses_vote, cluster = site.name, missing));
+            }
+        }
         lines.push(msg!(uninstall_others_stay));
-    } else if !groups.is_empty() {
+    } else if let Some(owner) = members.iter().find(|it| !it.groups().is_empty()) {
+        let groups: Vec<&String> = members.iter().flat_map(ClusterMember::groups).collect();
         lines.push(msg!(uninstall_service_ends, groups));
+        if StandaloneService::plan(members, owner.name(), &args.without).is_ok() {
+            lines.push(msg!(uninstall_could_keep, node = owner.name()));
+        }
     }
-    lines
+    Ok(lines)
 }
 
 fn stop_all(

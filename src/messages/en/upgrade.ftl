@@ -49,10 +49,16 @@ uninstall-failed-alone = { $why }{"\u000A"}{ $node } may already serve without L
 uninstall-done = Latido is removed from { $names }, except for what the plan keeps
 uninstall-both-roles = it runs both a node and a witness: stop the one that belongs to another
     cluster first
-uninstall-others-stay = The other machines keep Latido, take over what they can, and report this one
-    as missing. --all uninstalls it from them too.
-uninstall-service-ends = The clients of { $groups } lose their service. `--keep-serving NODE`
-    prevents that.
+uninstall-others-stay = The other machines keep Latido, and report this one as missing. --all
+    uninstalls it from them too.
+uninstall-loses-vote = { $cluster } loses this witness's vote. { $missing ->
+        [none] A pair then stops all groups as soon as either node fails.
+       *[other] { $missing } is not heard, so a pair stops all groups NOW.
+    }
+uninstall-service-ends = The clients of { $groups } lose their service.
+uninstall-could-keep = `--keep-serving { $node }` prevents that.
+uninstall-not-removed = { $why }{"\u000A"}Latido is already stopped and disabled on { $names }. Fix
+    the cause, and run the command again to finish.
 uninstall-step-stop = stop and disable { $unit }
 uninstall-step-card = take { $card } down
 uninstall-step-remove = remove { $path }

@@ -48,10 +48,16 @@ uninstall-failed-alone = { $why }{"\u000A"}Puede que { $node } ya dé servicio s
     a arrancar Latido. Para terminar, ejecute `latido uninstall` en cada máquina.
 uninstall-done = Latido se ha quitado de { $names }, salvo lo que el plan conserva
 uninstall-both-roles = ejecuta un nodo y un testigo: detenga antes el que pertenece a otro clúster
-uninstall-others-stay = Las otras máquinas conservan Latido, asumen lo que pueden e indican que
-    falta esta. --all lo desinstala también de ellas.
-uninstall-service-ends = Los clientes de { $groups } se quedan sin servicio. `--keep-serving NODO`
-    lo evita.
+uninstall-others-stay = Las otras máquinas conservan Latido e indican que falta esta. --all lo
+    desinstala también de ellas.
+uninstall-loses-vote = { $cluster } pierde el voto de este testigo. { $missing ->
+        [none] Un par detendrá todos los grupos en cuanto falle cualquiera de los nodos.
+       *[other] No hay contacto con { $missing }, así que un par detiene todos los grupos AHORA.
+    }
+uninstall-service-ends = Los clientes de { $groups } se quedan sin servicio.
+uninstall-could-keep = `--keep-serving { $node }` lo evita.
+uninstall-not-removed = { $why }{"\u000A"}Latido ya está detenido y deshabilitado en { $names }.
+    Corrija la causa y repita la orden para terminar.
 uninstall-step-stop = detener y deshabilitar { $unit }
 uninstall-step-card = desactivar { $card }
 uninstall-step-remove = borrar { $path }

@@ -24,7 +24,8 @@ fn the_machines_differ_only_by_what_is_said_to_be_kept() {
     laptop.succeeds(&format!("{PAIR} --witness nas"));
     site.add_nginx();
     site.add_files();
-    laptop.succeeds("latido uninstall --all --dry-run");
+    assert!(laptop.succeeds("latido uninstall --all --dry-run").contains("--keep-serving laptop"));
+    assert!(nas.succeeds("latido uninstall --dry-run").contains("as soon as either node fails"));
     laptop.fails("latido uninstall --all </dev/null", "not confirmed");
     site.until_served_by(0);
 
