@@ -5,7 +5,7 @@ use super::status::ResourceHealth;
 use super::systemd::{SystemdService, UnitState};
 use super::worker::Worker;
 use latido_api::Level;
-use latido_config::ResourceSpec;
+use latido_config::{Resource, ResourceSpec};
 use latido_messages::{Message, msg};
 use latido_platform::clock;
 use latido_platform::output::ScriptOutput;
@@ -52,6 +52,13 @@ pub(super) fn status_source(kind: &ResourceSpec) -> StatusSource {
             _ => StatusSource::Script,
         },
     }
+}
+
+/// Whether monitoring would notice that a service is down, even if it has never seen it run.
+pub(super) fn is_monitored_service(resource: &Resource) -> bool {
+    use StatusSource::{DaemonScript, Program, Systemd};
+    resource.monitoring.every.is_some()
+        && matches!(status_source(&resource.kind), Program | Systemd | DaemonScript)
 }
 
 impl Worker {

@@ -7,6 +7,7 @@ use super::promotable::Unpromoted;
 use super::script::ScriptStatus;
 use super::shared::ResourcesShared;
 use super::status::ResourceHealth;
+use super::status_query::is_monitored_service;
 use super::watch::WatchedResource;
 use super::{JobResult, WorkerJob, WorkerSlots, announce};
 use latido_api::Level;
@@ -89,6 +90,8 @@ pub(super) struct Worker {
     pub(super) suspended: bool,
     /// The last probe found the whole group running.
     found_running: bool,
+    /// The last job was a probe of a group that the previous engine owned.
+    is_inherited: bool,
     /// The group's processes were killed because the lease expired before the group had stopped.
     pub(super) killed: bool,
     /// The undo log of the last change to the group's resources.
@@ -116,6 +119,7 @@ impl Worker {
             health: LocalHealth::default(),
             suspended: false,
             found_running: false,
+            is_inherited: false,
             killed: false,
             group,
             id,
@@ -141,13 +145,14 @@ impl Worker {
                 self.unsettle();
             }
             let adopted = job.is_some() && std::mem::take(&mut self.found_running);
+            let is_inherited = job.is_some() && std::mem::take(&mut self.is_inherited);
             let (job, outcome) = match job {
                 Some(WorkerJob::Start(job)) => {
                     self.begin();
                     self.tell_health(LocalHealth::default());
                     self.data_begins();
                     self.install_table();
-                    let outcome = self.start();
+                    let outcome = self.start(is_inherited && self.shared.is_maintained());
                     self.up = outcome == Outcome::Running;
                     if self.up {
                         self.shared.check_order.store(true, Ordering::Release);
@@ -171,6 +176,7 @@ impl Worker {
                     // After any other outcome, a start or a stop follows.
                     self.settled = outcome == Outcome::Stopped;
                     self.found_running = outcome == Outcome::Running;
+                    self.is_inherited = self.shared.is_within_deadline(self.id.index());
                     if self.settled {
                         self.remove_table();
                         self.end_watching(true);
@@ -236,7 +242,9 @@ impl Worker {
         }
     }
 
-    fn start(&mut self) -> Outcome {
+    /// Starts the resources that do not run. With `leaves_services`, as after a reload in
+    /// maintenance mode, services are only monitored: an administrator may have stopped them.
+    fn start(&mut self, leaves_services: bool) -> Outcome {
         let resources = self.group.resources.clone();
         for (index, resource) in resources.iter().enumerate() {
             yield_to_engine();
@@ -245,7 +253,9 @@ impl Worker {
                 info!(target: "resource", "{}: start aborted", self.group.name);
                 return Outcome::Failed;
             }
-            if let Err(why) = self.start_resource(&label, index, resource) {
+            if leaves_services && is_monitored_service(resource) {
+                self.started[index] = true;
+            } else if let Err(why) = self.start_resource(&label, index, resource) {
                 self.log(Level::Error, index, &msg!(resource_start_failed, why));
                 let why = self.shared.board.explain((self.id.index(), index), &why, true);
                 self.board(index, ResourceHealth::Failed(why));

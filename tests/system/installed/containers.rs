@@ -221,6 +221,13 @@ fn are_taken_over_monitored_and_moved(engine: &str, restart: &str) {
     until_says(&pi, "latido events", "is unhealthy: no rows");
     is_restarted_after(&pi, restart);
 
+    // A new engine leaves containers alone that were stopped in maintenance mode.
+    pi.does(&format!("latido maintenance on; {engine} stop -t 0 $({engine} ps -q)"));
+    pi.does("sed -i \"s/dead = '3s'/dead = '3100ms'/\" /etc/latido/latido.toml; latido reload");
+    until_says(&pi, "latido resource list", "has exited");
+    assert_eq!(alive(&pi), 0);
+    is_restarted_after(&pi, "latido resource clear data; latido maintenance off");
+
     pi.does("touch /srv/app/broken; kill -KILL $(pgrep --full '^sleep 9002')");
     pi.until("stopped", || alive(&pi) == 0);
     moved(&laptop, &pi);
