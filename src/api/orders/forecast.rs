@@ -27,7 +27,16 @@ pub fn of_stop(report: &Report) -> Vec<Message> {
         let why = (!faults.is_empty()).then(|| Message::join(faults, "; "));
         Some(msg!(forecast_unserved, group = group.name, why))
     };
-    own.filter(|group| !group.health.ranking.is_empty()).filter_map(unserved).collect()
+    let ranked = own.filter(|group| !group.health.ranking.is_empty());
+    ranked.filter_map(|it| unserved(it).or_else(|| uncopied(report, it))).collect()
+}
+
+/// The files of an owned group that its next owner would lack, because no node is receiving them.
+fn uncopied(report: &Report, group: &GroupReport) -> Option<Message> {
+    let peers = &report.syncs.iter().find(|sync| sync.group == group.name)?.peers;
+    let best = peers.iter().min_by_key(|peer| (!peer.connected, peer.files))?;
+    (!best.connected && best.files > 0)
+        .then(|| msg!(forecast_uncopied, group = group.name, node = best.node, files = best.files))
 }
 
 /// Refuses to move groups (none: all) to nodes that cannot reach their real servers.

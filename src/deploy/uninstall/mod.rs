@@ -4,7 +4,7 @@ mod standalone;
 
 use crate::console::{confirm, localized, say};
 use crate::members::{self, ClusterMember, MemberRole};
-use crate::remote::{AgentSession, SshTarget, finish, lock_all};
+use crate::remote::{AgentSession, SshTarget, UNDO_SECONDS, finish, lock_all};
 use latido_api::orders::forecast;
 use latido_config::VOLUMES_DIR;
 use latido_messages::{Message, msg};
@@ -56,6 +56,9 @@ pub fn run(args: &UninstallOptions) -> Result<String, String> {
     }
     if !args.yes {
         confirm()?;
+    }
+    if !args.all {
+        members.iter().try_for_each(hand_over)?;
     }
     standalone.iter().try_for_each(StandaloneService::gather)?;
     stop_all(&members, standalone.as_ref())?;
@@ -131,6 +134,21 @@ fn consequences(
         }
     }
     Ok(lines)
+}
+
+/// Moves a node's groups to the nodes that stay. Unlike a stop, that fails if they would lack files
+/// or not serve.
+fn hand_over(member: &ClusterMember<'_>) -> Result<(), String> {
+    let (machine, Some(status)) = (member.machine, member.machine.status()?) else { return Ok(()) };
+    let others = || status.nodes.iter().filter(|node| !node.me && node.is_heard());
+    for group in status.groups.iter().filter(|it| it.owner.as_ref() == Some(member.name())) {
+        if others().any(|node| group.prefer.contains(&node.name)) {
+            let group = format!("--group={}", group.name);
+            machine.start(&["latido", "switchover", &group], UNDO_SECONDS)?;
+            say(machine.wait().map_err(|why| localized(msg!(uninstall_not_moved, why)))?.into());
+        }
+    }
+    Ok(())
 }
 
 fn stop_all(

@@ -59,6 +59,8 @@ uninstall-service-ends = The clients of { $groups } lose their service.
 uninstall-could-keep = `--keep-serving { $node }` prevents that.
 uninstall-not-removed = { $why }{"\u000A"}Latido is already stopped and disabled on { $names }. Fix
     the cause, and run the command again to finish.
+uninstall-not-moved = { $why }{"\u000A"}Nothing was removed. To uninstall anyway, run `latido stop`
+    first.
 uninstall-step-stop = stop and disable { $unit }
 uninstall-step-card = take { $card } down
 uninstall-step-remove = remove { $path }

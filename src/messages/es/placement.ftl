@@ -76,6 +76,8 @@ forecast-no-quorum = sin { $node } solo quedan { $votes } de { $voters } votante
         [none] {""}
        *[other] {" "}(sin contacto con { $missing })
     }: no hay quórum, así que { $groups } se detendrá en todos los nodos
+forecast-uncopied = { $node } no está recibiendo los archivos de { $group } y lo serviría sin los últimos
+    cambios (archivos: { $files }): consulte `latido sync status`
 forecast-unserved = { $group } quedará sin servicio{ $why ->
         [none] , porque ningún otro nodo puede ejecutarlo
        *[other] : { $why }

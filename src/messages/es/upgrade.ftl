@@ -58,6 +58,8 @@ uninstall-service-ends = Los clientes de { $groups } se quedan sin servicio.
 uninstall-could-keep = `--keep-serving { $node }` lo evita.
 uninstall-not-removed = { $why }{"\u000A"}Latido ya está detenido y deshabilitado en { $names }.
     Corrija la causa y repita la orden para terminar.
+uninstall-not-moved = { $why }{"\u000A"}No se ha borrado nada. Para desinstalar de todos modos,
+    ejecute antes `latido stop`.
 uninstall-step-stop = detener y deshabilitar { $unit }
 uninstall-step-card = desactivar { $card }
 uninstall-step-remove = borrar { $path }

@@ -62,6 +62,17 @@ fn the_machines_differ_only_by_what_is_said_to_be_kept() {
 fn one_node_leaves_and_returns_and_then_serves_without_latido() {
     let mut site = WebSite::new();
     let (laptop, pi) = (site.node(0), site.node(1));
+    site.add_files();
+    laptop.does(
+        "nft 'add table inet wall; add chain inet wall in { type filter hook input priority 0; }'
+         nft add rule inet wall in tcp dport 7695 reject with tcp reset; echo late >/srv/files/late",
+    );
+    let plan = || laptop.succeeds("latido uninstall --dry-run");
+    laptop.until("a warning", || plan().contains("pi is not receiving the files of web"));
+    laptop.fails("latido uninstall", "Nothing was removed");
+    laptop.does("nft delete table inet wall");
+    pi.until("copied", || pi.run("cat /srv/files/late").text == "late\n");
+    site.until_all_is_well();
     laptop.succeeds("latido uninstall");
     site.until_served_by(1);
     let volume = "resources = [{ volume = \"/srv/vault\", size = \"1GiB\" },";
@@ -69,6 +80,8 @@ fn one_node_leaves_and_returns_and_then_serves_without_latido() {
     laptop.fails("latido uninstall", "latido volume remove");
     laptop.write(FILE, &pi.config());
     laptop.succeeds(PAIR);
+    site.until_all_is_well();
+    laptop.does("latido failback");
     site.until_served_by(0);
     site.until_all_is_well();
 
