@@ -96,6 +96,8 @@ pub(super) fn evaluate(
         (LastStatus::Starting, _) => Liveness::Starting(STARTING_POLL),
         // Without a status, trust the processes: systemd does not answer during its own upgrade.
         (LastStatus::Missing, Systemd) if has_processes => Liveness::Running,
+        // A busy machine can miss the query's timeout while its containers serve.
+        (LastStatus::Missing, Program) if has_processes => Liveness::Unknown,
         _ if record.bad < tries => Liveness::Starting(PAUSES.nth(record.bad)),
         (_, Agent | Script | DaemonScript) if record.is_useless() && !has_died => Liveness::Unknown,
         (_, Systemd | Script | DaemonScript | Processes) if record.bad == tries => {
@@ -118,6 +120,8 @@ mod tests {
         for (source, status, seen, bad, has_processes, expected) in [
             (Script, Runs, Never, 9, false, Running),
             (Program, Down, Never, 0, false, Failed),
+            (Program, Missing, SinceStart, 3, true, Unknown),
+            (Program, Missing, SinceStart, 0, false, Failed),
             // systemd's status is trusted from the start.
             (Systemd, Down, Never, 0, false, Starting(CONFIRM)),
             (Systemd, Down, Never, 1, false, Failed),
