@@ -40,6 +40,9 @@ fn a_restarted_witness_moves_nothing() {
 #[test]
 fn without_the_witness_nothing_moves_and_nobody_takes_over() {
     let trio = Trio::running(WitnessLink::Udp);
+    trio.wait_status("laptop", "that it votes", |status| {
+        (status["ready"] == true && status["groups"][0]["blind_left_ms"].is_null()).then_some(())
+    });
     trio.kill_witness();
     trio.wait_witness(WITNESS, "dead");
     trio.assert_holder_stays(Some("pi"), trio.bound * 2);
