@@ -65,7 +65,8 @@ fn one_node_leaves_and_returns_and_then_serves_without_latido() {
     site.add_files();
     laptop.does(
         "nft 'add table inet wall; add chain inet wall in { type filter hook input priority 0; }'
-         nft add rule inet wall in tcp dport 7695 reject with tcp reset; echo late >/srv/files/late",
+         nft add rule inet wall in tcp dport 7695 reject with tcp reset
+         echo late >/srv/files/late",
     );
     let plan = || laptop.succeeds("latido uninstall --dry-run");
     laptop.until("a warning", || plan().contains("pi is not receiving the files of web"));
