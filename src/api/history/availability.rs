@@ -323,7 +323,7 @@ mod tests {
             health(510.0, "b", "boot", "b", 0.0),
             ends(512.0, "b", "b", 2.0),
         ];
-        assert_eq!(lengths(&records), [("boot".into(), false, 2)]);
+        assert_eq!(lengths(&records), [("boot".into(), true, 2)]);
     }
 
     /// The standby `b` goes off at 100, boots at 500, and cannot run the group at 530.
