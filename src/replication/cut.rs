@@ -194,9 +194,13 @@ impl Cut {
     /// Checks whether the cut's files changed while the standby was fetching them.
     pub fn verify(&self, files: &mut impl OwnerFiles) -> CutVerdict {
         let mut verdict = CutVerdict { is_intact: self.is_consistent, load: WriteLoad::Calm };
+        // A file that was moved away and back looks unchanged, but the standby may have missed it.
+        let changes = files.changes().into_iter().flatten();
+        let moved: BTreeSet<PathBuf> = changes.filter(|it| it.tree).map(|it| it.path).collect();
         for (path, version) in &self.versions {
             let Some(then) = version.stamp() else { continue };
-            let now = files.inspect(path).filter(|now| now.identity == then.identity);
+            let has_stayed = !path.ancestors().any(|it| moved.contains(it));
+            let now = files.inspect(path).filter(|now| now.identity == then.identity && has_stayed);
             let is_small = then.bytes.is_some_and(|bytes| bytes <= FROZEN_FILE_MAX);
             if now.is_some_and(|now| now == then || !is_small) {
                 continue;
@@ -219,4 +223,40 @@ pub struct CutVerdict {
     pub is_intact: bool,
     /// How the next cut is taken.
     pub load: WriteLoad,
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// An owner with these pending changes, who has the same file at every path.
+    struct UnchangedFiles(Vec<ChangedPath>);
+
+    impl OwnerFiles for UnchangedFiles {
+        fn changes(&mut self) -> Option<Vec<ChangedPath>> {
+            Some(self.0.clone())
+        }
+        fn take(&mut self) -> (Vec<ChangedPath>, bool) {
+            (std::mem::take(&mut self.0), true)
+        }
+        fn inspect(&mut self, _: &Path) -> Option<FileStamp> {
+            Some(FileStamp { identity: (1, 0), changed: 0, bytes: Some(1) })
+        }
+        fn list(&mut self, _: &Path, _: usize) -> Option<Vec<PathBuf>> {
+            None
+        }
+        fn freeze(&mut self, _: &Path, _: FileStamp) -> bool {
+            false
+        }
+    }
+
+    #[test]
+    fn a_file_that_was_moved_away_and_back_during_the_fetch_is_not_committed() {
+        let moved =
+            |path: &str| UnchangedFiles(vec![ChangedPath { path: path.into(), tree: true }]);
+        let cut = Cut::take(&mut moved("/site/a"), WriteLoad::Calm);
+        let verdicts =
+            ["/site/a", "/site", "/site/b"].map(|it| cut.verify(&mut moved(it)).is_intact);
+        assert_eq!(verdicts, [false, false, true]);
+    }
 }
