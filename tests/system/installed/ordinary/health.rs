@@ -33,6 +33,7 @@ fn a_check_that_has_passed_from_the_standby_fails_there() {
     site.until_status(1, 2, "no longer passes from pi");
     laptop.does("latido maintenance off");
     site.until_served_by(1);
+    pi.until("the end of the outage", || site.health(1)["state"] == "serving");
     laptop.does(RULES_AS_INSTALLED);
     laptop.until("a takeover", || laptop.run("latido takeover").code == Some(0));
     site.until_all_is_well();
