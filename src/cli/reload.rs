@@ -115,8 +115,8 @@ fn send(runtime_dir: &Path, request: &ControlRequest, wait: u32) -> Result<Strin
             }
         }
         match &course {
-            None if read.elapsed() >= ENGINE_BACK => {
-                let seconds = ENGINE_BACK.as_secs();
+            None if read.elapsed() >= ENGINE_BACK && started.elapsed() >= timeout => {
+                let seconds = read.elapsed().as_secs();
                 let why =
                     format!("the new engine has not responded after {seconds} s; see its log");
                 return Err(CommandError::Failed(why));

@@ -81,7 +81,9 @@ impl StandbyGroup {
         let labelled = |one: &Obstacle| {
             msg!(labelled, label = group.resources[one.resource].name, text = one.why)
         };
-        seen.iter().chain(&self.from_programs).chain(&self.awaited).map(labelled).collect()
+        let own = latido_resource::own_address_among(std::slice::from_ref(group)).ok().flatten();
+        let found = seen.iter().chain(&self.from_programs).chain(&self.awaited).map(labelled);
+        found.chain(own.map(|own| own.message())).collect()
     }
 }
 

@@ -129,7 +129,7 @@ impl OwnAddress {
     }
 
     /// The problem and the fix in one line.
-    pub(super) fn message(&self) -> Message {
+    pub fn message(&self) -> Message {
         msg!(labelled, label = self.problem(), text = self.cure)
     }
 }

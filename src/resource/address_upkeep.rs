@@ -19,7 +19,7 @@ use latido_core::id::GroupId;
 use latido_core::time::Instant;
 use latido_messages::{Message, msg};
 use latido_platform::neighbour::AddressHolder;
-use latido_platform::netlink::{Interface, NetlinkMonitor, NetlinkSocket};
+use latido_platform::netlink::{IfAddress, Interface, NetlinkMonitor, NetlinkSocket};
 use latido_platform::process::wait_readable;
 use latido_platform::thread::lock;
 use latido_platform::{clock, packet};
@@ -397,6 +397,29 @@ impl AddressKeeper {
         }
         if check.is_over() {
             held.check = None;
+        }
+    }
+}
+
+/// Gives the addresses a longer lifetime that ends before their deadline, because on a busy machine
+/// the next engine can need more than a second to start. If this fails, they keep their usual one.
+pub(super) fn prolong(shared: &ResourcesShared) {
+    const SECOND: u64 = 1_000_000;
+    let Ok(mut socket) = NetlinkSocket::open() else { return };
+    for (index, group) in shared.groups.iter().enumerate() {
+        for held in lock(group).iter_mut().filter(|it| it.missing.is_none() && !it.moved) {
+            let now = clock::now().micros();
+            let left = shared.vouched_until(index).saturating_sub(now) / SECOND;
+            let seconds = u32::try_from(left).unwrap_or(u32::MAX).min(IfAddress::RENEWED);
+            if seconds <= 1 || shared.is_stopping(index) {
+                break;
+            }
+            let mut plan = held.plan.clone();
+            plan.address.lifetime.valid = seconds;
+            plan.address.lifetime.preferred *= seconds;
+            if plan.put(&mut socket).is_ok() {
+                held.refresh_at = now + u64::from(seconds - 1) * SECOND;
+            }
         }
     }
 }

@@ -71,8 +71,8 @@ pub use own_address::{ExpectedAddress, ExpectedAddresses, is_own_address};
 pub use pacemaker::{CrmView, answer};
 pub use partial_change::{GroupChange, GroupChanger};
 pub use preflight::{
-    find_own_address, has_addresses_of, missing, own_address, processes_of, refuse_own,
-    started_at_boot,
+    find_own_address, has_addresses_of, missing, own_address, own_address_among, processes_of,
+    refuse_own, started_at_boot,
 };
 pub use prerequisites::{QUEUED_START, end_waits, prepare_units};
 pub use promotable::Roles;
@@ -371,8 +371,9 @@ impl Resources {
     }
 
     /// Ends the running scripts before an immediate exit, so that they do not overlap with those of
-    /// the next engine.
+    /// the next engine. The addresses stay for as long as their deadlines allow.
     pub fn cut_off(&self) {
+        address_upkeep::prolong(&self.shared);
         self.shared.scripts.iter().for_each(|script| script.cut_off());
     }
 

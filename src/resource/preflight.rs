@@ -1,9 +1,9 @@
 //! Checks of a configuration against this machine before any resource is started: which scripts are
 //! missing, and which addresses are the machine's own.
-use super::address::{OwnAddress, among, machines, places};
+use super::address::{OwnAddress, among, machines};
 use super::readiness::{Inspection, obstacles};
 use super::script::ScriptKind;
-use latido_config::{NodeConfig, Resource, ResourceSpec, name_hash, subject};
+use latido_config::{GroupConfig, NodeConfig, Resource, ResourceSpec, name_hash, subject};
 use latido_platform::netlink::NetlinkSocket;
 use std::path::Path;
 
@@ -32,10 +32,19 @@ pub fn own_address(config: &NodeConfig) -> Result<Option<String>, String> {
 /// # Errors
 /// A netlink request has failed.
 pub fn find_own_address(config: &NodeConfig) -> Result<Option<OwnAddress>, String> {
+    own_address_among(&config.groups)
+}
+
+/// As [`find_own_address`], for only these groups.
+///
+/// # Errors
+/// A netlink request has failed.
+pub fn own_address_among(groups: &[GroupConfig]) -> Result<Option<OwnAddress>, String> {
     let mut socket = NetlinkSocket::open().map_err(|error| error.to_string())?;
-    for resource in config.groups.iter().flat_map(|group| &group.resources) {
+    let all = socket.addresses().map_err(|error| error.to_string())?;
+    for resource in groups.iter().flat_map(|group| &group.resources) {
         if let ResourceSpec::Address(wanted) = &resource.kind
-            && let Some(place) = machines(&places(&mut socket, wanted)?)
+            && let Some(place) = machines(&among(&all, wanted))
         {
             return Ok(Some(OwnAddress::at(&mut socket, place)));
         }
@@ -47,7 +56,7 @@ pub fn find_own_address(config: &NodeConfig) -> Result<Option<OwnAddress>, Strin
 ///
 /// # Errors
 /// A netlink request has failed.
-pub fn has_addresses_of(group: &latido_config::GroupConfig) -> Result<bool, String> {
+pub fn has_addresses_of(group: &GroupConfig) -> Result<bool, String> {
     let all = NetlinkSocket::open().and_then(|mut socket| Ok(socket.addresses()?));
     let all = all.map_err(|error| error.to_string())?;
     Ok(group.resources.iter().filter_map(Resource::address).any(|it| !among(&all, it).is_empty()))

@@ -93,6 +93,19 @@ fn what_nobody_vouches_for_any_more_is_not_put_back() {
     assert_eq!(lab.stop(), Outcome::Stopped);
 }
 
+#[test]
+fn an_address_waits_for_the_next_engine_but_not_past_its_deadline() {
+    for (left_ms, lifetimes) in [(1_900, 0..=1), (3_900, 2..=3), (60_000, 4..=5)] {
+        let mut lab = Lab::new();
+        lab.run(vec![address("192.168.7.20")]);
+        assert_eq!(lab.start(), Outcome::Running);
+        lab.deadlines[0].store(clock::now().micros() + left_ms * 1000, Ordering::Release);
+        lab.resources.take().expect("running").cut_off();
+        let seconds = lab.find("192.168.7.20").expect("it stays").lifetime.valid;
+        assert!(lifetimes.contains(&seconds), "{seconds} s with {left_ms} ms left");
+    }
+}
+
 /// Deletes and recreates the test's veth pair.
 fn exchange(lab: &mut Lab, pause: Duration) {
     lab.socket.delete_link(lab.veth).expect("deleted");
