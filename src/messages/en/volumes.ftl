@@ -20,13 +20,18 @@ volume-no-module = the kernel { $kernel } has no module { $module }. After a ker
     install the package linux-modules-extra-{ $kernel }; on RHEL, ELRepo's kmod-drbd9x
 volume-disconnected = it is not replicated, because { $peer } does not answer at { $address }. If that node is
     running, check the cable and the firewall; if its address has changed, run `latido volume create`
+volume-peer-stalls = replication is paused, because { $peer } is too slow to confirm writes. Check its disk with
+    `dmesg`, and the network's MTU. Latido tries again within ten minutes
+volume-file-deleted = { $path } was deleted or moved, so this copy ends with the next reboot. Move it back. Or, while
+    the volume is in sync, reboot this node and run `latido volume create` on the other one
 volume-address-lost = it is not replicated, because this node no longer has the address { $address }. Check the
     cable, or run `latido volume create` to use another address
 volume-disk-failed = its disk on { $node } has failed, so it has one copy: see `dmesg` there. After the repair,
     run `latido volume create`
 volume-diverged = split brain: both nodes have written to it. Choose one with
     `latido volume resolve { $name } --keep NODE`, which saves the other copy
-volume-nearly-full = it has reached { $percent } % of its capacity: delete files, or run `latido volume grow { $name } SIZE`
+volume-nearly-full = it has reached { $percent } % of its capacity, and may be full: delete files, or run
+    `latido volume grow { $name } SIZE`
 volume-size-differs = it has { $size }, but the configuration says { $wanted }: run
     `latido volume grow { $name } { $larger }`
 volume-settings-differ = it was created with other directories or storage. Change the configuration back, or run

@@ -20,13 +20,17 @@ volume-no-module = el núcleo { $kernel } no tiene el módulo { $module }. Tras 
     Ubuntu, instale el paquete linux-modules-extra-{ $kernel }; en RHEL, kmod-drbd9x de ELRepo
 volume-disconnected = no se replica, porque { $peer } no responde en { $address }. Si ese nodo está en marcha,
     revise el cable y el cortafuegos; si su dirección ha cambiado, ejecute `latido volume create`
+volume-peer-stalls = la replicación está en pausa, porque { $peer } tarda demasiado en confirmar las escrituras.
+    Revise su disco con `dmesg` y la MTU de la red. Latido lo reintenta en diez minutos como máximo
+volume-file-deleted = { $path } se ha borrado o movido, así que esta copia se perderá al reiniciar. Devuélvalo a su
+    sitio o, con el volumen sincronizado, reinicie este nodo y ejecute `latido volume create` en el otro
 volume-address-lost = no se replica, porque este nodo ya no tiene la dirección { $address }. Revise el cable, o
     ejecute `latido volume create` para usar otra dirección
 volume-disk-failed = su disco en { $node } ha fallado y queda una sola copia: consulte `dmesg` allí. Tras la
     reparación, ejecute `latido volume create`
 volume-diverged = cerebro dividido: ambos nodos han escrito en él. Elija uno con
     `latido volume resolve { $name } --keep NODO`, que guarda la otra copia
-volume-nearly-full = ha llegado al { $percent } % de su capacidad: borre archivos o ejecute
+volume-nearly-full = ha llegado al { $percent } % de su capacidad y puede estar lleno: borre archivos o ejecute
     `latido volume grow { $name } TAMAÑO`
 volume-size-differs = tiene { $size }, pero la configuración indica { $wanted }: ejecute
     `latido volume grow { $name } { $larger }`

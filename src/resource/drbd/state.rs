@@ -12,6 +12,7 @@ pub struct DrbdState {
     objects: BTreeMap<DrbdKey, BTreeMap<String, String>>,
     /// Resources with a split brain.
     split: BTreeSet<String>,
+    timeouts: BTreeMap<String, u32>,
     /// The initial state has been read completely.
     complete: bool,
 }
@@ -30,6 +31,8 @@ pub struct DrbdResource {
     pub split: bool,
     /// Why DRBD has frozen all I/O: `quorum`, `fencing`, `no-data`, `user`, or several of them.
     pub suspended: Option<String>,
+    /// How often a peer was dropped because it did not confirm a write in time.
+    pub(crate) timeouts: u32,
     /// DRBD 9: a volume has lost its quorum.
     no_quorum: bool,
     /// DRBD 9: all I/O fails after a forced demotion.
@@ -100,8 +103,10 @@ impl DrbdState {
             }
             "destroy" => _ = self.objects.remove(&place),
             "exists" | "create" | "change" => {
-                if fields.get("connection") == Some(&"Connected") {
-                    self.split.remove(name);
+                match fields.get("connection") {
+                    Some(&"Connected") => _ = self.split.remove(name),
+                    Some(&"Timeout") => *self.timeouts.entry(name.clone()).or_default() += 1,
+                    _ => {}
                 }
                 let known = self.objects.entry(place).or_default();
                 known.extend(fields.iter().map(|(key, is)| ((*key).to_owned(), (*is).to_owned())));
@@ -170,6 +175,7 @@ impl DrbdState {
             name: name.to_owned(),
             primary: is([name, "resource", "", ""], "role") == "Primary",
             split: self.split.contains(name),
+            timeouts: self.timeouts.get(name).copied().unwrap_or(0),
             volumes: all("device").map(volume).collect(),
             peers: all("connection").map(peer).collect(),
         })

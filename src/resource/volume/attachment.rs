@@ -170,11 +170,24 @@ impl VolumeRecord {
         ["drbd", "loop"].into_iter().try_for_each(load_module)?;
         self.files().iter().try_for_each(|file| attach_loop(file))?;
         set_link(volume_device(&self.name).as_ref(), &format!("/dev/drbd{}", self.minor))?;
+        self.write_resource_file()
+    }
+
+    fn resource_text(&self) -> String {
         let version = fs::read_to_string("/proc/drbd").unwrap_or_default();
         let system = rustix::system::uname();
         let host = system.nodename().to_string_lossy();
-        let text = drbd_conf::text(self, &host, version.starts_with("version: 8"));
-        write_if_changed(&self.resource_file(), &text)
+        drbd_conf::text(self, &host, version.starts_with("version: 8"))
+    }
+
+    pub(super) fn write_resource_file(&self) -> Result<(), Message> {
+        write_if_changed(&self.resource_file(), &self.resource_text())
+    }
+
+    /// Whether the resource file is missing or out of date, as after a change of the host name.
+    /// `drbdadm` can then neither demote the volume nor run its handler.
+    pub(super) fn has_old_file(&self) -> bool {
+        fs::read_to_string(self.resource_file()).ok() != Some(self.resource_text())
     }
 
     /// Brings DRBD up, or adjusts it to this record.

@@ -23,7 +23,7 @@ pub(super) fn text(record: &VolumeRecord, host_name: &str, is_drbd_8: bool) -> S
     }
     let [first, second] = hosts;
     format!(
-        "# Written by Latido whenever it attaches this volume. Changes are overwritten.
+        "# Written by Latido. Changes are overwritten.
 resource \"{name}\" {{
   device /dev/drbd{minor};
   disk \"{disk}\";
@@ -32,7 +32,7 @@ resource \"{name}\" {{
     protocol C; allow-two-primaries no; {in_net}
     cram-hmac-alg sha256; shared-secret \"{secret}\";
     csums-alg sha256; verify-alg sha256;
-    ping-int 1; ping-timeout 20; timeout 40; ko-count 15; connect-int 5;
+    ping-int 1; ping-timeout 20; timeout 40; ko-count 3; connect-int 5;
     after-sb-0pri disconnect; after-sb-1pri disconnect; after-sb-2pri disconnect;
   }}
   disk {{

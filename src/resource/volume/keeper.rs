@@ -1,6 +1,7 @@
 //! The process that keeps one volume attached, connected and flushed, and reports its state.
 //!
 //! It is not a thread of the engine, which could then not exit while the disk is frozen.
+use super::stalls::PeerStalls;
 use super::{DataNeeds, MachineTraits, VolumeLock, VolumeRecord, health};
 use crate::drbd::{self, DrbdEvents, DrbdResource};
 use latido_api::volumes::{VolumeReport, VolumeState};
@@ -62,6 +63,7 @@ struct VolumeKeeper {
     /// `None` before the first attempt to attach it.
     last_attempt: Option<Instant>,
     attach_error: Option<Message>,
+    stalls: PeerStalls,
     file_system: Arc<Mutex<FileSystemFacts>>,
 }
 
@@ -74,6 +76,7 @@ pub fn run_keeper() -> std::io::Result<()> {
         events: None,
         last_attempt: None,
         attach_error: None,
+        stalls: PeerStalls::default(),
         file_system: Arc::default(),
     };
     let (config, facts) = (task.volume.clone(), keeper.file_system.clone());
@@ -120,7 +123,10 @@ impl VolumeKeeper {
         };
         let addresses = latido_platform::local_addresses::addresses();
         let has_address = addresses.map_or(true, |all| all.contains(&record.own.address.ip()));
-        let needs_repair = self.data().is_none_or(|it| has_address && health::needs_reconnect(&it));
+        let is_paused = self.pause_after_stall(&record);
+        let needs_repair = self.data().is_none_or(|it| {
+            !is_paused && (has_address && health::needs_reconnect(&it) || record.has_old_file())
+        });
         if self.last_attempt.is_none_or(|at| needs_repair && at.elapsed() >= RETRY)
             && let Some(_lock) = VolumeLock::try_take(&name)
         {
@@ -136,11 +142,15 @@ impl VolumeKeeper {
             volume.behind_bytes = peers.map(|peer| peer.behind << 10).sum();
         }
         let mut problems = Vec::from_iter(match &data {
+            Some(_) if is_paused => Some(msg!(volume_peer_stalls, peer = record.peer.node)),
             Some(data) => health::replication_problem(&record, data, has_address),
             None => self.attach_error.clone(),
         });
         problems.extend(record.stage.unfinished().filter(|_| self.started.elapsed() > FINISH));
         problems.extend(record.ignored_setting(&self.config));
+        // An open file works until it is detached.
+        let deleted = record.files().into_iter().find(|it| data.is_some() && !it.exists());
+        problems.extend(deleted.map(|path| msg!(volume_file_deleted, path)));
         let facts = thread::lock(&self.file_system);
         (volume.size_bytes, volume.free_bytes) = facts.space.unzip();
         problems.extend(facts.is_full.then(|| msg!(volume_nearly_full, name, percent = FULL.0)));
@@ -148,6 +158,16 @@ impl VolumeKeeper {
             problems.push(msg!(volume_unlike, why = Message::join(&facts.conflicts, "; ")));
         }
         KeeperReport { volume, problems }
+    }
+
+    /// Keeps it disconnected for a while if the peer has stalled the writes. Returns whether it is.
+    fn pause_after_stall(&mut self, record: &VolumeRecord) -> bool {
+        let disconnect = || record.drbdadm(&["--", "--force", "disconnect"]).is_ok();
+        self.data().is_some_and(|data| {
+            self.stalls.pauses(&data, Instant::now())
+                && (data.is_alone()
+                    || VolumeLock::try_take(&record.name).is_some_and(|_lock| disconnect()))
+        })
     }
 
     /// Attaches or connects it. Everything is read again, because the lock was not held before.
@@ -159,8 +179,13 @@ impl VolumeKeeper {
             Some(data) if self.last_attempt.is_none() && !data.primary && !data.has_disk() => {
                 record.attach()
             }
-            Some(data) if health::needs_reconnect(&data) => record.drbdadm(&["connect"]).map(drop),
-            Some(_) => Ok(()),
+            Some(data) => {
+                let written = record.write_resource_file();
+                if health::needs_reconnect(&data) {
+                    record.drbdadm(&["connect"])?;
+                }
+                written
+            }
         }
     }
 }

@@ -8,6 +8,7 @@ mod health;
 mod keeper;
 mod portability;
 mod record;
+mod stalls;
 
 pub use attachment::{VolumeLock, attach_ready, detach_at_shutdown, missing_software};
 pub use health::state_of;
