@@ -233,12 +233,23 @@ impl Worker {
             self.pause(STOP_PAUSE);
         }
         if self.is_killed(index) || self.kill_one(label, index) {
-            let limit = Instant::now() + STOP_PAUSE;
+            // Allow a slow answer, even past the timeout: without one, the group is blocked.
+            let limit = Instant::now() + resource.stop_timeout.clamp(STOP_PAUSE, STATUS_LIMIT);
             if let Ok(ScriptStatus::Stopped) = self.status(label, &program, limit, abort) {
                 return Ok(());
             }
         }
         Err(why)
+    }
+
+    /// Why the containers of a `compose` resource would not start again.
+    pub(super) fn restart_obstacle(&mut self, resource: &Resource) -> Option<Message> {
+        let program = resource.compose().and_then(|_| self.program(resource).ok())?;
+        let (label, end) = (self.label(resource), Instant::now() + resource.start_timeout);
+        match self.act(&label, None, &program, "validate", end, ScriptAbort::OnStop) {
+            Ok(ran) => (ran.end != ChildExit::Exited(0)).then_some(ran.last),
+            Err(why) => Some(why.message()),
+        }
     }
 
     /// Whether `resource` is a Heartbeat script without a `status` action. Such a script may ignore

@@ -101,6 +101,7 @@ impl Native {
             ("stop", Native::Route(route)) => done(route::stop(route)),
             ("stop", Native::Source(address)) => done(source::stop(*address)),
             ("stop", Native::Compose(it)) => done(compose::stop(it, limit)),
+            ("validate", Native::Compose(it)) => done(compose::validate(it, limit)),
             ("status", native) => {
                 let found = match native {
                     Native::Mount(it, setting) => mount::status(it, setting, limit),

@@ -114,6 +114,10 @@ impl Worker {
         }
         let resource = self.group.resources[index].clone();
         let is_left = self.is_left_alone(index);
+        if failure.by_check && !is_left && self.watched[index].is_left_down() {
+            // Maintenance mode has ended. Let the status decide: it may be starting by now.
+            return self.watched[index].query_within(Duration::ZERO);
+        }
         if std::mem::take(&mut self.watched[index].excused) && !failure.by_check && !is_left {
             self.log(
                 Level::Warning,
@@ -211,8 +215,15 @@ impl Worker {
     /// Restarts a resource on request. If it fails to stop, it and its dependents keep running:
     /// moving the group would need the same stop.
     pub(super) fn restart_on_request(&mut self, index: usize) -> Result<(), Message> {
-        let serving = &mut self.watched[index].serving;
-        if serving.failure().is_none() {
+        if self.watched[index].serving.failure().is_none() {
+            let resources = self.group.resources[index..].to_vec();
+            if let Some(why) = resources.iter().find_map(|it| self.restart_obstacle(it)) {
+                let why = msg!(resource_left_as_is, why);
+                self.log(Level::Error, index, &why);
+                self.shared.board.explain((self.id.index(), index), &why, true);
+                return Ok(());
+            }
+            let serving = &mut self.watched[index].serving;
             (serving.state, serving.runs) = (ServingState::Restarting(clock::now()), false);
             self.update_serving();
         }

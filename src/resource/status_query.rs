@@ -22,6 +22,7 @@ pub(super) struct PendingStatus {
     pub(super) output: ScriptOutput,
     program: ScriptKind,
     pub(super) deadline: Instant,
+    began_in_maintenance: bool,
 }
 
 /// The result of a status query.
@@ -78,6 +79,12 @@ impl Worker {
             // knows whether it still works.
             watched.heads.retain(|head| !head.has_ended() && watched.units.is_empty());
             watched.next = Some(Instant::now());
+        }
+        // Repeat a query from maintenance mode: the service may have been started since.
+        let is_old = watched.pending_query.as_ref().is_some_and(|it| it.began_in_maintenance);
+        if is_old && !self.shared.is_maintained() {
+            watched.cancel_query();
+            watched.query_within(Duration::ZERO);
         }
         if let Some(news) = self.answer(index) {
             return Some(news);
@@ -156,7 +163,9 @@ impl Worker {
                 .launch(Some(index), &program, "status", limit)
                 .map_err(|error| msg!(resource_status_not_run, error))?;
             let output = program.output(pipe, &label, log::Level::Debug);
-            Ok(PendingStatus { child, output, program, deadline: Instant::now() + limit })
+            let deadline = Instant::now() + limit;
+            let began_in_maintenance = self.shared.is_maintained();
+            Ok(PendingStatus { child, output, program, deadline, began_in_maintenance })
         });
         match asked {
             Ok(pending_query) => self.watched[index].pending_query = Some(pending_query),

@@ -162,13 +162,20 @@ impl WatchedResource {
         }
     }
 
+    /// Whether its last status was bad, and Latido has neither restarted it nor plans to.
+    pub(super) fn is_left_down(&self) -> bool {
+        let ServingRecord { runs, started, .. } = self.serving;
+        let is_down = !runs && self.serving.failure().is_some_and(|it| started <= it.since);
+        is_down && self.next.is_some() && self.restarts.due().is_none()
+    }
+
     /// Pauses monitoring.
     pub(super) fn rest(&mut self) {
         (self.heads, self.next, self.intervention) = (Vec::new(), None, None);
         self.cancel_query();
     }
 
-    fn cancel_query(&mut self) {
+    pub(super) fn cancel_query(&mut self) {
         if let Some(mut pending_query) = self.pending_query.take() {
             // This also reaps the child.
             pending_query.child.kill(Duration::ZERO);
@@ -226,7 +233,7 @@ impl WatchedResource {
         self.families().for_each(Family::kill);
     }
 
-    fn has_processes(&self) -> bool {
+    pub(super) fn has_processes(&self) -> bool {
         self.families().any(|family| !family.is_empty())
     }
 
@@ -375,6 +382,9 @@ impl Worker {
         if std::mem::take(&mut watched.replaced) && served && !resource.checks.is_empty() {
             // An external restart went unnoticed, so allow the start-up time again.
             watched.serving.state = ServingState::Restarting(clock::now());
+            watched.begin(resource);
+        } else if watched.is_left_down() {
+            // It was started by hand, so its checks get the start-up time.
             watched.begin(resource);
         }
         watched.record = StatusRecord { seen: SeenRunning::SinceStart, bad: 0 };

@@ -152,7 +152,7 @@ impl Worker {
                     self.tell_health(LocalHealth::default());
                     self.data_begins();
                     self.install_table();
-                    let outcome = self.start(is_inherited && self.shared.is_maintained());
+                    let outcome = self.start(is_inherited);
                     self.up = outcome == Outcome::Running;
                     if self.up {
                         self.shared.check_order.store(true, Ordering::Release);
@@ -242,11 +242,21 @@ impl Worker {
         }
     }
 
-    /// Starts the resources that do not run. With `leaves_services`, as after a reload in
-    /// maintenance mode, services are only monitored: an administrator may have stopped them.
-    fn start(&mut self, leaves_services: bool) -> Outcome {
+    /// Starts the resources that do not run. If the group `is_inherited` in maintenance mode,
+    /// services are only monitored: an administrator may have stopped them.
+    fn start(&mut self, is_inherited: bool) -> Outcome {
+        let leaves_services = is_inherited && self.shared.is_maintained();
         let resources = self.group.resources.clone();
-        for (index, resource) in resources.iter().enumerate() {
+        let mut order = Vec::from_iter(resources.iter().enumerate());
+        if is_inherited {
+            // An address that has expired between two engines must not wait for the status of
+            // resources that were found running.
+            let found =
+                order.iter().take_while(|(index, it)| it.is_address() || self.started[*index]);
+            let count = found.count();
+            order[..count].sort_by_key(|(_, it)| !it.is_address());
+        }
+        for (index, resource) in order {
             yield_to_engine();
             let label = self.label(resource);
             if self.slots.stop_waits() {
@@ -357,23 +367,33 @@ impl Worker {
     }
 
     fn stop(&mut self) -> Outcome {
-        let mut outcome = Outcome::Stopped;
-        let resources = self.group.resources.clone();
-        for (index, resource) in resources.iter().enumerate().rev() {
-            yield_to_engine();
-            let label = self.label(resource);
-            let started = self.started[index];
-            let resource = self.to_stop(index, self.watched[index].serving.failure().is_some());
-            match self.stop_resource(&label, Some(index), &resource, started, ScriptAbort::OnQuit) {
-                Ok(()) => self.started[index] = false,
-                Err(why) => {
-                    log_error(&label, &msg!(resource_stop_failed, why));
-                    self.started[index] = true;
-                    outcome = Outcome::Failed;
-                }
-            }
+        let mut left = Vec::from_iter((0..self.group.resources.len()).rev());
+        left.retain(|index| !self.stop_at(*index));
+        // Processes that were waiting for a disk may have ended when it was unmounted.
+        let is_mount = |it: &Resource| matches!(it.kind, ResourceSpec::Mount(_));
+        let mount = self.group.resources.iter().position(is_mount);
+        if mount.is_some_and(|mount| left.iter().all(|index| *index > mount)) {
+            left.retain(|index| !(self.has_ended(*index) && self.stop_at(*index)));
         }
-        if self.clear_up(ScriptAbort::OnQuit) { outcome } else { Outcome::Failed }
+        let is_clear = self.clear_up(ScriptAbort::OnQuit);
+        if is_clear && left.is_empty() { Outcome::Stopped } else { Outcome::Failed }
+    }
+
+    /// Stops one resource of the group. Returns false if that has failed.
+    fn stop_at(&mut self, index: usize) -> bool {
+        yield_to_engine();
+        let resource = self.to_stop(index, self.watched[index].serving.failure().is_some());
+        let (label, started) = (self.label(&resource), self.started[index]);
+        let stopped =
+            self.stop_resource(&label, Some(index), &resource, started, ScriptAbort::OnQuit);
+        self.started[index] = stopped.is_err();
+        stopped.map_err(|why| log_error(&label, &msg!(resource_stop_failed, why))).is_ok()
+    }
+
+    /// Whether a service has no known process left.
+    fn has_ended(&mut self, index: usize) -> bool {
+        self.find_containers(index);
+        is_monitored_service(&self.group.resources[index]) && !self.watched[index].has_processes()
     }
 
     /// Stops a resource. `started` means that it was definitely started, so a missing script is a

@@ -64,6 +64,7 @@ pub(crate) fn start(compose: &Compose, limit: ActionDeadline) -> NativeResult {
             _ => {}
         }
     }
+    slice.hold_at_shutdown();
     let overrides = slice.write_overrides(&project.overrides(&slice_name(compose)))?;
     tools
         .compose(&compose.file, &["-f", &overrides.to_string_lossy(), "up", "-d", "--no-build"])?;
@@ -75,6 +76,12 @@ pub(crate) fn start(compose: &Compose, limit: ActionDeadline) -> NativeResult {
         None if slice.families().is_empty() => Err(msg!(compose_no_processes)),
         None => Ok(()),
     }
+}
+
+/// Fails if a start would fail for the file or a missing image.
+pub(crate) fn validate(compose: &Compose, limit: ActionDeadline) -> NativeResult {
+    let tools = ContainerTools::of(compose, limit);
+    ContainerImage::of_project(&tools, &ComposeProject::read(&tools, &compose.file)?).map(drop)
 }
 
 /// Lists and records the file's containers, whoever created them. Afterwards they can be killed

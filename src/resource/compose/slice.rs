@@ -7,6 +7,7 @@ use crate::native::{ActionDeadline, NativeResult};
 use latido_config::{Compose, Durability, StateFile, name_hash};
 use latido_messages::{Message, msg};
 use latido_platform::process_tree::Family;
+use latido_platform::systemd;
 use std::collections::BTreeSet;
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -91,6 +92,20 @@ impl ContainerSlice {
     /// The containers of the last start since the boot.
     pub(super) fn started(&self) -> Vec<StartedContainer> {
         serde_json::from_str(&self.record("started").load().unwrap_or_default()).unwrap_or_default()
+    }
+
+    /// Keeps systemd from stopping the slice as soon as a shutdown begins. The containers would end
+    /// before the resources that use them. A failure is only printed.
+    pub(super) fn hold_at_shutdown(&self) {
+        const UNIT: &str =
+            "[Unit]\nDescription=Containers that Latido runs\nDefaultDependencies=no\n";
+        let file = Path::new(systemd::BOOTED_DIR).join(&self.name);
+        if systemd::is_running()
+            && !file.exists()
+            && let Err(error) = fs::write(&file, UNIT)
+        {
+            println!("{}", msg!(compose_file_error, file, error));
+        }
     }
 
     /// Writes the Compose file with Latido's overrides, and returns its path.

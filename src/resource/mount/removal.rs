@@ -2,14 +2,17 @@
 use super::holders::{self, MountHolder};
 use super::{MountTarget, RESERVE, share};
 use crate::native::{ActionDeadline, NativeResult};
+use latido_config::VOLUMES_RUN_DIR;
 use latido_messages::{Message, msg};
 use latido_platform::backoff::Backoff;
+use latido_platform::fs_freeze;
 use latido_platform::mount_table::{MountTable, Mounted};
 use latido_platform::namespace::in_mounts_of;
 use rustix::io::Errno;
 use rustix::mount::{UnmountFlags, unmount};
 use rustix::process::Signal;
 use std::collections::BTreeSet;
+use std::fs::File;
 use std::path::Path;
 use std::time::{Duration, Instant};
 
@@ -44,6 +47,7 @@ impl<'a> Removal<'a> {
     pub(super) fn run(mut self) -> NativeResult {
         let mut pause = PAUSES.first;
         let is_silent = self.is_silent_share()?;
+        self.thaw()?;
         loop {
             let mut table = MountTable::read()?;
             let mut mounts = self.mounts(&table);
@@ -74,6 +78,20 @@ impl<'a> Removal<'a> {
             std::thread::sleep(pause);
             pause = PAUSES.after(pause);
         }
+    }
+
+    /// Ends a forgotten `fsfreeze` of the group's disk. Its writers could not be killed, and it
+    /// would stay in use after the unmount.
+    fn thaw(&self) -> NativeResult {
+        let table = MountTable::read()?;
+        let is_volume = Path::new(&self.place.wanted.device).starts_with(VOLUMES_RUN_DIR);
+        if let Some(one) = self.place.find(&table).filter(|_| is_volume || self.disk.is_some())
+            && !share::is_share(one)
+            && File::open(&one.directory).and_then(|root| fs_freeze::thaw(&root)).is_ok()
+        {
+            println!("{} was frozen by `fsfreeze`: thawed it", one.directory.display());
+        }
+        Ok(())
     }
 
     /// Whether it is a network share whose server does not respond before the `kill` deadline.

@@ -82,6 +82,38 @@ fn a_requested_restart_is_an_outage_from_its_beginning() {
 }
 
 #[test]
+fn a_service_that_is_still_starting_when_maintenance_ends_is_not_restarted() {
+    let (scene, site) = Site::pair(&format!("monitor = \"1h\", {CHECK}"), "");
+    site.set(&scene, "pi", Flaw::Slow, true);
+    let crash_in_maintenance = || {
+        let from = scene.log("pi").len();
+        scene.latido_ok("pi", &["maintenance", "on"]);
+        assert!(site.signal(&scene, "pi", Signal::KILL));
+        scene.logged("pi", from, &["no action taken"]);
+    };
+    let restarts_afterwards = || {
+        scene.latido_ok("pi", &["maintenance", "off"]);
+        wait_health(&scene, "serving", Some("pi"));
+        web(&scene, "pi")["resources"][1]["restarts"].as_u64()
+    };
+    crash_in_maintenance();
+    assert!(site.by_hand(&scene, "pi", "start"));
+    assert_eq!(restarts_afterwards(), None);
+    crash_in_maintenance();
+    assert_eq!(restarts_afterwards(), Some(1));
+}
+
+#[test]
+fn a_standby_that_was_given_the_address_by_hand_is_not_ready() {
+    let (scene, _site) = Site::pair("", "");
+    scene.latido_ok("pi", &["stop", "--group", "web"]);
+    let words = "address add 10.77.0.100/24 dev eth0".split(' ');
+    let add = move || std::process::Command::new("ip").args(words).status().expect("iproute2");
+    assert!(scene.node("laptop").inside(add).expect("its namespace").success());
+    scene.logged("laptop", 0, &["a takeover would fail here", "this machine's own address"]);
+}
+
+#[test]
 fn a_maintenance_can_cover_all_nodes_and_one_that_boots_meanwhile() {
     let (scene, _site) = Site::pair("", "");
     let is_on = |node: &str| !scene.status(node)["maintenance"].is_null();

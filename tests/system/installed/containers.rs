@@ -236,6 +236,25 @@ fn are_taken_over_monitored_and_moved(engine: &str, restart: &str) {
 }
 
 #[test]
+fn at_a_shutdown_containers_outlast_the_service_that_uses_them() {
+    let [mut pi, laptop] = pair("docker", &format!("{COMPOSE}, {{ service = 'app' }}"));
+    let unit = "[Service]\nExecStart=tail -f /dev/null\n\
+                ExecStop=sh -c 'sleep 2; pgrep -cf ^sleep.900 | socat -u - UDP:10.88.0.2:7000'";
+    for node in [&pi, &laptop] {
+        node.write("/usr/lib/systemd/system/app.service", unit);
+        // Under `init`, the servers end at the first SIGTERM.
+        node.does("sed -i 's/^  network_mode/  init: true\\n&/' /etc/latido/app.yaml");
+        node.does("systemctl daemon-reload");
+    }
+    laptop.does("systemd-run socat -u UDP-RECV:7000 CREATE:/tmp/running");
+    start(&pi, &laptop);
+    pi.run("systemctl --no-block poweroff");
+    laptop.until_after(Duration::from_secs(60), "moved", || laptop.has(super::ADDRESS));
+    assert_eq!(laptop.does("cat /tmp/running"), "2\n");
+    pi.until_off();
+}
+
+#[test]
 fn docker_containers_end_with_the_lease_although_dockerd_hangs() {
     let pid = "$(cat /run/docker.pid)";
     end_with_the_lease("docker", &format!("kill -STOP {pid}"), &format!("kill -CONT {pid}"));
@@ -285,6 +304,11 @@ fn a_standby_reports_missing_and_different_images_and_local_data() {
     until_says(&laptop, "latido status", "laptop cannot take over data: app.yaml: the image");
     until_says(&laptop, "latido status", "app.yaml differs from the owner's");
     assert!(says(&pi, "latido switchover data", "not ready"));
+    let before = processes(&pi);
+    pi.does("sed -i s/1.37/1.99/ /etc/latido/app.yaml");
+    assert!(says(&pi, "latido resource restart data/app.yaml", "busybox:1.99 is missing"));
+    assert_eq!(processes(&pi), before);
+    pi.does("sed -i s/1.99/1.37/ /etc/latido/app.yaml");
     is_restarted_after(&pi, "latido resource restart data/app.yaml");
     laptop.until("ready", || !says(&laptop, "latido status", "cannot take over"));
 

@@ -133,6 +133,38 @@ fn a_volume_on_devices_grows_and_survives_a_failed_disk() {
     assert_eq!(database.writer(), 0);
 }
 
+#[test]
+fn a_renamed_owner_outlasts_a_standby_that_stalls_its_writes() {
+    let database = database(&with_witness(), IN_A_FILE);
+    let (site, owner) = (&database.site, database.healthy());
+    site.does(owner, "hostname >/run/name; hostname kitchen");
+    site.does(
+        1 - owner,
+        "modprobe nf_tables; nft 'add table ip mtu
+         add chain ip mtu in { type filter hook input priority 0; }
+         add rule ip mtu in ip protocol tcp ip length > 1000 drop'",
+    );
+    database.has_problem(owner, "too slow to confirm writes");
+    assert_eq!(database.writer(), owner);
+    site.does(owner, "hostname $(cat /run/name)");
+    site.does(1 - owner, "nft delete table ip mtu");
+    assert_eq!(database.healthy(), owner);
+
+    site.does(1 - owner, "rm /var/lib/latido-volumes/app.data");
+    database.has_problem(1 - owner, "app.data was deleted");
+}
+
+#[test]
+fn a_forgotten_fsfreeze_does_not_block_a_switchover() {
+    let database = database(&without_witness(), IN_A_FILE);
+    let (site, owner) = (&database.site, database.healthy());
+    site.run(owner, "fsfreeze --freeze /srv/app && latido switchover app");
+    site.logged(owner, 0, "was frozen by `fsfreeze`");
+    site.does(1 - owner, "until mountpoint /srv/app; do sleep 1; done");
+    assert_eq!(database.writer(), 1 - owner);
+    assert!(!site.log(owner).contains("blocked"));
+}
+
 /// Each node writes to its own loop file and to its peer's, for `LATIDO_SECONDS`.
 #[test]
 fn two_volumes_with_opposite_owners_do_not_stall_with_little_memory() {
