@@ -49,7 +49,9 @@ pub(super) fn plan<'a>(
     for (path, file) in conflicts {
         let here = version(path);
         let one_sided = sides.get(path).is_some_and(|it| {
-            matches!(it.side, ChangedSide::Here | ChangedSide::LostThere) && it.version == here
+            // A copy that was not whole may be the stale one, such as under a lost mount.
+            let is_lost = it.side == ChangedSide::LostThere && !file.partial;
+            (it.side == ChangedSide::Here || is_lost) && it.version == here
         });
         let restored = *which != RestoreScope::Merge || here.is_none() || one_sided;
         plan.insert(
@@ -167,6 +169,17 @@ mod tests {
             let file = ServedFile { version: 1, is_database: true };
             let now = |path: &Path| served.split(' ').any(|it| name(it).0 == path).then_some(file);
             assert_eq!(describe(&plan((&files, &[]), &which, &now)), expected, "{which:?}");
+        }
+    }
+
+    #[test]
+    fn a_merge_does_not_revert_a_file_to_the_version_of_a_damaged_copy() {
+        let lost =
+            [FileDifference { path: name("page"), side: ChangedSide::LostThere, version: Some(1) }];
+        let now = |_: &Path| Some(ServedFile { version: 1, is_database: false });
+        for (partial, expected) in [(false, "Restore page"), (true, "Both page")] {
+            let files = [SavedFile { partial, ..saved("page", false) }];
+            assert_eq!(describe(&plan((&files, &lost), &RestoreScope::Merge, &now)), expected);
         }
     }
 
