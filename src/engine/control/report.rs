@@ -175,7 +175,7 @@ fn own_link(
 fn namesake(snapshot: &Snapshot) -> Option<String> {
     let last = snapshot.status.namesake?;
     let lately = snapshot.at.since(last) < Duration::from_millis(3_600_000);
-    lately.then(|| latido_node::logging::stamp_at(last, snapshot.at))
+    lately.then(|| latido_node::logging::stamp_at(last, latido_platform::clock::now()))
 }
 
 fn node_report(

@@ -45,7 +45,8 @@ fn complete(report: &mut ResourceReport, mut known: ResourceStatus, messages: &m
     report.since_s = Some(now.since(known.since).micros() / 1_000_000);
     (report.restarts, report.watched_by) = (known.restarts, known.means);
     if let Some((at, why)) = known.last {
-        (report.last_failure, report.last_failure_time) = (Some(why), Some(stamp_at(at, now)));
+        let time = stamp_at(at, latido_platform::clock::now());
+        (report.last_failure, report.last_failure_time) = (Some(why), Some(time));
     }
     let said = known.checks.into_iter().zip(known.check_details);
     let check = |((_, ok), known): (_, CheckStatus)| {

@@ -248,10 +248,17 @@ pub(super) fn stamp(wall: SystemTime, uptime: Duration) -> String {
     }
 }
 
-/// The log timestamp for `at`, given the current time `now`.
+/// The log timestamp for `at`, given the current time `now`. It stays the same until the clock is
+/// set, so that clients can recognise an event by it.
 pub fn stamp_at(at: Instant, now: Instant) -> String {
-    let ago = std::time::Duration::from_micros(now.since(at).micros());
-    let wall = SystemTime::now().checked_sub(ago).unwrap_or(SystemTime::UNIX_EPOCH);
+    static BOOT: std::sync::Mutex<SystemTime> = std::sync::Mutex::new(SystemTime::UNIX_EPOCH);
+    let uptime = |at: Instant| std::time::Duration::from_micros(at.micros());
+    let measured = SystemTime::now() - uptime(now);
+    let mut boot = latido_platform::thread::lock(&BOOT);
+    if measured.duration_since(*boot).unwrap_or_else(|it| it.duration()).as_secs() > 0 {
+        *boot = measured;
+    }
+    let wall = *boot + uptime(at);
     stamp(wall, at.since(Instant::default()))
 }
 
