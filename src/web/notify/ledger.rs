@@ -266,7 +266,7 @@ impl IncidentLog {
     /// The number of notified incidents with the same subject in the hour before this one.
     pub(super) fn recent_count(&self, incident: &Incident) -> usize {
         let before = |one: &&Incident| {
-            one.subject == incident.subject
+            one.is_throttled_with(incident)
                 && !one.notified.is_empty()
                 && one.began < incident.began
                 && incident.began - one.began < RETENTION

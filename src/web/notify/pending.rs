@@ -96,6 +96,14 @@ pub(super) fn is_explained(ledger: &IncidentLog, incident: &Incident) -> bool {
     ledger.incidents.iter().any(explains)
 }
 
+impl Incident {
+    /// Whether two incidents share a rate limit. A group's outages must not delay the news of its
+    /// conflict copies or split brain.
+    pub(super) fn is_throttled_with(&self, other: &Incident) -> bool {
+        self.subject == other.subject && self.outage.is_some() == other.outage.is_some()
+    }
+}
+
 impl IncidentLog {
     /// The earliest time to notify a subject that keeps failing.
     fn throttled_until(&self, incident: &Incident, channel: &str) -> f64 {
@@ -104,7 +112,7 @@ impl IncidentLog {
         if incident.outage.is_some() && incident.ended.is_none() {
             return incident.began + THROTTLE_DELAYS[0];
         }
-        let same = self.incidents.iter().filter(|one| one.subject == incident.subject);
+        let same = self.incidents.iter().filter(|one| one.is_throttled_with(incident));
         let sent_at = same.filter_map(|one| one.notified.get(channel)).map(|known| known.at);
         sent_at.fold(f64::MIN, f64::max) + THROTTLE_DELAYS[more.min(THROTTLE_DELAYS.len() - 1)]
     }

@@ -533,6 +533,21 @@ fn a_flapping_node_is_throttled_and_uses_bounded_memory() {
 }
 
 #[test]
+fn earlier_outages_do_not_delay_the_news_of_conflict_copies() {
+    let mut pair = Pair::new(&notify());
+    for _ in 0..6 {
+        pair.check_fails(0.0);
+        pair.advance(60.0);
+        pair.served("laptop");
+        pair.advance(120.0);
+    }
+    let (sent, record) = (pair.titles().len(), Record::new("data", "warning", "conflict copies"));
+    pair.note(0, Record { group: Some("web".into()), cause: Some("conflict".into()), ..record });
+    pair.advance(10.0);
+    assert_eq!((sent, pair.titles().len()), (12, 13));
+}
+
+#[test]
 fn the_status_closes_stale_incidents() {
     let mut ledger = IncidentLog::default();
     for (subject, event) in [("laptop", "node-dead"), ("old", "node-dead"), ("mini", "node-dead")] {
