@@ -163,7 +163,7 @@ pub fn set_up(
             }
             Err(why) => {
                 if *last_error != why {
-                    print_line(&format!("{node}: {why}"));
+                    print_line(&format!("waiting for {node}: {why}"));
                 }
                 *last_error = why;
                 true

@@ -144,8 +144,7 @@ pub fn run(args: &ApplyOptions) -> Result<String, String> {
     if !args.yes && (console().is_some_and(|it| it.is_interactive()) || diverged && !args.force) {
         confirm()?;
     }
-    // Update the owners first, to test the new file while the standby still has the old one.
-    rollout::run(&targets, &new.file, &summary, args, rollout::owns_a_group)?;
+    rollout::run(&targets, &new.file, &summary, args, rollout::RolloutCommand::Apply)?;
     for node in &args.without {
         say(msg!(apply_skipped, node));
     }

@@ -52,6 +52,6 @@ pub(crate) fn roll_out(
     args: &ApplyOptions,
 ) -> Result<(), String> {
     let Some(targets) = targets(machines, new)? else { return Ok(()) };
-    let is_local = |target: &ApplyTarget<'_>| target.machine.destination.is_none();
-    rollout::run(&targets, &new.file, &machines[0].summarise(new)?, args, is_local)
+    let summary = machines[0].summarise(new)?;
+    rollout::run(&targets, &new.file, &summary, args, rollout::RolloutCommand::Volume)
 }

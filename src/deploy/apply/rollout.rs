@@ -6,6 +6,16 @@ use latido_api::health::HealthState;
 use latido_api::report::{GroupReport, NodeReport, Report};
 use latido_messages::msg;
 
+/// The command that rolls a file out.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum RolloutCommand {
+    /// Owners go first, to test the new file while the standby still has the old one.
+    Apply,
+    /// This node goes first, so that a new group starts here. After a failure, the user repeats
+    /// that command instead of running `apply`.
+    Volume,
+}
+
 fn retry_hint(local: &ApplyTarget<'_>) -> String {
     let edited = local.edited_path();
     localized(msg!(apply_retry, edited))
@@ -27,7 +37,7 @@ pub(super) fn run(
     new: &FileContents,
     summary: &ConfigSummary,
     args: &ApplyOptions,
-    goes_first: fn(&ApplyTarget<'_>) -> bool,
+    command: RolloutCommand,
 ) -> Result<(), String> {
     let saved = save_edits(targets, new).map_err(|why| localized(msg!(apply_still_edited, why)))?;
     let (local, edited) = (&targets[0], targets[0].edited_path());
@@ -35,7 +45,10 @@ pub(super) fn run(
         say(msg!(apply_applying, edited));
     }
     let mut order: Vec<&ApplyTarget<'_>> = targets.iter().collect();
-    order.sort_by_key(|target| !goes_first(target));
+    order.sort_by_key(|target| match command {
+        RolloutCommand::Apply => !owns_a_group(target),
+        RolloutCommand::Volume => target.machine.destination.is_some(),
+    });
     let update_all = || {
         for target in &order {
             keep_records(target, new, &args.without)?;
@@ -63,13 +76,13 @@ pub(super) fn run(
     if let Err(still) = verify(local, &expect, args.wait) {
         why += &localized(msg!(apply_after_rollback, still));
     }
-    if saved {
+    if saved && command == RolloutCommand::Apply {
         why += &format!("\n{}", retry_hint(local));
     }
     Err(why)
 }
 
-pub(super) fn owns_a_group(target: &ApplyTarget<'_>) -> bool {
+fn owns_a_group(target: &ApplyTarget<'_>) -> bool {
     let Some(status) = &target.status else { return false };
     status.groups.iter().any(|group| group.owner.as_ref() == Some(&status.node))
 }

@@ -10,6 +10,7 @@ use latido_config::VOLUMES_DIR;
 use latido_messages::{Message, msg};
 use removal::MachineRemoval;
 use standalone::StandaloneService;
+use std::collections::BTreeMap;
 
 /// The options of [`run`].
 pub struct UninstallOptions {
@@ -160,7 +161,11 @@ fn stop_all(
         standalone.map(StandaloneService::placed_addresses).transpose()?.unwrap_or_default();
     // Once a node may serve without Latido, starting Latido again would make a second owner.
     let mut alone = None;
+    let mut last_owners = BTreeMap::new();
     for member in members {
+        let groups = member.machine.status().ok().flatten().unwrap_or_default().groups;
+        let owned = groups.into_iter().filter(|it| it.owner.as_ref() == Some(member.name()));
+        last_owners.extend(owned.map(|group| (group.name, member.name())));
         let stopped = match standalone.filter(|it| it.node.name() == member.name()) {
             Some(service) => {
                 let done = finish(&[member.machine], service.take_over(&addresses));
@@ -174,6 +179,9 @@ fn stop_all(
             Some(node) => localized(msg!(uninstall_failed_alone, why, node)),
             None => localized(msg!(uninstall_failed, why)),
         })?;
+    }
+    for (group, node) in last_owners.into_iter().filter(|_| standalone.is_none()) {
+        say(msg!(uninstall_last_owner, group, node));
     }
     Ok(())
 }

@@ -135,6 +135,8 @@ pub(super) fn stop(member: &ClusterMember<'_>) -> Result<(), String> {
         machine.wait()?;
     }
     machine.systemctl(&["stop", unit])?;
+    // The units that order a shutdown. Stopping them does nothing else.
+    machine.systemctl(&["stop", "latido-stops-*.service"])?;
     say(msg!(uninstall_stopped, node = machine.name, unit));
     Ok(())
 }

@@ -146,7 +146,7 @@ impl SupervisorHooks for LeaseGuard {
             }
         }
         if !late.is_empty() {
-            let text = "the engine hangs and a group's lease has expired: killing its services";
+            let text = "a group's lease expired before the engine stopped it: killing its services";
             self.say(Level::Error, text);
         }
         for (service, until) in late {

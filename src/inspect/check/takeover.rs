@@ -1,7 +1,7 @@
 //! Warnings about slow takeovers and the resources that cause them.
 use super::local_machine::{HostFinding, written};
 use latido_config::lease::Silencer;
-use latido_config::{NodeConfig, Rule, format_duration};
+use latido_config::{NodeConfig, ResourceSpec, Rule, format_duration};
 use std::time::Duration;
 
 /// Warns about groups whose resources make a takeover slow.
@@ -28,7 +28,10 @@ pub(super) fn slow(config: &NodeConfig) -> Vec<HostFinding> {
             longest.name,
             format_duration(takes)
         );
-        let Some((key, name)) = written(&longest.kind) else { continue };
+        let volume =
+            config.volumes.iter().find(|it| longest.kind == ResourceSpec::Drbd(it.name.clone()));
+        let volume = volume.map(|it| ("volume", it.paths[0].display().to_string()));
+        let Some((key, name)) = volume.or_else(|| written(&longest.kind)) else { continue };
         let fix = format!(
             "set the time it really needs: `{{ {key} = \"{name}\", kill_timeout = \"2s\" }}`"
         );

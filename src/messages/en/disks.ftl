@@ -7,7 +7,7 @@ mount-remains = { $device } is still mounted on { $there }, here or in a contain
 mount-covered = { $over } is mounted over { $source } on { $there }: run `umount { $there }` and make sure
     nothing remounts it
 mount-read-only = { $source }, mounted on { $there }, has become read-only: the kernel does that after disk
-    errors; see `dmesg`. Set `fsck = true` to repair them before the next mount
+    errors; see `dmesg`. A volume, or a mount with `fsck = true`, is repaired at its next start
 mount-unreadable = cannot read { $source }, mounted on { $there }: { $error }; see `dmesg`
 mount-silent = { $source }, mounted on { $there }, does not respond: check the server and the network, or the
     disk (`dmesg`). If it is only slow, raise `monitor_timeout`

@@ -70,6 +70,7 @@ uninstall-kept-state = { $path }, with the history and the conflict copies
 uninstall-kept-users = the system users latido-*, which own some of these files
 uninstall-kept-files = the replicated files of { $group }
 uninstall-kept-package = the package: remove it with the package manager, as in `apt remove latido`
+uninstall-last-owner = { $group } last ran on { $node }, which has its newest data
 uninstall-stopped = { $node }: stopped { $unit }
 uninstall-unknown-node = --keep-serving { $name }: no node of this name is running with a
     latido.toml

@@ -7,7 +7,8 @@ mount-remains = { $device } sigue montado en { $there }, aquí o en un contenedo
 mount-covered = { $over } está montado encima de { $source } en { $there }: `umount { $there }`, y asegúrese
     de que nada lo vuelva a montar
 mount-read-only = { $source }, montado en { $there }, ha pasado a solo lectura: el kernel lo hace cuando
-    encuentra errores en un disco; `dmesg` dice cuáles. Con `fsck = true` se reparan antes del próximo montaje
+    encuentra errores en un disco; `dmesg` dice cuáles. Un volumen, o un montaje con `fsck = true`, se repara
+    en su próximo arranque
 mount-unreadable = { $source }, montado en { $there }, no se puede leer: { $error }; consulte `dmesg`
 mount-silent = { $source }, montado en { $there }, no responde: revise el servidor y la red, o el disco
     (`dmesg`). Si solo es lento, aumente `monitor_timeout`

@@ -69,6 +69,8 @@ uninstall-kept-state = { $path }, con el historial y las copias de conflicto
 uninstall-kept-users = los usuarios de sistema latido-*, dueños de algunos de estos archivos
 uninstall-kept-files = los archivos replicados de { $group }
 uninstall-kept-package = el paquete: quítelo con el gestor de paquetes, como en `apt remove latido`
+uninstall-last-owner = { $group } se ejecutó por última vez en { $node }, que tiene sus datos más
+    recientes
 uninstall-stopped = { $node }: { $unit } detenido
 uninstall-unknown-node = --keep-serving { $name }: ningún nodo con este nombre está en marcha con un
     latido.toml
