@@ -509,11 +509,14 @@ impl Worker {
     }
 
     /// Begins monitoring the group. `adopted`: it was already running.
-    pub(super) fn begin_watching(&mut self, adopted: bool) {
+    pub(super) fn begin_watching(&mut self, adopted: bool, failures: &[(usize, Message)]) {
         for index in 0..self.watched.len() {
             let state = if adopted { ServingState::Adopted } else { ServingState::Starting };
             self.watched[index].serving.state = state;
             self.watched[index].begin(&self.group.resources[index]);
+            if let Some((_, why)) = failures.iter().find(|it| it.0 == index) {
+                self.watched[index].serving.fail(ResourceFailure::now(why.clone()));
+            }
             self.board(index, ResourceHealth::Runs);
         }
         self.update_serving();

@@ -152,12 +152,13 @@ impl Worker {
                     self.tell_health(LocalHealth::default());
                     self.data_begins();
                     self.install_table();
-                    let outcome = self.start(is_inherited);
+                    let mut failures = Vec::new();
+                    let outcome = self.start(is_inherited, &mut failures);
                     self.up = outcome == Outcome::Running;
                     if self.up {
                         self.shared.check_order.store(true, Ordering::Release);
                         self.shared.kick();
-                        self.begin_watching(adopted);
+                        self.begin_watching(adopted, &failures);
                     }
                     (job, outcome)
                 }
@@ -244,7 +245,10 @@ impl Worker {
 
     /// Starts the resources that do not run. If the group `is_inherited` in maintenance mode,
     /// services are only monitored: an administrator may have stopped them.
-    fn start(&mut self, is_inherited: bool) -> Outcome {
+    ///
+    /// In maintenance mode, a service behind a mount that fails to start is only added to
+    /// `failures`. The disk then stays mounted, so that its data can be repaired.
+    fn start(&mut self, is_inherited: bool, failures: &mut Vec<(usize, Message)>) -> Outcome {
         let leaves_services = is_inherited && self.shared.is_maintained();
         let resources = self.group.resources.clone();
         let mut order = Vec::from_iter(resources.iter().enumerate());
@@ -267,9 +271,14 @@ impl Worker {
                 self.started[index] = true;
             } else if let Err(why) = self.start_resource(&label, index, resource) {
                 self.log(Level::Error, index, &msg!(resource_start_failed, why));
-                let why = self.shared.board.explain((self.id.index(), index), &why, true);
-                self.board(index, ResourceHealth::Failed(why));
-                return Outcome::Failed;
+                let text = self.shared.board.explain((self.id.index(), index), &why, true);
+                self.board(index, ResourceHealth::Failed(text));
+                let is_left = self.shared.is_maintained() && is_monitored_service(resource);
+                if !is_left || !self.follows_mount(index) || self.slots.stop_waits() {
+                    return Outcome::Failed;
+                }
+                self.log(Level::Warning, index, &msg!(resource_left_in_maintenance, why));
+                failures.push((index, why));
             }
         }
         Outcome::Running
@@ -370,9 +379,7 @@ impl Worker {
         let mut left = Vec::from_iter((0..self.group.resources.len()).rev());
         left.retain(|index| !self.stop_at(*index));
         // Processes that were waiting for a disk may have ended when it was unmounted.
-        let is_mount = |it: &Resource| matches!(it.kind, ResourceSpec::Mount(_));
-        let mount = self.group.resources.iter().position(is_mount);
-        if mount.is_some_and(|mount| left.iter().all(|index| *index > mount)) {
+        if left.iter().all(|index| self.follows_mount(*index)) {
             left.retain(|index| !(self.has_ended(*index) && self.stop_at(*index)));
         }
         let is_clear = self.clear_up(ScriptAbort::OnQuit);
@@ -388,6 +395,10 @@ impl Worker {
             self.stop_resource(&label, Some(index), &resource, started, ScriptAbort::OnQuit);
         self.started[index] = stopped.is_err();
         stopped.map_err(|why| log_error(&label, &msg!(resource_stop_failed, why))).is_ok()
+    }
+
+    fn follows_mount(&self, index: usize) -> bool {
+        self.group.resources[..index].iter().any(|it| matches!(it.kind, ResourceSpec::Mount(_)))
     }
 
     /// Whether a service has no known process left.

@@ -31,6 +31,9 @@ compose-not-compared = its images have not been compared with the owner's yet
 compose-image-differs = the image { $image } here is not the release that { $service } last ran: pull the same one on
     every node, then use `latido resource restart` on the owner
 compose-file-differs = { $file } differs from the owner's: copy the newer one to the other nodes.
+compose-mounts-differ = a start here would mount other directories than the containers last used, so they
+    would see other data. Compare the Compose file and `.env` on all nodes. If the change is intended, use
+    `latido resource restart` on the owner
 compose-file-hidden = { $file } is on a group's disk, so a standby cannot check its images: move it to /etc/latido.
 compose-too-many = this node runs more than { $most } services and Compose files. The standbys do not compare the rest.
 compose-local-data = { $service } can write to { $kind ->

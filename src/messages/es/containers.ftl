@@ -31,6 +31,9 @@ compose-not-compared = sus imágenes aún no se han comparado con las del propie
 compose-image-differs = la imagen { $image } de este nodo no es la última versión que ejecutó { $service }: descargue la
     misma en todos los nodos y use `latido resource restart` en el propietario
 compose-file-differs = { $file } difiere del archivo del propietario: copie el más reciente a los demás nodos.
+compose-mounts-differ = al arrancar aquí, los contenedores montarían otros directorios que la última vez y verían otros
+    datos. Compare el archivo de Compose y `.env` en todos los nodos. Si el cambio es intencionado, use
+    `latido resource restart` en el propietario
 compose-file-hidden = { $file } está en el disco de un grupo, así que un nodo en espera no puede comprobar sus imágenes:
     muévalo a /etc/latido.
 compose-too-many = este nodo ejecuta más de { $most } servicios y archivos de Compose. Los demás nodos no comparan el resto.

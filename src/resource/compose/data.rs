@@ -52,6 +52,12 @@ pub(super) fn writable_places(
     places
 }
 
+/// The machine's paths that any service mounts, even read-only.
+pub(super) fn bound_paths(project: &ComposeProject) -> Vec<PathBuf> {
+    let mounts = project.services.iter().flat_map(|it| items(&it.settings["volumes"]));
+    mounts.map(|it| PathBuf::from(read_mount(it).0)).filter(|it| it.is_absolute()).collect()
+}
+
 /// The source and the target in either syntax, and whether writes to it are stored.
 fn read_mount(mount: &Value) -> (&str, &str, bool) {
     match text(mount).split(':').collect::<Vec<_>>()[..] {

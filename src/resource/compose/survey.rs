@@ -1,6 +1,6 @@
 //! The inspection of a `compose` resource before it is needed. It changes nothing.
 use super::container::Container;
-use super::data::{DataPlace, writable_places};
+use super::data::{DataPlace, bound_paths, writable_places};
 use super::image::{ContainerImage, note_of};
 use super::project::ComposeProject;
 use super::tools::ContainerTools;
@@ -25,11 +25,12 @@ pub struct ComposeSurvey {
     pub obstacles: Vec<Message>,
     /// What would not move with its group.
     pub warnings: Vec<Message>,
-    /// The images that a start would use, each with the message to show if the owner's differs.
+    /// The images and mounts that a start would use, each with the message to show if the owner's
+    /// differs.
     pub images: Vec<(ImageNote, Message)>,
     /// The Compose file's note, with the message to show if the owner's file differs.
     pub file: Option<(ImageNote, Message)>,
-    /// The file and the images of the containers, if they run here.
+    /// The file, the images and the mounts of the containers, if they run here.
     pub running: Vec<ImageNote>,
 }
 
@@ -69,11 +70,14 @@ impl ComposeSurveyor {
         let inspected = self.project(&tools, file, texts).and_then(|project| {
             survey.file = Some((note, msg!(compose_file_differs, file)));
             survey.obstacles.extend(self.collision(&project));
+            let moving = moving_paths(config, group);
+            let mounts = mounts_note(file, &moving, &bound_paths(&project));
+            survey.images.extend(mounts.map(|it| (it, msg!(compose_mounts_differ))));
             if runs_here {
-                survey.running = running_images(&tools, &project)?;
+                survey.running = running_notes(&tools, &project, &moving)?;
                 survey.running.push(note);
             }
-            survey.add_services(&tools, (compose, &project), &moving_paths(config, group))
+            survey.add_services(&tools, (compose, &project), &moving)
         });
         survey.obstacles.extend(inspected.err());
         survey
@@ -150,10 +154,21 @@ fn moving_paths(config: &NodeConfig, group: &GroupConfig) -> Vec<PathBuf> {
     mounts.chain(synced).map(|path| resolved(path)).collect()
 }
 
-/// The images that the existing containers use. After a pull, their tags may name other images.
-fn running_images(
+/// The note of how many `moving` directories are `bound` into containers. It can differ with the same
+/// Compose file, if a path comes from `.env`.
+fn mounts_note(file: &Path, moving: &[PathBuf], bound: &[PathBuf]) -> Option<ImageNote> {
+    let is_used = |root: &&PathBuf| bound.iter().any(|path| resolved(path).starts_with(root));
+    let count = moving.iter().filter(is_used).count().to_string();
+    // No service can have this name.
+    (!moving.is_empty()).then(|| note_of(file, "/", &[&count]))
+}
+
+/// The images and mounts that the existing containers use. After a pull, their tags may name other
+/// images.
+fn running_notes(
     tools: &ContainerTools,
     project: &ComposeProject,
+    moving: &[PathBuf],
 ) -> Result<Vec<ImageNote>, Message> {
     let mut all = Container::all(tools)?;
     all.retain(|it| it.is_from(&project.file) && project.started(it).is_some());
@@ -165,5 +180,6 @@ fn running_images(
     let images = tools.inspect("image", &all.iter().map(|it| &*it.image).collect::<Vec<_>>())?;
     let note =
         |(it, image): (&Container, _)| ContainerImage(image).note(&project.file, &it.service);
-    Ok(all.iter().zip(images).map(note).collect())
+    let bound = Vec::from_iter(all.iter().flat_map(|it| it.binds.clone()));
+    Ok(all.iter().zip(images).map(note).chain(mounts_note(&project.file, moving, &bound)).collect())
 }

@@ -322,6 +322,32 @@ fn a_standby_reports_missing_and_different_images_and_local_data() {
 }
 
 #[test]
+fn damaged_data_can_be_repaired_and_a_standby_must_mount_the_same() {
+    let mount = r#"{ mount = "/srv/app", device = "/srv/disk", options = "bind" }"#;
+    let [pi, laptop] = pair("docker", &format!("{mount}, {COMPOSE}"));
+    for node in [&pi, &laptop] {
+        node.does("mkdir /srv/disk; sed -i 's#/srv/app#${DATA:-./data}#' /etc/latido/app.yaml");
+    }
+    pi.write("/etc/latido/.env", "DATA=/srv/app\n");
+    start(&pi, &laptop);
+    until_says(
+        &laptop,
+        "latido status",
+        "cannot take over data: app.yaml: a start here would mount",
+    );
+    assert!(says(&pi, "latido switchover data", "not ready"));
+    laptop.write("/etc/latido/.env", "DATA=/srv/app\n");
+    laptop.until("ready", || !says(&laptop, "latido status", "cannot take over"));
+
+    pi.does("latido stop --group data && latido maintenance on --all && touch /srv/disk/broken");
+    pi.run("latido start --group data --wait 1");
+    until_says(&pi, "latido status", "health: failing");
+    pi.does("rm /srv/app/broken && latido maintenance off --all");
+    until_says(&pi, "latido status", "health: serving");
+    assert_eq!((alive(&pi), alive(&laptop)), (2, 0));
+}
+
+#[test]
 fn the_container_of_a_stopped_service_is_reported() {
     let [pi, laptop] = pair("docker", r#"{ service = "app" }"#);
     laptop.does("docker run -d --name app --network none busybox:1.37 sleep 9000");
