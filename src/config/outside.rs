@@ -1,11 +1,14 @@
 //! The checks of a group that another machine can run, to test the service as a client sees it.
-use super::{AddressConfig, Check, GroupConfig, Protocol, Question, Resource, UrlParts};
+use super::{AddressConfig, Check, GroupConfig, Protocol, Question, Resource, Track, UrlParts};
 use serde::{Deserialize, Serialize};
 use std::fmt;
 use std::net::IpAddr;
+use std::time::Duration;
 
 /// A standby repeats at most this many checks of a group.
 const CHECKS_MAX: usize = 8;
+/// The shortest interval at which it repeats a tracked check.
+const TRACKED_INTERVAL: Duration = Duration::from_secs(3);
 
 /// A transport protocol.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
@@ -41,7 +44,7 @@ impl fmt::Display for ServicePort {
     }
 }
 
-/// A resource's check, directed at a floating address or at a name.
+/// A group's check, directed at a floating address or at a name.
 #[derive(Clone, Debug)]
 pub struct OutsideCheck {
     /// The check to run.
@@ -81,8 +84,9 @@ impl GroupConfig {
         let floating: Vec<IpAddr> =
             self.resources.iter().filter_map(Resource::address).map(|it| it.address).collect();
         let checks = self.resources.iter().flat_map(|resource| &resource.checks);
-        let checks = checks.filter(|check| !check.options.owner_only);
-        checks.filter_map(|check| from_outside(check, &floating)).take(CHECKS_MAX).collect()
+        let own = checks.filter_map(|check| from_outside(check, &floating));
+        let tracked = self.tracks.iter().filter_map(|track| tracked_from_outside(track, &floating));
+        own.chain(tracked).filter(|it| !it.check.options.owner_only).take(CHECKS_MAX).collect()
     }
 
     /// The ports that its checks use on its floating addresses. Clients must reach them.
@@ -98,6 +102,14 @@ impl GroupConfig {
         }
         ports
     }
+}
+
+/// A tracked check of `localhost`, slowed down so that the owner notices a failure first.
+fn tracked_from_outside(track: &Track, floating: &[IpAddr]) -> Option<OutsideCheck> {
+    let mut outside = from_outside(&track.check, floating)?;
+    outside.check.every = track.check.every.max(TRACKED_INTERVAL);
+    outside.check.fall += 1;
+    (outside.from_loopback && !track.invert && track.nodes.is_empty()).then_some(outside)
 }
 
 fn from_outside(check: &Check, floating: &[IpAddr]) -> Option<OutsideCheck> {

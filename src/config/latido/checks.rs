@@ -83,7 +83,9 @@ fn read_one(table: &TomlTable, subject: CheckSubject, report: &mut Diagnostics) 
     if subject == CheckSubject::Track {
         known.extend(super::tracking::TRACK_KEYS);
     }
-    known.extend((subject == CheckSubject::Resource).then_some("outside"));
+    known.extend(
+        matches!(subject, CheckSubject::Resource | CheckSubject::Track).then_some("outside"),
+    );
     table.only(&known, report);
     let found: Vec<&str> = kinds.into_iter().filter(|key| table.has(key)).collect();
     let [kind] = found[..] else {

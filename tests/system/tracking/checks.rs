@@ -33,6 +33,26 @@ fn a_group_prefers_a_node_that_passes_even_after_a_switchover() {
 }
 
 #[test]
+fn a_group_leaves_a_node_whose_tracked_service_answers_only_on_localhost() {
+    let scene = Scene::pair();
+    let listen = |node: &str, at: &'static str| {
+        let bind = move || std::net::TcpListener::bind(at).expect("a free port");
+        scene.node(node).inside(bind).expect("its namespace")
+    };
+    let [server, _standby] = ["pi", "laptop"].map(|node| listen(node, "0.0.0.0:5300"));
+    configure(&scene, "track = { tcp = \"127.0.0.1:5300\" }");
+    scene.start_and_settle();
+    let clients = server.incoming().take(60).filter_map(|it| it.ok()?.peer_addr().ok());
+    assert_eq!(clients.filter(|it| !it.ip().is_loopback()).take(3).count(), 3);
+    drop(server);
+    let _local = listen("pi", "127.0.0.1:5300");
+    until_status_shows(&scene, "pi", "track:tcp passes", true);
+    latido_testing::wait_for(3 * SOON, "the move", || {
+        (scene.holders(VIRTUAL) == ["laptop"]).then_some(())
+    });
+}
+
+#[test]
 fn a_group_never_runs_where_a_required_check_has_not_passed() {
     let scene = Scene::pair();
     configure(&scene, &format!("track = {{ {SCRIPT}, required = true }}"));
