@@ -9,7 +9,7 @@ network-part-lost = { $interface } has lost its { $address ->
        *[other] { $family } default route
     }
 network-lost = { $what }, so clients beyond the router may get no answer from this node: check DHCP and the
-    network manager; if this is intended, run `latido resource clear network:own` there
+    network manager; if this is intended, run `latido resource clear network:own` there, on owners first
 network-accepted = this node no longer expects the addresses and routes that it lacks now
 network-back = the machine's own addresses and routes are complete again
 standby-prerequisite-down = { $unit } would wait for { $needed }, which has not started: see

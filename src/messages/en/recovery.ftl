@@ -66,7 +66,7 @@ resource-none-such = { $count ->
     }
 resource-none-such-fix = see `latido resource list` and specify GROUP/NAME
 resource-not-here = { $resource } is not running here
-resource-not-here-fix = run this on the node that owns its group: see `latido status`
+resource-not-here-fix = run this on the node that owns its group, once `latido resource list` shows it as running
 resource-cleared = cleared the failures of { $group } on all reachable nodes
 resource-restart-begun = restarting { $resource } and its dependents: see `latido resource list`
 maintenance-begun = no action is taken on failures { $everywhere ->

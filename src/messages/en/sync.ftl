@@ -107,7 +107,8 @@ sync-root-shell = root's shell is { $shell }, so sshd cannot run commands: run `
 sync-source-full = the disk of { $disk } is full: free up space there; truncated files are copied as they are
 sync-source-part-unmounted = { $path } is not sent, because a disk in it is not mounted: run
     `mount { $disk }`, or remove that directory if no node needs its files
-sync-source-unmounted = { $path } is not sent, because its disk is not mounted: run `mount { $disk }`
+sync-source-unmounted = { $path } is not sent, because its disk is not mounted: run `mount { $disk }`. If you
+    have retired that disk, take it out of /etc/fstab and restart Latido
 sync-source-not-directory = none of the `paths` is sent, because { $path } is neither a directory nor a regular
     file: specify its target or its parent directory
 sync-target-disk-lost = no files are received, because the disk at { $disk } is no longer mounted: mount it, or

@@ -9,7 +9,8 @@ network-part-lost = { $interface } ha perdido su { $address ->
        *[other] ruta { $family } por defecto
     }
 network-lost = { $what }, así que los clientes al otro lado del router pueden quedar sin respuesta de este nodo:
-    revise el DHCP y el gestor de red; si es intencionado, ejecute allí `latido resource clear network:own`
+    revise el DHCP y el gestor de red; si es intencionado, ejecute allí `latido resource clear network:own`,
+    primero en los propietarios
 network-accepted = este nodo ya no espera las direcciones y rutas que ahora le faltan
 network-back = las direcciones y rutas propias de la máquina vuelven a estar completas
 standby-prerequisite-down = { $unit } esperaría a { $needed }, que no ha arrancado: consulte

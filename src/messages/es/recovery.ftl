@@ -67,7 +67,7 @@ resource-none-such = { $count ->
     }
 resource-none-such-fix = `latido resource list` los enumera: escriba GRUPO/NOMBRE
 resource-not-here = { $resource } no se ejecuta aquí
-resource-not-here-fix = diríjase al nodo propietario de su grupo: `latido status`
+resource-not-here-fix = diríjase al nodo propietario de su grupo, cuando `latido resource list` lo muestre en marcha
 resource-cleared = se han borrado los fallos de { $group } en todos los nodos accesibles
 resource-restart-begun = se está reiniciando { $resource }, con lo que depende de él: consulte
     `latido resource list`

@@ -113,7 +113,8 @@ sync-source-full = el disco de { $disk } está lleno: libere espacio allí; los 
     truncados se copian tal cual
 sync-source-part-unmounted = { $path } no se envía, porque un disco que contiene no está montado: `mount
     { $disk }`, o borre ese directorio si ningún nodo necesita sus archivos
-sync-source-unmounted = { $path } no se envía, porque su disco no está montado: `mount { $disk }`
+sync-source-unmounted = { $path } no se envía, porque su disco no está montado: `mount { $disk }`. Si ha
+    retirado ese disco, quítelo de /etc/fstab y reinicie Latido
 sync-source-not-directory = no se envía nada de `paths`, porque { $path } no es un directorio ni un archivo
     normal: indique su destino o su directorio superior
 sync-target-disk-lost = no se reciben archivos, porque el disco de { $disk } ya no está montado: móntelo, o
