@@ -138,16 +138,12 @@ fn a_renamed_owner_outlasts_a_standby_that_stalls_its_writes() {
     let database = database(&with_witness(), IN_A_FILE);
     let (site, owner) = (&database.site, database.healthy());
     site.does(owner, "hostname >/run/name; hostname kitchen");
-    site.does(
-        1 - owner,
-        "modprobe nf_tables; nft 'add table ip mtu
-         add chain ip mtu in { type filter hook input priority 0; }
-         add rule ip mtu in ip protocol tcp ip length > 1000 drop'",
-    );
+    site.does(1 - owner, "modprobe -a iptable_filter xt_length");
+    site.does(1 - owner, "iptables-legacy -A INPUT -p tcp -m length --length 1000: -j DROP");
     database.has_problem(owner, "too slow to confirm writes");
     assert_eq!(database.writer(), owner);
     site.does(owner, "hostname $(cat /run/name)");
-    site.does(1 - owner, "nft delete table ip mtu");
+    site.does(1 - owner, "iptables-legacy -F INPUT");
     assert_eq!(database.healthy(), owner);
 
     site.does(1 - owner, "rm /var/lib/latido-volumes/app.data");
