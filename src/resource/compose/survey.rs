@@ -154,8 +154,8 @@ fn moving_paths(config: &NodeConfig, group: &GroupConfig) -> Vec<PathBuf> {
     mounts.chain(synced).map(|path| resolved(path)).collect()
 }
 
-/// The note of how many `moving` directories are `bound` into containers. It can differ with the same
-/// Compose file, if a path comes from `.env`.
+/// The note of how many `moving` directories are `bound` into containers. It can differ with the
+/// same Compose file, if a path comes from `.env`.
 fn mounts_note(file: &Path, moving: &[PathBuf], bound: &[PathBuf]) -> Option<ImageNote> {
     let is_used = |root: &&PathBuf| bound.iter().any(|path| resolved(path).starts_with(root));
     let count = moving.iter().filter(is_used).count().to_string();
