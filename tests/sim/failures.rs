@@ -315,3 +315,30 @@ fn a_lost_carrier_moves_the_group_at_once() {
     let back = when(&world, 0, at, starting) - at;
     assert!((SECOND..SECOND + 30 * MS).contains(&back), "{back} µs");
 }
+
+/// Plugs or unplugs all cables of node 0.
+fn plug(world: &mut latido_sim::World, up: bool) {
+    for link in 0..world.setup.links {
+        world.apply(Fault::Carrier(0, link, up));
+    }
+    run(world, 10 * MS);
+    world.apply(Fault::Able(0, 0, up));
+}
+
+#[test]
+fn an_owner_without_any_link_rides_out_a_short_loss_of_carrier() {
+    let mut world = pair(Setup { warn: 400 * MS, dead: 600 * MS, ..Setup::default() });
+    let (at, dead) = (world.now, world.setup.dead);
+    let stops = stopping(StopReason::Connected);
+    plug(&mut world, false);
+    run(&mut world, dead / 8);
+    plug(&mut world, true);
+    run(&mut world, 3 * dead);
+    assert_eq!((event_time(&world, 0, at, &stops), world.serving(0)), (None, vec![0]));
+    // After a long one, it has stopped well before the peer starts.
+    let at = world.now;
+    plug(&mut world, false);
+    run(&mut world, 3 * dead);
+    assert!(when(&world, 0, at, &stops) + dead / 4 < when(&world, 1, at, starting));
+    assert_eq!(world.serving(0), [1], "{}", world.story());
+}

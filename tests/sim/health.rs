@@ -82,6 +82,20 @@ fn nodes_agree_on_state_reason_and_since() {
 }
 
 #[test]
+fn a_node_that_missed_an_outage_learns_when_it_ended() {
+    let mut world = all_on(with_health(2));
+    world.apply(Fault::KillAll(1));
+    fail_in_place(&mut world, 0);
+    run(&mut world, 7 * SECOND);
+    let ended = world.now;
+    world.apply(Fault::Mute(0, 0, false));
+    run(&mut world, 30 * SECOND);
+    world.apply(Fault::Revive(1));
+    run(&mut world, 7 * SECOND);
+    assert_all_report(&world, SERVING, ended);
+}
+
+#[test]
 fn a_node_that_boots_during_an_outage_learns_when_it_began() {
     for (nodes, starts) in [(2, true), (3, true), (2, false), (3, false)] {
         let mut world = all_on(with_health(nodes));

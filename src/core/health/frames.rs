@@ -92,9 +92,11 @@ impl HealthMonitor {
         })
     }
 
-    /// The outage to report to the peers. Only the owner reports its end, for a while.
+    /// The outage to report to the peers. Only the owner reports its end: for a while, and again to
+    /// a node that returns.
     fn outage_to_send(&self, cx: &GroupContext<'_>, id: GroupId) -> Option<Downtime> {
-        let fresh = |ended| cx.now.since(ended) < cx.config.dead + END_SENT;
+        let has_returned = || cx.config.others().any(|node| cx.peers.is_newly_alive(node));
+        let fresh = |ended| cx.now.since(ended) < cx.config.dead + END_SENT || has_returned();
         let is_sent = |downtime: &Downtime| match downtime.ended {
             Some(ended) => cx.groups.get(id).is_up() && fresh(ended),
             // Omit a manual stop: it may last for months, and every node knows of it.

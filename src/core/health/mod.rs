@@ -196,7 +196,7 @@ impl HealthMonitor {
                 // better.
                 self.table.groups[id.index()].downtime = None;
             }
-            served.set(id, matches!(owner, Some((_, None))));
+            served.set(id, matches!(owner, Some((_, None))) && !self.awaits_confirmation(cx, id));
             match owner {
                 Some((node, None)) => self.note_serving(cx, id, node, fx),
                 Some((node, Some(fault))) => self.note_fault(cx, id, Some(fault), Some(node), fx),
@@ -204,6 +204,14 @@ impl HealthMonitor {
             }
         }
         served
+    }
+
+    /// Whether the group last failed from outside, and has not passed from there since. The new
+    /// owner's own checks do not show that the fault is over.
+    fn awaits_confirmation(&self, cx: &GroupContext<'_>, id: GroupId) -> bool {
+        let last = self.table.groups[id.index()].downtime;
+        last.is_some_and(|outage| outage.cause == HealthReason::Outside)
+            && self.observers(cx, id, Observation::PassesFromOutside).is_empty()
     }
 
     /// Whether this node, which hears no peer, has a sign that the fault is its own.

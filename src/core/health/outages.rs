@@ -40,6 +40,9 @@ impl HealthMonitor {
             let ended = now - entry.changed.max(outage.since).until(now);
             entry.changed = Beginning::at(*outage.ended.get_or_insert(ended));
             entry.downtime = Some(*outage);
+        } else if let Some(ended) = heard.and_then(|it| it.ended).filter(|it| it.micros() > 0) {
+            // This node has missed the outage. An end before its boot arrives as zero.
+            entry.changed = entry.changed.max(Beginning::at(ended));
         }
         (entry.state, entry.reason, entry.served_by) = (HealthState::Serving, None, Some(owner));
         let lasted = outage.and_then(|it| Some(it.since.until(it.ended?)));

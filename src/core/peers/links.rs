@@ -58,6 +58,19 @@ impl PeerTable {
 }
 
 impl PeerPresence<'_> {
+    /// Whether some link can tell `node` about this one: by a frame, or by its own loss of carrier.
+    pub(crate) fn has_link_to(&self, node: NodeId) -> bool {
+        let works = |link| self.link_state(node, link) != LinkState::Down;
+        self.config.links().iter().any(works) || !self.table.hung_up.links().is_empty()
+    }
+
+    /// Whether contact with `node` began or resumed within `dead`.
+    pub(crate) fn is_newly_alive(&self, node: NodeId) -> bool {
+        let paths = self.table.reported.links[node.index()].iter();
+        let first = paths.filter_map(|path| path.present).map(|(_, since)| since).min();
+        first.is_some_and(|since| self.now.since(since) < self.dead(node))
+    }
+
     /// Whether the state of `link` to `node` has changed too recently to be reported.
     pub(super) fn is_link_unsettled(&self, node: NodeId, link: LinkId) -> bool {
         let path = &self.table.reported.links[node.index()][link.index()];

@@ -92,7 +92,7 @@ struct GroupPlacement {
     order: SavedUrgent<Option<MoveOrder>>,
     /// An order that is given before this time is forced.
     forced_until: Instant,
-    /// The move that the ranking asks for, and since when.
+    /// The move that the ranking asks for, and from when it counts.
     pending: Option<(RankedMove, Instant)>,
     peers: [PeerPlacement; VOTERS_MAX],
 }
@@ -171,7 +171,8 @@ impl PlacementTable {
         let is_here = cx.groups.get(id).claim().is_some();
         let next = if is_here { self.ranking(cx, id).next_move(me) } else { None };
         let pending = &mut self.entries[id.index()].pending;
-        *pending = next.map(|next| pending.filter(|old| old.0 == next).unwrap_or((next, now)));
+        let new = |next| (next, now + carrier_grace(cx, next));
+        *pending = next.map(|next| pending.filter(|old| old.0 == next).unwrap_or(new(next)));
     }
 
     /// The move that the ranking asks for, and when it is due.
@@ -386,6 +387,16 @@ impl PlacementTable {
             ..health
         }
     }
+}
+
+/// How long an owner waits for its carrier to return, if it has lost all links with it. The target
+/// cannot learn of the move, so an immediate stop would not bring its start forward. The wait ends
+/// well before the target takes over by itself.
+fn carrier_grace(cx: &PlacementContext<'_>, RankedMove { to, cause }: RankedMove) -> Duration {
+    if cause != Some(Handicap::NoNetwork) || cx.peers.has_link_to(to) {
+        return Duration::ZERO;
+    }
+    cx.config.warn.min(cx.config.dead.ratio(1, 2)) - cx.peers.silence(to)
 }
 
 #[cfg(test)]

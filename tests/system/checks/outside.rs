@@ -7,6 +7,10 @@ use std::fs;
 /// A web server on `pi` that `laptop` has seen answer. Its check needs minutes to fail, so whatever
 /// a test waits for is noticed without it.
 fn confirmed_site() -> Scene {
+    site_checked_every("1m")
+}
+
+fn site_checked_every(interval: &str) -> Scene {
     let scene = Scene::pair();
     let dir = scene.lab.dir();
     fs::write(dir.join("server.pl"), SERVER).expect("written");
@@ -19,6 +23,7 @@ fn confirmed_site() -> Scene {
     http = "http://10.77.0.100/", every = "1m", timeout = "1m" } },
 ]
 "#;
+    let resources = resources.replace("1m", interval);
     let config = format!("{PAIR}{}", resources.replace("{lab}", &dir.display().to_string()));
     scene.toml(&config.replace("dead = \"10s\"", "dead = \"3s\""));
     scene.start_and_settle();
@@ -90,4 +95,20 @@ fn a_closed_port_is_reported_when_no_standby_is_left_to_check_it() {
     is("failing");
     scene.nft("laptop", "delete table inet filter");
     is("serving");
+}
+
+#[test]
+fn a_group_that_fails_from_outside_on_both_nodes_does_not_move_back() {
+    let scene = site_checked_every("1s");
+    scene.latido_ok("pi", &["switchover"]);
+    until_confirmed_by(&scene, "pi");
+    for node in NODES {
+        close_port(&scene, node, "ip saddr 10.77.0.0/24");
+    }
+    scene.wait_status("pi", "it fails on pi too, and stays there", |status| {
+        let health = health(status)?;
+        let is_failing = health["ranking"][0]["handicaps"].to_string().contains("not-serving");
+        let is_here = group_of(status, "web")?["local"] == "running";
+        (is_here && is_failing && health["ranking"][1]["why_not"] == "had-turn").then_some(())
+    });
 }
