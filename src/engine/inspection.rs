@@ -1,4 +1,5 @@
 //! The thread that polls this node every few seconds for changes that cause no event.
+use crate::config_on_disk::ConfigOnDisk;
 use crate::containers;
 use crate::control::facts::Facts;
 use crate::observations::{Observations, Observer};
@@ -14,7 +15,8 @@ use latido_resource::ResourceStatus;
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
-const STACK: usize = 256 << 10;
+/// Enough for reading a whole configuration.
+const STACK: usize = 512 << 10;
 const INTERVAL: Duration = Duration::from_secs(3);
 /// In the state directory: the groups that a replacement node has not run yet, one on each line.
 /// `latido pair` writes it.
@@ -28,6 +30,7 @@ struct NodeInspection {
     runtime: PathBuf,
     facts: Facts,
     standby: StandbyInspection,
+    on_disk: ConfigOnDisk,
     replacement: StateFile<String>,
     /// The groups listed in `REPLACEMENT_FILE`.
     untried: Vec<String>,
@@ -50,6 +53,7 @@ pub(super) fn start(
         untried: replacement.load().unwrap_or_default().lines().map(str::to_owned).collect(),
         replacement,
         standby: StandbyInspection::new(config, me),
+        on_disk: ConfigOnDisk::new(runtime),
         config: config.clone(),
         me,
         runtime: runtime.to_owned(),
@@ -81,6 +85,7 @@ impl NodeInspection {
         self.follow_replacement();
         self.follow_notify_programs();
         self.check_runtime_space();
+        self.on_disk.check(&self.config.source, &self.facts);
         let running: Vec<bool> =
             (0..self.config.groups.len()).map(|it| self.runs_here(it)).collect();
         let may_act = self.facts.conditions.maintained(latido_platform::clock::now()).is_none();

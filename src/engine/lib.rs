@@ -11,6 +11,7 @@ mod balance;
 mod child_roles;
 mod companion_dirs;
 mod companions;
+mod config_on_disk;
 mod containers;
 pub mod control;
 mod downtime;

@@ -5,7 +5,9 @@ use latido_api::event_log::log_event;
 use latido_config::{GroupConfig, NodeConfig};
 use latido_core::observations::Observation;
 use latido_messages::{Message, msg};
+use latido_platform::mount_table::is_read_only;
 use latido_resource::{Inspection, Obstacle, obstacles, prepare_units};
+use std::path::PathBuf;
 use std::time::{Duration, Instant};
 
 /// Interval between inspections that run programs. While there is an obstacle they run on every
@@ -19,6 +21,8 @@ pub(super) struct StandbyInspection(Vec<StandbyGroup>);
 
 struct StandbyGroup {
     index: usize,
+    /// The paths of its `[[sync]]`.
+    replicated: Vec<PathBuf>,
     /// The obstacles found by running programs.
     from_programs: Vec<Obstacle>,
     /// The dependencies that its systemd units would wait for.
@@ -29,14 +33,20 @@ struct StandbyGroup {
 
 impl StandbyInspection {
     pub(super) fn new(config: &NodeConfig, me: usize) -> StandbyInspection {
+        let replicated = |group: &GroupConfig| {
+            let syncs = config.syncs.iter().filter(|sync| sync.group == group.name);
+            Vec::from_iter(syncs.flat_map(|sync| sync.paths.clone()))
+        };
         let concerns_us = |(_, group): &(usize, &GroupConfig)| {
             let is_plain =
                 |one: &latido_config::Resource| one.is_address() && one.checks.is_empty();
-            group.prefer.contains(&me) && !group.resources.iter().all(is_plain)
+            let has_more = !group.resources.iter().all(is_plain) || !replicated(group).is_empty();
+            group.prefer.contains(&me) && has_more
         };
         let (from_programs, awaited, next) = (Vec::new, Vec::new, Instant::now());
-        let new = |(index, _)| StandbyGroup {
+        let new = |(index, group)| StandbyGroup {
             index,
+            replicated: replicated(group),
             from_programs: from_programs(),
             awaited: awaited(),
             next,
@@ -83,7 +93,9 @@ impl StandbyGroup {
         };
         let own = latido_resource::own_address_among(std::slice::from_ref(group)).ok().flatten();
         let found = seen.iter().chain(&self.from_programs).chain(&self.awaited).map(labelled);
-        found.chain(own.map(|own| own.message())).collect()
+        let read_only = self.replicated.iter().find(|path| is_read_only(path));
+        let read_only = read_only.map(|place| msg!(sync_read_only, place));
+        found.chain(own.map(|own| own.message())).chain(read_only).collect()
     }
 }
 

@@ -25,6 +25,10 @@ pub(super) fn start(facts: &Facts, first: bool) -> std::io::Result<()> {
     if checks.is_empty() {
         return Ok(());
     }
+    // `latido apply` waits until the checks have passed again: the reload may have broken them.
+    for check in checks.iter().filter(|it| conditions.is_bad(&it.condition) == Some(false)) {
+        record(check, None, &msg!(tracking_inherited), &conditions);
+    }
     let begun = Instant::now();
     let give_up = move || {
         while !checks.is_empty() {

@@ -155,6 +155,12 @@ impl MountTable {
     }
 }
 
+/// Whether `path` exists on a read-only mount.
+pub fn is_read_only(path: &Path) -> bool {
+    use rustix::fs::{StatVfsMountFlags, statvfs};
+    statvfs(path).is_ok_and(|it| it.f_flag.contains(StatVfsMountFlags::RDONLY))
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

@@ -4,7 +4,7 @@ use crate::console::{localized, say};
 use crate::remote::{AgentSession, ConfigSummary, FileContents, finish, wait_until};
 use latido_api::health::HealthState;
 use latido_api::report::{GroupReport, NodeReport, Report};
-use latido_messages::msg;
+use latido_messages::{ids, msg};
 
 /// The command that rolls a file out.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -216,13 +216,22 @@ impl Expectation<'_> {
             let wanted = wanted.filter(|_| group.owner.as_ref() == Some(&now.node));
             if !is_serving(group) {
                 missing = Some(describe(group, now));
-            } else if results.filter(|check| check.ok).count() < wanted.map_or(0, |it| it.1) {
+            } else if results.filter(|check| check.ok).count() < wanted.map_or(0, |it| it.1)
+                || wanted.is_some() && awaits_tracked_check(group, now)
+            {
                 missing =
                     Some(localized(msg!(apply_checks_pending, health = describe(group, now))));
             }
         }
         Ok(missing)
     }
+}
+
+/// Whether a tracked check of `group` still has its result from before the reload.
+fn awaits_tracked_check(group: &GroupReport, now: &Report) -> bool {
+    let own = now.conditions.iter().filter(|it| it.needed_by.contains(&group.name));
+    let mut answers = own.filter_map(|it| now.messages.get(&it.why).part("text"));
+    answers.any(|answer| answer.is(ids::tracking_inherited))
 }
 
 /// Finds `group` in the report from before the change. Matches by name or, if the group ran on this

@@ -256,14 +256,9 @@ impl ServerLoop {
         let path = self.path.display();
         match restored {
             Ok((listener, place)) => {
-                self.logger.say(
-                    Level::Error,
-                    format!(
-                        "{path} was removed while the daemon was running; it was recreated, but \
-                         the engine's crash recovery state is lost: when convenient, run `latido \
-                         stop` and restart the service"
-                    ),
-                );
+                let problem = latido_messages::msg!(problem_runtime_removed, path);
+                self.logger.say(Level::Error, problem.to_string());
+                self.facts.defects.add("runtime-removed", problem);
                 (self.place, self.lost) = (place, false);
                 Some(listener)
             }

@@ -94,9 +94,9 @@ apply-other-edits = { $path } has other edits that were not applied. Copy what y
     your version, then add --force to overwrite it
 apply-missed-update = its file was updated while this node was down. Run `latido apply` there, or
     add --force to undo that update
-apply-other-voters = it is running with another cluster name, other nodes or other witnesses. To add
-    a first witness, use `latido pair --witness HOST`. For other changes, stop Latido on all nodes
-    first
+apply-other-voters = it is running with another cluster name, other nodes or other witnesses. To
+    change them, stop Latido on all nodes first. Only `latido pair --witness HOST` adds a first
+    witness without that
 apply-needs-all-nodes = renaming { $group } or removing its [[sync]] needs all nodes: a skipped node
     could serve outdated files when it returns
 apply-check-passed = { $node }: check passed

@@ -31,7 +31,7 @@ event-group-stopped-by-hand = group { $group }: stopped by hand; it stays stoppe
     start --group { $group }`
 event-group-may-run = group { $group }: may run again
 event-group-start-failed = group { $group }: start failed on this node; other nodes may take over. See the
-    nearby log lines for the resource; fix it, then run `latido failback --group { $group }`
+    nearby log lines for the resource; fix it, then run `latido resource clear { $group }`
 event-group-stop-failed = group { $group }: a resource could not be stopped here; released anyway, so it may
     run on two nodes: stop it manually
 event-group-blocked = group { $group }: blocked: a resource could not be stopped here, and no other node may

@@ -48,5 +48,9 @@ outside-port-closed = The firewall of { $node } drops { $port }, so no client re
     { $fix }
 problem-notify-failed = A notify program of { $group } has failed: { $why }. Repeat it by hand and run
     `latido resource clear { $group }`, or move the group with `latido switchover`
+problem-config-invalid = { $file } is invalid or missing, so Latido would not start after a reboot. Run
+    `latido check`, and fix the file
+problem-runtime-removed = { $path } was removed while the daemon was running. It was recreated, but file sync
+    and crash recovery need the other files of its directory: run `latido stop`, and restart the service
 problem-runtime-full = The file system of { $directory } is full, so Latido could not reload or restart. Free
     some space there

@@ -42,7 +42,7 @@ event-off-refuted = node { $node }: was said to be off, but kept running
 event-path-up = link { $link } to { $node } works both ways
 event-path-one-way = link { $link } to { $node } works one way only: check its cable and firewalls; if several
     links are affected, check the order of the links in both configurations
-event-path-down = link { $link } to { $node } is silent: check its cable; other links still work
+event-path-down = link { $link } to { $node } is silent: check its cable
 event-link-open = link { $link } is open
 event-link-lost = link { $link } is lost here: check its cable and interface
 event-link-hung-up = link { $link }: the peer's modem lines have dropped (its power, its daemon, or the

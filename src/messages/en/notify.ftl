@@ -18,6 +18,7 @@ notify-runs-now = { $groups } { $groups ->
         [one] runs
        *[other] run
     } on { $node } now
+notify-may-serve = { $here } does not hear { $node }, which may still be serving
 notify-not-taken-over = { $groups } { $groups ->
         [one] was
        *[other] were

@@ -18,6 +18,7 @@ health-tracking = a tracked check fails{ $node ->
     }
 outage-tracking = a tracked check failed
 answer-inverted = { $answer } (inverted)
+tracking-inherited = it passed before the reload, and has not passed again yet
 tracking-no-result = no result yet
 tracking-changed = { $bad ->
         [true] fails

@@ -22,6 +22,9 @@ volume-disconnected = it is not replicated, because { $peer } does not answer at
     running, check the cable and the firewall; if its address has changed, run `latido volume create`
 volume-peer-stalls = replication is paused, because { $peer } is too slow to confirm writes. Check its disk with
     `dmesg`, and the network's MTU. Latido tries again within ten minutes
+volume-file-replaced = { $path } or its metadata was copied or moved to another disk while in use, and lacks the
+    later writes. If the other node has the data, reboot this one, delete that file and run `latido volume create`
+    there. To use the old data anyway, delete { $marker } after the reboot
 volume-file-deleted = { $path } was deleted or moved, so this copy ends with the next reboot. Move it back. Or, while
     the volume is in sync, reboot this node and run `latido volume create` on the other one
 volume-address-lost = it is not replicated, because this node no longer has the address { $address }. Check the

@@ -105,9 +105,9 @@ apply-other-edits = { $path } tiene otros cambios sin aplicar. Copie a su versi�
     añada --force para sobrescribirlo
 apply-missed-update = su archivo se actualizó mientras este nodo estaba caído. Ejecute allí `latido
     apply`, o añada --force para deshacer esa actualización
-apply-other-voters = funciona con otro nombre de clúster, otros nodos u otros testigos. Para añadir
-    el primer testigo, use `latido pair --witness HOST`. Para otros cambios, detenga antes Latido en
-    todos los nodos
+apply-other-voters = funciona con otro nombre de clúster, otros nodos u otros testigos. Para
+    cambiarlos, detenga antes Latido en todos los nodos. Solo `latido pair --witness HOST` añade un
+    primer testigo sin hacerlo
 apply-needs-all-nodes = para renombrar { $group } o quitar su [[sync]] hacen falta todos los nodos:
     uno omitido podría servir archivos anticuados al volver
 apply-check-passed = { $node }: comprobación superada

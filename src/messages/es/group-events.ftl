@@ -33,7 +33,7 @@ event-group-stopped-by-hand = grupo { $group }: detenido manualmente; sigue así
 event-group-may-run = grupo { $group }: ya puede volver a funcionar
 event-group-start-failed = grupo { $group }: ha fallado al arrancar en este nodo; otro nodo puede asumirlo.
     Las líneas cercanas del registro indican el recurso; cuando esté arreglado:
-    `latido failback --group { $group }`
+    `latido resource clear { $group }`
 event-group-stop-failed = grupo { $group }: no se pudo detener un recurso aquí; se ha liberado de todos modos,
     así que puede ejecutarse en dos nodos: deténgalo manualmente
 event-group-blocked = grupo { $group }: bloqueado: no se pudo detener un recurso aquí, y ningún otro nodo

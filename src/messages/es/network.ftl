@@ -51,5 +51,10 @@ outside-port-closed = El cortafuegos de { $node } descarta { $port }, así que n
     Ábralo: { $fix }
 problem-notify-failed = Ha fallado un programa de notificación de { $group }: { $why }. Repítalo a mano y
     ejecute `latido resource clear { $group }`, o mueva el grupo con `latido switchover`
+problem-config-invalid = { $file } no es válido o no existe, así que Latido no arrancaría tras un reinicio.
+    Ejecute `latido check` y corrija el archivo
+problem-runtime-removed = { $path } se eliminó con el demonio en marcha. Se ha vuelto a crear, pero la
+    sincronización de archivos y la recuperación tras un fallo necesitan los demás archivos de su directorio:
+    ejecute `latido stop` y reinicie el servicio
 problem-runtime-full = El sistema de archivos de { $directory } está lleno, así que Latido no podría recargarse
     ni reiniciarse. Libere espacio allí

@@ -43,7 +43,7 @@ event-off-refuted = nodo { $node }: se dio por apagado, pero seguía en marcha
 event-path-up = el enlace { $link } con { $node } funciona en los dos sentidos
 event-path-one-way = el enlace { $link } con { $node } funciona en un solo sentido: revise su cable y los
     cortafuegos; si les pasa a varios a la vez, el orden de los enlaces en las dos configuraciones
-event-path-down = el enlace { $link } con { $node } está caído: revise su cable; otros enlaces siguen activos
+event-path-down = el enlace { $link } con { $node } está caído: revise su cable
 event-link-open = el enlace { $link } está abierto
 event-link-lost = el enlace { $link } se ha perdido aquí: revise su cable y su interfaz
 event-link-hung-up = enlace { $link }: las líneas de módem del otro nodo han caído (su corriente, su programa

@@ -19,6 +19,7 @@ notify-runs-now = { $groups } { $groups ->
         [one] funciona
        *[other] funcionan
     } ahora en { $node }
+notify-may-serve = { $here } no oye a { $node }, que quizá siga dando servicio
 notify-not-taken-over = ningún nodo ha asumido { $groups }: { $why }
 notify-held = no llegan latidos de { $node }, pero parece vivo, así que { $groups } { $groups ->
         [one] sigue

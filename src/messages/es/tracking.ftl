@@ -19,6 +19,7 @@ health-tracking = falla una comprobación de seguimiento{ $node ->
     }
 outage-tracking = falló una comprobación de seguimiento
 answer-inverted = { $answer } (invertida)
+tracking-inherited = se superó antes de la recarga y aún no se ha vuelto a superar
 tracking-no-result = aún sin resultado
 tracking-changed = { $bad ->
         [true] falla

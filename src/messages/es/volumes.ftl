@@ -22,6 +22,9 @@ volume-disconnected = no se replica, porque { $peer } no responde en { $address 
     revise el cable y el cortafuegos; si su dirección ha cambiado, ejecute `latido volume create`
 volume-peer-stalls = la replicación está en pausa, porque { $peer } tarda demasiado en confirmar las escrituras.
     Revise su disco con `dmesg` y la MTU de la red. Latido lo reintenta en diez minutos como máximo
+volume-file-replaced = { $path } o sus metadatos se copiaron o movieron a otro disco mientras estaban en uso, y les
+    faltan las escrituras posteriores. Si el otro nodo tiene los datos, reinicie este, borre ese archivo y ejecute
+    allí `latido volume create`. Para usar los datos antiguos de todos modos, borre { $marker } tras el reinicio
 volume-file-deleted = { $path } se ha borrado o movido, así que esta copia se perderá al reiniciar. Devuélvalo a su
     sitio o, con el volumen sincronizado, reinicie este nodo y ejecute `latido volume create` en el otro
 volume-address-lost = no se replica, porque este nodo ya no tiene la dirección { $address }. Revise el cable, o

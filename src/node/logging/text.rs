@@ -336,7 +336,7 @@ mod tests {
         for (input, fix) in [
             (Event::StopFailed(group, false), "latido failback --group ftp"),
             (Event::StopFailed(group, true), "stop it manually"),
-            (Event::StartFailed(group), "latido failback --group ftp"),
+            (Event::StartFailed(group), "latido resource clear ftp"),
             (Event::ConfigurationDiffers(node(0)), "latido reload"),
             (Event::Clone(node(0)), "stop one of them"),
         ] {

@@ -84,6 +84,20 @@ fn a_bad_file_is_refused_or_rolled_back_on_all_nodes() {
 }
 
 #[test]
+fn a_change_that_breaks_a_tracked_check_is_rolled_back() {
+    let lan = Lan::new();
+    let [laptop, pi] = serving_pair(&lan);
+    let track = "track = { http = \"http://127.0.0.1/\", every = \"4s\" }\nresources";
+    let good = pi.config().replacen("\nresources", &format!("\n{track}"), 1);
+    laptop.write(FILE, &good);
+    laptop.succeeds("latido apply --yes");
+    laptop.write(FILE, &good.replace("{ service", "# { service"));
+    laptop.fails("latido apply --yes", "rolled back");
+    assert_eq!([laptop.config(), pi.config()], [good.clone(), good]);
+    pi.does("curl -fsS http://192.168.0.20/");
+}
+
+#[test]
 fn a_renamed_group_is_verified_and_a_local_change_is_not_silently_overwritten() {
     let lan = Lan::new();
     let [laptop, pi] = serving_pair(&lan);

@@ -153,6 +153,23 @@ fn an_engine_crash_does_not_apply_an_edited_file() {
     undisturbed(&scene, since, calls);
 }
 
+#[test]
+fn a_forgotten_error_in_the_file_is_reported_before_the_next_boot() {
+    let scene = two_groups("10s");
+    let is_reported = |expected: bool| {
+        scene.wait_status("pi", format!("reported: {expected}"), |status| {
+            let problems = status["problems"].to_string();
+            (problems.contains("would not start after a reboot") == expected).then_some(())
+        });
+    };
+    scene.write("pi", "latido.toml", &config("ten seconds"));
+    let file = std::fs::File::open(scene.node("pi").dir().join("latido.toml")).expect("it exists");
+    file.set_modified(std::time::UNIX_EPOCH).expect("it is ours");
+    is_reported(true);
+    scene.write("pi", "latido.toml", &config("10s"));
+    is_reported(false);
+}
+
 /// The script calls since `calls`, excluding status queries.
 fn touched(scene: &Scene, calls: usize) -> Vec<String> {
     let calls = scene.calls().into_iter().skip(calls).filter(|call| call.action() != "status");
