@@ -146,7 +146,10 @@ pub(super) fn fault_of(error: &io::Error, root: &Path) -> RsyncError {
     let errno = Errno::from_io_error(error);
     match errno.and_then(|errno| whole(errno, root)) {
         Some(text) => RsyncError::All(text),
-        None => RsyncError::Some(msg!(labelled, label = root, text = error)),
+        None => RsyncError::Some(match errno {
+            Some(errno @ (Errno::ACCESS | Errno::PERM)) => one(errno, &root.to_string_lossy()),
+            _ => msg!(labelled, label = root, text = error),
+        }),
     }
 }
 

@@ -190,6 +190,9 @@ pub(super) struct ChangeEntry {
     /// Its hard link count; 0 if unknown.
     pub(super) links: u64,
     pub(super) source: EntrySource,
+    /// The file was written, although its size and time may be unchanged.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub(super) by_content: bool,
 }
 
 /// A number of files and their total size.

@@ -118,7 +118,8 @@ fn send(asked: &str, node: &str, runtime: &Path, place: &Path) -> Result<io::Err
     if !is_saved && !known.iter().any(|known| known.0 == path) {
         return Err(format!("no [[sync]] on this node lists {}", path.display()));
     }
-    let program = programs::find("rsync").ok_or("rsync is missing: install it")?;
+    let program =
+        programs::find("rsync").ok_or("rsync is missing on the sending node: install it")?;
     let mut command = Command::new(program);
     let has = |option| options.iter().any(|it| it.starts_with(option));
     // Recognise a deleted single file by the options that receivers use only for single files.

@@ -48,6 +48,7 @@ pub(super) struct Fanotify {
     /// Descriptors of watched directories, open only while events are being read.
     open: BTreeMap<PathBuf, OwnedFd>,
     buffer: Vec<u8>,
+    written: BTreeSet<PathBuf>,
 }
 
 impl Fanotify {
@@ -70,6 +71,7 @@ impl Fanotify {
             places: Vec::new(),
             path_cache: BTreeMap::new(),
             open: BTreeMap::new(),
+            written: BTreeSet::new(),
             buffer,
         })
     }
@@ -122,6 +124,9 @@ impl Fanotify {
                 libc::FAN_EVENT_INFO_TYPE_NEW_DFID_NAME => new = paths,
                 libc::FAN_EVENT_INFO_TYPE_DFID_NAME => {
                     let appears = event.mask & (libc::FAN_CREATE | libc::FAN_MOVED_TO) != 0;
+                    if appears || !is_directory && event.mask & libc::FAN_MODIFY != 0 {
+                        self.written.extend(paths.iter().cloned());
+                    }
                     let what = if appears { &appeared } else { &FsChangeKind::Entry };
                     paths.into_iter().for_each(|path| seen.push(path, what.clone()));
                 }
@@ -131,6 +136,7 @@ impl Fanotify {
         if let ([from], [to]) = (&old[..], &new[..]) {
             seen.push(to.clone(), FsChangeKind::Moved { from: from.clone() });
         } else {
+            self.written.extend(new.iter().cloned());
             old.into_iter().for_each(|path| seen.push(path, FsChangeKind::Entry));
             new.into_iter().for_each(|path| seen.push(path, appeared.clone()));
         }
@@ -227,6 +233,10 @@ impl FsBackend for Fanotify {
         self.buffer = buffer;
         self.open.clear();
         result
+    }
+
+    fn written(&mut self) -> &mut BTreeSet<PathBuf> {
+        &mut self.written
     }
 
     fn unmounted(&mut self) -> Vec<PathBuf> {

@@ -60,6 +60,7 @@ pub(super) struct Inotify {
     /// The roots and the mount points below them.
     places: BTreeSet<PathBuf>,
     unmounted: Vec<PathBuf>,
+    written: BTreeSet<PathBuf>,
     unwatched: Unwatched,
     /// `max_user_watches` at the time the watches ran out.
     watch_limit: u64,
@@ -76,6 +77,7 @@ impl Inotify {
             new: BTreeSet::new(),
             places: BTreeSet::new(),
             unmounted: Vec::new(),
+            written: BTreeSet::new(),
             unwatched: Unwatched::default(),
             watch_limit: 0,
         })
@@ -309,6 +311,9 @@ impl Inotify {
             }
             return seen.push(path, FsChangeKind::Moved { from });
         }
+        if appears || !is_directory && what.contains(ReadFlags::MODIFY) {
+            self.written.insert(path.clone());
+        }
         if is_directory && appears {
             return seen.push(path, FsChangeKind::Tree);
         }
@@ -382,6 +387,10 @@ impl FsBackend for Inotify {
         self.flush_unpaired_renames(seen);
         self.watch_new_dirs();
         Ok(())
+    }
+
+    fn written(&mut self) -> &mut BTreeSet<PathBuf> {
+        &mut self.written
     }
 
     fn unmounted(&mut self) -> Vec<PathBuf> {

@@ -108,6 +108,8 @@ trait FsBackend: Send {
     fn remove(&mut self, place: &Path);
     /// Reads the queued events without blocking.
     fn read(&mut self, seen: &mut FsChanges) -> io::Result<()>;
+    /// The paths that were written to, created or moved in, until the caller clears them.
+    fn written(&mut self) -> &mut BTreeSet<PathBuf>;
     /// The places whose watch was ended by an unmount, even if they have been mounted again.
     fn unmounted(&mut self) -> Vec<PathBuf>;
     /// Scans the directories that have no watch, if a scan is due.
@@ -233,6 +235,7 @@ impl FsWatcher {
     pub fn read(&mut self, limit: Duration) -> io::Result<FsChanges> {
         let mut end = Instant::now().checked_add(limit);
         let mut seen = FsChanges::default();
+        self.watcher.written().clear();
         loop {
             let woken = is_readable(self.wake.as_fd(), Duration::ZERO);
             if woken {
@@ -269,6 +272,12 @@ impl FsWatcher {
                 wait_readable(&[Some(self.wake.as_fd())], Some(PAUSE.min(until - now)));
             }
         }
+    }
+
+    /// Takes the paths of the last [`read`](Self::read) that have new contents, and not only new
+    /// attributes or a new name.
+    pub fn take_written(&mut self) -> BTreeSet<PathBuf> {
+        std::mem::take(self.watcher.written())
     }
 
     /// The directories as of the last [`read`](Self::read).

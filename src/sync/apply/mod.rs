@@ -202,10 +202,34 @@ impl<'a> Applier<'a> {
         from(EntrySource::Absent).for_each(|path| self.remove(path, &|_| true));
         self.stage_trees(&trees, exact)?;
         let live = from(EntrySource::Live).chain(from(EntrySource::Unknown)).chain(&trees);
-        let (big, small) = live.cloned().partition(|path| big.contains(path));
-        self.fetch(&small, EntrySource::Live, exact)?;
-        self.fetch(&big, EntrySource::Live, false)?;
-        self.fetch(&from(EntrySource::Frozen).cloned().collect(), EntrySource::Frozen, exact)
+        let rewritten = self.rewritten(entries);
+        let frozen = Vec::from_iter(from(EntrySource::Frozen));
+        for (source, paths) in [(EntrySource::Live, live.collect()), (EntrySource::Frozen, frozen)]
+        {
+            let is_exact = |path: &PathBuf| {
+                let is_small = source == EntrySource::Frozen || !big.contains(path);
+                exact && is_small || rewritten.contains(path)
+            };
+            let (by_content, by_time) = paths.into_iter().cloned().partition(is_exact);
+            self.fetch(&by_content, source, true)?;
+            self.fetch(&by_time, source, false)?;
+        }
+        Ok(())
+    }
+
+    /// The written files that rsync might skip because their size is the same here, with their
+    /// possible hard links.
+    fn rewritten<'e>(&self, entries: &'e [ChangeEntry]) -> BTreeSet<&'e PathBuf> {
+        let is_hidden = |entry: &ChangeEntry| {
+            let path = &entry.path.0;
+            let basis = || self.stage.staged(path).map(|it| it.1).or(self.stage.served(path));
+            entry.by_content && basis().is_some_and(|it| it.len() == entry.bytes)
+        };
+        let linked = entries.iter().filter(|it| it.links > 1 && is_hidden(it));
+        let sizes: BTreeSet<u64> = linked.map(|it| it.bytes).collect();
+        let all =
+            entries.iter().filter(|it| is_hidden(it) || it.links > 1 && sizes.contains(&it.bytes));
+        all.map(|it| &it.path.0).collect()
     }
 
     fn remove(&mut self, path: &Path, goes: &dyn Fn(&Path) -> bool) {

@@ -2,6 +2,7 @@
 //!
 //! It stores paths, not contents: a path that changes a thousand times is one entry, and a new
 //! directory's entry covers everything in it.
+use super::written::WrittenPaths;
 use crate::protocol::{Amount, BIG, ENTRIES_MAX};
 use latido_platform::backoff::Backoff;
 use latido_replication::cut::ChangedPath;
@@ -156,6 +157,7 @@ pub(super) struct Backlog {
     pub(super) number: u64,
     /// The receiver asks for cuts.
     pub(super) takes_cuts: bool,
+    pub(super) written: WrittenPaths,
 }
 
 /// When a path was last sent, and the delay before it may be sent again.
@@ -197,6 +199,7 @@ impl Backlog {
         let (oldest, mut amount) = self.sum();
         amount.files = amount.files.max(1);
         self.paths.clear();
+        self.written = WrittenPaths::default();
         self.moves.clear();
         let (since, busy) = (Some(oldest.unwrap_or(now)), self.is_comparing(now));
         let (left, begun) = (None, None);
@@ -401,6 +404,7 @@ impl Backlog {
 
     /// Whether the receiver knows of every comparison that has to precede its commit.
     pub(super) fn allow_commit(&mut self) -> bool {
+        self.written.retain(|path| self.paths.contains_key(path));
         let Some(whole) = &mut self.whole else { return true };
         whole.busy &= whole.begun.is_none();
         whole.begun.is_some()

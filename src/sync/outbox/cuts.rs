@@ -108,9 +108,21 @@ impl<'a> Cutter<'a> {
             let is_unlisted = source == EntrySource::Unknown;
             size += if is_unlisted { self.outbox.count(path).bytes } else { bytes.unwrap_or(0) };
             let (tree, directory) = (is_unlisted || cut.listed.contains(path), bytes.is_none());
-            let links = path.symlink_metadata().map_or(0, |it| it.nlink());
+            let meta = path.symlink_metadata().ok();
+            let links = meta.as_ref().map_or(0, Metadata::nlink);
+            let hides_write = |meta| self.backlog(|it, _| it.written.hides_write(path, &meta));
+            let by_content = meta.and_then(hides_write).unwrap_or(false);
             let (path, bytes) = (path.as_path().into(), bytes.unwrap_or(0));
-            entries.push(ChangeEntry { path, tree, from: None, directory, bytes, links, source });
+            entries.push(ChangeEntry {
+                path,
+                tree,
+                from: None,
+                directory,
+                bytes,
+                links,
+                source,
+                by_content,
+            });
         }
         self.last = Some(cut);
         (entries, size)

@@ -13,6 +13,7 @@ mod switchover;
 #[cfg(test)]
 mod tests;
 mod writes;
+mod written;
 
 pub(super) use cuts::{FROZEN, frozen_files};
 pub(super) use source_dirs::is_full;
@@ -306,7 +307,8 @@ impl SyncOutbox {
     /// Problems that need attention, each with its remedy.
     pub(super) fn troubles(&self) -> Vec<Message> {
         let unfit = self.known_unfit().filter(|_| !self.lock().filling);
-        let mut troubles: Vec<Message> = unfit.into_iter().chain(self.sources.full()).collect();
+        let mut troubles: Vec<Message> =
+            unfit.into_iter().chain(self.sources.unwritable()).collect();
         let state = self.lock();
         troubles.extend(state.trouble.clone());
         if let Some(coverage) = state.coverage.filter(|coverage| coverage.unwatched > 0) {
@@ -409,7 +411,7 @@ impl SyncOutbox {
             let watched = FileTime::now();
             let seen = changes.read(twins.wait().unwrap_or(limit).min(limit))?;
             let is_quiet = seen.changes.is_empty();
-            self.note(&seen, &mut twins, &mut unrecorded);
+            self.note(&seen, changes.take_written(), &mut twins, &mut unrecorded);
             state = self.lock();
             (state.evaluated, state.polls.done) = (changes.dirs(), poll);
             drop(state);
@@ -439,7 +441,13 @@ impl SyncOutbox {
     }
 
     /// Records the changes for each receiver.
-    fn note(&self, seen: &FsChanges, twins: &mut HardLinks, unrecorded: &mut Unrecorded) {
+    fn note(
+        &self,
+        seen: &FsChanges,
+        mut written: BTreeSet<PathBuf>,
+        twins: &mut HardLinks,
+        unrecorded: &mut Unrecorded,
+    ) {
         let mut found = Vec::new();
         let mut known = BTreeSet::new();
         let mut replaced = seen.replaced;
@@ -453,6 +461,7 @@ impl SyncOutbox {
                 FsChangeKind::Moved { from } => {
                     known.clear();
                     let hint = self.is_carried(from, true).then(|| Arc::from(from.as_path()));
+                    written.extend(hint.is_none().then(|| path.clone()));
                     found.extend(self.find(path, true, hint));
                     found.extend(self.find(from, false, None));
                 }
@@ -484,6 +493,7 @@ impl SyncOutbox {
             state.lose();
         }
         state.note(&found);
+        state.peers.values_mut().for_each(|peer| peer.backlog.written.note(&found, &written));
     }
 
     /// Corrects the totals. A new directory is one entry, and each change in it is counted as if it

@@ -7,9 +7,10 @@ use crate::record::RecordWriter;
 use latido_api::replica::has_entries;
 use latido_messages::{Message, msg};
 use latido_platform::changes::{disks_below, missing_mount, mount_of};
+use latido_platform::mount_table::is_read_only;
 use latido_platform::thread::lock;
 use latido_replication::source::Replacement;
-use rustix::fs::{StatVfsMountFlags, statvfs};
+use rustix::fs::statvfs;
 use std::collections::BTreeSet;
 use std::os::unix::fs::MetadataExt;
 use std::path::{Path, PathBuf};
@@ -74,9 +75,12 @@ impl SourceDirs {
             .collect()
     }
 
-    /// The problem of a full disk. Its files are still sent.
-    pub(super) fn full(&self) -> Option<Message> {
+    /// The problem of a read-only or full disk. Its files are still sent.
+    pub(super) fn unwritable(&self) -> Option<Message> {
         let places = lock(&self.0);
+        if let Some(place) = places.iter().map(|it| &it.path).find(|it| is_read_only(it)) {
+            return Some(msg!(sync_read_only, place));
+        }
         let mut disks =
             places.iter().flat_map(|place| [&place.path].into_iter().chain(&place.below));
         let disk = disks.find(|disk| is_full(disk))?.display();
@@ -88,7 +92,7 @@ impl SourceDirs {
 pub(crate) fn is_full(disk: &Path) -> bool {
     statvfs(disk).is_ok_and(|it| {
         let used_up = (it.f_blocks > 0 && it.f_bavail == 0) || (it.f_files > 0 && it.f_favail == 0);
-        used_up && !it.f_flag.contains(StatVfsMountFlags::RDONLY)
+        used_up && !is_read_only(disk)
     })
 }
 

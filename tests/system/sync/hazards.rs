@@ -50,6 +50,40 @@ fn the_files_of_a_vanished_disk_are_not_written_underneath_it() {
 }
 
 #[test]
+fn a_read_only_path_is_reported_before_anything_is_written() {
+    let files = Files::stopped("manual", "");
+    for node in ["pi", "laptop"] {
+        files.sh(node, "mount --bind ftp ftp");
+    }
+    files.start();
+    for (node, problem) in [("laptop", "cannot take over ftp: /srv/ftp is"), ("pi", "/srv/ftp is")]
+    {
+        files.sh(node, "mount -o remount,bind,ro ftp");
+        files.has_problem(node, &format!("{problem} read-only"));
+        files.sh(node, "mount -o remount,bind,rw ftp");
+        files.has_no_problem(node, "read-only");
+    }
+}
+
+#[test]
+fn a_big_file_is_copied_although_its_editor_keeps_its_size_and_time() {
+    let files = Files::stopped("manual", "");
+    files.sh("pi", "truncate -s 20M ftp/talk; touch -d 2020-01-01 ftp/talk");
+    files.start();
+    let edit = "edit() { printf $1 | dd of=$2 conv=notrunc status=none; touch -d 2020-01-01 $2; }";
+    for (text, script, name) in [
+        ("one", "edit one talk", "talk"),
+        ("two", "cp talk ../new; edit two ../new; mv ../new talk", "talk"),
+        ("six", "edit six talk; mv talk renamed", "renamed"),
+    ] {
+        files.sh("pi", &format!("cd ftp; {edit}; {script}; printf {text} >done"));
+        files.has("laptop", "done", Some(text));
+        files.settled("pi");
+        assert_eq!(files.sh("laptop", &format!("head -c 3 ftp/{name}")), text);
+    }
+}
+
+#[test]
 fn a_fat_disk_is_named_and_gets_no_files() {
     uml::inside(&["loop", "vfat", "nls_cp437", "nls_iso8859-1", "nls_ascii", "nls_utf8"], || {
         let files = Files::stopped("manual", "");
