@@ -21,7 +21,12 @@ const POLL: Duration = Duration::from_millis(50);
 pub fn release(data: &DrbdResource) -> Result<(), Message> {
     let name = &data.name;
     // Disconnect first: a diskless primary would write to the peer's disk once that is reachable.
-    run("drbdadm", &["--", "--force", "disconnect", name])?;
+    // That fails if DRBD has already given up, as it does when it meets a newer primary.
+    if let Err(why) = run("drbdadm", &["--", "--force", "disconnect", name])
+        && !picture()?.of(name).is_some_and(|data| data.is_alone())
+    {
+        return Err(why);
+    }
     shut_down_file_systems(data);
     for volume in &data.volumes {
         run("drbdsetup", &["detach", &volume.minor, "--force"])?;

@@ -127,6 +127,8 @@ pub(super) fn check(path: &Path, fs: Option<&str>) -> Result<(), Message> {
     let disk = path.display();
     let mut command = Command::new("fsck");
     command.args(["-T", "-a"]);
+    // Force the check: replaying the journal can erase the kernel's record of the errors.
+    command.args(is_damaged(path).then_some("-f"));
     if let Some(fs) = fs {
         command.args(["-t", fs]);
     }

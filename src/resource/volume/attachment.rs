@@ -87,6 +87,12 @@ pub(super) fn loop_link(file: &Path) -> PathBuf {
     Path::new(VOLUMES_DEV_DIR).join(file.file_name().unwrap_or_default())
 }
 
+/// The loop devices that use a file.
+pub(super) fn loop_devices(file: &Path) -> Result<Vec<String>, Message> {
+    let list = ["--noheadings", "--output=NAME", "--associated", &file.to_string_lossy()];
+    Ok(run("losetup", &list)?.split_whitespace().map(str::to_owned).collect())
+}
+
 fn set_link(link: &Path, target: &str) -> Result<(), Message> {
     if fs::read_link(link).is_ok_and(|it| it == Path::new(target)) {
         return Ok(());
@@ -167,6 +173,7 @@ impl VolumeRecord {
         if let Some(path) = needed.find(|path| !path.exists()) {
             return Err(msg!(volume_storage_missing, path));
         }
+        super::backing_files::stale_copy(self).map_or(Ok(()), Err)?;
         ["drbd", "loop"].into_iter().try_for_each(load_module)?;
         self.files().iter().try_for_each(|file| attach_loop(file))?;
         set_link(volume_device(&self.name).as_ref(), &format!("/dev/drbd{}", self.minor))?;
@@ -219,9 +226,8 @@ impl VolumeRecord {
         let _ = fs::remove_file(volume_device(&self.name));
         for file in self.files() {
             let _ = fs::remove_file(loop_link(&file));
-            let list = ["--noheadings", "--output=NAME", "--associated", &file.to_string_lossy()];
-            for device in run("losetup", &list)?.split_whitespace() {
-                run("losetup", &["--detach", device])?;
+            for device in loop_devices(&file)? {
+                run("losetup", &["--detach", &device])?;
             }
         }
         Ok(())

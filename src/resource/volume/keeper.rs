@@ -1,6 +1,7 @@
 //! The process that keeps one volume attached, connected and flushed, and reports its state.
 //!
 //! It is not a thread of the engine, which could then not exit while the disk is frozen.
+use super::backing_files::BackingFiles;
 use super::stalls::PeerStalls;
 use super::{DataNeeds, MachineTraits, VolumeLock, VolumeRecord, health};
 use crate::drbd::{self, DrbdEvents, DrbdResource};
@@ -22,6 +23,8 @@ const TICK: Duration = Duration::from_secs(1);
 const QUIET: Duration = Duration::from_millis(100);
 /// The interval between attempts to attach or connect.
 const RETRY: Duration = Duration::from_secs(5);
+/// A released volume has its disk again within this time.
+const REJOIN: Duration = Duration::from_secs(20);
 /// `latido volume create` ends within this time of the reload that has started the keeper.
 const FINISH: Duration = Duration::from_secs(300);
 /// The interval between comparisons of the nodes.
@@ -64,6 +67,9 @@ struct VolumeKeeper {
     last_attempt: Option<Instant>,
     attach_error: Option<Message>,
     stalls: PeerStalls,
+    files: BackingFiles,
+    /// When it last had its disk or a connection.
+    in_use_at: Instant,
     file_system: Arc<Mutex<FileSystemFacts>>,
 }
 
@@ -77,6 +83,8 @@ pub fn run_keeper() -> std::io::Result<()> {
         last_attempt: None,
         attach_error: None,
         stalls: PeerStalls::default(),
+        files: BackingFiles::default(),
+        in_use_at: Instant::now(),
         file_system: Arc::default(),
     };
     let (config, facts) = (task.volume.clone(), keeper.file_system.clone());
@@ -143,14 +151,17 @@ impl VolumeKeeper {
         }
         let mut problems = Vec::from_iter(match &data {
             Some(_) if is_paused => Some(msg!(volume_peer_stalls, peer = record.peer.node)),
+            Some(data) if self.may_be_rejoining(data) => Some(msg!(
+                volume_disconnected,
+                peer = record.peer.node,
+                address = record.peer.address
+            )),
             Some(data) => health::replication_problem(&record, data, has_address),
             None => self.attach_error.clone(),
         });
         problems.extend(record.stage.unfinished().filter(|_| self.started.elapsed() > FINISH));
         problems.extend(record.ignored_setting(&self.config));
-        // An open file works until it is detached.
-        let deleted = record.files().into_iter().find(|it| data.is_some() && !it.exists());
-        problems.extend(deleted.map(|path| msg!(volume_file_deleted, path)));
+        problems.extend(data.and_then(|_| self.files.problem(&record)));
         let facts = thread::lock(&self.file_system);
         (volume.size_bytes, volume.free_bytes) = facts.space.unzip();
         problems.extend(facts.is_full.then(|| msg!(volume_nearly_full, name, percent = FULL.0)));
@@ -158,6 +169,15 @@ impl VolumeKeeper {
             problems.push(msg!(volume_unlike, why = Message::join(&facts.conflicts, "; ")));
         }
         KeeperReport { volume, problems }
+    }
+
+    /// Whether it may lack its disk only because it was released, or is being attached.
+    fn may_be_rejoining(&mut self, data: &DrbdResource) -> bool {
+        let is_in_use = data.has_disk() || data.is_connected();
+        if is_in_use {
+            self.in_use_at = Instant::now();
+        }
+        !is_in_use && self.in_use_at.elapsed() < REJOIN
     }
 
     /// Keeps it disconnected for a while if the peer has stalled the writes. Returns whether it is.

@@ -3,6 +3,7 @@
 //! `latido volume` creates and changes them (`src/deploy/volume`). Nothing here formats, resizes or
 //! overwrites a disk.
 mod attachment;
+mod backing_files;
 mod drbd_conf;
 mod health;
 mod keeper;

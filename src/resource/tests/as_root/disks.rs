@@ -179,6 +179,23 @@ fn a_damaged_disk_is_repaired_before_it_is_mounted_or_refused() {
 }
 
 #[test]
+fn errors_are_repaired_although_the_journal_has_an_older_superblock() {
+    let disk = Disk::new("replay");
+    let (it, device, old) =
+        (Mount { fsck: true, ..disk.mount() }, &disk.device, disk.dir.join("old"));
+    run(&format!(
+        "mkfs.ext4 -qF -b 1024 {device} && tune2fs -C 7 {device} &&
+         dd if={device} of={old} bs=1024 skip=1 count=1 &&
+         printf 'jo\\njw -b 1 {old}\\njc\\nssv state 2\\n' | debugfs -w -f - {device}",
+        old = old.display()
+    ));
+    mount::start(&it, ALONE, soon()).expect("repaired");
+    mount::stop(&it, ALONE, soon()).expect("unmounted");
+    let mounts = run(&format!("dumpe2fs -h {device} 2>/dev/null | grep '^Mount count'"));
+    assert!(mounts.ends_with(" 1"), "a full check resets it: {mounts}");
+}
+
+#[test]
 fn whatever_keeps_a_disk_busy_is_ended() {
     let disk = Disk::new("busy");
     let it = disk.mount();

@@ -151,6 +151,36 @@ fn a_renamed_owner_outlasts_a_standby_that_stalls_its_writes() {
 }
 
 #[test]
+fn files_that_were_copied_while_in_use_are_not_attached_after_a_boot() {
+    let mut database = database(&without_witness(), IN_A_FILE);
+    let standby = 1 - database.healthy();
+    let copy =
+        "cd /var/lib; cp -a latido-volumes new; mv latido-volumes old; mv new latido-volumes";
+    database.site.does(standby, &format!("({copy}); sync"));
+    database.has_problem(standby, "lacks the later writes");
+    database.site.cut_power(standby);
+    database.boot(standby);
+    database.has_problem(standby, "lacks the later writes");
+    database.site.does(standby, "! test -e /dev/drbd100 && rm /var/lib/latido-volumes/app.data");
+    database.site.does(1 - standby, CREATE);
+    database.cut_power(database.healthy());
+}
+
+/// DRBD disconnects by itself when a paused machine resumes and meets the new owner.
+#[test]
+fn a_frozen_owner_is_released_although_it_is_already_disconnected() {
+    let database = database(&with_witness(), IN_A_FILE);
+    let (site, owner) = (&database.site, database.healthy());
+    site.set_cables(owner, false);
+    site.does(owner, "drbdadm -- --force disconnect app");
+    assert_eq!(database.writer(), 1 - owner);
+    site.logged(owner, 0, "its disk is attached again");
+    site.set_cables(owner, true);
+    database.healthy();
+    assert!(!site.log(owner).contains("has failed, so it has one copy"));
+}
+
+#[test]
 fn a_forgotten_fsfreeze_does_not_block_a_switchover() {
     let database = database(&without_witness(), IN_A_FILE);
     let (site, owner) = (&database.site, database.healthy());
