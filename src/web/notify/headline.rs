@@ -131,7 +131,11 @@ fn node(part: &IncidentUpdate, node: &str, snapshot: &ServingSnapshot) -> Messag
         return match (is_held, is_known) {
             (true, _) => msg!(notify_held, node, groups),
             (false, true) => msg!(notify_down, groups, why),
-            (false, false) => msg!(notify_not_taken_over, groups, why),
+            (false, false) if has("unfenced") => msg!(notify_not_taken_over, groups, why),
+            (false, false) => {
+                let why = msg!(notify_may_serve, node, here = snapshot.node);
+                msg!(notify_not_taken_over, groups, why)
+            }
         };
     }
     // Usually all groups move to the same node.

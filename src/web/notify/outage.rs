@@ -147,6 +147,10 @@ impl IncidentLog {
     }
 
     fn served_again(&mut self, index: usize, record: &Record, at: f64, channels: &[String]) {
+        // A node that was out of contact has learnt only since then when the outage began.
+        if let Some(facts) = self.incidents[index].outage.as_mut().filter(|it| it.lost == 0.0) {
+            facts.since = facts.since.min(at - record.lost_ms.unwrap_or(0.0) / 1e3);
+        }
         self.end_outage(index, at);
         let is_sending = self.deliveries.values().any(|delivery| delivery.busy.is_some());
         let is_unsent = self.incidents[index].notified.is_empty() && !is_sending;

@@ -97,10 +97,11 @@ pub(super) fn is_explained(ledger: &IncidentLog, incident: &Incident) -> bool {
 }
 
 impl Incident {
-    /// Whether two incidents share a rate limit. A group's outages must not delay the news of its
-    /// conflict copies or split brain.
+    /// Whether two incidents share a rate limit. A group's outages and switchovers must not delay
+    /// the news of its conflict copies or split brain.
     pub(super) fn is_throttled_with(&self, other: &Incident) -> bool {
-        self.subject == other.subject && self.outage.is_some() == other.outage.is_some()
+        let kind = |it: &Incident| (it.outage.is_some(), it.needs_attention());
+        self.subject == other.subject && kind(self) == kind(other)
     }
 }
 

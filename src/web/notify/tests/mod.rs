@@ -548,6 +548,21 @@ fn earlier_outages_do_not_delay_the_news_of_conflict_copies() {
 }
 
 #[test]
+fn switchovers_from_before_a_channel_was_added_do_not_count_for_its_rate_limit() {
+    let mut ledger = IncidentLog::default();
+    for number in 0..7u32 {
+        let (event, cause) =
+            if number < 6 { ("group-by-hand", "stop") } else { ("data", "conflict") };
+        let (group, cause) = (Some("web".into()), Some(cause.into()));
+        let record =
+            Record { group, cause, number: number.into(), ..Record::new(event, "notice", "") };
+        ledger.take(&record, (number.into(), number.into()), "pi", &[]);
+    }
+    ledger.set_channels(&["new".into()]);
+    assert_eq!(ledger.recent_count(&ledger.incidents[6]), 0);
+}
+
+#[test]
 fn the_status_closes_stale_incidents() {
     let mut ledger = IncidentLog::default();
     for (subject, event) in [("laptop", "node-dead"), ("old", "node-dead"), ("mini", "node-dead")] {

@@ -169,3 +169,16 @@ fn a_group_that_is_removed_while_it_is_down_gets_a_last_message() {
     pair.advance(60.0);
     assert_eq!(pair.titles()[1..], ["web is no longer configured"]);
 }
+
+#[test]
+fn an_outage_that_was_noticed_late_has_its_whole_length() {
+    let mut pair = Pair::new(&notify());
+    pair.check_fails(0.0);
+    pair.now += 1.0;
+    pair.groups[0] = web("pi", Serving);
+    let record = Record::new("health", "notice", "served");
+    pair.health(Record { cause: Some("serving".into()), lost_ms: Some(13_000.0), ..record });
+    pair.advance(60.0);
+    let titles = pair.titles();
+    assert!(matches!(titles[..], [title] if title.contains("an outage of 13 s")), "{titles:?}");
+}
