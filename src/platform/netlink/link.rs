@@ -293,7 +293,8 @@ impl NetlinkSocket {
         let mut request = change(index);
         let families = request.nest(IFLA_AF_SPEC);
         let family = request.nest(libc::AF_INET as u16);
-        let values = request.nest(IFLA_INET_CONF);
+        // Linux 7.2 rejects this attribute without the flag; older kernels ignore the flag.
+        let values = request.nest(IFLA_INET_CONF | libc::NLA_F_NESTED as u16);
         for (setting, value) in settings {
             request.number(*setting as u16, *value);
         }
