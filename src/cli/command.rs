@@ -5,11 +5,10 @@ use crate::cli::durations;
 use latido_api::orders::{DEFAULT_WAIT, OrderState, PendingOrder};
 use latido_api::{Client, ClientError, ControlReply, ControlRequest, Order};
 use latido_messages::Message;
+use latido_platform::backoff::poll_pause;
 use std::process::ExitCode;
 use std::time::{Duration, Instant};
 
-/// Interval between status polls.
-pub(super) const POLL_INTERVAL: Duration = Duration::from_millis(10);
 /// Timeout for a new engine to respond.
 pub(super) const ENGINE_BACK: Duration = Duration::from_secs(10);
 
@@ -231,7 +230,7 @@ fn follow(
             Err(error) if answered.elapsed() >= ENGINE_BACK => return Err(error.into()),
             Err(_) => {}
         }
-        std::thread::sleep(POLL_INTERVAL);
+        std::thread::sleep(poll_pause(begun.elapsed()));
     }
 }
 

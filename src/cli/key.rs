@@ -8,13 +8,11 @@ use clap::Subcommand;
 use latido_api::report::Report;
 use latido_api::{Client, ClientError, HEARD};
 use latido_config::{ConfigSource, KeyFile, source_of};
+use latido_platform::backoff::poll_pause;
 use std::io::{IsTerminal, Read};
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 use std::time::{Duration, Instant};
-
-/// Interval between status polls.
-const POLL_INTERVAL: Duration = Duration::from_millis(10);
 
 const ENDLESS: &str = "the key test timed out: see `latido status` and try again";
 
@@ -379,7 +377,7 @@ fn retire(number: u8, apart: &SkipArgs, place: &KeySourceArgs) -> Result<String,
             if started.elapsed() > timeout {
                 return Err(CommandError::Failed(refusal));
             }
-            std::thread::sleep(POLL_INTERVAL);
+            std::thread::sleep(poll_pause(started.elapsed()));
             *report = client.status()?;
         }
     }

@@ -1,6 +1,6 @@
 //! `latido reload`: a configuration reload, and its effect on this node's groups.
 use super::DaemonArgs;
-use super::command::{CommandError, ENGINE_BACK, POLL_INTERVAL, conclude, timed};
+use super::command::{CommandError, ENGINE_BACK, conclude, timed};
 use crate::cli::durations;
 use latido_api::orders::{describe_state, is_under_way};
 use latido_api::placement::is_ranked;
@@ -9,6 +9,7 @@ use latido_api::{Client, ClientError, ControlRequest, Order};
 use latido_core::io::Phase;
 use latido_inspect::reload_trial;
 use latido_messages::ids;
+use latido_platform::backoff::poll_pause;
 use std::io::ErrorKind;
 use std::path::Path;
 use std::process::ExitCode;
@@ -126,7 +127,7 @@ fn send(runtime_dir: &Path, request: &ControlRequest, wait: u32) -> Result<Strin
                     "applied, but not complete after {wait} s: {busy}; see `latido status`"
                 )));
             }
-            _ => std::thread::sleep(POLL_INTERVAL),
+            _ => std::thread::sleep(poll_pause(read.elapsed())),
         }
     }
     let message = answer.messages.get(&note);

@@ -8,6 +8,7 @@ use latido_api::{Client, ControlRequest, Order, span_message};
 use latido_core::time::Duration;
 use latido_messages::{Language, msg};
 use latido_node::run_dir::DEFAULT_DIR;
+use latido_platform::backoff::poll_pause;
 use std::fmt::Write as _;
 use std::path::PathBuf;
 use std::process::ExitCode;
@@ -15,8 +16,6 @@ use std::time::Instant;
 
 /// How long to wait for a restart.
 const TIMEOUT: std::time::Duration = std::time::Duration::from_secs(60);
-/// Interval between status polls.
-const POLL_INTERVAL: std::time::Duration = std::time::Duration::from_millis(50);
 
 const AFTER: &str = "\
 A failed resource is restarted on the same node, along with those after it in its group. The group
@@ -106,7 +105,7 @@ fn restart(place: &DaemonArgs, name: &str) -> Result<String, CommandError> {
         if now.run != before.run && now.state == ResourceState::Running {
             return Ok(format!("{name} is running again"));
         }
-        std::thread::sleep(POLL_INTERVAL);
+        std::thread::sleep(poll_pause(begun.elapsed()));
     }
     Ok(text)
 }

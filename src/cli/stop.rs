@@ -1,7 +1,5 @@
 //! `latido stop`: stops groups, or the daemon of this node.
-use super::command::{
-    CommandError, GroupArgs, POLL_INTERVAL, WaitArgs, conclude, move_groups, timed,
-};
+use super::command::{CommandError, GroupArgs, WaitArgs, conclude, move_groups, timed};
 use latido_api::orders::{describe_state, forecast, is_copying};
 use latido_api::report::{GroupReport, Report};
 use latido_api::{Client, ClientError, Order};
@@ -9,6 +7,7 @@ use latido_core::io::Phase;
 use latido_engine::remove_left_ways;
 use latido_inspect::doctor::gate;
 use latido_messages::Language;
+use latido_platform::backoff::poll_pause;
 use latido_platform::gate::Tag;
 use latido_platform::terminal;
 use rustix::event::{PollFd, PollFlags, Timespec, poll};
@@ -134,7 +133,7 @@ fn end_daemon(timeout: &WaitArgs, is_confirmed: bool) -> Result<String, CommandE
     let owned: Vec<String> = owned.map(|group| group.name.clone()).collect();
     let mut last = before;
     for process in &processes {
-        while !ended(process) {
+        while !ends_within(process, poll_pause(started.elapsed())) {
             if let Ok(report) = client.status() {
                 last = report;
             }
@@ -182,7 +181,7 @@ fn end_supervisor(pid: u32, process: &OwnedFd, wait: Duration) -> Result<String,
             return Err(CommandError::Failed(why));
         }
     }
-    while !ended(process) {
+    while !ends_within(process, poll_pause(started.elapsed())) {
         if started.elapsed() >= wait {
             let wait = wait.as_secs();
             let why = format!("the supervisor, process {pid}, has not exited after {wait} s");
@@ -199,8 +198,8 @@ fn watch(pid: u32) -> Option<OwnedFd> {
     pidfd_open(pid, PidfdFlags::empty()).ok()
 }
 
-fn ended(process: &OwnedFd) -> bool {
-    let limit = Timespec::try_from(POLL_INTERVAL).unwrap_or_default();
+fn ends_within(process: &OwnedFd, limit: Duration) -> bool {
+    let limit = Timespec::try_from(limit).unwrap_or_default();
     let mut fds = [PollFd::new(process, PollFlags::IN)];
     matches!(poll(&mut fds, Some(&limit)), Ok(1..))
 }
@@ -236,10 +235,10 @@ mod tests {
             .spawn()
             .expect("cat");
         let process = watch(child.id()).expect("pidfd");
-        assert!(!ended(&process));
+        assert!(!ends_within(&process, Duration::ZERO));
         drop(child.stdin.take());
         let deadline = Instant::now() + Duration::from_secs(10);
-        while !ended(&process) {
+        while !ends_within(&process, Duration::from_millis(10)) {
             assert!(Instant::now() < deadline);
         }
         child.wait().expect("reaped");

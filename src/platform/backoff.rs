@@ -1,4 +1,4 @@
-//! Exponential back-off: pauses that double up to a limit.
+//! Pauses that grow: between repeated attempts, and between the polls of a long wait.
 use std::time::Duration;
 
 /// The pauses between repeated attempts.
@@ -27,6 +27,13 @@ impl Backoff {
     }
 }
 
+/// The pause before the next poll of the daemon's status, after waiting for `waited`.
+///
+/// A quick result is seen at once. During a slow start, the polls leave the CPU to the service.
+pub fn poll_pause(waited: Duration) -> Duration {
+    (waited / 20).clamp(Duration::from_millis(10), Duration::from_millis(250))
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -38,5 +45,11 @@ mod tests {
         assert_eq!(counts.map(|count| pauses.nth(count).as_millis()), [100, 200, 400, 500, 500]);
         assert_eq!(pauses.after(pauses.first), pauses.nth(1));
         assert_eq!(pauses.after(Duration::MAX), pauses.longest);
+    }
+
+    #[test]
+    fn a_long_wait_is_polled_less_often() {
+        let waited = [0, 200, 1_000, 60_000].map(Duration::from_millis);
+        assert_eq!(waited.map(|it| poll_pause(it).as_millis()), [10, 10, 50, 250]);
     }
 }

@@ -7,10 +7,11 @@ use latido_api::report::Report;
 use latido_core::io::{Command, Reply};
 use latido_core::time::{Duration, Instant};
 use latido_messages::{Message, msg};
+use latido_platform::backoff::poll_pause;
 use latido_platform::clock;
 
-/// The intervals between two reports: while a client waits for a result, and otherwise.
-const POLL: [Duration; 2] = [Duration::from_millis(10), Duration::from_millis(100)];
+/// The least interval between two reports, while no client waits for a result.
+const UNFOLLOWED: Duration = Duration::from_millis(100);
 /// `force` applies to orders given within this time, as in the core.
 const FORCED: Duration = Duration::from_millis(10_000);
 
@@ -37,6 +38,18 @@ struct OpenOrder {
     id: u32,
     request: ControlRequest,
     stage: OrderStage,
+}
+
+impl OpenOrder {
+    fn poll_interval(&self) -> Duration {
+        let waited = match self.stage {
+            OrderStage::Accepted(_, since) => clock::now().since(since),
+            OrderStage::Unchecked(_) | OrderStage::Sent(_) => Duration::ZERO,
+        };
+        let pause = poll_pause(std::time::Duration::from_micros(waited.micros()));
+        let pause = Duration::from_millis(pause.as_millis() as u64);
+        if self.request.follow { pause } else { pause.max(UNFOLLOWED) }
+    }
 }
 
 /// All orders that are not complete.
@@ -88,7 +101,7 @@ impl OpenOrders {
 
     /// The time until the next report is needed; `None`: there is no order.
     pub(super) fn next_poll(&self) -> Option<std::time::Duration> {
-        let interval = self.open.iter().map(|it| POLL[usize::from(!it.request.follow)]).min()?;
+        let interval = self.open.iter().map(OpenOrder::poll_interval).min()?;
         Some(std::time::Duration::from_micros(
             (self.polled + interval).since(clock::now()).micros(),
         ))
