@@ -51,6 +51,8 @@ pub struct OutsideCheck {
     pub check: Check,
     /// The original check targets `localhost`, so the service may be for local use only.
     pub from_loopback: bool,
+    /// The [subject](Track::subject) of the original check, if that is a tracked one.
+    pub tracked: Option<String>,
 }
 
 impl Question {
@@ -109,6 +111,7 @@ fn tracked_from_outside(track: &Track, floating: &[IpAddr]) -> Option<OutsideChe
     let mut outside = from_outside(&track.check, floating)?;
     outside.check.every = track.check.every.max(TRACKED_INTERVAL);
     outside.check.fall += 1;
+    outside.tracked = Some(track.subject());
     (outside.from_loopback && !track.invert && track.nodes.is_empty()).then_some(outside)
 }
 
@@ -116,10 +119,11 @@ fn from_outside(check: &Check, floating: &[IpAddr]) -> Option<OutsideCheck> {
     let (host, first) = (check.question.host()?, *floating.first()?);
     let address = host.parse::<IpAddr>().ok();
     if host == "localhost" || address.is_some_and(|address| address.is_loopback()) {
-        return Some(OutsideCheck { check: redirected(check, first)?, from_loopback: true });
+        let check = redirected(check, first)?;
+        return Some(OutsideCheck { check, from_loopback: true, tracked: None });
     }
     let may_float = address.is_none_or(|address| floating.contains(&address));
-    may_float.then(|| OutsideCheck { check: check.clone(), from_loopback: false })
+    may_float.then(|| OutsideCheck { check: check.clone(), from_loopback: false, tracked: None })
 }
 
 /// The same check against another address.

@@ -3,6 +3,11 @@
 //! A failure counts against the owner only if the check has passed from here before, or if it has
 //! passed on another owner and this one's firewall drops its port for everybody. Otherwise the port
 //! may be closed on purpose. A closed port on a new owner is reported before its check has failed.
+//!
+//! A tracked check that fails on this node too is only reported: the owner passes it, so this node
+//! may still have the old check of a configuration that is being replaced.
+use crate::control::Conditions;
+use crate::control::facts::Facts;
 use crate::observations::{Observations, Observer};
 use latido_api::checks::OutsideTask;
 use latido_api::event_log::log_event;
@@ -33,12 +38,14 @@ struct RepeatedCheck {
     /// Its group and description, which identify it in results and in the state file.
     name: String,
     outside: OutsideCheck,
+    /// For a tracked check: the condition that holds its result on this node.
+    condition: Option<String>,
 }
 
 /// A check that fails now.
 struct OutsideFailure {
     check: usize,
-    /// [`Observer::Probe`]: so far, only its port is known to be closed.
+    /// [`Observer::Probe`]: it is reported, but does not count against the owner.
     by: Observer,
     answer: Message,
     expires: Instant,
@@ -61,23 +68,27 @@ pub(crate) struct OutsideChecks {
     groups: Vec<GroupConfig>,
     tasks: Vec<OutsideTask>,
     node: String,
+    conditions: Conditions,
     file: StateFile<String>,
     results: Mutex<OutsideResults>,
 }
 
 impl OutsideChecks {
-    pub(crate) fn new(config: &NodeConfig, me: usize, state_dir: &Path) -> OutsideChecks {
+    pub(crate) fn new(config: &NodeConfig, facts: &Facts, state_dir: &Path) -> OutsideChecks {
         let (mut checks, mut tasks) = (Vec::new(), Vec::new());
         for (index, group) in config.groups.iter().enumerate() {
             let named = |outside: OutsideCheck| {
                 let name = format!("{} {}", group.name, outside.check.question.text());
-                RepeatedCheck { group: index, name, outside }
+                let tracked =
+                    facts.tracked.iter().find(|it| Some(it.track.subject()) == outside.tracked);
+                let condition = tracked.map(|it| it.condition.clone());
+                RepeatedCheck { group: index, name, outside, condition }
             };
             let own: Vec<RepeatedCheck> = group.outside_checks().into_iter().map(named).collect();
             tasks.extend((!own.is_empty()).then(|| task(config, group, &own)));
             checks.extend(own);
         }
-        let node = config.nodes[me].clone();
+        let (node, conditions) = (facts.node.clone(), facts.conditions.clone());
         let path = state_dir.join(format!("confirmed-{}-{node}", config.cluster.replace('/', "_")));
         // Keep the file private (a URL may contain a password), and do not sync it (the control
         // socket's thread must not wait for the disk).
@@ -86,7 +97,15 @@ impl OutsideChecks {
         let confirmed = saved.lines().filter(|line| checks.iter().any(|it| it.name == *line));
         let confirmed = confirmed.map(str::to_owned).collect();
         let results = Mutex::new(OutsideResults { confirmed, ..OutsideResults::default() });
-        OutsideChecks { checks, groups: config.groups.clone(), tasks, node, file, results }
+        OutsideChecks {
+            checks,
+            groups: config.groups.clone(),
+            tasks,
+            node,
+            conditions,
+            file,
+            results,
+        }
     }
 
     /// Tells the other nodes which groups this one checks.
@@ -106,7 +125,7 @@ impl OutsideChecks {
     pub(crate) fn take(&self, request: &ControlRequest, to: &Observations) -> Option<ControlReply> {
         let name = request.name.as_ref()?;
         let index = self.checks.iter().position(|it| it.name == *name)?;
-        let RepeatedCheck { group, outside, .. } = &self.checks[index];
+        let RepeatedCheck { group, outside, condition, .. } = &self.checks[index];
         let mut results = lock(&self.results);
         results.failing.retain(|it| it.check != index);
         results.passing.remove(&index);
@@ -121,7 +140,9 @@ impl OutsideChecks {
             Some(state @ ("bad" | "closed")) => {
                 let answer = request.messages.get(request.why.as_deref().unwrap_or_default());
                 let lasts = outside.check.every + 2 * outside.check.timeout + OVERDUE;
-                let by = if state == "bad" { Observer::Outside } else { Observer::Probe };
+                let fails_here = !self.conditions.suit(condition.as_slice());
+                let by =
+                    if state == "bad" && !fails_here { Observer::Outside } else { Observer::Probe };
                 let expires = Instant::now() + lasts;
                 results.failing.push(OutsideFailure { check: index, by, answer, expires });
             }

@@ -353,7 +353,7 @@ impl Startup<'_> {
     ) -> Result<(), String> {
         let Startup { config, me, .. } = *self;
         let places = (self.runtime.path(), self.options.state_dir.as_path());
-        facts.obstacles.connect(senses.clone(), OutsideChecks::new(config, me, places.1));
+        facts.obstacles.connect(senses.clone(), OutsideChecks::new(config, facts, places.1));
         let first = !supervisor::is_started_again() && self.adoption.is_none();
         let waits = resources.expected_addresses();
         super::own_network::watch((config, me, first), places, (facts, waits), senses)

@@ -39,14 +39,23 @@ fn a_group_leaves_a_node_whose_tracked_service_answers_only_on_localhost() {
         let bind = move || std::net::TcpListener::bind(at).expect("a free port");
         scene.node(node).inside(bind).expect("its namespace")
     };
-    let [server, _standby] = ["pi", "laptop"].map(|node| listen(node, "0.0.0.0:5300"));
+    let [server, standby] = ["pi", "laptop"].map(|node| listen(node, "0.0.0.0:5300"));
     configure(&scene, "track = { tcp = \"127.0.0.1:5300\" }");
     scene.start_and_settle();
     let clients = server.incoming().take(60).filter_map(|it| it.ok()?.peer_addr().ok());
     assert_eq!(clients.filter(|it| !it.ip().is_loopback()).take(3).count(), 3);
+    drop(standby);
+    until_status_shows(&scene, "laptop", "track:tcp passes", false);
     drop(server);
     let _local = listen("pi", "127.0.0.1:5300");
     until_status_shows(&scene, "pi", "track:tcp passes", true);
+    // While the standby fails the check itself, its own check may be the wrong one.
+    latido_testing::wait_for(3 * SOON, "a problem on the standby", || {
+        assert_eq!(scene.holders(VIRTUAL), ["pi"]);
+        let problems = scene.status("laptop")["problems"].to_string();
+        problems.contains("has not passed from laptop").then_some(())
+    });
+    let _repaired = listen("laptop", "0.0.0.0:5300");
     latido_testing::wait_for(3 * SOON, "the move", || {
         (scene.holders(VIRTUAL) == ["laptop"]).then_some(())
     });
