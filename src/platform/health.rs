@@ -156,9 +156,11 @@ impl HealthSensors {
             let place = |parts: &Vec<&str>| parts.get(1).is_some_and(|place| fits(place));
             parts.filter(place).max_by_key(|parts| parts.get(1).map_or(0, |place| place.len()))
         };
+        let forbids =
+            |option: &str| option == "ro" || crate::mount_table::ABORTED.contains(&option);
         let locked = |path: &&String| {
             mount(path).is_some_and(|parts| {
-                parts.get(3).is_some_and(|options| options.split(',').any(|one| one == "ro"))
+                parts.get(3).is_some_and(|options| options.split(',').any(forbids))
             })
         };
         writable.iter().filter(locked).cloned().collect()
@@ -250,6 +252,8 @@ mod tests {
         pi.write("sys/class/hwmon/hwmon1/in0_lcrit_alarm", "1\n");
         assert_eq!(pi.feel().under_voltage, Some(true));
         pi.write("proc/mounts", "/dev/root / ext4 ro 0 0\n");
+        assert_eq!(pi.feel().read_only, ["/", "/var/lib/db"]);
+        pi.write("proc/mounts", "/dev/root / ext4 rw,emergency_ro 0 0\n");
         assert_eq!(pi.feel().read_only, ["/", "/var/lib/db"]);
     }
 

@@ -149,21 +149,40 @@ impl MountTable {
         found
     }
 
+    fn has_aborted(&self, disk: (u32, u32)) -> bool {
+        self.0.iter().any(|one| one.disk == disk && ABORTED.iter().any(|option| one.has(option)))
+    }
+
     /// Whether it has no child mounts.
     pub fn is_bare(&self, mounted: &Mounted) -> bool {
         !self.0.iter().any(|one| one.parent == mounted.id && one.id != mounted.id)
     }
 }
 
-/// Whether `path` exists on a read-only mount.
+/// The options of an ext4 file system that refuses writes after an error. Recent kernels still list
+/// it as `rw`.
+pub const ABORTED: [&str; 2] = ["emergency_ro", "shutdown"];
+
+/// Whether `path` exists on a file system that is mounted read-only, or has become so.
 pub fn is_read_only(path: &Path) -> bool {
-    use rustix::fs::{StatVfsMountFlags, statvfs};
+    use rustix::fs::{StatVfsMountFlags, major, minor, stat, statvfs};
+    let has_aborted = |disk| MountTable::read().is_ok_and(|table| table.has_aborted(disk));
     statvfs(path).is_ok_and(|it| it.f_flag.contains(StatVfsMountFlags::RDONLY))
+        || stat(path).is_ok_and(|it| has_aborted((major(it.st_dev), minor(it.st_dev))))
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn an_aborted_file_system_is_recognised_although_it_is_listed_as_writable() {
+        let table = MountTable::parse(
+            b"20 1 8:1 / / rw - ext4 /dev/sda1 rw,errors=remount-ro,emergency_ro\n\
+              21 20 8:2 / /srv rw - ext4 /dev/sda2 rw,errors=remount-ro\n",
+        );
+        assert_eq!([(8, 1), (8, 2)].map(|disk| table.has_aborted(disk)), [true, false]);
+    }
 
     #[test]
     fn a_line_is_read_with_its_escapes_and_without_counting_its_optional_fields() {

@@ -10,7 +10,7 @@ use super::native::{ActionDeadline, MountContext, NativeResult, NativeState};
 use disk::MountSource;
 use latido_config::Mount;
 use latido_messages::{Message, msg};
-use latido_platform::mount_table::{MountTable, Mounted};
+use latido_platform::mount_table::{ABORTED, MountTable, Mounted};
 use rustix::io::Errno;
 use rustix::mount::MountFlags;
 use std::ffi::CStr;
@@ -198,7 +198,7 @@ impl<'a> MountTarget<'a> {
         if let Some(over) = table.at(&self.directory).find(|over| over.is_on(one)) {
             return Err(msg!(mount_covered, over = over.source, source, there));
         }
-        let stopped = ["ro", "emergency_ro", "shutdown"].iter().any(|word| one.has(word));
+        let stopped = one.has("ro") || ABORTED.iter().any(|option| one.has(option));
         let expected =
             options::only_read(&self.wanted.options) || ONLY_READ.contains(&one.fs.as_str());
         if stopped && !expected {

@@ -18,7 +18,7 @@ fn root(diagnosis: &mut Diagnosis<'_>) {
     let options = words.nth(2).unwrap_or("").to_owned();
     let has = |wanted: &str| options.split(',').any(|option| option == wanted);
     let remounted = has("ro") && options.contains("errors=remount-ro");
-    if remounted {
+    if remounted || latido_platform::mount_table::ABORTED.into_iter().any(has) {
         diagnosis.report(
             "storage",
             FindingLevel::Fault,
