@@ -1,6 +1,8 @@
 ### Containers and Compose files.
 
 container-gone = the container { $name } has ended
+container-recreated = the container { $name } was recreated by hand. It may be serving, but Latido must restart it with
+    its own settings. To avoid that, use `docker compose stop` and `start` instead of `down` and `up`
 container-exited = the container { $name } has exited with code { $code }
 container-state = the container { $name } is in the state `{ $state }`
 container-unhealthy = the container { $name } is unhealthy{ $output ->

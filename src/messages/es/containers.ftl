@@ -1,6 +1,8 @@
 ### Contenedores y archivos de Compose.
 
 container-gone = el contenedor { $name } ha terminado
+container-recreated = el contenedor { $name } se ha vuelto a crear a mano. Puede que dé servicio, pero Latido debe
+    reiniciarlo con sus propios ajustes. Para evitarlo, use `docker compose stop` y `start` en vez de `down` y `up`
 container-exited = el contenedor { $name } ha terminado con el código { $code }
 container-state = el contenedor { $name } está en el estado `{ $state }`
 container-unhealthy = el contenedor { $name } no supera su comprobación de salud{ $output ->

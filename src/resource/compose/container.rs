@@ -167,6 +167,9 @@ pub(super) fn first_failure(started: &[StartedContainer], found: &[Container]) -
                 Some(msg!(container_old_directory, name, path))
             }
             None | Some(ContainerState::Exited(0)) if *may_exit => None,
+            None if found.iter().any(|it| it.runs && it.name == *name) => {
+                Some(msg!(container_recreated, name))
+            }
             None => Some(msg!(container_gone, name)),
             Some(ContainerState::Exited(code)) => {
                 Some(msg!(container_exited, name, code = code.to_string()))

@@ -117,6 +117,16 @@ fn only_an_init_container_may_exit_and_only_with_success() {
 }
 
 #[test]
+fn a_container_that_was_recreated_by_hand_is_not_reported_as_ended() {
+    let (id, name) = ("old".to_owned(), "web".to_owned());
+    let found =
+        Container { id: "new".into(), name: name.clone(), runs: true, ..Container::default() };
+    let started = StartedContainer { id, name, may_exit: false, directories: Vec::new() };
+    let failure = first_failure(&[started], &[found]).expect("a failure");
+    assert!(failure.contains("recreated by hand"), "{failure}");
+}
+
+#[test]
 fn a_release_is_recognised_on_another_processor_and_after_a_copy() {
     let note = |layer: &str, digests: &[&str], label: Option<&str>| {
         let image = json!({
