@@ -229,9 +229,9 @@ impl Notifier {
             };
             changed |= self.take(state, node, &records);
         }
-        if let Some((report, _)) = web.status() {
+        if let Some((report, age)) = web.status() {
             let bad = StatusView(&report).bad_conditions();
-            changed |= state.ledger.reconcile(&StatusView(&report), state.snapshot.now);
+            changed |= state.reconcile(&StatusView(&report), age);
             state.ledger.detail_outages(|group, cause, owner| {
                 let update =
                     |node| web.with_peer(node, |other| other.last_update.clone()).flatten();
@@ -279,8 +279,10 @@ impl Notifier {
             };
             // The test may predate this process, if it was run right after a reload.
             state.test |= is_test(record) && record.node == self.node && now - at < TEST_TIMEOUT;
-            if at > begun - FIRST_CONTACT_MARGIN {
-                changed |= state.ledger.take(record, (at, now), &self.node, &channels);
+            if at > begun - FIRST_CONTACT_MARGIN
+                && state.ledger.take(record, (at, now), &self.node, &channels)
+            {
+                (changed, state.last_news) = (true, state.last_news.max(at));
             }
             state.ledger.seen.insert(node.to_owned(), record.number);
         }

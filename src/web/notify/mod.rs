@@ -116,6 +116,17 @@ struct NotifierState {
     test: bool,
     /// The ledger has unsaved changes.
     changed: bool,
+    /// The time of the newest record that has changed an incident.
+    last_news: f64,
+}
+
+impl NotifierState {
+    /// Corrects the incidents by a status of this `age`, unless a record is newer. An older status
+    /// would end the incident of a node that has just died, or open one for a node that is back.
+    fn reconcile(&mut self, status: &snapshot::StatusView, age: std::time::Duration) -> bool {
+        let now = self.snapshot.now;
+        now - age.as_secs_f64() > self.last_news && self.ledger.reconcile(status, now)
+    }
 }
 
 impl Notifier {

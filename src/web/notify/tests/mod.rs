@@ -586,6 +586,30 @@ fn the_status_closes_stale_incidents() {
 }
 
 #[test]
+fn a_status_from_before_a_second_death_does_not_end_it() {
+    let companion = notifier("pi", &[notify()], "/nonexistent".into());
+    let mut state = NotifierState::default();
+    let record = |event| Record {
+        node: "pi".into(),
+        peer: Some("laptop".into()),
+        boot: latido_platform::clock::boot().expect("a boot id"),
+        up_us: latido_platform::clock::now().micros(),
+        ..Record::new(event, "error", event)
+    };
+    for (now, event) in [(1000.0, "node-dead"), (1100.0, "node-alive"), (1130.0, "node-dead")] {
+        state.snapshot.now = now;
+        companion.take(&mut state, "pi", &[record(event)]);
+    }
+    let alive = serde_json::json!({ "nodes": [{ "name": "laptop", "state": "alive" }] });
+    let alive = serde_json::from_value(alive).expect("a report");
+    state.snapshot.now = 1131.0;
+    for (age, is_open) in [(9_000, true), (500, false)] {
+        state.reconcile(&super::snapshot::StatusView(&alive), Duration::from_millis(age));
+        assert_eq!(state.ledger.open("node:laptop").is_some(), is_open, "{age} ms");
+    }
+}
+
+#[test]
 fn history_before_the_first_contact_is_not_notified() {
     let companion = notifier("pi", &[notify()], "/nonexistent".into());
     let mut state = NotifierState {
