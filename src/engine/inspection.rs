@@ -2,6 +2,7 @@
 use crate::config_on_disk::ConfigOnDisk;
 use crate::containers;
 use crate::control::facts::Facts;
+use crate::link_loss::LinkLoss;
 use crate::observations::{Observations, Observer};
 use crate::standby::StandbyInspection;
 use latido_api::Level;
@@ -31,6 +32,7 @@ struct NodeInspection {
     facts: Facts,
     standby: StandbyInspection,
     on_disk: ConfigOnDisk,
+    loss: LinkLoss,
     replacement: StateFile<String>,
     /// The groups listed in `REPLACEMENT_FILE`.
     untried: Vec<String>,
@@ -54,6 +56,7 @@ pub(super) fn start(
         replacement,
         standby: StandbyInspection::new(config, me),
         on_disk: ConfigOnDisk::new(runtime),
+        loss: LinkLoss::default(),
         config: config.clone(),
         me,
         runtime: runtime.to_owned(),
@@ -86,6 +89,7 @@ impl NodeInspection {
         self.follow_notify_programs();
         self.check_runtime_space();
         self.on_disk.check(&self.config.source, &self.facts);
+        self.loss.check(&self.runtime, &self.facts);
         let running: Vec<bool> =
             (0..self.config.groups.len()).map(|it| self.runs_here(it)).collect();
         let may_act = self.facts.conditions.maintained(latido_platform::clock::now()).is_none();

@@ -28,6 +28,7 @@ mod keys;
 mod last_good;
 mod leases;
 mod leftovers;
+mod link_loss;
 mod mon;
 mod notes;
 mod observations;

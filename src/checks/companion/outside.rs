@@ -19,6 +19,10 @@ const STACK: usize = 256 << 10;
 const POLL: Duration = Duration::from_secs(2);
 /// How long a host in the LAN may take to answer a packet. That allows for one retransmission.
 const LAN_REPLY: Duration = Duration::from_millis(1_500);
+/// Above this loss of heartbeats, in parts per million, a check may fail for this node's own cable.
+const LOSSY_PPM: u32 = 20_000;
+/// A host must then answer this many pings in a row, each too quickly for a retransmission.
+const LOSSY_PINGS: (usize, Duration) = (8, Duration::from_millis(500));
 
 /// The daemon's status, shared by the threads.
 pub(super) struct SharedStatus {
@@ -180,13 +184,17 @@ impl OutsideLoop {
         self.owner_term(&report) == self.term && self.reaches_lan(target, &report)
     }
 
-    /// Whether a peer, a router or a reference host answers on the interface towards `target`.
+    /// Whether a peer, a router or a reference host answers on the interface towards `target`,
+    /// without loss.
     fn reaches_lan(&self, target: IpAddr, report: &Report) -> bool {
-        let mut links = report.nodes.iter().chain(&report.witnesses).flat_map(|node| &node.links);
-        if links.any(|link| link.state.as_str() == "up" && self.task.lan_links.contains(&link.name))
-        {
-            return true;
-        }
+        let links = report.nodes.iter().chain(&report.witnesses).flat_map(|node| &node.links);
+        let links =
+            links.filter(|it| it.state.as_str() == "up" && self.task.lan_links.contains(&it.name));
+        let (pings, limit) = match links.map(|link| link.loss_ppm.unwrap_or(0)).max() {
+            Some(..=LOSSY_PPM) => return true,
+            Some(_) => LOSSY_PINGS,
+            None => (1, LAN_REPLY),
+        };
         let Ok(mut netlink) = NetlinkSocket::open() else { return false };
         let references = report.references.iter().filter(|it| it.reached == Some(true) && !it.node);
         let mut hosts = netlink.gateways();
@@ -197,9 +205,10 @@ impl OutsideLoop {
         let mut interface = |host| Some(netlink.route_to(host, None).ok()??.index);
         let lan = interface(target);
         hosts.retain(|host| interface(*host) == lan);
-        hosts.iter().any(|host| {
-            crate::echo::check(&host.to_string(), CheckLimit::within(LAN_REPLY)).is_ok()
-        })
+        let answers = |host: &IpAddr| {
+            crate::echo::check(&host.to_string(), CheckLimit::within(limit)).is_ok()
+        };
+        hosts.iter().any(|host| (0..pings).all(|_| answers(host)))
     }
 }
 

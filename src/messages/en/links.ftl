@@ -61,6 +61,8 @@ link-interface-no-address = { $name } has no { $kind } address, but peers send t
 link-other-end-gone = { $why }: the other end is powered off or the cable is unplugged
 link-down-unexplained = no carrier, or the device is missing
 link-down-here = link { $link } is down here: { $why }. Check its cable and its name.
+link-lossy = link { $link } keeps losing many of the heartbeats from { $nodes } to { $node }, so clients on that
+    network may lose packets too. Check the cables, switch ports or Wi-Fi. `latido standby` moves the groups off a node
 link-not-direct = link { $link } is not a direct cable: { $nodes } are reachable on it, so there is a switch.
     Remove `direct = true`: its carrier does not indicate a peer's state.
 link-all-down = { $cut_off ->

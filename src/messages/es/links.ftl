@@ -65,6 +65,9 @@ link-interface-no-address = { $name } no tiene dirección { $kind }, y los demá
 link-other-end-gone = { $why }: el otro extremo está apagado o el cable está desconectado
 link-down-unexplained = sin portadora, o falta el dispositivo
 link-down-here = el enlace { $link } no funciona aquí: { $why }. Revise su cable y su nombre.
+link-lossy = el enlace { $link } sigue perdiendo muchos de los latidos de { $nodes } a { $node }, así que los clientes
+    de esa red también pueden perder paquetes. Revise los cables, los puertos del switch o la Wi-Fi. `latido standby`
+    saca los grupos de un nodo
 link-not-direct = el enlace { $link } no es un cable directo: por él responden { $nodes }, así que hay un
     switch. Quite `direct = true`: su portadora no indica el estado de otro nodo.
 link-all-down = { $cut_off ->

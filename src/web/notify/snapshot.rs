@@ -18,6 +18,8 @@ const REBOOT: u32 = 180;
 const MACHINE_CONDITIONS: [&str; 2] = ["health", "failfast"];
 /// The name of the pseudo-condition that reports an unwritable state directory.
 const STATE_DIR: &str = "state-dir";
+/// The name under which a link that keeps losing heartbeats is notified.
+const PACKET_LOSS: &str = "packet-loss";
 /// Prefix of the pseudo-condition for a standby that cannot start a group. Real conditions have no
 /// spaces in their names.
 pub(super) const STANDBY: &str = "standby for ";
@@ -197,9 +199,12 @@ impl StatusView<'_> {
             ids::voters_unsaved,
             ids::leases_unsaved,
         ];
-        let defects = report.blocking.iter().chain(&report.defects);
-        let mut defects = defects.map(|field| report.messages.get(field));
-        let unsaved = defects.find(|defect| unsaved.iter().any(|id| defect.is(*id)));
+        let defect = |name: &str, ids: &[_]| {
+            let defects = report.blocking.iter().chain(&report.defects);
+            let mut defects = defects.map(|field| report.messages.get(field));
+            Some((name.to_owned(), defects.find(|it| ids.iter().any(|id| it.is(*id)))?))
+        };
+        let defects = [defect(STATE_DIR, &unsaved), defect(PACKET_LOSS, &[ids::link_lossy])];
         let not_ready = report.groups.iter().filter_map(|group| {
             let why = latido_api::takeover_obstacles(group, report)?;
             Some((format!("{STANDBY}{}", group.name), why))
@@ -213,8 +218,7 @@ impl StatusView<'_> {
             let name = format!("{VOLUME}{}", volume.name);
             (!problems.is_empty()).then(|| (name, Message::join(problems, ". ")))
         });
-        let unsaved = unsaved.map(|why| (STATE_DIR.to_owned(), why));
-        bad.chain(unsaved).chain(not_ready).chain(volumes).collect()
+        bad.chain(defects.into_iter().flatten()).chain(not_ready).chain(volumes).collect()
     }
 
     /// The groups that a peer is not ready for, as bad conditions of that peer.

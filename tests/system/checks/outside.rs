@@ -1,8 +1,9 @@
 //! A new owner whose firewall drops the service's port.
 use super::{PAIR, SERVER};
-use crate::world::{NODES, Scene, group_of};
+use crate::world::{NODES, Scene, VIRTUAL, group_of};
 use serde_json::Value;
 use std::fs;
+use std::time::Duration;
 
 /// A web server on `pi` that `laptop` has seen answer. Its check needs minutes to fail, so whatever
 /// a test waits for is noticed without it.
@@ -110,5 +111,17 @@ fn a_group_that_fails_from_outside_on_both_nodes_does_not_move_back() {
         let is_failing = health["ranking"][0]["handicaps"].to_string().contains("not-serving");
         let is_here = group_of(status, "web")?["local"] == "running";
         (is_here && is_failing && health["ranking"][1]["why_not"] == "had-turn").then_some(())
+    });
+}
+
+#[test]
+fn a_standby_with_a_bad_cable_reports_the_loss_and_does_not_blame_the_owner() {
+    let scene = site_checked_every("1s");
+    let hook = "type filter hook input priority 0";
+    let rule = "iif eth0 numgen random mod 100 < 60 drop";
+    scene.nft("laptop", &format!("table inet filter {{ chain input {{ {hook}; {rule}; }}; }}"));
+    latido_testing::wait_for(Duration::from_secs(120), "a problem on the standby", || {
+        assert_eq!(scene.holders(VIRTUAL), ["pi"]);
+        scene.status("laptop")["problems"].to_string().contains("keeps losing").then_some(())
     });
 }
