@@ -172,6 +172,22 @@ fn failed_start_goes_to_the_peer() {
 }
 
 #[test]
+fn a_group_with_a_slow_start_serves_before_it_fails_back() {
+    let mut world = pair(Setup { failback: true, ..Setup::default() });
+    let (at, delay) = (world.now, world.setup.failback_delay);
+    let service = world.service(1, 0);
+    (service.start_takes, service.limit) = (10 * delay, 20 * delay);
+    world.apply(Fault::PowerOff(0));
+    run(&mut world, SECOND);
+    world.apply(Fault::PowerOn(0));
+    run(&mut world, 20 * delay);
+    let served_from = when(&world, 1, at, starting) + 10 * delay;
+    let served = when(&world, 1, at, stopping(StopReason::HandOver)) - served_from;
+    assert!(served >= delay * 9 / 10, "{served} µs");
+    assert_eq!(world.serving(0), [0]);
+}
+
+#[test]
 fn a_group_that_nobody_can_start_is_reported_and_retried() {
     let mut world = latido_sim::World::new(Setup::default());
     world.service(0, 0).start = ScriptBehaviour::Fails;
@@ -314,6 +330,23 @@ fn a_lost_carrier_moves_the_group_at_once() {
     run(&mut world, 3 * SECOND);
     let back = when(&world, 0, at, starting) - at;
     assert!((SECOND..SECOND + 30 * MS).contains(&back), "{back} µs");
+}
+
+#[test]
+fn a_loose_plug_moves_a_group_whose_stop_outlasts_each_loss_of_carrier() {
+    let mut world = pair(Setup { failback: true, ..Setup::default() });
+    let service = world.service(0, 0);
+    (service.stop_takes, service.limit) = (300 * MS, SECOND);
+    // After a single loss, a start in place costs less than a move and a failback.
+    for owner in [0, 1, 1, 1] {
+        world.apply(Fault::Able(0, 0, false));
+        run(&mut world, 100 * MS);
+        world.apply(Fault::Able(0, 0, true));
+        run(&mut world, 2 * SECOND);
+        assert_eq!(world.serving(0), [owner], "{}", world.story());
+    }
+    run(&mut world, 5 * SECOND);
+    assert_eq!(world.serving(0), [0], "{}", world.story());
 }
 
 /// Plugs or unplugs all cables of node 0.

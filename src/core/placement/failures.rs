@@ -108,7 +108,8 @@ impl FailureRecord {
 /// stores this state, because the other one may have rebooted.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub(crate) struct Damping {
-    /// The target and time of this node's last automatic switchover.
+    /// The target and time of this node's last automatic switchover. The target is this node
+    /// itself if it has claimed the group again before any other did.
     given: Option<(NodeId, Instant)>,
     /// The number of consecutive such moves whose target soon lost the group.
     count: u8,
@@ -120,6 +121,16 @@ impl Damping {
     /// Records that this node gives the group away without an order.
     pub(super) fn given(&mut self, now: Instant, to: NodeId) {
         (self.given, self.node) = (Some((to, now)), None);
+    }
+
+    /// Records that this node, `me`, gives the group away for a fault of its own. It is flapping if
+    /// it has just done so, and has then got the group back.
+    pub(super) fn lost(&mut self, now: Instant, [me, to]: [NodeId; 2], failback: Duration) {
+        if self.given_to() != Some(me) {
+            return self.given(now, to);
+        }
+        self.taken(now, Some(me), failback);
+        self.given = Some((to, now));
     }
 
     /// The target of this node's last automatic switchover.

@@ -170,6 +170,9 @@ impl PlacementTable {
         }
         let is_here = cx.groups.get(id).claim().is_some();
         let next = if is_here { self.ranking(cx, id).next_move(me) } else { None };
+        // A failback's delay counts from the end of the start, or a slow start would serve nobody.
+        let is_starting = cx.groups.get(id).phase() == Phase::Starting;
+        let next = next.filter(|next| !(is_starting && next.is_failback()));
         let pending = &mut self.entries[id.index()].pending;
         let new = |next| (next, now + carrier_grace(cx, next));
         *pending = next.map(|next| pending.filter(|old| old.0 == next).unwrap_or(new(next)));
@@ -222,7 +225,10 @@ impl PlacementTable {
             self.note_failure(cx, id, FailureKind::Lasting, REMEMBERED, fx);
         }
         let now = cx.now;
-        if cause != Some(Handicap::NotOrdered) {
+        if cause.is_some_and(Handicap::is_fault) {
+            let damping = self.entries[id.index()].damping.edit(fx);
+            damping.lost(now, [cx.config.me, to], cx.config.failback_delay);
+        } else if cause != Some(Handicap::NotOrdered) {
             self.entries[id.index()].damping.edit(fx).given(now, to);
         } else {
             *self.entries[id.index()].damping.edit(fx) = Damping::default();
@@ -259,11 +265,18 @@ impl PlacementTable {
             let has_left = cx.peers.get(*node).body().flags.leaving();
             handicaps.has_any(UNHEALTHY) && !has_left
         };
-        let last_owner = cx.groups.get(id).last_owner().filter(|node| *node != cx.config.me);
+        let is_other = |node: &NodeId| *node != cx.config.me;
+        let last_owner = cx.groups.get(id).last_owner().filter(is_other);
+        let given_to = self.entry(id).damping.given_to().filter(is_other);
         // The target of a move may fail before it has claimed the group.
-        let lost_by = last_owner.or(self.entry(id).damping.given_to()).filter(has_failed);
+        let lost_by = last_owner.or(given_to).filter(has_failed);
         let (now, failback) = (cx.now, cx.config.failback_delay);
-        self.entries[id.index()].damping.edit(fx).taken(now, lost_by, failback);
+        let damping = self.entries[id.index()].damping.edit(fx);
+        damping.taken(now, lost_by, failback);
+        if given_to.is_some() && last_owner.or(lost_by).is_none() {
+            // The fault was over before the stop was, so the group has not moved.
+            damping.given(now, cx.config.me);
+        }
         if let Some(node) = lost_by.filter(|node| cx.peers.is_alive(*node)) {
             let cause = self.ranking(cx, id).difference(node, cx.config.me);
             if cause.is_some_and(Handicap::is_fault) {
