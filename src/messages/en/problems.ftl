@@ -17,7 +17,7 @@ problem-namesake = another machine is sending as { $node } with our key (last se
 problem-group-blocked = { $group } is blocked on { $node }: a resource could not be stopped, so no node may
     start the group. Stop the resource manually, then run `latido failback --group { $group }` there
 problem-group-failed = { $group } has failed on this node{ $why ->
-        [none] ; its log names the resource
+        [none] ; `latido events` shows why
        *[other] {" "}({ $why })
     }. Fix it, then run `latido resource clear { $group }`
 problem-group-unable = { $group } cannot run on this node: an interface for its addresses is missing, down,

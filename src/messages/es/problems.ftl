@@ -18,7 +18,7 @@ problem-group-blocked = { $group } está bloqueado en { $node }: no se pudo dete
     nodo puede arrancar el grupo. Detenga el recurso manualmente y después ejecute allí
     `latido failback --group { $group }`
 problem-group-failed = { $group } ha fallado en este nodo{ $why ->
-        [none] ; su registro indica el recurso
+        [none] ; `latido events` muestra el motivo
        *[other] {" "}({ $why })
     }. Corríjalo y después ejecute `latido resource clear { $group }`
 problem-group-unable = { $group } no puede funcionar en este nodo: una interfaz de sus direcciones falta, está
