@@ -87,8 +87,10 @@ fn a_bad_file_is_refused_or_rolled_back_on_all_nodes() {
 fn a_change_that_breaks_a_tracked_check_is_rolled_back() {
     let lan = Lan::new();
     let [laptop, pi] = serving_pair(&lan);
-    let track = "track = { http = \"http://127.0.0.1/\", every = \"4s\" }\nresources";
-    let good = pi.config().replacen("\nresources", &format!("\n{track}"), 1);
+    // It passes on both nodes, as long as one of them runs nginx.
+    let check = r#"exec = ["/usr/bin/curl", "-fsS", "http://192.168.0.20/"], every = "4s""#;
+    let good =
+        pi.config().replacen("\nresources", &format!("\ntrack = {{ {check} }}\nresources"), 1);
     laptop.write(FILE, &good);
     laptop.succeeds("latido apply --yes");
     laptop.write(FILE, &good.replace("{ service", "# { service"));
