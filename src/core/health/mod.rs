@@ -210,7 +210,9 @@ impl HealthMonitor {
     /// owner's own checks do not show that the fault is over.
     fn awaits_confirmation(&self, cx: &GroupContext<'_>, id: GroupId) -> bool {
         let last = self.table.groups[id.index()].downtime;
-        last.is_some_and(|outage| outage.cause == HealthReason::Outside)
+        // A peer's report of the outage replaces ours, and frames have no exact reason for it.
+        last.is_some_and(|outage| outage.cause.for_frames() == HealthReason::Unreachable)
+            && !self.observers(cx, id, Observation::RepeatsChecks).is_empty()
             && self.observers(cx, id, Observation::PassesFromOutside).is_empty()
     }
 
