@@ -154,9 +154,8 @@ fn a_renamed_owner_outlasts_a_standby_that_stalls_its_writes() {
 fn files_that_were_copied_while_in_use_are_not_attached_after_a_boot() {
     let mut database = database(&without_witness(), IN_A_FILE);
     let standby = 1 - database.healthy();
-    let copy =
-        "cd /var/lib; cp -a latido-volumes new; mv latido-volumes old; mv new latido-volumes";
-    database.site.does(standby, &format!("({copy}); sync"));
+    let copy = "cd /var/lib/latido-volumes && cp -a app.data new && mv new app.data && sync";
+    database.site.does(standby, copy);
     database.has_problem(standby, "lacks the later writes");
     database.site.cut_power(standby);
     database.boot(standby);
