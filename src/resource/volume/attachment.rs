@@ -6,10 +6,16 @@ use latido_config::{
     Durability, VOLUMES_DEV_DIR, VOLUMES_RUN_DIR, VolumeConfig, replace_file, volume_device,
 };
 use latido_messages::{Message, msg};
-use latido_platform::systemd;
+use latido_platform::{backoff::poll_pause, systemd};
+use rustix::fs::{Mode, OFlags};
+use rustix::io::Errno;
 use std::fs::{self, DirBuilder, File};
 use std::os::unix::fs::{DirBuilderExt, symlink};
 use std::path::{Path, PathBuf};
+use std::time::{Duration, Instant};
+
+/// How long the kernel may take to close a disk after DRBD is down.
+const RELEASE_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// The programs that volumes need, each with its Debian package.
 const PROGRAMS: [(&str, &str); 6] = [
@@ -115,6 +121,16 @@ fn attach_loop(path: &Path) -> Result<(), Message> {
     set_link(&loop_link(path), device.trim())
 }
 
+/// Waits until nothing has exclusive use of a block device, for at most [`RELEASE_TIMEOUT`]. If it
+/// stays in use, the next step that needs it reports that.
+fn wait_until_unused(device: &Path) {
+    let (flags, start) = (OFlags::RDONLY | OFlags::EXCL | OFlags::CLOEXEC, Instant::now());
+    let is_in_use = || matches!(rustix::fs::open(device, flags, Mode::empty()), Err(Errno::BUSY));
+    while is_in_use() && start.elapsed() < RELEASE_TIMEOUT {
+        std::thread::sleep(poll_pause(start.elapsed()));
+    }
+}
+
 fn load_module(name: &str) -> Result<(), Message> {
     let is_loaded = Path::new("/sys/module").join(name).exists();
     if is_loaded { Ok(()) } else { run("modprobe", &[name]).map(drop) }
@@ -214,10 +230,13 @@ impl VolumeRecord {
 
     /// Takes DRBD down, and keeps the loop devices. Fails while the volume is mounted.
     pub fn take_down(&self) -> Result<(), Message> {
-        match drbd::picture()?.of(&self.name) {
-            Some(_) => run("drbdsetup", &["down", &self.name]).map(drop),
-            None => Ok(()),
+        if drbd::picture()?.of(&self.name).is_none() {
+            return Ok(());
         }
+        run("drbdsetup", &["down", &self.name])?;
+        // The kernel closes DRBD's disk a little later. Until then, `mkfs` and `mount` refuse it.
+        wait_until_unused(&self.disk());
+        Ok(())
     }
 
     /// Takes DRBD down, and frees the loop devices.
