@@ -22,7 +22,8 @@ pub struct RivalReport {
     pub gateway: bool,
 }
 
-pub(super) fn problems(report: &Report) -> Vec<Message> {
+/// A problem for each machine that uses an address of a group that runs on this node.
+pub fn problems(report: &Report) -> Vec<Message> {
     let runs = |name: &str| {
         let ours = |group: &&GroupReport| group.owner.as_ref() == Some(&report.node);
         report.groups.iter().filter(ours).any(|group| group.name == name)

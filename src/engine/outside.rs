@@ -5,7 +5,8 @@
 //! may be closed on purpose. A closed port on a new owner is reported before its check has failed.
 //!
 //! A tracked check that fails on this node too is only reported: the owner passes it, so this node
-//! may still have the old check of a configuration that is being replaced.
+//! may still have the old check of a configuration that is being replaced. So is a failure while
+//! another machine has the floating address too.
 use crate::control::Conditions;
 use crate::control::facts::Facts;
 use crate::observations::{Observations, Observer};
@@ -42,11 +43,21 @@ struct RepeatedCheck {
     condition: Option<String>,
 }
 
+/// What a failed check says about the owner.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum OutsideBlame {
+    /// The owner does not serve its clients.
+    Owner,
+    /// It is reported, but does not count against the owner.
+    Unproven,
+    /// Another machine has the address too, so a move would not help.
+    AddressConflict,
+}
+
 /// A check that fails now.
 struct OutsideFailure {
     check: usize,
-    /// [`Observer::Probe`]: it is reported, but does not count against the owner.
-    by: Observer,
+    blame: OutsideBlame,
     answer: Message,
     expires: Instant,
 }
@@ -121,7 +132,8 @@ impl OutsideChecks {
     }
 
     /// Takes a result from the companion: `good`, `bad`, `closed` if a new owner's port does not
-    /// answer, or `unknown` if there is no verdict. `None`: it is not about a repeated check.
+    /// answer, `conflict` if two machines have the address, or `unknown` if there is no verdict.
+    /// `None`: it is not about a repeated check.
     pub(crate) fn take(&self, request: &ControlRequest, to: &Observations) -> Option<ControlReply> {
         let name = request.name.as_ref()?;
         let index = self.checks.iter().position(|it| it.name == *name)?;
@@ -137,14 +149,17 @@ impl OutsideChecks {
                     .file
                     .write(&results.confirmed.iter().map(|it| format!("{it}\n")).collect());
             }
-            Some(state @ ("bad" | "closed")) => {
+            Some(state @ ("bad" | "closed" | "conflict")) => {
                 let answer = request.messages.get(request.why.as_deref().unwrap_or_default());
                 let lasts = outside.check.every + 2 * outside.check.timeout + OVERDUE;
                 let fails_here = !self.conditions.suit(condition.as_slice());
-                let by =
-                    if state == "bad" && !fails_here { Observer::Outside } else { Observer::Probe };
+                let blame = match state {
+                    "conflict" => OutsideBlame::AddressConflict,
+                    "bad" if !fails_here => OutsideBlame::Owner,
+                    _ => OutsideBlame::Unproven,
+                };
                 let expires = Instant::now() + lasts;
-                results.failing.push(OutsideFailure { check: index, by, answer, expires });
+                results.failing.push(OutsideFailure { check: index, blame, answer, expires });
             }
             _ => {}
         }
@@ -160,13 +175,15 @@ impl OutsideChecks {
     fn publish(&self, group: usize, results: &OutsideResults, to: &Observations) {
         let (mut failing, mut closed, mut unconfirmed) = (Vec::new(), Vec::new(), Vec::new());
         let (name, node) = (&self.groups[group].name, &self.node);
-        for OutsideFailure { check, by, answer, .. } in &results.failing {
+        for OutsideFailure { check, blame, answer, .. } in &results.failing {
             let check = &self.checks[*check];
             let question = check.outside.check.question.text();
             let has_passed = results.confirmed.contains(&check.name);
             if check.group != group {
                 continue;
-            } else if has_passed && *by == Observer::Probe {
+            } else if *blame == OutsideBlame::AddressConflict {
+                closed.push(msg!(outside_conflict, group = name, question, node, answer));
+            } else if has_passed && *blame == OutsideBlame::Unproven {
                 closed.push(msg!(outside_no_answer, group = name, question, node, answer));
             } else if has_passed {
                 failing.push(msg!(outside_fails, group = name, question, node, answer));

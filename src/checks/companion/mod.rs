@@ -6,6 +6,7 @@
 //! and reports results. It exits when that connection closes.
 //!
 //! Each running check has a thread, so that a slow one delays no other.
+mod address_holders;
 mod outside;
 mod real_servers;
 mod scheduler;

@@ -1,5 +1,6 @@
 //! The checks that a standby repeats against the floating addresses, as a client would. Each group
 //! has a thread.
+use super::address_holders::two_holders;
 use crate::connect::TimedStream;
 use crate::{CheckError, CheckLimit, RiseFall};
 use latido_api::checks::OutsideTask;
@@ -7,7 +8,7 @@ use latido_api::health::HealthState;
 use latido_api::report::Report;
 use latido_api::{Client, ControlRequest, Order};
 use latido_config::{Check, ServicePort, Transport};
-use latido_messages::Message;
+use latido_messages::{Message, msg};
 use latido_platform::netlink::NetlinkSocket;
 use latido_platform::thread::{self, lock};
 use std::net::IpAddr;
@@ -23,6 +24,8 @@ const LAN_REPLY: Duration = Duration::from_millis(1_500);
 const LOSSY_PPM: u32 = 20_000;
 /// A host must then answer this many pings in a row, each too quickly for a retransmission.
 const LOSSY_PINGS: (usize, Duration) = (8, Duration::from_millis(500));
+/// How long this node's neighbour cache may point to a machine that has given up the address.
+const STALE_NEIGHBOUR: Duration = Duration::from_secs(60);
 
 /// The daemon's status, shared by the threads.
 pub(super) struct SharedStatus {
@@ -66,12 +69,14 @@ struct OutsideLoop {
     status: Arc<SharedStatus>,
     term: Option<OwnerTerm>,
     progress: Vec<CheckProgress>,
+    /// The last address conflict that a failed check has found, and when.
+    conflict: Option<(Message, Instant)>,
 }
 
 /// Repeats a group's checks until the process ends.
 pub(super) fn start(task: OutsideTask, status: Arc<SharedStatus>) -> std::io::Result<()> {
     let progress = task.checks.iter().map(|_| CheckProgress::default()).collect();
-    let mut round = OutsideLoop { task, status, term: None, progress };
+    let mut round = OutsideLoop { task, status, term: None, progress, conflict: None };
     let run = move || {
         loop {
             round.turn();
@@ -113,12 +118,14 @@ impl OutsideLoop {
             && self.is_owners_failure(target)
         {
             self.progress[index].is_reported = true;
-            self.report(index, "closed", &answer);
+            self.look_for_conflict(target);
+            self.report_failure(index, "closed", &answer);
         }
         let result = target.map(|target| (target, crate::ask(&check, None)));
         let answer = match result {
             Some((_, Ok(_))) => None,
             Some((target, Err(CheckError::Bad(answer)))) if self.is_owners_failure(target) => {
+                self.look_for_conflict(target);
                 Some(answer)
             }
             _ => {
@@ -138,7 +145,7 @@ impl OutsideLoop {
         match answer {
             Some(answer) if progress.count.failed => {
                 progress.is_reported = true;
-                self.report(index, "bad", &answer);
+                self.report_failure(index, "bad", &answer);
             }
             None if !progress.count.failed && (progress.is_reported || !progress.has_passed) => {
                 (progress.is_reported, progress.has_passed) = (false, true);
@@ -149,6 +156,21 @@ impl OutsideLoop {
                 self.report(index, "unknown", &Message::default());
             }
             _ => {}
+        }
+    }
+
+    /// Notes whether a second machine has the address. No other owner would serve it any better.
+    fn look_for_conflict(&mut self, address: IpAddr) {
+        if let Some([first, second]) = two_holders(address) {
+            let conflict = msg!(outside_two_holders, address, first, second);
+            self.conflict = Some((conflict, Instant::now()));
+        }
+    }
+
+    fn report_failure(&self, index: usize, state: &str, answer: &Message) {
+        match self.conflict.as_ref().filter(|(_, at)| at.elapsed() < STALE_NEIGHBOUR) {
+            Some((conflict, _)) => self.report(index, "conflict", conflict),
+            None => self.report(index, state, answer),
         }
     }
 

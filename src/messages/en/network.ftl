@@ -37,13 +37,16 @@ outside-fails = { $group } passes its checks on its owner, but { $question } no 
     If { $node } is locked out on purpose, add `outside = false` to the check
 outside-no-answer = { $group } passes its checks on its owner, but { $question } has not passed from { $node }
     since it started there ({ $answer }). Check the owner's firewall (`latido doctor`) and switch port
+outside-conflict = Some clients do not reach { $group }: { $question } fails from { $node }, and { $answer }.
+    Give the other machine another address, and keep this one out of the DHCP server's range
+outside-two-holders = both { $first } and { $second } use { $address }
 outside-unconfirmed = { $group } cannot be confirmed from outside: { $question } has never passed from { $node }
     ({ $answer }). Run `latido doctor` on the owner. If only other machines may connect, add `outside = false`
     to the check
 outside-unconfirmed-by = { $group } cannot be confirmed from outside: see `latido status` on { $node }
 outside-differs = { $group } has answered from outside on another node, but { $peer } cannot reach it on
-    { $node }. Compare the nodes' firewalls. If { $peer } is locked out on purpose, add `outside = false` to the
-    check
+    { $node }. See `latido status` on { $peer }, and compare the nodes' firewalls. If { $peer } is locked out on
+    purpose, add `outside = false` to the check
 outside-port-closed = The firewall of { $node } drops { $port }, so no client reaches { $group }. Open it:
     { $fix }
 problem-notify-failed = A notify program of { $group } has failed: { $why }. Repeat it by hand and run

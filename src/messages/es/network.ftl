@@ -40,13 +40,16 @@ outside-fails = { $group } pasa sus comprobaciones en su dueño, pero { $questio
 outside-no-answer = { $group } pasa sus comprobaciones en su dueño, pero { $question } no ha pasado desde
     { $node } tras arrancar allí ({ $answer }). Revise el cortafuegos del dueño (`latido doctor`) y su puerto
     del conmutador
+outside-conflict = Algunos clientes no llegan a { $group }: { $question } falla desde { $node }, y { $answer }.
+    Dé otra dirección a la otra máquina, y deje esta fuera del rango del servidor DHCP
+outside-two-holders = tanto { $first } como { $second } usan { $address }
 outside-unconfirmed = { $group } no se puede confirmar desde fuera: { $question } nunca ha pasado desde
     { $node } ({ $answer }). Ejecute `latido doctor` en el dueño. Si solo pueden conectarse otras máquinas,
     añada `outside = false` a la comprobación
 outside-unconfirmed-by = { $group } no se puede confirmar desde fuera: consulte `latido status` en { $node }
 outside-differs = { $group } ha respondido desde fuera en otro nodo, pero { $peer } no lo alcanza en { $node }.
-    Compare los cortafuegos de los nodos. Si { $peer } está excluido a propósito, añada `outside = false` a la
-    comprobación
+    Vea `latido status` en { $peer } y compare los cortafuegos de los nodos. Si { $peer } está excluido a
+    propósito, añada `outside = false` a la comprobación
 outside-port-closed = El cortafuegos de { $node } descarta { $port }, así que ningún cliente llega a { $group }.
     Ábralo: { $fix }
 problem-notify-failed = Ha fallado un programa de notificación de { $group }: { $why }. Repítalo a mano y

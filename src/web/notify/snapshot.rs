@@ -20,6 +20,8 @@ const MACHINE_CONDITIONS: [&str; 2] = ["health", "failfast"];
 const STATE_DIR: &str = "state-dir";
 /// The name under which a link that keeps losing heartbeats is notified.
 const PACKET_LOSS: &str = "packet-loss";
+/// The name under which another machine's use of a floating address is notified.
+const ADDRESS_CONFLICT: &str = "address-conflict";
 /// Prefix of the pseudo-condition for a standby that cannot start a group. Real conditions have no
 /// spaces in their names.
 pub(super) const STANDBY: &str = "standby for ";
@@ -204,7 +206,12 @@ impl StatusView<'_> {
             let mut defects = defects.map(|field| report.messages.get(field));
             Some((name.to_owned(), defects.find(|it| ids.iter().any(|id| it.is(*id)))?))
         };
-        let defects = [defect(STATE_DIR, &unsaved), defect(PACKET_LOSS, &[ids::link_lossy])];
+        let conflict = latido_api::address_conflicts::problems(report).into_iter().next();
+        let defects = [
+            defect(STATE_DIR, &unsaved),
+            defect(PACKET_LOSS, &[ids::link_lossy]),
+            conflict.map(|why| (ADDRESS_CONFLICT.to_owned(), why)),
+        ];
         let not_ready = report.groups.iter().filter_map(|group| {
             let why = latido_api::takeover_obstacles(group, report)?;
             Some((format!("{STANDBY}{}", group.name), why))

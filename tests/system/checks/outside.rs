@@ -1,9 +1,11 @@
 //! A new owner whose firewall drops the service's port.
 use super::{PAIR, SERVER};
 use crate::world::{NODES, Scene, VIRTUAL, group_of};
+use latido_lab::CLIENT;
 use serde_json::Value;
 use std::fs;
-use std::time::Duration;
+use std::process::Command;
+use std::time::{Duration, Instant};
 
 /// A web server on `pi` that `laptop` has seen answer. Its check needs minutes to fail, so whatever
 /// a test waits for is noticed without it.
@@ -124,4 +126,33 @@ fn a_standby_with_a_bad_cable_reports_the_loss_and_does_not_blame_the_owner() {
         assert_eq!(scene.holders(VIRTUAL), ["pi"]);
         scene.status("laptop")["problems"].to_string().contains("keeps losing").then_some(())
     });
+}
+
+/// Runs `ip` on the client, and returns its output.
+fn client_ip(scene: &Scene, args: &'static str) -> String {
+    let run = move || Command::new("ip").args(args.split(' ')).output().expect("ip starts");
+    let output = scene.lab.client(CLIENT).run(run);
+    assert!(output.status.success(), "ip {args}: {output:?}");
+    String::from_utf8_lossy(&output.stdout).into_owned()
+}
+
+#[test]
+fn a_group_stays_when_another_machine_takes_its_address() {
+    let scene = site_checked_every("1s");
+    client_ip(&scene, "address add 10.77.0.100/24 dev eth0");
+    // Both machines answer, so pin the standby's cache to the wrong one.
+    let link = client_ip(&scene, "-brief link show eth0");
+    let mac = link.split_whitespace().nth(2).expect("a MAC address");
+    scene.ip("laptop", &format!("neighbour replace 10.77.0.100 lladdr {mac} dev eth0"));
+    scene.wait_problem("laptop", &["Some clients do not reach web", mac]);
+    // The cache still points to the machine that has left.
+    client_ip(&scene, "address del 10.77.0.100/24 dev eth0");
+    let left = Instant::now();
+    scene.wait("five more failed checks", || {
+        assert_eq!(scene.holders(VIRTUAL), ["pi"]);
+        (left.elapsed() > Duration::from_secs(5)).then_some(())
+    });
+    scene.ip("laptop", "neighbour del 10.77.0.100 dev eth0");
+    until_confirmed_by(&scene, "laptop");
+    assert!(!scene.log("pi").contains("moving from pi"));
 }
