@@ -256,7 +256,9 @@ impl IncidentLog {
         self.deliveries.retain(|channel, _| channels.contains(channel));
         for channel in channels {
             if !self.deliveries.contains_key(channel) {
-                let over = self.incidents.iter_mut().filter(|one| one.ended.is_some());
+                // A harmless interruption that counts as notified is sent on the other channels.
+                let is_over = |one: &&mut Incident| one.ended.is_some() && !one.is_harmless();
+                let over = self.incidents.iter_mut().filter(is_over);
                 over.for_each(|incident| incident.mark_notified(channel, incident.began));
                 self.deliveries.insert(channel.clone(), DeliveryState::default());
             }

@@ -48,6 +48,21 @@ fn a_switchover_is_an_incident_only_if_it_takes_long() {
 }
 
 #[test]
+fn a_new_channel_does_not_turn_earlier_switchovers_into_outages() {
+    let mut pair = Pair::new(&notify());
+    pair.outage(web("pi", Starting), ("hand-over", msg!(health_switchover)), 0.0);
+    pair.advance(2.0);
+    pair.served("pi");
+    pair.advance(60.0);
+    for TestCompanion { notifier, .. } in &pair.companions {
+        let channels = [notifier.channels[0].id.clone(), "new".to_owned()];
+        notifier.state.lock().expect("free").ledger.set_channels(&channels);
+    }
+    pair.advance(60.0);
+    assert!(pair.titles().is_empty(), "{:?}", pair.titles());
+}
+
+#[test]
 fn a_relapse_before_the_all_clear_is_the_same_incident() {
     let mut pair = Pair::new(&notify());
     for _ in 0..2 {
