@@ -179,6 +179,24 @@ fn health_is_unknown_without_a_majority() {
 }
 
 #[test]
+fn an_outage_counts_from_a_power_cut_that_has_also_cost_the_majority() {
+    let mut world = all_on(with_health(3));
+    let began = world.now;
+    [0, 2].into_iter().for_each(|node| world.apply(Fault::PowerOff(node)));
+    run(&mut world, 40 * SECOND);
+    assert_health(&world, 1, 0, CUT_OFF);
+    world.apply(Fault::PowerOn(0));
+    run(&mut world, 20 * SECOND);
+    assert_health(&world, 1, 0, SERVING);
+    let lasted = world.now - began - health(&world, 1, 0).lasts.micros();
+    for node in [0, 1] {
+        let reported = outages(&world, node, began);
+        let is_right = matches!(reported[..], [it] if it.abs_diff(lasted) < SECOND);
+        assert!(is_right, "n{node}: {reported:?}, not {lasted}\n{}", world.story());
+    }
+}
+
+#[test]
 fn health_is_unknown_without_a_carrier() {
     for (unplugged, other) in [(0, 1), (1, 0)] {
         let mut world = all_on(with_health(2));

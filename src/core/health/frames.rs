@@ -141,6 +141,9 @@ impl HealthMonitor {
             entry.faults[node.index()] = item.fault;
             (entry.heard, entry.heard_from) = (heard, node);
         }
+        if booted {
+            self.note_unseen_reboot(cx, node);
+        }
         let order = summary.order.map(|(number, order)| match order {
             ClusterOrder::ClearFailures(set) => (number, ClusterOrder::ClearFailures(ours(set.0))),
             ClusterOrder::Maintenance(_) => (number, order),

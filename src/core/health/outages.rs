@@ -129,6 +129,21 @@ impl HealthMonitor {
         outage
     }
 
+    /// Records that `node` has booted while this one was cut off. Unless a peer knows better, the
+    /// outages of its groups began with its last frame, not with its return.
+    pub(super) fn note_unseen_reboot(&mut self, cx: &GroupContext<'_>, node: NodeId) {
+        for entry in &mut self.table.groups {
+            let is_unexplained = entry.outage().is_none()
+                && entry.heard.is_none_or(|heard| heard.cause == HealthReason::Boot);
+            if entry.reported == Reported::Unknown && entry.served_by == Some(node) && is_unexplained
+            {
+                let since = Beginning::before(cx.now, entry.changed.until(cx.now) + cx.config.dead);
+                let cause = HealthReason::OwnerDead(node);
+                entry.downtime = Some(Downtime { since, cause, ended: None });
+            }
+        }
+    }
+
     /// The node whose view counts if the causes differ: the last owner, or else the first present
     /// node.
     fn knows_cause(&self, cx: &GroupContext<'_>, id: GroupId) -> NodeId {
