@@ -1,5 +1,6 @@
 //! The periodic inspection of containers: images that differ from the owner's, data that would not
 //! move with its group, and containers that run without their service.
+use crate::container_releases::{KnownReleases, ReleasesFile};
 use crate::control::facts::Facts;
 use crate::interfaces::SensorEvent;
 use crate::observations::Observer;
@@ -14,7 +15,9 @@ use latido_platform::thread::{self, lock};
 use latido_resource::compose::{ComposeSurvey, ComposeSurveyor, stray_containers};
 use latido_resource::{ResourceHealth, ResourceStatus};
 use std::collections::BTreeMap;
+use std::path::Path;
 use std::sync::Mutex;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::mpsc::{RecvTimeoutError, channel};
 use std::time::{Duration, Instant};
 
@@ -29,6 +32,8 @@ const TURN: Duration = Duration::from_secs(1);
 pub(crate) struct ContainerFindings {
     /// For each service, the image that its group last ran on any node. The oldest entry is first.
     images: Mutex<Vec<ImageNote>>,
+    /// An owner has sent a note since this engine started.
+    has_owner: AtomicBool,
     warnings: Mutex<BTreeMap<usize, Vec<Message>>>,
     strays: Mutex<BTreeMap<usize, Vec<Message>>>,
 }
@@ -36,6 +41,7 @@ pub(crate) struct ContainerFindings {
 impl ContainerFindings {
     /// Stores an owner's note. Never blocks or allocates: a dropped note is sent again.
     pub(crate) fn note_image(&self, note: ImageNote) {
+        self.has_owner.store(true, Ordering::Relaxed);
         let Ok(mut all) = self.images.try_lock() else { return };
         all.retain(|known| known.key != note.key);
         if all.len() == all.capacity() && !all.is_empty() {
@@ -91,13 +97,18 @@ struct ContainerInspection {
     surveyor: ComposeSurveyor,
     resources: Vec<SurveyedResource>,
     announced: Vec<ImageNote>,
+    releases: ReleasesFile,
 }
 
 /// Starts the thread, if this node may run a `compose` resource.
 ///
 /// # Errors
 /// The thread cannot be started.
-pub(super) fn start(config: &NodeConfig, me: usize, facts: &Facts) -> std::io::Result<()> {
+pub(super) fn start(
+    (config, me): (&NodeConfig, usize),
+    state_dir: &Path,
+    facts: &Facts,
+) -> std::io::Result<()> {
     let mut resources = Vec::new();
     for (index, group) in config.groups.iter().enumerate().filter(|it| it.1.prefer.contains(&me)) {
         let own = group.resources.iter().enumerate().filter(|it| it.1.compose().is_some());
@@ -111,13 +122,17 @@ pub(super) fn start(config: &NodeConfig, me: usize, facts: &Facts) -> std::io::R
     if resources.is_empty() {
         return Ok(());
     }
-    lock(&facts.obstacles.containers().images).reserve_exact(IMAGES_MAX * config.nodes.len());
+    let releases = ReleasesFile::open(state_dir, config, &facts.node);
+    let mut images = Vec::with_capacity(IMAGES_MAX * config.nodes.len());
+    images.extend(releases.saved().images.iter().take(images.capacity()));
+    *lock(&facts.obstacles.containers().images) = images;
     let mut inspection = ContainerInspection {
         config: config.clone(),
         facts: facts.clone(),
         surveyor: ComposeSurveyor::default(),
         resources,
         announced: Vec::new(),
+        releases,
     };
     let guard = guard_first_survey(&inspection)?;
     let run = move || {
@@ -127,27 +142,37 @@ pub(super) fn start(config: &NodeConfig, me: usize, facts: &Facts) -> std::io::R
             inspection.survey();
             inspection.announce();
             (0..inspection.config.groups.len()).for_each(|group| inspection.publish(group));
+            inspection.save_releases();
             std::thread::sleep(TURN);
         }
     };
     thread::start("containers", STACK, run).map(drop)
 }
 
-/// Keeps this node from getting a running group, until the returned function is called. After a
-/// boot, the first survey can take longer than `failback_delay`.
+/// Keeps this node from getting a running group, or one whose images were different, until the
+/// returned function is called. After a boot, the first survey can take longer than
+/// `failback_delay`.
 fn guard_first_survey(inspection: &ContainerInspection) -> std::io::Result<impl FnOnce() + use<>> {
     let observations = inspection.facts.obstacles.clone();
     let board = inspection.facts.resource_board.clone();
-    let groups: Vec<usize> = inspection.resources.iter().map(|it| it.place.0).collect();
+    let differing = &inspection.releases.saved().differing;
+    let has_differed = |group: usize| differing.contains(&inspection.config.groups[group].name);
+    let groups = inspection.resources.iter().map(|it| (it.place.0, has_differed(it.place.0)));
+    let groups: Vec<(usize, bool)> = groups.collect();
+    let guard = move || {
+        let has_owner = observations.containers().has_owner.load(Ordering::Relaxed);
+        for (group, has_differed) in &groups {
+            let is_up = board.of(*group).iter().any(ResourceStatus::is_up);
+            let waits = (has_owner || *has_differed) && !is_up;
+            let why = Vec::from_iter(waits.then(|| msg!(compose_not_compared)));
+            observations.set(*group, (Observation::NotReady, Observer::Containers), why);
+        }
+    };
+    guard();
     let (done, wait) = channel::<()>();
     let thread = thread::start("first-survey", STACK, move || {
         while wait.recv_timeout(TURN / 10) == Err(RecvTimeoutError::Timeout) {
-            let has_owner = !lock(&observations.containers().images).is_empty();
-            for group in &groups {
-                let waits = has_owner && !board.of(*group).iter().any(ResourceStatus::is_up);
-                let why = Vec::from_iter(waits.then(|| msg!(compose_not_compared)));
-                observations.set(*group, (Observation::NotReady, Observer::Containers), why);
-            }
+            guard();
         }
     })?;
     Ok(move || {
@@ -180,6 +205,17 @@ impl ContainerInspection {
                 self.announced = notes;
             }
         }
+    }
+
+    fn save_releases(&mut self) {
+        let findings = self.facts.obstacles.containers();
+        let differs = |one: &&SurveyedResource| {
+            one.run.is_none() && one.survey.images.iter().any(|(note, _)| findings.differs(note))
+        };
+        let differing = self.resources.iter().filter(differs);
+        let differing = differing.map(|it| self.config.groups[it.place.0].name.clone()).collect();
+        let images = lock(&findings.images).clone();
+        self.releases.save(KnownReleases { images, differing });
     }
 
     fn publish(&self, index: usize) {

@@ -63,7 +63,7 @@ pub(super) fn start(
         facts: facts.clone(),
         strays_at: Instant::now(),
     };
-    containers::start(config, me, facts)?;
+    containers::start((config, me), state_dir, facts)?;
     inspection.follow_replacement();
     let run = move || {
         loop {

@@ -12,6 +12,7 @@ mod child_roles;
 mod companion_dirs;
 mod companions;
 mod config_on_disk;
+mod container_releases;
 mod containers;
 pub mod control;
 mod downtime;

@@ -322,6 +322,22 @@ fn a_standby_reports_missing_and_different_images_and_local_data() {
 }
 
 #[test]
+fn a_stopped_group_starts_where_its_last_release_is_although_latido_has_restarted() {
+    let [pi, laptop] = pair("docker", COMPOSE);
+    start(&pi, &laptop);
+    import(&pi, "docker", 2);
+    is_restarted_after(&pi, "latido resource restart data/app.yaml");
+    until_says(&laptop, "latido status", "not the release that web last ran");
+    pi.does("latido stop --group data && latido standby --force");
+    for node in [&pi, &laptop] {
+        node.does("systemctl restart latido");
+    }
+    until_says(&laptop, "latido status", "not the release that web last ran");
+    pi.does("latido start --group data");
+    moved(&pi, &laptop);
+}
+
+#[test]
 fn damaged_data_can_be_repaired_and_a_standby_must_mount_the_same() {
     let mount = r#"{ mount = "/srv/app", device = "/srv/disk", options = "bind" }"#;
     let [pi, laptop] = pair("docker", &format!("{mount}, {COMPOSE}"));
