@@ -301,6 +301,17 @@ mod tests {
     }
 
     #[test]
+    fn a_shutdown_counts_once_if_the_clock_of_that_node_is_ahead() {
+        let records = [
+            health(0.0, "a", "serving", "a", 0.0),
+            health(100.0, "b", "shutdown", "a", 0.0),
+            ends(101.0, "b", "b", 1.0),
+            health(101.5, "a", "shutdown", "a", 0.0),
+        ];
+        assert_eq!(lengths(&records), [("shutdown".into(), true, 1)]);
+    }
+
+    #[test]
     fn a_blackout_lasts_from_the_end_of_the_last_owner() {
         let mut records = vec![
             health(0.0, "a", "serving", "a", 0.0),

@@ -138,6 +138,9 @@ impl<'a> OutageTracker<'a> {
 
     fn not_serving(&mut self, record: &Record, cause: &str) {
         let (began, planned) = (record.time - seconds(record.took_ms), is_planned(cause));
+        if self.is_from_last_owner(record, began) {
+            return;
+        }
         let new = ServedBy::Nobody { since: began, planned, cause: cause.to_owned() };
         // An outage that began before the node's start is one that a running peer has reported.
         let started = self.started_at.get(record.node.as_str());
@@ -165,6 +168,16 @@ impl<'a> OutageTracker<'a> {
                 }
             }
         };
+    }
+
+    /// Whether this is the previous owner's record of the outage that its successor has ended. Its
+    /// clock may be ahead, and after a shutdown it records no end.
+    fn is_from_last_owner(&self, record: &Record, began: f64) -> bool {
+        let ServedBy::By(Some(owner)) = &self.service else { return false };
+        *owner != record.node
+            && record.peer.as_ref() == Some(&record.node)
+            && owner == self.ended_by
+            && self.outages.last().is_some_and(|last| began < last.span.to + CLOCK_SKEW)
     }
 
     fn serving(&mut self, record: &'a Record) {
