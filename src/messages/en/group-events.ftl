@@ -22,7 +22,7 @@ stop-reason-retry = retrying a failed stop
 stop-reason-by-hand = requested by an administrator
 stop-reason-contested = address conflict with another machine, possibly the peer: one of them must release the
     address
-stop-reason-failing = a resource failed here and restarts did not help: moving to another node
+stop-reason-failing = it does not serve its clients here: moving to another node
 stop-reason-condition = a required condition is bad here: moving to another node
 event-group-released = group { $group }: stopped here and released
 event-switchover-refused = group { $group }: not handed over to node { $node }: its newest files could not

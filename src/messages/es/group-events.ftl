@@ -23,7 +23,7 @@ stop-reason-retry = se repite una parada que había fallado
 stop-reason-by-hand = a petición de un administrador
 stop-reason-contested = otra máquina, quizá el otro nodo, tiene también su dirección: una de las dos tiene
     que ceder
-stop-reason-failing = un recurso ha fallado aquí, y reiniciarlo no ha servido: pasa a otro nodo
+stop-reason-failing = aquí no da servicio a sus clientes: pasa a otro nodo
 stop-reason-condition = no se cumple una condición requerida aquí: pasa a otro nodo
 event-group-released = grupo { $group }: detenido aquí y liberado
 event-switchover-refused = grupo { $group }: se rechaza el cambio al nodo { $node }: sus archivos más nuevos
