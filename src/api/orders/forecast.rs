@@ -102,5 +102,9 @@ pub fn explain_refusal(refusal: Refusal, report: &Report, names: &Names) -> Cont
     let Some((first, node)) = reasons.first() else { return general };
     let text = Message::join(reasons.iter().map(|(reason, node)| describe(reason, node)), "; ");
     let label = general.messages.get(general.why.as_deref().unwrap_or_default());
-    ControlReply::refused(msg!(labelled, label, text), advise(first, node, &group.name))
+    let mut advice = advise(first, node, &group.name);
+    if order == Order::Failback && report.groups.len() > 1 {
+        advice = msg!(refusal_failback_others, advice);
+    }
+    ControlReply::refused(msg!(labelled, label, text), advice)
 }

@@ -135,7 +135,9 @@ impl HealthMonitor {
         for entry in &mut self.table.groups {
             let is_unexplained = entry.outage().is_none()
                 && entry.heard.is_none_or(|heard| heard.cause == HealthReason::Boot);
-            if entry.reported == Reported::Unknown && entry.served_by == Some(node) && is_unexplained
+            if entry.reported == Reported::Unknown
+                && entry.served_by == Some(node)
+                && is_unexplained
             {
                 let since = Beginning::before(cx.now, entry.changed.until(cx.now) + cx.config.dead);
                 let cause = HealthReason::OwnerDead(node);

@@ -10,6 +10,8 @@ refusal-stopping-fix = start it again, or use the other node
 refusal-no-taker = no other node can take over { $group }
 refusal-not-able = this node cannot run { $name }
 refusal-preferred-away = no preferred node of { $group } is available
+refusal-failback-others = { $advice }. `latido failback GROUP` moves only another group, and also ends this
+    node's standby
 refusal-stopped-by-hand = { $name } was stopped manually
 refusal-stopped-by-hand-fix = start it again, on any node: `latido start --group { $name }`
 refusal-older-version = { $name } runs an older version, which would start the group again

@@ -48,7 +48,7 @@ placement-fix = { $reason ->
         [retry-pause] fix it there, then run `latido resource clear { $group }`
         [had-turn] fix it there, then run `latido resource clear { $group }`
         [failed] fix it there, then run `latido resource clear { $group }`
-        [not-ready] see `latido status` there, or add `--force`
+        [not-ready] see `latido status` there, and add `--force` only if that cannot damage data
         [standby] run `latido failback` on that node
         [maintenance] `latido maintenance off --all` ends it
         [paused] `latido maintenance off --all` ends it

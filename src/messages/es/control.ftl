@@ -10,6 +10,8 @@ refusal-stopping-fix = arránquelo de nuevo, o use el otro nodo
 refusal-no-taker = ningún otro nodo puede asumir { $group }
 refusal-not-able = este nodo no puede ejecutar { $name }
 refusal-preferred-away = ningún nodo preferido de { $group } está disponible
+refusal-failback-others = { $advice }. `latido failback GRUPO` mueve solo otro grupo, y también saca a este
+    nodo de la reserva
 refusal-stopped-by-hand = { $name } se detuvo manualmente
 refusal-stopped-by-hand-fix = arránquelo de nuevo, en cualquier nodo: `latido start --group { $name }`
 refusal-older-version = { $name } tiene una versión anterior, que volvería a arrancar el grupo

@@ -48,7 +48,7 @@ placement-fix = { $reason ->
         [retry-pause] corríjalo allí y después ejecute `latido resource clear { $group }`
         [had-turn] corríjalo allí y después ejecute `latido resource clear { $group }`
         [failed] corríjalo allí y después ejecute `latido resource clear { $group }`
-        [not-ready] consulte allí `latido status`, o añada `--force`
+        [not-ready] consulte allí `latido status`, y añada `--force` solo si eso no puede dañar datos
         [standby] ejecute `latido failback` en ese nodo
         [maintenance] `latido maintenance off --all` lo termina
         [paused] `latido maintenance off --all` lo termina
