@@ -2,7 +2,7 @@
 //! page or a word processor.
 //!
 //! Look-alike spaces are read as spaces. Invisible characters that change the meaning are reported.
-//! [`plain`] preserves byte offsets, so that messages can show the original line.
+//! `plain` preserves byte offsets, so that messages can show the original line.
 
 /// The syntax of a file.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

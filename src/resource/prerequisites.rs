@@ -146,7 +146,7 @@ pub fn prepare_units(group: &GroupConfig, all: &[GroupConfig], request: bool) ->
     obstacles
 }
 
-/// Marks the pending [`WAITING_TARGETS`] as reached if the start of `unit` (`None`: of any service)
+/// Marks the pending `WAITING_TARGETS` as reached if the start of `unit` (`None`: of any service)
 /// is queued. Returns a warning for each.
 pub fn end_waits(unit: Option<&str>) -> Vec<Message> {
     if !systemd::is_running() {

@@ -1,6 +1,6 @@
 //! `latido volume create`, `grow`, `resolve` and `remove`, and the volumes of a replaced node.
 //!
-//! The commands run [`node`]'s steps on both nodes. Unlike `apply` they do not roll back: each node
+//! The commands run `node`'s steps on both nodes. Unlike `apply` they do not roll back: each node
 //! records its stage, every step can be repeated, and so can a command after a power cut.
 mod create;
 mod creation;
