@@ -102,6 +102,8 @@ pub struct OutsideTask {
     pub group: String,
     /// Its floating addresses.
     pub addresses: Vec<std::net::IpAddr>,
+    /// The MAC addresses that move with them.
+    pub virtual_macs: Vec<[u8; 6]>,
     /// The heartbeat links on the interfaces of these addresses.
     pub lan_links: Vec<String>,
     /// Each check, with the name under which `tracked` reports its result.

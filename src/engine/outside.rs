@@ -288,6 +288,7 @@ fn task(config: &NodeConfig, group: &GroupConfig, checks: &[RepeatedCheck]) -> O
     OutsideTask {
         group: group.name.clone(),
         addresses: addresses().map(|it| it.address).collect(),
+        virtual_macs: addresses().filter_map(|it| it.virtual_mac).collect(),
         lan_links: config.links.iter().filter(is_lan).map(|link| link.name.clone()).collect(),
         checks: checks.iter().map(|it| (it.name.clone(), it.outside.check.clone())).collect(),
     }

@@ -31,6 +31,7 @@ pub mod modem;
 pub mod mount_table;
 pub mod namespace;
 pub mod neighbour;
+pub mod neighbour_query;
 pub mod netlink;
 pub mod other_daemons;
 pub mod output;

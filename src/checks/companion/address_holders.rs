@@ -1,48 +1,87 @@
-//! The search for the machines that answer ARP or NDP for a floating address.
-use latido_platform::neighbour::{
-    self, ADVERTISEMENT, ARP_SENDER_AT, ETHERTYPE_ARP, ETHERTYPE_IPV6, TARGET_END_AT,
-};
+//! The search for a second machine that has a floating address.
+//!
+//! Two answers to ARP or NDP do not prove one: a router with proxy ARP, a Wi-Fi repeater and the
+//! owner's second card answer too. Those are recognised by their answers for the nodes' own
+//! addresses.
+use latido_platform::neighbour::{self, AddressHolder};
+use latido_platform::neighbour_query::holders;
 use latido_platform::netlink::NetlinkSocket;
-use latido_platform::packet::PacketSocket;
-use latido_platform::process::wait_readable;
-use std::collections::BTreeSet;
-use std::net::IpAddr;
-use std::os::fd::AsFd;
-use std::time::{Duration, Instant};
+use std::net::{IpAddr, UdpSocket};
 
-/// How long answers are collected.
-const TIMEOUT: Duration = Duration::from_millis(200);
-/// Enough for an ARP packet or a neighbour advertisement.
-const FRAME_MAX: usize = 128;
-
-/// The MAC addresses of the first two machines that answer for `address`, if there are two. `None`
-/// also if this node cannot ask, as on an interface without ARP.
-pub(super) fn two_holders(address: IpAddr) -> Option<[String; 2]> {
-    let index = NetlinkSocket::open().ok()?.route_to(address, None).ok()??.index;
-    let socket = listen(index, address).ok()?;
-    socket.send(index, &neighbour::probe(socket.hardware().ok()?.mac?, address)).ok()?;
-    let (begun, mut macs, mut buffer) = (Instant::now(), BTreeSet::new(), [0; FRAME_MAX]);
-    while macs.len() < 2 {
-        wait_readable(&[Some(socket.as_fd())], Some(TIMEOUT.checked_sub(begun.elapsed())?));
-        let holder = socket.receive(&mut buffer).ok()?.and_then(neighbour::holder);
-        macs.extend(holder.filter(|it| it.address == address).map(|it| it.mac));
-    }
-    Vec::from_iter(macs.into_iter().map(neighbour::show)).try_into().ok()
+/// What identifies a group's owner on the LAN.
+#[derive(Clone, Copy)]
+pub(super) struct OwnerIdentity<'a> {
+    /// The source of its heartbeats, if they arrive over UDP.
+    pub(super) address: Option<IpAddr>,
+    pub(super) virtual_macs: &'a [[u8; 6]],
 }
 
-/// A socket that receives the claims to `address` on one interface.
-fn listen(index: u32, address: IpAddr) -> std::io::Result<PacketSocket> {
-    let socket = PacketSocket::sender()?;
-    match address {
-        IpAddr::V4(address) => {
-            socket.only(&[], ARP_SENDER_AT, &[address.to_bits()])?;
-            socket.listen(index, ETHERTYPE_ARP)?;
-        }
-        IpAddr::V6(address) => {
-            let [.., a, b, c, d] = address.octets();
-            socket.only(&ADVERTISEMENT, TARGET_END_AT, &[u32::from_be_bytes([a, b, c, d])])?;
-            socket.listen(index, ETHERTYPE_IPV6)?;
+/// The MAC addresses of two machines that both have `floating`. `None` also if this node cannot
+/// ask, as on an interface without ARP.
+pub(super) fn two_holders(floating: IpAddr, owner: OwnerIdentity<'_>) -> Option<[String; 2]> {
+    let mut netlink = NetlinkSocket::open().ok()?;
+    let index = netlink.route_to(floating, None).ok()??.index;
+    let mac = netlink.link_by_index(index).ok()??.mac?;
+    let own = own_address(floating)?;
+    let mut sources = netlink.addresses().ok()?;
+    sources.retain(|it| it.address == own);
+    let mut queries = Vec::from([floating, own].map(|it| (it, neighbour::probe(mac, it))));
+    let request = |address| Some((address, neighbour::request(mac, (&sources, index), address)?));
+    queries.extend(owner.address.and_then(request));
+    let answers = holders(index, &queries, 1).ok()?;
+    Some(machines(&answers, floating, own, owner).first_chunk()?.map(neighbour::show))
+}
+
+/// The address from which this node reaches `target`. Connecting a UDP socket sends nothing.
+fn own_address(target: IpAddr) -> Option<IpAddr> {
+    let socket = UdpSocket::bind(if target.is_ipv4() { "0.0.0.0:0" } else { "[::]:0" }).ok()?;
+    socket.connect((target, 9)).ok()?;
+    Some(socket.local_addr().ok()?.ip())
+}
+
+/// One MAC address for each machine that has `floating`. `own` is this node's address, for which
+/// only a proxy answers.
+fn machines(
+    answers: &[AddressHolder],
+    floating: IpAddr,
+    own: IpAddr,
+    owner: OwnerIdentity<'_>,
+) -> Vec<[u8; 6]> {
+    let macs = |address| answers.iter().filter(move |it| it.address == address).map(|it| it.mac);
+    let has = |mac: &[u8; 6], address| macs(address).any(|it| it == *mac);
+    let is_owner = |mac: &[u8; 6]| {
+        owner.virtual_macs.contains(mac) || owner.address.is_some_and(|address| has(mac, address))
+    };
+    let (owners, others): (Vec<_>, Vec<_>) =
+        macs(floating).filter(|mac| !has(mac, own)).partition(is_owner);
+    owners.into_iter().take(1).chain(others).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn proxies_and_second_cards_are_not_other_machines() {
+        let [floating, own, owners] = [100, 2, 1].map(|host| IpAddr::from([10, 0, 0, host]));
+        let [card, moving, proxy, rival] = [1, 2, 3, 4].map(|it| [2, 0, 0, 0, 0, it]);
+        let owner = OwnerIdentity { address: Some(owners), virtual_macs: &[moving] };
+        // Who answers for the floating address, this node's and the owner's; then the result.
+        let cases: [(&str, [&[[u8; 6]]; 4]); 7] = [
+            ("a rival", [&[rival, card], &[], &[card], &[card, rival]]),
+            ("a rival of an unknown owner", [&[card, rival], &[], &[], &[card, rival]]),
+            ("a rival of a virtual MAC", [&[moving, rival], &[], &[card], &[moving, rival]]),
+            ("proxy ARP", [&[proxy, card], &[proxy], &[], &[card]]),
+            ("a rival and proxy ARP", [&[proxy, card, rival], &[proxy], &[card], &[card, rival]]),
+            ("a repeater or second card", [&[card, proxy], &[], &[card, proxy], &[card]]),
+            ("a repeater and a virtual MAC", [&[moving, proxy], &[], &[card, proxy], &[moving]]),
+        ];
+        for (case, [answering @ .., expected]) in cases {
+            let mut answers = Vec::new();
+            for (address, macs) in [floating, own, owners].into_iter().zip(answering) {
+                answers.extend(macs.iter().map(|&mac| AddressHolder { address, mac, sender: mac }));
+            }
+            assert_eq!(machines(&answers, floating, own, owner), expected, "{case}");
         }
     }
-    Ok(socket)
 }

@@ -1,6 +1,6 @@
 //! The checks that a standby repeats against the floating addresses, as a client would. Each group
 //! has a thread.
-use super::address_holders::two_holders;
+use super::address_holders::{OwnerIdentity, two_holders};
 use crate::connect::TimedStream;
 use crate::{CheckError, CheckLimit, RiseFall};
 use latido_api::checks::OutsideTask;
@@ -161,10 +161,17 @@ impl OutsideLoop {
 
     /// Notes whether a second machine has the address. No other owner would serve it any better.
     fn look_for_conflict(&mut self, address: IpAddr) {
-        if let Some([first, second]) = two_holders(address) {
+        let owner =
+            OwnerIdentity { address: self.owner_address(), virtual_macs: &self.task.virtual_macs };
+        if let Some([first, second]) = two_holders(address, owner) {
             let conflict = msg!(outside_two_holders, address, first, second);
             self.conflict = Some((conflict, Instant::now()));
         }
+    }
+
+    fn owner_address(&self) -> Option<IpAddr> {
+        let (report, (_, owner)) = (self.status.get(POLL)?, self.term.as_ref()?);
+        report.nodes.iter().find(|node| node.name == *owner)?.address.as_ref()?.parse().ok()
     }
 
     fn report_failure(&self, index: usize, state: &str, answer: &Message) {

@@ -13,9 +13,9 @@ use latido_core::limits::{LINKS_MAX, VOTERS_MAX};
 use latido_messages::{Message, msg};
 use latido_platform::echo::{self, EchoId, EchoReply, MESSAGE_MAX};
 use latido_platform::icmp::IcmpSocket;
-use latido_platform::neighbour::{self, ARP_SENDER_AT, ETHERTYPE_ARP};
 use latido_platform::process::wait_readable;
 use latido_platform::{clock, local_addresses, netlink, packet, thread};
+use latido_platform::{neighbour, neighbour_query};
 use std::io;
 use std::net::{IpAddr, SocketAddr};
 use std::os::fd::{AsFd, BorrowedFd};
@@ -369,9 +369,7 @@ impl<'a> PeerProbes<'a> {
                 true => neighbour::probe(mac, address),
                 false => neighbour::request(mac, (&own, index), address)?,
             };
-            let socket = packet::PacketSocket::sender().ok()?;
-            socket.only(&[], ARP_SENDER_AT, &[u32::from(v4)]).ok()?;
-            socket.listen(link.index, ETHERTYPE_ARP).ok()?;
+            let socket = neighbour_query::listen(link.index, &[address]).ok()?;
             Some(ArpProbe { address: v4.into(), index: link.index, socket, frame })
         };
         let named = |name: &str| links.iter().find(|link| link.name == name).map(|link| link.index);

@@ -3,11 +3,9 @@ use super::ReferenceStatus;
 use super::peer_identity::{AddressRole, MacBytes, SeenClaim};
 use latido_config::{AddressConfig, Link as ConfiguredLink, NodeConfig, Resource, Rule, micros};
 use latido_core::id::{GroupId, LinkId};
-use latido_platform::neighbour::{
-    self, ADVERTISEMENT, ARP_SENDER_AT, AddressHolder, ETHERTYPE_ARP, ETHERTYPE_IPV6, TARGET_END_AT,
-};
+use latido_platform::neighbour::{self, AddressHolder};
 use latido_platform::netlink::{IfAddress, Interface, NetlinkSocket};
-use latido_platform::packet;
+use latido_platform::{neighbour_query, packet};
 use log::{debug, warn};
 use std::io;
 use std::net::{IpAddr, Ipv4Addr};
@@ -361,19 +359,5 @@ fn member(address: IpAddr, prefix: u8, step: u32) -> Option<IpAddr> {
 
 /// Opens a socket that receives only replies about these addresses.
 fn open(index: u32, questions: &[AddressProbe]) -> io::Result<packet::PacketSocket> {
-    let last = |address: IpAddr| match address {
-        IpAddr::V4(v4) => u32::from(v4),
-        IpAddr::V6(v6) => (u128::from(v6) & u128::from(u32::MAX)) as u32,
-    };
-    let values: Vec<u32> = questions.iter().map(|question| last(question.address)).collect();
-    let v6 = questions.first().is_some_and(|question| question.address.is_ipv6());
-    let (ethertype, also, at) = match v6 {
-        false => (ETHERTYPE_ARP, &[][..], ARP_SENDER_AT),
-        true => (ETHERTYPE_IPV6, &ADVERTISEMENT[..], TARGET_END_AT),
-    };
-    // Bind last, so that nothing arrives before the filter is attached.
-    let socket = packet::PacketSocket::sender()?;
-    socket.only(also, at, &values)?;
-    socket.listen(index, ethertype)?;
-    Ok(socket)
+    neighbour_query::listen(index, &Vec::from_iter(questions.iter().map(|it| it.address)))
 }

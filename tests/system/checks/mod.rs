@@ -1,6 +1,7 @@
 //! Service checks with real daemons: a failed service is restarted, then moved. The check companion
 //! can crash or hang without affecting anything else.
 
+mod address_conflicts;
 mod outside;
 mod servers;
 
@@ -24,9 +25,9 @@ prefer = ["pi", "laptop"]
 
 /// Responds with the contents of an adjacent file that is named after the node.
 const SERVER: &str = r#"
-use IO::Socket::INET;
+use IO::Socket::IP;
 chomp(my $node = `uname -n`);
-my $server = IO::Socket::INET->new(LocalPort => 80, Listen => 9, ReuseAddr => 1) or die "$@";
+my $server = IO::Socket::IP->new(LocalAddr => '[::]:80', Listen => 9, ReuseAddr => 1) or die "$@";
 while (1) {
     my $client = $server->accept or next;
     sysread $client, my $question, 4096;

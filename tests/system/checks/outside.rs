@@ -1,11 +1,9 @@
 //! A new owner whose firewall drops the service's port.
 use super::{PAIR, SERVER};
 use crate::world::{NODES, Scene, VIRTUAL, group_of};
-use latido_lab::CLIENT;
 use serde_json::Value;
 use std::fs;
-use std::process::Command;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 /// A web server on `pi` that `laptop` has seen answer. Its check needs minutes to fail, so whatever
 /// a test waits for is noticed without it.
@@ -13,8 +11,12 @@ fn confirmed_site() -> Scene {
     site_checked_every("1m")
 }
 
-fn site_checked_every(interval: &str) -> Scene {
-    let scene = Scene::pair();
+pub(super) fn site_checked_every(interval: &str) -> Scene {
+    start_site(Scene::pair(), |resources| resources.replace("1m", interval))
+}
+
+/// Starts the site with its `resources` line edited by `change`.
+pub(super) fn start_site(scene: Scene, change: impl Fn(&str) -> String) -> Scene {
     let dir = scene.lab.dir();
     fs::write(dir.join("server.pl"), SERVER).expect("written");
     for node in NODES {
@@ -26,7 +28,7 @@ fn site_checked_every(interval: &str) -> Scene {
     http = "http://10.77.0.100/", every = "1m", timeout = "1m" } },
 ]
 "#;
-    let resources = resources.replace("1m", interval);
+    let resources = change(resources);
     let config = format!("{PAIR}{}", resources.replace("{lab}", &dir.display().to_string()));
     scene.toml(&config.replace("dead = \"10s\"", "dead = \"3s\""));
     scene.start_and_settle();
@@ -38,7 +40,7 @@ fn health(status: &Value) -> Option<&Value> {
     Some(&group_of(status, "web")?["health"])
 }
 
-fn until_confirmed_by(scene: &Scene, standby: &str) {
+pub(super) fn until_confirmed_by(scene: &Scene, standby: &str) {
     for node in NODES {
         scene.wait_status(node, format!("{standby} confirms the group"), |status| {
             (health(status)?["confirmed_by"][0] == standby).then_some(())
@@ -47,7 +49,7 @@ fn until_confirmed_by(scene: &Scene, standby: &str) {
 }
 
 /// Drops the packets to port 80 that match `condition`.
-fn close_port(scene: &Scene, node: &str, condition: &str) {
+pub(super) fn close_port(scene: &Scene, node: &str, condition: &str) {
     let hook = "type filter hook input priority 0";
     let rule = format!("iif != lo {condition} tcp dport 80 drop");
     scene.nft(node, &format!("table inet filter {{ chain input {{ {hook}; {rule}; }}; }}"));
@@ -126,33 +128,4 @@ fn a_standby_with_a_bad_cable_reports_the_loss_and_does_not_blame_the_owner() {
         assert_eq!(scene.holders(VIRTUAL), ["pi"]);
         scene.status("laptop")["problems"].to_string().contains("keeps losing").then_some(())
     });
-}
-
-/// Runs `ip` on the client, and returns its output.
-fn client_ip(scene: &Scene, args: &'static str) -> String {
-    let run = move || Command::new("ip").args(args.split(' ')).output().expect("ip starts");
-    let output = scene.lab.client(CLIENT).run(run);
-    assert!(output.status.success(), "ip {args}: {output:?}");
-    String::from_utf8_lossy(&output.stdout).into_owned()
-}
-
-#[test]
-fn a_group_stays_when_another_machine_takes_its_address() {
-    let scene = site_checked_every("1s");
-    client_ip(&scene, "address add 10.77.0.100/24 dev eth0");
-    // Both machines answer, so pin the standby's cache to the wrong one.
-    let link = client_ip(&scene, "-brief link show eth0");
-    let mac = link.split_whitespace().nth(2).expect("a MAC address");
-    scene.ip("laptop", &format!("neighbour replace 10.77.0.100 lladdr {mac} dev eth0"));
-    scene.wait_problem("laptop", &["Some clients do not reach web", mac]);
-    // The cache still points to the machine that has left.
-    client_ip(&scene, "address del 10.77.0.100/24 dev eth0");
-    let left = Instant::now();
-    scene.wait("five more failed checks", || {
-        assert_eq!(scene.holders(VIRTUAL), ["pi"]);
-        (left.elapsed() > Duration::from_secs(5)).then_some(())
-    });
-    scene.ip("laptop", "neighbour del 10.77.0.100 dev eth0");
-    until_confirmed_by(&scene, "laptop");
-    assert!(!scene.log("pi").contains("moving from pi"));
 }
