@@ -1,12 +1,13 @@
 //! Duplicate address detection on the LAN for the configured addresses (RFC 5227).
 use super::interfaces::LocalNetwork;
 use super::local_machine::{DuplicateSearch, HostFinding};
+use crate::old_daemons::OldDaemon;
 use latido_config::{AddressConfig, Medium, NodeConfig, ResourceSpec};
 use latido_platform::neighbour::{self, AddressHolder};
 use latido_platform::neighbour_query::holders;
+use latido_platform::process_list::ListedProcess;
 use std::fs;
 use std::net::IpAddr;
-use std::path::Path;
 
 /// Probes per address.
 const ATTEMPTS: u32 = 3;
@@ -101,20 +102,12 @@ fn other_nodes(config: &NodeConfig) -> Vec<IpAddr> {
     nodes
 }
 
-/// Whether Latido, keepalived or Heartbeat runs in this network namespace.
+/// Whether Latido or another HA daemon runs in this network namespace.
 fn cluster_runs() -> bool {
-    let network = |process: &Path| fs::read_link(process.join("ns/net")).ok();
-    let ours = network(Path::new("/proc/self"));
-    let processes = fs::read_dir("/proc").into_iter().flatten().flatten();
-    processes.map(|entry| entry.path()).any(|process| {
-        let line = fs::read(process.join("cmdline")).unwrap_or_default();
-        let mut words = line.split(|byte| *byte == 0);
-        let program = words.next().unwrap_or_default().rsplit(|byte| *byte == b'/').next();
-        let runs = match program {
-            Some(b"latido") => words.next() == Some(b"run"),
-            Some(name) => name.starts_with(b"heartbeat") || name == b"keepalived",
-            None => false,
-        };
-        runs && network(&process) == ours
-    })
+    let is_daemon = |process: ListedProcess| {
+        process.runs("latido")
+            && process.arguments().get(1).is_some_and(|word| word == "run")
+            && process.may_configure_network()
+    };
+    ListedProcess::all().any(is_daemon) || !OldDaemon::running().is_empty()
 }
