@@ -1,6 +1,6 @@
 //! The report of statements that the conversion has not read, so that none is dropped silently.
 //!
-//! The entries of `LOSSES`, `WARNINGS` and `UNNEEDED` are patterns for [`matches_any`].
+//! Every keyword is spelt out, so that a typo or a newer keyword counts as not understood.
 use super::arguments;
 use super::host::KeepalivedHost;
 use super::syntax::{ConfStatement, StatementUse, opens_block};
@@ -24,14 +24,21 @@ const LOSSES: &[(&[&str], &str)] = &[
             "quorum_up",
             "quorum_down",
             "notify_master_rx_lower_pri",
-            "*notify_fifo",
-            "*notify_fifo_script",
+            "lvs_notify_fifo",
+            "notify_fifo",
+            "vrrp_notify_fifo",
+            "lvs_notify_fifo_script",
+            "notify_fifo_script",
+            "vrrp_notify_fifo_script",
             "startup_script",
             "shutdown_script",
         ],
         "use the group's `notify`, or a hook: see docs/hooks.md",
     ),
-    (&["lvs_timeouts", "lvs_sync_daemon*"], "set it up with ipvsadm at boot"),
+    (
+        &["lvs_timeouts", "lvs_sync_daemon", "lvs_sync_daemon_interface"],
+        "set it up with ipvsadm at boot",
+    ),
     (
         &[
             "quorum",
@@ -54,11 +61,24 @@ const LOSSES: &[(&[&str], &str)] = &[
 
 /// Unconverted keywords that do not affect clients, with advice.
 const WARNINGS: &[(&[&str], &str)] = &[
-    (&["enable_snmp*", "enable_traps", "enable_dbus"], "use the metrics: see docs/metrics.md"),
+    (
+        &[
+            "enable_snmp_checker",
+            "enable_snmp_keepalived",
+            "enable_snmp_rfc",
+            "enable_snmp_rfcv2",
+            "enable_snmp_rfcv3",
+            "enable_snmp_vrrp",
+            "enable_traps",
+            "enable_dbus",
+        ],
+        "use the metrics: see docs/metrics.md",
+    ),
     (&["init_file"], "create the file yourself; a missing file counts as 0"),
     (
         &[
-            "*down_timer_adverts",
+            "down_timer_adverts",
+            "vrrp_down_timer_adverts",
             "vrrp_startup_delay",
             "vrrp_delay_after_boot",
             "interface_up_down_delays",
@@ -66,10 +86,13 @@ const WARNINGS: &[(&[&str], &str)] = &[
         "review [timing]",
     ),
     (
-        &["notify_deleted", "*notify_priority_changes"],
+        &["notify_deleted", "notify_priority_changes", "vrrp_notify_priority_changes"],
         "Latido calls only master, backup, fault and stop",
     ),
-    (&["mcast_dst_ip", "vrrp_mcast_group*"], "set `group` in [[link]] if your network needs it"),
+    (
+        &["mcast_dst_ip", "vrrp_mcast_group4", "vrrp_mcast_group6"],
+        "set `group` in [[link]] if your network needs it",
+    ),
 ];
 
 /// Blocks that have no effect unless another refers to them.
@@ -84,106 +107,43 @@ const DEFINITIONS: &[&str] = &[
 ];
 
 /// Keywords that tune VRRP or keepalived itself, or that have no effect in this configuration.
-const UNNEEDED: &[&str] = &[
-    "router_id",
-    "lvs_id",
-    "version",
-    "vrrp_version",
-    "native_ipv6",
-    "debug",
-    "instance",
-    "garp_*",
-    "vrrp_garp_*",
-    "vrrp_gna_interval",
-    "vrrp_min_garp",
-    "vmac_*",
-    "vrrp_vmac_*",
-    "use_vmac_addr",
-    "linkbeat_*",
-    "*skip_check_adv_addr",
-    "*check_unicast_src",
-    "old_unicast_checksum",
-    "v3_checksum_as_v2",
-    "no_virtual_ipaddress",
-    "unicast_ttl",
-    "unicast_fault_no_peer",
-    "*_prio_no_advert",
-    "*_prio_send_advert",
-    "promote_secondaries",
-    "dynamic_interfaces",
-    "default_interface",
-    "disable_local_igmp",
-    "log_unknown_vrids",
-    "vrrp_iptables",
-    "*_ipsets",
-    "nftables*",
-    "script_user",
-    "enable_script_security",
-    "init_fail",
-    "global_tracking",
-    "sync_group_tracking_weight",
-    "*_script_timeout",
-    "notification_email*",
-    "smtp_*",
-    "no_email_faults",
-    "no_checker_emails",
-    "snmp_*",
-    "dbus_*",
-    "process_names",
-    "*process_name",
-    "*_priority",
-    "min_auto_priority_delay",
-    "*_no_swap",
-    "*_cpu_affinity",
-    "*_rlimit_rttime",
-    "*_rlimit_rtime",
-    "*_rcv_bufs",
-    "*_rcv_bufs_force",
-    "vrrp_rx_bufs_*",
-    "kernel_rx_buf_size",
-    "*_dump_file",
-    "json_version",
-    "umask",
-    "random_seed",
-    "reload_*",
-    "*_on_reload",
-    "include_check",
-    "config_save_dir",
-    "tmp_config_directory",
-    "data_use_instance",
-    "use_pid_dir",
-    "child_wait_time",
-    "lvs_flush*",
-    "rs_init_notifies",
-    "*log_all_failures",
-    "alpha",
-    "omega",
-    "warmup",
-    "ha_suspend",
-    "hashed",
-    "sh-*",
-    "mh-*",
-    "flag-*",
-    "sorry_server_*",
-    "nat_mask",
-    "helo_name",
-    "http_protocol",
-    "enable_sni",
-    "fast_recovery",
-];
-
-/// Whether a keyword matches one of the patterns: `prefix*`, `*suffix`, or a whole keyword.
-fn matches_any(keyword: &str, patterns: &[&str]) -> bool {
-    patterns.iter().any(|&pattern| {
-        if let Some(prefix) = pattern.strip_suffix('*') {
-            keyword.starts_with(prefix)
-        } else if let Some(suffix) = pattern.strip_prefix('*') {
-            keyword.ends_with(suffix)
-        } else {
-            keyword == pattern
-        }
-    })
-}
+const UNNEEDED: &str = "
+    alpha bfd_cpu_affinity bfd_no_swap bfd_priority bfd_process_name bfd_rlimit_rtime
+    bfd_rlimit_rttime bfd_rt_priority check_unicast_src checker_cpu_affinity
+    checker_log_all_failures checker_no_swap checker_priority checker_process_name
+    checker_rlimit_rtime checker_rlimit_rttime checker_rt_priority child_wait_time
+    config_save_dir data_use_instance dbus_no_interface_name dbus_service_name debug
+    default_interface disable_local_igmp dynamic_interfaces enable_script_security enable_sni
+    fast_recovery fifo_write_vrrp_states_on_reload flag-1 flag-2 flag-3 garp_extra_if garp_group
+    garp_interval garp_lower_prio_delay garp_lower_prio_repeat garp_master_delay
+    garp_master_refresh garp_master_refresh_repeat garp_master_repeat global_tracking ha_suspend
+    hashed helo_name higher_prio_send_advert http_protocol include_check init_fail instance
+    json_dump_file json_version kernel_rx_buf_size linkbeat_interfaces linkbeat_use_polling
+    log_all_failures log_unknown_vrids lower_prio_no_advert lvs_flush lvs_flush_on_stop
+    lvs_flush_onstop lvs_id lvs_netlink_cmd_rcv_bufs lvs_netlink_cmd_rcv_bufs_force
+    lvs_netlink_monitor_rcv_bufs lvs_netlink_monitor_rcv_bufs_force lvs_process_name
+    max_auto_priority mh-fallback mh-port min_auto_priority_delay namespace_with_ipsets nat_mask
+    native_ipv6 nftables nftables_counters nftables_ifindex nftables_ipvs nftables_ipvs_priority
+    nftables_ipvs_start_fwmark nftables_priority no_checker_emails no_email_faults
+    no_virtual_ipaddress notification_email notification_email_from old_unicast_checksum omega
+    process_monitor_rcv_bufs process_monitor_rcv_bufs_force process_name process_names
+    promote_secondaries random_seed reload_check_config reload_file reload_repeat
+    reload_time_file router_id rs_init_notifies script_user sh-fallback sh-port
+    shutdown_script_timeout skip_check_adv_addr smtp_alert smtp_alert_checker smtp_alert_vrrp
+    smtp_connect_timeout smtp_helo_name smtp_server snmp_name snmp_rs_stats_update_interval
+    snmp_socket snmp_vs_stats_update_interval sorry_server_inhibit sorry_server_lvs_method
+    startup_script_timeout state_dump_file stats_dump_file sync_group_tracking_weight
+    tmp_config_directory umask unicast_fault_no_peer unicast_ttl use_pid_dir use_vmac_addr
+    v3_checksum_as_v2 version vmac_addr_prefix vmac_garp_intvl vmac_prefix vmac_xmit_base
+    vrrp_check_unicast_src vrrp_cpu_affinity vrrp_garp_extra_if vrrp_garp_interval
+    vrrp_garp_lower_prio_delay vrrp_garp_lower_prio_repeat vrrp_garp_master_delay
+    vrrp_garp_master_refresh vrrp_garp_master_refresh_repeat vrrp_garp_master_repeat
+    vrrp_gna_interval vrrp_higher_prio_send_advert vrrp_ipsets vrrp_iptables
+    vrrp_lower_prio_no_advert vrrp_min_garp vrrp_netlink_cmd_rcv_bufs
+    vrrp_netlink_cmd_rcv_bufs_force vrrp_netlink_monitor_rcv_bufs
+    vrrp_netlink_monitor_rcv_bufs_force vrrp_no_swap vrrp_priority vrrp_process_name
+    vrrp_rlimit_rtime vrrp_rlimit_rttime vrrp_rt_priority vrrp_rx_bufs_multiplier
+    vrrp_rx_bufs_policy vrrp_skip_check_adv_addr vrrp_version vrrp_vmac_garp_intvl warmup";
 
 pub(super) fn report(host: &KeepalivedHost, block: &ConfStatement) {
     let notes = host.notes;
@@ -191,7 +151,7 @@ pub(super) fn report(host: &KeepalivedHost, block: &ConfStatement) {
         let was_read = line.used.get() == StatementUse::Keyword;
         let keyword = line.word(0);
         let advice = |table: &[(&[&str], &'static str)]| {
-            table.iter().find(|row| matches_any(keyword, row.0)).map(|row| row.1)
+            table.iter().find(|row| row.0.contains(&keyword)).map(|row| row.1)
         };
         let is_default = matches!((keyword, line.word(1)), ("quorum", "1") | ("hysteresis", "0"));
         if line.is("authentication") && was_read {
@@ -208,7 +168,7 @@ pub(super) fn report(host: &KeepalivedHost, block: &ConfStatement) {
             report(host, line);
         } else if is_default
             || (line.is("auth_hmac") && host.version >= Some(KeepalivedVersion::HMAC))
-            || matches_any(keyword, UNNEEDED)
+            || UNNEEDED.split_whitespace().any(|known| known == keyword)
         {
             notes.unneeded(keyword);
         } else if let Some(advice) = advice(LOSSES) {

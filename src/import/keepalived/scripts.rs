@@ -37,10 +37,7 @@ pub(super) fn command(
     let found = dirs.iter().copied().find(|dir| host.files.is_program(&path(dir)));
     *program = path(found.unwrap_or(usual)).to_string_lossy().into_owned();
     if found.is_none() {
-        let problem = format!(
-            "{program} is missing or not executable; keepalived ignores such a script, Latido does \
-             not"
-        );
+        let problem = format!("{program} is missing or not executable, so it would fail in Latido");
         notes.loss(line.at, problem, "make sure that it exists on the node, or remove it");
     }
     let content = found.and_then(|_| host.files.read(Path::new(program)).ok()).unwrap_or_default();

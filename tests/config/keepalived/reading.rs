@@ -41,6 +41,8 @@ fn every_word_that_is_not_understood_is_a_loss() {
     assert_cases(
         r#"
     - | novel 1 | # Warning: `novel` is not understood | !ignores
+    - | garp_master_dleay 1 | # Warning: `garp_master_dleay` is not understood
+    global_defs { smtp_sever mail } | - | # Warning: `smtp_sever` is not understood
     - | advert_int 2s | # Warning: `advert_int 2s` is not understood | !ignores
     - | advert_int 2 nopreempt | # Warning: `nopreempt` after `advert_int`
     - | nopreempt off | # Warning: `off` after `nopreempt`
@@ -113,6 +115,6 @@ fn limits_are_errors_that_name_the_limit() {
         let is_it = |one: &Diagnostic| one.is_error() && one.message.contains(limit);
         assert!(result.toml.is_none() && result.diagnostics.iter().any(is_it), "{limit}");
     }
-    let flooded = convert(&instance(&each(500, "enable_snmpN;"), "virtual_rules {}"));
+    let flooded = convert(&instance(&each(500, "enable_traps N;"), "virtual_rules {}"));
     assert_eq!(flooded.losses, ["`virtual_rules` is not converted"]);
 }
