@@ -158,7 +158,7 @@ const RECORD_ON_LINE: u64 = 40;
 /// The bytes that the load balancer's section adds to a frame, with a few drains pending.
 const BALANCE_ON_LINE: u64 = 48;
 /// The most bytes that the note about a container image adds to a frame.
-const IMAGE_ON_LINE: u64 = 28;
+const IMAGE_ON_LINE: u64 = 34;
 
 /// The transmission time of `bytes`, in microseconds.
 pub fn bytes_us(bytes: u64, baud: u32) -> u64 {

@@ -1,11 +1,60 @@
-//! The saved record of the container releases that last ran.
+//! The record of the container releases that last ran, which keeps a node from starting an older
+//! release on a newer database.
 //!
-//! Only a running group's owner sends them. Without this file, a node that restarts while the group
-//! is stopped would count as ready, and could start an older release on a newer database.
-use latido_config::{Durability, NodeConfig, StateFile};
+//! Every node saves and sends the newest notes that it knows. So one that has missed a deployment
+//! learns of it even while the group is stopped.
+use crate::control::Defects;
+use latido_api::Level;
+use latido_api::event_log::log_event;
+use latido_config::{Durability, StateFile};
 use latido_core::images::ImageNote;
+use latido_messages::msg;
 use serde::{Deserialize, Serialize};
 use std::path::Path;
+
+/// The newest note for each service. The entry that has changed longest ago is first.
+#[derive(Default)]
+pub(super) struct LastReleases(Vec<ImageNote>);
+
+impl LastReleases {
+    pub(super) fn new(saved: &[ImageNote], capacity: usize) -> LastReleases {
+        let mut all = Vec::with_capacity(capacity);
+        all.extend(saved.iter().take(capacity));
+        LastReleases(all)
+    }
+
+    pub(super) fn all(&self) -> &[ImageNote] {
+        &self.0
+    }
+
+    pub(super) fn of(&self, key: u32) -> Option<ImageNote> {
+        self.0.iter().find(|known| known.key == key).copied()
+    }
+
+    /// Stores a note if it is newer, and returns whether it was. Never allocates.
+    pub(super) fn learn(&mut self, note: ImageNote) -> bool {
+        // The marks break a tie, so that all nodes settle on one note.
+        let age = |it: ImageNote| (it.generation, it.marks);
+        if self.0.capacity() == 0 || self.of(note.key).map(age) >= Some(age(note)) {
+            return false;
+        }
+        self.0.retain(|known| known.key != note.key);
+        if self.0.len() == self.0.capacity() {
+            self.0.remove(0);
+        }
+        self.0.push(ImageNote { is_running: false, ..note });
+        true
+    }
+
+    /// Records what runs on this node, and returns the note for the peers.
+    pub(super) fn run(&mut self, note: ImageNote) -> ImageNote {
+        let last = self.of(note.key).unwrap_or_default();
+        let generation = last.generation.saturating_add((last.marks != note.marks).into());
+        let note = ImageNote { generation, is_running: true, ..note };
+        self.learn(note);
+        note
+    }
+}
 
 /// The contents of the file.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
@@ -21,24 +70,87 @@ pub(super) struct KnownReleases {
 pub(super) struct ReleasesFile {
     file: StateFile<KnownReleases>,
     saved: KnownReleases,
+    node: String,
 }
 
 impl ReleasesFile {
-    pub(super) fn open(state_dir: &Path, config: &NodeConfig, node: &str) -> ReleasesFile {
-        let name = format!("releases-{}-{node}", config.cluster.replace('/', "_"));
-        let file = StateFile::json(state_dir.join(name), 0o644, Durability::PowerCut);
-        ReleasesFile { saved: file.load().unwrap_or_default(), file }
+    /// Reads the file. A damaged one is logged, and replaced by what the peers know.
+    pub(super) fn open(state_dir: &Path, cluster: &str, node: &str) -> ReleasesFile {
+        let path = state_dir.join(format!("releases-{}-{node}", cluster.replace('/', "_")));
+        let file = StateFile::json(path.clone(), 0o644, Durability::PowerCut).creating_directory();
+        let saved = file.read().unwrap_or_else(|error| {
+            log_event(Level::Warning, node, &msg!(releases_unreadable, path, error));
+            None
+        });
+        ReleasesFile { saved: saved.unwrap_or_default(), file, node: node.to_owned() }
     }
 
     pub(super) fn saved(&self) -> &KnownReleases {
         &self.saved
     }
 
-    /// Writes the file if something has changed. After a failure, the next call tries again.
-    pub(super) fn save(&mut self, mut known: KnownReleases) {
+    /// Writes the file if something has changed. A failure is a defect until a later call succeeds.
+    pub(super) fn save(&mut self, mut known: KnownReleases, defects: &Defects) {
+        const DEFECT: &str = "releases";
         known.images.sort_unstable_by_key(|note| note.key);
-        if known != self.saved && self.file.write(&known).is_ok() {
-            self.saved = known;
+        if known != self.saved
+            && let Err(error) = self.file.write(&known)
+        {
+            let problem = msg!(releases_unsaved, path = self.file.path().display(), error);
+            if defects.add(DEFECT, problem.clone()) {
+                log_event(Level::Warning, &self.node, &problem);
+            }
+            return;
         }
+        self.saved = known;
+        defects.remove(DEFECT);
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn release(mark: u32) -> ImageNote {
+        ImageNote { key: 7, marks: [mark, 0, 0, 0], ..ImageNote::default() }
+    }
+
+    /// Two nodes exchange their notes. Returns the release that each then knows.
+    fn meet(one: &mut LastReleases, other: &mut LastReleases) -> [u32; 2] {
+        let sent = one.all()[0];
+        one.learn(other.all()[0]);
+        other.learn(sent);
+        [one, other].map(|node| node.all()[0].marks[0])
+    }
+
+    #[test]
+    fn the_nodes_agree_on_the_release_that_ran_last() {
+        let [mut pi, mut laptop] = [(); 2].map(|()| LastReleases::new(&[], 4));
+        laptop.learn(pi.run(release(9)));
+        laptop.run(release(5));
+        assert_eq!(meet(&mut pi, &mut laptop), [5, 5], "the former owner has missed it");
+        let mut reinstalled = LastReleases::new(&[], 4);
+        reinstalled.run(release(3));
+        meet(&mut reinstalled, &mut laptop);
+        let note = reinstalled.run(release(3));
+        assert_eq!(meet(&mut reinstalled, &mut laptop), [3, 3], "an owner overtakes any note");
+        assert_eq!(reinstalled.run(release(3)), note, "the steady state writes nothing");
+        pi.run(release(4));
+        assert_eq!(meet(&mut pi, &mut laptop), [4, 4], "a tie");
+    }
+
+    #[test]
+    fn a_failed_write_is_a_problem_until_one_succeeds() {
+        let (dir, defects) = (latido_testing::TempDir::new(), Defects::default());
+        let state = dir.path("state");
+        std::fs::write(&state, "in the way").expect("written");
+        let mut file = ReleasesFile::open(&state, "home", "pi");
+        let known = KnownReleases { images: vec![release(1)], differing: Vec::new() };
+        file.save(known.clone(), &defects);
+        assert!(defects.list().concat().contains("releases-home-pi"), "{:?}", defects.list());
+        std::fs::remove_file(&state).expect("removed");
+        file.save(known.clone(), &defects);
+        assert!(defects.list().is_empty());
+        assert_eq!(ReleasesFile::open(&state, "home", "pi").saved(), &known);
     }
 }

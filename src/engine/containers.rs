@@ -1,6 +1,6 @@
 //! The periodic inspection of containers: images that differ from the owner's, data that would not
 //! move with its group, and containers that run without their service.
-use crate::container_releases::{KnownReleases, ReleasesFile};
+use crate::container_releases::{KnownReleases, LastReleases, ReleasesFile};
 use crate::control::facts::Facts;
 use crate::interfaces::SensorEvent;
 use crate::observations::Observer;
@@ -30,30 +30,22 @@ const TURN: Duration = Duration::from_secs(1);
 /// The results, by the index of the group.
 #[derive(Default)]
 pub(crate) struct ContainerFindings {
-    /// For each service, the image that its group last ran on any node. The oldest entry is first.
-    images: Mutex<Vec<ImageNote>>,
-    /// An owner has sent a note since this engine started.
-    has_owner: AtomicBool,
+    images: Mutex<LastReleases>,
+    /// Since this engine started, a peer has announced a running release or a newer one.
+    must_compare: AtomicBool,
     warnings: Mutex<BTreeMap<usize, Vec<Message>>>,
     strays: Mutex<BTreeMap<usize, Vec<Message>>>,
 }
 
 impl ContainerFindings {
-    /// Stores an owner's note. Never blocks or allocates: a dropped note is sent again.
+    /// Stores a peer's note. Never blocks or allocates: a dropped note is sent again.
     pub(crate) fn note_image(&self, note: ImageNote) {
-        self.has_owner.store(true, Ordering::Relaxed);
-        let Ok(mut all) = self.images.try_lock() else { return };
-        all.retain(|known| known.key != note.key);
-        if all.len() == all.capacity() && !all.is_empty() {
-            all.remove(0);
-        }
-        if all.len() < all.capacity() {
-            all.push(note);
-        }
+        let is_newer = self.images.try_lock().is_ok_and(|mut all| all.learn(note));
+        self.must_compare.fetch_or(is_newer || note.is_running, Ordering::Relaxed);
     }
 
     fn differs(&self, own: &ImageNote) -> bool {
-        lock(&self.images).iter().any(|it| it.key == own.key && !it.matches(own))
+        lock(&self.images).of(own.key).is_some_and(|last| !last.matches(own))
     }
 
     pub(crate) fn warnings(&self, group: usize) -> Vec<Message> {
@@ -122,10 +114,9 @@ pub(super) fn start(
     if resources.is_empty() {
         return Ok(());
     }
-    let releases = ReleasesFile::open(state_dir, config, &facts.node);
-    let mut images = Vec::with_capacity(IMAGES_MAX * config.nodes.len());
-    images.extend(releases.saved().images.iter().take(images.capacity()));
-    *lock(&facts.obstacles.containers().images) = images;
+    let releases = ReleasesFile::open(state_dir, &config.cluster, &facts.node);
+    *lock(&facts.obstacles.containers().images) =
+        LastReleases::new(&releases.saved().images, IMAGES_MAX * config.nodes.len());
     let mut inspection = ContainerInspection {
         config: config.clone(),
         facts: facts.clone(),
@@ -134,13 +125,14 @@ pub(super) fn start(
         announced: Vec::new(),
         releases,
     };
+    inspection.announce(inspection.releases.saved().images.clone());
     let guard = guard_first_survey(&inspection)?;
     let run = move || {
         inspection.survey();
         guard();
         loop {
             inspection.survey();
-            inspection.announce();
+            inspection.announce(inspection.update_releases());
             (0..inspection.config.groups.len()).for_each(|group| inspection.publish(group));
             inspection.save_releases();
             std::thread::sleep(TURN);
@@ -160,10 +152,10 @@ fn guard_first_survey(inspection: &ContainerInspection) -> std::io::Result<impl 
     let groups = inspection.resources.iter().map(|it| (it.place.0, has_differed(it.place.0)));
     let groups: Vec<(usize, bool)> = groups.collect();
     let guard = move || {
-        let has_owner = observations.containers().has_owner.load(Ordering::Relaxed);
+        let must_compare = observations.containers().must_compare.load(Ordering::Relaxed);
         for (group, has_differed) in &groups {
             let is_up = board.of(*group).iter().any(ResourceStatus::is_up);
-            let waits = (has_owner || *has_differed) && !is_up;
+            let waits = (must_compare || *has_differed) && !is_up;
             let why = Vec::from_iter(waits.then(|| msg!(compose_not_compared)));
             observations.set(*group, (Observation::NotReady, Observer::Containers), why);
         }
@@ -194,11 +186,27 @@ impl ContainerInspection {
         }
     }
 
-    /// Tells the peers what runs here.
-    fn announce(&mut self) {
-        let running = self.resources.iter().flat_map(|it| &it.survey.running);
-        let notes: Vec<ImageNote> = running.copied().collect();
-        notes.iter().for_each(|note| self.facts.obstacles.containers().note_image(*note));
+    /// Records what runs here. Returns those notes, and then the last ones of the other services.
+    fn update_releases(&self) -> Vec<ImageNote> {
+        let mut last = lock(&self.facts.obstacles.containers().images);
+        let surveys = || self.resources.iter().map(|it| &it.survey);
+        let running = surveys().flat_map(|it| &it.running);
+        let mut notes = Vec::from_iter(running.map(|note| last.run(*note)));
+        // Omit removed services, unless a failed survey may have missed some.
+        let is_current = |key| {
+            let mut own = surveys().flat_map(|it| it.images.iter().chain(&it.file));
+            own.any(|(note, _)| note.key == key) || surveys().any(|it| !it.obstacles.is_empty())
+        };
+        for known in last.all().iter().filter(|known| is_current(known.key)) {
+            if notes.iter().all(|note| note.key != known.key) {
+                notes.push(*known);
+            }
+        }
+        notes
+    }
+
+    /// Sends these notes to the peers from now on.
+    fn announce(&mut self, notes: Vec<ImageNote>) {
         if let Some(engine) = self.facts.obstacles.engine().filter(|_| notes != self.announced) {
             let list = notes.iter().copied().map(Some).chain([None]).take(IMAGES_MAX);
             if list.enumerate().all(|(place, note)| engine.put(SensorEvent::Image(place, note))) {
@@ -214,8 +222,8 @@ impl ContainerInspection {
         };
         let differing = self.resources.iter().filter(differs);
         let differing = differing.map(|it| self.config.groups[it.place.0].name.clone()).collect();
-        let images = lock(&findings.images).clone();
-        self.releases.save(KnownReleases { images, differing });
+        let images = lock(&findings.images).all().to_vec();
+        self.releases.save(KnownReleases { images, differing }, &self.facts.defects);
     }
 
     fn publish(&self, index: usize) {
@@ -231,7 +239,8 @@ impl ContainerInspection {
             list.extend(survey.obstacles.iter().chain(images).map(labelled));
             let file = survey.file.iter().filter(differs).map(|it| &it.1);
             warnings.extend(survey.warnings.iter().chain(file).map(labelled));
-            if !survey.running.is_empty() && self.announced.len() > IMAGES_MAX {
+            let is_cut_off = self.announced.get(IMAGES_MAX).is_some_and(|it| it.is_running);
+            if !survey.running.is_empty() && is_cut_off {
                 warnings.push(labelled(&msg!(compose_too_many, most = IMAGES_MAX)));
             }
         }

@@ -151,7 +151,7 @@ fn an_observation_reaches_the_peer_and_is_replayed() {
 fn each_image_reaches_the_peer_and_is_replayed() {
     let mut pair = Pair::new();
     for (place, key) in [7, 70_000].into_iter().enumerate() {
-        let note = latido_core::images::ImageNote { key, marks: [key; 4] };
+        let note = latido_core::images::ImageNote { key, marks: [key; 4], ..Default::default() };
         pair.nodes[0].as_mut().expect("it runs").share_image(place, Some(note));
     }
     pair.run(Duration::from_millis(10_000));

@@ -29,7 +29,7 @@ pub(crate) enum Mark {
     Placement = 0xdd,
     /// Which copies of replicated disks have no writes of their own.
     Promises = 0xde,
-    /// The container images that the sender runs.
+    /// The container images that last ran, as far as the sender knows.
     Images = 0xdf,
     /// The version of the sender's program.
     Version = 0xe0,

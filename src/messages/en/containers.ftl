@@ -29,6 +29,10 @@ compose-no-image = the image { $image } is missing: { $built ->
        *[other] run `{ $engine } pull { $image }`
     }
 compose-architecture = the image { $image } is for { $architecture } processors: pull or build it on this node
+releases-unsaved = cannot save the containers' last releases in { $path }: { $error }; after a reboot this node
+    may start an older one: free space or make it writable, or choose another --state-dir
+releases-unreadable = cannot read { $path }: { $error }; this node cannot recognise an outdated image until it
+    hears from a peer
 compose-not-compared = its images have not been compared with the owner's yet
 compose-image-differs = the image { $image } here is not the release that { $service } last ran: pull the same one on
     every node, then use `latido resource restart` on the owner

@@ -29,6 +29,11 @@ compose-no-image = falta la imagen { $image }: { $built ->
        *[other] ejecute `{ $engine } pull { $image }`
     }
 compose-architecture = la imagen { $image } es para procesadores { $architecture }: descárguela o constrúyala en este nodo
+releases-unsaved = no se pueden guardar las últimas versiones de los contenedores en { $path }: { $error }; tras
+    un reinicio este nodo podría arrancar una anterior: libere espacio o permita escribir ahí, o elija otro
+    directorio con --state-dir
+releases-unreadable = no se puede leer { $path }: { $error }; este nodo no puede reconocer una imagen anticuada
+    hasta contactar con otro nodo
 compose-not-compared = sus imágenes aún no se han comparado con las del propietario
 compose-image-differs = la imagen { $image } de este nodo no es la última versión que ejecutó { $service }: descargue la
     misma en todos los nodos y use `latido resource restart` en el propietario

@@ -15,6 +15,7 @@ pub(super) fn note_of(file: &Path, service: &str, marks: &[&str]) -> ImageNote {
     ImageNote {
         key: name_hash(&format!("{} {service}", file.display())),
         marks: std::array::from_fn(|place| marks.get(place).map_or(0, |it| name_hash(it).max(1))),
+        ..ImageNote::default()
     }
 }
 

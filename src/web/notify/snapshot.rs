@@ -200,6 +200,7 @@ impl StatusView<'_> {
             ids::standby_unsaved,
             ids::voters_unsaved,
             ids::leases_unsaved,
+            ids::releases_unsaved,
         ];
         let defect = |name: &str, ids: &[_]| {
             let defects = report.blocking.iter().chain(&report.defects);

@@ -338,6 +338,23 @@ fn a_stopped_group_starts_where_its_last_release_is_although_latido_has_restarte
 }
 
 #[test]
+fn a_node_that_missed_a_deployment_does_not_start_a_stopped_group_with_its_old_release() {
+    let [pi, laptop] = pair("docker", COMPOSE);
+    start(&pi, &laptop);
+    until_says(&laptop, "cat /var/lib/latido/releases-*", r#""generation":1"#);
+    laptop.does("systemctl stop latido; echo damaged | tee /var/lib/latido/releases-*");
+    import(&pi, "docker", 2);
+    is_restarted_after(&pi, "latido resource restart data/app.yaml");
+    until_says(&pi, "cat /var/lib/latido/releases-*", r#""generation":2"#);
+    pi.does("latido stop --group data && systemctl restart latido");
+    laptop.does("systemctl start latido");
+    until_says(&laptop, "latido status", "not the release that web last ran");
+    until_says(&laptop, "journalctl -u latido", "cannot recognise an outdated image");
+    pi.does("latido standby --force && latido start --group data");
+    moved(&pi, &laptop);
+}
+
+#[test]
 fn damaged_data_can_be_repaired_and_a_standby_must_mount_the_same() {
     let mount = r#"{ mount = "/srv/app", device = "/srv/disk", options = "bind" }"#;
     let [pi, laptop] = pair("docker", &format!("{mount}, {COMPOSE}"));
