@@ -93,7 +93,7 @@ fn unmatched_groups(node: &NodeReport, there: bool) -> Vec<UnmatchedGroup> {
 }
 
 /// Whether `group` is known to be missing from the configuration of `node`.
-pub(super) fn lacks(node: &NodeReport, group: &str) -> bool {
+pub fn lacks(node: &NodeReport, group: &str) -> bool {
     unmatched_groups(node, false).iter().any(|one| one.0 == group)
 }
 

@@ -32,7 +32,8 @@ pub fn date_blackouts(records: &mut [Record]) {
     let to = records.iter().map(|record| record.time).fold(0.0, f64::max);
     for group in groups {
         let outages = availability(records, &group, Span { from: 0.0, to }).outages;
-        let blackouts = outages.iter().filter(|it| ["power", "shutdown"].contains(&&*it.cause));
+        let blackouts =
+            outages.iter().filter(|it| ["power", "daemon", "shutdown"].contains(&&*it.cause));
         for outage in blackouts {
             let lost_ms = outage.span.seconds() * 1e3;
             let ends_it = |it: &&mut Record| {

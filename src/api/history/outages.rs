@@ -123,7 +123,8 @@ impl<'a> OutageTracker<'a> {
         let since = record.time - seconds(record.lost_ms);
         self.went_off = Some(since);
         if self.service == ServedBy::By(Some(record.node.clone())) {
-            self.service = ServedBy::Nobody { since, planned: false, cause: "power".to_owned() };
+            let cause = if record.cause.as_deref() == Some("daemon") { "daemon" } else { "power" };
+            self.service = ServedBy::Nobody { since, planned: false, cause: cause.to_owned() };
         } else if let Some((_, index)) = self.blackout.take_if(|(node, _)| *node == record.node)
             // A reinstalled node has no record of when it went down.
             && since < record.time
@@ -189,7 +190,7 @@ impl<'a> OutageTracker<'a> {
             match std::mem::replace(&mut self.service, ServedBy::By(record.peer.clone())) {
                 // Discard the outage: it was only presumed, not observed.
                 ServedBy::Nobody { cause, .. }
-                    if !is_seen && ["power", "node-dead"].contains(&cause.as_str()) =>
+                    if !is_seen && ["power", "daemon", "node-dead"].contains(&cause.as_str()) =>
                 {
                     return self.blackout = None;
                 }

@@ -40,6 +40,7 @@ report-page-unplanned = Unplanned outages
 report-page-planned = Planned
 report-page-longest = Longest
 outage-node-dead = its node died
+outage-daemon = Latido was killed or crashed on its node
 outage-power = its node was off, and no other node took over
 outage-hand-over = switchover
 outage-by-hand = it was stopped manually

@@ -45,6 +45,7 @@ report-page-unplanned = Imprevistas
 report-page-planned = Previstas
 report-page-longest = La más larga
 outage-node-dead = su nodo cayó
+outage-daemon = Latido terminó de forma inesperada en su nodo
 outage-power = su nodo estaba apagado, y ningún otro se hizo cargo
 outage-hand-over = cambio ordenado
 outage-by-hand = se detuvo manualmente

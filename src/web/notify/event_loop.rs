@@ -257,8 +257,8 @@ impl Notifier {
         }
         if let Some(wall) = state.snapshot.wall {
             let span = Span { from: 0.0, to: state.snapshot.now + wall };
-            let last = |group: &str| availability(&web.history(), group, span).outages.pop();
-            state.ledger.date_blackouts((state.snapshot.now, wall), last);
+            let outages = |group: &str| availability(&web.history(), group, span).outages;
+            state.ledger.date_blackouts((state.snapshot.now, wall), outages);
         }
         state.changed |= changed;
         changed

@@ -30,6 +30,8 @@ pub(super) struct OutageFacts {
     pub(super) since: f64,
     /// Total seconds of the finished interruptions.
     pub(super) lost: f64,
+    /// The group had been stopped on purpose until this outage began.
+    pub(super) follows_stop: bool,
 }
 
 impl OutageFacts {
@@ -215,12 +217,12 @@ impl IncidentLog {
         }
     }
 
-    /// Backdates outages that were detected at boot to when the cluster went down. `last` returns a
-    /// group's last outage in the merged history. `wall` is Unix time minus the ledger's clock.
+    /// Corrects the cause and start of outages that were detected at boot. `history` returns a
+    /// group's outages in the merged history. `wall` is Unix time minus the ledger's clock.
     pub(super) fn date_blackouts(
         &mut self,
         (now, wall): (f64, f64),
-        last: impl Fn(&str) -> Option<Outage>,
+        history: impl Fn(&str) -> Vec<Outage>,
     ) {
         let is_new = |one: &&mut Incident| {
             one.notified.is_empty()
@@ -229,19 +231,26 @@ impl IncidentLog {
         for incident in self.incidents.iter_mut().filter(is_new) {
             let group = incident.kind().1.to_owned();
             let Some(facts) = incident.outage.as_mut() else { continue };
+            let (outages, began) = (history(&group), incident.began + wall);
             let of_boot = ["boot", "power", "off"].contains(&&*facts.cause);
-            let is_this = |it: &Outage| {
-                it.span.from - wall < incident.began - CAUSE_WINDOW
-                    && it.span.to - wall > incident.began - CAUSE_WINDOW
+            let is_this = |it: &&Outage| {
+                // A daemon is restarted at once, so its outage does not begin much earlier.
+                let is_quick = of_boot && it.cause == "daemon";
+                it.span.from < began + if is_quick { CAUSE_WINDOW } else { -CAUSE_WINDOW }
+                    && it.span.to > began - CAUSE_WINDOW
             };
-            let Some(outage) = last(&group).filter(is_this) else { continue };
-            (facts.cause, facts.why) = match outage.cause.as_str() {
-                "power" => ("power".to_owned(), msg!(notify_blackout)),
-                "shutdown" if of_boot => ("off".to_owned(), msg!(notify_all_stopped)),
+            facts.follows_stop |= outages.iter().filter(is_this).any(|it| it.cause == "by-hand");
+            let last = outages.last().filter(is_this);
+            let (cause, why, from) = match last.map(|it| (it.cause.as_str(), it.span.from)) {
+                Some(("power", from)) => ("power", msg!(notify_blackout), from),
+                Some(("daemon", from)) => ("daemon", msg!(outage_daemon), from),
+                Some(("shutdown", from)) if of_boot => ("off", msg!(notify_all_stopped), from),
+                // It looked like a blackout only until a peer's history arrived.
+                _ if of_boot && facts.follows_stop => ("boot", msg!(health_boot), began),
                 // Skip it: a node was running when the outage began, and has notified it.
                 _ => continue,
             };
-            facts.since = outage.span.from - wall;
+            (facts.cause, facts.why, facts.since) = (cause.to_owned(), why, from - wall);
             facts.lost = incident.ended.map_or(0.0, |ended| ended - facts.since);
         }
     }

@@ -75,11 +75,17 @@ pub(super) fn next_notification(
     DueUpdates { parts, due: Some(due) }
 }
 
-/// False for an open outage that the engine's current status does not confirm.
+/// False for an open outage that the engine's current status does not confirm, and for the start of
+/// a group that was removed while this node was off.
 pub(super) fn is_confirmed(incident: &Incident, snapshot: &ServingSnapshot) -> bool {
+    let Some(facts) = &incident.outage else { return true };
+    let group = snapshot.group(incident.kind().1);
+    let is_removed = facts.follows_stop && group.is_none_or(|it| it.is_missing_on_a_peer);
+    if is_removed && incident.notified.is_empty() {
+        return false;
+    }
     let lasts = |group: &GroupService| group.is_unserved() && group.health != HealthState::Unknown;
-    let is_open_outage = incident.outage.is_some() && incident.ended.is_none();
-    !is_open_outage || snapshot.group(incident.kind().1).is_some_and(lasts)
+    incident.ended.is_some() || group.is_some_and(lasts)
 }
 
 /// Whether a link failure is explained by a node that is off: either the node is one end of the

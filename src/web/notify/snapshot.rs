@@ -1,11 +1,11 @@
 //! A snapshot of the health of the groups, as the engine sees it.
 use super::incident::{EventClass, EventWeight, Incident, IncidentEvent, IncidentLine};
 use super::ledger::IncidentLog;
-use latido_api::Quality;
 use latido_api::health::HealthState;
 use latido_api::report::{GroupReport, NodeReport, PeerLinkReport, Report};
 use latido_api::resources::expiring_certificates;
 use latido_api::volumes::VolumeState;
+use latido_api::{Quality, config_differences};
 use latido_core::io::LinkState;
 use latido_messages::{Message, ids, msg};
 
@@ -22,6 +22,8 @@ const STATE_DIR: &str = "state-dir";
 const PACKET_LOSS: &str = "packet-loss";
 /// The name under which another machine's use of a floating address is notified.
 const ADDRESS_CONFLICT: &str = "address-conflict";
+/// The name under which a group that a peer does not have is notified.
+const CONFIGURATION: &str = "configuration";
 /// Prefix of the pseudo-condition for a standby that cannot start a group. Real conditions have no
 /// spaces in their names.
 pub(super) const STANDBY: &str = "standby for ";
@@ -57,6 +59,8 @@ pub(super) struct GroupService {
     pub(super) planned: bool,
     /// Its owner is in maintenance.
     pub(super) is_paused: bool,
+    /// A peer's configuration does not have it.
+    pub(super) is_missing_on_a_peer: bool,
     /// Its conditions and tracked checks.
     pub(super) needs: Vec<String>,
 }
@@ -212,6 +216,7 @@ impl StatusView<'_> {
             defect(STATE_DIR, &unsaved),
             defect(PACKET_LOSS, &[ids::link_lossy]),
             conflict.map(|why| (ADDRESS_CONFLICT.to_owned(), why)),
+            self.unshared_group().map(|why| (CONFIGURATION.to_owned(), why)),
         ];
         let not_ready = report.groups.iter().filter_map(|group| {
             let why = latido_api::takeover_obstacles(group, report)?;
@@ -227,6 +232,15 @@ impl StatusView<'_> {
             (!problems.is_empty()).then(|| (name, Message::join(problems, ". ")))
         });
         bad.chain(defects.into_iter().flatten()).chain(not_ready).chain(volumes).collect()
+    }
+
+    /// The differences from a peer that lacks one of this node's groups.
+    fn unshared_group(&self) -> Option<Message> {
+        let lacks_one = |node: &&NodeReport| {
+            self.0.groups.iter().any(|group| config_differences::lacks(node, &group.name))
+        };
+        let peer = self.0.nodes.iter().find(lacks_one)?;
+        Some(Message::join(config_differences::problems(peer, self.0), " "))
     }
 
     /// The groups that a peer is not ready for, as bad conditions of that peer.
@@ -329,6 +343,10 @@ fn service(group: &GroupReport, report: &Report) -> GroupService {
             .nodes
             .iter()
             .any(|it| it.maintenance && group.owner.as_ref() == Some(&it.name)),
+        is_missing_on_a_peer: report
+            .nodes
+            .iter()
+            .any(|it| config_differences::lacks(it, &group.name)),
         needs: needs.map(|condition| condition.name.clone()).collect(),
     }
 }

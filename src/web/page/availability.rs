@@ -108,6 +108,7 @@ fn outages(view: &View, language: Language, served: &GroupUptime, number: usize)
 fn why(outage: &Outage) -> Message {
     match outage.cause.as_str() {
         "node-dead" | "silent" => msg!(page_why_dead),
+        "daemon" => msg!(outage_daemon),
         "power" => msg!(page_why_power),
         "nowhere" | "start-failed" => msg!(page_why_nowhere),
         "failing" | "resource" => msg!(page_why_failing),

@@ -154,3 +154,23 @@ fn an_outage_outlasts_the_restart_of_its_owners_engine() {
     }
     assert_eq!(site.alerts().len(), 1);
 }
+
+#[test]
+fn a_killed_daemon_that_is_back_before_a_takeover_is_notified_as_the_cause() {
+    let (scene, site) = Site::pair(CHECK, "");
+    site.set(&scene, "pi", Flaw::Slow, true);
+    // Closer outages would be one incident.
+    scene.wait_status("pi", "it has served for a while", |status| {
+        (group_of(status, "web")?["health"]["since_s"].as_u64()? >= 3).then_some(())
+    });
+    let pi = scene.node("pi");
+    scene.safety.set(Overlap::Silent);
+    pi.signal_family(pi.daemon().expect("it runs").pid, Signal::KILL);
+    site.signal(&scene, "pi", Signal::KILL);
+    scene.wait("its end", || (pi.daemon().is_none() && pi.engine().is_none()).then_some(()));
+    scene.start("pi");
+    let alert = site.alert(&scene, 0);
+    assert!(alert.title.contains("Latido was killed"), "{alert:?}");
+    let report = scene.latido_ok("laptop", &["report"]);
+    assert!(report.contains("Latido was killed"), "{report}");
+}
