@@ -1,11 +1,12 @@
-//! The readiness of this node for each group that does not run here.
+//! The readiness of this node for each group that does not run here, and whether it can write
+//! the replicated files of any group.
 use crate::observations::{Observations, Observer};
 use latido_api::Level;
 use latido_api::event_log::log_event;
 use latido_config::{GroupConfig, NodeConfig};
 use latido_core::observations::Observation;
 use latido_messages::{Message, msg};
-use latido_platform::mount_table::is_read_only;
+use latido_platform::mount_table::{is_full, is_read_only};
 use latido_resource::{Inspection, Obstacle, obstacles, prepare_units};
 use std::path::PathBuf;
 use std::time::{Duration, Instant};
@@ -15,6 +16,8 @@ use std::time::{Duration, Instant};
 const PROGRAM_INTERVAL: Duration = Duration::from_secs(60);
 /// Interval between attempts to start a unit.
 const UNIT_RETRY: Duration = Duration::from_secs(10);
+/// How long an owner keeps a group whose files it cannot write. A temporary file can fill a disk.
+const UNWRITABLE_GRACE: Duration = Duration::from_secs(10);
 
 /// The groups that this node may run, and that have more than addresses.
 pub(super) struct StandbyInspection(Vec<StandbyGroup>);
@@ -23,6 +26,8 @@ struct StandbyGroup {
     index: usize,
     /// The paths of its `[[sync]]`.
     replicated: Vec<PathBuf>,
+    /// Since when one of them has been read-only or full.
+    unwritable_since: Option<Instant>,
     /// The obstacles found by running programs.
     from_programs: Vec<Obstacle>,
     /// The dependencies that its systemd units would wait for.
@@ -47,6 +52,7 @@ impl StandbyInspection {
         let new = |(index, group)| StandbyGroup {
             index,
             replicated: replicated(group),
+            unwritable_since: None,
             from_programs: from_programs(),
             awaited: awaited(),
             next,
@@ -62,6 +68,8 @@ impl StandbyInspection {
         observations: &Observations,
     ) {
         for one in &mut self.0 {
+            let warns = one.has_disk_warning(running[one.index]);
+            observations.set_bare(one.index, (Observation::Warning, Observer::Resources), warns);
             let now = one.inspect(all, running[one.index], may_act);
             let what = (Observation::NotReady, Observer::Resources);
             let before = observations.set(one.index, what, now.clone());
@@ -71,6 +79,15 @@ impl StandbyInspection {
 }
 
 impl StandbyGroup {
+    /// Whether a node that can write the group's files should rank higher. Checks rarely write, so
+    /// they pass while every upload fails. The companion `sync` reports the reason.
+    fn has_disk_warning(&mut self, runs_here: bool) -> bool {
+        let is_unwritable = self.replicated.iter().any(|path| is_read_only(path) || is_full(path));
+        self.unwritable_since =
+            is_unwritable.then(|| self.unwritable_since.unwrap_or_else(Instant::now));
+        self.unwritable_since.is_some_and(|since| !runs_here || since.elapsed() >= UNWRITABLE_GRACE)
+    }
+
     fn inspect(&mut self, all: &[GroupConfig], runs_here: bool, may_act: bool) -> Vec<Message> {
         let group = &all[self.index];
         if runs_here {

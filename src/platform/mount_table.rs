@@ -171,6 +171,14 @@ pub fn is_read_only(path: &Path) -> bool {
         || stat(path).is_ok_and(|it| has_aborted((major(it.st_dev), minor(it.st_dev))))
 }
 
+/// Whether a writable file system is out of blocks or inodes. A total of zero means unlimited.
+pub fn is_full(disk: &Path) -> bool {
+    rustix::fs::statvfs(disk).is_ok_and(|it| {
+        let used_up = (it.f_blocks > 0 && it.f_bavail == 0) || (it.f_files > 0 && it.f_favail == 0);
+        used_up && !is_read_only(disk)
+    })
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

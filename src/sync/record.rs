@@ -1,11 +1,11 @@
 //! The companion's access to a group's generation record. The engine is the first to learn of each
 //! change.
-use super::outbox::is_full;
 use latido_api::replica::{RecordFile, ReplicaRecord};
 use latido_api::{Client, ControlRequest, Order};
 use latido_config::FileSync;
 use latido_core::replica::Replica;
 use latido_messages::{Message, msg};
+use latido_platform::mount_table::is_full;
 use std::path::{Path, PathBuf};
 
 /// Updates a group's generation record.

@@ -16,7 +16,6 @@ mod writes;
 mod written;
 
 pub(super) use cuts::{FROZEN, frozen_files};
-pub(super) use source_dirs::is_full;
 
 use super::pattern::Patterns;
 use super::protocol::{Amount, CutRequest};

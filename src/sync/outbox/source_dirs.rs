@@ -7,10 +7,9 @@ use crate::record::RecordWriter;
 use latido_api::replica::has_entries;
 use latido_messages::{Message, msg};
 use latido_platform::changes::{disks_below, missing_mount, mount_of};
-use latido_platform::mount_table::is_read_only;
+use latido_platform::mount_table::{is_full, is_read_only};
 use latido_platform::thread::lock;
 use latido_replication::source::Replacement;
-use rustix::fs::statvfs;
 use std::collections::BTreeSet;
 use std::os::unix::fs::MetadataExt;
 use std::path::{Path, PathBuf};
@@ -86,14 +85,6 @@ impl SourceDirs {
         let disk = disks.find(|disk| is_full(disk))?.display();
         Some(msg!(sync_source_full, disk))
     }
-}
-
-/// Whether a writable file system is out of blocks or inodes. A total of zero means unlimited.
-pub(crate) fn is_full(disk: &Path) -> bool {
-    statvfs(disk).is_ok_and(|it| {
-        let used_up = (it.f_blocks > 0 && it.f_bavail == 0) || (it.f_files > 0 && it.f_favail == 0);
-        used_up && !is_read_only(disk)
-    })
 }
 
 impl SourceDir {

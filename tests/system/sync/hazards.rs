@@ -65,6 +65,30 @@ fn a_read_only_path_is_reported_before_anything_is_written() {
     }
 }
 
+/// After `fault` on the owner's disk, the group moves with its files and accepts uploads. It returns
+/// after `fix`.
+fn leaves_until_fixed(fault: &str, fix: &str) {
+    let (files, _site) = Files::on_small_disks("auto");
+    files.upload("before", "1");
+    files.sh("pi", fault);
+    files.scene.settled("ftp", "laptop");
+    files.has("laptop", "incoming/before", Some("1"));
+    files.upload("during", "2");
+    files.sh("pi", fix);
+    assert_eq!(files.calm(), "pi");
+    files.has("pi", "incoming/during", Some("2"));
+}
+
+#[test]
+fn a_group_leaves_a_full_disk() {
+    leaves_until_fixed("cat /dev/zero >filler || true", "rm filler");
+}
+
+#[test]
+fn a_group_leaves_a_read_only_disk() {
+    leaves_until_fixed("mount -o remount,bind,ro /srv", "mount -o remount,bind,rw /srv");
+}
+
 #[test]
 fn a_big_file_is_copied_although_its_editor_keeps_its_size_and_time() {
     let files = Files::stopped("manual", "");
