@@ -54,7 +54,8 @@ impl VoterListFile {
         }
         let path = self.file.path().display();
         let unreadable = |error| format!("cannot read the active voter list {path}: {error}");
-        let Some(noted) = self.file.read().map_err(unreadable)? else {
+        // No list is empty, so an emptied file says as little as a missing one.
+        let Some(noted) = self.file.read().map_err(unreadable)?.filter(|it| !it.is_empty()) else {
             return Ok(VoterListState::New);
         };
         let noted = BTreeSet::from_iter(noted);
@@ -182,5 +183,7 @@ mod tests {
         assert!(error.contains("one at a time") && error.contains("remove"), "{error}");
         // Replacing a voter counts as two changes.
         assert!(list_of(&dir, &["a", "b", "d"]).check().is_err());
+        fs::write(three.file.path(), "").expect("emptied");
+        assert_eq!(three.check(), Ok(VoterListState::New));
     }
 }
