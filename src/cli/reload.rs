@@ -35,7 +35,7 @@ pub(super) struct ReloadArgs {
     /// Maximum time to wait for resources to stop and start.
     #[arg(long, value_name = "TIME", default_value = "60s", value_parser = durations::seconds)]
     wait: u32,
-    /// Reload even if a new tracked check fails, or a virtual service would have no real server.
+    /// Reload even if a check would fail, or a virtual service would have no real server.
     #[arg(long)]
     force: bool,
     /// For the daemon: only try the new file, and print the refusal as JSON.

@@ -4,6 +4,7 @@ use crate::old_daemons::{self, OldDaemon};
 use latido_api::balance::{RealServerState, VirtualServiceReport};
 use latido_api::{Client, ClientError, ControlReply};
 use latido_config::{NodeConfig, VirtualService};
+use std::net::IpAddr;
 use std::path::Path;
 
 const FIX: &str = "correct it and try `latido check --now`, or use `latido reload --force`";
@@ -20,19 +21,32 @@ pub fn refusal(runtime_dir: &Path) -> Result<Option<ControlReply>, ClientError> 
     };
     let conflict = old_daemons::conflict(&OldDaemon::all(), &new);
     let found = conflict.map(|(why, fix)| (why.to_string(), fix.to_string())).or_else(|| {
-        let why = without_servers(&running, &new)
-            .or_else(|| failing_check(new, &status.node, runtime_dir));
+        let why = without_servers(&running, &new).or_else(|| {
+            let loaded = runtime_dir.join(latido_engine::LOADED_FILE);
+            let old = latido_config::load_draft(&loaded, &status.node).config?;
+            check_of_removed_address(&old, &new).or_else(|| failing_check(&old, new, &status.node))
+        });
         Some((why?, FIX.to_owned()))
     });
     Ok(found.map(|(why, fix)| ControlReply::no(format!("nothing was changed: {why}"), fix)))
 }
 
+/// A check of a floating address that `new` removes. It passes now, and would then fail everywhere.
+fn check_of_removed_address(old: &NodeConfig, new: &NodeConfig) -> Option<String> {
+    let has = |config: &NodeConfig, address| config.addresses().any(|it| it.address == address);
+    new.groups.iter().find_map(|group| {
+        let checks = group.resources.iter().flat_map(|resource| &resource.checks);
+        let checks = checks.chain(group.tracks.iter().map(|track| &track.check));
+        let mut hosts = checks.filter_map(|check| check.question.host()?.parse::<IpAddr>().ok());
+        let address = hosts.find(|host| has(old, *host) && !has(new, *host))?;
+        Some(format!("this file removes {address}, but a check of {} still uses it", group.name))
+    })
+}
+
 /// The first failure among the tracked checks that `new` adds to existing groups.
-fn failing_check(mut new: NodeConfig, node: &str, runtime_dir: &Path) -> Option<String> {
-    let loaded =
-        latido_config::load_draft(&runtime_dir.join(latido_engine::LOADED_FILE), node).config;
+fn failing_check(old: &NodeConfig, mut new: NodeConfig, node: &str) -> Option<String> {
     for group in &mut new.groups {
-        let old = loaded.iter().flat_map(|it| &it.groups).find(|it| it.name == group.name);
+        let old = old.groups.iter().find(|it| it.name == group.name);
         group.tracks.retain(|track| old.is_some_and(|old| !old.tracks.contains(track)));
     }
     let me = new.find_node(Some(node)).unwrap_or(0);

@@ -129,3 +129,15 @@ fn a_standby_with_a_bad_cable_reports_the_loss_and_does_not_blame_the_owner() {
         scene.status("laptop")["problems"].to_string().contains("keeps losing").then_some(())
     });
 }
+
+#[test]
+fn a_reload_that_changes_the_address_but_not_its_check_is_refused() {
+    let scene = confirmed_site();
+    let config = fs::read_to_string(scene.path("pi", "latido.toml")).expect("read");
+    scene.toml(&config.replace("10.77.0.100/24", "10.77.0.101/24"));
+    let (code, text) = scene.latido("pi", &["reload"]);
+    assert!(code == 1 && text.contains("removes 10.77.0.100, but a check of web"), "{text}");
+    assert_eq!(scene.holders(VIRTUAL), ["pi"]);
+    scene.toml(&config.replace("10.77.0.100", "10.77.0.101"));
+    scene.latido_ok("pi", &["reload"]);
+}
