@@ -23,6 +23,20 @@ fn a_switchover_is_shown_can_be_repeated_and_disarms_no_failover() {
 }
 
 #[test]
+fn a_refused_failback_says_how_to_get_the_other_group_back() {
+    let shop = Shop::open();
+    shop.run("pi", "switchover", 0, "");
+    shop.set_server("pi", "dns", false);
+    shop.wait("the check", || {
+        shop.handicaps("laptop", "dns", "pi")?.contains("check").then_some(())
+    });
+    shop.run("laptop", "failback", 1, "`latido failback GROUP`");
+    shop.run("laptop", "failback web", 0, "");
+    shop.served_by("web", "pi");
+    shop.served_by("dns", "laptop");
+}
+
+#[test]
 fn a_move_to_a_node_that_cannot_serve_fails() {
     let shop = Shop::open();
     for node in ["laptop", "pi"] {
