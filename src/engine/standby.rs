@@ -68,8 +68,9 @@ impl StandbyInspection {
         observations: &Observations,
     ) {
         for one in &mut self.0 {
-            let warns = one.has_disk_warning(running[one.index]);
-            observations.set_bare(one.index, (Observation::Warning, Observer::Resources), warns);
+            let warning = one.disk_warning(&all[one.index].name, running[one.index]);
+            let what = (Observation::Warning, Observer::Resources);
+            observations.set(one.index, what, Vec::from_iter(warning));
             let now = one.inspect(all, running[one.index], may_act);
             let what = (Observation::NotReady, Observer::Resources);
             let before = observations.set(one.index, what, now.clone());
@@ -79,13 +80,14 @@ impl StandbyInspection {
 }
 
 impl StandbyGroup {
-    /// Whether a node that can write the group's files should rank higher. Checks rarely write, so
-    /// they pass while every upload fails. The companion `sync` reports the reason.
-    fn has_disk_warning(&mut self, runs_here: bool) -> bool {
-        let is_unwritable = self.replicated.iter().any(|path| is_read_only(path) || is_full(path));
-        self.unwritable_since =
-            is_unwritable.then(|| self.unwritable_since.unwrap_or_else(Instant::now));
-        self.unwritable_since.is_some_and(|since| !runs_here || since.elapsed() >= UNWRITABLE_GRACE)
+    /// Why a node that can write the group's files should rank higher. Checks rarely write, so they
+    /// pass while every upload fails.
+    fn disk_warning(&mut self, group: &str, runs_here: bool) -> Option<Message> {
+        let since = self.unwritable_since.take().unwrap_or_else(Instant::now);
+        let place = self.replicated.iter().find(|path| is_read_only(path) || is_full(path))?;
+        self.unwritable_since = Some(since);
+        (!runs_here || since.elapsed() >= UNWRITABLE_GRACE)
+            .then(|| msg!(sync_disk_warning, place, group))
     }
 
     fn inspect(&mut self, all: &[GroupConfig], runs_here: bool, may_act: bool) -> Vec<Message> {

@@ -202,7 +202,7 @@ impl PlacementTable {
         let reason = match next.cause {
             Some(Handicap::NotServing | Handicap::Restarting) => StopReason::Failing,
             Some(Handicap::TrackedCheck | Handicap::RequiredCheck) => StopReason::Tracking,
-            Some(Handicap::Condition | Handicap::Warning) => StopReason::Unsuited,
+            Some(Handicap::Condition) => StopReason::Unsuited,
             Some(Handicap::NoNetwork | Handicap::Isolated | Handicap::FewerReferences) => {
                 StopReason::Connected
             }

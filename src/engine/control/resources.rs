@@ -158,7 +158,9 @@ fn warnings(id: GroupId, known: &GroupStatus, facts: &Facts) -> Vec<Message> {
     let GroupHealth { replacements, unconfirmed_by, reason, .. } = known.health;
     let group = facts.names.group(id);
     let others = |nodes| names(nodes, facts).into_iter().filter(|node| *node != facts.node);
-    let mut warnings = facts.obstacles.by(id.index(), Observation::Warning, Observer::Network);
+    let mut warnings = [Observer::Network, Observer::Resources]
+        .map(|by| facts.obstacles.by(id.index(), Observation::Warning, by))
+        .concat();
     if reason != Some(HealthReason::Outside) {
         warnings.extend(facts.obstacles.by(
             id.index(),

@@ -17,6 +17,8 @@ sync-disk-full = the disk of { $place } is full ({ $none ->
 sync-quota = the quota of { $place } is exceeded: raise it, or free up space
 sync-read-only = { $place } is read-only: the kernel does that when the disk fails; see `dmesg`, then
     mount it again
+sync-disk-warning = { $place } is full or read-only, so { $group } prefers another node: free up space
+    there, or see `dmesg`
 sync-disk-fails = the disk of { $place } is failing: see `dmesg`
 sync-unwritable-immutable = cannot write { $path }: { $why }; `lsattr` shows whether it is immutable
 sync-unwritable = cannot write { $path }: { $why }

@@ -18,6 +18,8 @@ sync-disk-full = el disco de { $place } está lleno ({ $none ->
 sync-quota = la cuota de { $place } está agotada: auméntela, o libere espacio
 sync-read-only = { $place } es de solo lectura: el kernel hace eso cuando el disco falla; consulte `dmesg`, y
     vuelva a montarlo
+sync-disk-warning = { $place } está lleno o es de solo lectura, así que { $group } prefiere otro nodo:
+    libere espacio, o vea `dmesg`
 sync-disk-fails = el disco de { $place } falla: consulte `dmesg`
 sync-unwritable-immutable = no se puede escribir { $path }: { $why }; `lsattr` muestra si es inmutable
 sync-unwritable = no se puede escribir { $path }: { $why }

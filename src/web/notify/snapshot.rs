@@ -24,6 +24,8 @@ const PACKET_LOSS: &str = "packet-loss";
 const ADDRESS_CONFLICT: &str = "address-conflict";
 /// The name under which a group that a peer does not have is notified.
 const CONFIGURATION: &str = "configuration";
+/// The name under which a full or read-only disk with replicated files is notified.
+const SYNC_DISK: &str = "sync-disk";
 /// Prefix of the pseudo-condition for a standby that cannot start a group. Real conditions have no
 /// spaces in their names.
 pub(super) const STANDBY: &str = "standby for ";
@@ -212,7 +214,11 @@ impl StatusView<'_> {
             Some((name.to_owned(), defects.find(|it| ids.iter().any(|id| it.is(*id)))?))
         };
         let conflict = latido_api::address_conflicts::problems(report).into_iter().next();
+        let warnings = report.groups.iter().flat_map(|group| &group.health.warnings);
+        let disk =
+            warnings.map(|it| report.messages.get(it)).find(|it| it.is(ids::sync_disk_warning));
         let defects = [
+            disk.map(|why| (SYNC_DISK.to_owned(), why)),
             defect(STATE_DIR, &unsaved),
             defect(PACKET_LOSS, &[ids::link_lossy]),
             conflict.map(|why| (ADDRESS_CONFLICT.to_owned(), why)),

@@ -90,6 +90,18 @@ fn a_group_leaves_a_read_only_disk() {
 }
 
 #[test]
+fn a_group_leaves_no_file_behind_on_a_full_disk_and_that_is_notified() {
+    let (files, site) = Files::on_small_disks("manual");
+    // The standby has free space, but not enough for this file.
+    files.sh("laptop", "head -c 5M /dev/zero >filler");
+    files.sh("pi", "head -c 4M /dev/urandom >ftp/big; cat /dev/zero >filler || true");
+    latido_testing::wait_for(std::time::Duration::from_secs(150), "the notification", || {
+        assert_eq!(super::scene::owner(&files.scene.status("pi")), Some("pi"));
+        site.alerts().into_iter().find(|it| it.text.contains("/srv/ftp is full or read-only"))
+    });
+}
+
+#[test]
 fn a_big_file_is_copied_although_its_editor_keeps_its_size_and_time() {
     let files = Files::stopped("manual", "");
     files.sh("pi", "truncate -s 20M ftp/talk; touch -d 2020-01-01 ftp/talk");
