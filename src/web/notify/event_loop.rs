@@ -230,7 +230,6 @@ impl Notifier {
             changed |= self.take(state, node, &records);
         }
         if let Some((report, age)) = web.status() {
-            let bad = StatusView(&report).bad_conditions();
             changed |= state.reconcile(&StatusView(&report), age);
             state.ledger.detail_outages(|group, cause, owner| {
                 let update =
@@ -243,7 +242,7 @@ impl Notifier {
                 StatusView(&report).exact_reason((group, cause), owner, of_owner)
             });
             changed |= StatusView(&report).note_certificates(&mut state.ledger, state.snapshot.now);
-            changed |= state.ledger.update_conditions(&self.node, &bad, state.snapshot.now);
+            changed |= StatusView(&report).note_conditions(&mut state.ledger, state.snapshot.now);
             for peer in report.nodes.iter().filter(|node| !node.me && node.is_heard()) {
                 // Notify on behalf of an unreachable peer, which cannot send its own notification.
                 let is_unreachable =

@@ -14,6 +14,8 @@ pub(super) const CUT_OFF: &str = "cut-off";
 /// The event key for a node that has been off for longer than [`REBOOT`] seconds.
 pub(super) const STAYS_OFF: &str = "off";
 const REBOOT: u32 = 180;
+/// Seconds that a new engine needs to notice packet loss or an address conflict again.
+const MEASURED_AFTER: u64 = 60;
 /// Conditions that affect the whole machine.
 const MACHINE_CONDITIONS: [&str; 2] = ["health", "failfast"];
 /// The name of the pseudo-condition that reports an unwritable state directory.
@@ -192,8 +194,16 @@ impl StatusView<'_> {
         changed
     }
 
+    /// Opens and ends the incidents of this node's conditions. Returns whether any has changed.
+    pub(super) fn note_conditions(&self, ledger: &mut IncidentLog, now: f64) -> bool {
+        let (node, mut bad) = (&self.0.node, self.bad_conditions());
+        let open = self.unmeasured_conditions().iter().filter(|it| ledger.has_condition(it, node));
+        bad.extend(open.map(|name| ((*name).to_owned(), Message::default())));
+        ledger.update_conditions(node, &bad, now)
+    }
+
     /// This node's bad conditions that warrant a notification, each with its reason.
-    pub(super) fn bad_conditions(&self) -> Vec<(String, Message)> {
+    fn bad_conditions(&self) -> Vec<(String, Message)> {
         let report = self.0;
         let bad = report.conditions.iter().filter(|one| {
             let needs_attention =
@@ -238,6 +248,21 @@ impl StatusView<'_> {
             (!problems.is_empty()).then(|| (name, Message::join(problems, ". ")))
         });
         bad.chain(defects.into_iter().flatten()).chain(not_ready).chain(volumes).collect()
+    }
+
+    /// The pseudo-conditions whose absence proves nothing yet. Ending their incidents would send an
+    /// all-clear, and then the same alarm again.
+    fn unmeasured_conditions(&self) -> &'static [&'static str] {
+        let is_unknown = |node: &NodeReport| {
+            !node.me && (!node.is_heard() || node.config_differs && node.differences.is_empty())
+        };
+        if self.0.uptime_s < MEASURED_AFTER {
+            &[PACKET_LOSS, ADDRESS_CONFLICT, CONFIGURATION]
+        } else if self.0.nodes.iter().any(is_unknown) {
+            &[CONFIGURATION]
+        } else {
+            &[]
+        }
     }
 
     /// The differences from a peer that lacks one of this node's groups.

@@ -662,3 +662,22 @@ fn a_new_channel_gets_only_open_incidents() {
     let sent: Vec<&str> = sent.parts.iter().map(|part| part.incident.subject.as_str()).collect();
     assert_eq!(sent, ["node:mini"]);
 }
+
+#[test]
+fn a_condition_does_not_end_while_it_cannot_be_measured() {
+    for (name, uptime, peer, lasts) in [
+        ("packet-loss", 5, "alive", true),
+        ("packet-loss", 90, "alive", false),
+        ("configuration", 90, "dead", true),
+        ("configuration", 90, "alive", false),
+        ("state-dir", 5, "dead", false),
+    ] {
+        let nodes = serde_json::json!([{ "name": "laptop", "state": peer }]);
+        let report = serde_json::json!({ "node": "pi", "nodes": nodes, "uptime_s": uptime });
+        let report = serde_json::from_value(report).expect("a report");
+        let mut ledger = IncidentLog::default();
+        ledger.update_conditions("pi", &[(name.to_owned(), "bad".into())], 0.0);
+        crate::notify::snapshot::StatusView(&report).note_conditions(&mut ledger, 100.0);
+        assert_eq!(ledger.has_condition(name, "pi"), lasts, "{name}, {uptime} s, {peer}");
+    }
+}
