@@ -202,7 +202,8 @@ fn two_volumes_with_opposite_owners_do_not_stall_with_little_memory() {
     site.does(0, CREATE);
     site.both("until mountpoint /srv/$(hostname); do sleep 1; done");
     site.both(
-        "fallocate -l $(awk '/^MemAvailable/ { print $2 - 50000 }' /proc/meminfo)K /dev/shm/x",
+        "spare=$(awk '/^MemAvailable/ { print $2 - 50000 }' /proc/meminfo)
+         [ $spare -le 0 ] || fallocate -l ${spare}K /dev/shm/x",
     );
     let end = Instant::now() + Duration::from_secs(variable("LATIDO_SECONDS", 20));
     while Instant::now() < end {
