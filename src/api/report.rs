@@ -184,7 +184,7 @@ pub struct NodeReport {
     /// The board, if this is a witness on a microcontroller.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub board: Option<BoardReport>,
-    /// The node's IP address, if its heartbeats arrive over UDP.
+    /// The node's IP address, if its heartbeats arrive over UDP: on the first link that works.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub address: Option<String>,
 }

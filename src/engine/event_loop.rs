@@ -566,7 +566,7 @@ impl Engine {
             let lines = self.parts.ports.each(Port::lines);
             let quality = self.parts.recorder.look(self.now);
             let link_errno = self.link_errno;
-            let sources = self.sources.map(|links| links.into_iter().flatten().next());
+            let sources = self.best_sources(&status);
             let snapshot = Snapshot { at: self.now, status, link_errno, lines, quality, sources };
             self.parts.control.publish(&snapshot);
         }

@@ -2,13 +2,14 @@
 use super::Engine;
 use crate::control::LinkProblem;
 use latido_core::id::{LinkId, LinkSet};
-use latido_core::io::Input;
-use latido_core::limits::FRAME_MAX;
+use latido_core::io::{Input, LinkState, Status};
+use latido_core::limits::{FRAME_MAX, VOTERS_MAX};
 use latido_node::link::OpenError;
 use latido_node::link::{LossCause, Received};
 use latido_node::logging::Notice;
 use latido_node::reachability::Origin;
 use latido_node::run_dir::MemoryFile;
+use std::net::SocketAddr;
 
 /// Maximum number of frames read from one link before other links and timers are handled.
 const FRAMES_PER_TURN: usize = 64;
@@ -31,6 +32,16 @@ impl Engine {
         }
         self.note_noise(link);
         self.drop_lost(memory);
+    }
+
+    /// Each node's address on the first link that works, or else on the first that ever did. The
+    /// companions connect there.
+    pub(super) fn best_sources(&self, status: &Status) -> [Option<SocketAddr>; VOTERS_MAX] {
+        std::array::from_fn(|node| {
+            let links = self.sources[node].iter().zip(&status.nodes[node].links);
+            let known = links.filter_map(|(source, link)| Some(((*source)?, link.state)));
+            known.min_by_key(|(_, state)| *state != LinkState::Up).map(|(source, _)| source)
+        })
     }
 
     fn take_frame(&mut self, link: LinkId, len: usize, memory: &mut MemoryFile) {

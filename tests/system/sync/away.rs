@@ -1,5 +1,6 @@
 //! A node that receives no files for a while and then catches up.
 use super::scene::{Files, sync_of};
+use latido_lab::LAN;
 use rustix::process::Signal;
 use std::collections::BTreeMap;
 use std::fs;
@@ -126,6 +127,15 @@ fn whoever_was_switched_off_misses_nothing() {
 #[test]
 fn whoever_was_behind_a_firewall_misses_nothing() {
     behind_a_firewall(Duration::from_secs(5));
+}
+
+#[test]
+fn files_take_the_second_link_while_the_first_is_down() {
+    let files = Files::pair("manual");
+    files.scene.lab.split(LAN, true).expect("the switch");
+    files.write("pi", "incoming/order", "17\n");
+    files.has("laptop", "incoming/order", Some("17\n"));
+    files.settled("pi");
 }
 
 #[test]
