@@ -145,10 +145,23 @@ pub fn run(args: &ApplyOptions) -> Result<String, String> {
         confirm()?;
     }
     rollout::run(&targets, &new.file, &summary, args, rollout::RolloutCommand::Apply)?;
+    targets.iter().for_each(|target| warn_of_missing_paths(target.machine, &summary));
     for node in &args.without {
         say(msg!(apply_skipped, node));
     }
     Ok(localized(msg!(apply_done, nodes = names.join(", "))))
+}
+
+/// Warns of `[[sync]]` paths that their owner lacks. This follows the reload, because a new service
+/// may create its directory.
+fn warn_of_missing_paths(machine: &AgentSession, summary: &ConfigSummary) {
+    let Ok(Some(status)) = machine.status() else { return };
+    let owned = status.groups.iter().filter(|it| it.owner.as_ref() == Some(&status.node));
+    for (group, path) in &summary.synced_paths {
+        if owned.clone().any(|it| it.name == *group) && machine.has(path) == Ok(false) {
+            say(msg!(apply_sync_path_missing, node = machine.name, path, group));
+        }
+    }
 }
 
 fn up_to_date(targets: &[ApplyTarget<'_>], args: &ApplyOptions) -> Result<String, String> {

@@ -36,6 +36,9 @@ pub(crate) struct ConfigSummary {
     pub(crate) page_url: Option<String>,
     /// The groups that have a `[[sync]]`.
     pub(crate) synced: Vec<String>,
+    /// Each of their `paths`, after the name of its group.
+    #[serde(default)]
+    pub(crate) synced_paths: Vec<(String, String)>,
 }
 
 impl ConfigSummary {
@@ -137,11 +140,15 @@ pub(super) fn summarise(draft: &ConfigDraft) -> Result<ConfigSummary, String> {
     });
     let key_file = latido_config::key_file_of(&draft.file.text(), Some(&draft.node));
     let directory = latido_config::directory(Path::new(&draft.path));
+    let synced_paths = config.syncs.iter().flat_map(|sync| {
+        sync.paths.iter().map(|path| (sync.group.clone(), path.display().to_string()))
+    });
     Ok(ConfigSummary {
         node: config.nodes[node].clone(),
         links: config.links.iter().filter(|link| link.witness.is_none()).map(link_end).collect(),
         key_file: key_file.map(|file| directory.join(file).display().to_string()),
         synced: config.syncs.iter().map(|sync| sync.group.clone()).collect(),
+        synced_paths: synced_paths.collect(),
         cluster: config.cluster.clone(),
         nodes: config.nodes.clone(),
         witnesses: config.witnesses.clone(),

@@ -90,6 +90,8 @@ apply-wrong-machine = { $destination } is { $name }, which is not another node t
 apply-changes = Changes on { $nodes }:{"\u000A"}{ $diff }{"\u000A"}
 apply-diverged = { $node }: warning: its file already differs from this node's, and may be the newer
     one. Check the changes above.
+apply-sync-path-missing = { $node }: warning: { $path } does not exist, so no file of { $group } is
+    copied. Create it there, or correct `paths` in [[sync]].
 apply-other-edits = { $path } has other edits that were not applied. Copy what you need from it into
     your version, then add --force to overwrite it
 apply-missed-update = its file was updated while this node was down. Run `latido apply` there, or

@@ -101,6 +101,8 @@ apply-wrong-machine = { $destination } es { $name }, que no es otro nodo por act
 apply-changes = Cambios en { $nodes }:{"\u000A"}{ $diff }{"\u000A"}
 apply-diverged = { $node }: aviso: su archivo ya difiere del de este nodo y puede ser el más
     reciente. Revise los cambios anteriores.
+apply-sync-path-missing = { $node }: aviso: { $path } no existe, así que no se copia ningún archivo
+    de { $group }. Créelo allí, o corrija `paths` en [[sync]].
 apply-other-edits = { $path } tiene otros cambios sin aplicar. Copie a su versión lo que necesite y
     añada --force para sobrescribirlo
 apply-missed-update = su archivo se actualizó mientras este nodo estaba caído. Ejecute allí `latido

@@ -100,6 +100,17 @@ fn a_change_that_breaks_a_tracked_check_is_rolled_back() {
 }
 
 #[test]
+fn a_replicated_path_that_its_owner_lacks_is_named() {
+    let lan = Lan::new();
+    let [laptop, pi] = serving_pair(&lan);
+    laptop.does("mkdir /srv/uploads");
+    laptop.write(FILE, &(pi.config() + "[[sync]]\npaths = [\"/srv/uploads\", \"/srv/fotos\"]\n"));
+    let said = laptop.succeeds("latido apply --yes");
+    assert!(said.contains("laptop: warning: /srv/fotos does not exist"), "{said}");
+    assert_eq!(said.matches("does not exist").count(), 1, "{said}");
+}
+
+#[test]
 fn a_renamed_group_is_verified_and_a_local_change_is_not_silently_overwritten() {
     let lan = Lan::new();
     let [laptop, pi] = serving_pair(&lan);
