@@ -46,6 +46,10 @@ notify-condition = { $name } is { $over ->
         [true] good again
        *[other] bad
     } on { $node }
+notify-uplink = { $over ->
+        [true] all uplinks work again
+       *[other] an uplink is down
+    } on { $node }
 notify-still = ongoing: { $text }
 notify-and-more = { $text } (and { $more } more)
 notify-began = Started: { $time }.{ $lasted ->

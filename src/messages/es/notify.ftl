@@ -44,6 +44,10 @@ notify-condition = { $name } está { $over ->
         [true] bien otra vez
        *[other] mal
     } en { $node }
+notify-uplink = { $over ->
+        [true] todas las conexiones a Internet vuelven a funcionar
+       *[other] ha caído una conexión a Internet
+    } en { $node }
 notify-still = continúa: { $text }
 notify-and-more = { $text } (y { $more } más)
 notify-began = Inicio: { $time }.{ $lasted ->

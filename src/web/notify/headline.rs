@@ -5,7 +5,7 @@ use super::outage::OutageFacts;
 use super::pending::IncidentUpdate;
 use super::real_servers;
 use super::snapshot::ServingSnapshot;
-use super::snapshot::{STANDBY, VOLUME};
+use super::snapshot::{STANDBY, UPLINK_DOWN, VOLUME};
 use latido_api::health::{HealthState, is_planned};
 use latido_messages::{Message, msg};
 
@@ -34,6 +34,7 @@ pub(super) fn of(part: &IncidentUpdate, snapshot: &ServingSnapshot) -> (Importan
             match (name.strip_prefix(STANDBY), name.strip_prefix(VOLUME)) {
                 (_, Some(name)) => msg!(volume_notify, name, node, over),
                 (Some(group), _) => msg!(notify_not_ready, node, group, over),
+                _ if name == UPLINK_DOWN => msg!(notify_uplink, node, over),
                 _ => msg!(notify_condition, name, node, over),
             }
         }

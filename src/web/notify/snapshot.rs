@@ -5,7 +5,7 @@ use latido_api::health::HealthState;
 use latido_api::report::{GroupReport, NodeReport, PeerLinkReport, Report};
 use latido_api::resources::expiring_certificates;
 use latido_api::volumes::VolumeState;
-use latido_api::{Quality, config_differences};
+use latido_api::{Quality, UplinkState, config_differences};
 use latido_core::io::LinkState;
 use latido_messages::{Message, ids, msg};
 
@@ -14,7 +14,7 @@ pub(super) const CUT_OFF: &str = "cut-off";
 /// The event key for a node that has been off for longer than [`REBOOT`] seconds.
 pub(super) const STAYS_OFF: &str = "off";
 const REBOOT: u32 = 180;
-/// Seconds that a new engine needs to notice packet loss or an address conflict again.
+/// Seconds that a new engine needs to notice a fault of the network again.
 const MEASURED_AFTER: u64 = 60;
 /// Conditions that affect the whole machine.
 const MACHINE_CONDITIONS: [&str; 2] = ["health", "failfast"];
@@ -28,6 +28,8 @@ const ADDRESS_CONFLICT: &str = "address-conflict";
 const CONFIGURATION: &str = "configuration";
 /// The name under which a full or read-only disk with replicated files is notified.
 const SYNC_DISK: &str = "sync-disk";
+/// The name under which failed uplinks are notified.
+pub(super) const UPLINK_DOWN: &str = "uplink-down";
 /// Prefix of the pseudo-condition for a standby that cannot start a group. Real conditions have no
 /// spaces in their names.
 pub(super) const STANDBY: &str = "standby for ";
@@ -233,6 +235,7 @@ impl StatusView<'_> {
             defect(PACKET_LOSS, &[ids::link_lossy]),
             conflict.map(|why| (ADDRESS_CONFLICT.to_owned(), why)),
             self.unshared_group().map(|why| (CONFIGURATION.to_owned(), why)),
+            self.failed_uplinks().map(|why| (UPLINK_DOWN.to_owned(), why)),
         ];
         let not_ready = report.groups.iter().filter_map(|group| {
             let why = latido_api::takeover_obstacles(group, report)?;
@@ -257,12 +260,20 @@ impl StatusView<'_> {
             !node.me && (!node.is_heard() || node.config_differs && node.differences.is_empty())
         };
         if self.0.uptime_s < MEASURED_AFTER {
-            &[PACKET_LOSS, ADDRESS_CONFLICT, CONFIGURATION]
+            &[PACKET_LOSS, ADDRESS_CONFLICT, CONFIGURATION, UPLINK_DOWN]
         } else if self.0.nodes.iter().any(is_unknown) {
             &[CONFIGURATION]
         } else {
             &[]
         }
+    }
+
+    /// The uplinks that are down, each with its reason.
+    fn failed_uplinks(&self) -> Option<Message> {
+        let down = self.0.uplinks.as_ref()?.ways.iter().filter(|it| it.state == UplinkState::Down);
+        let down =
+            down.map(|it| msg!(uplink_down, name = it.name, why = self.0.messages.get(&it.why)));
+        Some(Vec::from_iter(down)).filter(|all| !all.is_empty()).map(|all| Message::join(all, ". "))
     }
 
     /// The differences from a peer that lacks one of this node's groups.

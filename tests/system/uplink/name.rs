@@ -1,8 +1,10 @@
-//! Tests that a dynamic DNS name follows the active uplink, so that the office stays reachable from
-//! outside.
+//! Dynamic DNS and notifications while an uplink is down.
 use super::scene::{Office, PROBES};
+use crate::world::SOON;
+use latido_lab::wait;
 use std::io::{BufRead, BufReader, Read, Write};
 use std::net::TcpListener;
+use std::sync::mpsc::{Receiver, channel};
 
 /// The web page that returns the client's public address. Each uplink has its own public address.
 const PAGE: &str = "198.51.100.80:8091";
@@ -21,6 +23,13 @@ user = "pair"
 password_file = "{dir}/tsig"
 ask = ["http://www.example.com:8091/ip"]
 every = "10s"
+"#;
+
+const MAIL: &str = r#"
+[[notify]]
+mail = "admin@example.com"
+server = "www.example.com"
+security = "none"
 "#;
 
 /// Serves that page until the test ends.
@@ -82,8 +91,9 @@ fn the_dns_name_follows_the_working_uplink() {
     found("203.0.113.1");
 }
 
-/// Accepts all mail until the test ends.
-fn take_mail(office: &Office) {
+/// Accepts all mail until the test ends, and returns the subjects.
+fn take_mail(office: &Office) -> Receiver<String> {
+    let (received, subjects) = channel();
     let world = office.node("world");
     let listen = || TcpListener::bind("198.51.100.80:25");
     let listener = world.inside(listen).expect("it is on").expect("a port");
@@ -95,6 +105,9 @@ fn take_mail(office: &Office) {
             for line in BufReader::new(&stream).lines().map_while(Result::ok) {
                 in_letter &= line != ".";
                 match line.as_str() {
+                    _ if in_letter && line.starts_with("Subject:") => {
+                        _ = received.send(line.clone());
+                    }
                     _ if in_letter => {}
                     "DATA" => say("354 go on"),
                     "QUIT" => say("221 bye"),
@@ -104,13 +117,28 @@ fn take_mail(office: &Office) {
             }
         }
     });
+    subjects
+}
+
+#[test]
+fn a_failed_uplink_and_its_recovery_are_notified() {
+    let office = office(MAIL);
+    let subjects = take_mail(&office);
+    let arrives = |words: &str| {
+        let find = || subjects.try_iter().find(|subject| subject.contains(words));
+        wait::until(SOON * 4, words, find).expect("it is sent");
+    };
+    office.start("pi");
+    office.both_work("pi");
+    office.drop_at("router-a", "ip saddr 192.168.1.0/24");
+    arrives("an uplink is down on pi");
+    office.restore("router-a");
+    arrives("all uplinks work again on pi");
 }
 
 #[test]
 fn mail_goes_out_when_the_name_server_has_died_with_its_router() {
-    let mail = "[[notify]]\nmail = \"admin@example.com\"\nserver = \"www.example.com\"\n\
-                security = \"none\"\n";
-    let office = office(mail);
+    let office = office(MAIL);
     take_mail(&office);
     office.start("pi");
     office.both_work("pi");

@@ -668,6 +668,7 @@ fn a_condition_does_not_end_while_it_cannot_be_measured() {
     for (name, uptime, peer, lasts) in [
         ("packet-loss", 5, "alive", true),
         ("packet-loss", 90, "alive", false),
+        ("uplink-down", 5, "alive", true),
         ("configuration", 90, "dead", true),
         ("configuration", 90, "alive", false),
         ("state-dir", 5, "dead", false),
