@@ -19,7 +19,7 @@ const UNIT_RETRY: Duration = Duration::from_secs(10);
 /// How long an owner keeps a group whose files it cannot write. A temporary file can fill a disk.
 const UNWRITABLE_GRACE: Duration = Duration::from_secs(10);
 
-/// The groups that this node may run, and that have more than addresses.
+/// The groups that this node may run.
 pub(super) struct StandbyInspection(Vec<StandbyGroup>);
 
 struct StandbyGroup {
@@ -42,12 +42,7 @@ impl StandbyInspection {
             let syncs = config.syncs.iter().filter(|sync| sync.group == group.name);
             Vec::from_iter(syncs.flat_map(|sync| sync.paths.clone()))
         };
-        let concerns_us = |(_, group): &(usize, &GroupConfig)| {
-            let is_plain =
-                |one: &latido_config::Resource| one.is_address() && one.checks.is_empty();
-            let has_more = !group.resources.iter().all(is_plain) || !replicated(group).is_empty();
-            group.prefer.contains(&me) && has_more
-        };
+        let concerns_us = |(_, group): &(usize, &GroupConfig)| group.prefer.contains(&me);
         let (from_programs, awaited, next) = (Vec::new, Vec::new, Instant::now());
         let new = |(index, group)| StandbyGroup {
             index,

@@ -1,5 +1,6 @@
 //! The readiness of a standby, as reported by `check`, `status` and a notification.
 use crate::notify::receivers::{respond_ok, titles};
+use crate::world::safety::Overlap;
 use crate::world::web::Web;
 use crate::world::{PAIR, PROGRAM, SOON, Scene, group_of};
 use latido_lab::wait;
@@ -43,6 +44,15 @@ fn a_script_that_vanishes_from_the_standby_is_reported_until_it_is_back() {
     scene.wait_status("laptop", "all is well", is_well);
     assert_eq!(scene.wait("the all-clear", || sent(2))[1], "laptop can take over web again");
     scene.settled("web", "pi");
+}
+
+#[test]
+fn a_standby_that_was_given_the_floating_address_by_hand_is_not_ready() {
+    let scene = pair("", "");
+    scene.start_and_settle();
+    scene.safety.set(Overlap::Allowed);
+    scene.run_ok("laptop", &["ip", "address", "add", "10.77.0.100/24", "dev", "eth0"]);
+    scene.wait_problem("laptop", &["laptop cannot take over web", "ip address del 10.77.0.100"]);
 }
 
 #[test]
