@@ -6,7 +6,7 @@ pub(super) mod witness;
 
 use super::state::WebState;
 use latido_api::health::HealthState;
-use latido_api::history::EVENTS;
+use latido_api::history::{EVENTS, HEALTH_EVENT};
 use latido_api::report::{GroupReport, NodeReport, Report};
 use latido_api::states::{SelfTest, StateWord, WatchdogKind, Worded};
 use latido_api::{Quality, SyncPeerReport, SyncRole, UplinkReport, UplinkState};
@@ -18,7 +18,7 @@ use std::time::Duration;
 /// The status age at which the engine counts as unresponsive. Each scrape refreshes it first.
 const UNRESPONSIVE_AFTER: Duration = Duration::from_secs(2);
 /// Events that always have a group (besides `group-…`), and events that may have one.
-const OF_GROUPS: [&str; 4] = ["takeover", "switchover", "split-brain", "health"];
+const OF_GROUPS: [&str; 4] = ["takeover", "switchover", "split-brain", HEALTH_EVENT];
 const OF_EITHER: [&str; 4] = ["held-back", "resource", "data", "command"];
 
 /// Writes metric families, each with one TYPE and one HELP line.
@@ -394,7 +394,7 @@ fn event_counts(out: &mut MetricsWriter, web: &WebState) {
     let (mut events, mut lost) = (web.event_counts(), web.lost());
     let status = web.status();
     let groups = || status.iter().flat_map(|(report, _)| &report.groups).map(|it| it.name.clone());
-    for (event, _) in EVENTS {
+    for event in EVENTS.map(|(event, _)| event).into_iter().chain([HEALTH_EVENT]) {
         let of_groups = event.starts_with("group-") || OF_GROUPS.contains(&event);
         let groups = groups().filter(|_| of_groups || OF_EITHER.contains(&event));
         for group in groups.chain((!of_groups).then(String::new)) {

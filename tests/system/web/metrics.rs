@@ -44,6 +44,7 @@ fn every_metric_is_valid_and_documented() {
         "latido_outage_seconds_total{group=\"web\"} ",
         "latido_events_total{event=\"takeover\",group=\"web\"} 0\n",
         "latido_events_total{event=\"node-dead\",group=\"\"} 0\n",
+        "latido_events_total{event=\"health\",group=\"web\"} ",
     ] {
         assert!(reply.body.contains(series), "{series}: {}", reply.body);
     }
