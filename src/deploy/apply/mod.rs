@@ -145,7 +145,7 @@ pub fn run(args: &ApplyOptions) -> Result<String, String> {
         confirm()?;
     }
     rollout::run(&targets, &new.file, &summary, args, rollout::RolloutCommand::Apply)?;
-    targets.iter().for_each(|target| warn_of_missing_paths(target.machine, &summary));
+    targets.iter().for_each(|target| warn_of_missing_paths(target.machine, &new));
     for node in &args.without {
         say(msg!(apply_skipped, node));
     }
@@ -154,12 +154,14 @@ pub fn run(args: &ApplyOptions) -> Result<String, String> {
 
 /// Warns of `[[sync]]` paths that their owner lacks. This follows the reload, because a new service
 /// may create its directory.
-fn warn_of_missing_paths(machine: &AgentSession, summary: &ConfigSummary) {
-    let Ok(Some(status)) = machine.status() else { return };
-    let owned = status.groups.iter().filter(|it| it.owner.as_ref() == Some(&status.node));
-    for (group, path) in &summary.synced_paths {
-        if owned.clone().any(|it| it.name == *group) && machine.has(path) == Ok(false) {
-            say(msg!(apply_sync_path_missing, node = machine.name, path, group));
+fn warn_of_missing_paths(machine: &AgentSession, new: &ConfigDraft) {
+    let (Ok((config, _)), Ok(Some(status))) = (new.load(), machine.status()) else { return };
+    for group in status.groups.iter().filter(|it| it.owner.as_ref() == Some(&status.node)) {
+        let syncs = config.syncs.iter().filter(|sync| sync.group == group.name);
+        for path in syncs.flat_map(|sync| &sync.paths).map(|path| path.display().to_string()) {
+            if machine.has(&path) == Ok(false) {
+                say(msg!(apply_sync_path_missing, node = machine.name, path, group = group.name));
+            }
         }
     }
 }

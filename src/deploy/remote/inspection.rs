@@ -15,7 +15,8 @@ pub(crate) struct ConfigDraft {
     pub(crate) node: String,
 }
 
-/// The facts about a configuration that `pair` and `apply` need.
+/// The facts about a configuration that `pair` and `apply` need. Released agents send it without
+/// field names, so it cannot gain a field: use [`ConfigDraft::load`] instead.
 #[derive(Serialize, Deserialize)]
 pub(crate) struct ConfigSummary {
     pub(crate) cluster: String,
@@ -24,7 +25,6 @@ pub(crate) struct ConfigSummary {
     pub(crate) node: String,
     pub(crate) witnesses: Vec<String>,
     /// The witnesses that must not get the cluster's key.
-    #[serde(default)]
     pub(crate) vote_only: Vec<String>,
     /// The links between the nodes.
     pub(crate) links: Vec<LinkEnd>,
@@ -36,9 +36,6 @@ pub(crate) struct ConfigSummary {
     pub(crate) page_url: Option<String>,
     /// The groups that have a `[[sync]]`.
     pub(crate) synced: Vec<String>,
-    /// Each of their `paths`, after the name of its group.
-    #[serde(default)]
-    pub(crate) synced_paths: Vec<(String, String)>,
 }
 
 impl ConfigSummary {
@@ -140,15 +137,11 @@ pub(super) fn summarise(draft: &ConfigDraft) -> Result<ConfigSummary, String> {
     });
     let key_file = latido_config::key_file_of(&draft.file.text(), Some(&draft.node));
     let directory = latido_config::directory(Path::new(&draft.path));
-    let synced_paths = config.syncs.iter().flat_map(|sync| {
-        sync.paths.iter().map(|path| (sync.group.clone(), path.display().to_string()))
-    });
     Ok(ConfigSummary {
         node: config.nodes[node].clone(),
         links: config.links.iter().filter(|link| link.witness.is_none()).map(link_end).collect(),
         key_file: key_file.map(|file| directory.join(file).display().to_string()),
         synced: config.syncs.iter().map(|sync| sync.group.clone()).collect(),
-        synced_paths: synced_paths.collect(),
         cluster: config.cluster.clone(),
         nodes: config.nodes.clone(),
         witnesses: config.witnesses.clone(),
