@@ -14,7 +14,7 @@ use std::time::Duration;
 const CONNECT_TIMEOUT: Duration = Duration::from_millis(2500);
 
 /// A node's candidate addresses, best first: the source of its heartbeats, then the configured
-/// hosts. Wrong ones are harmless, because the server must have the node's key.
+/// hosts, which include this node. Nothing is exchanged with a server that lacks the node's key.
 pub(super) fn addresses(settings: &SyncSettings, report: &Report, node: &str) -> Vec<String> {
     let known = report.nodes.iter().find(|known| known.name == node);
     let named = settings.syncs.iter().flat_map(|sync| &sync.hosts).map(String::as_str);
@@ -53,7 +53,7 @@ impl ConnectError {
     }
 }
 
-/// Tries the addresses in order, and returns the first successful connection.
+/// Tries the addresses in order, and returns the first connection to another machine.
 pub(super) fn connect(addresses: &[String]) -> Result<TcpStream, ConnectError> {
     let mut last = ConnectError::Nowhere;
     for address in addresses {
@@ -66,6 +66,8 @@ pub(super) fn connect(addresses: &[String]) -> Result<TcpStream, ConnectError> {
         };
         for place in found {
             match TcpStream::connect_timeout(&place, CONNECT_TIMEOUT) {
+                // The kernel connects to one of its own addresses from that same address.
+                Ok(stream) if stream.local_addr().is_ok_and(|own| own.ip() == place.ip()) => {}
                 Ok(stream) => return Ok(stream),
                 Err(error) => last = unreached(address, &error),
             }

@@ -139,6 +139,16 @@ fn files_take_the_second_link_while_the_first_is_down() {
 }
 
 #[test]
+fn without_a_udp_link_files_go_both_ways_between_the_hosts() {
+    let files = Files::stopped("manual", "hosts = [\"10.77.0.1\", \"10.77.0.2\"]\n");
+    files.configure("udp = \"broadcast\"\ninterface", "ethernet");
+    files.start();
+    assert_eq!(files.scene.latido("pi", &["switchover"]).0, 0);
+    files.upload("order", "17\n");
+    files.has("pi", "incoming/order", Some("17\n"));
+}
+
+#[test]
 #[ignore = "takes an hour: cargo test --test system an_hour -- --ignored"]
 fn an_hour_switched_off() {
     switched_off(HOUR);
