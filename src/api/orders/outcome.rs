@@ -165,6 +165,17 @@ impl OrderedGroup {
         (self.before.copy_on(owner)?.refusals != group.copy_on(owner)?.refusals).then_some(owner)
     }
 
+    /// Whether only a target's recent start delays the move. The target itself then sees no reason
+    /// for the delay.
+    pub(super) fn awaits_start(&self, now: &Report) -> bool {
+        let groups = now.groups.iter().filter(|group| group.name == self.before.name);
+        let mut ranks = groups.flat_map(|group| &group.health.ranking);
+        ranks.any(|it| {
+            self.is_destination(&it.node, now)
+                && matches!(it.why_not.as_deref(), Some("starting" | "soon"))
+        })
+    }
+
     /// Why the group is on none of its destinations, as a suffix such as `: pi is in standby`.
     fn why_not(&self, group: &GroupReport, now: &Report) -> Message {
         let ranks = group.health.ranking.iter().filter(|it| self.is_destination(&it.node, now));

@@ -11,6 +11,8 @@ use std::time::Duration;
 pub const DEFAULT_WAIT: Duration = Duration::from_secs(60);
 /// An order without progress for this long has failed: a node decides within milliseconds.
 const STUCK: Duration = Duration::from_secs(3);
+/// The same while a target has just started: under `majority` it cannot vote for ten seconds.
+const STUCK_AT_START: Duration = Duration::from_secs(15);
 /// How long a standby may take to confirm that the new owner answers.
 const CONFIRMED: Duration = Duration::from_secs(10);
 /// How long past its limit a move that is under way is still followed.
@@ -133,8 +135,10 @@ impl PendingOrder {
         // A late node may soon be declared dead, which frees its groups.
         let may_change =
             copying.is_some() || now.nodes.iter().any(|it| it.state == NodeState::Late);
+        let stuck =
+            if self.groups.iter().any(|it| it.awaits_start(now)) { STUCK_AT_START } else { STUCK };
         match (copying.or(waiting), unconfirmed) {
-            (Some(why), _) if idle >= STUCK && !may_change => self.fail(why, now),
+            (Some(why), _) if idle >= stuck && !may_change => self.fail(why, now),
             (Some(why), _) if is_late && !self.is_overdue => {
                 self.fail(msg!(labelled, label = timed_out, text = why), now)
             }

@@ -58,6 +58,18 @@ fn failure(state: OrderState) -> (String, Vec<Order>) {
 }
 
 #[test]
+fn a_move_waits_for_a_target_that_cannot_vote_yet() {
+    for reason in ["starting", "soon"] {
+        let mut waiting = serving("pi");
+        waiting.groups[0].health.ranking[0].why_not = Some(reason.into());
+        let mut failback = order(Order::Failback, &waiting);
+        assert_eq!(failback.look(&waiting, at(0)), OrderState::Pending);
+        assert_eq!(failback.look(&waiting, at(11)), OrderState::Pending, "{reason}");
+        assert_eq!(failure(failback.look(&waiting, at(20))).1, [Order::CallOff]);
+    }
+}
+
+#[test]
 fn a_move_is_done_when_the_group_is_served_and_not_when_it_runs() {
     let mut standby = order(Order::Standby, &serving("pi"));
     for step in [
