@@ -257,7 +257,7 @@ impl Notifier {
         if let Some(wall) = state.snapshot.wall {
             let span = Span { from: 0.0, to: state.snapshot.now + wall };
             let outages = |group: &str| availability(&web.history(), group, span).outages;
-            state.ledger.date_blackouts((state.snapshot.now, wall), outages);
+            state.ledger.date_blackouts(&self.node, (state.snapshot.now, wall), outages);
         }
         state.changed |= changed;
         changed

@@ -196,6 +196,12 @@ impl IncidentLog {
         self.open(&format!("condition:{name}/{node}")).is_some()
     }
 
+    /// Whether a condition of `node` has an open incident that has been notified.
+    pub(super) fn has_notified(&self, name: &str, node: &str) -> bool {
+        let open = self.open(&format!("condition:{name}/{node}"));
+        open.is_some_and(|index| !self.incidents[index].notified.is_empty())
+    }
+
     /// Opens and closes incidents to match the `bad` conditions (name and reason) of the node `me`.
     pub(super) fn update_conditions(
         &mut self,

@@ -221,6 +221,7 @@ impl IncidentLog {
     /// group's outages in the merged history. `wall` is Unix time minus the ledger's clock.
     pub(super) fn date_blackouts(
         &mut self,
+        me: &str,
         (now, wall): (f64, f64),
         history: impl Fn(&str) -> Vec<Outage>,
     ) {
@@ -231,6 +232,10 @@ impl IncidentLog {
         for incident in self.incidents.iter_mut().filter(is_new) {
             let group = incident.kind().1.to_owned();
             let Some(facts) = incident.outage.as_mut() else { continue };
+            // Only a running peer can report this node's death, and its history may still be missing.
+            if facts.cause == "node-dead" && facts.owner.as_deref() == Some(me) {
+                continue;
+            }
             let (outages, began) = (history(&group), incident.began + wall);
             let of_boot = ["boot", "power", "off"].contains(&&*facts.cause);
             let is_this = |it: &&Outage| {

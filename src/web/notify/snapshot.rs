@@ -199,7 +199,8 @@ impl StatusView<'_> {
     /// Opens and ends the incidents of this node's conditions. Returns whether any has changed.
     pub(super) fn note_conditions(&self, ledger: &mut IncidentLog, now: f64) -> bool {
         let (node, mut bad) = (&self.0.node, self.bad_conditions());
-        let open = self.unmeasured_conditions().iter().filter(|it| ledger.has_condition(it, node));
+        // Keeping one open that nobody has heard of would turn a brief fault into an alarm.
+        let open = self.unmeasured_conditions().iter().filter(|it| ledger.has_notified(it, node));
         bad.extend(open.map(|name| ((*name).to_owned(), Message::default())));
         ledger.update_conditions(node, &bad, now)
     }

@@ -664,7 +664,7 @@ fn a_new_channel_gets_only_open_incidents() {
 }
 
 #[test]
-fn a_condition_does_not_end_while_it_cannot_be_measured() {
+fn a_notified_condition_does_not_end_while_it_cannot_be_measured() {
     for (name, uptime, peer, lasts) in [
         ("packet-loss", 5, "alive", true),
         ("packet-loss", 90, "alive", false),
@@ -676,9 +676,14 @@ fn a_condition_does_not_end_while_it_cannot_be_measured() {
         let nodes = serde_json::json!([{ "name": "laptop", "state": peer }]);
         let report = serde_json::json!({ "node": "pi", "nodes": nodes, "uptime_s": uptime });
         let report = serde_json::from_value(report).expect("a report");
-        let mut ledger = IncidentLog::default();
-        ledger.update_conditions("pi", &[(name.to_owned(), "bad".into())], 0.0);
-        crate::notify::snapshot::StatusView(&report).note_conditions(&mut ledger, 100.0);
-        assert_eq!(ledger.has_condition(name, "pi"), lasts, "{name}, {uptime} s, {peer}");
+        for is_notified in [true, false] {
+            let mut ledger = IncidentLog::default();
+            ledger.update_conditions("pi", &[(name.to_owned(), "bad".into())], 0.0);
+            let sent = is_notified.then(|| ("mail".to_owned(), Default::default()));
+            ledger.incidents[0].notified.extend(sent);
+            crate::notify::snapshot::StatusView(&report).note_conditions(&mut ledger, 100.0);
+            let is_open = ledger.has_condition(name, "pi");
+            assert_eq!(is_open, lasts && is_notified, "{name}, {uptime} s, {peer}, {is_notified}");
+        }
     }
 }

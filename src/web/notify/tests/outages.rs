@@ -197,3 +197,23 @@ fn an_outage_that_was_noticed_late_has_its_whole_length() {
     let titles = pair.titles();
     assert!(matches!(titles[..], [title] if title.contains("an outage of 13 s")), "{titles:?}");
 }
+
+#[test]
+fn an_owner_that_returns_during_the_takeover_reports_no_blackout() {
+    use latido_api::history::{Outage, Span};
+    for (cause, corrected) in [("boot", "power"), ("node-dead", "node-dead")] {
+        let (group, peer) = (Some("web".into()), Some("laptop".into()));
+        let record = Record::new("health", "warning", "unavailable");
+        let mut ledger = IncidentLog::default();
+        ledger.take_health(
+            &Record { group, peer, cause: Some(cause.into()), ..record },
+            900.0,
+            &[],
+        );
+        // Its own history shows only that it was off.
+        let span = Span { from: 0.0, to: 901.0 };
+        let own = Outage { span, lasts: true, planned: false, cause: "power".into() };
+        ledger.date_blackouts("laptop", (901.0, 0.0), |_| vec![own.clone()]);
+        assert_eq!(ledger.incidents[0].outage.as_ref().map(|it| &*it.cause), Some(corrected));
+    }
+}
