@@ -66,6 +66,7 @@ pub fn run(args: &PairOptions) -> Result<String, String> {
         machines.push(AgentSession::open(Some(destination), &args.program)?);
     }
     lock_all(&machines)?;
+    machines[..2].iter().try_for_each(crate::uninstall::refuse_standalone)?;
     let plan = PairPlan::new(&machines, args)?;
     plan.show()?;
     // An early check would fail on passwords and scripts that are not copied yet.

@@ -2,6 +2,8 @@
 mod removal;
 mod standalone;
 
+pub(crate) use standalone::refuse_standalone;
+
 use crate::console::{confirm, localized, say};
 use crate::members::{self, ClusterMember, MemberRole};
 use crate::remote::{AgentSession, SshTarget, UNDO_SECONDS, finish, lock_all};

@@ -2,13 +2,21 @@
 use super::removal;
 use crate::console::{localized, say};
 use crate::members::{ClusterMember, config_of};
-use crate::remote::{FileContents, UNDO_SECONDS};
+use crate::remote::{AgentSession, FileContents, UNDO_SECONDS};
 use latido_config::{AddressConfig, ResourceSpec};
 use latido_messages::{Message, msg};
 use latido_platform::systemd;
 
 const UNIT: &str = "service-addresses.service";
 const UNIT_FILE: &str = "/etc/systemd/system/service-addresses.service";
+
+/// Refuses a machine that still starts the addresses and services at boot, as a second owner.
+pub(crate) fn refuse_standalone(machine: &AgentSession) -> Result<(), String> {
+    match machine.has(&format!("/etc/systemd/system/multi-user.target.wants/{UNIT}"))? {
+        true => Err(machine.error(&localized(msg!(uninstall_still_standalone, unit = UNIT)))),
+        false => Ok(()),
+    }
+}
 
 /// What one node runs after Latido is gone.
 pub(super) struct StandaloneService<'a> {

@@ -76,6 +76,9 @@ uninstall-unknown-node = --keep-serving { $name }: no node of this name is runni
     latido.toml
 uninstall-second-owner = --keep-serving needs all nodes: { $node } would keep Latido, and become a
     second owner
+uninstall-still-standalone = { $unit }, from `latido uninstall --keep-serving`, would make this
+    machine a second owner at its next boot. Run `systemctl disable --now { $unit }` there, stop its
+    services, and try again
 uninstall-unsupported = --keep-serving handles only addresses without `virtual_mac` and systemd
     services, not { $resource } of { $group }. Uninstall without it, and start that group by hand
     (docs/uninstall.md)

@@ -76,6 +76,9 @@ uninstall-unknown-node = --keep-serving { $name }: ningún nodo con este nombre 
     latido.toml
 uninstall-second-owner = --keep-serving necesita todos los nodos: { $node } conservaría Latido y
     sería un segundo propietario
+uninstall-still-standalone = { $unit }, de `latido uninstall --keep-serving`, haría de esta máquina
+    un segundo propietario en su próximo arranque. Ejecute allí `systemctl disable --now { $unit }`,
+    detenga sus servicios y vuelva a intentarlo
 uninstall-unsupported = --keep-serving solo admite direcciones sin `virtual_mac` y servicios de
     systemd, no { $resource } de { $group }. Desinstale sin esa opción y arranque ese grupo a mano
     (docs/uninstall.md)

@@ -92,6 +92,7 @@ fn one_node_leaves_and_returns_and_then_serves_without_latido() {
     site.until_served_by(1);
     assert!(!laptop.has(ADDRESS));
     pi.does("! test -e /usr/bin/latido");
+    laptop.fails(PAIR, "systemctl disable --now service-addresses.service");
     // NetworkManager has the crossover cable again, and would wait for DHCP there.
     site.lan.set_cable(PI, crate::installed::network::Card::Crossover, false);
     let disk = site.lan.cut_power(PI, site.nodes[1].take().expect("it is on"));
