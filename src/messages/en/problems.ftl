@@ -87,7 +87,7 @@ problem-node-other-key = { $node } { $restarted ->
         [true] was restarted
        *[false] is running
     }, but its frames fail authentication. Copy the key file from the active node to the other one, then run
-    `latido reload` there. Until then it cannot take over.
+    `systemctl restart latido` there. Until then it cannot take over.
 problem-node-if-running = If it is running, check the firewalls (UDP port 694 by default), { $heartbeat ->
         [true] authkeys and the `node` lines of ha.cf: they must be the same on both nodes, each name as
             `uname -n` prints it there

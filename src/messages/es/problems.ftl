@@ -88,7 +88,7 @@ problem-node-other-key = { $node } { $restarted ->
         [true] se ha reiniciado
        *[false] funciona
     }, pero sus tramas no superan la autenticación. Copie el archivo de claves del nodo activo al otro y
-    después ejecute allí `latido reload`. Hasta entonces no puede tomar el relevo.
+    después ejecute allí `systemctl restart latido`. Hasta entonces no puede tomar el relevo.
 problem-node-if-running = Si funciona: revise los cortafuegos (puerto UDP 694 por defecto), { $heartbeat ->
         [true] authkeys y las líneas `node` de ha.cf: tienen que ser iguales en los dos nodos, cada nombre
             como lo muestra allí `uname -n`
