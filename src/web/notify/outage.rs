@@ -232,7 +232,7 @@ impl IncidentLog {
         for incident in self.incidents.iter_mut().filter(is_new) {
             let group = incident.kind().1.to_owned();
             let Some(facts) = incident.outage.as_mut() else { continue };
-            // Only a running peer can report this node's death, and its history may still be missing.
+            // Only a running peer reports this node's death. Its history may not have arrived yet.
             if facts.cause == "node-dead" && facts.owner.as_deref() == Some(me) {
                 continue;
             }
