@@ -97,6 +97,7 @@ pub fn reason_word(reason: HealthReason) -> &'static str {
         HealthReason::Tracking => "tracking",
         HealthReason::Outside => "outside",
         HealthReason::Notify => "notify",
+        HealthReason::AddressConflict => "address-conflict",
         HealthReason::NoNode => "nowhere",
         HealthReason::CutOff => "cut-off",
         HealthReason::Silent(_) => "silent",
@@ -145,6 +146,7 @@ pub fn reason_message(
         HealthReason::Tracking => msg!(health_tracking, node),
         HealthReason::Outside => msg!(health_outside, node),
         HealthReason::Notify => msg!(health_notify, node),
+        HealthReason::AddressConflict => msg!(health_address_conflict),
         HealthReason::NoNode => msg!(health_no_node),
         HealthReason::CutOff => msg!(health_cut_off),
         HealthReason::Silent(silent) => msg!(health_silent, node = names.node(silent)),
@@ -158,7 +160,8 @@ pub(super) fn problems(report: &Report) -> impl Iterator<Item = Message> {
         let lasts = span_message(Duration::from_millis(health.since_s.saturating_mul(1000)));
         let (why, node) = (report.messages.get(&health.why), owner.as_deref());
         // Do not point to a node's `latido resource list` for reasons that it does not show.
-        let unlisted = [HealthReason::Tracking, HealthReason::Outside, HealthReason::Notify];
+        use HealthReason::{AddressConflict, Notify, Outside, Tracking};
+        let unlisted = [Tracking, Outside, Notify, AddressConflict];
         let node = node.filter(|_| !unlisted.map(reason_word).contains(&health.reason.as_str()));
         msg!(health_problem, group = name, lasts, why, node)
     })

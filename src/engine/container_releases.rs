@@ -56,6 +56,51 @@ impl LastReleases {
     }
 }
 
+/// What this node knows about its own images.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+#[serde(default)]
+pub(super) struct LocalReleases {
+    /// For each service, the latest release that both ran on some node and was present here.
+    received: Vec<ImageNote>,
+    /// The releases that were started here in place of one that this node never received.
+    missed: Vec<ImageNote>,
+}
+
+impl LocalReleases {
+    /// Records that this node has an image, or runs it.
+    pub(super) fn note_present(&mut self, own: &ImageNote, last: &LastReleases) {
+        let Some(last) = last.of(own.key).filter(|last| last.matches(own)) else { return };
+        match self.received.iter_mut().find(|known| known.key == own.key) {
+            Some(known) => *known = last,
+            None => self.received.push(last),
+        }
+    }
+
+    /// Records that `running` has followed `before`. That is a deployment if this node had the
+    /// earlier release. Otherwise it has missed one, and has probably gone back.
+    pub(super) fn note_start(&mut self, running: ImageNote, before: ImageNote) {
+        let was_received = |known: &ImageNote| known.key == before.key && known.matches(&before);
+        if !running.matches(&before) && !self.received.iter().any(was_received) {
+            self.missed.push(running);
+        }
+    }
+
+    /// Forgets the missed deployments that a later one has put right, and unknown services.
+    pub(super) fn forget_outdated(&mut self, last: &LastReleases) {
+        self.missed.retain(|note| last.of(note.key).is_some_and(|last| last.matches(note)));
+        self.received.retain(|note| last.of(note.key).is_some());
+    }
+
+    pub(super) fn has_missed(&self, key: u32) -> bool {
+        self.missed.iter().any(|note| note.key == key)
+    }
+
+    /// An administrator has accepted the release that this service runs.
+    pub(super) fn accept(&mut self, key: u32) {
+        self.missed.retain(|note| note.key != key);
+    }
+}
+
 /// The contents of the file.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
@@ -64,6 +109,7 @@ pub(super) struct KnownReleases {
     pub(super) images: Vec<ImageNote>,
     /// The groups whose images on this node differ from those.
     pub(super) differing: Vec<String>,
+    pub(super) local: LocalReleases,
 }
 
 /// The file, and what was last written to it.
@@ -140,12 +186,27 @@ mod tests {
     }
 
     #[test]
+    fn only_a_node_that_never_had_the_last_release_has_missed_a_deployment() {
+        for (present, has_missed) in [(2, false), (1, true)] {
+            let (mut last, mut local) = (LastReleases::new(&[], 4), LocalReleases::default());
+            let before = last.run(release(2));
+            local.note_present(&release(present), &last);
+            local.note_start(last.run(release(1)), before);
+            local.forget_outdated(&last);
+            assert_eq!(local.has_missed(7), has_missed);
+            last.run(release(2));
+            local.forget_outdated(&last);
+            assert!(!local.has_missed(7), "the right release runs again");
+        }
+    }
+
+    #[test]
     fn a_failed_write_is_a_problem_until_one_succeeds() {
         let (dir, defects) = (latido_testing::TempDir::new(), Defects::default());
         let state = dir.path("state");
         std::fs::write(&state, "in the way").expect("written");
         let mut file = ReleasesFile::open(&state, "home", "pi");
-        let known = KnownReleases { images: vec![release(1)], differing: Vec::new() };
+        let known = KnownReleases { images: vec![release(1)], ..KnownReleases::default() };
         file.save(known.clone(), &defects);
         assert!(defects.list().concat().contains("releases-home-pi"), "{:?}", defects.list());
         std::fs::remove_file(&state).expect("removed");

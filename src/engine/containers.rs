@@ -1,6 +1,6 @@
 //! The periodic inspection of containers: images that differ from the owner's, data that would not
 //! move with its group, and containers that run without their service.
-use crate::container_releases::{KnownReleases, LastReleases, ReleasesFile};
+use crate::container_releases::{KnownReleases, LastReleases, LocalReleases, ReleasesFile};
 use crate::control::facts::Facts;
 use crate::interfaces::SensorEvent;
 use crate::observations::Observer;
@@ -14,7 +14,7 @@ use latido_messages::{Message, ids, msg};
 use latido_platform::thread::{self, lock};
 use latido_resource::compose::{ComposeSurvey, ComposeSurveyor, stray_containers};
 use latido_resource::{ResourceHealth, ResourceStatus};
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 use std::sync::Mutex;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -35,6 +35,9 @@ pub(crate) struct ContainerFindings {
     must_compare: AtomicBool,
     warnings: Mutex<BTreeMap<usize, Vec<Message>>>,
     strays: Mutex<BTreeMap<usize, Vec<Message>>>,
+    missed_deployments: Mutex<BTreeMap<usize, Vec<Message>>>,
+    /// The groups whose release an administrator has just accepted.
+    accepted: Mutex<BTreeSet<usize>>,
 }
 
 impl ContainerFindings {
@@ -50,6 +53,15 @@ impl ContainerFindings {
 
     pub(crate) fn warnings(&self, group: usize) -> Vec<Message> {
         lock(&self.warnings).get(&group).cloned().unwrap_or_default()
+    }
+
+    /// A problem for each resource that was started here without the release that ran before.
+    pub(crate) fn missed_deployments(&self, group: usize) -> Vec<Message> {
+        lock(&self.missed_deployments).get(&group).cloned().unwrap_or_default()
+    }
+
+    pub(crate) fn accept_release(&self, group: usize) {
+        lock(&self.accepted).insert(group);
     }
 
     pub(crate) fn strays(&self, group: usize) -> Vec<Message> {
@@ -89,6 +101,7 @@ struct ContainerInspection {
     surveyor: ComposeSurveyor,
     resources: Vec<SurveyedResource>,
     announced: Vec<ImageNote>,
+    local: LocalReleases,
     releases: ReleasesFile,
 }
 
@@ -123,6 +136,7 @@ pub(super) fn start(
         surveyor: ComposeSurveyor::default(),
         resources,
         announced: Vec::new(),
+        local: releases.saved().local.clone(),
         releases,
     };
     inspection.announce(inspection.releases.saved().images.clone());
@@ -132,7 +146,8 @@ pub(super) fn start(
         guard();
         loop {
             inspection.survey();
-            inspection.announce(inspection.update_releases());
+            let notes = inspection.update_releases();
+            inspection.announce(notes);
             (0..inspection.config.groups.len()).for_each(|group| inspection.publish(group));
             inspection.save_releases();
             std::thread::sleep(TURN);
@@ -187,11 +202,27 @@ impl ContainerInspection {
     }
 
     /// Records what runs here. Returns those notes, and then the last ones of the other services.
-    fn update_releases(&self) -> Vec<ImageNote> {
-        let mut last = lock(&self.facts.obstacles.containers().images);
+    fn update_releases(&mut self) -> Vec<ImageNote> {
+        let findings = self.facts.obstacles.containers();
+        let mut last = lock(&findings.images);
         let surveys = || self.resources.iter().map(|it| &it.survey);
-        let running = surveys().flat_map(|it| &it.running);
-        let mut notes = Vec::from_iter(running.map(|note| last.run(*note)));
+        let mut notes = Vec::new();
+        for running in surveys().flat_map(|it| &it.running) {
+            let (before, note) = (last.of(running.key), last.run(*running));
+            before.into_iter().for_each(|before| self.local.note_start(note, before));
+            self.local.note_present(&note, &last);
+            notes.push(note);
+        }
+        let accepted = std::mem::take(&mut *lock(&findings.accepted));
+        for one in &self.resources {
+            for (image, _) in &one.survey.images {
+                self.local.note_present(image, &last);
+                if accepted.contains(&one.place.0) {
+                    self.local.accept(image.key);
+                }
+            }
+        }
+        self.local.forget_outdated(&last);
         // Omit removed services, unless a failed survey may have missed some.
         let is_current = |key| {
             let mut own = surveys().flat_map(|it| it.images.iter().chain(&it.file));
@@ -223,12 +254,13 @@ impl ContainerInspection {
         let differing = self.resources.iter().filter(differs);
         let differing = differing.map(|it| self.config.groups[it.place.0].name.clone()).collect();
         let images = lock(&findings.images).all().to_vec();
-        self.releases.save(KnownReleases { images, differing }, &self.facts.defects);
+        let known = KnownReleases { images, differing, local: self.local.clone() };
+        self.releases.save(known, &self.facts.defects);
     }
 
     fn publish(&self, index: usize) {
         let (group, findings) = (&self.config.groups[index], self.facts.obstacles.containers());
-        let (mut obstacles, mut warnings) = (Vec::new(), Vec::new());
+        let (mut obstacles, mut warnings, mut missed) = (Vec::new(), Vec::new(), Vec::new());
         for one in self.resources.iter().filter(|it| it.place.0 == index) {
             let (survey, label) = (&one.survey, &group.resources[one.place.1].name);
             let labelled = |text: &Message| msg!(labelled, label, text);
@@ -239,6 +271,10 @@ impl ContainerInspection {
             list.extend(survey.obstacles.iter().chain(images).map(labelled));
             let file = survey.file.iter().filter(differs).map(|it| &it.1);
             warnings.extend(survey.warnings.iter().chain(file).map(labelled));
+            if survey.images.iter().any(|(note, _)| self.local.has_missed(note.key)) {
+                let (group, node) = (&group.name, &self.facts.node);
+                missed.push(msg!(compose_missed_deployment, node, group, label));
+            }
             let is_cut_off = self.announced.get(IMAGES_MAX).is_some_and(|it| it.is_running);
             if !survey.running.is_empty() && is_cut_off {
                 warnings.push(labelled(&msg!(compose_too_many, most = IMAGES_MAX)));
@@ -246,11 +282,17 @@ impl ContainerInspection {
         }
         let what = (Observation::NotReady, Observer::Containers);
         let mut before = self.facts.obstacles.set(index, what, obstacles.clone());
-        before.retain(|why| !why.is(ids::compose_not_compared));
+        // A takeover ends the obstacles without removing their cause.
+        let is_running = self.resources.iter().any(|it| it.place.0 == index && it.run.is_some());
+        before.retain(|why| {
+            !why.is(ids::compose_not_compared) && (!is_running || obstacles.contains(why))
+        });
         log_changes(&group.name, &before, &obstacles);
-        let before = lock(&findings.warnings).insert(index, warnings.clone()).unwrap_or_default();
-        for warning in warnings.iter().filter(|it| !before.contains(it)) {
-            log_event(Level::Warning, &group.name, warning);
+        for (all, now) in [(&findings.warnings, warnings), (&findings.missed_deployments, missed)] {
+            let before = lock(all).insert(index, now.clone()).unwrap_or_default();
+            for warning in now.iter().filter(|it| !before.contains(it)) {
+                log_event(Level::Warning, &group.name, warning);
+            }
         }
     }
 }

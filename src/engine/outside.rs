@@ -5,8 +5,7 @@
 //! may be closed on purpose. A closed port on a new owner is reported before its check has failed.
 //!
 //! A tracked check that fails on this node too is only reported: the owner passes it, so this node
-//! may still have the old check of a configuration that is being replaced. So is a failure while
-//! another machine has the floating address too.
+//! may still have the old check of a configuration that is being replaced.
 use crate::control::Conditions;
 use crate::control::facts::Facts;
 use crate::observations::{Observations, Observer};
@@ -20,7 +19,7 @@ use latido_core::observations::Observation;
 use latido_messages::{Message, msg};
 use latido_platform::process::printed_by;
 use latido_platform::thread::lock;
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 use std::process::Command;
 use std::sync::Mutex;
@@ -50,8 +49,6 @@ enum OutsideBlame {
     Owner,
     /// It is reported, but does not count against the owner.
     Unproven,
-    /// Another machine has the address too, so a move would not help.
-    AddressConflict,
 }
 
 /// A check that fails now.
@@ -69,6 +66,8 @@ struct OutsideResults {
     /// The indices of those that pass for the present owner.
     passing: BTreeSet<usize>,
     failing: Vec<OutsideFailure>,
+    /// The groups with an address conflict, and when its report expires.
+    conflicts: BTreeMap<usize, Instant>,
     /// When the firewall was last read.
     firewall_at: Option<Instant>,
 }
@@ -132,13 +131,18 @@ impl OutsideChecks {
     }
 
     /// Takes a result from the companion: `good`, `bad`, `closed` if a new owner's port does not
-    /// answer, `conflict` if two machines have the address, or `unknown` if there is no verdict.
-    /// `None`: it is not about a repeated check.
+    /// answer, or `unknown` if there is no verdict. `conflict` and `no-conflict` are about the
+    /// group's addresses. `None`: it is not about a repeated check.
     pub(crate) fn take(&self, request: &ControlRequest, to: &Observations) -> Option<ControlReply> {
         let name = request.name.as_ref()?;
         let index = self.checks.iter().position(|it| it.name == *name)?;
         let RepeatedCheck { group, outside, condition, .. } = &self.checks[index];
+        let answer = request.messages.get(request.why.as_deref().unwrap_or_default());
         let mut results = lock(&self.results);
+        if let Some(state @ ("conflict" | "no-conflict")) = request.state.as_deref() {
+            self.set_conflict(*group, (state == "conflict").then_some(answer), &mut results, to);
+            return Some(ControlReply::done(None));
+        }
         results.failing.retain(|it| it.check != index);
         results.passing.remove(&index);
         results.passing.extend((request.state.as_deref() == Some("good")).then_some(index));
@@ -149,12 +153,10 @@ impl OutsideChecks {
                     .file
                     .write(&results.confirmed.iter().map(|it| format!("{it}\n")).collect());
             }
-            Some(state @ ("bad" | "closed" | "conflict")) => {
-                let answer = request.messages.get(request.why.as_deref().unwrap_or_default());
+            Some(state @ ("bad" | "closed")) => {
                 let lasts = outside.check.every + 2 * outside.check.timeout + OVERDUE;
                 let fails_here = !self.conditions.suit(condition.as_slice());
                 let blame = match state {
-                    "conflict" => OutsideBlame::AddressConflict,
                     "bad" if !fails_here => OutsideBlame::Owner,
                     _ => OutsideBlame::Unproven,
                 };
@@ -172,6 +174,24 @@ impl OutsideChecks {
         Some(ControlReply::done(None))
     }
 
+    /// Begins, prolongs or ends a group's address conflict. `holders` names the two machines.
+    fn set_conflict(
+        &self,
+        group: usize,
+        holders: Option<Message>,
+        results: &mut OutsideResults,
+        to: &Observations,
+    ) {
+        results.conflicts.remove(&group);
+        results.conflicts.extend(holders.is_some().then(|| (group, Instant::now() + OVERDUE)));
+        let name = &self.groups[group].name;
+        let why = holders.map(|holders| msg!(outside_conflict, group = name, holders));
+        let what = (Observation::AddressConflict, Observer::Outside);
+        if to.set(group, what, Vec::from_iter(why.clone())).is_empty() {
+            why.iter().for_each(|why| log_event(Level::Warning, name, why));
+        }
+    }
+
     fn publish(&self, group: usize, results: &OutsideResults, to: &Observations) {
         let (mut failing, mut closed, mut unconfirmed) = (Vec::new(), Vec::new(), Vec::new());
         let (name, node) = (&self.groups[group].name, &self.node);
@@ -181,8 +201,6 @@ impl OutsideChecks {
             let has_passed = results.confirmed.contains(&check.name);
             if check.group != group {
                 continue;
-            } else if *blame == OutsideBlame::AddressConflict {
-                closed.push(msg!(outside_conflict, group = name, question, node, answer));
             } else if has_passed && *blame == OutsideBlame::Unproven {
                 closed.push(msg!(outside_no_answer, group = name, question, node, answer));
             } else if has_passed {
@@ -220,6 +238,11 @@ impl OutsideChecks {
         let outdated: Vec<_> = results.failing.extract_if(.., is_outdated).collect();
         for failure in outdated {
             self.publish(self.checks[failure.check].group, &results, to);
+        }
+        for (group, expires) in results.conflicts.clone() {
+            if now >= expires || running[group] {
+                self.set_conflict(group, None, &mut results, to);
+            }
         }
         let what = (Observation::FailsFromOutside, Observer::Network);
         for group in (0..running.len()).filter(|group| !running[*group]) {

@@ -5,7 +5,7 @@
 //! addresses.
 use latido_platform::neighbour::{self, AddressHolder};
 use latido_platform::neighbour_query::holders;
-use latido_platform::netlink::NetlinkSocket;
+use latido_platform::netlink::{IfAddress, NetlinkSocket};
 use std::net::{IpAddr, UdpSocket};
 
 /// What identifies a group's owner on the LAN.
@@ -16,20 +16,60 @@ pub(super) struct OwnerIdentity<'a> {
     pub(super) virtual_macs: &'a [[u8; 6]],
 }
 
-/// The MAC addresses of two machines that both have `floating`. `None` also if this node cannot
-/// ask, as on an interface without ARP.
-pub(super) fn two_holders(floating: IpAddr, owner: OwnerIdentity<'_>) -> Option<[String; 2]> {
-    let mut netlink = NetlinkSocket::open().ok()?;
-    let index = netlink.route_to(floating, None).ok()??.index;
-    let mac = netlink.link_by_index(index).ok()??.mac?;
-    let own = own_address(floating)?;
-    let mut sources = netlink.addresses().ok()?;
-    sources.retain(|it| it.address == own);
-    let mut queries = Vec::from([floating, own].map(|it| (it, neighbour::probe(mac, it))));
-    let request = |address| Some((address, neighbour::request(mac, (&sources, index), address)?));
-    queries.extend(owner.address.and_then(request));
-    let answers = holders(index, &queries, 1).ok()?;
-    Some(machines(&answers, floating, own, owner).first_chunk()?.map(neighbour::show))
+impl OwnerIdentity<'_> {
+    fn has(&self, mac: [u8; 6], answers: &[AddressHolder]) -> bool {
+        self.virtual_macs.contains(&mac)
+            || answers.iter().any(|it| Some(it.address) == self.address && it.mac == mac)
+    }
+}
+
+/// Two machines that have the same address.
+pub(super) struct SecondHolder {
+    pub(super) macs: [String; 2],
+    /// The first one is the owner.
+    pub(super) is_owner_known: bool,
+}
+
+/// This node's interface and address towards a floating address.
+struct QuerySource {
+    index: u32,
+    mac: [u8; 6],
+    own: IfAddress,
+}
+
+impl QuerySource {
+    /// `None` if this node cannot ask, as on an interface without ARP.
+    fn towards(floating: IpAddr) -> Option<QuerySource> {
+        let mut netlink = NetlinkSocket::open().ok()?;
+        let index = netlink.route_to(floating, None).ok()??.index;
+        let mac = netlink.link_by_index(index).ok()??.mac?;
+        let address = own_address(floating)?;
+        let own = netlink.addresses().ok()?.into_iter().find(|it| it.address == address)?;
+        Some(QuerySource { index, mac, own })
+    }
+
+    fn request(&self, address: IpAddr) -> Option<(IpAddr, Vec<u8>)> {
+        let sources = (std::slice::from_ref(&self.own), self.index);
+        Some((address, neighbour::request(self.mac, sources, address)?))
+    }
+}
+
+/// Whether an ordinary request for `floating`, such as any client sends, gets two answers.
+pub(super) fn has_two_answers(floating: IpAddr) -> bool {
+    let ask = |from: QuerySource| holders(from.index, &[from.request(floating)?], 1).ok();
+    QuerySource::towards(floating).and_then(ask).is_some_and(|answers| answers.len() > 1)
+}
+
+/// Looks for two machines that both have `floating`.
+pub(super) fn second_holder(floating: IpAddr, owner: OwnerIdentity<'_>) -> Option<SecondHolder> {
+    let from = QuerySource::towards(floating)?;
+    let own = from.own.address;
+    let mut queries = vec![(own, neighbour::probe(from.mac, own))];
+    queries.extend([floating].into_iter().chain(owner.address).filter_map(|it| from.request(it)));
+    let answers = holders(from.index, &queries, 1).ok()?;
+    let macs = *machines(&answers, floating, own, owner).first_chunk::<2>()?;
+    let is_owner_known = owner.has(macs[0], &answers);
+    Some(SecondHolder { macs: macs.map(neighbour::show), is_owner_known })
 }
 
 /// The address from which this node reaches `target`. Connecting a UDP socket sends nothing.
@@ -49,9 +89,7 @@ fn machines(
 ) -> Vec<[u8; 6]> {
     let macs = |address| answers.iter().filter(move |it| it.address == address).map(|it| it.mac);
     let has = |mac: &[u8; 6], address| macs(address).any(|it| it == *mac);
-    let is_owner = |mac: &[u8; 6]| {
-        owner.virtual_macs.contains(mac) || owner.address.is_some_and(|address| has(mac, address))
-    };
+    let is_owner = |mac: &[u8; 6]| owner.has(*mac, answers);
     let (owners, others): (Vec<_>, Vec<_>) =
         macs(floating).filter(|mac| !has(mac, own)).partition(is_owner);
     owners.into_iter().take(1).chain(others).collect()

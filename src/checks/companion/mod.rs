@@ -7,6 +7,7 @@
 //!
 //! Each running check has a thread, so that a slow one delays no other.
 mod address_holders;
+mod conflict_watch;
 mod outside;
 mod real_servers;
 mod scheduler;

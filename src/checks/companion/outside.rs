@@ -1,6 +1,7 @@
 //! The checks that a standby repeats against the floating addresses, as a client would. Each group
 //! has a thread.
-use super::address_holders::{OwnerIdentity, two_holders};
+use super::address_holders::OwnerIdentity;
+use super::conflict_watch::{ConflictVerdict, ConflictWatch};
 use crate::connect::TimedStream;
 use crate::{CheckError, CheckLimit, RiseFall};
 use latido_api::checks::OutsideTask;
@@ -8,7 +9,7 @@ use latido_api::health::HealthState;
 use latido_api::report::Report;
 use latido_api::{Client, ControlRequest, Order};
 use latido_config::{Check, ServicePort, Transport};
-use latido_messages::{Message, msg};
+use latido_messages::Message;
 use latido_platform::netlink::NetlinkSocket;
 use latido_platform::thread::{self, lock};
 use std::net::IpAddr;
@@ -24,8 +25,6 @@ const LAN_REPLY: Duration = Duration::from_millis(1_500);
 const LOSSY_PPM: u32 = 20_000;
 /// A host must then answer this many pings in a row, each too quickly for a retransmission.
 const LOSSY_PINGS: (usize, Duration) = (8, Duration::from_millis(500));
-/// How long this node's neighbour cache may point to a machine that has given up the address.
-const STALE_NEIGHBOUR: Duration = Duration::from_secs(60);
 
 /// The daemon's status, shared by the threads.
 pub(super) struct SharedStatus {
@@ -69,14 +68,14 @@ struct OutsideLoop {
     status: Arc<SharedStatus>,
     term: Option<OwnerTerm>,
     progress: Vec<CheckProgress>,
-    /// The last address conflict that a failed check has found, and when.
-    conflict: Option<(Message, Instant)>,
+    conflicts: ConflictWatch,
 }
 
 /// Repeats a group's checks until the process ends.
 pub(super) fn start(task: OutsideTask, status: Arc<SharedStatus>) -> std::io::Result<()> {
     let progress = task.checks.iter().map(|_| CheckProgress::default()).collect();
-    let mut round = OutsideLoop { task, status, term: None, progress, conflict: None };
+    let conflicts = ConflictWatch::default();
+    let mut round = OutsideLoop { task, status, term: None, progress, conflicts };
     let run = move || {
         loop {
             round.turn();
@@ -91,7 +90,8 @@ impl OutsideLoop {
     fn owner_term(&self, report: &Report) -> Option<OwnerTerm> {
         let group = report.groups.iter().find(|group| group.name == self.task.group)?;
         let is_elsewhere = group.owner.as_ref().is_some_and(|owner| *owner != report.node);
-        let serves = group.health.state == HealthState::Serving || group.health.reason == "outside";
+        let serves = group.health.state == HealthState::Serving
+            || ["outside", "address-conflict"].contains(&&*group.health.reason);
         (is_elsewhere && serves && group.able).then(|| (group.term.count, group.term.node.clone()))
     }
 
@@ -99,6 +99,9 @@ impl OutsideLoop {
         let term = self.status.get(POLL / 2).and_then(|report| self.owner_term(&report));
         if std::mem::replace(&mut self.term, term) != self.term {
             (0..self.progress.len()).for_each(|index| self.reset(index));
+            if std::mem::take(&mut self.conflicts).has_conflict() {
+                self.report_conflict(ConflictVerdict::Ended);
+            }
         }
         for index in 0..self.progress.len() {
             if self.term.is_some()
@@ -106,6 +109,17 @@ impl OutsideLoop {
             {
                 self.run(index);
             }
+        }
+        if self.term.is_some() && self.conflicts.is_due() {
+            let checks = self.task.checks.iter();
+            let mut targets = Vec::from_iter(checks.filter_map(|(_, check)| self.target(check)));
+            targets.sort_unstable();
+            targets.dedup();
+            let (address, virtual_macs) = (self.owner_address(), &self.task.virtual_macs);
+            self.conflicts.query(&targets, OwnerIdentity { address, virtual_macs });
+        }
+        if let Some(verdict) = self.conflicts.verdict() {
+            self.report_conflict(verdict);
         }
     }
 
@@ -116,16 +130,19 @@ impl OutsideLoop {
             && !std::mem::replace(&mut self.progress[index].is_probed, true)
             && let Err(CheckError::Bad(answer)) = probe(&check, target)
             && self.is_owners_failure(target)
+            && !self.is_conflict(target)
         {
             self.progress[index].is_reported = true;
-            self.look_for_conflict(target);
-            self.report_failure(index, "closed", &answer);
+            self.report(index, "closed", &answer);
         }
         let result = target.map(|target| (target, crate::ask(&check, None)));
         let answer = match result {
             Some((_, Ok(_))) => None,
             Some((target, Err(CheckError::Bad(answer)))) if self.is_owners_failure(target) => {
-                self.look_for_conflict(target);
+                if self.is_conflict(target) {
+                    // The check says nothing about the owner. It runs again in the next round.
+                    return self.reset(index);
+                }
                 Some(answer)
             }
             _ => {
@@ -145,7 +162,7 @@ impl OutsideLoop {
         match answer {
             Some(answer) if progress.count.failed => {
                 progress.is_reported = true;
-                self.report_failure(index, "bad", &answer);
+                self.report(index, "bad", &answer);
             }
             None if !progress.count.failed && (progress.is_reported || !progress.has_passed) => {
                 (progress.is_reported, progress.has_passed) = (false, true);
@@ -159,14 +176,10 @@ impl OutsideLoop {
         }
     }
 
-    /// Notes whether a second machine has the address. No other owner would serve it any better.
-    fn look_for_conflict(&mut self, address: IpAddr) {
-        let owner =
-            OwnerIdentity { address: self.owner_address(), virtual_macs: &self.task.virtual_macs };
-        if let Some([first, second]) = two_holders(address, owner) {
-            let conflict = msg!(outside_two_holders, address, first, second);
-            self.conflict = Some((conflict, Instant::now()));
-        }
+    /// Whether a failed check may have reached a second machine that has the address.
+    fn is_conflict(&mut self, target: IpAddr) -> bool {
+        let (address, virtual_macs) = (self.owner_address(), &self.task.virtual_macs);
+        self.conflicts.explains_failure(target, OwnerIdentity { address, virtual_macs })
     }
 
     fn owner_address(&self) -> Option<IpAddr> {
@@ -174,10 +187,11 @@ impl OutsideLoop {
         report.nodes.iter().find(|node| node.name == *owner)?.address.as_ref()?.parse().ok()
     }
 
-    fn report_failure(&self, index: usize, state: &str, answer: &Message) {
-        match self.conflict.as_ref().filter(|(_, at)| at.elapsed() < STALE_NEIGHBOUR) {
-            Some((conflict, _)) => self.report(index, "conflict", conflict),
-            None => self.report(index, state, answer),
+    /// Any of the group's checks can carry the verdict, so the first one does.
+    fn report_conflict(&self, verdict: ConflictVerdict) {
+        match verdict {
+            ConflictVerdict::Found(holders) => self.report(0, "conflict", &holders),
+            ConflictVerdict::Ended => self.report(0, "no-conflict", &Message::default()),
         }
     }
 

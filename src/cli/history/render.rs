@@ -51,6 +51,7 @@ fn why(cause: &str) -> Message {
         "tracking" => msg!(outage_tracking),
         "outside" => msg!(outage_outside),
         "notify" => msg!(outage_notify),
+        "address-conflict" => msg!(outage_address_conflict),
         "cut-off" => msg!(outage_cut_off),
         "silent" => msg!(outage_silent),
         _ => msg!(outage_stopped),

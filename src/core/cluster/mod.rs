@@ -335,6 +335,8 @@ impl Cluster {
         self.guard.watch_probes(&group_context!(self), is_expected);
         self.quorum.watch_leases(&group_context!(self));
         self.health.watch_observations(&group_context!(self), &self.guard, &mut self.fx);
+        let contested = self.health.watch_address_conflicts(&group_context!(self));
+        contested.iter().for_each(|id| self.groups.announce(id));
         for id in self.config.group_ids() {
             self.ownership().decide(id);
         }

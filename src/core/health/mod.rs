@@ -160,6 +160,11 @@ impl HealthMonitor {
     pub(crate) fn group_health(&self, cx: &GroupContext<'_>, id: GroupId) -> GroupHealth {
         let entry = &self.table.groups[id.index()];
         let outage = entry.outage().filter(|_| entry.state != HealthState::Unknown);
+        let waits = |voter: &NodeId| {
+            !cx.config.others().any(|node| node == *voter)
+                && cx.peers.is_alive(*voter)
+                && cx.peers.get(*voter).group(id).flags.blind()
+        };
         GroupHealth {
             state: entry.state,
             reason: entry.reason,
@@ -170,6 +175,7 @@ impl HealthMonitor {
             unconfirmed_by: self.observers(cx, id, Observation::Unconfirmed),
             checked_by: self.observers(cx, id, Observation::RepeatsChecks),
             confirmed_by: self.observers(cx, id, Observation::PassesFromOutside),
+            waiting_witnesses: cx.config.voters().filter(waits).fold(NodeSet::EMPTY, NodeSet::with),
             ..GroupHealth::default()
         }
     }
@@ -252,7 +258,7 @@ impl HealthMonitor {
             };
             let fault = match self.table.groups[id.index()].faults[node.index()].or(by_phase) {
                 vague @ (None | Some(HealthReason::Unreachable)) => {
-                    self.observed_fault(cx, id, node).or(vague)
+                    self.observed_outage(cx, id, node).or(vague)
                 }
                 exact => exact,
             };

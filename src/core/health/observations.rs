@@ -36,6 +36,8 @@ pub(super) struct ObservationTable {
     confirmed: GroupSet,
     /// When each group last left `confirmed`.
     confirmed_until: [Instant; GROUPS_MAX],
+    /// The groups with an address conflict.
+    conflicts: GroupSet,
 }
 
 impl ObservationTable {
@@ -115,6 +117,23 @@ impl HealthMonitor {
         }
     }
 
+    /// The running groups whose address conflict has just begun or ended. They must be announced
+    /// again, because clients may have the other machine in their caches.
+    pub(crate) fn watch_address_conflicts(&mut self, cx: &GroupContext<'_>) -> GroupSet {
+        let mut changed = GroupSet::EMPTY;
+        for id in cx.config.group_ids() {
+            let (has_conflict, known) = (self.has_conflict(cx, id), self.observations.conflicts);
+            let is_running = cx.groups.get(id).phase() == Phase::Running;
+            changed.set(id, is_running && has_conflict != known.contains(id));
+            self.observations.conflicts.set(id, has_conflict);
+        }
+        changed
+    }
+
+    fn has_conflict(&self, cx: &GroupContext<'_>, id: GroupId) -> bool {
+        !self.observers(cx, id, Observation::AddressConflict).is_empty()
+    }
+
     /// When a failure from outside began: with the first bad answer, or at `served_since` if this
     /// owner has never answered.
     pub(super) fn outside_failure_since(
@@ -149,7 +168,18 @@ impl HealthMonitor {
         self.observations.isolated_since.filter(|since| cx.now.since(*since) >= limit)
     }
 
-    /// Why `owner` does not serve `id`, although its resources work.
+    /// Why the clients of `owner` are not served, although its resources work.
+    pub(super) fn observed_outage(
+        &self,
+        cx: &GroupContext<'_>,
+        id: GroupId,
+        owner: NodeId,
+    ) -> Option<HealthReason> {
+        let conflict = self.has_conflict(cx, id).then_some(HealthReason::AddressConflict);
+        self.observed_fault(cx, id, owner).or(conflict)
+    }
+
+    /// Like `observed_outage`, but only for faults that a move could cure.
     pub(crate) fn observed_fault(
         &self,
         cx: &GroupContext<'_>,

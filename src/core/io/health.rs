@@ -77,6 +77,8 @@ pub enum HealthReason {
     Outside,
     /// A notify program has failed to make its owner MASTER.
     Notify,
+    /// Another machine has one of its addresses too.
+    AddressConflict,
 }
 
 impl HealthReason {
@@ -84,7 +86,7 @@ impl HealthReason {
     /// nodes' observations.
     pub(crate) const fn for_frames(self) -> HealthReason {
         match self {
-            Self::Outside | Self::Notify => Self::Unreachable,
+            Self::Outside | Self::Notify | Self::AddressConflict => Self::Unreachable,
             other => other,
         }
     }
@@ -105,6 +107,7 @@ impl HealthReason {
         match self {
             Self::Check(_) | Self::Resource(_) | Self::Tracking => HealthState::Failing,
             Self::Unreachable | Self::Outside | Self::Notify => HealthState::Failing,
+            Self::AddressConflict => HealthState::Failing,
             Self::Starting | Self::NoAnswerYet(_) | Self::Restart(_) => HealthState::Starting,
             Self::Unchecked | Self::CutOff | Self::Silent(_) => HealthState::Unknown,
             Self::ByHand => HealthState::Stopped,
@@ -145,6 +148,8 @@ pub struct GroupHealth {
     pub checked_by: NodeSet,
     /// The nodes whose checks from outside pass for the present owner.
     pub confirmed_by: NodeSet,
+    /// The witnesses that answer, but may not vote on it yet because they have just started.
+    pub waiting_witnesses: NodeSet,
     /// Each node in the ranking.
     pub nodes: [NodePlacement; VOTERS_MAX],
     /// The target of the last switchover, until a failback.

@@ -22,13 +22,16 @@ pub enum Observation {
     RepeatsChecks,
     /// The owner answers from outside. This ends with the owner's term.
     PassesFromOutside,
+    /// Another machine has one of the owner's addresses too, so a move would not help. This ends
+    /// with the owner's term.
+    AddressConflict,
 }
 
 impl Observation {
-    pub(crate) const COUNT: usize = 8;
+    pub(crate) const COUNT: usize = 9;
     /// The observations about the present owner.
-    pub const OF_OWNER: [Observation; 3] =
-        [Observation::FailsFromOutside, Observation::Unconfirmed, Observation::PassesFromOutside];
+    pub const OF_OWNER: [Observation; 4] =
+        [Self::FailsFromOutside, Self::Unconfirmed, Self::PassesFromOutside, Self::AddressConflict];
 
     pub(crate) const fn index(self) -> usize {
         self as usize // cast: its number

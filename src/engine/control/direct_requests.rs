@@ -47,6 +47,7 @@ pub(super) fn obey(order: ClusterOrder, facts: &Facts) {
         ClusterOrder::ClearFailures(groups) => {
             clear_restarts(groups, facts);
             facts.obstacles.clear_notify_failures();
+            groups.iter().for_each(|id| facts.obstacles.containers().accept_release(id.index()));
         }
         ClusterOrder::Maintenance(lasts) => {
             let is_limited = |lasts: &Duration| lasts.millis() < LONGEST;

@@ -14,12 +14,12 @@ use latido_api::states::StateWord;
 use latido_api::watchdog::WatchdogReport;
 use latido_api::witness_board::BoardReport;
 use latido_core::handicap::Handicap;
-use latido_core::id::{GroupId, LinkId, NodeId};
+use latido_core::id::{GroupId, LinkId, NodeId, NodeSet};
 use latido_core::io::{Counters, LinkState, NodeState, PeerLink, Status};
 use latido_core::observations::Observation;
 use latido_core::quality::LinkQuality;
 use latido_core::time::Duration;
-use latido_messages::{Message, MessageTable};
+use latido_messages::{Message, MessageTable, msg};
 use latido_node::link::LinesSeen;
 use latido_node::logging::PastEvent;
 use std::net::{IpAddr, SocketAddr};
@@ -119,6 +119,10 @@ pub(super) fn build(
 fn defects(snapshot: &Snapshot, facts: &Facts) -> Vec<Message> {
     let mut defects = facts.defects.messages(false);
     defects.extend(facts.references.problems());
+    let waiting = snapshot.status.groups.iter().flat_map(|it| it.health.waiting_witnesses.iter());
+    let waiting = waiting.fold(NodeSet::EMPTY, NodeSet::with);
+    defects
+        .extend(waiting.iter().map(|it| msg!(problem_witness_waits, name = facts.names.node(it))));
     for group in (0..facts.names.groups.len()).filter_map(GroupId::new) {
         defects.extend(resources::problems(group, &snapshot.status.groups[group.index()], facts));
     }

@@ -185,6 +185,8 @@ pub(super) fn problems(id: GroupId, known: &GroupStatus, facts: &Facts) -> Vec<M
     if known.local == Phase::Stopped {
         problems.extend(facts.obstacles.containers().strays(index));
     }
+    problems.extend(facts.obstacles.of(index, Observation::AddressConflict));
+    problems.extend(facts.obstacles.containers().missed_deployments(index));
     if known.health.reason == Some(HealthReason::Outside) {
         problems.extend(facts.obstacles.of(index, Observation::FailsFromOutside));
     } else if is_owner && facts.obstacles.outside().is_some_and(|it| it.has_confirmed(index)) {

@@ -34,8 +34,11 @@ releases-unsaved = cannot save the containers' last releases in { $path }: { $er
 releases-unreadable = cannot read { $path }: { $error }; this node cannot recognise an outdated image until it
     hears from a peer
 compose-not-compared = its images have not been compared with the owner's yet
-compose-image-differs = the image { $image } here is not the release that { $service } last ran: pull the same one on
-    every node, then use `latido resource restart` on the owner
+compose-image-differs = the image { $image } here is not the release that the service { $service } last ran: pull the
+    same one on every node, then use `latido resource restart` on the owner
+compose-missed-deployment = { $node } had missed a deployment of { $group }/{ $label }, and has started it with other images or
+    mounts than ran before. An older release can damage newer data. Bring { $node } up to date, then run
+    `latido resource restart { $group }/{ $label }`. To keep what runs now, run `latido resource clear { $group }`.
 compose-file-differs = { $file } differs from the owner's: copy the newer one to the other nodes.
 compose-mounts-differ = a start here would mount other directories than the containers last used, so they
     would see other data. Compare the Compose file and `.env` on all nodes. If the change is intended, use

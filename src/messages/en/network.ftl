@@ -30,6 +30,9 @@ health-notify = a notify program has failed{ $node ->
         [none] {""}
        *[other] {" "}on { $node }
     }
+health-address-conflict = another machine also uses its address, and some clients reach that one. `latido status` on a
+    standby shows the MAC addresses
+outage-address-conflict = another machine also used its address
 outage-outside = it did not answer from the network
 outage-notify = a notify program failed
 outside-fails = { $group } passes its checks on its owner, but { $question } no longer passes from { $node }
@@ -37,7 +40,7 @@ outside-fails = { $group } passes its checks on its owner, but { $question } no 
     If { $node } is locked out on purpose, add `outside = false` to the check
 outside-no-answer = { $group } passes its checks on its owner, but { $question } has not passed from { $node }
     since it started there ({ $answer }). Check the owner's firewall (`latido doctor`) and switch port
-outside-conflict = Some clients do not reach { $group }: { $question } fails from { $node }, and { $answer }.
+outside-conflict = Some clients do not reach { $group }: { $holders }.
     Give the other machine another address, and keep this one out of the DHCP server's range
 outside-two-holders = both { $first } and { $second } use { $address }
 outside-unconfirmed = { $group } cannot be confirmed from outside: { $question } has never passed from { $node }

@@ -67,6 +67,8 @@ problem-witness = witness { $name } { $state ->
         [0] another failure stops every group
        *[other] { $left } of { $voters } voters are left, { $spare } more may fail
     }.
+problem-witness-waits = witness { $name } has just started, and cannot vote yet. That usually takes ten seconds. Do not
+    stop or restart a node until then.
 problem-node-unsealed = incoming frames fail authentication ({ $count } so far): is the key file the same on
     { $node } and here?
 problem-node-our-name = no valid heartbeat from { $node }, but another machine is sending as { $me } with our key: most

@@ -35,8 +35,11 @@ releases-unsaved = no se pueden guardar las últimas versiones de los contenedor
 releases-unreadable = no se puede leer { $path }: { $error }; este nodo no puede reconocer una imagen anticuada
     hasta contactar con otro nodo
 compose-not-compared = sus imágenes aún no se han comparado con las del propietario
-compose-image-differs = la imagen { $image } de este nodo no es la última versión que ejecutó { $service }: descargue la
-    misma en todos los nodos y use `latido resource restart` en el propietario
+compose-image-differs = la imagen { $image } de este nodo no es la última versión que ejecutó el servicio { $service }:
+    descargue la misma en todos los nodos y use `latido resource restart` en el propietario
+compose-missed-deployment = { $node } no recibió un despliegue de { $group }/{ $label }, y lo ha arrancado con otras imágenes o
+    montajes que los anteriores. Una versión antigua puede dañar datos más recientes. Actualice { $node } y ejecute
+    `latido resource restart { $group }/{ $label }`. Para conservar lo que se ejecuta ahora, use `latido resource clear { $group }`.
 compose-file-differs = { $file } difiere del archivo del propietario: copie el más reciente a los demás nodos.
 compose-mounts-differ = al arrancar aquí, los contenedores montarían otros directorios que la última vez y verían otros
     datos. Compare el archivo de Compose y `.env` en todos los nodos. Si el cambio es intencionado, use

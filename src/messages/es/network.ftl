@@ -32,6 +32,9 @@ health-notify = ha fallado un programa de notificación{ $node ->
         [none] {""}
        *[other] {" "}en { $node }
     }
+health-address-conflict = otra máquina usa también su dirección, y algunos clientes llegan a ella. `latido status` en un
+    nodo de reserva muestra las direcciones MAC
+outage-address-conflict = otra máquina usaba también su dirección
 outage-outside = no respondía desde la red
 outage-notify = falló un programa de notificación
 outside-fails = { $group } pasa sus comprobaciones en su dueño, pero { $question } ya no pasa desde { $node }
@@ -40,7 +43,7 @@ outside-fails = { $group } pasa sus comprobaciones en su dueño, pero { $questio
 outside-no-answer = { $group } pasa sus comprobaciones en su dueño, pero { $question } no ha pasado desde
     { $node } tras arrancar allí ({ $answer }). Revise el cortafuegos del dueño (`latido doctor`) y su puerto
     del conmutador
-outside-conflict = Algunos clientes no llegan a { $group }: { $question } falla desde { $node }, y { $answer }.
+outside-conflict = Algunos clientes no llegan a { $group }: { $holders }.
     Dé otra dirección a la otra máquina, y deje esta fuera del rango del servidor DHCP
 outside-two-holders = tanto { $first } como { $second } usan { $address }
 outside-unconfirmed = { $group } no se puede confirmar desde fuera: { $question } nunca ha pasado desde

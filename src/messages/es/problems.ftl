@@ -68,6 +68,8 @@ problem-witness = el testigo { $name } { $state ->
         [0] con otro fallo se paran todos los grupos
        *[other] quedan { $left } de { $voters } votantes, pueden fallar { $spare } más
     }.
+problem-witness-waits = el testigo { $name } acaba de arrancar y aún no puede votar. Suele tardar diez segundos. Hasta
+    entonces, no pare ni reinicie ningún nodo.
 problem-node-unsealed = llegan tramas que no superan la autenticación ({ $count } hasta ahora): ¿es igual el
     archivo de claves en { $node } y aquí?
 problem-node-our-name = no llegan latidos válidos de { $node }, pero otra máquina envía con nuestra clave como { $me }: lo más

@@ -28,6 +28,8 @@ const ADDRESS_CONFLICT: &str = "address-conflict";
 const CONFIGURATION: &str = "configuration";
 /// The name under which a full or read-only disk with replicated files is notified.
 const SYNC_DISK: &str = "sync-disk";
+/// The name under which a start with an outdated container image is notified.
+const CONTAINER_RELEASE: &str = "container-release";
 /// The name under which failed uplinks are notified.
 pub(super) const UPLINK_DOWN: &str = "uplink-down";
 /// Prefix of the pseudo-condition for a standby that cannot start a group. Real conditions have no
@@ -234,6 +236,7 @@ impl StatusView<'_> {
             disk.map(|why| (SYNC_DISK.to_owned(), why)),
             defect(STATE_DIR, &unsaved),
             defect(PACKET_LOSS, &[ids::link_lossy]),
+            defect(CONTAINER_RELEASE, &[ids::compose_missed_deployment]),
             conflict.map(|why| (ADDRESS_CONFLICT.to_owned(), why)),
             self.unshared_group().map(|why| (CONFIGURATION.to_owned(), why)),
             self.failed_uplinks().map(|why| (UPLINK_DOWN.to_owned(), why)),
@@ -261,7 +264,7 @@ impl StatusView<'_> {
             !node.me && (!node.is_heard() || node.config_differs && node.differences.is_empty())
         };
         if self.0.uptime_s < MEASURED_AFTER {
-            &[PACKET_LOSS, ADDRESS_CONFLICT, CONFIGURATION, UPLINK_DOWN]
+            &[PACKET_LOSS, ADDRESS_CONFLICT, CONFIGURATION, UPLINK_DOWN, CONTAINER_RELEASE]
         } else if self.0.nodes.iter().any(is_unknown) {
             &[CONFIGURATION]
         } else {

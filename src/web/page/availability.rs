@@ -110,6 +110,7 @@ fn why(outage: &Outage) -> Message {
         "node-dead" | "silent" => msg!(page_why_dead),
         "daemon" => msg!(outage_daemon),
         "power" => msg!(page_why_power),
+        "address-conflict" => msg!(outage_address_conflict),
         "nowhere" | "start-failed" => msg!(page_why_nowhere),
         "failing" | "resource" => msg!(page_why_failing),
         "check" | "tracking" | "outside" => msg!(page_why_check),

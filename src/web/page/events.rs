@@ -77,6 +77,7 @@ fn is_health_shown(event: &Record, view: &View) -> bool {
             }
             cause => {
                 matches!(cause, Some("check" | "resource" | "unreachable" | "outside" | "notify"))
+                    || cause == Some("address-conflict")
             }
         }
 }

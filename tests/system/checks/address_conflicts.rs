@@ -15,6 +15,16 @@ fn client_ip(scene: &Scene, args: &str) -> String {
     String::from_utf8_lossy(&output.stdout).into_owned()
 }
 
+/// Waits until both nodes give this reason for the group's health.
+fn until_reason_is(scene: &Scene, reason: &str) {
+    for node in ["pi", "laptop"] {
+        scene.wait_status(node, "the group's health has changed", |status| {
+            (group_of(status, "web")?["health"]["reason"].as_str().unwrap_or_default() == reason)
+                .then_some(())
+        });
+    }
+}
+
 /// The client takes the floating address for a while. That is reported, and the group stays.
 fn stays_during_conflict(scene: &Scene, address: &str, prefix: u8) {
     client_ip(scene, &format!("address add {address}/{prefix} dev eth0 nodad"));
@@ -23,6 +33,7 @@ fn stays_during_conflict(scene: &Scene, address: &str, prefix: u8) {
     let mac = link.split_whitespace().nth(2).expect("a MAC address");
     scene.ip("laptop", &format!("neighbour replace {address} lladdr {mac} dev eth0"));
     scene.wait_problem("laptop", &["Some clients do not reach web", mac]);
+    until_reason_is(scene, "address-conflict");
     // The cache still points to the machine that has left.
     client_ip(scene, &format!("address del {address}/{prefix} dev eth0"));
     let left = Instant::now();
@@ -38,6 +49,25 @@ fn stays_during_conflict(scene: &Scene, address: &str, prefix: u8) {
 #[test]
 fn a_group_stays_when_another_machine_takes_its_address() {
     stays_during_conflict(&site_checked_every("1s"), "10.77.0.100", 24);
+}
+
+#[test]
+fn a_conflict_is_an_outage_although_the_standby_reaches_the_owner_and_caches_are_corrected() {
+    let scene = site_checked_every("1m");
+    until_confirmed_by(&scene, "laptop");
+    let link = scene.run_ok("pi", &["ip", "-brief", "link", "show", "eth0"]);
+    let mac = link.split_whitespace().nth(2).expect("a MAC address");
+    scene.ip("laptop", &format!("neighbour replace 10.77.0.100 lladdr {mac} dev eth0"));
+    client_ip(&scene, "address add 10.77.0.100/24 dev eth0");
+    until_reason_is(&scene, "address-conflict");
+    client_ip(&scene, "address del 10.77.0.100/24 dev eth0");
+    client_ip(&scene, "neighbour replace 10.77.0.100 lladdr 02:00:00:00:00:66 nud stale dev eth0");
+    until_reason_is(&scene, "");
+    scene.wait("the client's cache is corrected", || {
+        client_ip(&scene, "neighbour show 10.77.0.100").contains(mac).then_some(())
+    });
+    assert!(scene.latido_ok("pi", &["report"]).contains("another machine also used its address"));
+    assert!(!scene.log("pi").contains("moving from pi"));
 }
 
 #[test]

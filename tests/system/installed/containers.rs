@@ -300,7 +300,7 @@ fn a_standby_reports_missing_and_different_images_and_local_data() {
     import(&laptop, "docker", 2);
     import(&pi, "docker", 2);
     laptop.does("echo >>/etc/latido/app.yaml");
-    until_says(&laptop, "latido status", "not the release that web last ran");
+    until_says(&laptop, "latido status", "not the release that the service web last ran");
     until_says(&laptop, "latido status", "laptop cannot take over data: app.yaml: the image");
     until_says(&laptop, "latido status", "app.yaml differs from the owner's");
     assert!(says(&pi, "latido switchover data", "not ready"));
@@ -327,12 +327,12 @@ fn a_stopped_group_starts_where_its_last_release_is_although_latido_has_restarte
     start(&pi, &laptop);
     import(&pi, "docker", 2);
     is_restarted_after(&pi, "latido resource restart data/app.yaml");
-    until_says(&laptop, "latido status", "not the release that web last ran");
+    until_says(&laptop, "latido status", "not the release that the service web last ran");
     pi.does("latido stop --group data && latido standby --force");
     for node in [&pi, &laptop] {
         node.does("systemctl restart latido");
     }
-    until_says(&laptop, "latido status", "not the release that web last ran");
+    until_says(&laptop, "latido status", "not the release that the service web last ran");
     pi.does("latido start --group data");
     moved(&pi, &laptop);
 }
@@ -348,10 +348,29 @@ fn a_node_that_missed_a_deployment_does_not_start_a_stopped_group_with_its_old_r
     until_says(&pi, "cat /var/lib/latido/releases-*", r#""generation":2"#);
     pi.does("latido stop --group data && systemctl restart latido");
     laptop.does("systemctl start latido");
-    until_says(&laptop, "latido status", "not the release that web last ran");
+    until_says(&laptop, "latido status", "not the release that the service web last ran");
     until_says(&laptop, "journalctl -u latido", "cannot recognise an outdated image");
     pi.does("latido standby --force && latido start --group data");
     moved(&pi, &laptop);
+}
+
+#[test]
+fn a_takeover_with_an_older_release_is_a_problem_until_it_is_accepted() {
+    const MISSED: &str = "laptop had missed a deployment of data/app.yaml";
+    let [pi, laptop] = pair("docker", COMPOSE);
+    start(&pi, &laptop);
+    until_says(&laptop, "cat /var/lib/latido/releases-*", r#""generation":1"#);
+    import(&pi, "docker", 2);
+    is_restarted_after(&pi, "latido resource restart data/app.yaml");
+    until_says(&laptop, "latido status", "not the release that the service web last ran");
+    assert!(!says(&pi, "latido status", "missed a deployment"));
+    pi.does("systemctl stop latido");
+    moved(&laptop, &pi);
+    until_says(&laptop, "latido status --check", MISSED);
+    laptop.does("sed -i s/3s/4s/ /etc/latido/latido.toml && latido reload");
+    until_says(&laptop, "latido status --check", MISSED);
+    laptop.does("latido resource clear data");
+    laptop.until("accepted", || !says(&laptop, "latido status --check", MISSED));
 }
 
 #[test]

@@ -28,8 +28,12 @@ fn a_restarted_witness_moves_nothing() {
         trio.kill_witness();
         trio.start_witness();
         trio.wait_witness(WITNESS, "alive");
+        trio.wait_problem("pi", &["witness pico has just started, and cannot vote yet"]);
         trio.assert_holder_stays(Some("pi"), trio.bound);
         trio.wait_vote(from);
+        trio.wait_status("pi", "the witness votes", |status| {
+            (!status["problems"].to_string().contains("cannot vote yet")).then_some(())
+        });
     }
     // After its blackout, the witness's vote counts as before.
     let cut = trio.cut_power("pi");
