@@ -6,7 +6,7 @@
 //! reboot without a state file. The thread also carries out the peers' requests.
 use super::answer::{self, OutdateContext};
 use super::call::{HandlerCall, HandlerResult, UNREACHABLE};
-use super::frozen::FreezeState;
+use super::frozen::{FreezeState, is_leaving_for};
 use super::requests::{DiskRequests, PairState};
 use super::socket::{HandlerConn, HandlerSocket};
 use super::staleness;
@@ -201,6 +201,14 @@ impl DrbdFencing {
                     let why = "the local data is not known to be up to date".to_owned();
                     self.end(conn, &HandlerResult::new(UNFENCED, why));
                 }
+                Ok(Ok((index, data))) if self.gives_way(index, &data) => {
+                    let pair = &mut self.pairs[index];
+                    if pair.freeze != FreezeState::Released {
+                        pair.freeze = FreezeState::Refused;
+                    }
+                    let why = format!("this node has no network, so {} takes over", pair.node.1);
+                    self.end(conn, &HandlerResult::new(UNFENCED, why));
+                }
                 Ok(Ok((index, data))) => self.begin(index, &data, conn),
                 Ok(Err(verdict)) => self.end(conn, &verdict),
                 Err(why) => self.end(conn, &HandlerResult::new(UNFENCED, why.clone())),
@@ -224,9 +232,21 @@ impl DrbdFencing {
         self.report_problems(&states, &drbd_state.unwrap_or_default());
     }
 
+    /// Whether to fail the pending writes, so that the peer's copy stays current for a move.
+    fn gives_way(&self, index: usize, data: &DrbdResource) -> bool {
+        let DrbdPair { node: (_, peer), in_sync, request, .. } = &self.pairs[index];
+        let has_all_writes = data.is_frozen() && data.peers.len() == 1 && *in_sync;
+        has_all_writes
+            && request.is_none()
+            && super::status(&self.runtime).is_some_and(|it| is_leaving_for(peer, &data.name, &it))
+    }
+
     fn release_if_due(&mut self, index: usize, data: &DrbdResource) {
         let is_asking = |pair: &DrbdPair| pair.resource == data.name && !pair.calls.is_empty();
-        if self.rule == Rule::AssumeDead || self.pairs.iter().any(is_asking) {
+        // Under `assume-dead`, a disk is released only after it has given way.
+        let stays =
+            self.rule == Rule::AssumeDead && self.pairs[index].freeze == FreezeState::Normal;
+        if stays || self.pairs.iter().any(is_asking) {
             return;
         }
         self.pairs[index].freeze.advance(data, &self.runtime, &self.logger);

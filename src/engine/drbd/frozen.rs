@@ -1,6 +1,8 @@
 //! The decision when a frozen primary is released, and when it rejoins its peer.
-use latido_api::report::Report;
+use latido_api::placement::NodeRank;
+use latido_api::report::{GroupReport, Report};
 use latido_api::{Level, groups_with};
+use latido_core::handicap::Handicaps;
 use latido_core::io::Phase;
 use latido_node::logging::Logger;
 use latido_resource::drbd::{self, DrbdResource};
@@ -35,6 +37,17 @@ pub(super) fn lacks_majority(report: &Report) -> bool {
     let voters = || report.nodes.iter().chain(&report.witnesses);
     let heard = voters().filter(|voter| voter.me || voter.is_heard()).count();
     report.quorum.counts_majority() && 2 * heard <= voters().count()
+}
+
+/// Whether a disk's groups are stopping because this node has lost its clients' network, and `peer`
+/// can take them. Any write without the peer would leave the only current copy on this node.
+pub(super) fn is_leaving_for(peer: &str, disk: &str, report: &Report) -> bool {
+    let can_take =
+        |rank: &NodeRank| rank.node == peer && rank.heaviest_of(Handicaps::VETOES).is_none();
+    let is_leaving = |group: &GroupReport| {
+        group.local == Phase::Stopping && !group.able && group.health.ranking.iter().any(can_take)
+    };
+    groups_with(report, disk).map(is_leaving).min() == Some(true)
 }
 
 impl FreezeState {

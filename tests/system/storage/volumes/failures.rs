@@ -179,6 +179,33 @@ fn a_frozen_owner_is_released_although_it_is_already_disconnected() {
     assert!(!site.log(owner).contains("has failed, so it has one copy"));
 }
 
+/// The LAN carries both the clients and the replication, and heartbeats continue on the crossover.
+fn an_owner_without_the_lan_gives_way(kit: &Kit<'_>) {
+    let database = before_create(kit, IN_A_FILE);
+    let site = &database.site;
+    let volume =
+        format!("{{ volume = '/srv/app', {IN_A_FILE}, interface = 'eth0', kill_timeout = '15s' }}");
+    let address = "{ address = '192.168.0.20/24', interface = 'eth0' }";
+    set_resources(site, &format!("resources = [\n{volume},\n{WRITER},\n{address},\n]"));
+    site.does(0, CREATE);
+    let owner = database.healthy();
+    site.does(owner, "ip link set eth0 down");
+    site.logged(owner, 0, "this node has no network");
+    assert_eq!(database.writer(), 1 - owner);
+    site.does(owner, "ip link set eth0 up");
+    database.healthy();
+}
+
+#[test]
+fn a_volume_moves_when_the_owners_lan_cable_is_pulled() {
+    an_owner_without_the_lan_gives_way(&with_witness());
+}
+
+#[test]
+fn a_volume_moves_when_the_owners_lan_cable_is_pulled_without_a_witness() {
+    an_owner_without_the_lan_gives_way(&without_witness());
+}
+
 #[test]
 fn a_forgotten_fsfreeze_does_not_block_a_switchover() {
     let database = database(&without_witness(), IN_A_FILE);
