@@ -108,6 +108,10 @@ impl DrbdState {
                     Some(&"Timeout") => *self.timeouts.entry(name.clone()).or_default() += 1,
                     _ => {}
                 }
+                // DRBD may report the connection before a split brain that it then resolves.
+                if fields.get("replication").is_some_and(|state| *state != "Off") {
+                    self.split.remove(name);
+                }
                 let known = self.objects.entry(place).or_default();
                 known.extend(fields.iter().map(|(key, is)| ((*key).to_owned(), (*is).to_owned())));
             }

@@ -99,6 +99,9 @@ fn a_split_brain_is_known_until_the_nodes_are_connected_again() {
     assert_eq!(data.flaw(), None, "it runs on what it has");
     let met = "change connection name:r0 peer-node-id:0 conn-name:peer connection:Connected";
     assert!(!read(&format!("{SPLIT}\n{met}")).split);
+    let resolved = "call helper name:r0 peer-node-id:0 volume:0 helper:initial-split-brain\n\
+        change peer-device name:r0 peer-node-id:0 volume:0 replication:WFBitMapT";
+    assert!(!read(&format!("{SPLIT}\n{met}\n{resolved}")).split);
 }
 
 #[test]
