@@ -241,7 +241,20 @@ impl Resolution<'_> {
     }
 
     fn merge(&mut self) -> Result<String, String> {
-        let nodes = self.nodes.clone();
+        let (nodes, owner) = (self.nodes.clone(), self.files.group.owner.as_ref());
+        // A node's changes become conflict copies only when its files are compared.
+        let is_uncompared = |node: &&Conflicts| {
+            let has_conflicts = node.held > 0 || node.unreviewed() > 0;
+            owner.is_some_and(|it| *it != node.node)
+                && !has_conflicts
+                && self.files.must_choose(node)
+        };
+        if let Some(Conflicts { node, .. }) = nodes.iter().find(is_uncompared) {
+            return Err(format!(
+                "the files on {node} have not been compared with the owner's yet: wait until \
+                 `latido sync status` shows that, and try again"
+            ));
+        }
         for node in nodes.iter().filter(|node| node.held > 0 || node.unreviewed() > 0) {
             self.bring_back(node, true)?;
         }
