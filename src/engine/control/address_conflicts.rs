@@ -3,9 +3,22 @@ use super::Snapshot;
 use super::facts::Facts;
 use latido_api::address_conflicts::RivalReport;
 use latido_api::report::NodeReport;
+use latido_core::health::HealthState;
+use latido_core::time::Duration;
 use latido_node::reachability::Rival;
 use latido_platform::neighbour;
 use latido_platform::netlink::NetlinkSocket;
+
+/// A claim is recorded up to this long after it has arrived.
+const RECORDING_DELAY: Duration = Duration::from_millis(10_000);
+
+/// Whether a standby watches the address, and the group has recovered since the last claim.
+fn has_left(rival: &Rival, snapshot: &Snapshot) -> bool {
+    let health = &snapshot.status.groups[rival.group.index()].health;
+    health.state == HealthState::Serving
+        && !health.confirmed_by.is_empty()
+        && health.lasts < snapshot.at.since(rival.at) + RECORDING_DELAY
+}
 
 /// The current address conflicts.
 pub(super) fn known(nodes: &[NodeReport], snapshot: &Snapshot, facts: &Facts) -> Vec<RivalReport> {
@@ -14,7 +27,7 @@ pub(super) fn known(nodes: &[NodeReport], snapshot: &Snapshot, facts: &Facts) ->
     // from the peer.
     let lasts = |rival: &Rival| rival.certain || !heard;
     let mut rivals = facts.references.rivals(snapshot.at);
-    rivals.retain(lasts);
+    rivals.retain(|rival| lasts(rival) && !has_left(rival, snapshot));
     // Query the kernel only if there is a conflict. While a command waits, up to a hundred reports
     // are built each second.
     let Some(mut socket) = (!rivals.is_empty()).then(NetlinkSocket::open).and_then(Result::ok)

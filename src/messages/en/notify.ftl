@@ -82,6 +82,7 @@ notify-advice = { $reason ->
         [tracking] Repair that service on { $node }, and test it there with `latido check --now`.
         [unreachable] Check the cable of { $node }, and its switch.
         [outside] Check the firewall of { $node } with `latido doctor`.
+        [address-conflict] Give the other machine another address, and keep this one out of the DHCP server's range.
         [lease-over] Start the missing nodes or the witness, or repair the links: `latido status` on { $node } lists them.
        *[other] `latido status` on { $node } says what to do.
     }

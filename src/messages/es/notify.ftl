@@ -81,6 +81,7 @@ notify-advice = { $reason ->
         [tracking] Repare ese servicio en { $node }, y pruébelo allí con `latido check --now`.
         [unreachable] Revise el cable de { $node } y su switch.
         [outside] Revise el cortafuegos de { $node } con `latido doctor`.
+        [address-conflict] Dé otra dirección a la otra máquina, y deje esta fuera del rango del servidor DHCP.
         [lease-over] Arranque los nodos que faltan o el testigo, o repare los enlaces: `latido status` en { $node } los indica.
        *[other] `latido status` en { $node } indica qué hacer.
     }

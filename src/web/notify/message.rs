@@ -227,7 +227,9 @@ fn advice(incident: &Incident, snapshot: &ServingSnapshot) -> Vec<Message> {
         (_, Some(facts), Some(group)) => {
             let reason = if is_planned(&group.reason) { &facts.cause } else { &group.reason };
             // The group may already be moving away from the node where it failed.
-            let has_left = *reason == facts.cause && group.health != HealthState::Failing;
+            let has_left = *reason == facts.cause
+                && !is_planned(reason)
+                && group.health != HealthState::Failing;
             let first = facts.owner.as_ref().filter(|_| has_left);
             let node = first.or(group.owner.as_ref()).or(facts.owner.as_ref());
             let node = node.filter(|_| reason != "node-dead");
