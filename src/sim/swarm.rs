@@ -8,7 +8,7 @@ use super::network::SimWire;
 use super::random::Random;
 use super::setup::Setup;
 use super::world::{Violation, World};
-use latido_core::handicap::Handicap;
+use latido_core::handicap::{Handicap, Handicaps};
 use latido_core::id::{GroupSet, NodeSet};
 use latido_core::io::Command;
 use latido_core::limits::VOTERS_MAX;
@@ -289,7 +289,10 @@ fn run_past_damping(world: &mut World, span: u64) -> Result<(), Violation> {
     while world.now < end {
         let groups =
             (0..world.setup.nodes).filter_map(|it| world.status(it)).flat_map(|it| it.groups);
-        if groups.flat_map(|it| it.health.nodes).any(|it| it.handicaps.has(Handicap::Flapping)) {
+        // A failure that outlasts the limit stays until it is cleared, and so does the wait.
+        let may_end = |it: &Handicaps| world.now <= limit || !it.has(Handicap::Failed);
+        let handicaps = groups.flat_map(|it| it.health.nodes).map(|it| it.handicaps);
+        if handicaps.filter(may_end).any(|it| it.has(Handicap::Flapping)) {
             if world.now > limit {
                 return Err(world.violation("a healthy node still counts as flapping".to_owned()));
             }

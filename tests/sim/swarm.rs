@@ -7,6 +7,8 @@ use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
 /// Seeds that once failed, each with its cause. A change to the swarm changes what a seed does, so
 /// these bugs also need scenario tests.
 const FAILED_ONCE: &[u64] = &[
+    // The checker counted a node with a remembered failure as healthy.
+    134_156_318_712_438,
     // A term was reused, because a clean shutdown discarded the saved state.
     220_042_494_139_638,
     // A group that was released after a failed stop left resources running.
