@@ -133,7 +133,7 @@ impl VolumeKeeper {
         let has_address = addresses.map_or(true, |all| all.contains(&record.own.address.ip()));
         let is_paused = self.pause_after_stall(&record);
         let needs_repair = self.data().is_none_or(|it| {
-            !is_paused && (has_address && health::needs_reconnect(&it) || record.has_old_file())
+            !is_paused && (has_address && self.needs_reconnect(&it) || record.has_old_file())
         });
         if self.last_attempt.is_none_or(|at| needs_repair && at.elapsed() >= RETRY)
             && let Some(_lock) = VolumeLock::try_take(&name)
@@ -190,6 +190,11 @@ impl VolumeKeeper {
         })
     }
 
+    fn needs_reconnect(&self, data: &DrbdResource) -> bool {
+        let has_waited = self.stalls.has_waited(Instant::now());
+        health::needs_reconnect(data) || has_waited && data.is_alone() && data.has_disk()
+    }
+
     /// Attaches or connects it. Everything is read again, because the lock was not held before.
     fn repair(&self) -> Result<(), Message> {
         let record = VolumeRecord::usable(&self.config.name)?;
@@ -201,7 +206,7 @@ impl VolumeKeeper {
             }
             Some(data) => {
                 let written = record.write_resource_file();
-                if health::needs_reconnect(&data) {
+                if self.needs_reconnect(&data) {
                     record.drbdadm(&["connect"])?;
                 }
                 written

@@ -2,7 +2,7 @@
 use super::scene::*;
 use crate::storage::database::variable;
 use crate::storage::pair::{LONG, Pair};
-use crate::storage::site::Kit;
+use crate::storage::site::{Kit, Site};
 use latido_testing::wait_for;
 use std::time::{Duration, Instant};
 
@@ -133,13 +133,17 @@ fn a_volume_on_devices_grows_and_survives_a_failed_disk() {
     assert_eq!(database.writer(), 0);
 }
 
+fn drop_large_packets(site: &Site, node: usize) {
+    site.does(node, "modprobe -a iptable_filter xt_length");
+    site.does(node, "iptables-legacy -A INPUT -p tcp -m length --length 1000: -j DROP");
+}
+
 #[test]
 fn a_renamed_owner_outlasts_a_standby_that_stalls_its_writes() {
     let database = database(&with_witness(), IN_A_FILE);
     let (site, owner) = (&database.site, database.healthy());
     site.does(owner, "hostname >/run/name; hostname kitchen");
-    site.does(1 - owner, "modprobe -a iptable_filter xt_length");
-    site.does(1 - owner, "iptables-legacy -A INPUT -p tcp -m length --length 1000: -j DROP");
+    drop_large_packets(site, 1 - owner);
     database.has_problem(owner, "too slow to confirm writes");
     assert_eq!(database.writer(), owner);
     site.does(owner, "hostname $(cat /run/name)");
@@ -148,6 +152,22 @@ fn a_renamed_owner_outlasts_a_standby_that_stalls_its_writes() {
 
     site.does(1 - owner, "rm /var/lib/latido-volumes/app.data");
     database.has_problem(1 - owner, "app.data was deleted");
+}
+
+/// DRBD reconnects about two seconds after it has dropped the standby.
+#[test]
+fn an_owner_outlasts_a_stalling_standby_that_reconnects_before_it_is_outdated() {
+    let database = database(&without_witness(), IN_A_FILE);
+    let (site, owner) = (&database.site, database.healthy());
+    let slow = r#"[ "$1" != outdate ] || sleep 6; exec /run/real/drbdsetup "$@""#;
+    site.does(1 - owner, "mkdir /run/real && cp $(command -v drbdsetup) /run/real");
+    site.does(1 - owner, &format!("printf '#!/bin/sh\\n%s' '{slow}' >/run/slow"));
+    site.does(1 - owner, "chmod +x /run/slow && mount --bind /run/slow $(command -v drbdsetup)");
+    drop_large_packets(site, 1 - owner);
+    database.has_problem(owner, "too slow to confirm writes");
+    assert_eq!(database.writer(), owner);
+    site.does(1 - owner, "iptables-legacy -F INPUT");
+    assert_eq!(database.healthy(), owner);
 }
 
 #[test]
