@@ -1,9 +1,10 @@
 //! The answer to "is everything still served after this?", from the ranking and the vote count.
 use crate::balance::VirtualServiceReport;
-use crate::placement::{NodeRank, advise, describe};
+use crate::placement::{NodeRank, advise, describe, handicap_word};
 use crate::report::{GroupReport, NodeReport, Report};
 use crate::{ControlReply, Names, Order};
 use latido_core::Rule;
+use latido_core::handicap::Handicap;
 use latido_core::io::{NodeState, Refusal};
 use latido_messages::{Message, msg};
 
@@ -22,8 +23,14 @@ pub fn of_stop(report: &Report) -> Vec<Message> {
     let own = owned().filter(|group| group.owner.as_ref() == Some(&report.node));
     let unserved = |group: &GroupReport| {
         let others = group.health.ranking.iter().filter(|rank| rank.node != report.node);
-        let faults = others.map(|rank| Some(describe(rank.fault()?, &rank.node)));
+        let faults = others.clone().map(|rank| Some(describe(rank.fault()?, &rank.node)));
         let faults: Vec<Message> = faults.collect::<Option<_>>()?;
+        // A node that is only not ready takes over all the same, and often succeeds.
+        let not_ready = Some(handicap_word(Handicap::NotReady));
+        if others.map(NodeRank::fault).any(|fault| fault == not_ready) {
+            let why = Message::join(faults, "; ");
+            return Some(msg!(forecast_doubtful, group = group.name, why));
+        }
         let why = (!faults.is_empty()).then(|| Message::join(faults, "; "));
         Some(msg!(forecast_unserved, group = group.name, why))
     };

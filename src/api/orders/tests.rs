@@ -184,6 +184,8 @@ fn a_stop_is_forecast_by_the_ranking_and_the_votes() {
     assert_eq!(forecast(&owner), "");
     owner.groups[0].health.ranking[0].handicaps = vec!["no-network".into()];
     assert!(forecast(&owner).starts_with("ftp will not be served: debian has no carrier"));
+    owner.groups[0].health.ranking[0].handicaps = vec!["not-ready".into()];
+    assert!(forecast(&owner).starts_with("ftp may be served late, or not at all: debian"));
 
     let mut idle = serving("debian");
     idle.quorum.rule = "majority".into();

@@ -78,6 +78,7 @@ forecast-no-quorum = without { $node }, only { $votes } of { $voters } voters re
     }: there is no quorum, so { $groups } will stop on all nodes
 forecast-uncopied = { $node } is not receiving the files of { $group }, and would serve it without the latest
     changes (files: { $files }): see `latido sync status`
+forecast-doubtful = { $group } may be served late, or not at all: { $why }
 forecast-unserved = { $group } will not be served{ $why ->
         [none] , because no other node may run it
        *[other] : { $why }

@@ -78,6 +78,7 @@ forecast-no-quorum = sin { $node } solo quedan { $votes } de { $voters } votante
     }: no hay quórum, así que { $groups } se detendrá en todos los nodos
 forecast-uncopied = { $node } no está recibiendo los archivos de { $group } y lo serviría sin los últimos
     cambios (archivos: { $files }): consulte `latido sync status`
+forecast-doubtful = { $group } puede tardar en tener servicio, o quedar sin él: { $why }
 forecast-unserved = { $group } quedará sin servicio{ $why ->
         [none] , porque ningún otro nodo puede ejecutarlo
        *[other] : { $why }
