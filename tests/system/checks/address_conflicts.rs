@@ -3,6 +3,7 @@ use super::outside::{close_port, site_checked_every, start_site, until_confirmed
 use crate::world::{Scene, group_of};
 use latido_lab::CLIENT;
 use latido_lab::impostor::Impostor;
+use std::net::UdpSocket;
 use std::process::Command;
 use std::time::{Duration, Instant};
 
@@ -68,6 +69,26 @@ fn a_conflict_is_an_outage_although_the_standby_reaches_the_owner_and_caches_are
     });
     assert!(scene.latido_ok("pi", &["report"]).contains("another machine also used its address"));
     assert!(!scene.log("pi").contains("moving from pi"));
+}
+
+#[test]
+fn the_owners_problem_ends_with_the_conflict() {
+    const RIVAL: &str = "another machine is also using 10.77.0.100";
+    let scene = site_checked_every("1m");
+    let is_reported = || scene.status("pi")["problems"].to_string().contains(RIVAL);
+    client_ip(&scene, "address add 10.77.0.100/24 dev eth0");
+    until_reason_is(&scene, "address-conflict");
+    // The owner hears the ARP requests for a neighbour that does not exist.
+    scene.wait("the owner reports the other machine", || {
+        scene.lab.client(CLIENT).run(|| {
+            let socket = UdpSocket::bind("10.77.0.100:0").expect("a socket");
+            socket.send_to(b"?", "10.77.0.77:9").expect("sent");
+        });
+        is_reported().then_some(())
+    });
+    client_ip(&scene, "address del 10.77.0.100/24 dev eth0");
+    until_reason_is(&scene, "");
+    scene.wait("the problem has ended", || (!is_reported()).then_some(()));
 }
 
 #[test]

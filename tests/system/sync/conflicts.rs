@@ -1,5 +1,5 @@
 //! Tests that conflict copies are reported until an administrator has resolved them.
-use super::scene::{Files, other};
+use super::scene::{Files, other, owner};
 use crate::world::NODES;
 use std::fs;
 
@@ -77,6 +77,35 @@ fn a_merge_takes_what_only_one_side_has_changed() {
         files.has_no_problem(node, "conflict copies");
     }
     assert_eq!(files.kept(loser), [("/srv/ftp/both".to_owned(), loser.to_owned())]);
+}
+
+#[test]
+fn a_merge_is_refused_until_the_copies_have_been_compared() {
+    let files = Files::pair("manual");
+    files.settled("pi");
+    split(&files);
+    for node in NODES {
+        files.write(node, &format!("from-{node}"), node);
+    }
+    NODES.iter().for_each(|node| files.block(node, true));
+    files.part(false);
+    let winner = files.scene.wait("one owner", || {
+        NODES
+            .into_iter()
+            .find(|node| NODES.iter().all(|asked| owner(&files.scene.status(asked)) == Some(node)))
+    });
+    // The owner can ask for the other node's conflicts, but that node cannot read its files.
+    files.block(other(winner), false);
+    files.scene.wait("the refusal", || {
+        let (code, said) = files.scene.latido(winner, &["sync", "resolve", "--merge"]);
+        assert_ne!(code, 0, "{said}");
+        said.contains("have not been compared").then_some(())
+    });
+    files.block(winner, false);
+    files.has_problem(winner, "conflict copies");
+    files.calm();
+    files.resolve(winner, &["--merge"]);
+    NODES.iter().for_each(|by| files.has(winner, &format!("from-{by}"), Some(by)));
 }
 
 #[test]

@@ -48,6 +48,26 @@ fn a_switchover_is_an_incident_only_if_it_takes_long() {
 }
 
 #[test]
+fn the_advice_names_the_target_of_a_slow_switchover() {
+    let mut pair = Pair::new(&notify());
+    pair.outage(web("laptop", Starting), ("hand-over", msg!(health_switchover)), 0.0);
+    pair.advance(1.0);
+    pair.groups[0].owner = Some("pi".into());
+    pair.advance(30.0);
+    let text = &pair.companions[0].sent[0].1.text;
+    assert!(text.contains("`latido status` on pi says what to do"), "{text}");
+}
+
+#[test]
+fn the_advice_for_an_address_conflict_is_about_the_other_machine() {
+    let mut pair = Pair::new(&notify());
+    pair.outage(web("laptop", Failing), ("address-conflict", Message::default()), 0.0);
+    pair.advance(30.0);
+    let text = &pair.companions[0].sent[0].1.text;
+    assert!(text.contains("Give the other machine another address"), "{text}");
+}
+
+#[test]
 fn a_new_channel_does_not_turn_earlier_switchovers_into_outages() {
     let mut pair = Pair::new(&notify());
     pair.outage(web("pi", Starting), ("hand-over", msg!(health_switchover)), 0.0);
