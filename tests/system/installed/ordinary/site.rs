@@ -106,6 +106,9 @@ impl WebSite {
             "ssh -n pi sudo latido sync setup --yes & sudo latido sync setup --yes; wait $!",
         );
         self.upload(0, "first");
+        // A file can arrive before the first comparison ends. Until then, the copy is not valid.
+        let owner = self.node(0);
+        owner.until("a current copy", || !owner.does("latido status --json").contains("old-data"));
     }
 
     /// Writes a file on the owner, and waits until the other node has it.
