@@ -21,21 +21,26 @@ pub fn of_stop(report: &Report) -> Vec<Message> {
         return vec![msg!(forecast_no_quorum, node = report.node, votes, voters, missing, groups)];
     }
     let own = owned().filter(|group| group.owner.as_ref() == Some(&report.node));
-    let unserved = |group: &GroupReport| {
-        let others = group.health.ranking.iter().filter(|rank| rank.node != report.node);
-        let faults = others.clone().map(|rank| Some(describe(rank.fault()?, &rank.node)));
-        let faults: Vec<Message> = faults.collect::<Option<_>>()?;
-        // A node that is only not ready takes over all the same, and often succeeds.
-        let not_ready = Some(handicap_word(Handicap::NotReady));
-        if others.map(NodeRank::fault).any(|fault| fault == not_ready) {
-            let why = Message::join(faults, "; ");
-            return Some(msg!(forecast_doubtful, group = group.name, why));
-        }
-        let why = (!faults.is_empty()).then(|| Message::join(faults, "; "));
-        Some(msg!(forecast_unserved, group = group.name, why))
-    };
     let ranked = own.filter(|group| !group.health.ranking.is_empty());
-    ranked.filter_map(|it| unserved(it).or_else(|| uncopied(report, it))).collect()
+    ranked.flat_map(|group| of_group(report, group)).collect()
+}
+
+/// What the clients of an owned group lose if its owner stops.
+fn of_group(report: &Report, group: &GroupReport) -> Vec<Message> {
+    let others = group.health.ranking.iter().filter(|rank| rank.node != report.node);
+    let faults = others.clone().map(|rank| Some(describe(rank.fault()?, &rank.node)));
+    let Some(faults) = faults.collect::<Option<Vec<Message>>>() else {
+        return uncopied(report, group).into_iter().collect();
+    };
+    // A node that is only not ready takes over all the same, and often succeeds.
+    let not_ready = Some(handicap_word(Handicap::NotReady));
+    if others.map(NodeRank::fault).any(|fault| fault == not_ready) {
+        let why = Message::join(faults, "; ");
+        let doubtful = msg!(forecast_doubtful, group = group.name, why);
+        return [doubtful].into_iter().chain(uncopied(report, group)).collect();
+    }
+    let why = (!faults.is_empty()).then(|| Message::join(faults, "; "));
+    vec![msg!(forecast_unserved, group = group.name, why)]
 }
 
 /// The files of an owned group that its next owner would lack, because no node is receiving them.

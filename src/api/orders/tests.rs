@@ -1,6 +1,7 @@
 //! Tests of the forecast and of an order's progress, on reports of the node `pi`.
 use super::forecast::{explain_refusal, of_stop};
 use super::{OrderState, PendingOrder};
+use crate::companions::{SyncPeerReport, SyncReport};
 use crate::placement::NodeRank;
 use crate::report::{GroupReport, NodeReport, Report, TermReport};
 use crate::{ControlRequest, Names, Order};
@@ -186,6 +187,9 @@ fn a_stop_is_forecast_by_the_ranking_and_the_votes() {
     assert!(forecast(&owner).starts_with("ftp will not be served: debian has no carrier"));
     owner.groups[0].health.ranking[0].handicaps = vec!["not-ready".into()];
     assert!(forecast(&owner).starts_with("ftp may be served late, or not at all: debian"));
+    let peers = vec![SyncPeerReport { node: "debian".into(), files: 1, ..Default::default() }];
+    owner.syncs = vec![SyncReport { group: "ftp".into(), peers, ..Default::default() }];
+    assert!(forecast(&owner).contains("debian is not receiving the files of ftp"));
 
     let mut idle = serving("debian");
     idle.quorum.rule = "majority".into();

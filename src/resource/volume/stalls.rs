@@ -123,7 +123,7 @@ mod tests {
             (15, "connection name:v connection:StandAlone", (true, false)),
             (44, "", (false, true)),
             (45, "connection name:v connection:Connecting", (false, false)),
-            // A later release disconnects it on purpose.
+            // A later disconnection is intended, and is left alone.
             (50, "connection name:v connection:StandAlone", (false, false)),
         ] {
             assert_eq!(owner.at(second, change), expected, "at {second} s");
