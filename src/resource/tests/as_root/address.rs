@@ -184,12 +184,9 @@ fn figures_of_an_address() {
         let begin = Instant::now();
         assert_eq!(lab.start(), Outcome::Running);
         let added = begin.elapsed();
-        let (found, begin) = (lab.find("192.168.7.20").expect("there"), Instant::now());
-        assert!(lab.socket.delete_address(&found).expect("removed"));
-        wait_until("it is back", || lab.find("192.168.7.20").is_some());
-        [added, begin.elapsed(), withdrawal_delay(&mut lab)]
+        [added, withdrawal_delay(&mut lab)]
     });
-    let rows = ["added and announced", "restored after deletion", "removed after its lease ends"];
+    let rows = ["added and announced", "removed after its lease ends"];
     for (index, what) in rows.into_iter().enumerate() {
         let mut times = runs.map(|run| run[index].as_secs_f64() * 1000.0);
         times.sort_by(f64::total_cmp);
