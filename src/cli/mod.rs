@@ -133,7 +133,7 @@ enum CliCommand {
     Takeover(command::TakeoverArgs),
     /// End standby and return groups to their preferred nodes.
     Failback(command::FailbackArgs),
-    /// Stop this daemon, or a group on all nodes.
+    /// Stop a group, or the daemon, which `start` does not restart.
     Stop(stop::StopArgs),
     /// Start a group that was stopped with `stop --group`.
     Start(command::StartArgs),

@@ -2,24 +2,31 @@
 use clap::Command;
 use std::ffi::OsString;
 
-const FIRST_STEPS: &str = "\
-First steps:
-  latido demo                                 watch a takeover; changes nothing
-  latido pair HOST --address 192.168.0.20/24  set up this machine and HOST
-  latido status                               see what runs where
-  latido apply                                copy your edits to all nodes
-";
-
-const GROUPS: [(&str, &str); 5] = [
-    (
-        "Set up",
-        "demo pair adopt apply init keygen check doctor page migrate image upgrade uninstall",
-    ),
-    ("Look", "status events report explain resource balance monitor notify uplink ddns bug-report"),
-    ("Act", "switchover takeover standby failback maintenance start stop reload"),
-    ("Data", "volume sync drbd"),
-    ("Advanced", "run witness key link advise drill condition trap watchdog fence confirm-dead"),
+/// The commands that `-h` lists, by task. They must fit on a screen.
+const MAIN_GROUPS: [(&str, &str); 3] = [
+    ("Start", "demo pair adopt apply"),
+    ("Every day", "status events switchover failback maintenance upgrade"),
+    ("Trouble", "doctor check explain bug-report"),
 ];
+
+/// The commands that `--help` adds.
+const OTHER_GROUPS: [(&str, &str); 6] = [
+    ("Groups", "resource start stop standby takeover condition"),
+    ("Data", "volume sync drbd"),
+    ("Monitoring", "notify page report monitor trap"),
+    ("Network", "link advise balance uplink ddns"),
+    ("Split brain", "witness watchdog fence confirm-dead drill"),
+    ("By hand", "init keygen key run reload image migrate uninstall"),
+];
+
+const MORE_HELP: &str = "`latido --help` lists all commands. `latido COMMAND --help` explains one.";
+
+const OPTIONS: &str = "\
+Options:
+  -h            Print the main commands
+  --help        Print all commands
+  -V, --version Print the version
+";
 
 /// Options that may also come before a subcommand: those with a value, and those without.
 const COMMON_OPTIONS: [&str; 7] =
@@ -27,16 +34,25 @@ const COMMON_OPTIONS: [&str; 7] =
 const COMMON_FLAGS: [&str; 4] = ["--json", "--yes", "--dry-run", "--force"];
 
 /// Lists the commands in groups, which clap cannot do by itself.
+///
+/// clap has one template for `-h` and `--help`, but two texts for `{before-help}`. The manual pages
+/// ignore those, and list the commands themselves.
 pub(super) fn with_grouped_help(root: Command) -> Command {
-    let mut template = format!("{{about}}\n\n{{usage-heading}} {{usage}}\n\n{FIRST_STEPS}");
-    for (title, names) in GROUPS {
-        template += &format!("\n{title}:\n");
+    let list = |(title, names): (&str, &str)| {
+        let mut text = format!("{title}:\n");
         for command in names.split(' ').filter_map(|name| root.find_subcommand(name)) {
             let about = command.get_about().unwrap_or_default();
-            template += &format!("  {:<13} {about}\n", command.get_name());
+            text += &format!("  {:<13} {about}\n", command.get_name());
         }
-    }
-    root.help_template(template + "\nOptions:\n{options}{after-help}")
+        text
+    };
+    let (main, other) = (MAIN_GROUPS.map(list), OTHER_GROUPS.map(list));
+    let short = format!("{}\n{MORE_HELP}", main.concat());
+    let notes = root.get_after_help().unwrap_or_default();
+    let long = format!("{}\n{}\n{OPTIONS}\n{notes}", main.join("\n"), other.join("\n"));
+    root.before_help(short)
+        .before_long_help(long)
+        .help_template("{about}\n\n{usage-heading} {usage}\n\n{before-help}")
 }
 
 /// Makes `list` and `status` synonyms at every level.
@@ -92,13 +108,27 @@ mod tests {
         definition().try_get_matches_from(words).unwrap_or_else(|error| panic!("{line}: {error}"))
     }
 
+    fn help(words: &[&str]) -> String {
+        definition().try_get_matches_from(words).expect_err("only help").to_string()
+    }
+
     #[test]
-    fn the_help_lists_every_command_once_in_80_columns() {
-        let help = definition().render_long_help().to_string();
+    fn the_short_help_fits_on_a_screen_with_the_prompt() {
+        let short = help(&["latido", "-h"]);
+        assert!(short.lines().count() < 24, "{short}");
+        assert!(short.lines().all(|line| line.len() <= 80), "{short}");
+        assert!(short.contains("\n  pair ") && short.contains("`latido --help`"), "{short}");
+        assert_eq!(help(&["latido"]), short);
+    }
+
+    #[test]
+    fn the_long_help_lists_every_command_once_in_80_columns() {
+        let help = help(&["latido", "--help"]);
         for command in definition().get_subcommands().filter(|command| !command.is_hide_set()) {
             let entry = format!("\n  {} ", command.get_name());
             assert_eq!(help.matches(&entry).count(), 1, "{entry}\n{help}");
         }
+        assert!(help.contains("Exit codes"), "{help}");
         assert!(help.lines().all(|line| line.len() <= 80), "{help}");
     }
 
