@@ -3,8 +3,9 @@
 //!
 //! Internal to `latido`, with no stable interface: depend on `latido` instead.
 //!
-//! It is two processes, because monitors and alerts run as other users, and the process that faces
-//! the network must not be able to change its user:
+//! The engine starts it, as `latido monitor run`, if watches are configured. It is two processes,
+//! because monitors and alerts run as other users, and the process that faces the network may only
+//! ping, and must not be able to change its user:
 //!
 //! ```text
 //!  engine ──starts──► executor (root): reads mon.cf, runs only the programs named there

@@ -6,6 +6,8 @@
 //! It is a separate process because it waits for untrusted hosts. The engine starts it ([`run`])
 //! with only the capabilities to open raw sockets and change routes. Its routes and rules survive a
 //! restart of the companion; the engine removes them on a clean shutdown.
+//!
+#![doc = include_str!("design.md")]
 mod choice;
 mod local_route;
 mod probe;

@@ -9,6 +9,8 @@
 //!                              │ short jobs
 //!  commands ──► socket ──► control ◄── companions: etcd, metrics
 //! ```
+//!
+#![doc = include_str!("design.md")]
 mod companions;
 mod control;
 mod event_loop;

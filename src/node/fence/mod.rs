@@ -3,6 +3,8 @@
 //! There is a thread for each node that has devices. It tests them periodically. To fence, it
 //! aborts any test and tries the devices in order: it switches the node off, confirms that, reports
 //! the result, and only then switches the node on again.
+//!
+#![doc = include_str!("design.md")]
 mod program;
 mod relay;
 mod self_fence;

@@ -3,6 +3,8 @@
 //! An [`Opener`] opens links in its own threads and returns [`Port`]s. The engine owns them, polls
 //! them with epoll, and returns lost ones. An open [`Port`] never blocks or allocates, and this
 //! module does not interpret frames.
+//!
+#![doc = include_str!("serial.md")]
 mod arp_refresh;
 mod bus;
 mod ethernet;

@@ -4,6 +4,8 @@
 //! changes. The results are saved and shared with the peers ([`state`]), so that a takeover repeats
 //! neither a successful update nor a refused one. State that may be stale is compared with the
 //! actual record ([`verify`]).
+//!
+#![doc = include_str!("design.md")]
 mod address;
 mod cloudflare;
 mod dyndns;

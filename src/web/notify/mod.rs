@@ -4,6 +4,8 @@
 //! nodes. For each channel, [`pending`] finds what has not been sent yet, and [`sender_election`]
 //! picks the node that sends it. The nodes exchange what they have sent ([`ChannelReport`]) and
 //! save it ([`store`]), so that each notification is sent once even if a node dies.
+//!
+#![doc = include_str!("design.md")]
 mod channels;
 mod event_loop;
 mod events;
