@@ -230,7 +230,11 @@ pub use witness::Witness;
 /// Requests to mark a replicated disk as outdated, and their answers.
 pub mod outdating {
     pub use crate::disks::promises::{Assurance, CopyVotes, SoloWrite};
+    pub use crate::disks::serving::{CopyObjection, ServeFacts, may_serve};
     pub use crate::disks::{DISKS_MAX, Disk, DiskReply, Disks, Exchange};
+    pub use crate::io::disk_copies::{
+        CopyDoubt, CopyInput, CopyStanding, CopyState, DiskCopy, Stamp, StampVerdict,
+    };
     pub use crate::io::disks::{Answer, Request, Step};
 }
 

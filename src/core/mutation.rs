@@ -203,7 +203,7 @@ impl FileMutation {
     ];
 }
 
-/// A deliberate mistake in rule 19, by which a stale copy of a disk is served.
+/// A deliberate mistake in rules 19 to 22, by which a stale copy of a disk is served.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[repr(u8)]
 pub enum DiskMutation {
@@ -217,16 +217,28 @@ pub enum DiskMutation {
     IgnoresWithdrawal,
     /// A witness that has restarted assumes the promise of a node that it has not heard.
     VouchesForUnheard,
+    /// A node that was cut off by its own fault serves its copy.
+    IgnoresCutOff,
+    /// Of two owners, the one with the higher term keeps the group.
+    TermBeatsWrites,
+    /// A copy that has given way is served once the other one is gone.
+    ForgetsGivingWay,
+    /// A copy that has gone back in time passes for the one that was last seen.
+    IgnoresStamps,
 }
 
 impl DiskMutation {
     /// All variants.
-    pub const ALL: [DiskMutation; 5] = [
+    pub const ALL: [DiskMutation; 9] = [
         Self::WritesUnrecorded,
         Self::TakesOverStale,
         Self::StartsStale,
         Self::IgnoresWithdrawal,
         Self::VouchesForUnheard,
+        Self::IgnoresCutOff,
+        Self::TermBeatsWrites,
+        Self::ForgetsGivingWay,
+        Self::IgnoresStamps,
     ];
 }
 

@@ -8,14 +8,19 @@
 //! later.
 mod answer;
 mod call;
+mod client_writes;
+mod disk_list;
 mod fencing;
 mod frozen;
+mod own_copy;
 mod requests;
 mod socket;
 mod staleness;
 
 use super::interfaces::SensorEvent;
+use crate::control::facts::Facts;
 use crate::control::{Conditions, Defects};
+use disk_list::SharedDisk;
 use latido_api::report::Report;
 use latido_api::{Client, Level, groups_with};
 use latido_config::{NodeConfig, ResourceSpec, Rule, drbd_condition};
@@ -27,7 +32,7 @@ use latido_platform::mailbox::Sender;
 use latido_platform::process::printed_by;
 use latido_platform::thread;
 use latido_resource::drbd::{self, DrbdEvents, DrbdResource, DrbdSettings, DrbdState};
-use requests::DiskRequests;
+pub(crate) use requests::{DiskRequests, disk_id};
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use std::process::Command;
@@ -52,15 +57,15 @@ const LIMIT: Duration = Duration::from_secs(20);
 /// If the owner is still heard this long after DRBD disconnected, only the connection has failed.
 const AFTERWARDS: Duration = Duration::from_secs(2);
 
-/// Starts reporting, if the configuration has DRBD resources. If `first` is set (nothing runs on
-/// this node yet), waits briefly for the initial state.
+/// Starts the volumes' keepers and the reporting, if the configuration has DRBD resources. If
+/// `first` is set (nothing runs on this node yet), waits briefly for the initial state.
 ///
 /// # Errors
 /// Cannot start a thread.
 pub(super) fn start(
     (config, me): (&NodeConfig, usize),
-    runtime: &Path,
-    (conditions, sender): (&Conditions, &Sender<SensorEvent>),
+    (runtime, state_dir): (&Path, &Path),
+    (facts, sender): (&Facts, &Sender<SensorEvent>),
     (logger, defects): (&Logger, &Defects),
     first: bool,
 ) -> std::io::Result<SharedDisks> {
@@ -84,15 +89,20 @@ pub(super) fn start(
     if names.is_empty() {
         return Ok(None);
     }
+    let disks = SharedDisk::list(config, me, logger);
+    let pairs = disks.iter().flat_map(|it| it.peers.iter().map(|peer| (disk_id(&it.name), peer.0)));
+    let board = Arc::new(DiskRequests::new(pairs.collect())?);
+    super::volumes::start((config, me), &facts.told, (&board, sender), first)?;
     let (asked, requests) = sync_channel(1);
-    let board = fencing::start((config, me), runtime, (sender, logger, defects), asked)?;
+    let (disks, place) = ((disks, board.clone()), (runtime, state_dir, first));
+    fencing::start((config, me), disks, place, (sender, logger, defects), asked)?;
     let (ready, wait) = sync_channel(1);
     let mut watch = DrbdWatcher {
         board: board.clone(),
         names,
         rule: config.rule,
         runtime: runtime.to_owned(),
-        conditions: conditions.clone(),
+        conditions: facts.conditions.clone(),
         logger: logger.clone(),
         defects: defects.clone(),
         ready,

@@ -43,9 +43,8 @@ impl Startup<'_> {
         }
         let first = !supervisor::is_started_again();
         super::tracking::start(facts, first)?;
-        super::volumes::start((config, self.me), &facts.told, first)?;
-        let people = (self.logger, &self.defects);
-        let disks = drbd::start((config, self.me), runtime, (conditions, &sender), people, first)?;
+        let (places, people) = ((runtime, &*self.options.state_dir), (self.logger, &self.defects));
+        let disks = drbd::start((config, self.me), places, (facts, &sender), people, first)?;
         if first {
             super::file_sync::recall(config, (&self.options.state_dir, self.me), conditions);
         }

@@ -34,6 +34,8 @@ pub(super) enum SensorEvent {
     Gone(LinkId),
     /// A step in outdating a DRBD resource.
     Disk(latido_core::outdating::Step),
+    /// News of this node's copy of a DRBD resource.
+    Copy(latido_core::wire::NameHash, latido_core::outdating::CopyInput),
     /// A node's heartbeat wire toggled.
     Beat(NodeId),
     /// Whether a group's clients can be served through its addresses' interfaces.

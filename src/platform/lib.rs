@@ -6,6 +6,7 @@ pub mod backoff;
 pub mod bpf;
 pub mod calendar;
 pub mod changes;
+pub mod client_traffic;
 pub mod clock;
 pub mod closer;
 pub mod connection_limit;

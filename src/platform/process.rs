@@ -209,12 +209,21 @@ pub fn file_of(bytes: &[u8]) -> io::Result<OwnedFd> {
 /// # Errors
 /// As [`spawn`], or `bytes` is too long.
 pub fn spawn_told(command: Command, bytes: &[u8]) -> io::Result<(Child, OwnedFd)> {
+    spawn_with_input(command, bytes).map(|(child, output, _input)| (child, output))
+}
+
+/// Like [`spawn_told`], and also returns the non-blocking end of standard input, for more bytes.
+///
+/// # Errors
+/// As [`spawn_told`].
+pub fn spawn_with_input(command: Command, bytes: &[u8]) -> io::Result<(Child, OwnedFd, OwnedFd)> {
     let (reader, writer) = rustix::pipe::pipe_with(rustix::pipe::PipeFlags::CLOEXEC)?;
     rustix::fs::fcntl_setfl(&writer, OFlags::NONBLOCK)?;
     if rustix::io::write(&writer, bytes)? < bytes.len() {
         return Err(io::ErrorKind::FileTooLarge.into());
     }
-    spawn_with(command, reader.into(), None, &Launch::default())
+    let (child, output) = spawn_with(command, reader.into(), None, &Launch::default())?;
+    Ok((child, output, writer))
 }
 
 #[allow(unsafe_code)]

@@ -3,7 +3,9 @@ use latido_core::id::{GroupId, LinkId};
 use latido_core::images::ImageNote;
 use latido_core::io::{Input, Output};
 use latido_core::observations::Observation;
+use latido_core::outdating::CopyInput;
 use latido_core::time::Duration;
+use latido_core::wire::NameHash;
 use serde::{Deserialize, Serialize};
 
 /// An input, with the time since the previous input, or the result of a poll.
@@ -23,6 +25,8 @@ pub(super) enum TapeEntry<'a> {
     Observed(Duration, GroupId, Observation, bool),
     /// A change to the announced images.
     Image(usize, Option<ImageNote>),
+    /// An input about this node's copy of a disk.
+    Copy(Duration, NameHash, CopyInput),
 }
 
 /// A received frame.

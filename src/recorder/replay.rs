@@ -179,6 +179,11 @@ fn replay_input(
             cluster.observe(at, group, what, holds);
             on_step(&ReplayStep { at, what: StepKind::Told(Input::Tick) }, cluster);
         }
+        TapeEntry::Copy(after, disk, input) => {
+            let at = cluster.time() + after;
+            cluster.report_copy(at, disk, input);
+            on_step(&ReplayStep { at, what: StepKind::Told(Input::Tick) }, cluster);
+        }
         TapeEntry::Image(place, note) => cluster.share_image(place, note),
         TapeEntry::NoOutput | TapeEntry::Output(_) => {}
     }

@@ -12,9 +12,10 @@ use latido_core::images::ImageNote;
 use latido_core::io::{Input, Output};
 use latido_core::limits::FRAME_MAX;
 use latido_core::observations::Observation;
+use latido_core::outdating::CopyInput;
 use latido_core::quality::Reception;
 use latido_core::time::{Duration, Instant};
-use latido_core::wire::{FrameBuf, HEADER_LEN, Header};
+use latido_core::wire::{FrameBuf, HEADER_LEN, Header, NameHash};
 use serde::{Deserialize, Serialize};
 use std::ops::Deref;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError, TryLockError};
@@ -89,6 +90,14 @@ impl RecordedCluster {
         let after = now.since(self.cluster.time());
         self.recorder.pending.push(&TapeEntry::Observed(after, group, what, holds));
         self.cluster.observe(now, group, what, holds);
+    }
+
+    /// As [`Cluster::report_copy`].
+    pub fn report_copy(&mut self, now: Instant, disk: NameHash, input: CopyInput) {
+        self.recorder.make_room(&self.cluster);
+        let after = now.since(self.cluster.time());
+        self.recorder.pending.push(&TapeEntry::Copy(after, disk, input));
+        self.cluster.report_copy(now, disk, input);
     }
 
     /// As [`Cluster::share_image`].

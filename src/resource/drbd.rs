@@ -23,6 +23,8 @@ use std::time::{Duration, Instant};
 
 /// The socket in the runtime directory through which the `fence-peer` handler reaches the daemon.
 pub const HANDLER_SOCKET: &str = "drbd.sock";
+/// The first word of the line with which `latido drbd serve` ends a doubt, on [`HANDLER_SOCKET`].
+pub const ACCEPT: &str = "accept!";
 /// The handler's exit code for a peer that was not fenced. DRBD then changes nothing.
 pub const UNFENCED: u8 = 1;
 /// The handler's exit code for an outdated peer. Only with it does DRBD promote a disk that has not
@@ -114,9 +116,12 @@ fn bring_up(name: &str) -> NativeResult {
     }
 }
 
-/// The message for a refused promotion, with the fix.
+/// The message for a refused promotion. A volume's fix depends on its peer, and is in the status.
 fn refusal(name: &str, why: &Message) -> Message {
-    msg!(drbd_refused, name, why)
+    match VolumeRecord::exists(name) {
+        true => msg!(volume_refused, name, why),
+        false => msg!(drbd_refused, name, why),
+    }
 }
 
 pub(super) fn stop(name: &str, limit: ActionDeadline) -> NativeResult {
@@ -178,6 +183,12 @@ pub fn picture() -> Result<DrbdState, Message> {
 /// Whether the DRBD module is loaded. Running DRBD's tools to find out would load it.
 pub fn is_loaded() -> bool {
     Path::new(MODULE).exists()
+}
+
+/// How many sectors this node has written to a DRBD device since it came up; 0 while it is down.
+pub fn sectors_written(minor: &str) -> u64 {
+    let counters = std::fs::read_to_string(format!("/sys/block/drbd{minor}/stat"));
+    counters.ok().and_then(|it| it.split_whitespace().nth(6)?.parse().ok()).unwrap_or(0)
 }
 
 /// Whether the active configuration allows two primaries.

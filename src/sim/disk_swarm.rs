@@ -1,56 +1,32 @@
-//! Random days of a group on a replicated disk. Nodes 0 and 1 have a model of DRBD with
-//! `fencing resource-and-stonith`, whose handler asks the real core.
+//! Random days of a group on a replicated disk of nodes 0 and 1, under every quorum rule.
 //!
-//! The invariants (rule 19): a copy that is written has every acknowledged write; and after a
-//! single failure, or when everything works again, writes continue without a person.
+//! The invariants (rules 19 to 22): that of `disk_checker.rs`; and after a single failure, or when
+//! everything works again and any split brain is resolved, writes continue without a person.
+use crate::disk::{SimCard, SimDrbd};
+use crate::disk_checker::DiskLedger;
 use crate::fault::Fault;
-use crate::machine::{PendingInput, ScriptBehaviour};
+use crate::machine::ScriptBehaviour;
 use crate::random::Random;
 use crate::setup::Setup;
 use crate::swarm::{Summary, run_with};
 use crate::world::{Violation, World};
 use latido_core::Rule;
-use latido_core::id::{GroupSet, NodeId};
-use latido_core::io::{Command, NodeState, Phase};
-use latido_core::outdating::{Answer, DiskReply, Request, SoloWrite, Step};
-use latido_core::wire::NameHash;
+use latido_core::io::Command;
+use latido_core::outdating::{CopyState, StampVerdict};
 
-const DISK: NameHash = NameHash(7);
 const SECOND: u64 = 1_000_000;
 /// Writes must resume within this time, in µs. It covers the pauses after failed starts.
 const RECOVERY: u64 = 180 * SECOND;
 
-/// DRBD's state of a disk. Only `UpToDate` does not survive a power cut.
-#[derive(Clone, Copy, Debug, Default, PartialEq)]
-enum SimDiskState {
-    #[default]
-    Consistent,
-    UpToDate,
-    /// Up to date, and the peer is known to be outdated.
-    Ahead,
-    Outdated,
-}
-
-#[derive(Clone, Copy, Debug, Default)]
-struct SimDrbd {
-    writes: u64,
-    state: SimDiskState,
-    is_primary: bool,
-    /// The engine that knows the disk, and what it has been given.
-    process: Option<u64>,
-    in_sync: bool,
-    request: Option<Request>,
-}
-
 struct DiskDay<'a> {
     world: &'a mut World,
     copies: [SimDrbd; 2],
-    acknowledged: u64,
-    requests: u32,
-}
-
-fn id(node: usize) -> NodeId {
-    NodeId::new(node).expect("nodes are few")
+    is_connected: bool,
+    ledger: DiskLedger,
+    /// From when clients reach each node.
+    reachable_from: [u64; 2],
+    /// An earlier state of each node's card.
+    images: [SimCard; 2],
 }
 
 impl DiskDay<'_> {
@@ -58,18 +34,21 @@ impl DiskDay<'_> {
         let end = self.world.now + span;
         while self.world.now < end {
             self.world.run_until(self.world.now + self.world.setup.interval / 2)?;
-            let is_connected = self.replicate();
+            self.replicate();
             for node in [0, 1] {
-                self.run_node(node, is_connected);
-                self.write(node, is_connected)?;
+                let may_start = self.copies[node].step(self.world, node, self.is_connected);
+                self.world.service(node, 0).start =
+                    if may_start { ScriptBehaviour::Works } else { ScriptBehaviour::Fails };
+                self.write(node)?;
             }
+            self.ledger.follow(self.world, &self.copies);
         }
         Ok(())
     }
 
     fn await_write(&mut self, after: &str) -> Result<(), Violation> {
-        let (before, end) = (self.acknowledged, self.world.now + RECOVERY);
-        while self.acknowledged == before {
+        let (before, end) = (self.ledger.acknowledged, self.world.now + RECOVERY);
+        while self.ledger.acknowledged == before {
             if self.world.now > end {
                 let what = format!("nothing is written after {after}: {:?}", self.copies);
                 return Err(self.world.violation(what));
@@ -79,117 +58,73 @@ impl DiskDay<'_> {
         Ok(())
     }
 
-    /// Resynchronises the disks over link 0. Returns whether they are connected.
-    fn replicate(&mut self) -> bool {
-        let world = &mut *self.world;
-        let sends =
-            |node: usize| world.machines[node].on && !world.network.wire(0, node, 1 - node).cut;
-        let is_connected = [0, 1].into_iter().all(sends);
-        let source = self.copies.into_iter().find(|copy| copy.state == SimDiskState::Ahead);
-        for copy in self.copies.iter_mut().filter(|_| is_connected) {
-            (copy.writes, copy.state) = (source.unwrap_or(*copy).writes, SimDiskState::UpToDate);
-        }
-        is_connected
+    fn has_split_brain(&self) -> bool {
+        self.copies.iter().all(|copy| copy.card.state == CopyState::Ahead)
+            || self.copies.iter().any(|copy| copy.verdict == StampVerdict::Diverged)
     }
 
-    fn write(&mut self, node: usize, is_connected: bool) -> Result<(), Violation> {
-        let copy = self.copies[node];
-        if !copy.is_primary || !is_connected && copy.state != SimDiskState::Ahead {
+    /// Connects the disks over link 0, as far as DRBD can.
+    fn replicate(&mut self) {
+        let sends = |world: &mut World, node: usize| {
+            let machine = &world.machines[node];
+            machine.runs() && machine.carrier[0] && !world.network.wire(0, node, 1 - node).cut
+        };
+        let was_connected = self.is_connected;
+        let [one, other] = self.copies;
+        let is_ahead = |copy: SimDrbd| copy.card.state == CopyState::Ahead;
+        // A primary is never the target of a resync.
+        let refuses = |own: SimDrbd, theirs| is_ahead(theirs) && (is_ahead(own) || own.is_primary);
+        self.is_connected = [0, 1].into_iter().all(|node| sends(self.world, node))
+            && !(one.is_held || other.is_held || refuses(one, other) || refuses(other, one));
+        if !self.is_connected || was_connected {
+            return;
+        }
+        for (copy, source) in self.copies.iter_mut().zip([other.card, one.card]) {
+            match copy.card.state {
+                CopyState::Incomplete => {
+                    (copy.card.writes, copy.card.stamp) = (source.writes, source.stamp);
+                }
+                _ => copy.card.writes += source.unsent,
+            }
+            (copy.card.state, copy.card.unsent) = (CopyState::Current, 0);
+        }
+        self.stamp();
+        self.ledger.reset();
+    }
+
+    fn stamp(&mut self) {
+        let next = self.copies.iter().map(|copy| copy.card.stamp + 2).max().unwrap_or_default();
+        self.copies.iter_mut().for_each(|copy| copy.card.stamp = next);
+    }
+
+    fn write(&mut self, node: usize) -> Result<(), Violation> {
+        let (copy, world) = (self.copies[node], &*self.world);
+        let is_writable = self.is_connected || copy.card.state == CopyState::Ahead;
+        let is_reached = world.machines[node].runs() && world.now >= self.reachable_from[node];
+        if !(copy.is_primary && is_writable && is_reached) {
             return Ok(());
         }
-        if copy.writes != self.acknowledged {
-            let lost = self.acknowledged - copy.writes;
-            return Err(self
-                .world
-                .violation(format!("n{node} serves a copy without {lost} writes")));
+        let checked = self.ledger.check(world.setup.rule, &self.copies, node);
+        checked.map_err(|what| world.violation(what))?;
+        self.ledger.acknowledged += 1;
+        self.copies[node].card.writes += 1;
+        if self.is_connected {
+            self.copies[1 - node].card.writes += 1;
+            self.stamp();
+        } else {
+            self.copies[node].card.unsent += 1;
+            self.copies[node].report(self.world, node, false);
         }
-        self.acknowledged += 1;
-        self.copies[node].writes += 1;
-        self.copies[1 - node].writes += u64::from(is_connected);
         Ok(())
     }
 
-    fn send(&mut self, node: usize, step: Step) {
-        self.world.enqueue(node, PendingInput::Disk(step));
-    }
-
-    /// One step of a node's DRBD and of the engine's thread for it.
-    fn run_node(&mut self, node: usize, is_connected: bool) {
-        let (mut copy, process) = (self.copies[node], self.world.machines[node].process);
-        let phase = self.world.status(node).map(|status| status.groups[0].local);
-        let owns = matches!(phase, Some(Phase::Starting | Phase::Running));
-        let is_released = copy.is_primary && !owns && !is_connected;
-        if copy.state == SimDiskState::UpToDate && (is_released || !self.world.machines[node].on) {
-            copy.state = SimDiskState::Consistent;
-        }
-        copy.is_primary &= owns;
-        if phase.is_some() && copy.process.replace(process) != Some(process) {
-            (copy.in_sync, copy.request) = (false, None);
-            self.send(node, Step::Disk(DISK, GroupSet::first(1)));
-            self.send(node, Step::in_sync(DISK, id(node), false));
-        } else if phase.is_some() {
-            self.fence(node, &mut copy, owns, is_connected);
-            copy.is_primary =
-                owns && (copy.is_primary || is_connected || copy.state == SimDiskState::Ahead);
-        }
-        self.world.service(node, 0).start =
-            if copy.is_primary { ScriptBehaviour::Works } else { ScriptBehaviour::Fails };
-        self.copies[node] = copy;
-    }
-
-    /// The `fence-peer` handler, and the answer to the peer's.
-    fn fence(&mut self, node: usize, copy: &mut SimDrbd, owns: bool, is_connected: bool) {
-        let (peer, Some(engine)) = (id(1 - node), &self.world.machines[node].engine) else {
-            return;
-        };
-        let Some(disk) = engine.cluster.disks().first() else { return };
-        let (exchange, votes) = (disk.peers[peer.index()], engine.cluster.copy_votes(disk, peer));
-        let theirs = engine.cluster.status().nodes[peer.index()];
-        let is_gone = match self.world.setup.rule {
-            Rule::Fencing => theirs.proof.is_some() || theirs.state == NodeState::Left,
-            _ => !engine.cluster.hears(peer),
-        };
-        let write = match copy.state {
-            _ if is_connected || !owns => None,
-            SimDiskState::UpToDate if copy.is_primary => Some(SoloWrite::Continue),
-            SimDiskState::UpToDate => Some(SoloWrite::TakeOver),
-            SimDiskState::Consistent => {
-                Some(SoloWrite::ColdStart).filter(|it| votes.expected.permits(*it))
-            }
-            SimDiskState::Ahead | SimDiskState::Outdated => None,
-        };
-        if let Some(write) =
-            write.filter(|_| copy.request.is_some() && exchange.ours == copy.request)
-            && (exchange.reply == DiskReply::Given(Answer::Outdated)
-                || is_gone && votes.granted.permits(write))
-        {
-            copy.state = SimDiskState::Ahead;
-        }
-        if let Some(request) =
-            exchange.theirs.filter(|_| !is_connected && !exchange.answer.is_final())
-        {
-            let answer = match copy.state {
-                _ if copy.is_primary => Answer::Primary,
-                SimDiskState::Ahead => Answer::Ahead,
-                _ if write.is_some() => Answer::Pending,
-                _ => {
-                    copy.state = SimDiskState::Outdated;
-                    Answer::Outdated
-                }
-            };
-            self.send(node, Step::Answer(DISK, peer, request.number, answer));
-        }
-        let written = copy.state == SimDiskState::Ahead;
-        let in_sync = is_connected || copy.in_sync && !written;
-        if std::mem::replace(&mut copy.in_sync, in_sync) != in_sync {
-            self.send(node, Step::in_sync(DISK, id(node), in_sync));
-        }
-        self.requests += 1;
-        let number = copy.request.map_or(self.requests, |request| request.number);
-        let request = (written || write.is_some()).then_some(Request { number, written });
-        if std::mem::replace(&mut copy.request, request) != request {
-            self.send(node, Step::Ask(DISK, peer, request));
-        }
+    /// `latido volume resolve`: keeps the copy that is in use, or else the one with more writes.
+    fn resolve(&mut self) {
+        let rank = |node: &usize| (self.copies[*node].is_primary, self.copies[*node].card.writes);
+        let kept = (0..2).max_by_key(rank).unwrap_or_default();
+        self.copies[1 - kept].make_blank();
+        self.copies[kept].is_held = false;
+        self.ledger.acknowledged = self.copies[kept].card.writes;
     }
 
     fn cut(&mut self, one: usize, others: std::ops::Range<usize>, links: usize) {
@@ -205,18 +140,56 @@ impl DiskDay<'_> {
         Ok(())
     }
 
+    /// The node loses all its cables, or is suspended. It can notice either.
+    fn cut_off(&mut self, node: usize, suspends: bool) {
+        if self.is_connected && self.world.hears(node, 1 - node) {
+            self.ledger.note_cut_off(self.world, node);
+        }
+        if suspends {
+            return self.world.apply(Fault::Suspend(node, false));
+        }
+        (0..2).for_each(|link| self.world.apply(Fault::Carrier(node, link, false)));
+        self.world.apply(Fault::Able(node, 0, false));
+        self.reachable_from[node] = u64::MAX;
+    }
+
+    /// A node's card dies, and it boots from an image, perhaps during a blackout.
+    fn restore(&mut self, node: usize, random: &mut Random) -> Result<(), Violation> {
+        self.world.apply(Fault::PowerOff(node));
+        if random.chance(400_000) {
+            self.restart(1 - node)?;
+        }
+        self.run_for(random.between(1, 20) * SECOND)?;
+        // A fence may have switched it on again.
+        self.world.apply(Fault::PowerOff(node));
+        self.run_for(SECOND)?;
+        self.copies[node].card = self.images[node];
+        self.ledger.note_image(node);
+        self.world.apply(Fault::PowerOn(node));
+        Ok(())
+    }
+
     /// Causes one failure. Returns whether a healthy cluster must survive it.
     fn fail(&mut self, random: &mut Random) -> Result<bool, Violation> {
         let (node, machines) = (random.index(2), self.world.machines.len());
-        match random.below(11) {
+        let has_no_witness = self.world.setup.rule == Rule::AssumeDead;
+        if random.chance(300_000) {
+            self.images[node] = self.copies[node].card.at_boot();
+        }
+        match random.below(if has_no_witness { 18 } else { 13 }) {
             0 | 1 => self.world.apply(Fault::PowerOff(node)),
             2 => self.restart(node)?,
             3 | 4 => self.cut(0, 1..2, 2),
             5 => self.cut(0, 1..2, 1),
-            6 => self.cut(node, 0..machines, 2),
+            6 | 13 | 14 => {
+                self.cut(node, 0..machines, 2);
+                self.reachable_from[node] = u64::MAX;
+                // A fence may switch off the node that clients reach.
+                return Ok(self.world.setup.rule != Rule::Fencing);
+            }
             7 => self.world.apply(Fault::Command(node, Command::Shutdown)),
             8 => (0..2).for_each(|node| self.world.apply(Fault::Revive(node))),
-            choice => {
+            choice @ (9 | 10) => {
                 self.world.apply(Fault::PowerOff(1 - node));
                 self.restart(node)?;
                 if choice == 10 {
@@ -224,8 +197,64 @@ impl DiskDay<'_> {
                 }
                 return Ok(choice == 9 && machines > 2);
             }
+            11 | 12 if self.is_connected => return self.restore(node, random).map(|()| false),
+            11 | 12 => self.reconnect(node),
+            choice => self.cut_off(node, choice == 17),
         }
         Ok(true)
+    }
+
+    /// Repairs a node's cables, and resumes it. Its peer may be off by now.
+    fn reconnect(&mut self, node: usize) {
+        for (other, link) in (0..self.world.machines.len()).flat_map(|it| [(it, 0), (it, 1)]) {
+            for (from, to) in [(node, other), (other, node)] {
+                self.world.apply(Fault::Cut { link, from, to, cut: false });
+            }
+        }
+        (0..2).for_each(|link| self.world.apply(Fault::Carrier(node, link, true)));
+        self.world.apply(Fault::Able(node, 0, true));
+        self.world.apply(Fault::Resume(node));
+        // Clients take a moment to find it again.
+        self.reachable_from[node] = self.reachable_from[node].min(self.world.now + SECOND);
+    }
+
+    fn repair(&mut self) -> Result<(), Violation> {
+        // Repair twice, to restart any node that was still shutting down the first time.
+        for _ in 0..2 {
+            (0..2).for_each(|node| self.reconnect(node));
+            self.world.apply(Fault::RepairAll);
+            for node in 0..self.world.setup.nodes {
+                let service = self.world.service(node, 0);
+                (service.start_takes, service.limit) = (2 * SECOND, 3 * SECOND);
+                self.world.apply(Fault::Able(node, 0, node < 2));
+            }
+            self.run_for(8 * SECOND)?;
+        }
+        Ok(())
+    }
+
+    fn play(&mut self, random: &mut Random) -> Result<(), Violation> {
+        self.repair()?;
+        // Half of the split brains stay unresolved during the next failures.
+        if !self.has_split_brain() || random.chance(500_000) {
+            if self.has_split_brain() {
+                self.resolve();
+            }
+            self.await_write("the repair")?;
+            self.run_for(2 * SECOND)?;
+            if self.fail(random)? && random.chance(700_000) {
+                self.run_for(SECOND)?;
+                self.await_write("one failure")?;
+            }
+        }
+        for _ in 0..3 {
+            self.fail(random)?;
+            let longest = [2, 30][random.index(2)] * SECOND;
+            self.run_for(random.between(1, longest))?;
+        }
+        // A cable that is plugged in again shows whether its node knows what it has missed.
+        (0..2).for_each(|node| self.reconnect(node));
+        self.run_for(10 * SECOND)
     }
 }
 
@@ -234,12 +263,18 @@ impl DiskDay<'_> {
 /// # Errors
 /// The first [`Violation`].
 pub fn run(seed: u64) -> Result<Summary, Violation> {
-    let [nodes, witnesses] = [[2, 1], [2, 1], [3, 0], [3, 2], [2, 0]][Random::new(seed).index(5)];
+    let (rule, nodes, witnesses) = match Random::new(seed).index(8) {
+        0 | 1 => (Rule::Majority, 2, 1),
+        2 => (Rule::Majority, 3, 0),
+        3 => (Rule::Majority, 3, 2),
+        4 => (Rule::Fencing, 2, 0),
+        _ => (Rule::AssumeDead, 2, 0),
+    };
     let setup = Setup {
         seed,
         nodes,
         witnesses,
-        rule: if nodes + witnesses == 2 { Rule::Fencing } else { Rule::Majority },
+        rule,
         interval: SECOND / 4,
         warn: SECOND,
         dead: 2 * SECOND,
@@ -250,29 +285,14 @@ pub fn run(seed: u64) -> Result<Summary, Violation> {
     run_with(setup, |world| {
         let mut random = Random::new(seed ^ 0xd15c);
         world.trace.quiet = true;
-        let mut day = DiskDay { world, copies: Default::default(), acknowledged: 0, requests: 0 };
-        for _ in 0..4 {
-            for _ in 0..2 {
-                // Repair twice, to restart any node that was still shutting down the first time.
-                day.world.apply(Fault::RepairAll);
-                for node in 0..nodes {
-                    let service = day.world.service(node, 0);
-                    (service.start_takes, service.limit) = (2 * SECOND, 3 * SECOND);
-                    day.world.apply(Fault::Able(node, 0, node < 2));
-                }
-                day.run_for(8 * SECOND)?;
-            }
-            day.await_write("the repair")?;
-            if day.fail(&mut random)? && random.chance(700_000) {
-                day.run_for(SECOND)?;
-                day.await_write("one failure")?;
-            }
-            for _ in 0..3 {
-                day.fail(&mut random)?;
-                let longest = [2, 30][random.index(2)] * SECOND;
-                day.run_for(random.between(1, longest))?;
-            }
-        }
-        Ok(())
+        let mut day = DiskDay {
+            world,
+            copies: [SimDrbd::NEW; 2],
+            is_connected: false,
+            ledger: DiskLedger::default(),
+            reachable_from: [0; 2],
+            images: [SimDrbd::NEW.card; 2],
+        };
+        (0..4).try_for_each(|_| day.play(&mut random))
     })
 }

@@ -157,6 +157,12 @@ impl World {
                 self.give(node, now, Input::Replica { group, replica })
             }
             PendingInput::Disk(step) => self.give(node, now, Input::Disk { step }),
+            PendingInput::Copy(disk, input) => {
+                if let Some(engine) = &mut self.machines[node].engine {
+                    engine.cluster.report_copy(now, disk, input);
+                }
+                self.drain(node)
+            }
             PendingInput::Copied { job, all } => {
                 self.give(node, now, Input::Copied { group: Setup::group(0), job, all })
             }

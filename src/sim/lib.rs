@@ -20,6 +20,8 @@ pub mod cut_swarm;
 mod data;
 mod data_checker;
 pub mod data_swarm;
+mod disk;
+mod disk_checker;
 pub mod disk_swarm;
 mod engine;
 pub mod fault;

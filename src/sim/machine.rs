@@ -42,6 +42,7 @@ pub(super) enum PendingInput {
     Contested { group: GroupId },
     Replica { group: GroupId, replica: Replica },
     Disk(latido_core::outdating::Step),
+    Copy(latido_core::wire::NameHash, latido_core::outdating::CopyInput),
     Copied { job: JobId, all: bool },
 }
 

@@ -84,8 +84,14 @@ fn the_side_with_less_to_lose_gives_way() {
 
 #[test]
 fn a_stale_copy_of_a_disk_is_never_served() {
-    let seeds = std::env::var("LATIDO_SIM_SEEDS").map_or(8, |text| text.parse().expect("a number"));
-    for seed in 0..seeds {
-        disk_swarm::run(seed).unwrap_or_else(|why| panic!("seed {seed}: {why}"));
-    }
+    let seeds =
+        std::env::var("LATIDO_SIM_SEEDS").map_or(24, |text| text.parse().expect("a number"));
+    // 187: a peer's first frames passed for those of an earlier release. 380: two owners with
+    // connected disks outbid each other.
+    let failed = [187, 380]
+        .into_iter()
+        .chain(0..seeds)
+        .filter_map(|seed| Some((seed, disk_swarm::run(seed).err()?)));
+    let failed: Vec<_> = failed.take(8).map(|(seed, why)| format!("seed {seed}: {why}")).collect();
+    assert!(failed.is_empty(), "{}", failed.join("\n\n"));
 }

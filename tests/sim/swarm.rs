@@ -209,6 +209,13 @@ fn files_seeds() {
 }
 
 #[test]
+fn disk_seeds() {
+    swarm(|seed| {
+        latido_sim::disk_swarm::run(seed).unwrap_or_else(|why| panic!("{why}\nseed {seed}"))
+    });
+}
+
+#[test]
 fn cut_seeds() {
     swarm(|seed| {
         latido_sim::cut_swarm::run(seed).unwrap_or_else(|why| panic!("{why}\nseed {seed}"))

@@ -3,9 +3,11 @@ use latido_api::report::GroupReport;
 use latido_api::{Client, ControlRequest, Order, groups_with};
 use latido_config::Rule;
 use latido_core::io::Phase;
-use latido_resource::drbd::{self, DrbdResource, DrbdSettings};
+use latido_resource::drbd::{self, ACCEPT, DrbdResource, DrbdSettings, HANDLER_SOCKET};
 use std::fs::{File, TryLockError};
+use std::io::Write;
 use std::os::unix::fs::OpenOptionsExt;
+use std::os::unix::net::UnixStream;
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
@@ -88,6 +90,7 @@ pub(in crate::cli) fn serve(
         }
         true
     };
+    disks.iter().for_each(|data| end_doubt(runtime, &data.name));
     // Let the daemon retry the start, as a safety check: it does so only if it has quorum and hears
     // no peer with newer data.
     let retry = ControlRequest {
@@ -115,6 +118,14 @@ pub(in crate::cli) fn serve(
         "the local copy now counts as current, but {} has not started: see `latido status`",
         group.name
     ))
+}
+
+/// Tells the daemon that this copy may be served although it may lack writes. If that fails, the
+/// group does not start, which is reported.
+fn end_doubt(runtime: &Path, name: &str) {
+    if let Ok(mut stream) = UnixStream::connect(runtime.join(HANDLER_SOCKET)) {
+        let _ = writeln!(stream, "{ACCEPT} {name}");
+    }
 }
 
 fn promote(runtime: &Path, data: &DrbdResource) -> Result<(), String> {

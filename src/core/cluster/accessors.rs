@@ -8,6 +8,7 @@ use crate::groups::Group;
 use crate::groups::context::group_context;
 use crate::id::{GroupId, GroupSet, Incarnation, LinkId, NodeId, Term};
 use crate::io::balance::BalanceNote;
+use crate::io::disk_copies::CopyStanding;
 use crate::io::tracking::GroupRole;
 use crate::io::{GroupStatus, NodeState, Phase, Status, Trial};
 use crate::limits::{GROUPS_MAX, VOTERS_MAX};
@@ -128,6 +129,11 @@ impl Cluster {
     /// What the voters know of this node's copy of a disk, compared with that of `peer`.
     pub fn copy_votes(&self, disk: &Disk, peer: NodeId) -> CopyVotes {
         self.disks.copy_votes(&self.config, disk, peer)
+    }
+
+    /// What this node has concluded about its copy of a disk.
+    pub fn copy_standing(&self, disk: &Disk) -> CopyStanding {
+        self.disks.copy_standing(&group_context!(self), disk.name)
     }
 
     /// The replicated disks, with their pending requests and answers.

@@ -252,7 +252,7 @@ impl Cluster {
         let cx = &self.cx();
         let (sent, is_stuck) = (self.fx.counters().sent, |id| self.placement.is_stuck(cx, id));
         let mut len = self.disks.write_promises(&self.config, out);
-        len += self.disks.write_section(out.get_mut(len..).unwrap_or_default());
+        len += self.disks.write_sections(out.get_mut(len..).unwrap_or_default());
         len += self.placement.write_section(cx, body, out.get_mut(len..).unwrap_or_default());
         len +=
             self.health.write_section(cx, out.get_mut(len..).unwrap_or_default(), sent, is_stuck);

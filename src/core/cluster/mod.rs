@@ -14,14 +14,15 @@ mod snapshot;
 
 use crate::config::{Config, Identity};
 use crate::context::base_context;
-use crate::disks::DiskTable;
+use crate::disks::{DiskTable, OwnNetwork};
 use crate::effects::Effects;
 use crate::fencing::FenceTable;
 use crate::groups::context::group_context;
 use crate::groups::{GroupTable, JobKind};
 use crate::guard::{Guard, expects_takeover};
 use crate::health::HealthMonitor;
-use crate::id::{GroupId, Incarnation, JobId, LinkId, NodeId};
+use crate::id::{GroupId, GroupSet, Incarnation, JobId, LinkId, NodeId};
+use crate::io::disk_copies::CopyInput;
 use crate::io::images::ImageNote;
 use crate::io::observations::Observation;
 use crate::io::{
@@ -38,7 +39,7 @@ use crate::sending::balance::BalanceNotes;
 use crate::sending::images::ImageNotes;
 use crate::sending::versions::NodeVersions;
 use crate::time::Instant;
-use crate::wire::FrameBuf;
+use crate::wire::{FrameBuf, NameHash};
 
 /// The state machine of one node.
 #[derive(Clone)]
@@ -140,6 +141,13 @@ impl Cluster {
     /// Sets or clears an observation made by this node. Drain [`poll`](Self::poll) afterwards.
     pub fn observe(&mut self, now: Instant, id: GroupId, what: Observation, holds: bool) {
         self.health.observe(&group_context!(self), id, what, holds, &mut self.fx);
+        self.due.at = self.now;
+        self.handle(now, Input::Tick);
+    }
+
+    /// Takes an input about this node's copy of a disk. Drain [`poll`](Self::poll) afterwards.
+    pub fn report_copy(&mut self, now: Instant, disk: NameHash, input: CopyInput) {
+        self.disks.apply_to_copy(disk, input, &mut self.fx);
         self.due.at = self.now;
         self.handle(now, Input::Tick);
     }
@@ -308,6 +316,7 @@ impl Cluster {
         self.local.ignore_silence_until(now + self.cx().peers.longest_dead());
         self.schedule.set_next_beat(now);
         self.peers.discount_stall(late, now);
+        self.disks.note_stall(&group_context!(self), now.since(self.now));
         self.quorum.note_stall(&group_context!(self), now.since(self.now), &mut self.fx);
     }
 
@@ -335,6 +344,7 @@ impl Cluster {
         self.guard.watch_probes(&group_context!(self), is_expected);
         self.quorum.watch_leases(&group_context!(self));
         self.health.watch_observations(&group_context!(self), &self.guard, &mut self.fx);
+        self.turn_copies();
         let contested = self.health.watch_address_conflicts(&group_context!(self));
         contested.iter().for_each(|id| self.groups.announce(id));
         for id in self.config.group_ids() {
@@ -350,6 +360,16 @@ impl Cluster {
                 self.groups.check_invariants(id, self.schedule.last_sequence());
             }
         }
+    }
+
+    fn turn_copies(&mut self) {
+        let (cx, health, guard) = (&group_context!(self), &self.health, &self.guard);
+        let network = |groups: GroupSet, peer| OwnNetwork {
+            is_down: groups.iter().any(|id| !health.has_network(id)),
+            lacks_references: guard.reaches_no_reference(cx)
+                && guard.reference_counts(cx, peer).1 > 0,
+        };
+        self.disks.watch_copies(cx, network, &mut self.fx);
     }
 
     fn turn_fence(&mut self, node: NodeId) {

@@ -1,25 +1,33 @@
 //! Requests to mark a replicated disk as outdated: DRBD's `fence-peer` over the heartbeat links.
 //! This part decides whether a disk misses writes, which forbids a claim of its groups, and
-//! whether it may be written alone.
+//! whether it may be written alone (`serving.rs`).
 //!
 //! A node that writes without its peer, or is about to, repeats the request in every frame. So none
 //! is lost, and an unreachable peer gets it with its first frame. The caller reads the requests
 //! from [`Cluster::disks`](crate::Cluster::disks), marks the disk, and reports with
 //! [`Step::Answer`].
+mod copies;
 pub(crate) mod promises;
+pub(crate) mod serving;
 
 use crate::config::Config;
 use crate::effects::Effects;
 use crate::groups::context::GroupContext;
 use crate::id::{GroupId, GroupSet, NodeId};
 use crate::io::Phase;
+use crate::io::disk_copies::{CopyDoubt, CopyInput, CopyStanding};
 use crate::io::disks::{Answer, Request, Step};
 use crate::limits::{GROUPS_MAX, VOTERS_MAX};
+use crate::time::Duration;
 use crate::wire::appendix::Mark;
 use crate::wire::promises::PromiseSection;
 use crate::wire::{Header, NameHash, appendix};
+pub(crate) use copies::OwnNetwork;
+use copies::{CopyPair, CopyTable};
+use core::cmp::Ordering;
 use heapless::Vec;
 use promises::{CopyVotes, PromiseFrame, Promises};
+use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 
 /// The maximum number of replicated disks. The core ignores any others.
@@ -124,6 +132,7 @@ impl Exchange {
 pub(crate) struct DiskTable {
     disks: Disks,
     promises: Promises,
+    copies: CopyTable,
 }
 
 impl DiskTable {
@@ -188,6 +197,7 @@ impl DiskTable {
         if self.disks.is_empty() {
             return;
         }
+        self.copies.read_section(cx.now, header.node, rest, restarted);
         let section = appendix::read(Mark::Disks, rest).unwrap_or_default();
         for disk in &mut self.disks {
             let ours = |entry: &DiskEntry| (entry.disk, entry.to) == (disk.name, cx.config.me);
@@ -197,8 +207,14 @@ impl DiskTable {
         }
     }
 
-    /// Writes the section into `out`, and returns its length. There is none without a request.
-    pub(crate) fn write_section(&self, out: &mut [u8]) -> usize {
+    /// Writes the sections about requests and copies into `out`, and returns their length.
+    pub(crate) fn write_sections(&self, out: &mut [u8]) -> usize {
+        let len = self.write_requests(out);
+        len + self.copies.write_section(out.get_mut(len..).unwrap_or_default())
+    }
+
+    /// There is no section without a request.
+    fn write_requests(&self, out: &mut [u8]) -> usize {
         appendix::write(Mark::Disks, out, |out| {
             let mut len = 0;
             for disk in &self.disks {
@@ -263,17 +279,72 @@ impl DiskTable {
         use crate::snapshot::save_section;
         let len = save_section(Mark::Disks, !self.disks.is_empty(), &self.disks, out)?;
         let is_used = self.promises != Promises::default();
-        Some(len + save_section(Mark::Promises, is_used, &self.promises, out.get_mut(len..)?)?)
+        let len = len + save_section(Mark::Promises, is_used, &self.promises, out.get_mut(len..)?)?;
+        let is_used = !self.copies.is_empty();
+        Some(len + save_section(Mark::Copies, is_used, &self.copies, out.get_mut(len..)?)?)
     }
 
     #[cfg(feature = "_record")]
     pub(crate) fn load(&mut self, sections: &[u8]) -> Option<()> {
         crate::snapshot::load_section(Mark::Disks, sections, &mut self.disks)?;
+        crate::snapshot::load_section(Mark::Copies, sections, &mut self.copies)?;
         crate::snapshot::load_section(Mark::Promises, sections, &mut self.promises)
     }
 
+    pub(crate) fn apply_to_copy(&mut self, disk: NameHash, input: CopyInput, fx: &mut Effects) {
+        self.copies.apply(disk, input, fx);
+    }
+
+    pub(crate) fn copy_standing(&self, cx: &GroupContext<'_>, disk: NameHash) -> CopyStanding {
+        self.copies.get(disk).map(|pair| pair.standing(cx)).unwrap_or_default()
+    }
+
+    /// This node was stalled or suspended for `pause`.
+    pub(crate) fn note_stall(&mut self, cx: &GroupContext<'_>, pause: Duration) {
+        if cx.config.rule.presumes_death() && pause + cx.config.interval >= cx.config.dead {
+            self.copies.note_absence(cx.now);
+        }
+    }
+
+    /// Updates this node's doubts. `network` describes it for a disk's groups and its other node.
+    pub(crate) fn watch_copies(
+        &mut self,
+        cx: &GroupContext<'_>,
+        network: impl Fn(GroupSet, NodeId) -> OwnNetwork,
+        fx: &mut Effects,
+    ) {
+        for disk in &self.disks {
+            if let Some(pair) = self.copies.get_mut(disk.name)
+                && let Some(peer) = pair.peer()
+            {
+                pair.watch(cx, network(disk.groups, peer), fx);
+            }
+        }
+    }
+
+    fn copies_of(&self, group: GroupId) -> impl Iterator<Item = &CopyPair> {
+        let disks = self.disks.iter().filter(move |disk| disk.groups.contains(group));
+        disks.filter_map(|disk| self.copies.get(disk.name))
+    }
+
+    /// Why `group` must not run on this node's copies, and the node with the other copy.
+    pub(crate) fn doubt(&self, group: GroupId) -> Option<(CopyDoubt, NodeId)> {
+        self.copies_of(group).find_map(|pair| pair.doubt().zip(pair.peer()))
+    }
+
+    /// Whether a claim of `group` should wait until the stamps have been compared.
+    pub(crate) fn awaits_stamps(&self, cx: &GroupContext<'_>, group: GroupId) -> bool {
+        self.copies_of(group).any(|pair| pair.awaits_stamps(cx))
+    }
+
+    /// Compares this node's copies with those of a second owner; greater is better.
+    pub(crate) fn compare_with(&self, group: GroupId, rival: NodeId) -> Ordering {
+        let mut orders = self.copies_of(group).map(|pair| pair.compare_with(rival));
+        orders.find(|order| order.is_ne()).unwrap_or(Ordering::Equal)
+    }
+
     /// Whether this node must not claim `group`, because one of the group's disks lacks a peer's
-    /// writes.
+    /// writes, or may lack them.
     ///
     /// Once the disk is marked as outdated, DRBD prevents its promotion. This check then applies
     /// only while the peer is sending, so an administrator can use the old data if the peer is
@@ -287,13 +358,13 @@ impl DiskTable {
         };
         let mut disks = self.disks.iter().filter(|disk| disk.groups.contains(group));
         // Do not bar a group that is already active here: its disk answers that it is in use.
-        disks.any(|disk| NodeId::all().zip(&disk.peers).any(bars))
+        (disks.any(|disk| NodeId::all().zip(&disk.peers).any(bars)) || self.doubt(group).is_some())
             && matches!(cx.groups.get(group).phase(), Phase::Stopped | Phase::Unknown)
     }
 }
 
 /// Decodes the entries of a section, stopping at the first invalid one.
-fn entries(mut section: &[u8]) -> impl Iterator<Item = DiskEntry> {
+fn entries<T: DeserializeOwned>(mut section: &[u8]) -> impl Iterator<Item = T> {
     core::iter::from_fn(move || {
         let (entry, rest) = postcard::take_from_bytes(section).ok()?;
         section = rest;

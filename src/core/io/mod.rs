@@ -2,6 +2,7 @@
 pub mod balance;
 pub mod cluster_orders;
 pub(crate) mod copies;
+pub(crate) mod disk_copies;
 pub(crate) mod disks;
 pub mod generation;
 pub mod handicap;

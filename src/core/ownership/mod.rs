@@ -16,6 +16,7 @@ use crate::groups::{GroupTable, JobKind};
 use crate::guard::{Guard, yields_address};
 use crate::health::HealthMonitor;
 use crate::id::{GroupId, NodeId, Term};
+use crate::io::disk_copies::CopyDoubt;
 use crate::io::{Event, NodeState, Phase, Reason, StopReason, Timer};
 use crate::local::LocalNode;
 use crate::mutation::{Mutation, on};
@@ -158,6 +159,14 @@ impl OwnershipRules<'_> {
         if !self.survives_rival(id) {
             return;
         }
+        if let Some((doubt, peer)) = self.disks.doubt(id) {
+            let reason = match doubt {
+                _ if self.cx().is_running_at(id, peer) => StopReason::Rival(peer),
+                CopyDoubt::CutOff => StopReason::Connected,
+                CopyDoubt::GaveWay | CopyDoubt::WentBack => StopReason::BetterFiles(peer),
+            };
+            return self.stop(id, reason);
+        }
         let running = self.groups.get(id).phase() == Phase::Running;
         if self.local.is_shutting_down() {
             let heir = self.placement.planned_move(&self.cx(), id).filter(|_| running);
@@ -202,7 +211,8 @@ impl OwnershipRules<'_> {
         };
         let mut has_lost = false;
         if is_up && term > self.groups.get(id).own_term() {
-            match self.replicas.duel(&group_context!(self), id, rival) {
+            let disks = self.disks.compare_with(id, rival);
+            match self.replicas.duel(&group_context!(self), id, rival, disks) {
                 Duel::Waits => return false,
                 Duel::Loses => has_lost = true,
                 Duel::Wins => self.raise_term(id, term),
@@ -243,7 +253,8 @@ impl OwnershipRules<'_> {
         let state = self.groups.get(id);
         let backing_off = state.back_off_until().is_some_and(|until| self.now < until);
         let unwanted = self.local.is_shutting_down() || self.groups.is_stopped_by_hand(id);
-        if !self.local.is_ready() || unwanted || backing_off || self.health.awaits_tracking(id) {
+        let awaits_facts = self.health.awaits_tracking(id) || self.disks.awaits_stamps(cx, id);
+        if !self.local.is_ready() || unwanted || backing_off || awaits_facts {
             return false;
         }
         // Check first for a peer's claim: that is the most common case, and the cheapest.

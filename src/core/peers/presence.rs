@@ -11,7 +11,7 @@
 //! | `counts_as_gone` | proven off, or silent if the rule allows that | claiming its groups |
 use crate::config::{Config, Rule};
 use crate::fencing::FenceTable;
-use crate::id::{GroupId, NodeId};
+use crate::id::{GroupId, LinkId, NodeId};
 use crate::io::{LinkState, NodeState, NodeStatus, PeerLink};
 use crate::limits::LINKS_MAX;
 use crate::local::LocalNode;
@@ -48,6 +48,15 @@ impl<'a> PeerPresence<'a> {
 
     pub(crate) fn is_alive(&self, node: NodeId) -> bool {
         self.get(node).alive(self.now, self.dead(node))
+    }
+
+    /// How many of the links on which the node was last heard are still up at this end.
+    pub(crate) fn last_links_still_up(&self, node: NodeId) -> usize {
+        let (peer, dead) = (self.get(node), self.dead(node));
+        let carried = |link: &LinkId| {
+            peer.paths[link.index()].heard.is_some_and(|at| peer.heard_at().since(at) < dead)
+        };
+        self.table.links_up().iter().filter(carried).count()
     }
 
     pub(crate) fn is_prompt(&self, node: NodeId) -> bool {

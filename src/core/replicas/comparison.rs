@@ -25,9 +25,9 @@ pub(crate) struct PlacementFacts {
 pub(crate) enum Duel {
     /// This node stops the group.
     Loses,
-    /// This node has the better files, and waits briefly for the rival to receive its frames.
+    /// This node has the better data, and waits briefly for the rival to receive its frames.
     Waits,
-    /// It has the better files, and takes a higher term.
+    /// It has the better data, and takes a higher term.
     Wins,
 }
 
@@ -155,11 +155,18 @@ impl Replicas {
         })
     }
 
-    /// Compares the files with those of a `rival` that has a higher term. Only the term decides
-    /// which owner stops (rule 12), so the winner must raise its own.
-    pub(crate) fn duel(&mut self, cx: &GroupContext<'_>, id: GroupId, rival: NodeId) -> Duel {
+    /// Compares the data with that of a `rival` that has a higher term: first the `disks`, then the
+    /// files. Only the term decides which owner stops (rule 12), so the winner must raise its own.
+    pub(crate) fn duel(
+        &mut self,
+        cx: &GroupContext<'_>,
+        id: GroupId,
+        rival: NodeId,
+        disks: Ordering,
+    ) -> Duel {
         let (me, now) = (cx.config.me, cx.now);
-        if !self.outranks(cx, id, me, rival) || on(Mutation::TermBeatsFiles) {
+        let has_better_files = || self.outranks(cx, id, me, rival) && !on(Mutation::TermBeatsFiles);
+        if disks.is_lt() || disks.is_eq() && !has_better_files() {
             return Duel::Loses;
         }
         if !cx.peers.is_alive(rival) {

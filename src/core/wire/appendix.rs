@@ -33,6 +33,8 @@ pub(crate) enum Mark {
     Images = 0xdf,
     /// The version of the sender's program.
     Version = 0xe0,
+    /// The state of the sender's copies of replicated disks.
+    Copies = 0xe3,
 }
 
 impl Mark {

@@ -198,6 +198,10 @@ impl<'a> VolumeCreation<'a> {
         for (end, record) in self.ends.iter().zip(&self.records) {
             ask::<()>(end.machine, &VolumeRequest::Attach(record.clone().into()))?;
         }
+        if let VolumeWork::Replace(new) = self.work {
+            // A blank copy needs no comparison, for which its daemon would have to run.
+            self.ends[1 - new].run(VolumeStep::Connect)?;
+        }
         let Err(mut why) = self.ends[0].wait_for_connection() else { return Ok(()) };
         let port =
             ServicePort { transport: Transport::Tcp, number: self.records[0].own.address.port() };

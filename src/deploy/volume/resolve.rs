@@ -35,6 +35,10 @@ pub fn resolve(
         };
         return Err(format!("{name} has no split brain: {next}"));
     }
+    if let Some(ends) = split.iter().find(|ends| ends[kept].copy.status.is_incomplete) {
+        let (name, other) = (&ends[kept].copy.name, &nodes[1 - kept]);
+        return Err(format!("the copy of {name} on {keep} is incomplete: keep that of {other}"));
+    }
     let stops_group = ends[1 - kept].copy.status.is_primary;
     let stop = if stops_group { "stop its group, " } else { "" };
     for ends in &split {
@@ -66,7 +70,10 @@ fn overwrite(
     save_to: Option<PathBuf>,
 ) -> Result<PathBuf, String> {
     loser.note("saving this copy");
-    let saved: PathBuf = loser.step(VolumeStep::GiveWay(save_to))?;
+    let stamps = [winner.copy.stamp, loser.copy.stamp];
+    let has_gone_back = stamps[0].is_before(stamps[1]) || stamps[1].is_before(stamps[0]);
+    let step = if has_gone_back { VolumeStep::Refill } else { VolumeStep::GiveWay };
+    let saved: PathBuf = loser.step(step(save_to))?;
     loser.note(&format!("saved as {}", saved.display()));
     let connected = winner.run(VolumeStep::Connect).and_then(|()| winner.wait_for_connection());
     connected.map(|()| saved).inspect_err(|_| drop(loser.run(VolumeStep::Disconnect)))

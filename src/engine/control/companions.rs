@@ -61,7 +61,7 @@ impl CompanionReports {
     pub(super) fn volumes(&self, group: &str, messages: &mut MessageTable) -> Vec<VolumeReport> {
         let table = self.lock();
         let reports = table.volumes.iter().filter(|((of, _), _)| of == group);
-        let volumes = reports.map(|((_, name), KeeperReport { volume, problems })| {
+        let volumes = reports.map(|((_, name), KeeperReport { volume, problems, .. })| {
             let mut volume = volume.clone();
             let problems = problems.iter().map(|text| msg!(volume_labelled, name, text));
             volume.problems = problems.map(|problem| messages.add(&problem)).collect();

@@ -4,12 +4,14 @@
 //! DRBD records that the peer's data is old, promotes this node and resumes frozen I/O. After 6 it
 //! marks its own disk as outdated. After any other code it changes nothing.
 use super::frozen::lacks_majority;
-use super::staleness::solo_write;
+use super::staleness::request_facts;
 use latido_api::groups_with;
 use latido_api::report::Report;
 use latido_config::Rule;
 use latido_core::io::{NodeState, Phase, Proof};
-use latido_core::outdating::{Answer, Assurance, CopyVotes, DiskReply};
+use latido_core::outdating::{
+    Answer, Assurance, CopyDoubt, CopyObjection, CopyVotes, DiskReply, may_serve,
+};
 use latido_resource::drbd::{DrbdResource, OUTDATED, UNFENCED};
 use std::time::{Duration, Instant};
 
@@ -36,6 +38,21 @@ pub(super) struct HandlerResult {
 impl HandlerResult {
     pub(super) fn new(code: u8, why: String) -> HandlerResult {
         HandlerResult { code, why, yields: false }
+    }
+
+    /// The refusal of a copy that may lack writes.
+    pub(super) fn doubted(doubt: CopyDoubt, peer: &str) -> HandlerResult {
+        let why = match doubt {
+            CopyDoubt::CutOff => format!("this node was cut off, so {peer} may have taken over"),
+            CopyDoubt::GaveWay => format!("this copy has given way to that of {peer}"),
+            CopyDoubt::WentBack => format!("this copy is older than the one that {peer} last saw"),
+        };
+        HandlerResult { yields: true, ..HandlerResult::new(UNFENCED, why) }
+    }
+
+    /// Whether the peer's copy may be the one in use, whatever the quorum rule is.
+    pub(super) fn defers_to_peer(&self) -> bool {
+        self.yields || self.code == PRIMARY
     }
 
     /// Whether DRBD continues without the peer.
@@ -74,8 +91,7 @@ impl HandlerCall {
         }
         // Do not trust `Inconsistent` alone: the peer's disk may have failed after writes that this
         // node never received.
-        let is_known =
-            self.rule == Rule::AssumeDead || votes.direct.permits(solo_write(data, true));
+        let is_known = self.judge(data, true, votes.direct).is_ok();
         if reply == DiskReply::Given(Answer::Inconsistent) && !is_known {
             return Some(self.maybe_stale());
         }
@@ -87,7 +103,7 @@ impl HandlerCall {
                 DiskReply::Ignored | DiskReply::Given(Answer::Pending | Answer::Failed)
             )
             && data.primary
-            && report.is_some_and(|it| votes.granted.permits(solo_write(data, owns(it, data))));
+            && report.is_some_and(|it| self.judge(data, owns(it, data), votes.granted).is_ok());
         if is_recorded {
             let why =
                 format!("the voters have recorded that the data of {} is outdated", self.node);
@@ -110,6 +126,16 @@ impl HandlerCall {
             };
             (now >= self.end).then(|| HandlerResult::new(UNFENCED, why))
         })
+    }
+
+    fn judge(
+        &self,
+        data: &DrbdResource,
+        owns: bool,
+        assurance: Assurance,
+    ) -> Result<(), CopyObjection> {
+        // A doubt ends a call before it is evaluated.
+        may_serve(request_facts((self.rule, None), data, owns, assurance))
     }
 
     fn answered(&mut self, reply: DiskReply, now: Instant) -> Option<HandlerResult> {
@@ -154,12 +180,13 @@ impl HandlerCall {
             NodeState::Unknown => report.ready && is_proven,
             NodeState::Seen | NodeState::Alive | NodeState::Late => false,
         };
-        if !is_gone || self.rule == Rule::AssumeDead {
-            return is_gone.then(|| self.unreachable());
+        if !is_gone {
+            return None;
         }
         let owns = owns(report, data);
-        let may_ask = owns || data.primary || self.rule == Rule::Fencing;
-        if may_ask && votes.granted.permits(solo_write(data, owns)) {
+        let may_ask = owns || data.primary || self.rule != Rule::Majority;
+        let verdict = self.judge(data, owns, votes.granted);
+        if may_ask && verdict.is_ok() {
             let is_fenced = peer.fence.proof.as_ref().is_some_and(|proof| *proof == Proof::Fence);
             return Some(if !data.is_up_to_date() {
                 HandlerResult::new(OUTDATED, format!("{node} is known to have no newer data"))
@@ -173,7 +200,7 @@ impl HandlerCall {
         if now < self.begun + VOTING && !lacks_majority(report) {
             None
         } else if owns {
-            (votes.granted != Assurance::Unanswered).then(|| self.maybe_stale())
+            (verdict != Err(CopyObjection::Unanswered)).then(|| self.maybe_stale())
         } else {
             let why = format!("{node} is unreachable, and this node does not own the group");
             Some(HandlerResult { yields: true, ..HandlerResult::new(UNFENCED, why) })

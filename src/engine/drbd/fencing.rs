@@ -6,18 +6,19 @@
 //! reboot without a state file. The thread also carries out the peers' requests.
 use super::answer::{self, OutdateContext};
 use super::call::{HandlerCall, HandlerResult, UNREACHABLE};
+use super::disk_list::SharedDisk;
 use super::frozen::{FreezeState, is_leaving_for};
-use super::requests::{DiskRequests, PairState};
-use super::socket::{HandlerConn, HandlerSocket};
+use super::own_copy::OwnCopy;
+use super::requests::{DiskRequests, PairState, disk_id};
+use super::socket::{DiskOrder, HandlerConn, HandlerSocket};
 use super::staleness;
 use crate::control::Defects;
 use crate::interfaces::SensorEvent;
 use latido_api::Level;
-use latido_config::{NodeConfig, ResourceSpec, Rule, name_hash};
+use latido_config::{NodeConfig, Rule};
 use latido_core::Config;
-use latido_core::id::{GroupId, GroupSet, NodeId};
-use latido_core::outdating::{Answer, DISKS_MAX, Request, SoloWrite, Step};
-use latido_core::wire::NameHash;
+use latido_core::id::NodeId;
+use latido_core::outdating::{Answer, CopyInput, Request, Step};
 use latido_messages::msg;
 use latido_node::logging::Logger;
 use latido_platform::mailbox::Sender;
@@ -50,6 +51,8 @@ struct DrbdPair {
     /// The peer is known to have all of this node's writes.
     in_sync: bool,
     freeze: FreezeState,
+    /// `None` if the resource has more than two copies.
+    copy: Option<OwnCopy>,
 }
 
 struct DrbdFencing {
@@ -69,23 +72,34 @@ struct DrbdFencing {
     defects: Defects,
 }
 
-/// Starts the thread; `ready` is signalled once the core has the initial requests.
+/// Starts the thread; `ready` is signalled once the core has the initial requests. `first`: the
+/// daemon has just started.
 ///
 /// # Errors
 /// Cannot start a thread, open a file descriptor or get random numbers.
 pub(super) fn start(
     (config, me): (&NodeConfig, usize),
-    runtime: &Path,
+    (disks, board): (Vec<SharedDisk>, Arc<DiskRequests>),
+    (runtime, state_dir, first): (&Path, &Path, bool),
     (sender, logger, defects): (&Sender<SensorEvent>, &Logger, &Defects),
     ready: SyncSender<()>,
-) -> io::Result<Arc<DiskRequests>> {
-    let (disks, mut pairs) = disks(config, me, logger);
-    pairs.iter_mut().for_each(|pair| pair.freeze = FreezeState::recall(runtime, &pair.resource));
-    let keys = pairs.iter().map(|pair| (hash(&pair.resource), pair.node.0));
-    let board = Arc::new(DiskRequests::new(keys.collect())?);
+) -> io::Result<()> {
+    let pair = |disk: &SharedDisk, node: &(NodeId, String)| DrbdPair {
+        resource: disk.name.clone(),
+        node: node.clone(),
+        request: None,
+        served: None,
+        calls: Vec::new(),
+        in_sync: false,
+        freeze: FreezeState::recall(runtime, &disk.name),
+        copy: (disk.peers.len() == 1).then(|| {
+            OwnCopy::load((config, me), &disk.name, disk.addresses.clone(), (state_dir, first))
+        }),
+    };
+    let pairs = disks.iter().flat_map(|disk| disk.peers.iter().map(|node| pair(disk, node)));
     let witnesses = (0..).map_while(Config::witness).zip(config.witnesses.clone());
     let mut fencing = DrbdFencing {
-        pairs,
+        pairs: pairs.collect(),
         rule: config.rule,
         me: NodeId::new(me).ok_or(io::ErrorKind::InvalidInput)?,
         voters: NodeId::all().zip(config.nodes.clone()).chain(witnesses).collect(),
@@ -93,17 +107,18 @@ pub(super) fn start(
         timeout: NOTICES + config.timing.dead,
         // cast: any 32 random bits will do.
         number: latido_node::run_dir::draw_incarnation()?.0 as u32,
-        board: board.clone(),
+        board,
         socket: HandlerSocket::new(runtime),
         runtime: runtime.to_owned(),
         sender: sender.clone(),
         logger: logger.clone(),
     };
     thread::start("drbd-fencing", super::STACK, move || {
-        for (name, groups) in disks {
-            fencing.report_step(Step::Disk(hash(&name), groups));
+        for SharedDisk { name, groups, .. } in disks {
+            fencing.report_step(Step::Disk(disk_id(&name), groups));
             fencing.send_promise(&name);
         }
+        fencing.report_copies(|copy, _, peer| copy.begin(peer).collect());
         fencing.turn(true);
         let _ = ready.try_send(());
         drop(ready);
@@ -112,48 +127,7 @@ pub(super) fn start(
             fencing.turn(news);
         }
     })?;
-    Ok(board)
-}
-
-/// The DRBD resources with their groups, and a pair for each resource and peer.
-fn disks(
-    config: &NodeConfig,
-    me: usize,
-    logger: &Logger,
-) -> (Vec<(String, GroupSet)>, Vec<DrbdPair>) {
-    let (mut disks, mut pairs) = (Vec::<(String, GroupSet)>::new(), Vec::new());
-    for (id, group) in GroupId::all().zip(&config.groups) {
-        for resource in group.resources.iter().filter(|_| group.prefer.contains(&me)) {
-            let ResourceSpec::Drbd(name) = &resource.kind else { continue };
-            if let Some((_, groups)) = disks.iter_mut().find(|(known, _)| known == name) {
-                groups.set(id, true);
-            } else if disks.len() == DISKS_MAX {
-                let why = format!("the fence-peer handler supports at most {DISKS_MAX} resources");
-                logger.say(Level::Warning, format!("DRBD resource {name}: {why}"));
-            } else {
-                disks.push((name.clone(), GroupSet::EMPTY.with(id)));
-                let others = group.prefer.iter().filter(|node| **node != me);
-                pairs.extend(others.filter_map(|node| {
-                    let node = (NodeId::new(*node)?, config.nodes.get(*node)?.clone());
-                    let resource = name.clone();
-                    Some(DrbdPair {
-                        resource,
-                        node,
-                        request: None,
-                        served: None,
-                        calls: Vec::new(),
-                        in_sync: false,
-                        freeze: FreezeState::Normal,
-                    })
-                }));
-            }
-        }
-    }
-    (disks, pairs)
-}
-
-fn hash(name: &str) -> NameHash {
-    NameHash(name_hash(name))
+    Ok(())
 }
 
 /// Whether the DRBD host name `host` refers to `node`. Either name may include a domain.
@@ -163,30 +137,38 @@ fn is_named(host: &str, node: &str) -> bool {
     host.eq_ignore_ascii_case(node) || one_is_short && short(host) == short(node)
 }
 
-/// Whether the handler may request to write this copy without the peer.
-fn may_ask(data: &DrbdResource, (_, votes): &PairState) -> bool {
-    data.is_up_to_date()
-        || data.is_consistent()
-            && data.peers.len() == 1
-            && votes.expected.permits(SoloWrite::ColdStart)
-}
-
 impl DrbdFencing {
     /// Waits for an event or a timeout. Returns whether DRBD's state must be read in any case.
-    fn wait(&self) -> bool {
+    fn wait(&mut self) -> bool {
         let waits = self.pairs.iter().any(|pair| !pair.calls.is_empty() || pair.freeze.is_recent());
-        let fds = [Some(self.board.wake.as_fd()), self.socket.fd()];
         let begun = Instant::now();
-        wait_readable(&fds, Some(if waits { SOON } else { LATER }));
+        loop {
+            let polls = self.pairs.iter().flat_map(|it| &it.copy).any(OwnCopy::awaits_writes);
+            let (step, since) = (if waits || polls { SOON } else { LATER }, Instant::now());
+            wait_readable(&[Some(self.board.wake.as_fd()), self.socket.fd()], Some(step));
+            let is_woken = since.elapsed() < step;
+            self.report_copies(|copy, _, _| Vec::from_iter(copy.look_for_writes()));
+            if is_woken || waits || begun.elapsed() >= LATER {
+                break;
+            }
+        }
         self.board.wake.clear();
         begun.elapsed() < LATER
     }
 
     fn turn(&mut self, news: bool) {
         // Accept calls first: DRBD changes its state before it calls the handler.
-        let conns = self.socket.accept_pending(&self.logger);
+        let mut conns = Vec::new();
+        for order in self.socket.accept_pending(&self.logger) {
+            match order {
+                DiskOrder::Call(conn) => conns.push(conn),
+                DiskOrder::Accept(name) => self.report_copies(|_, resource, _| {
+                    Vec::from_iter((resource == name).then_some(CopyInput::Accept))
+                }),
+            }
+        }
         let states = self.board.states();
-        let is_open = |(one, _): &PairState| {
+        let is_open = |PairState { exchange: one, .. }: &PairState| {
             one.ours.is_some() || one.theirs.is_some() && !one.answer.is_final()
         };
         let is_frozen = self.pairs.iter().any(|pair| pair.freeze != FreezeState::Normal);
@@ -194,12 +176,20 @@ impl DrbdFencing {
             return;
         }
         let drbd_state = drbd::picture().map_err(String::from);
+        if let Ok(state) = &drbd_state {
+            // Report this before any request, so that the core's doubt is known with the reply.
+            self.report_copies(|copy, name, peer| copy.follow(peer, state.of(name).as_ref()));
+        }
         for conn in conns {
             match drbd_state.as_ref().map(|drbd_state| self.place(&conn, drbd_state)) {
-                // Refuse the call: a request would outdate the peer's data, which may be newer.
-                Ok(Ok((index, data))) if !may_ask(&data, &states[index]) => {
+                Ok(Ok((index, data))) if !staleness::may_ask(self.rule, &data, &states[index]) => {
                     let why = "the local data is not known to be up to date".to_owned();
-                    self.end(conn, &HandlerResult::new(UNFENCED, why));
+                    let verdict = match states[index].standing.doubt {
+                        Some(doubt) => HandlerResult::doubted(doubt, &self.pairs[index].node.1),
+                        None => HandlerResult::new(UNFENCED, why),
+                    };
+                    self.note_verdict(index, &data, &verdict);
+                    self.end(conn, &verdict);
                 }
                 Ok(Ok((index, data))) if self.gives_way(index, &data) => {
                     let pair = &mut self.pairs[index];
@@ -221,11 +211,11 @@ impl DrbdFencing {
             if let Ok(data) = &data {
                 self.follow(index, data.as_ref());
             }
-            self.evaluate(index, data.clone().ok().flatten().as_ref(), state);
+            self.evaluate(index, data.clone().ok().flatten().as_ref());
             if let Ok(Some(data)) = &data {
                 self.release_if_due(index, data);
             }
-            if let Some(request) = state.0.theirs {
+            if let Some(request) = state.exchange.theirs {
                 self.serve(index, data, request);
             }
         }
@@ -252,17 +242,33 @@ impl DrbdFencing {
         self.pairs[index].freeze.advance(data, &self.runtime, &self.logger);
     }
 
-    fn report_problems(&self, states: &[PairState], state: &DrbdState) {
-        let Some((_, votes)) = states.first().filter(|_| self.rule != Rule::AssumeDead) else {
-            return;
-        };
-        let too_old = self.voters.iter().filter(|(id, _)| votes.too_old.contains(*id));
+    /// Passes on what `inputs` returns for each copy, given its resource and the other node.
+    fn report_copies(&mut self, inputs: impl Fn(&mut OwnCopy, &str, NodeId) -> Vec<CopyInput>) {
+        for DrbdPair { resource, node, copy, .. } in &mut self.pairs {
+            for input in copy.iter_mut().flat_map(|copy| inputs(copy, resource, node.0)) {
+                // Ignore a failure: the engine is exiting, and this thread with it.
+                let _ = self.sender.put(SensorEvent::Copy(disk_id(resource), input));
+            }
+        }
+    }
+
+    /// Saves the doubts, and reports which copies cannot be served.
+    fn report_problems(&mut self, states: &[PairState], drbd_state: &DrbdState) {
+        let votes = states.first().filter(|_| self.rule != Rule::AssumeDead).map(|it| it.votes);
+        let too_old =
+            self.voters.iter().filter(|(id, _)| votes.is_some_and(|it| it.too_old.contains(*id)));
         let mut problems: Vec<_> =
             too_old.map(|(_, voter)| msg!(drbd_voter_too_old, voter)).collect();
-        for (pair, (_, votes)) in self.pairs.iter().zip(states) {
-            if state.of(&pair.resource).is_some_and(|data| staleness::is_doubted(&data, *votes)) {
-                problems.push(msg!(drbd_maybe_stale, name = pair.resource, peer = pair.node.1));
-            }
+        for (DrbdPair { resource: name, node, copy, .. }, state) in
+            self.pairs.iter_mut().zip(states)
+        {
+            // Until the core has heard of the copy, it does not have the saved doubt either.
+            let Some(copy) = copy.as_mut().filter(|_| state.standing.has_begun) else { continue };
+            let unsaved = copy.save(state.standing.doubt).err();
+            problems.extend(unsaved.map(|why| msg!(drbd_copy_unsaved, name = *name, why)));
+            problems.extend(drbd_state.of(name).and_then(|data| {
+                staleness::problem(self.rule, (&data, copy.is_volume), (&node.1, state))
+            }));
         }
         super::set_problems(&self.defects, "drbd-votes", problems);
     }
@@ -341,17 +347,14 @@ impl DrbdFencing {
     }
 
     /// Completes each of a pair's handler calls whose result is known.
-    fn evaluate(
-        &mut self,
-        index: usize,
-        data: Option<&DrbdResource>,
-        (exchange, votes): &PairState,
-    ) {
+    fn evaluate(&mut self, index: usize, data: Option<&DrbdResource>) {
         let calls = std::mem::take(&mut self.pairs[index].calls);
         if calls.is_empty() {
             return;
         }
+        // Read the report first: if it calls the peer dead, the doubt that follows is published.
         let report = super::status(&self.runtime);
+        let PairState { exchange, votes, standing } = self.board.states()[index];
         for (mut call, conn) in calls {
             let (Some(data), Some(request)) = (data, self.pairs[index].request) else {
                 let why = "its state changed during the call".to_owned();
@@ -360,19 +363,32 @@ impl DrbdFencing {
             };
             // Use the reply only if it is for this request: the core may still show an earlier one.
             let present = exchange.ours.is_some_and(|ours| ours.number == request.number);
-            let reply = if present { (exchange.reply, *votes) } else { Default::default() };
-            let Some(verdict) = call.evaluate(data, reply, report.as_ref(), Instant::now()) else {
+            let reply = if present { (exchange.reply, votes) } else { Default::default() };
+            let verdict = match standing.doubt {
+                Some(doubt) => Some(HandlerResult::doubted(doubt, &self.pairs[index].node.1)),
+                None => {
+                    call.evaluate(data, reply, report.as_ref().filter(|_| present), Instant::now())
+                }
+            };
+            let Some(verdict) = verdict else {
                 self.pairs[index].calls.push((call, conn));
                 continue;
             };
-            if verdict.lets_write() {
-                self.set_in_sync(index, false);
-            } else if data.is_frozen() && self.rule != Rule::AssumeDead {
-                self.pairs[index].freeze = FreezeState::Refused;
-            }
+            self.note_verdict(index, data, &verdict);
             let written = verdict.lets_write() || request.written && !verdict.yields;
             self.request(index, written.then_some(Request { written, ..request }));
             self.end(conn, &verdict);
+        }
+    }
+
+    fn note_verdict(&mut self, index: usize, data: &DrbdResource, verdict: &HandlerResult) {
+        // Under `assume-dead`, a peer that merely does not answer may yet reconnect.
+        let is_final = self.rule != Rule::AssumeDead || verdict.defers_to_peer();
+        if verdict.lets_write() {
+            self.set_in_sync(index, false);
+        } else if data.is_frozen() && is_final && self.pairs[index].freeze != FreezeState::Released
+        {
+            self.pairs[index].freeze = FreezeState::Refused;
         }
     }
 
@@ -422,7 +438,7 @@ impl DrbdFencing {
         };
         text.into_iter().for_each(|text| self.logger.say(Level::Warning, text));
         // Report even an unchanged answer: the core may have dropped and re-received the request.
-        self.report_step(Step::Answer(hash(name), pair.node.0, request.number, answer));
+        self.report_step(Step::Answer(disk_id(name), pair.node.0, request.number, answer));
         self.pairs[index].served = Some((request.number, since, answer));
     }
 
@@ -446,7 +462,7 @@ impl DrbdFencing {
     fn request(&mut self, index: usize, request: Option<Request>) {
         if std::mem::replace(&mut self.pairs[index].request, request) != request {
             let DrbdPair { resource, node: (node, _), .. } = &self.pairs[index];
-            self.report_step(Step::Ask(hash(resource), *node, request));
+            self.report_step(Step::Ask(disk_id(resource), *node, request));
         }
     }
 
@@ -459,7 +475,7 @@ impl DrbdFencing {
     fn send_promise(&self, resource: &str) {
         if self.rule != Rule::AssumeDead {
             let in_sync = self.pairs.iter().all(|pair| pair.resource != resource || pair.in_sync);
-            self.report_step(Step::in_sync(hash(resource), self.me, in_sync));
+            self.report_step(Step::in_sync(disk_id(resource), self.me, in_sync));
         }
     }
 

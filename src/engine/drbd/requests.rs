@@ -1,7 +1,9 @@
-//! The core's requests and votes about disks, which the event loop shares with the fencing thread.
+//! The core's conclusions about disks, which the event loop shares with the threads for DRBD and
+//! volumes.
+use latido_config::name_hash;
 use latido_core::Cluster;
 use latido_core::id::NodeId;
-use latido_core::outdating::{CopyVotes, Exchange};
+use latido_core::outdating::{CopyStanding, CopyVotes, Exchange};
 use latido_core::wire::NameHash;
 use latido_platform::process::Wake;
 use latido_platform::thread::lock;
@@ -9,13 +11,24 @@ use std::io;
 use std::sync::Mutex;
 
 /// The core's state for one disk and one peer.
-pub(super) type PairState = (Exchange, CopyVotes);
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(super) struct PairState {
+    pub(super) exchange: Exchange,
+    pub(super) votes: CopyVotes,
+    /// The default, unless the disk has exactly two copies.
+    pub(super) standing: CopyStanding,
+}
 
 pub(crate) struct DiskRequests {
     pairs: Vec<(NameHash, NodeId)>,
     states: Mutex<Vec<PairState>>,
     /// Set when the core's state or DRBD's state has changed.
     pub(super) wake: Wake,
+}
+
+/// The core's name for a DRBD resource.
+pub(crate) fn disk_id(name: &str) -> NameHash {
+    NameHash(name_hash(name))
 }
 
 impl DiskRequests {
@@ -31,7 +44,11 @@ impl DiskRequests {
             let Some(disk) = cluster.disks().iter().find(|disk| disk.name == *name) else {
                 continue;
             };
-            let new = (disk.peers[peer.index()], cluster.copy_votes(disk, *peer));
+            let new = PairState {
+                exchange: disk.peers[peer.index()],
+                votes: cluster.copy_votes(disk, *peer),
+                standing: cluster.copy_standing(disk),
+            };
             if std::mem::replace(state, new) != new {
                 self.wake.set();
             }
@@ -41,5 +58,11 @@ impl DiskRequests {
     /// The state of each pair, in the order given to [`DiskRequests::new`].
     pub(super) fn states(&self) -> Vec<PairState> {
         lock(&self.states).clone()
+    }
+
+    /// What the core has concluded about this node's copy of a disk.
+    pub(crate) fn standing(&self, disk: NameHash) -> CopyStanding {
+        let index = self.pairs.iter().position(|(name, _)| *name == disk);
+        index.map(|index| lock(&self.states)[index].standing).unwrap_or_default()
     }
 }

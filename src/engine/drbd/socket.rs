@@ -2,10 +2,12 @@
 //!
 //! The handler sends one line, `RESOURCE SECONDS HOST`; 0 seconds selects the daemon's default
 //! timeout. The reply is one line: DRBD's exit code, a space, and the reason.
+//!
+//! `latido drbd serve` sends [`ACCEPT`] and the resource, and gets no reply.
 use latido_api::Level;
 use latido_messages::printable_with;
 use latido_node::logging::Logger;
-use latido_resource::drbd::HANDLER_SOCKET;
+use latido_resource::drbd::{ACCEPT, HANDLER_SOCKET};
 use rustix::fd::{AsFd, BorrowedFd};
 use std::fs;
 use std::io::{self, BufRead, BufReader, Read, Write};
@@ -28,6 +30,13 @@ pub(super) struct HandlerSocket {
     failed: bool,
 }
 
+/// What has arrived on the socket.
+pub(super) enum DiskOrder {
+    Call(HandlerConn),
+    /// An administrator accepts the local copy of this resource.
+    Accept(String),
+}
+
 /// The connection of a handler that waits for its reply.
 #[derive(Debug)]
 pub(super) struct HandlerConn {
@@ -48,7 +57,7 @@ impl HandlerSocket {
     }
 
     /// Accepts the pending calls. Creates the socket on first use, or if it was removed.
-    pub(super) fn accept_pending(&mut self, logger: &Logger) -> Vec<HandlerConn> {
+    pub(super) fn accept_pending(&mut self, logger: &Logger) -> Vec<DiskOrder> {
         if self.listener.is_none() || !self.path.exists() {
             let opened = self.open();
             if let Err(error) = &opened
@@ -62,7 +71,7 @@ impl HandlerSocket {
             (self.failed, self.listener) = (opened.is_err(), opened.ok());
         }
         let streams = std::iter::from_fn(|| self.listener.as_ref()?.accept().ok());
-        streams.take(AT_ONCE).filter_map(|(stream, _)| HandlerConn::read(stream)).collect()
+        streams.take(AT_ONCE).filter_map(|(stream, _)| DiskOrder::read(stream)).collect()
     }
 
     /// Binds under a temporary name, and renames the socket once it is private.
@@ -77,18 +86,25 @@ impl HandlerSocket {
     }
 }
 
-impl HandlerConn {
-    fn read(stream: UnixStream) -> Option<HandlerConn> {
+impl DiskOrder {
+    fn read(stream: UnixStream) -> Option<DiskOrder> {
         stream.set_read_timeout(Some(PROMPT)).ok()?;
         stream.set_write_timeout(Some(PROMPT)).ok()?;
         let mut line = String::new();
         BufReader::new((&stream).take(LINE_MAX)).read_line(&mut line).ok()?;
         let mut words = line.split_whitespace().map(|word| printable_with(word, "?"));
-        let (resource, seconds) = (words.next()?, words.next()?.parse::<u16>().ok()?);
+        let (resource, second) = (words.next()?, words.next()?);
+        if resource == ACCEPT {
+            return Some(DiskOrder::Accept(second));
+        }
+        let seconds = second.parse::<u16>().ok()?;
         let limit = (seconds > 0).then(|| Duration::from_secs(seconds.into()));
-        Some(HandlerConn { stream, resource, limit, peer: words.next().unwrap_or_default() })
+        let peer = words.next().unwrap_or_default();
+        Some(DiskOrder::Call(HandlerConn { stream, resource, limit, peer }))
     }
+}
 
+impl HandlerConn {
     pub(super) fn answer(mut self, code: u8, text: &str) {
         // Ignore a failure: the handler may have exited.
         let _ = self.stream.write_all(format!("{code} {text}\n").as_bytes());

@@ -25,6 +25,10 @@ impl Engine {
                     self.parts.cluster.share_image(place, note);
                     continue;
                 }
+                SensorEvent::Copy(disk, input) => {
+                    self.parts.cluster.report_copy(self.now, disk, input);
+                    continue;
+                }
                 SensorEvent::Ipvs(group, able) => {
                     self.no_ipvs.set(group, !able);
                     self.ability(group)

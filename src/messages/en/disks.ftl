@@ -111,6 +111,14 @@ drbd-file-system = DRBD resource { $name } has { $fs }: if this node is cut off,
     report success and still be lost. Use ext4, XFS or F2FS
 drbd-voter-too-old = { $voter } runs a release that does not record which copy of a disk is stale, so a
     takeover can serve old data: upgrade it
-drbd-maybe-stale = this node cannot take over { $name }: { $peer } may have written without it. Start
-    { $peer }, or repair the connection. Only if it is permanently lost: `latido drbd serve { $name }`
 drbd-not-detached = its disk has not been detached yet: see `dmesg`
+drbd-copy-waits = this node cannot take over { $name }: { $why ->
+        [outdated] { $peer } has written without this node
+        [cut-off] this node was cut off, so { $peer } may have written without this node
+        [gave-way] its copy gave way in a split brain, and { $peer } has newer data
+        [went-back] its copy is from an old image or snapshot, and { $peer } has newer data
+       *[unknown] { $peer } may have written without this node
+    }. Start { $peer }, or repair the connection. Only if it is permanently lost:
+    `latido { $command } serve { $name }`
+drbd-copy-unsaved = after a reboot, this node would not know whether its copy of { $name } is current: cannot
+    write { $why }. Check that disk and its free space

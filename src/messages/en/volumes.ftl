@@ -64,3 +64,13 @@ volume-no-current-copy = no current copy
 volume-no-source = neither copy is known to be current. Run `latido volume serve { $name }` on a node whose copy is
     complete (`latido drbd status`), or see "Rescue" in docs/volumes.md
 volume-interface-differs = its `interface` has changed: run `latido volume create`
+volume-refused = refusing to promote { $name } here: { $why }. `latido status` names the remedy among this node's
+    problems
+volume-held = it is not replicated until its copy has been compared with that of { $peer }, which needs Latido to
+    run there
+volume-went-back = the copy on { $node } had gone back in time, as from an image or a snapshot. It is being
+    compared and filled again, and does not count until then
+volume-went-back-diverged = split brain: one copy has gone back in time, as from an image or a snapshot, and cannot
+    simply be replaced. Choose one with `latido volume resolve { $name } --keep NODE`, which saves the other copy
+volume-not-compared = a copy that has gone back in time would not be noticed or replaced: { $why }. Check that
+    e2fsprogs is installed, and see `dmesg`

@@ -116,6 +116,14 @@ drbd-file-system = el recurso DRBD { $name } tiene { $fs }: si este nodo queda a
     pendiente puede darse por buena y perderse. Use ext4, XFS o F2FS
 drbd-voter-too-old = { $voter } ejecuta una versión que no registra qué copia de un disco está obsoleta, así
     que un relevo puede servir datos antiguos: actualícelo
-drbd-maybe-stale = este nodo no puede asumir { $name }: es posible que { $peer } haya escrito sin él. Arranque
-    { $peer } o repare la conexión. Únicamente si se ha perdido para siempre: `latido drbd serve { $name }`
 drbd-not-detached = su disco aún no se ha separado: consulte `dmesg`
+drbd-copy-waits = este nodo no puede asumir { $name }: { $why ->
+        [outdated] { $peer } ha escrito sin este nodo
+        [cut-off] este nodo quedó aislado, y es posible que { $peer } haya escrito sin él
+        [gave-way] su copia cedió en un cerebro dividido, y { $peer } tiene datos más recientes
+        [went-back] su copia procede de una imagen o instantánea antigua, y { $peer } tiene datos más recientes
+       *[unknown] es posible que { $peer } haya escrito sin este nodo
+    }. Arranque { $peer } o repare la conexión. Únicamente si se ha perdido para siempre:
+    `latido { $command } serve { $name }`
+drbd-copy-unsaved = tras un reinicio, este nodo no sabría si su copia de { $name } está al día: no se puede
+    escribir { $why }. Compruebe ese disco y su espacio libre

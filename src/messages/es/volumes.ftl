@@ -65,3 +65,14 @@ volume-no-current-copy = sin copia al día
 volume-no-source = no consta que alguna copia esté al día. Ejecute `latido volume serve { $name }` en un nodo cuya copia
     esté completa (`latido drbd status`), o consulte "Rescue" en docs/volumes.md
 volume-interface-differs = su `interface` ha cambiado: ejecute `latido volume create`
+volume-refused = se rechaza promover { $name } aquí: { $why }. `latido status` indica la solución entre los
+    problemas de este nodo
+volume-held = no se replica hasta que su copia se compare con la de { $peer }, para lo cual Latido debe estar en
+    marcha allí
+volume-went-back = la copia de { $node } había retrocedido en el tiempo, como ocurre con una imagen o una
+    instantánea. Se está comparando y rellenando, y hasta entonces no cuenta
+volume-went-back-diverged = cerebro dividido: una copia ha retrocedido en el tiempo, como ocurre con una imagen o
+    una instantánea, y no basta con sustituirla. Elija una con `latido volume resolve { $name } --keep NODO`, que
+    guarda la otra
+volume-not-compared = una copia que hubiera retrocedido en el tiempo no se detectaría ni se sustituiría: { $why }.
+    Compruebe que e2fsprogs está instalado y consulte `dmesg`

@@ -1,5 +1,6 @@
 //! The kernel's state of DRBD resources, derived from the output of `drbdsetup events2`, which has
 //! the same format in DRBD 8.4 and 9.
+use latido_core::outdating::{CopyObjection, CopyState, ServeFacts, may_serve};
 use latido_messages::{Message, msg};
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -219,6 +220,35 @@ impl DrbdResource {
         self.peers.iter().any(DrbdPeer::is_outdated)
     }
 
+    /// The state of the local disk, whatever is known of the peer's.
+    pub fn disk_state(&self) -> CopyState {
+        let any = |state: &str| self.volumes.iter().any(|volume| volume.disk == state);
+        match () {
+            () if self.is_up_to_date() => CopyState::Current,
+            () if self.is_consistent() => CopyState::Unconfirmed,
+            () if self.is_complete() => CopyState::Outdated,
+            () if any("Inconsistent") => CopyState::Incomplete,
+            () => CopyState::Missing,
+        }
+    }
+
+    /// The state of the local copy, compared with that of its only peer.
+    pub fn copy_state(&self) -> CopyState {
+        let replicates = |peer: &DrbdPeer| {
+            let has_disk = |disk: &String| !["DUnknown", "Diskless", "Failed"].contains(&&**disk);
+            peer.is_connected() && !peer.disks.is_empty() && peer.disks.iter().all(has_disk)
+        };
+        let is_peer_behind = self.peers.iter().any(|peer| !peer.is_unknown());
+        match self.disk_state() {
+            CopyState::Missing => CopyState::Missing,
+            _ if self.peers.iter().any(replicates) => CopyState::Connected,
+            CopyState::Current if is_peer_behind || self.primary && self.suspended.is_none() => {
+                CopyState::Ahead
+            }
+            state => state,
+        }
+    }
+
     /// Whether all local volumes are up to date.
     pub fn is_up_to_date(&self) -> bool {
         self.all_disks_are(&["UpToDate"])
@@ -288,15 +318,17 @@ impl DrbdResource {
         let syncs = self.peers.iter().flat_map(|peer| &peer.replication).any(|state| {
             ["WFBitMapT", "WFSyncUUID", "SyncTarget", "PausedSyncT"].contains(&state.as_str())
         });
-        match volume.disk.as_str() {
-            "Diskless" | "Failed" | "Detaching" if self.is_usable() => Ready::Yes,
-            "Diskless" | "Failed" | "Detaching" => Ready::No(msg!(drbd_diskless, name = self.name)),
-            "Attaching" | "Negotiating" => Ready::Soon(msg!(drbd_attaching)),
-            "Outdated" | "Inconsistent" if syncs => Ready::Soon(msg!(drbd_syncing)),
-            "Outdated" => Ready::No(msg!(drbd_outdated)),
-            "Inconsistent" => Ready::No(msg!(drbd_inconsistent)),
-            "Consistent" => Ready::Soon(msg!(drbd_unconfirmed)),
-            other => Ready::No(msg!(drbd_state_unknown, other)),
+        match (may_serve(ServeFacts::of(self.disk_state())), volume.disk.as_str()) {
+            (_, "Diskless" | "Failed" | "Detaching") if self.is_usable() => Ready::Yes,
+            (_, "Diskless" | "Failed" | "Detaching") => {
+                Ready::No(msg!(drbd_diskless, name = self.name))
+            }
+            (_, "Attaching" | "Negotiating") => Ready::Soon(msg!(drbd_attaching)),
+            (Err(CopyObjection::MaybeStale), _) => Ready::Soon(msg!(drbd_unconfirmed)),
+            (Err(_), _) if syncs => Ready::Soon(msg!(drbd_syncing)),
+            (Err(CopyObjection::Outdated), _) => Ready::No(msg!(drbd_outdated)),
+            (_, "Inconsistent") => Ready::No(msg!(drbd_inconsistent)),
+            (_, other) => Ready::No(msg!(drbd_state_unknown, other)),
         }
     }
 

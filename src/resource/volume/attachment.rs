@@ -1,4 +1,5 @@
 //! Attaching and detaching of a volume: its loop devices, its resource file and DRBD.
+use super::comparison::CopyMark;
 use super::{VolumeRecord, about, drbd_conf};
 use crate::drbd::{self, run};
 use crate::readiness::{has_module, is_installed};
@@ -136,6 +137,10 @@ fn load_module(name: &str) -> Result<(), Message> {
     if is_loaded { Ok(()) } else { run("modprobe", &[name]).map(drop) }
 }
 
+fn is_drbd_8() -> bool {
+    fs::read_to_string("/proc/drbd").is_ok_and(|version| version.starts_with("version: 8"))
+}
+
 fn write_if_changed(path: &Path, text: &str) -> Result<(), Message> {
     if fs::read_to_string(path).is_ok_and(|old| old == text) {
         return Ok(());
@@ -197,10 +202,9 @@ impl VolumeRecord {
     }
 
     fn resource_text(&self) -> String {
-        let version = fs::read_to_string("/proc/drbd").unwrap_or_default();
         let system = rustix::system::uname();
         let host = system.nodename().to_string_lossy();
-        drbd_conf::text(self, &host, version.starts_with("version: 8"))
+        drbd_conf::text(self, &host, is_drbd_8())
     }
 
     pub(super) fn write_resource_file(&self) -> Result<(), Message> {
@@ -213,17 +217,37 @@ impl VolumeRecord {
         fs::read_to_string(self.resource_file()).ok() != Some(self.resource_text())
     }
 
-    /// Brings DRBD up, or adjusts it to this record.
+    /// Brings DRBD up, or adjusts it to this record. A copy that may have data is held until its
+    /// stamp has been compared.
     pub fn attach(&self) -> Result<(), Message> {
         self.prepare()?;
-        if drbd::picture()?.of(&self.name).is_some() {
-            return self.drbdadm(&["adjust"]).map(drop);
+        match drbd::picture()?.of(&self.name) {
+            Some(_) if !self.is(CopyMark::Held) => return self.drbdadm(&["adjust"]).map(drop),
+            Some(data) if data.has_disk() => return Ok(()),
+            Some(_) => self.take_down()?,
+            None => {}
         }
+        let is_held = self.stage.is_usable() && !self.is(CopyMark::Blank);
+        self.set_mark(CopyMark::Held, is_held)?;
+        // These are the steps of `up`, without its last one.
+        let steps: &[&str] = match (is_held, is_drbd_8()) {
+            (false, _) => &["up"],
+            (true, true) => &["new-resource", "new-minor", "attach"],
+            (true, false) => &[
+                "new-resource",
+                "new-minor",
+                "new-peer",
+                "new-path",
+                "peer-device-options",
+                "attach",
+            ],
+        };
         // This moves the metadata to the end of a device that has grown since the last call.
         let follow_growth = || self.metadata().is_none().then(|| self.drbdadm(&["check-resize"]));
         follow_growth();
         // Take it down on failure: half up, it would look like a failed disk and not be retried.
-        self.drbdadm(&["up"]).inspect_err(|_| drop(self.take_down()))?;
+        let done = steps.iter().try_for_each(|step| self.drbdadm(&[step]).map(drop));
+        done.inspect_err(|_| drop(self.take_down()))?;
         follow_growth();
         Ok(())
     }

@@ -2,11 +2,14 @@
 //!
 //! It is not a thread of the engine, which could then not exit while the disk is frozen.
 use super::backing_files::BackingFiles;
+use super::comparison::{CopyComparison, CopyMark};
 use super::stalls::PeerStalls;
+use super::stamp::StampWriter;
 use super::{DataNeeds, MachineTraits, VolumeLock, VolumeRecord, health};
 use crate::drbd::{self, DrbdEvents, DrbdResource};
 use latido_api::volumes::{VolumeReport, VolumeState};
 use latido_config::{VOLUMES_RUN_DIR, VolumeConfig};
+use latido_core::outdating::{CopyState, Stamp, StampVerdict};
 use latido_messages::{Message, msg};
 use latido_platform::output::RECORD_MARK;
 use latido_platform::thread;
@@ -32,7 +35,8 @@ const COMPARE: Duration = Duration::from_secs(60);
 /// The warning about space begins above the first percentage, and ends below the second.
 const FULL: (u64, u64) = (90, 88);
 
-/// What the engine gives the process on its standard input.
+/// What the engine gives the process on its standard input. A pair of a [`Stamp`] and the core's
+/// [`StampVerdict`] about it follows whenever that changes.
 #[derive(Clone, Serialize, Deserialize)]
 pub struct KeeperTask {
     /// The volume.
@@ -48,15 +52,21 @@ pub struct KeeperReport {
     pub volume: VolumeReport,
     /// Its problems, without its name.
     pub problems: Vec<Message>,
+    /// The stamp of this copy, for the peer.
+    pub stamp: Stamp,
 }
 
-/// The results of the threads that use the file system, and so may block.
+/// What the keeper shares with the threads that use the file system, and so may block.
 #[derive(Default)]
 struct FileSystemFacts {
     /// The size and the free space in bytes, while it is mounted.
     space: Option<(u64, u64)>,
     is_full: bool,
     conflicts: Vec<Message>,
+    /// From the main thread: the device's minor number, and when its writes last reached the peer.
+    replicated: Option<(String, Instant)>,
+    /// Why the stamp cannot be written.
+    stamp_error: Option<Message>,
 }
 
 struct VolumeKeeper {
@@ -68,6 +78,9 @@ struct VolumeKeeper {
     attach_error: Option<Message>,
     stalls: PeerStalls,
     files: BackingFiles,
+    comparison: CopyComparison,
+    /// The engine's last message.
+    verdict: Arc<Mutex<(Stamp, StampVerdict)>>,
     /// When it last had its disk or a connection.
     in_use_at: Instant,
     file_system: Arc<Mutex<FileSystemFacts>>,
@@ -75,7 +88,8 @@ struct VolumeKeeper {
 
 /// The entry point of the process. It returns only with an error.
 pub fn run_keeper() -> std::io::Result<()> {
-    let task: KeeperTask = serde_json::from_reader(std::io::stdin())?;
+    let mut input = serde_json::Deserializer::from_reader(std::io::stdin());
+    let task = KeeperTask::deserialize(&mut input)?;
     let mut keeper = VolumeKeeper {
         config: task.volume.clone(),
         started: Instant::now(),
@@ -84,9 +98,15 @@ pub fn run_keeper() -> std::io::Result<()> {
         attach_error: None,
         stalls: PeerStalls::default(),
         files: BackingFiles::default(),
+        comparison: CopyComparison::default(),
+        verdict: Arc::default(),
         in_use_at: Instant::now(),
         file_system: Arc::default(),
     };
+    let verdict = keeper.verdict.clone();
+    thread::start("volume-input", STACK, move || {
+        input.into_iter().map_while(Result::ok).for_each(|new| *thread::lock(&verdict) = new);
+    })?;
     let (config, facts) = (task.volume.clone(), keeper.file_system.clone());
     thread::start("volume-flush", STACK, move || flush_forever(&config, &facts))?;
     if task.volume.compare {
@@ -127,13 +147,16 @@ impl VolumeKeeper {
         volume.state = VolumeState::Down;
         let record = match VolumeRecord::usable(&name) {
             Ok(record) => record,
-            Err(why) => return KeeperReport { volume, problems: vec![why] },
+            Err(why) => {
+                return KeeperReport { volume, problems: vec![why], stamp: Stamp::Unavailable };
+            }
         };
         let addresses = latido_platform::local_addresses::addresses();
         let has_address = addresses.map_or(true, |all| all.contains(&record.own.address.ip()));
         let is_paused = self.pause_after_stall(&record);
         let needs_repair = self.data().is_none_or(|it| {
-            !is_paused && (has_address && self.needs_reconnect(&it) || record.has_old_file())
+            !is_paused
+                && (has_address && self.needs_reconnect(&record, &it) || record.has_old_file())
         });
         if self.last_attempt.is_none_or(|at| needs_repair && at.elapsed() >= RETRY)
             && let Some(_lock) = VolumeLock::try_take(&name)
@@ -143,7 +166,12 @@ impl VolumeKeeper {
             self.wait(QUIET);
         }
         let data = self.data();
-        volume.state = health::state_of(data.as_ref());
+        let verdict = *thread::lock(&self.verdict);
+        self.comparison.advance(&record, data.as_ref(), verdict);
+        volume.state = match self.comparison.has_diverged() {
+            true => VolumeState::SplitBrain,
+            false => health::state_of(data.as_ref()),
+        };
         if volume.state == VolumeState::Syncing {
             let now = drbd::picture().ok().and_then(|state| state.of(&name));
             let peers = now.iter().flat_map(|data| &data.peers);
@@ -156,19 +184,25 @@ impl VolumeKeeper {
                 peer = record.peer.node,
                 address = record.peer.address
             )),
+            Some(data) if has_address && !data.split => (self.comparison.problem(&record))
+                .or_else(|| health::replication_problem(&record, data, has_address)),
             Some(data) => health::replication_problem(&record, data, has_address),
             None => self.attach_error.clone(),
         });
         problems.extend(record.stage.unfinished().filter(|_| self.started.elapsed() > FINISH));
         problems.extend(record.ignored_setting(&self.config));
-        problems.extend(data.and_then(|_| self.files.problem(&record)));
-        let facts = thread::lock(&self.file_system);
+        problems.extend(data.as_ref().and_then(|data| self.comparison.error(data)));
+        problems.extend(data.as_ref().and_then(|_| self.files.problem(&record)));
+        let mut facts = thread::lock(&self.file_system);
+        let is_replicated = data.is_some_and(|data| data.copy_state() == CopyState::Connected);
+        facts.replicated = is_replicated.then(|| (record.minor.to_string(), Instant::now()));
+        problems.extend(facts.stamp_error.as_ref().map(|why| msg!(volume_not_compared, why)));
         (volume.size_bytes, volume.free_bytes) = facts.space.unzip();
         problems.extend(facts.is_full.then(|| msg!(volume_nearly_full, name, percent = FULL.0)));
         if !facts.conflicts.is_empty() {
             problems.push(msg!(volume_unlike, why = Message::join(&facts.conflicts, "; ")));
         }
-        KeeperReport { volume, problems }
+        KeeperReport { volume, problems, stamp: self.comparison.stamp }
     }
 
     /// Whether it may lack its disk only because it was released, or is being attached.
@@ -190,9 +224,10 @@ impl VolumeKeeper {
         })
     }
 
-    fn needs_reconnect(&self, data: &DrbdResource) -> bool {
+    fn needs_reconnect(&self, record: &VolumeRecord, data: &DrbdResource) -> bool {
         let has_waited = self.stalls.has_waited(Instant::now());
-        health::needs_reconnect(data) || has_waited && data.is_alone() && data.has_disk()
+        (health::needs_reconnect(data) || has_waited && data.is_alone() && data.has_disk())
+            && !record.is(CopyMark::Held)
     }
 
     /// Attaches or connects it. Everything is read again, because the lock was not held before.
@@ -206,7 +241,7 @@ impl VolumeKeeper {
             }
             Some(data) => {
                 let written = record.write_resource_file();
-                if self.needs_reconnect(&data) {
+                if self.needs_reconnect(&record, &data) {
                     record.drbdadm(&["connect"])?;
                 }
                 written
@@ -222,16 +257,29 @@ fn open_root(config: &VolumeConfig) -> Option<File> {
 }
 
 /// Flushes the file system periodically. Many applications do not flush their commits, which would
-/// stay in the owner's memory for 30 s.
+/// stay in the owner's memory for 30 s. Also advances the stamp.
 fn flush_forever(config: &VolumeConfig, facts: &Mutex<FileSystemFacts>) {
+    let mut stamps = StampWriter::default();
     loop {
-        let usage = open_root(config).and_then(|root| {
-            // Ignore errors: the mount's monitoring reports a failed file system.
-            let _ = rustix::fs::syncfs(&root);
-            rustix::fs::fstatvfs(&root).ok()
-        });
+        let root = open_root(config);
+        // Ignore errors: the mount's monitoring reports a failed file system.
+        let is_flushed = root.as_ref().is_some_and(|root| rustix::fs::syncfs(root).is_ok());
+        let replicated = thread::lock(facts).replicated.clone();
+        let stamped = match root.as_ref().zip(replicated) {
+            Some((root, (minor, at))) if is_flushed && at.elapsed() < 2 * TICK => {
+                stamps.advance(root, || drbd::sectors_written(&minor))
+            }
+            // The main thread is busy, so the connection may have been lost.
+            Some(_) => Ok(()),
+            None => {
+                stamps.pause();
+                Ok(())
+            }
+        };
+        let usage = root.and_then(|root| rustix::fs::fstatvfs(&root).ok());
         {
             let mut facts = thread::lock(facts);
+            facts.stamp_error = stamped.err().map(|error| Message::from(&error));
             let limit = if facts.is_full { FULL.1 } else { FULL.0 };
             let exceeds = |free: u64, all: u64| free * 100 < all * (100 - limit);
             facts.is_full = usage.as_ref().is_some_and(|it| {

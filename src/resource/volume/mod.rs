@@ -1,15 +1,17 @@
 //! Volumes on one node: their record, their attachment, and the process that keeps them running.
 //!
-//! `latido volume` creates and changes them (`src/deploy/volume`). Nothing here formats, resizes or
-//! overwrites a disk.
+//! `latido volume` creates and changes them (`src/deploy/volume`). Nothing here formats or resizes
+//! a disk.
 mod attachment;
 mod backing_files;
+mod comparison;
 mod drbd_conf;
 mod health;
 mod keeper;
 mod portability;
 mod record;
 mod stalls;
+mod stamp;
 
 pub use attachment::{VolumeLock, attach_ready, detach_at_shutdown, missing_software};
 pub use health::state_of;

@@ -122,6 +122,32 @@ impl Site {
         fs::remove_dir_all(self.kernels[node].shared().join("state")).expect("its state");
     }
 
+    /// Copies the first disk of a running node, which is mounted on /card.
+    pub(super) fn take_image(&self, node: usize) {
+        self.does(node, "fsfreeze --freeze /card");
+        let mut copy = Command::new("cp");
+        copy.arg("--sparse=always").arg(self.disk(NODES[node], 0)).arg(self.dir.path("image"));
+        assert!(copy.status().expect("cp").success());
+        self.does(node, "fsfreeze --unfreeze /card");
+    }
+
+    /// Replaces the first disk of a node that is off with the last image.
+    pub(super) fn restore_image(&self, node: usize) {
+        fs::rename(self.dir.path("image"), self.disk(NODES[node], 0)).expect("an image");
+    }
+
+    /// Runs a Python program on the LAN's switch, as 192.168.0.9. Its arguments are the paths of
+    /// `file` in each node's /run/shared.
+    pub(super) fn start_client(&self, program: &str, file: &str) -> Child {
+        self.switch("ip link set lan address 52:54:00:09:00:09");
+        self.switch("ip address add 192.168.0.9/24 dev lan");
+        let [nsenter, place] = self.enter();
+        let mut command = Command::new(nsenter);
+        command.args([&place, "/usr/bin/python3", "-c", program]).stdin(Stdio::piped());
+        command.args([0, 1].map(|node| self.kernels[node].shared().join(file)));
+        command.spawn().expect("python3")
+    }
+
     /// A file that a machine has written to /run/shared.
     pub(super) fn read(&self, machine: usize, file: &str) -> String {
         let bytes = fs::read(self.kernels[machine].shared().join(file)).unwrap_or_default();

@@ -146,7 +146,7 @@ pub(super) fn allocate(mut record: VolumeRecord) -> Result<(), Message> {
     record.advance(VolumeStage::Allocating)?;
     reserve_space(&record)?;
     record.prepare()?;
-    record.drbdadm(&["create-md", "--force"])?;
+    record.make_blank()?;
     record.advance(VolumeStage::Empty)
 }
 
@@ -190,14 +190,19 @@ pub(super) fn resize(record: &VolumeRecord) -> Result<(), Message> {
 }
 
 pub(super) fn connect(record: &VolumeRecord) -> Result<(), Message> {
-    match drbd::picture()?.of(&record.name) {
-        None => record.attach(),
-        Some(data) if data.is_alone() => record.drbdadm(&["connect"]).map(drop),
-        Some(_) => Ok(()),
+    if drbd::picture()?.of(&record.name).is_none() {
+        record.attach()?;
     }
+    record.connect()
 }
 
-pub(super) fn give_way(record: &VolumeRecord, to: Option<PathBuf>) -> Result<PathBuf, Message> {
+/// Saves this copy, and lets the peer's overwrite it. Returns the file. `refill`: DRBD's record of
+/// the differences is wrong, because one of the copies has gone back in time.
+pub(super) fn give_way(
+    record: &VolumeRecord,
+    to: Option<PathBuf>,
+    refill: bool,
+) -> Result<PathBuf, Message> {
     if state(record)?.primary {
         return Err("it is still in use there: see `latido status`".into());
     }
@@ -221,9 +226,13 @@ pub(super) fn give_way(record: &VolumeRecord, to: Option<PathBuf>) -> Result<Pat
         let fix = "name a directory with enough space in --save-to";
         return Err(format!("cannot save its copy, which is unchanged: {why}; {fix}").into());
     }
-    record.attach()?;
-    record.drbdadm(&["disconnect"])?;
-    record.drbdadm(&["connect", "--discard-my-data"])?;
+    if refill {
+        record.make_blank()?;
+        record.attach()?;
+    } else {
+        record.attach()?;
+        record.drbdadm(&["connect", "--discard-my-data"])?;
+    }
     Ok(saved)
 }
 

@@ -54,7 +54,9 @@ pub(super) enum VolumeStep {
     Resize,
     /// Saves this copy in a directory, then lets the peer's overwrite it. `PathBuf`: the file.
     GiveWay(Option<PathBuf>),
-    /// Connects DRBD, unless it is connecting.
+    /// Like `GiveWay`, and DRBD compares every block.
+    Refill(Option<PathBuf>),
+    /// Connects DRBD, unless it is connecting, without a comparison of the stamps.
     Connect,
     /// Disconnects DRBD, which also withdraws the consent to be overwritten.
     Disconnect,
@@ -124,7 +126,10 @@ fn carry_out(step: VolumeStep, record: &mut VolumeRecord) -> Result<Value, Messa
         (VolumeStep::Enlarge(size), Starting | Ready) => disk::enlarge(record, size),
         (VolumeStep::Resize, Starting | Ready) => disk::resize(record),
         (VolumeStep::GiveWay(directory), Starting | Ready) => {
-            return Ok(json!(disk::give_way(record, directory)?));
+            return Ok(json!(disk::give_way(record, directory, false)?));
+        }
+        (VolumeStep::Refill(directory), Starting | Ready) => {
+            return Ok(json!(disk::give_way(record, directory, true)?));
         }
         (VolumeStep::Connect, _) => disk::connect(record),
         (VolumeStep::Disconnect, _) => record.drbdadm(&["disconnect"]).map(drop),

@@ -4,6 +4,7 @@ use super::usage::TreeUsage;
 use crate::remote::ConfigDraft;
 use latido_api::volumes::VolumeState;
 use latido_config::{NodeConfig, VolumeConfig};
+use latido_core::outdating::Stamp;
 use latido_inspect::check::LocalNetwork;
 use latido_messages::Message;
 use latido_platform::mount_table::MountTable;
@@ -60,6 +61,8 @@ pub(crate) struct CopyFacts {
     pub(crate) capacity: u64,
     pub(crate) needs: DataNeeds,
     pub(crate) wal_database: Option<PathBuf>,
+    #[serde(default)]
+    pub(crate) stamp: Stamp,
 }
 
 /// DRBD's view of a copy.
@@ -69,6 +72,8 @@ pub(crate) struct DrbdCopyStatus {
     pub(crate) is_primary: bool,
     pub(crate) is_current: bool,
     pub(crate) behind_bytes: u64,
+    #[serde(default)]
+    pub(crate) is_incomplete: bool,
 }
 
 impl CopyFacts {
@@ -84,6 +89,7 @@ impl DrbdCopyStatus {
             state: volume::state_of(data.as_ref()),
             is_primary: data.as_ref().is_some_and(|data| data.primary),
             is_current: data.as_ref().is_some_and(|data| data.is_up_to_date()),
+            is_incomplete: data.as_ref().is_some_and(|data| !data.is_complete()),
             behind_bytes: data.iter().flat_map(|it| &it.peers).map(|it| it.behind << 10).sum(),
         })
     }
@@ -151,6 +157,7 @@ fn existing(name: &str) -> Result<CopyFacts, Message> {
         status: DrbdCopyStatus::read(name).unwrap_or_default(),
         needs: record.as_ref().map(|record| record.needs.clone()).unwrap_or_default(),
         capacity: record.as_ref().map_or(0, disk::drbd_size),
+        stamp: record.as_ref().and_then(|it| it.read_stamp().ok()).unwrap_or_default(),
         record,
         ..CopyFacts::default()
     })

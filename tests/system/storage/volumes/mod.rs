@@ -2,5 +2,6 @@
 mod commands;
 mod failures;
 mod figures;
+mod no_witness;
 mod recipes;
 mod scene;
