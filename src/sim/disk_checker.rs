@@ -57,7 +57,8 @@ impl DiskLedger {
         if !hears(0) && !hears(1) {
             let rank =
                 |node: &usize| (copies[*node].card.unsent > 0, copies[*node].card.was_in_use);
-            let are_owners = copies.iter().all(|copy| copy.is_primary) && rank(&0) != rank(&1);
+            let are_owners = copies.iter().all(|copy| copy.is_primary && copy.card.doubt.is_none())
+                && rank(&0) != rank(&1);
             self.loser = (0..2).min_by_key(rank).filter(|_| is_split && are_owners);
         }
         let have_compared = self.met_at.is_some_and(|at| world.now >= at + COMPARISON);

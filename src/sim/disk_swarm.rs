@@ -181,11 +181,10 @@ impl DiskDay<'_> {
             2 => self.restart(node)?,
             3 | 4 => self.cut(0, 1..2, 2),
             5 => self.cut(0, 1..2, 1),
-            6 | 13 | 14 => {
+            6 => self.cut(node, 0..machines, 2),
+            13 | 14 => {
                 self.cut(node, 0..machines, 2);
                 self.reachable_from[node] = u64::MAX;
-                // A fence may switch off the node that clients reach.
-                return Ok(self.world.setup.rule != Rule::Fencing);
             }
             7 => self.world.apply(Fault::Command(node, Command::Shutdown)),
             8 => (0..2).for_each(|node| self.world.apply(Fault::Revive(node))),
@@ -199,7 +198,14 @@ impl DiskDay<'_> {
             }
             11 | 12 if self.is_connected => return self.restore(node, random).map(|()| false),
             11 | 12 => self.reconnect(node),
-            choice => self.cut_off(node, choice == 17),
+            15 => self.cut_off(node, random.chance(300_000)),
+            _ => {
+                self.cut_off(node, random.chance(300_000));
+                self.run_for(random.between(1, 20 * SECOND))?;
+                self.world.apply(Fault::PowerOff(1 - node));
+                self.reconnect(node);
+                return Ok(false);
+            }
         }
         Ok(true)
     }

@@ -158,7 +158,7 @@ impl CopyPair {
     }
 
     fn next_doubt(&self, heard: Option<CopyNote>) -> Option<CopyDoubt> {
-        let CopyNote { copy, doubt, stamp } = self.own;
+        let CopyNote { copy, mut doubt, stamp } = self.own;
         if self.own.is_connected() {
             return None;
         }
@@ -168,6 +168,8 @@ impl CopyPair {
             if stamp.is_before(theirs.stamp) && !serves_alone {
                 return Some(CopyDoubt::WentBack);
             }
+            // It began to write just as it was cut off, so it is judged like any other such copy.
+            doubt.take_if(|it| *it == CopyDoubt::CutOff && copy.state == CopyState::Ahead);
             // An idle copy may be an old image, whatever it says of its writes.
             let is_known = stamp != Stamp::Pending && theirs.stamp != Stamp::Pending;
             let counts = theirs.copy.is_in_use || is_known && !theirs.stamp.is_before(stamp);
