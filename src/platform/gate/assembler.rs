@@ -33,6 +33,8 @@ pub(super) enum Size {
 pub(super) enum If {
     Equal = 0x10,
     AtLeast = 0x30,
+    /// They have a bit in common.
+    AnyBit = 0x40,
     NotEqual = 0x50,
     AtMost = 0xb0,
 }
@@ -50,6 +52,7 @@ const ADD: u8 = 0x07;
 const ADD_REG: u8 = 0x0f;
 const SUB32: u8 = 0x14;
 const SUB32_REG: u8 = 0x1c;
+const OR: u8 = 0x47;
 const AND: u8 = 0x57;
 const SHIFT_LEFT: u8 = 0x67;
 const SHIFT_RIGHT: u8 = 0x77;
@@ -159,6 +162,11 @@ impl Assembler {
         self.emit(AND, to, 0, 0, number);
     }
 
+    /// `to |= number`.
+    pub(super) fn set_bits(&mut self, to: Reg, number: i32) {
+        self.emit(OR, to, 0, 0, number);
+    }
+
     /// `to <<= bits`.
     pub(super) fn shift_left(&mut self, to: Reg, bits: i32) {
         self.emit(SHIFT_LEFT, to, 0, 0, bits);
@@ -265,6 +273,7 @@ mod tests {
         assert_eq!(hex(|c| c.subtract(R1, 1)), "1401000001000000");
         assert_eq!(hex(|c| c.subtract_reg(R2, R0)), "1c02000000000000");
         assert_eq!(hex(|c| c.mask(R1, 31)), "570100001f000000");
+        assert_eq!(hex(|c| c.set_bits(R1, 31)), "470100001f000000");
         assert_eq!(hex(|c| c.shift_left(R1, 3)), "6701000003000000");
         assert_eq!(hex(|c| c.shift_right(R0, 16)), "7700000010000000");
         assert_eq!(hex(|c| c.load(Size::Byte, R8, Fp, -32)), "71a8e0ff00000000");

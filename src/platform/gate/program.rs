@@ -19,7 +19,14 @@
 //! * traffic to or from this machine is dropped;
 //! * forwarded packets pass unless the address is local, so this node can route between the owner
 //!   and its clients. `bpf_fib_lookup` decides that, and runs only for packets that would otherwise
-//!   be dropped.
+//!   be dropped;
+//! * packets that netfilter translates to or from the address are dropped, although the routes
+//!   would forward them: a container behind a published port answers in the name of this machine.
+//!
+//! Netfilter runs between the two directions, so a translation shows as a difference between them.
+//! An arriving packet gets flags in its `tc_index`, which exists only in the kernel, and they are
+//! compared with its addresses when it leaves. Unlike a query of conntrack, this works on every
+//! kernel, and for every kind of translation.
 //!
 //! VLAN tags that were moved into metadata do not matter, and up to two tags in the frame (802.1Q,
 //! 802.1ad) are skipped. Neighbour discovery is recognized after up to four IPv6 extension headers;
@@ -58,6 +65,13 @@ const BOOT_NS: i32 = 125;
 // Field offsets in `struct __sk_buff`.
 const SKB_INGRESS_INDEX: i16 = 36;
 const SKB_INDEX: i16 = 40;
+const SKB_TC_INDEX: i16 = 44;
+
+// Flags in `tc_index`. Its other users, such as GRED and Cilium, take the lowest bits.
+/// The packet arrived with a gated address as its source.
+const FROM_GATED: i32 = 0x8000;
+/// The packet arrived for an address whose gate is closed, and passed in order to be forwarded.
+const FOR_CLOSED: i32 = 0x4000;
 
 // Stack offsets from the frame pointer. The key is a 16-byte address, with IPv4 as ::ffff:a.b.c.d.
 const KEY: i16 = -16;
@@ -94,6 +108,19 @@ const fn half(bytes: [u8; 2]) -> i32 {
 const fn word(bytes: [u8; 4]) -> i32 {
     i32::from_ne_bytes(bytes)
 }
+
+/// The layout of one version of IP.
+#[derive(Clone, Copy)]
+struct IpLayout {
+    /// `AF_INET` or `AF_INET6`.
+    family: i32,
+    /// The offsets of the addresses in the header.
+    source: i16,
+    destination: i16,
+}
+
+const IPV4: IpLayout = IpLayout { family: libc::AF_INET, source: 12, destination: 16 };
+const IPV6: IpLayout = IpLayout { family: libc::AF_INET6, source: 8, destination: 24 };
 
 /// The maps that the program works with.
 #[derive(Clone, Copy)]
@@ -156,20 +183,74 @@ impl<'a> GateBuilder<'a> {
     }
 
     fn ipv4(&mut self, start: Label) {
-        let closed = self.code.label();
-        let at = match self.direction {
-            BpfDirection::Ingress => 16,
-            BpfDirection::Egress => 12,
-        };
         self.code.bind(start);
-        self.code.load(Size::Word, R1, Fp, HEAD_L3 + at);
-        self.key_v4();
-        self.check_deadline(self.pass, closed, true);
+        self.packet(IPV4, self.pass);
+    }
+
+    /// Drops an IP packet because of its addresses, or jumps to `next`. Preserves `R7` and `R8`.
+    fn packet(&mut self, ip: IpLayout, next: Label) {
+        match self.direction {
+            BpfDirection::Ingress => self.arriving(ip, next),
+            BpfDirection::Egress => self.leaving(ip, next),
+        }
+    }
+
+    fn arriving(&mut self, ip: IpLayout, next: Label) {
+        let [destination, closed, forwarded] = [(); 3].map(|()| self.code.label());
+        // The flags may be those of another namespace's gate: they survive a veth pair.
+        self.change_flags(|code| code.mask(R1, !(FROM_GATED | FOR_CLOSED)));
+        self.key(ip, ip.source);
+        self.look_up();
+        self.code.jump_if(R0, If::Equal, 0, destination);
+        self.change_flags(|code| code.set_bits(R1, FROM_GATED));
+
+        self.code.bind(destination);
+        self.key(ip, ip.destination);
+        self.check_deadline(next, closed, true);
         self.code.bind(closed);
-        self.unless_only_forwarded(2, |code| {
-            code.load(Size::Word, R1, Fp, KEY_V4);
-            code.store(Size::Word, Fp, FIB_TO, R1);
-        });
+        self.check_route(ip, forwarded, self.drop);
+        self.code.bind(forwarded);
+        self.change_flags(|code| code.set_bits(R1, FOR_CLOSED));
+        self.code.jump(next);
+    }
+
+    fn leaving(&mut self, ip: IpLayout, next: Label) {
+        let [closed, forwarded, destination, flagged] = [(); 4].map(|()| self.code.label());
+        self.key(ip, ip.source);
+        self.check_deadline(destination, closed, true);
+        self.code.bind(closed);
+        self.check_route(ip, forwarded, self.drop);
+        self.code.bind(forwarded);
+        self.code.load(Size::Word, R1, R6, SKB_TC_INDEX);
+        self.code.jump_if(R1, If::AnyBit, FROM_GATED, destination);
+        // Either its source was translated, or it arrived where there is no gate, as by a tunnel.
+        // In that case it came from the direction of the address, and leaves in another.
+        self.code.load(Size::Word, R1, Fp, FIB_INDEX);
+        self.code.subtract_reg(R1, R9);
+        self.code.jump_if_32(R1, If::NotEqual, 0, self.drop);
+        self.code.load(Size::Word, R1, R6, SKB_INDEX);
+        self.code.subtract_reg(R1, R9);
+        self.code.jump_if_32(R1, If::Equal, 0, self.drop);
+
+        self.code.bind(destination);
+        self.code.load(Size::Word, R1, R6, SKB_TC_INDEX);
+        self.code.jump_if(R1, If::AnyBit, FOR_CLOSED, flagged);
+        self.code.jump(next);
+        self.code.bind(flagged);
+        self.key(ip, ip.destination);
+        self.look_up();
+        self.code.jump_if(R0, If::NotEqual, 0, next);
+        // It has another destination now. So has one that was wrapped for a tunnel or by IPsec, but
+        // the source of that is this machine.
+        self.key(ip, ip.source);
+        self.check_route(ip, self.drop, next);
+    }
+
+    /// Applies `change` to the packet's `tc_index` in `R1`.
+    fn change_flags(&mut self, change: impl FnOnce(&mut Assembler)) {
+        self.code.load(Size::Word, R1, R6, SKB_TC_INDEX);
+        change(&mut self.code);
+        self.code.store(Size::Word, R6, SKB_TC_INDEX, R1);
     }
 
     /// Emits the code for ARP packets. Their fields (RFC 826) are hardware type, protocol, lengths,
@@ -203,22 +284,10 @@ impl<'a> GateBuilder<'a> {
 
     fn ipv6(&mut self, start: Label) {
         const NEXT: i16 = HEAD_L3 + 6;
-        let (closed, payload) = (self.code.label(), self.code.label());
-        let at = match self.direction {
-            BpfDirection::Ingress => 24,
-            BpfDirection::Egress => 8,
-        };
+        let payload = self.code.label();
         self.code.bind(start);
         self.code.load(Size::Byte, R8, Fp, NEXT);
-        self.read(2 + at, KEY, 16);
-        self.check_deadline(payload, closed, true);
-        self.code.bind(closed);
-        self.unless_only_forwarded(10, |code| {
-            for half in [0, 8] {
-                code.load(Size::Double, R1, Fp, KEY + half);
-                code.store(Size::Double, Fp, FIB_TO + half, R1);
-            }
-        });
+        self.packet(IPV6, payload);
         self.code.bind(payload);
         self.code.add(R7, 2 + IPV6_LEN);
         self.discovery();
@@ -277,6 +346,23 @@ impl<'a> GateBuilder<'a> {
         self.code.jump_if(R0, If::NotEqual, 0, self.pass);
     }
 
+    /// Builds the map key from the address at this offset of the IP header.
+    fn key(&mut self, ip: IpLayout, at: i16) {
+        if ip.family == IPV4.family {
+            self.code.load(Size::Word, R1, Fp, HEAD_L3 + at);
+            self.key_v4();
+        } else {
+            self.read(2 + i32::from(at), KEY, 16);
+        }
+    }
+
+    /// Sets `R0` to the address of the key's group number, or to 0 if the key is not gated.
+    fn look_up(&mut self) {
+        self.code.map(R1, self.maps.groups);
+        self.code.address(R2, Fp, KEY);
+        self.code.call(MAP_LOOKUP);
+    }
+
     /// Builds the map key from the IPv4 address in `R1`.
     fn key_v4(&mut self) {
         self.code.store_number(Size::Double, Fp, KEY, 0);
@@ -290,9 +376,7 @@ impl<'a> GateBuilder<'a> {
     /// the address is [`HELD`], and false for ARP and NDP.
     fn check_deadline(&mut self, open: Label, closed: Label, packet: bool) {
         let group_mask = GROUPS_MAX as i32 - 1;
-        self.code.map(R1, self.maps.groups);
-        self.code.address(R2, Fp, KEY);
-        self.code.call(MAP_LOOKUP);
+        self.look_up();
         self.code.jump_if(R0, If::Equal, 0, open);
         self.code.load(Size::Word, R1, R0, 0);
         if packet {
@@ -315,19 +399,25 @@ impl<'a> GateBuilder<'a> {
         self.code.jump(closed);
     }
 
-    /// Drops the packet unless this machine is only forwarding it and the address is not local.
-    fn unless_only_forwarded(&mut self, family: i32, put_address: impl FnOnce(&mut Assembler)) {
+    /// Jumps to `forwarded` if the packet is not this machine's own, and the routes would forward
+    /// one to the key. `R9` is then the interface that it came in by, and [`FIB_INDEX`] has the one
+    /// that leads to the key. Otherwise jumps to `local`.
+    fn check_route(&mut self, ip: IpLayout, forwarded: Label, local: Label) {
         // The ingress interface, which is 0 for a locally generated packet.
         let ingress_index = match self.direction {
             BpfDirection::Ingress => SKB_INDEX,
             BpfDirection::Egress => SKB_INGRESS_INDEX,
         };
-        self.code.load(Size::Word, R7, R6, ingress_index);
-        self.code.jump_if(R7, If::Equal, 0, self.drop);
+        self.code.load(Size::Word, R9, R6, ingress_index);
+        self.code.jump_if(R9, If::Equal, 0, local);
         self.clear(FIB..FIB + FIB_LEN);
-        self.code.store_number(Size::Byte, Fp, FIB, family);
-        self.code.store(Size::Word, Fp, FIB_INDEX, R7);
-        put_address(&mut self.code);
+        self.code.store_number(Size::Byte, Fp, FIB, ip.family);
+        self.code.store(Size::Word, Fp, FIB_INDEX, R9);
+        let address = if ip.family == IPV4.family { KEY_V4 } else { KEY };
+        for at in (address..KEY + 16).step_by(4) {
+            self.code.load(Size::Word, R1, Fp, at);
+            self.code.store(Size::Word, Fp, FIB_TO + at - address, R1);
+        }
         self.code.copy(R1, R6);
         self.code.address(R2, Fp, FIB);
         self.code.set(R3, i32::from(FIB_LEN));
@@ -335,10 +425,10 @@ impl<'a> GateBuilder<'a> {
         self.code.call(FIB_LOOKUP);
         // The packet is forwarded on SUCCESS (0), UNSUPP_LWT (6), NO_NEIGH (7) and FRAG_NEEDED (8).
         // Any other result means that it is local or not forwarded.
-        self.code.jump_if(R0, If::Equal, 0, self.pass);
+        self.code.jump_if(R0, If::Equal, 0, forwarded);
         self.code.subtract(R0, 6);
-        self.code.jump_if_32(R0, If::AtMost, 2, self.pass);
-        self.code.jump(self.drop);
+        self.code.jump_if_32(R0, If::AtMost, 2, forwarded);
+        self.code.jump(local);
     }
 
     fn endings(&mut self) {

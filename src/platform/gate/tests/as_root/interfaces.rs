@@ -11,18 +11,18 @@ use std::process::{Child, Command, Stdio};
 use std::sync::mpsc;
 use std::thread::sleep;
 
-const METHODS: [AttachMethod; 2] = [AttachMethod::Tcx, AttachMethod::Clsact];
-const LONG: u64 = 60_000_000;
-const MS: Duration = Duration::from_millis(1);
+pub(super) const METHODS: [AttachMethod; 2] = [AttachMethod::Tcx, AttachMethod::Clsact];
+pub(super) const LONG: u64 = 60_000_000;
+pub(super) const MS: Duration = Duration::from_millis(1);
 
 /// A network namespace with a thread that runs jobs in it.
-struct TestNamespace {
+pub(super) struct TestNamespace {
     jobs: mpsc::Sender<Box<dyn FnOnce() + Send>>,
     file: File,
 }
 
 impl TestNamespace {
-    fn new() -> TestNamespace {
+    pub(super) fn new() -> TestNamespace {
         let (jobs, queue) = mpsc::channel::<Box<dyn FnOnce() + Send>>();
         let (report, arrived) = mpsc::channel();
         std::thread::spawn(move || {
@@ -35,18 +35,18 @@ impl TestNamespace {
         TestNamespace { jobs, file: arrived.recv().expect("a namespace") }
     }
 
-    fn run<T: Send + 'static>(&self, job: impl FnOnce() -> T + Send + 'static) -> T {
+    pub(super) fn run<T: Send + 'static>(&self, job: impl FnOnce() -> T + Send + 'static) -> T {
         let (report, arrived) = mpsc::channel();
         self.jobs.send(Box::new(move || drop(report.send(job())))).expect("it lives");
         arrived.recv().expect("it did not panic")
     }
 
-    fn socket(&self) -> NetlinkSocket {
+    pub(super) fn socket(&self) -> NetlinkSocket {
         self.run(|| NetlinkSocket::open().expect("netlink"))
     }
 
     /// Runs a command in the namespace and returns its output.
-    fn command(&self, line: &str) -> String {
+    pub(super) fn command(&self, line: &str) -> String {
         let words: Vec<String> = line.split(' ').map(str::to_owned).collect();
         let output = self
             .run(move || Command::new(&words[0]).args(&words[1..]).output())
@@ -57,15 +57,15 @@ impl TestNamespace {
 }
 
 /// Two namespaces on a veth pair: the gated node on `near0`, and a client on `far0`.
-struct Lab {
-    node: TestNamespace,
-    client: TestNamespace,
-    near: u32,
-    far: u32,
+pub(super) struct Lab {
+    pub(super) node: TestNamespace,
+    pub(super) client: TestNamespace,
+    pub(super) near: u32,
+    pub(super) far: u32,
 }
 
 impl Lab {
-    fn new() -> Lab {
+    pub(super) fn new() -> Lab {
         let (node, client) = (TestNamespace::new(), TestNamespace::new());
         let (near, far) = cable(&node, &client, "near0", "far0");
         for (place, index, texts) in [
@@ -97,7 +97,7 @@ impl Lab {
         });
     }
 
-    fn gate(&self, method: AttachMethod) -> Gate {
+    pub(super) fn gate(&self, method: AttachMethod) -> Gate {
         self.node
             .run(move || {
                 Gate::open_by(
@@ -160,7 +160,12 @@ impl Lab {
 }
 
 /// Connects two namespaces with a veth pair, brings it up, and returns both interface indices.
-fn cable(one: &TestNamespace, other: &TestNamespace, near: &str, far: &str) -> (u32, u32) {
+pub(super) fn cable(
+    one: &TestNamespace,
+    other: &TestNamespace,
+    near: &str,
+    far: &str,
+) -> (u32, u32) {
     let mut socket = one.socket();
     let there = Some(NamespaceRef::Fd(other.file.as_fd()));
     let kind = LinkKind::Veth { peer: far, peer_namespace: there };
@@ -178,14 +183,14 @@ fn cable(one: &TestNamespace, other: &TestNamespace, near: &str, far: &str) -> (
     (near, far)
 }
 
-fn add_address(place: &TestNamespace, index: u32, text: &str) {
+pub(super) fn add_address(place: &TestNamespace, index: u32, text: &str) {
     let address: IpAddr = text.parse().expect("an address");
     let mut wanted = IfAddress::new(index, address, if address.is_ipv4() { 24 } else { 64 });
     wanted.flags = Flags::NODAD;
     place.socket().add_address(&wanted).expect("added");
 }
 
-fn remove_address(place: &TestNamespace, index: u32, text: &str) {
+pub(super) fn remove_address(place: &TestNamespace, index: u32, text: &str) {
     let address: IpAddr = text.parse().expect("an address");
     let prefix = if address.is_ipv4() { 24 } else { 64 };
     place.socket().delete_address(&IfAddress::new(index, address, prefix)).expect("removed");

@@ -1,5 +1,6 @@
 //! Tests that load the gate into the kernel.
 mod frames;
 mod interfaces;
+mod translated;
 
 use super::*;
