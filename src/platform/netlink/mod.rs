@@ -5,6 +5,7 @@
 //! receives change notifications.
 mod address;
 mod codec;
+mod conntrack;
 mod filter;
 mod ipvs;
 mod link;
@@ -16,6 +17,7 @@ mod rule;
 mod table;
 
 pub use address::{Flags, IfAddress, Lifetime, Scope};
+pub use conntrack::forget_translations;
 pub use filter::{Hook, TcFilter};
 pub use ipvs::{IpvsSocket, SyncDaemon, TableEdit};
 pub use link::{Interface, Ipv4Setting, LinkKind, NamespaceRef, OperState};

@@ -119,18 +119,23 @@ fn a_server_on_the_clients_network_does_not_answer_through_an_old_owner() {
 }
 
 #[test]
-fn a_gateway_forwards_to_the_owner_with_masquerading_and_asymmetric_routes() {
-    for method in METHODS {
+fn a_gateway_forwards_to_the_owner_with_masquerading_or_asymmetric_routes() {
+    for (method, masquerades) in METHODS.into_iter().flat_map(|it| [(it, true), (it, false)]) {
         let (lab, owner, end) = with_machine_behind();
         for (text, (_, via)) in [V4, V6].into_iter().zip(BEHIND) {
             remove_address(&lab.node, lab.near, text);
             add_address(&owner, end, text);
             lab.node.command(&format!("ip route add {text} via {via}"));
         }
-        translate(&lab, &["postrouting oifname side0 masquerade"]);
+        if masquerades {
+            translate(&lab, &["postrouting oifname side0 masquerade"]);
+        }
         route_through_node(&lab);
         let _gate = lab.gate(method);
         let flows = [V4, V6].map(|to| Flow::new(&lab, to, (&owner, to)));
+        if masquerades {
+            continue;
+        }
         // The owner's packets now come from another direction than the routes to it have.
         lab.node.run(|| {
             for name in ["all", "side0"] {
