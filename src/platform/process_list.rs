@@ -2,10 +2,11 @@
 use super::clock;
 use super::process_tree::WatchedProcess;
 use latido_core::time::Instant;
+use rustix::process::{Pid, Signal, kill_process};
 use std::fs;
 use std::os::unix::ffi::OsStrExt;
 use std::os::unix::fs::MetadataExt;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
 /// Its number in capabilities(7).
 const CAP_NET_ADMIN: u32 = 12;
@@ -17,6 +18,8 @@ pub struct ListedProcess {
     pub pid: i32,
     /// Its parent's PID.
     pub parent: i32,
+    /// The PID of its session's leader.
+    pub session: i32,
     /// The first 15 bytes of its program's name, or any name that it has given itself.
     pub name: String,
     /// When the process started.
@@ -30,13 +33,21 @@ impl ListedProcess {
         let stat = fs::read(format!("/proc/{pid}/stat")).ok()?;
         let stat = String::from_utf8_lossy(&stat);
         let (name, rest) = stat.split_once('(')?.1.rsplit_once(") ")?;
-        let mut fields = rest.split(' ');
-        fields.next().filter(|state| !matches!(*state, "Z" | "X"))?;
-        let parent = fields.next()?.parse().ok()?;
-        let ticks: u64 = fields.nth(17)?.parse().ok()?;
+        let fields: Vec<&str> = rest.split(' ').collect();
+        // A process whose first thread has exited is shown as a zombie, although others still run.
+        if matches!(*fields.first()?, "Z" | "X") && matches!(*fields.get(17)?, "0" | "1") {
+            return None;
+        }
+        let (parent, session) = (fields.get(1)?.parse().ok()?, fields.get(3)?.parse().ok()?);
+        let ticks: u64 = fields.get(19)?.parse().ok()?;
         let micros = ticks.saturating_mul(1_000_000) / rustix::param::clock_ticks_per_second();
         let started = Instant::from_micros(micros).min(clock::now());
-        Some(ListedProcess { pid, parent, name: name.to_owned(), started })
+        Some(ListedProcess { pid, parent, session, name: name.to_owned(), started })
+    }
+
+    /// Reads its details again; `None` if it has exited, even if another process has its PID now.
+    pub fn again(&self) -> Option<ListedProcess> {
+        ListedProcess::of(self.pid).filter(|now| now.started == self.started)
     }
 
     /// All processes in this network namespace, which excludes most containers.
@@ -72,13 +83,11 @@ impl ListedProcess {
 
     /// Whether it can change this machine's addresses: as root, or with `CAP_NET_ADMIN`.
     pub fn may_configure_network(&self) -> bool {
-        let status = fs::read(format!("/proc/{}/status", self.pid)).unwrap_or_default();
-        let status = String::from_utf8_lossy(&status);
-        let field = |name| status.lines().find_map(|it| it.strip_prefix(name)).unwrap_or_default();
-        let permitted = u64::from_str_radix(field("CapPrm:").trim(), 16).unwrap_or(0);
+        let status = self.status();
+        let permitted = status.bits("CapPrm:");
         // Count the capability only in our user namespace: anybody can get it in a new one.
         let users = |process: &str| fs::read_link(format!("/proc/{process}/ns/user")).ok();
-        field("Uid:").split_whitespace().any(|id| id == "0")
+        status.field("Uid:").split_whitespace().any(|id| id == "0")
             || (permitted >> CAP_NET_ADMIN & 1 == 1
                 && users(&self.pid.to_string()) == users("self"))
     }
@@ -90,17 +99,82 @@ impl ListedProcess {
         words.map(|word| std::ffi::OsStr::from_bytes(word).to_owned()).collect()
     }
 
+    /// Its real user ID.
+    pub fn user(&self) -> Option<u32> {
+        self.status().field("Uid:").split_whitespace().next()?.parse().ok()
+    }
+
+    /// Whether it was started with this `NAME=value`. False without the privilege to see that.
+    pub fn has_in_environment(&self, entry: &str) -> bool {
+        let all = fs::read(format!("/proc/{}/environ", self.pid)).unwrap_or_default();
+        all.split(|byte| *byte == 0).any(|one| one == entry.as_bytes())
+    }
+
+    /// Whether it catches, blocks or ignores SIGTERM, and so would survive it.
+    pub fn handles_sigterm(&self) -> bool {
+        let (status, bit) = (self.status(), 1 << (Signal::TERM.as_raw() - 1));
+        ["SigCgt:", "SigBlk:", "SigIgn:"].into_iter().any(|set| status.bits(set) & bit != 0)
+    }
+
+    /// How often its threads have left a processor. It does not change while they all sleep.
+    pub fn context_switches(&self) -> u64 {
+        let threads = fs::read_dir(format!("/proc/{}/task", self.pid)).into_iter().flatten();
+        let of_thread = |thread: fs::DirEntry| {
+            let status = ProcessStatus::read(&thread.path());
+            let count = |name| status.field(name).parse().unwrap_or(0u64);
+            count("voluntary_ctxt_switches:") + count("nonvoluntary_ctxt_switches:")
+        };
+        threads.flatten().map(of_thread).sum()
+    }
+
+    fn status(&self) -> ProcessStatus {
+        ProcessStatus::read(Path::new(&format!("/proc/{}", self.pid)))
+    }
+
     /// Resumes the process if it is stopped (SIGCONT).
     pub fn resume(&self) {
-        if let Some(pid) = rustix::process::Pid::from_raw(self.pid) {
+        self.signal(Signal::CONT);
+    }
+
+    /// Sends SIGTERM, and resumes the process so that it can handle that.
+    pub fn terminate(&self) {
+        self.signal(Signal::TERM);
+        self.resume();
+    }
+
+    /// Sends SIGKILL.
+    pub fn kill(&self) {
+        self.signal(Signal::KILL);
+    }
+
+    fn signal(&self, signal: Signal) {
+        if let Some(pid) = Pid::from_raw(self.pid) {
             // The process may have exited already.
-            let _ = rustix::process::kill_process(pid, rustix::process::Signal::CONT);
+            let _ = kill_process(pid, signal);
         }
     }
 
     /// Opens a handle that reports its exit.
     pub fn watch(&self) -> Option<WatchedProcess> {
         WatchedProcess::open(self.pid)
+    }
+}
+
+/// The text of proc_pid_status(5); empty if the process or thread has exited.
+struct ProcessStatus(String);
+
+impl ProcessStatus {
+    fn read(dir: &Path) -> ProcessStatus {
+        let bytes = fs::read(dir.join("status")).unwrap_or_default();
+        ProcessStatus(String::from_utf8_lossy(&bytes).into_owned())
+    }
+
+    fn field(&self, name: &str) -> &str {
+        self.0.lines().find_map(|line| line.strip_prefix(name)).unwrap_or_default().trim()
+    }
+
+    fn bits(&self, name: &str) -> u128 {
+        u128::from_str_radix(self.field(name), 16).unwrap_or(0)
     }
 }
 

@@ -5,6 +5,7 @@
 //! cgroup v2 is missing or read-only, two inherited markers identify the processes: an environment
 //! variable and the value of an unused resource limit.
 use super::mount_table::MountTable;
+use super::process_list::ListedProcess;
 use rustix::fd::{AsFd, AsRawFd, BorrowedFd, OwnedFd};
 use rustix::fs::{Mode, OFlags};
 use rustix::mount::{FsMountFlags, FsOpenFlags, MountAttrFlags, fsconfig_create, fsmount, fsopen};
@@ -89,7 +90,7 @@ impl Family {
             found = marked(mark, self.first);
         }
         // Processes in another PID namespace appear as 0.
-        found.retain(|pid| *pid > 0 && state_of(*pid).is_some_and(|(state, _)| state != 'Z'));
+        found.retain(|pid| *pid > 0 && ListedProcess::of(*pid).is_some());
         found
     }
 
@@ -150,6 +151,26 @@ impl Family {
             std::thread::sleep(std::time::Duration::from_millis(2));
         }
         let _ = write("cgroup.freeze", b"0");
+    }
+
+    /// Takes back the processes that a daemon with the same tag has started from another control
+    /// group, as when it was first run from a shell and then as a service.
+    pub fn reunite<'a>(families: impl Iterator<Item = &'a Family>) {
+        let homes = families.filter(|it| it.mark.is_some()).filter_map(|it| it.cgroup.as_deref());
+        // A family's control group ends with its tag and its name.
+        let ending =
+            |home: &'a Path| Some((home, home.strip_prefix(home.parent()?.parent()?).ok()?));
+        let homes: Vec<(&Path, &Path)> = homes.filter_map(ending).collect();
+        let Some(mount) = mount().filter(|_| !homes.is_empty()) else { return };
+        for process in ListedProcess::all() {
+            let Some(group) = cgroup_of(&process.pid.to_string()) else { continue };
+            let group = mount.join(group);
+            if let Some((home, _)) = homes.iter().find(|it| group.ends_with(it.1) && group != it.0)
+            {
+                let _ = std::fs::create_dir_all(home);
+                let _ = std::fs::write(home.join("cgroup.procs"), process.pid.to_string());
+            }
+        }
     }
 
     /// Removes the family's control group if it is empty.
@@ -238,13 +259,18 @@ fn mount_detached() -> Option<PathBuf> {
 fn own() -> Option<&'static Path> {
     static OWN: OnceLock<Option<PathBuf>> = OnceLock::new();
     let find = || {
-        let text = std::fs::read_to_string("/proc/self/cgroup").ok()?;
-        let path = text.lines().find_map(|line| line.strip_prefix("0::"))?;
-        let path = path.trim_start_matches('/').trim_end_matches(" (deleted)");
+        let path = cgroup_of("self")?;
         let outside = path.split('/').any(|part| part == "..");
-        Some(mount()?.join(if outside { "" } else { path }))
+        Some(mount()?.join(if outside { "" } else { &path }))
     };
     OWN.get_or_init(find).as_deref()
+}
+
+/// The control group of a process, relative to the mount.
+fn cgroup_of(process: &str) -> Option<String> {
+    let text = std::fs::read_to_string(format!("/proc/{process}/cgroup")).ok()?;
+    let path = text.lines().find_map(|line| line.strip_prefix("0::"))?;
+    Some(path.trim_start_matches('/').trim_end_matches(" (deleted)").to_owned())
 }
 
 /// Appends the PIDs in `cgroup` and its descendants to `found`.
@@ -339,6 +365,20 @@ mod tests {
 
     mod as_root {
         use super::*;
+
+        #[test]
+        fn processes_from_a_daemon_in_another_control_group_are_taken_back() {
+            let name = format!("moved-{}", std::process::id());
+            let (earlier, family) = (Family::new("shell/test", &name), Family::new("test", &name));
+            spawn_daemons(&earlier);
+            wait_until("all are back", || {
+                Family::reunite([&family].into_iter());
+                earlier.is_empty() && family.processes().len() >= 2
+            });
+            family.kill();
+            wait_until("all of them are gone", || family.is_empty());
+            [earlier, family].iter().for_each(Family::leave);
+        }
 
         #[test]
         fn a_control_group_holds_whatever_forks() {

@@ -5,6 +5,7 @@ use super::events::log_warning;
 use super::output_reader::OutputReader;
 use super::prerequisites::{QUEUED_START, end_waits};
 use super::script::{ScriptKind, ScriptStatus};
+use super::stop_wait::ServiceStop;
 use super::systemd::{SystemdService, hold_at_shutdown};
 use super::worker::{ScriptAbort, Worker};
 use latido_config::Resource;
@@ -175,7 +176,6 @@ impl Worker {
         abort: ScriptAbort,
     ) -> Result<(), Message> {
         let end = Instant::now() + resource.stop_timeout;
-        let last = end - (resource.stop_timeout / 4).min(STOP_RESERVE);
         let program = match self.program(resource) {
             Ok(program) => program,
             Err(why) if started => return Err(why),
@@ -184,18 +184,41 @@ impl Worker {
                 return Ok(());
             }
         };
+        let stop = ServiceStop { label, index, resource, program: &program, started, abort, end };
+        let last = end - (resource.stop_timeout / 4).min(STOP_RESERVE);
         if program.is_promotable() && self.demote(label, index, &program, last, abort) {
             return Ok(());
         }
-        let mut why = Message::default();
-        for attempt in 1..=STOP_ATTEMPTS {
-            if self.is_killed(index) && !self.runs_elsewhere(label, &program) {
+        let mut processes = self.find_processes(&stop);
+        let Err(why) = self.run_stop(&stop, last) else {
+            self.end_processes(&stop, &mut processes)?;
+            return if processes.were_found() { Ok(()) } else { self.await_status(&stop) };
+        };
+        let has_processes = !processes.list().is_empty();
+        if self.is_killed(index)
+            || has_processes && self.end_processes(&stop, &mut processes).is_ok()
+        {
+            // Allow a slow answer, even past the timeout: without one, the group is blocked.
+            let limit = Instant::now() + resource.stop_timeout.clamp(STOP_PAUSE, STATUS_LIMIT);
+            if let Ok(ScriptStatus::Stopped) = self.status(label, &program, limit, abort) {
                 return Ok(());
             }
-            let hung = match self.act(label, index, &program, "stop", last, abort) {
+        }
+        Err(why)
+    }
+
+    /// Repeats the stop action until it succeeds, the status says "stopped", or `last` has come.
+    fn run_stop(&mut self, stop: &ServiceStop<'_>, last: Instant) -> Result<(), Message> {
+        let &ServiceStop { label, index, resource, program, started, abort, end } = stop;
+        let mut why = Message::default();
+        for attempt in 1..=STOP_ATTEMPTS {
+            if self.is_killed(index) && !self.runs_elsewhere(label, program) {
+                return Ok(());
+            }
+            let hung = match self.act(label, index, program, "stop", last, abort) {
                 Ok(ran) if ran.end == ChildExit::Exited(0) => {
                     info!(target: "resource", "{label}: stopped");
-                    return self.end_rest(label, index, last);
+                    return Ok(());
                 }
                 Ok(ran) => {
                     why = ran.message();
@@ -214,16 +237,16 @@ impl Worker {
             let limit = end.max(Instant::now() + STOP_PAUSE);
             let status = match self.is_mute(resource) {
                 true => Ok(ScriptStatus::Stopped),
-                false => self.status(label, &program, limit, abort),
+                false => self.status(label, program, limit, abort),
             };
             match status {
                 Ok(ScriptStatus::Stopped) => {
                     log_warning(label, &msg!(action_stopped_by_status));
-                    return self.end_rest(label, index, last);
+                    return Ok(());
                 }
                 Ok(ScriptStatus::Unknown) if !started => {
                     log_warning(label, &msg!(action_never_started));
-                    return self.end_rest(label, index, last);
+                    return Ok(());
                 }
                 _ => {}
             }
@@ -231,13 +254,6 @@ impl Worker {
                 break;
             }
             self.pause(STOP_PAUSE);
-        }
-        if self.is_killed(index) || self.kill_one(label, index) {
-            // Allow a slow answer, even past the timeout: without one, the group is blocked.
-            let limit = Instant::now() + resource.stop_timeout.clamp(STOP_PAUSE, STATUS_LIMIT);
-            if let Ok(ScriptStatus::Stopped) = self.status(label, &program, limit, abort) {
-                return Ok(());
-            }
         }
         Err(why)
     }
@@ -266,7 +282,7 @@ impl Worker {
     }
 
     /// Sleeps for `span`, or until the daemon exits.
-    fn pause(&mut self, span: Duration) {
+    pub(super) fn pause(&mut self, span: Duration) {
         let end = Instant::now() + span;
         while !self.slots.quits() && self.kill_due().is_none_or(|at| Instant::now() < at) {
             let left = end.saturating_duration_since(Instant::now());
@@ -280,6 +296,7 @@ impl Worker {
     pub(super) fn probe_script(
         &mut self,
         label: &str,
+        index: usize,
         resource: &Resource,
     ) -> Result<ScriptStatus, Message> {
         let ran = self.has_run(resource);
@@ -306,6 +323,10 @@ impl Worker {
         match state {
             ScriptStatus::Unknown if !ran => return Ok(ScriptStatus::Stopped),
             ScriptStatus::Unknown | ScriptStatus::Failed => {}
+            // The previous engine may have exited while it waited for the processes.
+            ScriptStatus::Stopped if ran && self.has_remains(index) => {
+                return Ok(ScriptStatus::Failed);
+            }
             ScriptStatus::Running => self.note_running(resource, true),
             ScriptStatus::Stopped | ScriptStatus::Unpromoted => self.note_running(resource, false),
         }

@@ -14,6 +14,7 @@ use super::held_address::{HeldAddress, Missing, NEVER, REFRESH, culprit};
 use super::listeners::{HeardFrame, Listeners};
 use super::neighbour_check::NeighbourCheck;
 use super::shared::{AddressConflict, ResourcesShared};
+use super::translations::end_translations;
 use latido_config::Rule;
 use latido_core::id::GroupId;
 use latido_core::time::Instant;
@@ -89,7 +90,7 @@ impl AddressKeeper {
         self.refused.clear();
         let out_of_order = self.out_of_order();
         for (index, group) in shared.groups.iter().enumerate() {
-            let (mut all, mut added) = (lock(group), false);
+            let (mut all, mut added, mut withdrawn) = (lock(group), false, Vec::new());
             for held in all.iter_mut() {
                 yield_to_engine();
                 let now = clock::now().micros();
@@ -99,7 +100,12 @@ impl AddressKeeper {
                 }
                 let name = &shared.names[index];
                 if now >= until {
+                    let was_here = held.missing != Some(Missing::Withdrawn);
                     next = next.min(self.withdraw(name, held, now));
+                    // The gate silences connections without ending them, in case the engine returns.
+                    if was_here && shared.cover.get().is_none() {
+                        withdrawn.push(held.plan.address.address);
+                    }
                     continue;
                 }
                 if shared.is_stopping(index) {
@@ -129,6 +135,8 @@ impl AddressKeeper {
             let is_suspended =
                 |it: &HeldAddress| it.missing == Some(Missing::Suspended) && !it.plan.wanted.spare;
             shared.note_suspension(index, all.iter().any(is_suspended), added);
+            drop(all);
+            end_translations(&shared.names[index], &withdrawn);
         }
         let now = clock::now().micros();
         self.listeners.listen(wanted, now);

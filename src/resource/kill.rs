@@ -1,29 +1,23 @@
-//! Forced termination: of a whole group when its lease expires, or of the processes left after a
-//! resource's stop.
+//! Forced termination: of a whole group when its lease expires.
 //!
 //! Under `majority` another node starts the group when the lease expires here. An unfinished stop
 //! is therefore aborted and all the group's processes are killed: the lease allows time for that,
 //! but not for the longest stop.
 use super::events::log_warning;
 use super::script::{ScriptKind, ScriptStatus, unit_of};
+use super::systemd::stop_without_waiting;
 use super::watch::WatchedResource;
 use super::worker::{ScriptAbort, Worker};
-use latido_config::{Resource, ResourceSpec, Rule};
-use latido_messages::{Message, msg};
+use latido_config::{Resource, ResourceSpec};
+use latido_messages::msg;
 use latido_platform::clock;
 use latido_platform::process_tree::Family;
-use latido_platform::systemd;
-use log::info;
 use std::time::{Duration, Instant};
 
 /// Time allowed for killed processes to exit.
 const GONE: Duration = Duration::from_secs(1);
 /// Polling interval.
 const POLL_INTERVAL: Duration = Duration::from_millis(2);
-/// Time allowed for processes to exit after a script's stop.
-const ENDING: Duration = Duration::from_secs(10);
-/// Remaining processes are signalled again after this time.
-const ASK: Duration = Duration::from_secs(1);
 /// Timeout for a script's status; short, because the lease is about to expire.
 const STATUS_TIMEOUT: Duration = Duration::from_millis(300);
 
@@ -78,15 +72,20 @@ impl Worker {
                 self.watched[index].hit = true;
             }
         }
+        for index in 0..self.watched.len() {
+            if let Ok(program) = ScriptKind::locate(&self.group.resources[index].kind) {
+                self.find_outside(index, &program);
+                self.watched[index].kill();
+            }
+        }
         let unit = |resource: &Resource| unit_of(&resource.kind);
         let units: Vec<Option<String>> = self.group.resources.iter().map(unit).collect();
         if units.iter().all(Option::is_none) {
             return;
         }
         // Stop the units too, or systemd would restart the killed services.
-        let mut arguments = vec!["stop", "--no-block", "--"];
-        arguments.extend(units.iter().flatten().map(String::as_str));
-        if systemd::run(&arguments, GONE).is_none() {
+        let names: Vec<&str> = units.iter().flatten().map(String::as_str).collect();
+        if !stop_without_waiting(&names, GONE) {
             log_warning(&self.group.name, &msg!(kill_systemd_refuses));
         }
         for index in (0..self.watched.len()).filter(|index| units[*index].is_some()) {
@@ -140,12 +139,12 @@ impl Worker {
 
     /// Whether all of a resource's processes have exited. Waits briefly for killed processes.
     fn is_gone(&self, index: usize) -> bool {
-        self.await_killed(|| self.watched[index].families().all(|family| family.is_empty()))
+        self.await_killed(|| !self.watched[index].has_processes())
     }
 
     /// Waits for killed processes, and returns whether they have exited. Those that wait for a
     /// frozen DRBD device exit only once it is released, so they also get the disks' time to stop.
-    fn await_killed(&self, have_exited: impl Fn() -> bool) -> bool {
+    pub(super) fn await_killed(&self, mut have_exited: impl FnMut() -> bool) -> bool {
         let has_drbd =
             self.group.resources.iter().any(|it| matches!(it.kind, ResourceSpec::Drbd(_)));
         let limit = if has_drbd { GONE + self.group.kill_times().1 } else { GONE };
@@ -159,20 +158,6 @@ impl Worker {
         true
     }
 
-    /// Kills the processes of a resource whose stop has failed. Returns true if there were any and
-    /// all have exited.
-    pub(super) fn kill_one(&mut self, label: &str, index: Option<usize>) -> bool {
-        let Some(index) = index else { return false };
-        let Some(watched) = self.watched.get(index) else { return false };
-        let left: usize = watched.families().map(|family| family.processes().len()).sum();
-        if left == 0 {
-            return false;
-        }
-        log_warning(label, &msg!(kill_processes, left));
-        watched.families().for_each(|family| family.kill());
-        self.is_gone(index)
-    }
-
     /// Kills processes that ignore SIGTERM. Returns whether all have exited.
     pub(super) fn kill_family(&self, label: &str, family: &Family) -> bool {
         let left = family.processes().len();
@@ -181,58 +166,5 @@ impl Worker {
             family.kill();
         }
         self.await_killed(|| family.is_empty())
-    }
-
-    /// Waits for the processes to exit, signalling them once more after `ASK`. Returns whether they
-    /// exited in time.
-    fn ends_soon(&self, family: &Family, end: Instant) -> bool {
-        let begun = Instant::now();
-        let end = end.min(begun + ENDING);
-        let mut asked = false;
-        while !family.is_empty() {
-            let now = Instant::now();
-            if now >= end || self.kill_due().is_some_and(|at| now >= at) {
-                return false;
-            }
-            if now - begun >= ASK && !std::mem::replace(&mut asked, true) {
-                family.terminate();
-            }
-            std::thread::sleep(POLL_INTERVAL);
-        }
-        true
-    }
-
-    /// Handles processes that remain after a script's successful stop. They have until `end` to
-    /// exit.
-    pub(super) fn end_rest(
-        &mut self,
-        label: &str,
-        index: Option<usize>,
-        end: Instant,
-    ) -> Result<(), Message> {
-        let Some(index) = index else { return Ok(()) };
-        let Some(watched) = self.watched.get(index) else { return Ok(()) };
-        let left = watched.family.processes();
-        if left.is_empty() {
-            watched.family.leave();
-            return Ok(());
-        }
-        if self.shared.rule == Rule::AssumeDead && !self.up {
-            // Only log these processes: they may be helpers that should stay, or about to exit. A
-            // restart does end them, because they could hold the service's port.
-            let count = left.len();
-            info!(target: "resource", "{label}: {count} of its processes are still running");
-            return Ok(());
-        }
-        // No process may remain here when another node starts the resource.
-        let family = watched.family.clone();
-        if self.ends_soon(&family, end) {
-            family.leave();
-            return Ok(());
-        }
-        match self.kill_one(label, Some(index)) {
-            true => Ok(()),
-            false => Err(msg!(kill_impossible)),
-        }
     }
 }

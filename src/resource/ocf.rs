@@ -56,6 +56,10 @@ impl Agent {
             })
     }
 
+    pub(super) fn path(&self) -> &Path {
+        &self.path
+    }
+
     pub(super) fn is_promotable(&self) -> bool {
         self.ocf.promotable
     }

@@ -1,7 +1,7 @@
 //! The program behind a service or script: its command line, and the meaning of its status.
 use super::native::Native;
 use super::ocf::Agent;
-use super::systemd::{SystemdService, UnitState, stop_command, unit_of_script};
+use super::systemd::{SystemdService, UnitState, start_command, stop_command, unit_of_script};
 use latido_config::ResourceSpec;
 use latido_messages::{Message, msg};
 use latido_platform::output::ScriptOutput;
@@ -142,10 +142,20 @@ impl ScriptKind {
         }
     }
 
+    /// The file of a script or an agent.
+    pub(super) fn file(&self) -> Option<&Path> {
+        match self {
+            ScriptKind::Script { path, .. } => Some(path),
+            ScriptKind::Agent(agent) => Some(agent.path()),
+            ScriptKind::Unit(_) | ScriptKind::Native(_) => None,
+        }
+    }
+
     /// The command for an action (`start`, `stop`, `status`).
     pub(super) fn command(&self, action: &str) -> Command {
         match (action, self.unit()) {
             ("status", Some(unit)) => SystemdService::command(unit),
+            ("start", Some(unit)) => start_command(unit, &self.own_command(action)),
             ("stop", Some(unit)) => stop_command(unit, &self.own_command(action)),
             _ => self.own_command(action),
         }

@@ -11,6 +11,7 @@ use super::output_reader::OutputReader;
 use super::preflight::family_name;
 use super::recover::Restarts;
 use super::script::unit_of;
+use super::service_processes::{is_kept, top_level};
 use super::serving::{ResourceFailure, ServingRecord, ServingState};
 use super::status::{ResourceHealth, ResourceNote};
 use super::status_query::{PendingStatus, StatusResult, status_source};
@@ -44,6 +45,8 @@ pub(super) struct WatchedResource {
     pub(super) family: Family,
     /// The processes of its systemd units or containers.
     pub(super) units: Vec<Family>,
+    /// Its processes that are in none of these control groups, as found for a stop.
+    pub(super) outside: Vec<ListedProcess>,
     pub(super) unit_history: ServiceHistory,
     /// Since when systemd has reported that it is starting.
     pub(super) starting_since: Option<Instant>,
@@ -83,6 +86,7 @@ impl WatchedResource {
         WatchedResource {
             family: Family::new(tag, &family_name(resource)),
             units: Vec::new(),
+            outside: Vec::new(),
             unit_history: ServiceHistory::default(),
             starting_since: None,
             source: StatusSource::Script,
@@ -147,7 +151,7 @@ impl WatchedResource {
     pub(super) fn end(&mut self, monitoring: &Monitoring) {
         self.rest();
         self.record = StatusRecord::default();
-        (self.standby, self.units) = (StandbyState::Unconfirmed, Vec::new());
+        self.standby = StandbyState::Unconfirmed;
         self.restarts.rest();
         self.serving.end();
         (self.excused, self.head_lines) = (false, Vec::new());
@@ -208,11 +212,27 @@ impl WatchedResource {
             && self.units.is_empty()
             && self.source != StatusSource::Systemd
         {
-            let same = |process: &ListedProcess| self.head_lines.contains(&process.arguments());
-            let found: Vec<ListedProcess> = ListedProcess::all().filter(same).collect();
-            let is_head = |one: &&ListedProcess| found.iter().all(|other| other.pid != one.parent);
-            let heads = found.iter().filter(is_head).take(self.head_lines.len());
-            self.heads = heads.filter_map(ListedProcess::watch).collect();
+            let heads = self.like_heads().into_iter().take(self.head_lines.len());
+            self.heads = heads.filter_map(|process| process.watch()).collect();
+        }
+    }
+
+    /// The top-level processes that have the command line of a main process.
+    fn like_heads(&self) -> Vec<ListedProcess> {
+        let same = |process: &ListedProcess| self.head_lines.contains(&process.arguments());
+        top_level(&ListedProcess::all().filter(same).collect::<Vec<_>>()).cloned().collect()
+    }
+
+    /// The main processes after a manual restart, if they are monitored and no others look alike.
+    pub(super) fn restarted_heads(&self) -> Vec<ListedProcess> {
+        if self.heads.is_empty() || self.families().any(|family| !family.is_empty()) {
+            return Vec::new();
+        }
+        let (found, pids) = (self.like_heads(), self.heads.iter().map(WatchedProcess::pid));
+        if found.iter().all(|it| pids.clone().any(|pid| pid == it.pid)) {
+            found
+        } else {
+            Vec::new()
         }
     }
 
@@ -231,10 +251,12 @@ impl WatchedResource {
     pub(super) fn kill(&mut self) {
         self.hit |= self.has_processes();
         self.families().for_each(Family::kill);
+        self.outside.iter().filter_map(ListedProcess::again).for_each(|process| process.kill());
     }
 
     pub(super) fn has_processes(&self) -> bool {
         self.families().any(|family| !family.is_empty())
+            || self.outside.iter().any(|process| process.again().is_some())
     }
 
     /// Its processes, whether Latido or systemd started them.
@@ -421,6 +443,7 @@ impl Worker {
         }
         let watched = &mut self.watched[index];
         watched.heads = watched.families().flat_map(Family::heads).collect();
+        watched.heads.retain(|head| ListedProcess::of(head.pid()).is_none_or(|it| !is_kept(&it)));
         watched.recognise_heads();
         // Either it has no processes, or they exited just after the status query. Query again soon
         // to find out.
@@ -526,7 +549,9 @@ impl Worker {
     pub(super) fn end_watching(&mut self, stopped: bool) {
         for index in 0..self.watched.len() {
             self.watched[index].end(&self.group.resources[index].monitoring);
+            // After a failed stop, the next attempt needs to know the processes.
             if stopped {
+                (self.watched[index].units, self.watched[index].outside) = Default::default();
                 self.board(index, ResourceHealth::Stopped);
             }
         }

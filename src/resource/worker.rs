@@ -19,11 +19,13 @@ use latido_messages::{Message, msg};
 use latido_platform::clock;
 use latido_platform::netlink::{IfAddress, NetlinkSocket};
 use latido_platform::process::{Child, wait_readable};
+use latido_platform::process_tree::Family;
 use latido_platform::thread::lock;
 use latido_platform::virtual_mac;
 use log::{debug, info};
 use rustix::fd::AsFd;
 use std::io;
+use std::net::IpAddr;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
@@ -96,6 +98,8 @@ pub(super) struct Worker {
     pub(super) killed: bool,
     /// The undo log of the last change to the group's resources.
     pub(super) changed: Option<super::partial_change::UndoLog>,
+    /// The addresses that have left this node, and may still have translated connections.
+    pub(super) released: Vec<IpAddr>,
     report: ReportResult,
 }
 
@@ -121,6 +125,7 @@ impl Worker {
             found_running: false,
             is_inherited: false,
             killed: false,
+            released: Vec::new(),
             group,
             id,
             node: node.into(),
@@ -136,6 +141,7 @@ impl Worker {
 
     pub(super) fn run(&mut self) {
         while !self.slots.quits() {
+            self.end_released();
             let job = self.slots.take();
             if job.is_some() {
                 // An earlier reload cannot be rolled back after this.
@@ -169,6 +175,10 @@ impl Worker {
                     self.data_ended(ran);
                     self.end_watching(outcome == Outcome::Stopped);
                     self.end_kill();
+                    // Behind the gate they are silent already, so the new owner need not wait.
+                    if self.shared.cover.get().is_none() {
+                        self.end_released();
+                    }
                     (job, outcome)
                 }
                 Some(WorkerJob::Probe(job)) => {
@@ -197,6 +207,7 @@ impl Worker {
             self.settled = true;
             (self.report)(JobResult { group: self.id, job, outcome });
         }
+        self.end_released();
         self.refuse_changes();
         self.end_unpromoted();
     }
@@ -434,6 +445,7 @@ impl Worker {
         let known = held.iter().find(|held| held.plan.address.address == wanted.address);
         let known = known.map(|held| held.plan.link.clone()).filter(virtual_mac::is_ours);
         held.retain(|held| held.plan.address.address != wanted.address);
+        self.released.push(wanted.address);
         let mut failure = None;
         // If the virtual MAC interface was removed externally, the related settings must still be
         // restored.
@@ -477,6 +489,8 @@ impl Worker {
                 states.push((label, state));
             }
         }
+        let services = self.watched.iter().zip(&resources).filter(|(_, it)| !it.is_address());
+        Family::reunite(services.map(|(it, _)| &it.family).filter(|family| family.is_empty()));
         // Stop leftovers first: a script with new arguments may mistake its old instance for
         // itself.
         let cleared = self.clear_up(ScriptAbort::OnStop);
@@ -491,7 +505,7 @@ impl Worker {
                     Ok(ScriptStatus::Stopped)
                 }
                 ResourceSpec::Run(_) => Ok(ScriptStatus::Running),
-                _ => self.probe_script(&self.label(resource), resource),
+                _ => self.probe_script(&self.label(resource), index, resource),
             };
             yield_to_engine();
             found[index] = matches!(
@@ -540,6 +554,10 @@ impl Worker {
             there.retain(|place| !place.is_the_machines());
         }
         if there.is_empty() {
+            // It may have expired while no daemon ran.
+            if !self.shared.is_within_deadline(self.id.index()) {
+                self.released.push(wanted.address);
+            }
             // Remove a virtual MAC interface left by a crash: it must not receive another node's
             // traffic.
             if let Some(mac) = wanted.virtual_mac

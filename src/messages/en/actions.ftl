@@ -87,6 +87,12 @@ kill-systemd-refuses = systemd did not accept the request to stop its units
 kill-still-runs = its processes were killed, but status still reports running: stopping it normally
 kill-processes = did not stop: killing its { $left } processes
 kill-impossible = some of its processes cannot be killed
+stop-terminates = its stop has left { $names } running: sending SIGTERM. If a process is meant to stay,
+    start it with LATIDO_KEEP=1 in its environment
+stop-still-running = its stop has succeeded, but status still reports running and its processes cannot be
+    found: make the stop end the daemon, or raise `stop_timeout`
+address-translations-left = translated connections to its addresses may still be answered here: { $error }.
+    End them with `conntrack -D --orig-dst ADDRESS`
 leftover-stopped = is not in the active configuration but may still be running here: stopping it
 resource-stop-failed = stop failed: { $why }
 resource-marker-failed = cannot record its state in { $file }: { $error }

@@ -93,6 +93,12 @@ kill-processes = no se detiene: { $left ->
        *[other] sus { $left } procesos se terminan
     } a la fuerza
 kill-impossible = algunos de sus procesos no se pueden terminar a la fuerza
+stop-terminates = su parada ha dejado en marcha { $names }: se envía SIGTERM. Si un proceso debe seguir,
+    inícielo con LATIDO_KEEP=1 en su entorno
+stop-still-running = su parada terminó bien, pero su estado indica que sigue en marcha y no se encuentran sus
+    procesos: haga que la parada termine el demonio, o aumente `stop_timeout`
+address-translations-left = puede que aquí aún se responda a conexiones traducidas hacia sus direcciones:
+    { $error }. Termínelas con `conntrack -D --orig-dst DIRECCIÓN`
 leftover-stopped = no está en la configuración vigente y aun así puede estar en marcha aquí: se detiene
 resource-stop-failed = falló la parada: { $why }
 resource-marker-failed = no se puede guardar en { $file } si está en marcha: { $error }

@@ -36,21 +36,6 @@ pub(crate) fn hold_at_shutdown(unit: &str) -> bool {
     printed_by(command, QUERY_TIMEOUT).is_some()
 }
 
-/// The command that stops a unit. It runs `usual` unless the unit has parts, for which `usual`
-/// would not wait, or the system is shutting down, when `usual` would block until Latido exits.
-///
-/// A shell decides this, because the worker must be free to kill the group when its lease ends.
-pub(crate) fn stop_command(unit: &str, usual: &Command) -> Command {
-    const SCRIPT: &str = r#"set -f; unit=$1 mode=; shift
-        parts=$(systemctl show --property=ConsistsOf --value -- "$unit")
-        [ "$(systemctl is-system-running)" != stopping ] || mode=--job-mode=ignore-dependencies
-        [ -n "$parts$mode" ] || exec "$@"
-        exec systemctl stop $mode -- "$unit" $parts"#;
-    let mut command = Command::new("/bin/sh");
-    command.args(["-c", SCRIPT, "sh", unit]).arg(usual.get_program()).args(usual.get_args());
-    command
-}
-
 /// The system service that this process belongs to, from `/proc/self/cgroup`.
 fn own_unit(groups: &str) -> Option<&str> {
     let paths = groups.lines().filter_map(|line| line.split_once(":/system.slice/"));

@@ -2,6 +2,7 @@
 mod as_root;
 mod failing;
 mod script;
+mod stopping;
 
 use super::*;
 use latido_config::{AddressConfig, Failback, GroupConfig, Resource, ResourceSpec};
@@ -25,6 +26,7 @@ struct Lab {
     deadlines: Arc<[AtomicU64]>,
     reports: Receiver<JobResult>,
     jobs: u32,
+    rule: latido_config::Rule,
 }
 
 fn group() -> GroupId {
@@ -72,6 +74,7 @@ impl Lab {
             resources: None,
             reports: channel().1,
             jobs: 0,
+            rule: latido_config::Rule::Majority,
         }
     }
 
@@ -113,7 +116,7 @@ impl Lab {
             let _ = sender.send(report);
         };
         let dir = Some(&*self.dir);
-        let who = NodeContext { node: "pi", ha_dir: dir, rule: latido_config::Rule::Majority };
+        let who = NodeContext { node: "pi", ha_dir: dir, rule: self.rule };
         let deadlines = Arc::clone(&self.deadlines);
         self.resources = Some(Resources::new(&groups, who, deadlines, report).expect("threads"));
         self.reports = reports;

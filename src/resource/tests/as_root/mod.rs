@@ -3,5 +3,6 @@ mod address;
 mod disks;
 mod guard;
 mod neighbour_check;
+mod translations;
 
 use super::*;

@@ -86,3 +86,33 @@ fn a_shutdown_stops_a_group_in_its_order() {
         pi.until_off();
     }
 }
+
+#[test]
+fn a_switchover_ends_what_a_kill_mode_leaves_and_the_socket_of_a_unit() {
+    let worker = "#!/bin/sh\ntrap 'sleep 2; echo $1 >>/saved; exit' TERM\nsleep infinity &\nwait\n";
+    let unit = |mode| {
+        format!("KillMode={mode}\nExecStart=sh -c '/opt/worker {mode} & exec sleep infinity'")
+    };
+    let (process, none) = (unit("process"), unit("none"));
+    let nodes = with_units(&[
+        ("process", &process),
+        ("none", &none),
+        ("asked", "ExecStart=sleep infinity"),
+    ]);
+    for node in &nodes {
+        node.write("/opt/worker", worker);
+        let socket = "[Socket]\nListenStream=7000\n[Install]\nWantedBy=sockets.target\n";
+        node.write("/etc/systemd/system/asked.socket", socket);
+        node.does("chmod +x /opt/worker; systemctl enable --now asked.socket");
+    }
+    start(&nodes, Naming::Toml, &["process", "none", "asked"]);
+    let pi = &nodes[0];
+    pi.does("latido switchover");
+    until_served_by(&nodes, "laptop");
+    assert_eq!(pi.does("cat /saved"), "none\nprocess\n", "{}", log(pi));
+    assert_eq!(pi.run("pgrep -x 'sleep|worker'").code, Some(1), "{}", log(pi));
+    assert_eq!(pi.run("systemctl is-active asked.socket").text.trim(), "inactive");
+    nodes[1].does("latido switchover");
+    until_served_by(&nodes, "pi");
+    pi.does("systemctl is-active asked.socket");
+}
