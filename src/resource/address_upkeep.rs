@@ -102,7 +102,7 @@ impl AddressKeeper {
                 if now >= until {
                     let was_here = held.missing != Some(Missing::Withdrawn);
                     next = next.min(self.withdraw(name, held, now));
-                    // The gate silences connections without ending them, in case the engine returns.
+                    // A gate silences them without ending them, in case the engine returns.
                     if was_here && shared.cover.get().is_none() {
                         withdrawn.push(held.plan.address.address);
                     }

@@ -19,7 +19,7 @@ const PID_FILE_READ: u64 = 64;
 const AGE_ERROR: Duration = Duration::from_secs(2);
 
 /// The processes that the script would signal at its stop. `by_name` allows a search by the name of
-/// their program. No file below `disks` is read: those may hang, and their unmount ends their users.
+/// their program. No file below `disks` is read: those may hang, and an unmount ends its users.
 pub(super) fn signalled_by(
     program: &ScriptKind,
     by_name: bool,

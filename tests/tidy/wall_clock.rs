@@ -4,16 +4,17 @@ use std::path::PathBuf;
 /// A test cannot set the wall clock without affecting the whole machine, so this test checks
 /// instead that no decision-making code reads it. The wall clock may be read only to timestamp log
 /// lines and events, to display times, in the web companion, to compare with the times of files
-/// (when copying and watching them) and certificates, for alert periods, which are times of day,
-/// and in the test lab.
+/// (when copying and watching them, and to recognise a stale PID file) and certificates, for alert
+/// periods, which are times of day, and in the test lab.
 #[test]
 fn nothing_that_decides_reads_the_wall_clock() {
-    const STAMPS: [&str; 19] = [
+    const STAMPS: [&str; 20] = [
         "src/released/",
         "src/platform/calendar.rs",
         "src/platform/changes/unwatched.rs",
         "src/api/replica/file_time.rs",
         "src/engine/file_sync.rs",
+        "src/resource/outside_daemon.rs",
         "src/node/hooks/mod.rs",
         "src/node/logging/",
         "src/api/history/",

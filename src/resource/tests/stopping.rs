@@ -3,7 +3,7 @@ use super::*;
 use latido_config::Rule;
 use std::process::{Child, Command};
 
-/// A daemon that saves its data after SIGTERM. A second signal, also to its child, would spoil them.
+/// A daemon that saves its data after SIGTERM. Another one, or one to its child, spoils that.
 const DAEMON: &str = "#!/bin/sh
 trap 'trap - TERM; touch $1.saving; sleep 2 && touch $1.saved; exit' TERM
 echo $$ >$1

@@ -15,7 +15,8 @@ fn a_stop_or_an_expired_deadline_ends_only_the_translations_of_the_floating_addr
         lab.run(vec![address("192.168.7.20"), address("fd00:7::20")]);
         assert_eq!(lab.start(), Outcome::Running);
         nft("table inet t { chain c { type nat hook output priority 0; \
-             udp dport 700 dnat ip to 192.168.7.1:701; udp dport 700 dnat ip6 to [fd00:7::1]:701; }; }");
+             udp dport 700 dnat ip to 192.168.7.1:701; \
+             udp dport 700 dnat ip6 to [fd00:7::1]:701; }; }");
         let server = UdpSocket::bind("[::]:701").expect("bound");
         server.set_read_timeout(Some(Duration::from_millis(100))).expect("set");
         let targets = [

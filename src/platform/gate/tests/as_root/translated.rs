@@ -127,6 +127,8 @@ fn a_gateway_forwards_to_the_owner_with_masquerading_or_asymmetric_routes() {
             add_address(&owner, end, text);
             lab.node.command(&format!("ip route add {text} via {via}"));
         }
+        owner.command("ip route add 192.0.2.1 via 198.18.0.1");
+        owner.command("ip route add 2001:db8::1 via fd00::1");
         if masquerades {
             translate(&lab, &["postrouting oifname side0 masquerade"]);
         }
