@@ -197,10 +197,9 @@ impl VolumeRecord {
     }
 
     fn resource_text(&self) -> String {
-        let version = fs::read_to_string("/proc/drbd").unwrap_or_default();
         let system = rustix::system::uname();
         let host = system.nodename().to_string_lossy();
-        drbd_conf::text(self, &host, version.starts_with("version: 8"))
+        drbd_conf::text(self, &host, drbd_conf::is_drbd_8())
     }
 
     pub(super) fn write_resource_file(&self) -> Result<(), Message> {

@@ -205,7 +205,7 @@ impl VolumeKeeper {
                 record.attach()
             }
             Some(data) => {
-                let written = record.write_resource_file();
+                let written = record.renew_settings();
                 if self.needs_reconnect(&data) {
                     record.drbdadm(&["connect"])?;
                 }

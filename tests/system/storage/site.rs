@@ -141,6 +141,12 @@ impl Site {
         self.switch(&format!("ip link set crossover{node} {master}"));
     }
 
+    /// Limits what the LAN's switch sends to a machine.
+    pub(super) fn limit_lan(&self, machine: usize, mbit_per_second: u32) {
+        let limit = format!("tbf rate {mbit_per_second}mbit burst 128k latency 30ms");
+        self.switch(&format!("tc qdisc replace dev lan{machine} root {limit}"));
+    }
+
     /// Runs the same commands on both nodes at once.
     pub(super) fn both(&self, line: &str) {
         for (node, job) in [0, 1].map(|node| (node, self.begin(node, line))) {

@@ -84,7 +84,7 @@ fn an_incomplete_copy_is_never_served_and_a_lost_address_is_waited_for() {
     let mut database = database(&without_witness(), &format!("{IN_A_FILE}, interface = \"eth1\""));
     assert_eq!(database.healthy(), 0);
     let site = &mut database.site;
-    site.does(1, "drbdsetup disk-options 100 --resync-rate=100k; ip address flush dev eth1");
+    site.does(1, "drbdsetup disk-options 100 --c-max-rate=250k; ip address flush dev eth1");
     site.logged(1, 0, "no longer has the address 10.9.1.2");
     site.does(0, "head -c 20M /dev/urandom >/srv/app/big && sync");
     site.does(1, "until drbdadm cstate app | grep StandAlone; do sleep 1; done");
@@ -94,7 +94,7 @@ fn an_incomplete_copy_is_never_served_and_a_lost_address_is_waited_for() {
     site.does(1, "while drbdadm cstate app | grep SyncTarget; do sleep 1; done");
     site.until(1, "no owner", &|status| status["nodes"][0]["state"] == "dead");
     refused(site, 1, "latido volume serve app --yes", "incomplete");
-    site.does(1, "! mountpoint /srv/app && drbdsetup disk-options 100 --resync-rate=60M");
+    site.does(1, "! mountpoint /srv/app && drbdsetup disk-options 100 --c-max-rate=1G");
     database.boot(0);
     database.healthy();
 

@@ -3,6 +3,7 @@ use super::scene::*;
 use crate::storage::drbd::join_new_disks;
 use crate::storage::pair::Pair;
 use crate::storage::recipe::drbd_conf;
+use crate::storage::site::Kit;
 use std::time::Instant;
 
 const COMMITS: u32 = 2000;
@@ -39,6 +40,28 @@ fn figures_of_commits() {
     let names = ["DRBD set up by hand on a disk", "a volume on a `device`", "a volume in a file"];
     for (name, rate) in names.iter().zip(rates) {
         println!("| {name} | {rate:.0} | {:.2} |", rate / rates[0]);
+    }
+}
+
+#[test]
+#[ignore = "a measurement: benches/figures volumes"]
+fn figures_of_resyncs() {
+    let files = [("/resync.py", include_str!("resync.py"))];
+    let site = pair(&Kit { files: &files, ..without_witness() });
+    set_resources(&site, r#"resources = [{ volume = "/srv/app", size = "400MiB" }]"#);
+    site.does(0, CREATE);
+    site.does(0, "sqlite3 /srv/app/db 'create table rows(row)'");
+    for (mbit_per_second, mib) in [(20, 100), (100, 300)] {
+        site.does(1, "drbdsetup pause-sync 100 && drbdadm invalidate app");
+        // Make the standby's copy differ, or only checksums would be sent.
+        let disk = "of=/dev/latido/app.data bs=1M iflag=fullblock oflag=direct";
+        site.does(1, &format!("yes | dd count={mib} {disk}"));
+        site.limit_lan(1, mbit_per_second);
+        site.does(0, "drbdsetup pause-sync 100");
+        site.does(1, "drbdsetup resume-sync 100");
+        println!("| {mbit_per_second} Mbit/s | {} |", site.does(0, "python3 /resync.py"));
+        site.limit_lan(1, 1000);
+        until_state(&site, 1, "in-sync");
     }
 }
 

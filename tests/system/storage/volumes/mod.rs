@@ -3,4 +3,5 @@ mod commands;
 mod failures;
 mod figures;
 mod recipes;
+mod resync;
 mod scene;
