@@ -137,10 +137,6 @@ fn load_module(name: &str) -> Result<(), Message> {
     if is_loaded { Ok(()) } else { run("modprobe", &[name]).map(drop) }
 }
 
-fn is_drbd_8() -> bool {
-    fs::read_to_string("/proc/drbd").is_ok_and(|version| version.starts_with("version: 8"))
-}
-
 fn write_if_changed(path: &Path, text: &str) -> Result<(), Message> {
     if fs::read_to_string(path).is_ok_and(|old| old == text) {
         return Ok(());
@@ -204,7 +200,7 @@ impl VolumeRecord {
     fn resource_text(&self) -> String {
         let system = rustix::system::uname();
         let host = system.nodename().to_string_lossy();
-        drbd_conf::text(self, &host, is_drbd_8())
+        drbd_conf::text(self, &host, drbd_conf::is_drbd_8())
     }
 
     pub(super) fn write_resource_file(&self) -> Result<(), Message> {
@@ -230,7 +226,7 @@ impl VolumeRecord {
         let is_held = self.stage.is_usable() && !self.is(CopyMark::Blank);
         self.set_mark(CopyMark::Held, is_held)?;
         // These are the steps of `up`, without its last one.
-        let steps: &[&str] = match (is_held, is_drbd_8()) {
+        let steps: &[&str] = match (is_held, drbd_conf::is_drbd_8()) {
             (false, _) => &["up"],
             (true, true) => &["new-resource", "new-minor", "attach"],
             (true, false) => &[

@@ -4,4 +4,5 @@ mod failures;
 mod figures;
 mod no_witness;
 mod recipes;
+mod resync;
 mod scene;
