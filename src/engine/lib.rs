@@ -311,6 +311,7 @@ fn serve(
     }
     programs.start(config).map_err(ctx("cannot start a thread"))?;
     sched::give_back_stack(sched::STACK_BYTES);
+    sched::lock_new_memory();
     let code = engine.run(&mut memory);
     if code == EXIT_AGAIN {
         engine.cut_off();

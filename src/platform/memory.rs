@@ -2,17 +2,23 @@
 use super::sched::SchedError;
 use latido_messages::msg;
 use rustix::io::Errno;
-use rustix::mm::{Advice, MlockAllFlags};
+use rustix::mm::{Advice, MapFlags, MlockAllFlags, ProtFlags};
 use rustix::param::page_size;
 use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
 use std::ops::Range;
+use std::sync::atomic::{AtomicBool, AtomicI32, Ordering};
 
-/// Locks the process's memory (mlock(2)). Call it after starting all threads and allocating
-/// everything.
+/// Whether memory is locked under a limit, so that new mappings need [`lock_new_memory`].
+static IS_LIMITED: AtomicBool = AtomicBool::new(false);
+/// The error number of the last [`lock_new_memory`]; 0 if it succeeded.
+static OVER_LIMIT: AtomicI32 = AtomicI32::new(0);
+
+/// Locks the process's memory (mlock(2)).
 ///
 /// The whole executable is faulted in, so that a takeover works even if the disk has failed. Unused
-/// stack is locked only on first use. Later mappings are not locked (no `MCL_FUTURE`): under a
-/// limit that could make allocations fail, and the engine does not allocate anyway.
+/// stack and later mappings are locked on first use. If `RLIMIT_MEMLOCK` limits the process, later
+/// mappings are locked only when a thread starts, because `MCL_FUTURE` would make allocations fail
+/// at the limit.
 pub fn lock_memory() -> Result<(), SchedError> {
     // Raise the limit as far as permitted: the soft limit is often below the hard one.
     let limit = getrlimit(Resource::Memlock);
@@ -22,20 +28,60 @@ pub fn lock_memory() -> Result<(), SchedError> {
         // If this fails and it matters, mlockall reports it.
         let _ = setrlimit(Resource::Memlock, raised);
     }
-    let locked = match rustix::mm::mlockall(MlockAllFlags::CURRENT | MlockAllFlags::ONFAULT) {
-        Ok(()) => {
-            lock_all_except(&super::thread::unused());
-            Ok(())
-        }
+    let is_limited = is_limited();
+    let future = if is_limited { MlockAllFlags::empty() } else { MlockAllFlags::FUTURE };
+    lock_mappings(future).map_err(refusal)?;
+    IS_LIMITED.store(is_limited, Ordering::Release);
+    lock_all_except(&super::thread::unused());
+    Ok(())
+}
+
+/// Locks what was mapped since [`lock_memory`], where the kernel does not. Call it at the end of
+/// start-up. [`memory_lock_lapse`] reports a failure.
+pub fn lock_new_memory() {
+    if IS_LIMITED.load(Ordering::Acquire) {
+        let error = lock_mappings(MlockAllFlags::empty()).err();
+        OVER_LIMIT.store(error.map_or(0, Errno::raw_os_error), Ordering::Release);
+    }
+}
+
+/// Why some memory is not locked although [`lock_memory`] succeeded: the process has outgrown its
+/// limit.
+pub fn memory_lock_lapse() -> Option<SchedError> {
+    let error = OVER_LIMIT.load(Ordering::Acquire);
+    (error != 0).then(|| refusal(Errno::from_raw_os_error(error)))
+}
+
+/// Locks the pages that are in use, and the other pages of their mappings on first use.
+fn lock_mappings(more: MlockAllFlags) -> Result<(), Errno> {
+    let flags = MlockAllFlags::CURRENT | more;
+    match rustix::mm::mlockall(flags | MlockAllFlags::ONFAULT) {
         // Kernels before 4.4 lack `MCL_ONFAULT`, so whole stacks are locked.
-        Err(Errno::INVAL) => rustix::mm::mlockall(MlockAllFlags::CURRENT),
-        Err(why) => Err(why),
-    };
-    locked.map_err(|why| {
-        let limit = getrlimit(Resource::Memlock).current;
-        let limit = limit.map_or("unlimited".into(), |bytes| format!("{} KiB", bytes / 1024));
-        SchedError::new(msg!(sched_memory_lock), why, msg!(sched_memory_lock_fix, limit))
-    })
+        Err(Errno::INVAL) => rustix::mm::mlockall(flags),
+        result => result,
+    }
+}
+
+/// Whether `RLIMIT_MEMLOCK` limits this process. `CAP_IPC_LOCK` lifts the limit, but not in a user
+/// namespace, so this asks the kernel for more than the limit.
+#[allow(unsafe_code)]
+fn is_limited() -> bool {
+    let Some(limit) = getrlimit(Resource::Memlock).current else { return false };
+    let len = usize::try_from(limit).unwrap_or(usize::MAX).saturating_add(page_size());
+    let flags = MapFlags::PRIVATE | MapFlags::NORESERVE | MapFlags::LOCKED;
+    // SAFETY: the kernel chooses an unused address. The mapping is inaccessible, takes no memory,
+    // and is removed at once.
+    unsafe {
+        rustix::mm::mmap_anonymous(std::ptr::null_mut(), len, ProtFlags::empty(), flags)
+            .and_then(|at| rustix::mm::munmap(at, len))
+            .is_err()
+    }
+}
+
+fn refusal(why: Errno) -> SchedError {
+    let limit = getrlimit(Resource::Memlock).current;
+    let limit = limit.map_or("unlimited".into(), |bytes| format!("{} KiB", bytes / 1024));
+    SchedError::new(msg!(sched_memory_lock), why, msg!(sched_memory_lock_fix, limit))
 }
 
 /// Faults in and locks all readable mappings except `parts`.
@@ -196,6 +242,36 @@ mod tests {
             assert!(more < most + program(), "the stack that nobody uses is not: {more} kB more");
             drop(reserved);
             assert!(kilobytes("VmLck:") > 1000, "only {} kB are locked", kilobytes("VmLck:"));
+        }
+
+        #[test]
+        fn later_memory_is_locked_without_a_limit() {
+            if !run_in_child("later_memory_is_locked_without_a_limit") {
+                return;
+            }
+            lock_memory().expect("this test needs CAP_IPC_LOCK");
+            let before = kilobytes("VmLck:");
+            let later = std::hint::black_box(vec![1u8; 64 << 20]);
+            assert!(kilobytes("VmLck:") >= before + later.len() / 1024);
+        }
+
+        #[test]
+        fn outgrowing_the_limit_is_reported_and_fails_no_allocation() {
+            if !run_in_child("outgrowing_the_limit_is_reported_and_fails_no_allocation") {
+                return;
+            }
+            let limit = Rlimit { current: Some(64 << 10), maximum: Some(64 << 10) };
+            setrlimit(Resource::Memlock, limit).expect("a lower limit");
+            assert!(!is_limited(), "this test needs CAP_IPC_LOCK");
+            IS_LIMITED.store(true, Ordering::Release);
+            let run_thread = || crate::thread::start("later", 1 << 20, || ()).map(|it| it.join());
+            run_thread().expect("starts").expect("ends");
+            assert!(kilobytes("VmLck:") > 1000 && memory_lock_lapse().is_none());
+            let nobody = rustix::process::Uid::from_raw(65534);
+            rustix::thread::set_thread_uid(nobody).expect("this test needs root");
+            assert!(is_limited());
+            run_thread().expect("starts").expect("ends");
+            assert!(memory_lock_lapse().expect("over the limit").to_string().contains("64 KiB"));
         }
 
         #[test]

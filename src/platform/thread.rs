@@ -51,6 +51,7 @@ pub fn start<T: Send + 'static>(
     let started = Builder::new().name(name.into()).stack_size(stack).spawn(move || {
         let _slot = StackSlot::take(stack);
         STARTING.fetch_sub(1, Ordering::AcqRel);
+        super::memory::lock_new_memory();
         work()
     });
     started.inspect_err(|_| _ = STARTING.fetch_sub(1, Ordering::AcqRel))

@@ -24,6 +24,7 @@ mod links;
 mod linktest;
 mod machines;
 mod majority;
+mod memory_lock;
 mod mon;
 mod notify;
 mod page;

@@ -1,4 +1,5 @@
 //! Tests that a takeover needs only the locked memory of the shipped program.
+use crate::world::memory::{assert_all_locked, mappings};
 use crate::world::{Config, Link, NODES, Scene};
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -38,26 +39,6 @@ pub(crate) fn program(scene: &Scene, node: &str) -> PathBuf {
     let copied = Command::new("cp").arg(shipped).arg(&copy).status().expect("cp");
     assert!(copied.success(), "no shipped program: packaging/build-all {target}");
     copy
-}
-
-/// Returns the size and the locked size, in KiB, of each mapping of `program` in a process. See
-/// proc_pid_smaps(5).
-fn mappings(pid: i32, program: &Path) -> Vec<(u64, u64)> {
-    let smaps = fs::read_to_string(format!("/proc/{pid}/smaps")).expect("it runs");
-    let (mut found, mut is_program, mut size, mut resident) = (Vec::new(), false, 0, 0);
-    for line in smaps.lines() {
-        let words: Vec<&str> = line.split_whitespace().collect();
-        match words[0] {
-            "Size:" => size = words[1].parse().expect("a number"),
-            "Rss:" => resident = words[1].parse().expect("a number"),
-            "VmFlags:" if is_program => {
-                found.push((size, if words.contains(&"lo") { resident } else { 0 }));
-            }
-            key if key.ends_with(':') => {}
-            _ => is_program = words.get(5).is_some_and(|file| Path::new(file) == program),
-        }
-    }
-    found
 }
 
 /// The number of major page faults of a process. See proc_pid_stat(5).
@@ -104,16 +85,17 @@ fn figures_of_memory() {
 }
 
 #[test]
-fn takeovers_touch_no_code_that_is_not_locked() {
+fn takeovers_touch_no_memory_that_is_not_locked() {
     let scene = Scene::pair();
     scene.toml(&CONFIG);
     scene.recorder("init.d", "httpd");
     let programs = start(&scene);
     let engines = NODES.map(|node| daemons(&scene, node)[1]);
     for (engine, program) in engines.into_iter().zip(&programs) {
-        let parts = mappings(engine, program);
-        assert!(parts.iter().all(|(size, locked)| locked == size), "{parts:?}");
-        let locked = parts.iter().map(|part| part.1 << 10).sum::<u64>();
+        let mut parts = mappings(engine);
+        parts.retain(|part| Path::new(&part.name) == program);
+        assert!(parts.iter().all(|it| it.is_locked && it.resident == it.size), "{parts:?}");
+        let locked = parts.iter().map(|part| part.resident << 10).sum::<u64>();
         let whole = fs::metadata(program).expect("the copy").len();
         assert!(locked > whole / 10 * 9, "{locked} of {whole} bytes are locked");
         // Simulate memory pressure: evict the binary's unlocked pages.
@@ -129,4 +111,5 @@ fn takeovers_touch_no_code_that_is_not_locked() {
     scene.cut_power("pi");
     scene.settled("web", "laptop");
     assert_eq!(major_faults(engines[1]), before, "the engine has waited for the disk");
+    assert_all_locked(engines[1]);
 }

@@ -8,7 +8,7 @@ use crate::observations::Observer;
 use latido_api::LinesReport;
 use latido_api::report::{
     ConfigReport, CounterReport, EventReport, GroupReport, LinkReport, MaintenanceReport,
-    NodeReport, PeerLinkReport, Report, SCHEMA, TermReport, TrialReport, WhyReport,
+    NodeReport, PeerLinkReport, Realtime, Report, SCHEMA, TermReport, TrialReport, WhyReport,
 };
 use latido_api::states::StateWord;
 use latido_api::watchdog::WatchdogReport;
@@ -103,7 +103,7 @@ pub(super) fn build(
         blocking: messages.add_all(&facts.defects.messages(true)),
         defects: messages.add_all(&defects(snapshot, facts)),
         rivals,
-        realtime: facts.realtime.clone(),
+        realtime: realtime(facts, &mut messages),
         events: events.into_iter().skip(older).map(|it| event_report(it, &mut messages)).collect(),
         messages,
     };
@@ -113,6 +113,16 @@ pub(super) fn build(
     let problems = latido_api::problem_messages(&report);
     report.problems = report.messages.add_all(&problems);
     report
+}
+
+/// The engine's scheduling. Its memory may have outgrown the limit since it was locked.
+fn realtime(facts: &Facts, messages: &mut MessageTable) -> Realtime {
+    let mut realtime = facts.realtime.clone();
+    if let Some(error) = latido_platform::sched::memory_lock_lapse() {
+        realtime.locked = false;
+        realtime.warnings.push(messages.add(error.message()));
+    }
+    realtime
 }
 
 /// This node's problems that do not block it.

@@ -7,6 +7,7 @@ mod builder;
 mod commands;
 mod config;
 pub mod dice;
+pub mod memory;
 pub mod safety;
 mod scripts;
 pub mod stalls;
