@@ -98,9 +98,9 @@ fn meant(line: &str, fault: &str) -> Option<(String, String)> {
         let name = rest.trim_matches(['[', ']', ' ']);
         let brackets = if rest.starts_with('[') { 2 } else { 1 };
         let (open, close) = ("[".repeat(brackets), "]".repeat(brackets));
-        let cure = format!("write `{open}{name}{close}`");
-        return (line != cure.trim_matches(['`']))
-            .then(|| ("a table name must be in brackets".into(), cure));
+        let corrected = format!("{open}{name}{close}");
+        return (line != corrected)
+            .then(|| ("a table name must be in brackets".into(), format!("write `{corrected}`")));
     }
     let Some((key, value)) = line.split_once('=') else {
         let end = line.find(|c: char| !c.is_ascii_alphanumeric() && c != '_')?;
@@ -210,6 +210,7 @@ mod tests {
             ("; a note", "comment", "`# a note`"),
             ("[[link]\na = 1", "brackets", "`[[link]]`"),
             ("[link\na = 1", "brackets", "`[link]`"),
+            ("[a b]", "invalid TOML", SEE),
             ("[link]\na = 1\n[link]\na = 2", "`[link]` appears twice", "`[[link]]`"),
             ("[log]\n[log]", "`[log]` appears twice", "under one `[log]`"),
             ("a = 1\na = 2", "`a` appears twice", "remove one"),
