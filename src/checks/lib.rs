@@ -31,14 +31,15 @@ pub use certificate::certificate_expiry;
 pub use connect::Egress;
 pub use dns::{Records, records};
 pub use echo::round_trip;
-pub use outcome::{CheckError, CheckLimit, CheckOutcome, CheckResult, CheckVerdict, plain};
+pub use outcome::{CheckError, CheckLimit, CheckOutcome, CheckResult, CheckVerdict};
+pub use outcome::{plain, without_secrets};
 pub use rise_fall::RiseFall;
 pub use transport::{Dialogue, converse, exchange};
-pub use url::{basic_authorization, basic_credentials};
+pub use url::{basic_authorization, basic_credentials, login_secrets};
 pub use warnings::{is_warning, note_warning, report_warnings};
 
 use certificate::ServerCertificate;
-use latido_config::{Check, CheckOptions, Protocol, Question};
+use latido_config::{Check, CheckOptions, Protocol, Question, SecretFinder};
 use latido_platform::user::User;
 use std::net::{IpAddr, Ipv4Addr};
 
@@ -52,7 +53,16 @@ pub fn supports_https() -> bool {
 
 /// Runs a check once. Programs without their own `user` run as `user`, or else as this process.
 pub fn ask(check: &Check, user: Option<&User>) -> CheckResult {
-    dispatch(check, user, &mut ServerCertificate::NotSeen)
+    run(check, user, &mut ServerCertificate::NotSeen)
+}
+
+/// Runs a check, and removes its secrets from the answer, which may quote the request.
+fn run(check: &Check, user: Option<&User>, certificate: &mut ServerCertificate) -> CheckResult {
+    let mut secrets = check.secrets();
+    if let Question::Http { url, .. } = &check.question {
+        secrets.merge(login_secrets(url));
+    }
+    without_secrets(dispatch(check, user, certificate), &secrets)
 }
 
 /// Calls the module for this kind of check.
@@ -98,7 +108,7 @@ fn dispatch(
 pub fn examine(check: &Check, user: Option<&User>) -> CheckOutcome {
     let limit = CheckLimit::within(check.timeout);
     let mut seen = ServerCertificate::NotSeen;
-    let mut outcome = CheckOutcome::timed(|| dispatch(check, user, &mut seen));
+    let mut outcome = CheckOutcome::timed(|| run(check, user, &mut seen));
     if let Question::Http { url, .. } = &check.question {
         let name = check.options.host.as_deref();
         outcome.certificate_expires =
@@ -131,5 +141,8 @@ pub fn ask_page(url: &str, contains: Option<&str>, limit: CheckLimit) -> CheckRe
     let options = &CheckOptions::default();
     let page =
         http::HttpCheck { url, status: None, contains, verify: true, may_redirect: false, options };
-    http::check(page, None, limit, &mut ServerCertificate::NotSeen)
+    let mut finder = SecretFinder::default();
+    finder.url(url);
+    let answer = http::check(page, None, limit, &mut ServerCertificate::NotSeen);
+    without_secrets(without_secrets(answer, &finder.finish()), &login_secrets(url))
 }

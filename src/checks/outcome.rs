@@ -1,7 +1,7 @@
 //! The result of a check, and its timeout.
 use crate::connect::Egress;
 use latido_config::{PerlRegex, format_duration};
-use latido_messages::{Message, msg, printable};
+use latido_messages::{Message, Secrets, msg, printable};
 use std::io;
 use std::time::{Duration, Instant};
 
@@ -69,6 +69,15 @@ impl CheckOutcome {
             Err(CheckError::NotAsked(why)) => (CheckVerdict::NotAsked, why),
         };
         CheckOutcome { verdict, message, took: began.elapsed(), certificate_expires: None }
+    }
+}
+
+/// The same result without these secrets in its text.
+pub fn without_secrets(result: CheckResult, secrets: &Secrets) -> CheckResult {
+    match result {
+        Ok(answer) => Ok(secrets.hide_in(answer)),
+        Err(CheckError::Bad(why)) => bad(secrets.hide_in(why)),
+        Err(CheckError::NotAsked(why)) => not_run(secrets.hide_in(why)),
     }
 }
 

@@ -1,6 +1,7 @@
 //! The URL of an HTTP check, and the request for it.
 use base64::prelude::{BASE64_STANDARD, Engine};
 use latido_config::UrlParts;
+use latido_messages::Secrets;
 use percent_encoding::{AsciiSet, CONTROLS, percent_decode_str, utf8_percent_encode};
 
 /// What cannot be part of a request target, besides bytes outside ASCII.
@@ -77,6 +78,17 @@ pub fn basic_authorization(login: &str) -> String {
         decoded.push(b':');
     }
     basic_credentials(decoded)
+}
+
+/// The forms in which a server sees the login of a URL: as in the header, and the decoded password.
+pub fn login_secrets(url: &str) -> Secrets {
+    let mut secrets = Secrets::default();
+    if let Some(login) = UrlParts::of(url).login {
+        secrets.insert(basic_authorization(login).trim_start_matches("Basic "));
+        let password = login.split_once(':').map_or(login, |(_, password)| password);
+        secrets.insert(&percent_decode_str(password).decode_utf8_lossy());
+    }
+    secrets
 }
 
 /// The same header value for a `user:password` that is not percent-encoded.

@@ -2,7 +2,7 @@
 //! defines code 1 as a warning. Most other programs use it for failure, so the status must show
 //! them.
 use latido_api::Client;
-use latido_config::Check;
+use latido_config::{Check, Question};
 use latido_messages::{Message, ids, msg};
 use latido_platform::thread::lock;
 use std::sync::Mutex;
@@ -14,7 +14,7 @@ const LISTED_MAX: usize = 8;
 const OVERDUE: Duration = Duration::from_secs(2);
 
 struct CheckWarning {
-    command: String,
+    question: Question,
     /// Whether the check has exited with code 1 at least twice in a row.
     lasts: bool,
     expires: Instant,
@@ -29,12 +29,12 @@ pub fn is_warning(answer: &Message) -> bool {
 
 /// Records whether a run of `check` passed with exit code 1. [`ask`](crate::ask) calls this itself.
 pub fn note_warning(check: &Check, warns: bool) {
-    let (command, now, mut all) = (check.question.text(), Instant::now(), lock(&WARNINGS));
-    let lasts = all.iter().any(|it| it.command == command);
-    all.retain(|it| it.command != command && it.expires > now);
+    let (question, now, mut all) = (check.question.clone(), Instant::now(), lock(&WARNINGS));
+    let lasts = all.iter().any(|it| it.question == question);
+    all.retain(|it| it.question != question && it.expires > now);
     if warns && all.len() < LISTED_MAX {
         let expires = now + check.every + check.timeout + OVERDUE;
-        all.push(CheckWarning { command, lasts, expires });
+        all.push(CheckWarning { question, lasts, expires });
     }
 }
 
@@ -42,6 +42,6 @@ pub fn note_warning(check: &Check, warns: bool) {
 pub fn report_warnings(engine: &Mutex<Client>) {
     for warning in lock(&WARNINGS).iter().filter(|it| it.lasts && it.expires > Instant::now()) {
         // Ignore a lost connection: the caller's next request detects it.
-        let _ = lock(engine).warn(&msg!(problem_check_warning, command = warning.command));
+        let _ = lock(engine).warn(&msg!(problem_check_warning, command = warning.question.text()));
     }
 }

@@ -5,6 +5,7 @@ use super::condition::send;
 use latido_api::report::{Report, ResourceReport};
 use latido_api::states::ResourceState;
 use latido_api::{Client, ControlRequest, Order, span_message};
+use latido_config::Redacted;
 use latido_core::time::Duration;
 use latido_messages::{Language, msg};
 use latido_node::run_dir::DEFAULT_DIR;
@@ -83,27 +84,32 @@ pub(super) fn run(args: &ResourceArgs) -> ExitCode {
 
 /// Restarts a resource, and waits until it is running or has failed.
 fn restart(place: &DaemonArgs, name: &str) -> Result<String, CommandError> {
-    let poll = || -> Result<Option<ResourceReport>, CommandError> {
-        let groups = Client::connect(&place.runtime_dir)?.status()?.groups;
-        let all = groups.into_iter().flat_map(|group| {
-            let title = group.name;
-            group.resources.into_iter().map(move |one| (format!("{title}/{}", one.name), one))
-        });
-        Ok(all.into_iter().find(|(title, one)| title == name || one.name == name).map(|it| it.1))
+    // The status hides some arguments of a script, so several resources may match its full name.
+    let shown = Redacted::script(name).to_string();
+    let is_meant = |known: &str| known == name || shown != name && known.starts_with(&shown);
+    let poll = || -> Result<Vec<ResourceReport>, CommandError> {
+        let mut meant = Vec::new();
+        for group in Client::connect(&place.runtime_dir)?.status()?.groups {
+            let title = |one: &ResourceReport| format!("{}/{}", group.name, one.name);
+            let all = group.resources.into_iter();
+            meant.extend(all.filter(|one| is_meant(&one.name) || is_meant(&title(one))));
+        }
+        Ok(meant)
     };
-    let before = poll()?.unwrap_or_default();
+    let before = poll()?;
     let request =
         ControlRequest { name: Some(name.into()), ..ControlRequest::of(Order::RestartResource) };
     let text = send(place, &request, "")?;
     let begun = Instant::now();
     while begun.elapsed() < TIMEOUT {
-        let now = poll()?.unwrap_or_default();
-        if now.last_failure_time != before.last_failure_time {
-            let why = now.last_failure.unwrap_or_default();
-            return Err(CommandError::Failed(format!("{name}: {why}")));
-        }
-        if now.run != before.run && now.state == ResourceState::Running {
-            return Ok(format!("{name} is running again"));
+        for (now, before) in poll()?.into_iter().zip(&before) {
+            if now.last_failure_time != before.last_failure_time {
+                let why = now.last_failure.unwrap_or_default();
+                return Err(CommandError::Failed(format!("{shown}: {why}")));
+            }
+            if now.run != before.run && now.state == ResourceState::Running {
+                return Ok(format!("{shown} is running again"));
+            }
         }
         std::thread::sleep(poll_pause(begun.elapsed()));
     }

@@ -1,10 +1,14 @@
 //! Consistency checks across a whole configuration. Only this module creates a [`NodeConfig`].
 mod direct;
+mod names;
 mod order;
 mod pins;
 mod serial;
 mod virtual_macs;
 mod witness_links;
+
+pub use names::resource_name;
+pub(crate) use names::shown_name;
 
 use super::compare::rule_name;
 use super::diagnostic::{At, Diagnostics, Located};
@@ -12,8 +16,8 @@ use super::raw::{Raw, RawGroup, RawResource, RawTiming};
 use super::suggest::did_you_mean;
 use super::values::{INTERFACE_MAX, format_duration, hosts, unusable};
 use super::{
-    AddressConfig, ConfigSource, GroupConfig, IpvsPart, Link, Medium, NodeConfig, Resource,
-    ResourceSpec, Rule, Timing, fence, references, watchdog,
+    AddressConfig, ConfigSource, GroupConfig, Link, Medium, NodeConfig, Resource, ResourceSpec,
+    Rule, Timing, fence, references, watchdog,
 };
 use latido_core::limits::{GROUPS_MAX, LINKS_MAX, VOTERS_MAX};
 use std::net::{IpAddr, Ipv4Addr};
@@ -594,7 +598,7 @@ fn make_group(group: RawGroup, nodes: &[String]) -> GroupConfig {
         .iter()
         .filter_map(|node| nodes.iter().position(|known| *known == node.value))
         .collect();
-    let resources = group
+    let mut resources: Vec<Resource> = group
         .resources
         .into_iter()
         .map(|resource| {
@@ -610,6 +614,7 @@ fn make_group(group: RawGroup, nodes: &[String]) -> GroupConfig {
             }
         })
         .collect();
+    names::number_namesakes(&mut resources);
     let needs = group.needs.into_iter().map(|condition| condition.value).collect();
     let RawGroup { name, failback, objective, tracks, notify, .. } = group;
     GroupConfig { name: name.value, prefer, failback, resources, needs, tracks, notify, objective }
@@ -625,33 +630,6 @@ pub(super) fn default_timeout(kind: &ResourceSpec, replaces: Option<&str>) -> Du
         | ResourceSpec::Source(_)
         | ResourceSpec::Ipvs(_) => ADDRESS_TIMEOUT,
         _ => SERVICE_TIMEOUT,
-    }
-}
-
-/// The display name of a resource.
-pub fn resource_name(kind: &ResourceSpec) -> String {
-    match kind {
-        ResourceSpec::Address(AddressConfig { address, prefix, .. }) => {
-            format_prefixed(*address, *prefix)
-        }
-        ResourceSpec::Service { name, .. } => name.clone(),
-        ResourceSpec::Script { script, args, .. } => {
-            let mut name = script.display().to_string();
-            for arg in args {
-                name.push_str("::");
-                name.push_str(arg);
-            }
-            name
-        }
-        ResourceSpec::Compose(compose) => compose.name(),
-        ResourceSpec::Run(run) => run.name(),
-        ResourceSpec::Ocf(ocf) => ocf.title(),
-        ResourceSpec::Mount(mount) => mount.directory.display().to_string(),
-        ResourceSpec::Drbd(name) => format!("drbd {name}"),
-        ResourceSpec::Route(route) => format!("route {}", route.text()),
-        ResourceSpec::Source(address) => format!("source {address}"),
-        ResourceSpec::Ipvs(IpvsPart::Table) => "balance".to_owned(),
-        ResourceSpec::Ipvs(IpvsPart::Sync) => "connection sync".to_owned(),
     }
 }
 

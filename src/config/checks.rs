@@ -1,4 +1,5 @@
 //! Settings of health checks: the target, the interval, the timeout and the tolerance of failures.
+use super::Redacted;
 use super::monitor::EACH_HOST;
 use super::write::{TomlEntries, entry};
 use serde::{Deserialize, Serialize};
@@ -237,19 +238,29 @@ impl Check {
 }
 
 impl Question {
-    /// A short description, such as `http://192.168.0.20/` or `smtp 192.168.0.20:25`.
+    /// A short description without secrets, such as `http://192.168.0.20/` or
+    /// `smtp 192.168.0.20:25`. Different checks may have the same one.
     pub fn text(&self) -> String {
         match self {
             Question::Service { protocol, host, port } => {
                 format!("{} {}", protocol.word(), place(host, *port))
             }
-            Question::Http { url, .. } => url.clone(),
+            Question::Http { url, .. } => Redacted::url(url).into(),
             Question::Icmp { host } => format!("icmp {host}"),
             Question::Dns { host, name, .. } => format!("dns {name} at {host}"),
-            Question::Exec { command, .. } => command.join(" "),
+            Question::Exec { command, .. } => Redacted::program(command).into(),
             Question::Process(name) => ["process ", name].concat(),
             Question::Interface(name) => ["interface ", name].concat(),
             Question::File(path) => ["file ", path].concat(),
+        }
+    }
+
+    /// Like [`Self::text`], with the whole URL or command line. It is stored, and never shown.
+    pub fn identity(&self) -> String {
+        match self {
+            Question::Http { url, .. } => url.clone(),
+            Question::Exec { command, .. } => command.join(" "),
+            _ => self.text(),
         }
     }
 

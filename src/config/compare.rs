@@ -9,8 +9,8 @@ pub use links::{LinkMismatch, deaf_links};
 use super::check::{format_prefixed, resource_name};
 use super::digest::{Setting, SettingValue, tag_of};
 use super::{
-    AddressConfig, Failback, Medium, NodeConfig, Resource, ResourceSpec, Rule, StopFailure,
-    format_duration,
+    AddressConfig, Failback, Medium, NodeConfig, Redacted, Resource, ResourceSpec, Rule,
+    StopFailure, format_duration,
 };
 
 impl NodeConfig {
@@ -79,17 +79,18 @@ pub(crate) fn failback_name(failback: Failback) -> &'static str {
     }
 }
 
-/// Describes a resource. Script directories are omitted because they are node-specific.
+/// Describes a resource without its secrets, and without script directories, which vary by node.
 pub fn describe(resource: &Resource) -> String {
     let text = match &resource.kind {
         ResourceSpec::Address(address) => describe_address(address),
         ResourceSpec::Service { name, .. } => format!("service {name}"),
         ResourceSpec::Script { .. } => format!("script {}", resource.name),
         ResourceSpec::Compose(compose) => compose.identity(),
-        ResourceSpec::Run(run) => run.command.join(" "),
-        ResourceSpec::Ocf(ocf) => format!("ocf {}", ocf.identity()),
+        ResourceSpec::Run(run) => Redacted::command(&run.command).into(),
+        ResourceSpec::Ocf(ocf) => format!("ocf {}", ocf.description()),
         ResourceSpec::Mount(mount) => {
-            format!("mount {} on {}", mount.device, mount.directory.display())
+            let device = Redacted::device(&mount.device);
+            format!("mount {device} on {}", mount.directory.display())
         }
         // Do not use `resource.name`, which may be the name of a replaced script.
         kind @ (ResourceSpec::Drbd(_)
@@ -104,8 +105,9 @@ pub fn describe(resource: &Resource) -> String {
 /// that script, because the other file may still use the script.
 fn compared(resource: &Resource) -> String {
     match &resource.replaces {
-        Some(script) => {
-            with_limits(resource, format!("{} {script}", super::digest::replaced_kind(resource)))
+        Some(_) => {
+            let kind = super::digest::replaced_kind(resource);
+            with_limits(resource, format!("{kind} {}", resource.name))
         }
         None => describe(resource),
     }
@@ -220,7 +222,12 @@ pub fn disagreements(a: &NodeConfig, b: &NodeConfig) -> Vec<Disagreement> {
         let other = theirs.iter().find(|(other, _)| *other == setting);
         if let Some((_, other)) = other.filter(|(_, other)| other.hashed() != value.hashed()) {
             let (what, value, other) = (label(setting), show(&value), show(other));
-            let line = format!("{what}: `{value}` in {here}, but `{other}` in {there}");
+            let line = match value == other {
+                true => {
+                    format!("{what}: the hidden parts of `{value}` differ in {here} and {there}")
+                }
+                false => format!("{what}: `{value}` in {here}, but `{other}` in {there}"),
+            };
             say(line, heartbeats_cure(setting));
         }
     }

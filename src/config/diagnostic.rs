@@ -1,9 +1,10 @@
 //! Configuration diagnostics: the location, the problem, and the fix.
 //!
 //! Parsers report to a [`Diagnostics`], which holds the files' text and collects all problems
-//! instead of stopping at the first error. Secrets are redacted before a file is registered.
-use super::{characters, values};
+//! instead of stopping at the first error. Whatever they quote from a file has no secrets.
+use super::{FileSecrets, characters, values};
 use annotate_snippets::{AnnotationKind, Level, Renderer, Snippet};
+use std::cell::OnceCell;
 use std::io::Write as _;
 use std::path::{Path, PathBuf};
 
@@ -216,8 +217,10 @@ impl<T> Located<T> {
 
 struct SourceFile {
     path: PathBuf,
-    /// The text with secrets masked. Its offsets match the original.
+    /// The text, in which its parser may have masked secrets. Its offsets match the original.
     text: String,
+    /// The remaining secrets, which are looked for at the first diagnostic.
+    secrets: OnceCell<FileSecrets>,
 }
 
 /// The files that were read, and their diagnostics.
@@ -233,7 +236,8 @@ pub struct Diagnostics {
 impl Diagnostics {
     /// Registers a file and returns its index. Diagnostics quote from `text`.
     pub fn file(&mut self, path: &Path, text: &str) -> usize {
-        self.files.push(SourceFile { path: path.to_path_buf(), text: text.to_string() });
+        let (path, text) = (path.to_path_buf(), text.to_string());
+        self.files.push(SourceFile { path, text, secrets: OnceCell::new() });
         self.files.len() - 1
     }
 
@@ -349,11 +353,24 @@ impl Diagnostics {
             }
             _ => cure,
         };
-        let found =
+        let mut found =
             Diagnostic { severity, file, line, column, length, source, message, cure, stops_group };
+        self.redact(at, &mut found);
         if !self.items.iter().any(|(_, known)| *known == found) {
             self.items.push((at, found));
         }
+    }
+
+    /// Removes the secrets of the file from a diagnostic.
+    fn redact(&self, at: At, found: &mut Diagnostic) {
+        let Some(SourceFile { text, secrets, .. }) = self.files.get(at.file) else { return };
+        let secrets = secrets.get_or_init(|| FileSecrets::of(text));
+        let before = &text[..floor_boundary(text, at.span.unwrap_or_default().0)];
+        let start = before.rfind('\n').map_or(0, |end| end + 1);
+        // The line may have been cut off in the middle of a secret.
+        found.source = secrets.mask(start, &format!("{}…", found.source));
+        found.source.pop();
+        (found.message, found.cure) = (secrets.hide(&found.message), secrets.hide(&found.cure));
     }
 
     /// Returns the line number, column, length in characters and source line of `at`.

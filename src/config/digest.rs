@@ -229,7 +229,7 @@ fn what(resource: &Resource) -> (String, u64) {
     const SERVICE_LIMIT: u64 = 60;
     match &resource.kind {
         _ if resource.replaces.is_some() => {
-            (format!("{} {}", replaced_kind(resource), resource.name), SERVICE_LIMIT)
+            (format!("{} {}", replaced_kind(resource), resource.full_name()), SERVICE_LIMIT)
         }
         ResourceSpec::Address(one) => (address(one), ADDRESS_LIMIT),
         ResourceSpec::Service { name, .. } => (format!("service {name}"), SERVICE_LIMIT),

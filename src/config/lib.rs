@@ -44,6 +44,7 @@ mod regex;
 mod replace;
 mod resource_kinds;
 mod rotation;
+mod secrets;
 mod settings;
 mod state_file;
 mod suggest;
@@ -98,6 +99,7 @@ pub use notify_programs::NotifyProgram;
 pub use outline::Cost;
 pub use outline::{
     ConfigDifference, differences as file_differences, group_setting, identity, resources_told,
+    shown_identity,
 };
 pub use outside::{OutsideCheck, ServicePort, Transport};
 pub use panel::{Panel, Wire};
@@ -109,6 +111,7 @@ pub use resource_kinds::drbd_condition;
 pub use resource_kinds::{Compose, ContainerEngine, Mount, Ocf, Route, RunSpec};
 pub use rotation::KeyFile;
 pub use rotation::source_of;
+pub use secrets::{FileSecrets, Redacted, SecretFinder};
 pub use settings::core_config;
 pub use settings::{micros, settings, span};
 pub use state_file::StateFile;
@@ -391,7 +394,8 @@ pub enum Failback {
 /// A resource that is started and stopped with its group, such as an address or a service.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Resource {
-    /// Display name: `192.168.0.20/24`, `vsftpd`, `Filesystem::/dev/drbd0::/data`.
+    /// Display name: `192.168.0.20/24`, `vsftpd`, `Filesystem::/dev/drbd0::/data`. It leaves out
+    /// a script's arguments that may be secret.
     pub name: String,
     /// The resource's type and type-specific settings.
     pub kind: ResourceSpec,
@@ -435,13 +439,22 @@ impl Resource {
     pub fn new(kind: ResourceSpec) -> Resource {
         let timeout = check::default_timeout(&kind, None);
         Resource {
-            name: check::resource_name(&kind),
+            name: check::shown_name(&kind, None),
             kind,
             start_timeout: timeout,
             stop_timeout: timeout,
             monitoring: Monitoring::default(),
             checks: Vec::new(),
             replaces: None,
+        }
+    }
+
+    /// The name with all arguments of a script. It identifies the resource, and is never shown.
+    pub fn full_name(&self) -> String {
+        match (&self.replaces, &self.kind) {
+            (Some(script), _) => script.clone(),
+            (None, ResourceSpec::Script { .. }) => check::resource_name(&self.kind),
+            (None, _) => self.name.clone(),
         }
     }
 

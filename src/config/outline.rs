@@ -4,7 +4,7 @@
 //! Interfaces, labels, prefixes, paths and timeouts may differ between nodes and are left out.
 use super::compare::{failback_name, rule_name, stop_failure_name};
 use super::digest::{digest, name_hash};
-use super::{GroupConfig, NodeConfig, Resource, ResourceSpec, format_duration};
+use super::{GroupConfig, NodeConfig, Redacted, Resource, ResourceSpec, format_duration};
 use latido_core::limits::{GROUPS_MAX, VOTERS_MAX};
 use latido_core::outline::{GroupOutline, Outline, Parts};
 use latido_core::wire::NameHash;
@@ -120,8 +120,17 @@ pub fn group_setting(what: &str) -> Option<(&str, &str)> {
     what.split_once(OF_GROUP)
 }
 
-/// A resource's identity on all nodes. Different releases compare hashes of this text, so it must
-/// never change.
+/// A resource's [`identity`] without secrets, as [`differences`] reports it in this process.
+pub fn shown_identity(resource: &Resource) -> String {
+    without_secrets(&identity(resource))
+}
+
+fn without_secrets(resources: &str) -> String {
+    Vec::from_iter(resources.split(THEN).map(|it| Redacted::identity(it).to_string())).join(THEN)
+}
+
+/// A resource's identity on all nodes, which may contain secrets. Different releases compare hashes
+/// of this text, so it must never change.
 pub fn identity(resource: &Resource) -> String {
     if let Some(script) = &resource.replaces {
         return format!("{} {}", super::digest::replaced_kind(resource), script.replace("::", " "));
@@ -211,7 +220,8 @@ pub struct ConfigDifference {
     pub theirs: Option<String>,
 }
 
-/// Compares two outline texts. `theirs` is untrusted, and malformed lines are skipped.
+/// Compares two outline texts. `theirs` is untrusted, and malformed lines are skipped. The result
+/// has no secrets.
 pub fn differences(ours: &str, theirs: &str) -> Vec<ConfigDifference> {
     let (ours, theirs) = (read(ours), read(theirs));
     let value = |lines: &[OutlineLine], what: &str| {
@@ -222,7 +232,12 @@ pub fn differences(ours: &str, theirs: &str) -> Vec<ConfigDifference> {
         let (here, there) = (value(&ours, &line.what), value(&theirs, &line.what));
         if here != there {
             let (cost, what) = (line.cost, line.what.clone());
-            found.push(ConfigDifference { cost, what, ours: here, theirs: there });
+            let shown = |value: String| match what.starts_with(RESOURCES_OF) {
+                true => without_secrets(&value),
+                false => value,
+            };
+            let (ours, theirs) = (here.map(shown), there.map(shown));
+            found.push(ConfigDifference { cost, what, ours, theirs });
         }
     }
     found

@@ -1,7 +1,7 @@
 //! The unchecked configuration, with source locations; every parser produces it, and `check`
 //! turns it into a `NodeConfig`.
 #![expect(missing_docs, reason = "the fields mirror those of `NodeConfig`, which documents them")]
-use super::check::resource_name;
+use super::check::shown_name;
 use super::diagnostic::{At, Located};
 use super::fence::RawFencing;
 use super::references::RawReferences;
@@ -96,6 +96,6 @@ pub struct RawResource {
 impl RawResource {
     /// The display name.
     pub fn name(&self) -> String {
-        self.replaces.clone().unwrap_or_else(|| resource_name(&self.kind))
+        shown_name(&self.kind, self.replaces.as_deref())
     }
 }

@@ -1,7 +1,7 @@
 //! The kinds of resources besides addresses, services and scripts: the parameters of each, its
 //! name, and how `latido.toml` writes it.
 use super::write::{TomlEntries, entry, quoted_keys};
-use super::{BalanceConfig, GroupConfig, IpvsPart, ResourceSpec};
+use super::{BalanceConfig, GroupConfig, IpvsPart, Redacted, ResourceSpec};
 use latido_platform::netlink::DropRoute;
 use serde::{Deserialize, Serialize};
 use std::net::IpAddr;
@@ -193,8 +193,16 @@ impl Ocf {
 
     /// The title with the sorted parameters, which identifies the resource.
     pub(super) fn identity(&self) -> String {
-        let mut params: Vec<String> =
-            self.params.iter().map(|(name, value)| format!(" {name}={value}")).collect();
+        self.with_params(|name, value| format!(" {name}={value}"))
+    }
+
+    /// The same without secrets.
+    pub(super) fn description(&self) -> String {
+        self.with_params(|name, value| format!(" {}", Redacted::parameter(name, value)))
+    }
+
+    fn with_params(&self, write: fn(&str, &str) -> String) -> String {
+        let mut params = Vec::from_iter(self.params.iter().map(|(name, it)| write(name, it)));
         params.sort();
         self.title() + &params.concat()
     }

@@ -56,7 +56,9 @@ pub fn add(
     // (ConditionNeedsUpdate=).
     let _ = fs::remove_file(root.join("etc/.updated"));
     if let Some(config) = cargo.config {
-        put(&read(config)?, "etc/latido/latido.toml", 0o644)?;
+        // A file that others cannot read may contain passwords.
+        let is_private = config.metadata().is_ok_and(|it| it.permissions().mode() & 0o004 == 0);
+        put(&read(config)?, "etc/latido/latido.toml", if is_private { 0o600 } else { 0o644 })?;
     }
     if let Some(keys) = cargo.keys {
         put(&read(keys)?, "etc/latido/keys", 0o600)?;
@@ -311,6 +313,13 @@ mod tests {
         fs::set_permissions(&keys, fs::Permissions::from_mode(0o644)).expect("set");
         let again = card.add(AARCH64).expect("it fits still");
         assert!(again.iter().any(|line| line.contains("mode changed to 600")), "{again:?}");
+
+        // A private configuration stays private.
+        let private = fs::Permissions::from_mode(0o600);
+        fs::set_permissions(card.0.join("latido.toml"), private).expect("set");
+        card.add(AARCH64).expect("it fits still");
+        let copy = fs::metadata(card.0.join("root/etc/latido/latido.toml")).expect("there");
+        assert_eq!(copy.permissions().mode() & 0o777, 0o600);
     }
 
     #[test]

@@ -310,8 +310,7 @@ fn serve(
         removed_groups::watch(config, runtime.path()).map_err(ctx("cannot start a thread"))?;
     }
     programs.start(config).map_err(ctx("cannot start a thread"))?;
-    sched::give_back_stack(sched::STACK_BYTES);
-    sched::lock_new_memory();
+    sched::finish_start_up();
     let code = engine.run(&mut memory);
     if code == EXIT_AGAIN {
         engine.cut_off();

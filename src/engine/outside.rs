@@ -88,7 +88,7 @@ impl OutsideChecks {
         let (mut checks, mut tasks) = (Vec::new(), Vec::new());
         for (index, group) in config.groups.iter().enumerate() {
             let named = |outside: OutsideCheck| {
-                let name = format!("{} {}", group.name, outside.check.question.text());
+                let name = format!("{} {}", group.name, outside.check.question.identity());
                 let tracked =
                     facts.tracked.iter().find(|it| Some(it.track.subject()) == outside.tracked);
                 let condition = tracked.map(|it| it.condition.clone());

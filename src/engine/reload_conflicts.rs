@@ -4,7 +4,7 @@
 //! The core only holds back whole groups. A resource added to a running group starts at once, so it
 //! must be checked before the reload.
 use latido_api::report::{NodeReport, Report};
-use latido_config::{GroupConfig, NodeConfig, Resource, identity, resources_told};
+use latido_config::{GroupConfig, NodeConfig, Resource, resources_told, shown_identity};
 use latido_core::io::NodeState;
 
 /// The peer and group that run `resource`, unless that is `group`. `ours` is the active
@@ -15,7 +15,7 @@ pub(super) fn holder(
     ours: &NodeConfig,
     status: &Report,
 ) -> Option<(String, String)> {
-    let wanted = identity(resource);
+    let wanted = shown_identity(resource);
     let there = |node: &&NodeReport| !node.me && (node.is_heard() || node.state == NodeState::Seen);
     status.nodes.iter().filter(there).find_map(|node| {
         let mut groups = groups_of(node, ours).into_iter();
@@ -31,7 +31,7 @@ pub(super) fn holder(
 fn groups_of(node: &NodeReport, ours: &NodeConfig) -> Vec<(String, Vec<String>)> {
     let ours = ours.groups.iter();
     let mut groups: Vec<(String, Vec<String>)> = ours
-        .map(|group| (group.name.clone(), group.resources.iter().map(identity).collect()))
+        .map(|group| (group.name.clone(), group.resources.iter().map(shown_identity).collect()))
         .collect();
     for difference in &node.differences {
         let there = difference.there.as_deref();

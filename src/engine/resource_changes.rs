@@ -8,7 +8,7 @@
 use super::{last_good, reload_conflicts, removed_groups};
 use latido_api::report::{GroupReport, Report};
 use latido_api::{Client, ClientError, ControlReply, Order};
-use latido_config::{GroupConfig, NodeConfig, Resource, Rule, identity};
+use latido_config::{GroupConfig, NodeConfig, Resource, Rule, shown_identity};
 use latido_core::io::Phase;
 use latido_messages::msg;
 use latido_node::run_dir::RuntimeDir;
@@ -45,12 +45,13 @@ impl ConfigChange {
         if let Some(refusal) = self.wait_for_probes().or_else(|| self.taken()) {
             return refusal;
         }
+        self.new.secrets().register();
         let steps: Vec<GroupChange> =
             self.old.groups.iter().map(|group| self.step(group)).collect();
         let begun = self.begun(&steps);
         let mut new = begun.iter().flat_map(|group| &group.resources);
         if let Some(resource) = new.find(|resource| self.leftovers.has(resource)) {
-            let what = identity(resource);
+            let what = shown_identity(resource);
             return ControlReply::no(
                 format!(
                     "nothing was changed: {what}, which was left running here, is being stopped"
@@ -187,7 +188,7 @@ impl ConfigChange {
         let added = twin.resources.iter().zip(missing(&twin.resources, &group.resources));
         added.filter(|(it, new)| *new && !it.is_ipvs()).find_map(|(resource, _)| {
             let (node, other) = reload_conflicts::holder(resource, group, &self.old, status)?;
-            let (what, name) = (identity(resource), &twin.name);
+            let (what, name) = (shown_identity(resource), &twin.name);
             let together = format!("run `latido takeover --group {other}`, then reload again");
             let known = self.old.groups.iter().find(|known| known.name == other);
             let fix = match known.map(|known| self.gets_ours(known, status)) {

@@ -73,6 +73,7 @@ impl Startup<'_> {
         notices: logging::NoticeSender,
         started: Instant,
     ) -> Result<(Box<Engine>, Server), String> {
+        self.config.secrets().register();
         let (parts, server) =
             self.parts(in_force, remembered, noted, (signals, notices), started)?;
         let engine = Engine::new(parts);

@@ -19,6 +19,7 @@ mod language;
 mod message;
 mod printable;
 mod render;
+mod secrets;
 mod syntax;
 mod table;
 mod template;
@@ -30,6 +31,7 @@ pub use language::Language;
 pub use message::{Message, MessageSource};
 pub use printable::{printable, printable_with};
 pub use render::TextPiece;
+pub use secrets::{HIDDEN, Secrets};
 pub use table::MessageTable;
 pub use template::Template;
 

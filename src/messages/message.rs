@@ -130,6 +130,14 @@ impl Message {
         self
     }
 
+    /// Applies `change` to the English text and to all texts among the arguments.
+    pub(super) fn change_texts(&mut self, change: &dyn Fn(&str) -> String) {
+        self.text = change(&self.text);
+        for (_, value) in self.source.iter_mut().flat_map(|source| &mut source.args) {
+            change_argument(value, change);
+        }
+    }
+
     fn clean(&mut self, longest: usize, left: &mut usize) {
         clean_text(&mut self.text, longest, left);
         for (name, value) in self.source.iter_mut().flat_map(|source| &mut source.args) {
@@ -137,6 +145,15 @@ impl Message {
             clean_argument(value, longest, left);
         }
         *left = left.saturating_sub(self.id().len());
+    }
+}
+
+fn change_argument(value: &mut Argument, change: &dyn Fn(&str) -> String) {
+    match value {
+        Argument::Text(text) => *text = change(text),
+        Argument::Message(message) => message.change_texts(change),
+        Argument::List(all) => all.iter_mut().for_each(|one| change_argument(one, change)),
+        Argument::None | Argument::Flag(_) | Argument::Number(_) => {}
     }
 }
 

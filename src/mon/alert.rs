@@ -110,7 +110,8 @@ impl Alert {
     /// Formats the alert as a line of mon's history.
     pub(super) fn history_line(&self) -> String {
         let Alert { watch, service, time, line, output, .. } = self;
-        let (program, arguments) = line.split_once(char::is_whitespace).unwrap_or((line, ""));
+        let line = latido_config::Redacted::mon_line(line).to_string();
+        let (program, arguments) = line.split_once(char::is_whitespace).unwrap_or((&line, ""));
         let (kind, arguments) = (self.occasion.names().history, arguments.trim());
         format!("{kind} {watch} {service} {time} {program} ({arguments}) {}", summary(output))
     }

@@ -36,9 +36,15 @@ pub fn lock_memory() -> Result<(), SchedError> {
     Ok(())
 }
 
-/// Locks what was mapped since [`lock_memory`], where the kernel does not. Call it at the end of
-/// start-up. [`memory_lock_lapse`] reports a failure.
-pub fn lock_new_memory() {
+/// Releases the stack that start-up has used, and locks what it has mapped since [`lock_memory`].
+pub fn finish_start_up() {
+    give_back_stack(STACK_BYTES);
+    lock_new_memory();
+}
+
+/// Locks what was mapped since [`lock_memory`], where the kernel does not. [`memory_lock_lapse`]
+/// reports a failure.
+pub(super) fn lock_new_memory() {
     if IS_LIMITED.load(Ordering::Acquire) {
         let error = lock_mappings(MlockAllFlags::empty()).err();
         OVER_LIMIT.store(error.map_or(0, Errno::raw_os_error), Ordering::Release);

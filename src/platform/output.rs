@@ -1,6 +1,7 @@
-//! Script output, logged line by line: bounded in length and in rate.
+//! Script output, logged line by line: bounded in length and in rate, and without the
+//! [registered](Secrets::register) secrets.
 use super::runner::ChildOutput;
-use latido_messages::printable;
+use latido_messages::{Secrets, printable};
 use log::{Level, log};
 use rustix::fd::{AsFd, BorrowedFd, OwnedFd};
 use rustix::io::Errno;
@@ -153,8 +154,7 @@ impl ScriptOutput {
         if text.is_empty() {
             return;
         }
-        self.last.clear();
-        self.last.push_str(text);
+        self.last = Secrets::registered().hide(text);
         if self.refilled.elapsed() >= Duration::from_secs(1) {
             self.refilled = Instant::now();
             self.budget = self.budget.max(PER_SECOND);
@@ -164,7 +164,7 @@ impl ScriptOutput {
             return;
         }
         self.budget -= 1;
-        log!(target: self.target, self.level, "{}: {text}", self.label);
+        log!(target: self.target, self.level, "{}: {}", self.label, self.last);
     }
 }
 

@@ -3,7 +3,7 @@
 //! A heartbeat delayed by the scheduler or by swapping makes a node look dead. If the kernel
 //! refuses a step, the daemon continues and logs how to fix it.
 pub use super::memory::{STACK_BYTES, give_back_stack, prefault_stack};
-pub use super::memory::{lock_memory, lock_new_memory, memory_lock_lapse};
+pub use super::memory::{finish_start_up, lock_memory, memory_lock_lapse};
 use latido_messages::{Message, msg};
 use rustix::io::Errno;
 

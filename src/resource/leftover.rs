@@ -136,7 +136,9 @@ pub fn is_same(old: &Resource, new: &Resource) -> bool {
         (is, becomes) if is == becomes => true,
         // `ipvs` never equals the ldirectord that it replaces, or both would manage the table.
         (ResourceSpec::Ipvs(_), _) | (_, ResourceSpec::Ipvs(_)) => false,
-        _ => (old.replaces.is_some() || new.replaces.is_some()) && old.name == new.name,
+        _ => {
+            (old.replaces.is_some() || new.replaces.is_some()) && old.full_name() == new.full_name()
+        }
     }
 }
 

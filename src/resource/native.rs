@@ -148,7 +148,8 @@ fn record(why: &Message) -> String {
 
 /// Returns why the process failed: its JSON record if there is one, otherwise its last output.
 pub(super) fn reason(output: &ScriptOutput) -> Message {
-    serde_json::from_slice(output.record()).unwrap_or_else(|_| output.last().into())
+    let reason = serde_json::from_slice(output.record()).unwrap_or_else(|_| output.last().into());
+    latido_messages::Secrets::registered().hide_in(reason)
 }
 
 #[cfg(test)]

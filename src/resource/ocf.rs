@@ -4,8 +4,8 @@
 //! additional variables. Debian's `resource-agents` rely on both.
 use super::script::{ScriptKind, ScriptStatus};
 use super::worker::Worker;
-use latido_config::{Ocf, name_hash, suggest};
-use latido_messages::{Message, msg};
+use latido_config::{Ocf, SecretFinder, name_hash, suggest};
+use latido_messages::{Message, Secrets, msg};
 use latido_platform::process::{ChildExit, printed_by};
 use latido_platform::user_program;
 use std::ffi::OsString;
@@ -58,6 +58,13 @@ impl Agent {
 
     pub(super) fn is_promotable(&self) -> bool {
         self.ocf.promotable
+    }
+
+    /// The secrets among the parameters.
+    pub(super) fn secrets(&self) -> Secrets {
+        let mut finder = SecretFinder::default();
+        self.ocf.params.iter().for_each(|(name, value)| finder.named(name, value));
+        finder.finish()
     }
 
     pub(super) fn command(&self, action: &str) -> Command {

@@ -85,7 +85,7 @@ pub fn processes_of(resource: &Resource) -> Option<(String, Option<String>)> {
 
 /// The name of a resource's process family. It omits the group, which a reload may rename.
 pub(super) fn family_name(resource: &Resource) -> String {
-    let name: String = resource.name.replace('/', ".").chars().take(80).collect();
+    let name: String = resource.full_name().replace('/', ".").chars().take(80).collect();
     format!("{name}-{:08x}", name_hash(&subject(resource)))
 }
 

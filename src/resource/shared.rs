@@ -120,7 +120,7 @@ impl ResourcesShared {
             rule,
             deadlines,
             leases: groups.iter().map(|_| AtomicU64::new(NEVER)).collect(),
-            board: ResourceTable::new(groups.iter().map(|group| group.resources.len())),
+            board: ResourceTable::new(groups),
             maintained: AtomicBool::new(false),
             environment: OnceLock::new(),
             listener: OnceLock::new(),

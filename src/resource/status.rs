@@ -1,5 +1,6 @@
 //! The reported status of each resource of this node.
 use super::lock;
+use latido_config::{GroupConfig, Resource};
 use latido_core::time::{Duration, Instant};
 use latido_messages::{Message, MessageTable};
 use latido_platform::clock;
@@ -94,21 +95,37 @@ impl ResourceStatus {
 /// The status of all resources, written by the groups' workers and read by the control socket's
 /// thread.
 #[derive(Clone, Debug, Default)]
-pub struct ResourceTable(Arc<Mutex<Vec<Vec<ResourceStatus>>>>);
+pub struct ResourceTable {
+    rows: Arc<Mutex<Vec<Vec<ResourceStatus>>>>,
+    /// The [full names](latido_config::Resource::full_name), which may contain secrets.
+    full_names: Arc<[Vec<String>]>,
+}
 
 impl ResourceTable {
-    pub(super) fn new(resources: impl Iterator<Item = usize>) -> ResourceTable {
-        let group = |count| vec![ResourceStatus::default(); count];
-        ResourceTable(Arc::new(Mutex::new(resources.map(group).collect())))
+    pub(super) fn new(groups: &[GroupConfig]) -> ResourceTable {
+        let rows = |group: &GroupConfig| vec![ResourceStatus::default(); group.resources.len()];
+        let names = |group: &GroupConfig| group.resources.iter().map(Resource::full_name).collect();
+        ResourceTable {
+            rows: Arc::new(Mutex::new(groups.iter().map(rows).collect())),
+            full_names: groups.iter().map(names).collect(),
+        }
+    }
+
+    /// Whether `name` is a resource's name with all arguments, as in the configuration.
+    pub fn has_full_name(&self, (group, resource): (usize, usize), name: &str) -> bool {
+        self.full_names
+            .get(group)
+            .and_then(|names| names.get(resource))
+            .is_some_and(|it| it == name)
     }
 
     /// The status of a group's resources, in their order.
     pub fn of(&self, group: usize) -> Vec<ResourceStatus> {
-        lock(&self.0).get(group).cloned().unwrap_or_default()
+        lock(&self.rows).get(group).cloned().unwrap_or_default()
     }
 
     fn change(&self, (group, resource): (usize, usize), change: impl FnOnce(&mut ResourceStatus)) {
-        lock(&self.0).get_mut(group).and_then(|group| group.get_mut(resource)).map(change);
+        lock(&self.rows).get_mut(group).and_then(|group| group.get_mut(resource)).map(change);
     }
 
     pub(super) fn note(&self, place: (usize, usize), note: ResourceNote) {
@@ -175,7 +192,7 @@ impl ResourceTable {
 
     /// Resets a group's entries for a new list of resources.
     pub(super) fn resize(&self, group: usize, resources: usize) {
-        if let Some(known) = lock(&self.0).get_mut(group) {
+        if let Some(known) = lock(&self.rows).get_mut(group) {
             known.clear();
             known.resize(resources, ResourceStatus::default());
         }

@@ -1,6 +1,7 @@
 //! Probes of targets beyond an uplink, sent through that uplink.
 use super::local_route::{NextHop, contains};
 use latido_checks::{CheckError, CheckLimit, CheckResult, Egress};
+use latido_config::Redacted;
 use latido_config::Uplink;
 use latido_messages::{Message, msg};
 use latido_platform::packet::PacketSocket;
@@ -92,10 +93,18 @@ impl UplinkCheck {
             match latido_checks::ask_page(page, self.uplink.http_contains.as_deref(), limit) {
                 Ok(_) => {}
                 Err(CheckError::Bad(why)) => {
-                    return UplinkResult::Bad(msg!(labelled, label = page, text = why));
+                    return UplinkResult::Bad(msg!(
+                        labelled,
+                        label = Redacted::url(page),
+                        text = why
+                    ));
                 }
                 Err(CheckError::NotAsked(why)) => {
-                    return UplinkResult::NotAsked(msg!(labelled, label = page, text = why));
+                    return UplinkResult::NotAsked(msg!(
+                        labelled,
+                        label = Redacted::url(page),
+                        text = why
+                    ));
                 }
             }
         }

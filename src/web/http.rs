@@ -6,8 +6,8 @@ use hyper::body::Bytes;
 use hyper::client::conn::http1;
 use hyper::{Request, StatusCode};
 use hyper_util::rt::TokioIo;
-use latido_config::{InlinedFile, UrlParts};
-use latido_messages::{Message, msg, printable};
+use latido_config::{InlinedFile, Redacted, SecretFinder, UrlParts};
+use latido_messages::{Message, Secrets, msg, printable};
 use std::sync::Arc;
 use std::time::{Duration, SystemTime};
 use tokio::io::{AsyncRead, AsyncWrite};
@@ -42,6 +42,14 @@ impl HttpError {
             self;
         why
     }
+
+    /// The same error without these secrets in its text.
+    pub(super) fn without(mut self, secrets: &Secrets) -> HttpError {
+        let (Self::Later(why) | Self::Refused(why) | Self::Busy(why, _) | Self::Partly(why, _)) =
+            &mut self;
+        *why = secrets.hide_in(std::mem::take(why));
+        self
+    }
 }
 
 /// A request.
@@ -54,8 +62,9 @@ pub(super) struct HttpCall {
     pub(super) method: Option<&'static str>,
     /// Forces IPv6 or IPv4; `None`: either.
     pub(super) by_ipv6: Option<bool>,
-    /// A secret to redact from the response, which may quote the request and is shown to users.
-    pub(super) secret: String,
+    /// What to remove from the response, which may quote the request and is shown to users. The
+    /// URL's login is always removed.
+    pub(super) secrets: Secrets,
     /// The limit for the response body, in bytes; `None`: [`BODY_MAX`].
     pub(super) answer_max: Option<usize>,
 }
@@ -75,8 +84,8 @@ pub(super) struct HttpReply {
 }
 
 /// The host and port of a URL, for messages.
-pub(super) fn host(url: &str) -> &str {
-    UrlParts::of(url).server
+pub(super) fn host(url: &str) -> String {
+    Redacted::host(url).into()
 }
 
 /// Sends a GET request, and expects a 2xx status.
@@ -84,7 +93,9 @@ pub(super) fn host(url: &str) -> &str {
 /// # Errors
 /// As for [`send`].
 pub(super) async fn ping(url: &str) -> Result<(), HttpError> {
-    send(&HttpCall { url: url.to_owned(), ..HttpCall::default() }, &None).await
+    let call =
+        HttpCall { url: url.to_owned(), secrets: secrets_of(url, ""), ..HttpCall::default() };
+    send(&call, &None).await
 }
 
 /// Sends a request, and expects a 2xx status.
@@ -133,17 +144,21 @@ pub(super) async fn perform(
     } else {
         exchange(Box::new(stream), request, (reads, limit)).await?
     };
-    answer.text = redact(&call.secret, &answer.text);
+    answer.text = latido_checks::login_secrets(&call.url).hide(&call.secrets.hide(&answer.text));
     Ok(answer)
 }
 
-/// Redacts `secret`, unless it is short enough to occur in a normal response.
-fn redact(secret: &str, text: &str) -> String {
-    if secret.len() < 8 {
-        return text.to_owned();
+/// The secrets of a configured URL, and the forms of `secret` in a request. A short `secret` is
+/// left out: it may occur in a normal response.
+pub(super) fn secrets_of(url: &str, secret: &str) -> Secrets {
+    let mut finder = SecretFinder::default();
+    finder.url(url);
+    let mut secrets = finder.finish();
+    if secret.len() >= 8 {
+        secrets.insert(secret);
+        ["", ":", ":/"].iter().for_each(|kept| secrets.insert(&encode(secret, kept)));
     }
-    let forms = ["", ":", ":/"].map(|kept| encode(secret, kept));
-    forms.iter().fold(text.replace(secret, "…"), |text, form| text.replace(form, "…"))
+    secrets
 }
 
 /// Percent-encodes all but the unreserved characters (RFC 3986, 2.3) and those in `kept`.
@@ -287,7 +302,7 @@ fn check_status(answer: &HttpReply) -> Result<(), HttpError> {
         300..400 => match &answer.location {
             // Show only the redirect's host: the rest of its URL may be secret.
             Some(to) => {
-                let to = clean(host(to));
+                let to = clean(&host(to));
                 HttpError::Refused(msg!(http_redirected, why, to))
             }
             None => HttpError::Refused(msg!(http_check_address, why)),
@@ -305,8 +320,9 @@ mod tests {
 
     #[test]
     fn a_secret_that_is_quoted_is_not_shown() {
+        let redact = |secret, text| secrets_of("", secret).hide(text);
         let said = redact("my&se/cret", "Cannot GET /my%26se/cret?t=my%26se%2Fcret (my&se/cret)");
-        assert_eq!(said, "Cannot GET /…?t=… (…)");
+        assert_eq!(said, "Cannot GET /***?t=*** (***)");
         assert_eq!(redact("good", "good 203.0.113.1"), "good 203.0.113.1");
     }
 

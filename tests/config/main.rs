@@ -24,6 +24,7 @@ mod relays;
 mod released;
 mod released_copies;
 mod scripts;
+mod secrets;
 mod sync;
 mod toml;
 mod tracking;

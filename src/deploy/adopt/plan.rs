@@ -142,7 +142,8 @@ impl AdoptPlan {
             "keepalived's files cannot be converted: correct them, or edit the output of \
              `latido migrate --keepalived` and pass it with --config",
         )?;
-        progress(format_args!("\n{LATIDO_TOML}:\n\n{text}"));
+        let shown = latido_config::FileSecrets::of(&text).hide(&text);
+        progress(format_args!("\n{LATIDO_TOML}:\n\n{shown}"));
         self.losses = converted.losses;
         Ok(FileContents::new(&text, if converted.is_private { 0o600 } else { 0o644 }))
     }

@@ -405,7 +405,11 @@ impl<'a> PairPlan<'a> {
             return Ok(());
         }
         match self.source.map(|source| self.machines[source].machine) {
-            None => progress(format_args!("\n{LATIDO_TOML}:\n\n{}", self.config.text())),
+            None => {
+                let text = self.config.text();
+                let shown = latido_config::FileSecrets::of(&text).hide(&text);
+                progress(format_args!("\n{LATIDO_TOML}:\n\n{shown}"));
+            }
             Some(member) => {
                 let diff = member.diff(LATIDO_TOML, &self.config)?;
                 say(msg!(pair_using_file, file = LATIDO_TOML, node = member.name, diff));

@@ -232,12 +232,14 @@ impl AgentSession {
         self.call(&AgentRequest::Run(owned(command), input.to_vec(), seconds))
     }
 
-    /// The unified diff from the file at `path` to `new`.
+    /// The unified diff from the file at `path` to `new`, without the secrets of either.
     pub(crate) fn diff(&self, path: &str, new: &FileContents) -> Result<String, String> {
         let old = self.read(path)?.unwrap_or_default();
         let [old, new] = [&old, new].map(|file| file.text().replace("\r\n", "\n"));
         let diff = similar::TextDiff::from_lines(&old, &new);
-        Ok(diff.unified_diff().header("old", "new").to_string().trim_end().to_owned())
+        let mut secrets = latido_config::FileSecrets::of(&old).into_secrets();
+        secrets.merge(latido_config::FileSecrets::of(&new).into_secrets());
+        Ok(secrets.hide(diff.unified_diff().header("old", "new").to_string().trim_end()))
     }
 
     pub(crate) fn survey(&self, address: &str) -> Result<Survey, String> {

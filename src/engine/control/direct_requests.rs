@@ -152,7 +152,9 @@ fn find(name: &str, facts: &Facts) -> Result<(GroupId, usize, String), ControlRe
     for (id, resources) in GroupId::all().zip(&facts.resources) {
         for (place, resource) in resources.iter().enumerate() {
             let title = format!("{}/{}", facts.names.group(id), resource.name);
-            if resource.name == name || title == name {
+            let own = name.strip_prefix(&format!("{}/", facts.names.group(id))).unwrap_or(name);
+            let is_full_name = facts.resource_board.has_full_name((id.index(), place), own);
+            if resource.name == name || title == name || is_full_name {
                 found.push((id, place, title));
             }
         }

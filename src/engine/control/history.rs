@@ -86,7 +86,12 @@ pub(super) fn command(request: &ControlRequest, client: &impl AsFd, journal: Opt
         (Order::Standby, _) if !request.groups.is_empty() => "switchover".to_owned(),
         (command, _) => command.word().to_owned(),
     };
-    for word in [&request.state, &request.node, &request.name].into_iter().flatten() {
+    let is_resource = matches!(request.command, Order::RestartResource | Order::ClearResource);
+    let name = match &request.name {
+        Some(name) if is_resource => Some(latido_config::Redacted::script(name).into()),
+        name => name.clone(),
+    };
+    for word in [&request.state, &request.node, &name].into_iter().flatten() {
         what.push_str(&format!(" {word}"));
     }
     what.push_str(&request.groups.iter().map(|group| format!(" {group}")).collect::<String>());

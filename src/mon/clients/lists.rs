@@ -155,6 +155,9 @@ pub(super) fn value(scheduler: &Scheduler, slot: usize, key: &str, now: &MonTime
         return match service.settings.seconds(key).filter(|_| key != "description") {
             Some(seconds) => seconds.to_string(),
             None if key.ends_with("depend") => text.replace("SELF:", &format!("{}:", watch.name)),
+            None if ["monitor", "redistribute"].contains(&key) => {
+                latido_config::Redacted::mon_line(text).into()
+            }
             None => text.to_owned(),
         };
     }

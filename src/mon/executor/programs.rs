@@ -100,7 +100,7 @@ impl<'a> ServiceCall<'a> {
             _ if !output.is_open() => child.kill_group(),
             _ => _ = child.kill(Duration::ZERO),
         }
-        let output = output.text();
+        let output = self.service.secrets().hide(&output.text());
         let broken =
             |code, why| RunResult::of(code, format!("{why}\n{output}")).with_messages([why]);
         Ok(match end {

@@ -13,7 +13,7 @@ use latido_checks::{CheckError, CheckLimit, CheckResult};
 use latido_config::monitor::{BuiltinCall, MonitorKind, Service, words};
 use latido_config::{Check, Question};
 use latido_messages::Message;
-use latido_messages::msg;
+use latido_messages::{Secrets, msg};
 use latido_platform::thread::lock;
 use latido_platform::user::User;
 use std::sync::Mutex;
@@ -89,12 +89,17 @@ pub(super) fn run_in_process(
     let added = hosts.iter().filter(|_| alone.is_none() && !is_local);
     let subjects: Vec<String> = call.builtin.arguments.iter().chain(added).cloned().collect();
     let measures = CheckMeasures::default();
-    let own = measures.add_to(run_builtin(&call, &subjects, &measures));
+    let own = measures.add_to(run_builtin(&call, &subjects, &measures, &service.secrets()));
     let needs_fallback = subjects.is_empty() || measures.needs_fallback.into_inner();
     Some(needs_fallback.then(program).filter(|it| it.exit.is_some()).unwrap_or(own))
 }
 
-fn run_builtin(call: &BuiltinCall, subjects: &[String], measures: &CheckMeasures) -> RunResult {
+fn run_builtin(
+    call: &BuiltinCall,
+    subjects: &[String],
+    measures: &CheckMeasures,
+    secrets: &Secrets,
+) -> RunResult {
     let builtin = &call.builtin;
     let limit = || CheckLimit::within(builtin.timeout);
     let answers = match &builtin.monitor {
@@ -113,7 +118,8 @@ fn run_builtin(call: &BuiltinCall, subjects: &[String], measures: &CheckMeasures
         }),
         _ => each_host(subjects, &|host| services::ask(builtin, host, measures)),
     };
-    summarize(subjects, &answers)
+    let answers = answers.into_iter().map(|it| latido_checks::without_secrets(it, secrets));
+    summarize(subjects, &Vec::from_iter(answers))
 }
 
 /// Whether a check runs once per host.

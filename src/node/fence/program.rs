@@ -234,7 +234,8 @@ impl FenceProgram {
         let known = hosts.any(|word| word.eq_ignore_ascii_case(&self.node));
         (!known).then(|| {
             let hosts: Vec<&str> = text.split_whitespace().take(8).collect();
-            msg!(fence_program_other_hosts, node = self.node, hosts = hosts.join(", "))
+            let hosts = latido_messages::Secrets::registered().hide(&hosts.join(", "));
+            msg!(fence_program_other_hosts, node = self.node, hosts)
         })
     }
 }

@@ -57,6 +57,17 @@ pub struct HookSettings {
     pub notify: Vec<NotifyCall>,
 }
 
+impl HookSettings {
+    /// The secrets that the programs may quote.
+    fn secrets(&self) -> latido_messages::Secrets {
+        let mut finder = latido_config::SecretFinder::default();
+        finder.command(&self.program);
+        self.notify.iter().for_each(|call| finder.command(&call.command));
+        self.environment.iter().for_each(|(name, value)| finder.named(name, value));
+        finder.finish()
+    }
+}
+
 /// An event in the form passed to the hook program on standard input.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
@@ -327,6 +338,7 @@ pub fn call() {
     let mut lines = std::io::stdin().lock().lines().map_while(Result::ok);
     let calls = lines.next().and_then(|line| serde_json::from_str::<HookSettings>(&line).ok());
     let Some(calls) = calls else { return };
+    calls.secrets().register();
     // Wait for the previous runner to exit. If the lock file cannot be created, both runners run
     // concurrently.
     let lock = std::fs::File::create(&calls.lock);

@@ -3,7 +3,7 @@
 //! Each group has a thread, so its programs run in order and delay no other group's. The last role
 //! is kept in the runtime directory, so that no program runs when a new engine repeats that role.
 use super::{HookSettings, await_exit};
-use latido_config::{NodeConfig, name_hash};
+use latido_config::{NodeConfig, Redacted, name_hash};
 use latido_core::tracking::GroupRole;
 use latido_platform::process::{Child, Launch, spawn_as};
 use latido_platform::thread::{self, lock};
@@ -27,7 +27,7 @@ const NOT_MASTER: &str = "not MASTER";
 pub struct NotifyCall {
     group: String,
     role: String,
-    command: Vec<String>,
+    pub(super) command: Vec<String>,
     user: Option<String>,
     user_group: Option<String>,
     timeout: Duration,
@@ -172,7 +172,7 @@ fn follow(group: &str, queue: &RoleQueue, settings: &HookSettings) {
             let _waits = (role == GroupRole::Master).then(|| end_waits_meanwhile(group));
             for call in settings.notify.iter().filter(|it| it.group == group && it.role == word) {
                 if let Err(why) = call.run(settings, &mut readers) {
-                    let why = format!("{} for {word}: {why}", call.command.join(" "));
+                    let why = format!("{} for {word}: {why}", Redacted::command(&call.command));
                     warn(group, format_args!("{why}"));
                     if role == GroupRole::Master {
                         let _ = std::fs::write(failure_file(runtime, group), why);

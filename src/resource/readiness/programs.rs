@@ -149,7 +149,7 @@ fn validate(agent: &Agent, earlier: &EarlierResources) -> Readiness {
     if end != Some(ChildExit::Exited(ocf::NOT_INSTALLED)) {
         return Ok(());
     }
-    let text = output.text();
+    let text = agent.secrets().hide(&output.text());
     match text.lines().find_map(|line| Some(line.split_once(NO_COMMAND)?.1.trim())) {
         // Pacemaker's commands may be missing: Latido emulates them for a running agent.
         Some(command) if command.contains("crm") || command.ends_with("attrd_updater") => Ok(()),

@@ -101,7 +101,8 @@ fn stable_address(source: IpAddr, of_group: &[IpAddr], all: &[IfAddress]) -> Opt
 
 /// Asks a web service for our public address.
 async fn ask(ddns: &Ddns, page: &str, ipv6: bool) -> Result<IpAddr, Message> {
-    let call = HttpCall { url: page.to_owned(), by_ipv6: Some(ipv6), ..HttpCall::default() };
+    let (url, secrets) = (page.to_owned(), crate::http::secrets_of(page, ""));
+    let call = HttpCall { url, secrets, by_ipv6: Some(ipv6), ..HttpCall::default() };
     let server = host(page);
     let answer = fetch(&call, &ddns.ca).await;
     let answer = answer.map_err(|failure| msg!(labelled, label = server, text = failure.why()))?;

@@ -78,9 +78,12 @@ pub(super) async fn ask(ddns: &Ddns, mut call: HttpCall) -> Result<HttpReply, Dd
     // No-IP blocks clients that do not state their name and version.
     let agent = concat!("Latido latido/Linux-", env!("CARGO_PKG_VERSION"));
     call.head.push(("User-Agent".to_owned(), agent.to_owned()));
-    call.secret.clone_from(&ddns.login.password);
+    call.secrets = crate::http::secrets_of(&ddns.server, &ddns.login.password);
+    let authorizations = call.head.iter().filter(|(name, _)| name == "Authorization");
+    let logins = authorizations.filter_map(|(_, value)| value.strip_prefix("Basic "));
+    logins.for_each(|login| call.secrets.insert(login));
     let answer = fetch(&call, &ddns.ca).await?;
-    match transient_error(host(&ddns.server), &answer) {
+    match transient_error(&host(&ddns.server), &answer) {
         Some(error) => Err(error),
         None => Ok(answer),
     }
@@ -96,7 +99,7 @@ fn transient_error(server: &str, answer: &HttpReply) -> Option<DdnsError> {
         }
         // This may be a captive portal, so retry later.
         300..400 => {
-            let to = answer.location.as_deref().map(|to| clean(host(to))).unwrap_or_default();
+            let to = answer.location.as_deref().map(|to| clean(&host(to))).unwrap_or_default();
             let why = msg!(ddns_redirected, server, to);
             Some(DdnsError::after(10, why))
         }

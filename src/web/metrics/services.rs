@@ -59,9 +59,9 @@ pub(super) fn checks(out: &mut MetricsWriter, report: &Report) {
         each_resource(report, &mut |group, one, labels| {
             let is_ours = group.owner.as_ref() == Some(&report.node);
             for (number, check) in one.checks.iter().enumerate().filter(|_| is_ours) {
-                let (number, question) = (number.to_string(), without_secrets(&check.question));
+                let number = number.to_string();
                 let mut labels = [labels, &[("check", &number)]].concat();
-                labels.extend((name != WELL).then_some(("question", question.as_str())));
+                labels.extend((name != WELL).then_some(("question", check.question.as_str())));
                 value(one, check).into_iter().for_each(|value| out.put(name, &labels, value));
             }
         });
@@ -76,18 +76,6 @@ fn passes(resource: &ResourceReport, check: &CheckReport) -> bool {
 
 fn last_seconds(times_us: &[Option<u32>]) -> Option<f64> {
     times_us.last().copied().flatten().map(|us| f64::from(us) / 1e6)
-}
-
-/// Strips a program's arguments and a URL's credentials and query: metrics are often more widely
-/// readable than the configuration.
-fn without_secrets(question: &str) -> String {
-    if question.starts_with('/') {
-        return question.split(' ').next().unwrap_or_default().to_owned();
-    }
-    let Some((scheme, rest)) = question.split_once("://") else { return question.to_owned() };
-    let rest = rest.split(['?', '#']).next().unwrap_or_default();
-    let (site, path) = rest.split_at(rest.find('/').unwrap_or(rest.len()));
-    format!("{scheme}://{}{path}", site.rsplit('@').next().unwrap_or_default())
 }
 
 pub(super) async fn watches(out: &mut MetricsWriter, web: &WebState) {
@@ -172,16 +160,5 @@ mod tests {
         };
         assert_eq!(values("pi"), ["1", "0", "0.0015"]);
         assert!(values("laptop").is_empty());
-    }
-
-    #[test]
-    fn a_check_is_shown_without_its_secrets() {
-        for (question, shown) in [
-            ("https://me:secret@web/a@b?key=secret", "https://web/a@b"),
-            ("/usr/bin/check_pgsql -p secret", "/usr/bin/check_pgsql"),
-            ("smtp 192.168.0.20:25", "smtp 192.168.0.20:25"),
-        ] {
-            assert_eq!(without_secrets(question), shown);
-        }
     }
 }

@@ -74,7 +74,8 @@ impl NotifyChannel {
             let why = msg!(http_timeout);
             Err(HttpError::Later(why))
         };
-        tokio::time::timeout(TIMEOUT, attempt).await.unwrap_or_else(|_| late())
+        let result = tokio::time::timeout(TIMEOUT, attempt).await.unwrap_or_else(|_| late());
+        result.map_err(|error| error.without(&self.notify.way.secrets()))
     }
 }
 
@@ -94,10 +95,10 @@ fn describe(method: &NotifyMethod) -> (String, Message) {
         }
         NotifyMethod::Mqtt(mqtt) => {
             let target = format!("mqtt {} {}", mqtt.broker, mqtt.topic);
-            (target, msg!(channel_mqtt, broker = mqtt.broker))
+            (target, msg!(channel_mqtt, broker = http::host(&mqtt.broker)))
         }
         NotifyMethod::Exec { command } => {
-            let program = command.first().cloned().unwrap_or_default();
+            let program = latido_config::Redacted::program(command);
             (format!("exec {}", command.join(" ")), format!("exec {program}").into())
         }
         NotifyMethod::Ping { url, .. } => {

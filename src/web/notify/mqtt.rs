@@ -98,7 +98,7 @@ pub(super) async fn publish_state(web: Arc<WebState>, channel: NotifyChannel, mq
             Ok(options) => explain(&session.run(options).await),
             Err(failure) => failure,
         };
-        web.notifier.record_result(&web, &channel, Err(failure)).await;
+        web.notifier.record_result(&web, &channel, Err(failure.without(&present.secrets()))).await;
         tokio::time::sleep(RETRY_DELAY).await;
     }
 }

@@ -47,7 +47,9 @@ fn request(hook: &Webhook, message: &Notification) -> Result<HttpCall, HttpError
     if !hook.has_header("content-type") {
         head.push(("Content-Type".to_owned(), content.to_owned()));
     }
-    Ok(HttpCall { url, head, body: Some(body), secret: secret.to_owned(), ..HttpCall::default() })
+    let mut secrets = http::secrets_of(&hook.url, secret);
+    secrets.merge(hook.secrets());
+    Ok(HttpCall { url, head, body: Some(body), secrets, ..HttpCall::default() })
 }
 
 const JSON: &str = "application/json";

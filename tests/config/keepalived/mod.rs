@@ -115,6 +115,14 @@ fn the_command_writes_a_new_key_and_a_file_that_passes_check() {
 }
 
 #[test]
+fn diagnostics_quote_no_argument_of_a_script_that_may_be_secret() {
+    let script = "vrrp_script db { script \"/missing/db -pSECRET1 http://ana:SECRET2@nas/\" }\n";
+    let inside = "track_script { db }\nnotify_master \"/missing/tell SECRET3\" nobody-at-all\n";
+    let shown = shown(&KeepalivedConversion { toml: None, ..convert(&instance(script, inside)) });
+    assert!(shown.contains("***") && !shown.contains("SECRET"), "{shown}");
+}
+
+#[test]
 fn the_number_of_nodes_matters_but_not_their_order() {
     let text = instance("vrrp_script s { script /s\nweight -2 }", "track_script { s }");
     let with = |names| convert_files(names, &[("/k", &text)]);

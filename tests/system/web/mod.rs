@@ -6,5 +6,6 @@ mod history;
 pub(crate) mod metrics;
 mod page;
 pub(crate) mod scene;
+mod secrets;
 mod sessions;
 mod strangers;

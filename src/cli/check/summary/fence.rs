@@ -1,6 +1,6 @@
 //! The fencing section of `latido check`.
 use latido_config::{
-    DeviceKind, FenceDevice, Method, NodeConfig, Rule, StopFailure, format_duration,
+    DeviceKind, FenceDevice, Method, NodeConfig, Redacted, Rule, StopFailure, format_duration,
 };
 use std::fmt::Write as _;
 use std::time::Duration;
@@ -27,7 +27,7 @@ pub(super) fn summary(config: &NodeConfig) -> String {
     }
     if let Some(own) = &config.fencing.own {
         let head = if text.is_empty() { "fencing  " } else { "         " };
-        let command = own.command.join(" ");
+        let command = Redacted::command(&own.command);
         let _ = writeln!(text, "{head} itself: {command}; within {}", show(own.takes));
     }
     text
@@ -85,6 +85,6 @@ pub(super) fn json(config: &NodeConfig) -> serde_json::Value {
     serde_json::json!({
         "devices": config.fencing.devices.iter().map(device).collect::<Vec<_>>(),
         "delay_us": (config.rule == Rule::Fencing).then(|| micros(config.fencing.delay)),
-        "self_fence": config.fencing.own.as_ref().map(|own| &own.command),
+        "self_fence": config.fencing.own.as_ref().map(|own| Redacted::words(&own.command)),
     })
 }
