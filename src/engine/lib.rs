@@ -310,7 +310,7 @@ fn serve(
         removed_groups::watch(config, runtime.path()).map_err(ctx("cannot start a thread"))?;
     }
     programs.start(config).map_err(ctx("cannot start a thread"))?;
-    sched::give_back_stack(sched::STACK_BYTES);
+    sched::finish_start_up();
     let code = engine.run(&mut memory);
     if code == EXIT_AGAIN {
         engine.cut_off();
