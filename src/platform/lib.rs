@@ -13,6 +13,7 @@ pub mod echo;
 pub mod echoes;
 pub mod filter;
 pub mod firmware;
+pub mod forgetful;
 pub mod fs_freeze;
 pub mod fs_shutdown;
 pub mod gate;

@@ -66,6 +66,12 @@ impl Mounted {
     pub fn has(&self, option: &str) -> bool {
         self.options.split(',').any(|one| one == option)
     }
+
+    /// The value of an option that is a path, such as an overlay's `upperdir`.
+    pub(super) fn path_option(&self, name: &str) -> Option<PathBuf> {
+        let value = self.options.split(',').find_map(|it| it.strip_prefix(name)?.strip_prefix('='));
+        value.map(|value| unescape(value.as_bytes()))
+    }
 }
 
 /// Decodes a field's octal escapes, such as `\040` for a space.
@@ -132,6 +138,25 @@ impl MountTable {
     /// The mounts on `directory`. Several can be stacked.
     pub fn at<'a>(&'a self, directory: &'a Path) -> impl Iterator<Item = &'a Mounted> {
         self.0.iter().filter(move |one| one.directory == directory)
+    }
+
+    /// The mount that has `path`, which must be absolute and free of symbolic links. A mount that
+    /// is hidden under a later one has no path.
+    pub(super) fn holder(&self, path: &Path) -> Option<&Mounted> {
+        let is_child = |one: &Mounted, of: &Mounted| one.is_on(of) && one.id != of.id;
+        let mut holder = None;
+        for directory in Vec::from_iter(path.ancestors()).into_iter().rev() {
+            while let Some(next) = self.0.iter().rfind(|one| {
+                one.directory == directory
+                    && match holder {
+                        Some(holder) => is_child(one, holder),
+                        None => !self.0.iter().any(|other| is_child(one, other)),
+                    }
+            }) {
+                holder = Some(next);
+            }
+        }
+        holder
     }
 
     /// The mounts that match `first`, and all their descendants.
