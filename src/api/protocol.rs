@@ -30,7 +30,8 @@ pub struct ControlRequest {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub node: Option<String>,
     /// For `fence` and `confirm-dead`: carry it out, instead of describing what would happen. For
-    /// `reload`: the caller has verified that the peers accept a key change.
+    /// `reload`: the caller has verified that the peers accept a key change. With `force`, it is a
+    /// rollback, for which no guard is consulted.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub sure: bool,
     /// For `try-key`: the number of the key.
@@ -255,7 +256,8 @@ pub struct ControlReply {
     /// Why the request was refused.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub why: Option<String>,
-    /// The suggested fix for a refusal.
+    /// The suggested fix for a refusal. After a reload: the warnings with their fixes, one on each
+    /// line.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub cure: Option<String>,
     /// A description of what was done.

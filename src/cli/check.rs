@@ -10,13 +10,16 @@ pub use latido_inspect::check::Tried;
 use latido_config::{ConfigSource, colours};
 use latido_import::load_as;
 use latido_inspect::check::check_as;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 
 const AFTER: &str = "\
+On a running node, it also says whether `latido reload` and `latido apply` would refuse the file.
+
 Exit codes:
   0  a node can start with it; there may be warnings, or groups that no node can serve
-  1  no node can start with it, or the nodes' configurations differ; with --now: a check failed
+  1  no node can start with it, the nodes' configurations differ, or the change would endanger
+     data or split the running cluster; with --now: a check failed
   2  usage error";
 
 /// Check configurations and show each error and warning with its line and a fix.
@@ -60,6 +63,11 @@ pub struct CheckArgs {
 
 /// Runs the command. Exits with 1 if there are errors, and 0 otherwise.
 pub fn run(args: CheckArgs) -> ExitCode {
+    run_with(args, latido_node::run_dir::DEFAULT_DIR.as_ref())
+}
+
+/// Like [`run`], for the daemon with this runtime directory.
+pub(super) fn run_with(args: CheckArgs, runtime_dir: &Path) -> ExitCode {
     if let Some(path) = &args.mon {
         return super::mon::check(path, args.json);
     }
@@ -103,7 +111,7 @@ pub fn run(args: CheckArgs) -> ExitCode {
     }
     if alone {
         outcome.gate = Tried::here();
-        outcome.look_here(args.node.as_deref());
+        outcome.look_here(args.node.as_deref(), runtime_dir);
     }
     let text = if args.json {
         format!("{:#}\n", output::json(&outcome))

@@ -1,16 +1,22 @@
 //! `latido doctor`: problems of this machine, and their fixes.
 use super::complain;
-use latido_config::{ConfigSource, HA_DIR, KEYS_FILE, LATIDO_TOML, Loaded, load_for_another};
+use latido_config::{
+    ConfigSource, HA_DIR, KEYS_FILE, LATIDO_TOML, Loaded, NodeConfig, load_for_another,
+};
 use latido_import::load;
 use latido_inspect::board::{detect, named};
-use latido_inspect::doctor::{Finding, FindingLevel, closed_on_peers, look};
+use latido_inspect::doctor::{Finding, FindingLevel, closed_on_peers, forgotten, look};
+use latido_inspect::forgotten::LastingFiles;
+use latido_inspect::running::RunningNode;
+use latido_node::run_dir::DEFAULT_DIR;
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 
 const HELP: &str = "\
 Checks for consoles on serial ports, and checks the watchdog, clock, realtime scheduling, power,
-sleep settings, network and SD card. Changes nothing. If there is a configuration, it checks what
-that uses. Use --root DIR to inspect a mounted card or another system's files.
+sleep settings, network and SD card, and whether a boot would undo changes to Latido's files.
+Changes nothing. If there is a configuration, it checks what that uses. Use --root DIR to inspect a
+mounted card or another system's files.
 
 Exit codes: 0 no faults, 1 a fault was found, 2 usage error";
 
@@ -81,6 +87,7 @@ pub(super) fn run(args: &DoctorArgs) -> ExitCode {
         }
         findings.extend(closed_on_peers(config));
     }
+    findings.extend(forgotten(&args.root, lasting_files(args, &source, config.as_ref())));
     if written && config.is_none() {
         let error = diagnostics.iter().find(|found| found.is_error());
         findings.push(Finding {
@@ -96,6 +103,24 @@ pub(super) fn run(args: &DoctorArgs) -> ExitCode {
     let shown = super::show(&answer);
     let fault = findings.iter().any(|finding| finding.level == FindingLevel::Fault);
     if fault || !shown { ExitCode::from(super::FAILED) } else { ExitCode::SUCCESS }
+}
+
+/// The files that the system must keep, by their paths on that system.
+fn lasting_files(
+    args: &DoctorArgs,
+    source: &ConfigSource,
+    config: Option<&NodeConfig>,
+) -> LastingFiles {
+    let is_here = args.root == Path::new("/");
+    let running = is_here.then(|| RunningNode::at(DEFAULT_DIR.as_ref())).flatten();
+    let node = running.as_ref().map(|it| &*it.status.node);
+    let text = std::fs::read_to_string(source.path()).unwrap_or_default();
+    let source = match source.is_heartbeat() && config.is_some() {
+        true => ConfigSource::Heartbeat(HA_DIR.into()),
+        false => ConfigSource::Latido(args.config.clone()),
+    };
+    let files = LastingFiles::of_machine(running.as_ref());
+    files.with_source(&source, &text, node).with_data(config, node)
 }
 
 fn at(root: &Path, file: &Path) -> PathBuf {

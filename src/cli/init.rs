@@ -3,6 +3,7 @@ use super::complain;
 use latido_config::{Diagnostic, KEYS_FILE, LATIDO_TOML, load_for_another};
 use latido_deploy::initial_config::{InitialConfig, first_config};
 use latido_inspect::board::{Profile, detect, named};
+use latido_inspect::forgotten::FilePurpose;
 use std::fs;
 use std::io::Write;
 use std::path::{Path, PathBuf};
@@ -106,6 +107,7 @@ fn write(args: &InitArgs) -> Result<String, String> {
         let _ = fs::remove_file(&args.file);
         return Err(describe(error));
     }
+    super::forgotten::warn_of(FilePurpose::Configuration, &args.file);
     Ok(format!(
         "wrote {file} for {title}, with the LAN on {interface}\nnext: run `latido keygen` if you \
          have no key yet, copy {LATIDO_TOML} and {KEYS_FILE} to {peer}, and run `latido check` \

@@ -2,12 +2,13 @@
 mod witness;
 
 use super::command::CommandError;
-use super::keygen;
 use super::reload::{WAIT, read_again};
+use super::{forgotten, keygen};
 use clap::Subcommand;
 use latido_api::report::Report;
 use latido_api::{Client, ClientError, HEARD};
 use latido_config::{ConfigSource, KeyFile, source_of};
+use latido_inspect::forgotten::FilePurpose;
 use latido_platform::backoff::poll_pause;
 use std::io::{IsTerminal, Read};
 use std::path::{Path, PathBuf};
@@ -107,6 +108,9 @@ struct KeySourceArgs {
     /// Directory with Heartbeat's ha.cf, haresources and authkeys.
     #[arg(long, value_name = "DIR")]
     ha_dir: Option<PathBuf>,
+    /// Do not ask, even if a boot would undo the change.
+    #[arg(long, short)]
+    yes: bool,
     #[command(flatten)]
     daemon: super::DaemonArgs,
 }
@@ -147,6 +151,7 @@ struct KeyTarget {
     file: KeyFile,
     source: ConfigSource,
     runtime_dir: PathBuf,
+    is_confirmed: bool,
 }
 
 impl KeyTarget {
@@ -168,7 +173,7 @@ impl KeyTarget {
         };
         let node = client.as_ref().map(|(_, report)| report.node.as_str());
         let file = KeyFile::of_node(&source, node).map_err(CommandError::Failed)?;
-        Ok(KeyTarget { client, file, source, runtime_dir })
+        Ok(KeyTarget { client, file, source, runtime_dir, is_confirmed: place.yes })
     }
 
     /// The heartbeat interval.
@@ -195,6 +200,9 @@ impl KeyTarget {
         change: impl FnOnce(&mut KeyFile) -> Result<(), String>,
     ) -> Result<String, CommandError> {
         let path = self.file.path().to_owned();
+        let node = self.client.as_ref().map(|(_, report)| &*report.node);
+        forgotten::confirm(node, (FilePurpose::Keys, &path), self.is_confirmed)
+            .map_err(CommandError::Failed)?;
         let before = std::fs::read(&path).map_err(|error| {
             CommandError::Failed(format!("cannot read {}: {error}", path.display()))
         })?;

@@ -2,6 +2,7 @@
 pub use crate::released::program::cli_keygen::*;
 
 use latido_config::{Durability, KEYS_FILE, NewFile, directory, new_key_file};
+use latido_inspect::forgotten::FilePurpose;
 use std::os::unix::fs::DirBuilderExt;
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
@@ -22,6 +23,7 @@ pub struct KeygenArgs {
 pub fn run(args: KeygenArgs) -> ExitCode {
     match generate(&args.file, args.force) {
         Ok(()) => {
+            super::forgotten::warn_of(FilePurpose::Keys, &args.file);
             super::show(&format!(
                 "wrote a new key to {} (mode 0600); copy this file to every node\n",
                 args.file.display()

@@ -8,6 +8,7 @@ use latido_config::{
     migrate_with_keys, print_all,
 };
 use latido_import::load;
+use latido_inspect::forgotten::FilePurpose;
 use latido_messages::printable;
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
@@ -87,6 +88,7 @@ pub fn run(args: MigrateArgs) -> ExitCode {
                 eprintln!("latido: {message}");
                 return ExitCode::FAILURE;
             }
+            super::forgotten::warn_of(FilePurpose::Keys, path);
             eprintln!("wrote the keys to {}; copy that file to every node too", path.display());
         }
         (Some(_), None) => eprintln!(

@@ -18,6 +18,7 @@ mod drill;
 mod durations;
 mod explain;
 mod fence;
+mod forgotten;
 mod heartbeat;
 mod history;
 mod image;
@@ -113,7 +114,12 @@ enum CliCommand {
     #[command(hide = true)]
     Desk,
     /// Validate the configuration and explain each error.
-    Check(check::CheckArgs),
+    Check {
+        #[command(flatten)]
+        args: check::CheckArgs,
+        #[command(flatten)]
+        daemon: DaemonArgs,
+    },
     /// Show problems, nodes, links and groups.
     Status(status::StatusArgs),
     /// Show past events with their causes and durations.
@@ -216,6 +222,9 @@ enum CliCommand {
         /// Only print the protocol version.
         #[arg(long)]
         protocol: bool,
+        /// Only answer the question on standard input.
+        #[arg(long)]
+        query: bool,
     },
     /// One machine's part in a test of the firewalls.
     #[command(hide = true, subcommand)]
@@ -279,7 +288,10 @@ fn dispatch(command: CliCommand) -> ExitCode {
         CliCommand::UpgradeFacts(fact) => upgrade::print_fact(&fact),
         CliCommand::Uninstall(args) => uninstall::run(args),
         CliCommand::BugReport(args) => bug_report::run(args),
-        CliCommand::Agent { protocol } => latido_deploy::run_agent(protocol),
+        CliCommand::Agent { query: true, .. } => {
+            u8::from(!show(&(latido_deploy::answer_query() + "\n"))).into()
+        }
+        CliCommand::Agent { protocol, .. } => latido_deploy::run_agent(protocol),
         CliCommand::PortTest(command) => port_test::run(&command),
         CliCommand::Panic => panic!("`latido panic` was called"),
         #[cfg(feature = "desk")]
@@ -293,7 +305,7 @@ fn dispatch(command: CliCommand) -> ExitCode {
         }
         #[cfg(feature = "desk")]
         CliCommand::Desk => ExitCode::from(latido_web::run()),
-        CliCommand::Check(args) => check::run(args),
+        CliCommand::Check { args, daemon } => check::run_with(args, &daemon.runtime_dir),
         CliCommand::Status(args) => status::run(&args),
         CliCommand::Events(args) => history::events::run(&args),
         CliCommand::Report(args) => history::report::run(&args),

@@ -1,6 +1,7 @@
 //! `latido page user`: user accounts for the status page.
 use latido_config::{ConfigSource, Durability, NewFile, Page};
 use latido_import::load_without_keys;
+use latido_inspect::forgotten::FilePurpose;
 use latido_platform::terminal;
 use latido_web::hash;
 use std::path::PathBuf;
@@ -37,6 +38,9 @@ enum PageCommand {
         /// User file [default: as set in [page]].
         #[arg(long, value_name = "FILE", global = true)]
         file: Option<PathBuf>,
+        /// Do not ask, even if a boot would undo the change.
+        #[arg(long, short, global = true)]
+        yes: bool,
     },
 }
 
@@ -57,8 +61,8 @@ enum UserCommand {
 }
 
 pub(super) fn run(args: &PageArgs) -> ExitCode {
-    let PageCommand::User { order, file } = &args.what;
-    match carry_out(order, file.clone().unwrap_or_else(usual)) {
+    let PageCommand::User { order, file, yes } = &args.what;
+    match carry_out(order, file.clone().unwrap_or_else(usual), *yes) {
         Ok(text) if super::show(&text) => ExitCode::from(super::DONE),
         Ok(_) => ExitCode::from(super::FAILED),
         Err(why) => {
@@ -76,7 +80,7 @@ fn usual() -> PathBuf {
     page.map_or_else(|| Page::USERS.into(), |page| page.users)
 }
 
-fn carry_out(order: &UserCommand, path: PathBuf) -> Result<String, String> {
+fn carry_out(order: &UserCommand, path: PathBuf, yes: bool) -> Result<String, String> {
     let shown = path.display();
     let text = match std::fs::read_to_string(&path) {
         Ok(text) => text,
@@ -104,6 +108,7 @@ fn carry_out(order: &UserCommand, path: PathBuf) -> Result<String, String> {
             (name, Some(format!("{name}:{}\n", hash(&password()?)?)))
         }
     };
+    super::forgotten::confirm(None, (FilePurpose::Users, &path), yes)?;
     let kept = text.lines().filter(|line| of(line).as_ref() != Some(name));
     let whole: String = kept.map(|line| format!("{line}\n")).chain(line.clone()).collect();
     if let Some(dir) = path.parent() {

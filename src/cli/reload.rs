@@ -1,13 +1,15 @@
 //! `latido reload`: a configuration reload, and its effect on this node's groups.
-use super::DaemonArgs;
 use super::command::{CommandError, ENGINE_BACK, conclude, timed};
+use super::{DaemonArgs, forgotten};
 use crate::cli::durations;
 use latido_api::orders::{describe_state, is_under_way};
 use latido_api::placement::is_ranked;
 use latido_api::report::{GroupReport, Report};
-use latido_api::{Client, ClientError, ControlRequest, Order};
+use latido_api::{Client, ClientError, ControlReply, ControlRequest, Order};
 use latido_core::io::Phase;
+use latido_inspect::forgotten::{FilePurpose, LastingFiles};
 use latido_inspect::reload_trial;
+use latido_inspect::running::RunningNode;
 use latido_messages::ids;
 use latido_platform::backoff::poll_pause;
 use std::io::ErrorKind;
@@ -23,7 +25,8 @@ pub(super) const WAIT: u32 = 60;
 const AFTER: &str = "\
 Unchanged resources keep running, removed ones are stopped, and new ones are started. Reload the
 nodes one at a time, in any order. Without a reload, edits take effect only when the whole service
-restarts. An invalid file is reported and changes nothing. SIGHUP does the same.
+restarts. A file that is invalid, or that `latido apply` would refuse on this node, is reported and
+changes nothing. SIGHUP does the same.
 
 Example:  latido reload    ->  reload: applied in 0.21 s; stopped: old/192.168.0.21/24
 
@@ -35,10 +38,13 @@ pub(super) struct ReloadArgs {
     /// Maximum time to wait for resources to stop and start.
     #[arg(long, value_name = "TIME", default_value = "60s", value_parser = durations::seconds)]
     wait: u32,
-    /// Reload even if a check would fail, or a virtual service would have no real server.
+    /// Reload despite a new problem, such as a missing service or a check that would fail.
     #[arg(long)]
     force: bool,
-    /// For the daemon: only try the new file, and print the refusal as JSON.
+    /// For `latido apply`: return to the previous file, without consulting the guards.
+    #[arg(long, hide = true)]
+    rollback: bool,
+    /// For the daemon: only try the new file, and print the verdict as JSON.
     #[arg(long, hide = true)]
     trial: bool,
     #[command(flatten)]
@@ -48,12 +54,20 @@ pub(super) struct ReloadArgs {
 pub(super) fn reload(args: &ReloadArgs) -> ExitCode {
     let dir = &args.place.runtime_dir;
     if args.trial {
-        let refusal = reload_trial::refusal(dir).ok().flatten();
-        super::show(&(serde_json::to_string(&refusal).unwrap_or_default() + "\n"));
+        let Ok(verdict) = reload_trial::verdict(dir, args.force) else {
+            return ExitCode::from(super::FAILED);
+        };
+        super::show(&(serde_json::to_string(&verdict).unwrap_or_default() + "\n"));
         return ExitCode::from(super::DONE);
     }
-    let state = args.force.then(|| "force".to_owned());
-    let done = send(dir, &ControlRequest { state, ..ControlRequest::of(Order::Reload) }, args.wait);
+    if let Some(running) = RunningNode::at(dir) {
+        let read = [FilePurpose::Configuration, FilePurpose::Keys];
+        forgotten::warn(Some(&running.status.node), LastingFiles::of_daemon(&running).only(&read));
+    }
+    let state = (args.force || args.rollback).then(|| "force".to_owned());
+    let request =
+        ControlRequest { state, sure: args.rollback, ..ControlRequest::of(Order::Reload) };
+    let done = send(dir, &request, args.wait);
     let checked = |note| match super::mon::mistake(dir) {
         Some(mistake) => {
             Err(CommandError::Failed(format!("latido.toml was applied, but {mistake}")))
@@ -80,7 +94,7 @@ fn send(runtime_dir: &Path, request: &ControlRequest, wait: u32) -> Result<Strin
     if request.state.is_none()
         && !request.sure
         && !is_ranked(&before)
-        && let Some(refusal) = reload_trial::refusal(runtime_dir)?
+        && let refusal @ ControlReply { ok: false, .. } = reload_trial::verdict(runtime_dir, false)?
     {
         return Err(ClientError::Refused(refusal).into());
     }
@@ -99,6 +113,9 @@ fn send(runtime_dir: &Path, request: &ControlRequest, wait: u32) -> Result<Strin
         }
         other => other?,
     };
+    for warning in answer.cure.iter().flat_map(|all| all.lines()) {
+        super::complain(format_args!("reload: warning: {warning}"));
+    }
     let note = answer.note.unwrap_or_else(|| "applied".into());
     if !answer.restarts {
         return Ok(note);

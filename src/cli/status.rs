@@ -1,9 +1,11 @@
 //! `latido status`: the state of the cluster on one screen, with problems and their fixes.
 mod fence;
+mod forgotten;
 mod nagios;
 mod screen;
 
 use super::DaemonArgs;
+use latido_api::report::Report;
 use latido_api::{Client, ClientError};
 use latido_messages::Language;
 use screen::screen;
@@ -51,9 +53,9 @@ pub(super) fn run(args: &StatusArgs) -> ExitCode {
     }
     let shown = Client::connect(&args.place.runtime_dir).and_then(|mut client| {
         if args.json {
-            return client.status_line();
+            return Ok(forgotten::add_to_json(client.status_line()?, &args.place.runtime_dir));
         }
-        Ok(screen(&client.status()?, colour(), Language::of_locale()))
+        Ok(whole_screen(client.status()?, args))
     });
     match shown {
         Ok(text) if super::show(&text) => ExitCode::from(super::DONE),
@@ -79,13 +81,19 @@ pub(super) fn run(args: &StatusArgs) -> ExitCode {
     }
 }
 
+fn whole_screen(report: Report, args: &StatusArgs) -> String {
+    let language = Language::of_locale();
+    let text = screen(&report, colour(), language);
+    text + &forgotten::lines(report, &args.place.runtime_dir, language)
+}
+
 /// Redraws the status until interrupted.
 fn watch(args: &StatusArgs) -> ExitCode {
     loop {
         let connected = Client::connect(&args.place.runtime_dir);
         let report = connected.and_then(|mut client| client.status());
         let text = match report {
-            Ok(report) => screen(&report, colour(), Language::of_locale()),
+            Ok(report) => whole_screen(report, args),
             // Keep polling: this screen is used during failures, and the daemon may return.
             Err(error) => format!("{error}\n"),
         };

@@ -9,6 +9,8 @@ use latido_api::report::Report;
 use latido_api::{Client, SyncPeerReport, SyncReport, SyncRole, SyncSettings, span, span_message};
 use latido_config::{SYNC_DOOR, parse_duration};
 use latido_core::time::Duration;
+use latido_inspect::forgotten::{FilePurpose, LastingFiles};
+use latido_inspect::running::RunningNode;
 use latido_messages::{Language, Message, msg};
 use latido_node::run_dir::DEFAULT_DIR;
 use latido_sync::GroupFiles;
@@ -202,10 +204,15 @@ fn set_up(
     yes: bool,
 ) -> Result<String, CommandError> {
     let replaces = preview::show_plan(&SyncContext::ask(runtime)?);
+    let is_forgotten = RunningNode::at(runtime).is_some_and(|running| {
+        let files =
+            LastingFiles::of_daemon(&running).only(&[FilePurpose::State, FilePurpose::Sync]);
+        super::forgotten::warn(Some(&running.status.node), files)
+    });
     if dry {
         return Ok("dry run, nothing was changed".to_owned());
     }
-    if replaces && !yes {
+    if (replaces || is_forgotten) && !yes {
         preview::confirm()?;
     }
     let mut client = Client::connect(runtime)?;

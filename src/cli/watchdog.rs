@@ -5,6 +5,7 @@ use crate::cli::durations;
 use clap::Subcommand;
 use latido_api::{Client, ClientError, Order};
 use latido_config::{Durability, replace_file};
+use latido_inspect::forgotten::FilePurpose;
 use latido_platform::watchdog::{APART, ResetTest, WatchdogRequest, holder, open};
 use std::fs;
 use std::io::Write;
@@ -159,6 +160,7 @@ fn setup(args: &WatchdogSetupArgs) -> Result<String, String> {
 }
 
 fn write(path: &Path, content: &str) -> std::io::Result<()> {
+    super::forgotten::warn_of(FilePurpose::Other, path);
     if let Some(folder) = path.parent() {
         fs::create_dir_all(folder)?;
     }

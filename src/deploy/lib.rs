@@ -19,5 +19,5 @@ pub mod upgrade;
 pub mod volume;
 
 pub use console::{Console, set_console};
-pub use remote::SshTarget;
 pub use remote::agent::run as run_agent;
+pub use remote::{SshTarget, answer_query};

@@ -113,7 +113,12 @@ pub(super) fn is_kept(runtime_dir: &Path) -> bool {
 
 /// The saved configuration, as if it had been read from `source`.
 pub(super) fn recall(source: &ConfigSource, runtime: &RuntimeDir) -> Option<NodeConfig> {
-    let (file, _) = paths(runtime);
+    active_config(source, runtime.path())
+}
+
+/// The configuration that the daemon with this runtime directory has loaded from `source`.
+pub fn active_config(source: &ConfigSource, runtime_dir: &Path) -> Option<NodeConfig> {
+    let file = runtime_dir.join(FILE);
     let text = text_file(file.clone()).load()?;
     let mut config = latido_import::load(&ConfigSource::Latido(file)).config?;
     config.shared_digest =

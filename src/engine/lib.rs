@@ -40,6 +40,7 @@ mod programs;
 mod recorder_dumps;
 mod reload;
 mod reload_conflicts;
+mod reload_membership;
 mod reload_trial;
 mod removed_groups;
 mod resource_changes;
@@ -63,9 +64,10 @@ pub use inspection::REPLACEMENT_FILE;
 
 pub use adoption::{AWAITING_PEER, Adoption};
 pub use child_roles::run_child_role;
-pub use last_good::LOADED_FILE;
 pub use last_good::source as kept_source;
+pub use last_good::{LOADED_FILE, active_config};
 pub use latido_config::core_config;
+pub use reload_membership::membership_refusal;
 pub use watchdog::MANAGER_REBOOTS;
 
 use crate::control::Defects;

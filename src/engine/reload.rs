@@ -4,14 +4,16 @@
 //! new ones. First this engine stops removed resources, using their old definitions
 //! (`resource_changes.rs`). A change of keys alone needs no restart and misses no heartbeat.
 use super::keys::{KeyChange, KeyHandle};
+use super::reload_membership::{membership_refusal, other_voters};
 use super::resource_changes::ConfigChange;
 use super::{EngineOptions, reload_trial};
 use crate::control::Reloaded;
 use crate::control::facts::Facts;
 use latido_api::ControlReply;
+use latido_config::NodeConfig;
 use latido_config::lease::Silencer;
-use latido_config::{NodeConfig, Rule};
 use latido_core::id::NodeId;
+use latido_messages::msg;
 use latido_node::logging::systemd::SdNotify;
 use latido_node::run_dir::RuntimeDir;
 use latido_resource::{GroupChanger, Leftovers};
@@ -63,20 +65,7 @@ impl Reload {
         if let Some(now) = self.next.lock().ok().and_then(|mut next| next.take()) {
             self.config = now;
         }
-        let loaded = latido_import::load_as(&self.options.source, self.options.node.as_deref());
-        let loaded = latido_import::for_reload(loaded, &self.config);
-        latido_config::log_all(&loaded.diagnostics);
-        let Some(new) = loaded.config else {
-            let error = |found: &&latido_config::Diagnostic| {
-                found.severity == latido_config::Severity::Error
-            };
-            let first = loaded.diagnostics.iter().find(error);
-            let why = first.map_or_else(|| "it has errors".to_owned(), ToString::to_string);
-            return Err(ControlReply::no(
-                format!("the configuration is invalid; nothing was changed: {why}"),
-                "run `latido check`, fix the file and reload again",
-            ));
-        };
+        let new = self.load()?;
         if new == self.config {
             super::last_good::keep_file(&new.source, self.place.path());
             let note = match new.monitor.settings.text("mon_cf") {
@@ -89,30 +78,41 @@ impl Reload {
         let me = new.local_node(self.options.node.as_deref()).map_err(|error| {
             ControlReply::no(format!("nothing was changed: {error}"), "keep this node in the list")
         })?;
-        let keeps_voters = new.voters().eq(self.config.voters());
-        if me != self.me || !keeps_voters && !super::voters::gains_witness(&self.config, &new) {
-            return Err(self.refuse_other_voters(&new));
-        }
         // Check reachability only if a peer was heard: otherwise there is no connection to cut.
         let wary = self.peers().any(|(node, _)| self.key_handle.key_of(node).is_some());
+        // After a change of the host name, this machine would be another voter.
+        let is_other = || (me != self.me).then(|| other_voters(&self.config, &new));
+        if let Some((what, fix)) = membership_refusal(&self.config, &new, wary).or_else(is_other) {
+            return Err(ControlReply::refused(msg!(guard_unchanged, what), fix));
+        }
         if wary {
             self.peers_are_reached(&new)?;
             self.keys_reach_the_peer(&new)?;
         }
-        let is_tried = !self.facts.obstacles.take_reload_forced()
-            && reload_trial::is_needed(&self.config, &new);
+        let is_forced = self.facts.obstacles.take_reload_forced();
+        // A rollback is both. It returns to a file that was in use, whatever the volumes are now.
+        let is_tried = !(is_forced && sure);
         let place = self.place.clone();
-        let trial = move || is_tried.then(|| reload_trial::run(place.path())).flatten();
+        let trial = move || match is_tried {
+            true => reload_trial::run(place.path(), is_forced),
+            false => Ok(None),
+        };
         let is_same = (NodeConfig { keys: self.config.keys.clone(), ..new.clone() }) == self.config;
         let change = match (!is_same).then(|| self.change(new.clone())).transpose() {
             // Run the trial anyway: it may find the cause, such as another daemon with a new
             // address.
-            Err(refusal) if is_tried => {
-                return Ok(Reloaded::Rest(Box::new(move || trial().unwrap_or(refusal))));
+            Err(refusal) if !is_forced => {
+                return Ok(Reloaded::Rest(Box::new(move || trial().err().unwrap_or(refusal))));
             }
             change => change?,
         };
-        let apply = move |change: ConfigChange| trial().unwrap_or_else(|| change.carry_out());
+        let apply = move |change: ConfigChange| match trial() {
+            Ok(warnings) => match change.carry_out() {
+                reply if reply.ok => ControlReply { cure: warnings, ..reply },
+                refusal => refusal,
+            },
+            Err(refusal) => refusal,
+        };
         if wary
             && !sure
             && let Err(_) = self.keys().peers_have(&new.keys)
@@ -133,19 +133,23 @@ impl Reload {
         }
     }
 
-    fn refuse_other_voters(&self, new: &NodeConfig) -> ControlReply {
-        let one_by_one = "the list may change by one voter at a time: add one first, then \
-                              remove another; for each, stop Latido on all nodes, change the list \
-                              everywhere, and start it again";
-        let at_once = "fix this file if it is wrong; otherwise stop Latido on all nodes, \
-                 change the list everywhere, and start it again";
-        // Under `majority`, advise one change at a time, or two lists could each have a majority.
-        let counted = [&self.config, new].iter().all(|it| it.rule == Rule::Majority);
-        let apart = self.config.voters_apart(new);
-        ControlReply::no(
-            "nothing was changed: the list of voters differs",
-            if counted && apart > 1 { one_by_one } else { at_once },
-        )
+    /// Reads the configuration on disk, and logs its errors and warnings.
+    fn load(&self) -> Result<NodeConfig, ControlReply> {
+        let loaded = latido_import::load_as(&self.options.source, self.options.node.as_deref());
+        let loaded = latido_import::for_reload(loaded, &self.config);
+        latido_config::log_all(&loaded.diagnostics);
+        let Some(new) = loaded.config else {
+            let error = |found: &&latido_config::Diagnostic| {
+                found.severity == latido_config::Severity::Error
+            };
+            let first = loaded.diagnostics.iter().find(error);
+            let why = first.map_or_else(|| "it has errors".to_owned(), ToString::to_string);
+            return Err(ControlReply::no(
+                format!("the configuration is invalid; nothing was changed: {why}"),
+                "run `latido check`, fix the file and reload again",
+            ));
+        };
+        Ok(new)
     }
 
     /// Prepares a change that affects more than the keys.
@@ -170,12 +174,6 @@ impl Reload {
     /// brain.
     fn peers_are_reached(&self, new: &NodeConfig) -> Result<(), ControlReply> {
         let old = &self.config;
-        if new.cluster != old.cluster {
-            return Err(ControlReply::no(
-                "nothing was changed: no other node knows the cluster by its new name",
-                "stop Latido on all nodes, change the name everywhere, and start it again",
-            ));
-        }
         if !new.links.iter().any(|link| old.links.iter().any(|known| known.medium == link.medium)) {
             return Err(ControlReply::no(
                 "nothing was changed: every link differs, so the peers would be unreachable",

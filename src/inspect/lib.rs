@@ -4,11 +4,15 @@
 //!
 //! [`check`] compares a configuration with the machine. [`doctor`] diagnoses the machine itself,
 //! with or without a configuration. Both return their findings and print nothing.
+//! [`guards`] has the checks that `latido check` shares with `latido apply` and a reload.
 pub mod board;
 pub mod check;
 pub mod doctor;
+pub mod forgotten;
+pub mod guards;
 pub mod old_daemons;
 pub mod reload_trial;
+pub mod running;
 pub mod serial_port;
 
 /// The installed program, as the systemd units name it.

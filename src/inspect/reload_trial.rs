@@ -1,81 +1,58 @@
-//! The test of a new configuration before a reload, which rejects one that would cause an outage.
-use crate::check::now::{ask_servers, ask_tracked};
-use crate::old_daemons::{self, OldDaemon};
-use latido_api::balance::{RealServerState, VirtualServiceReport};
+//! The guards' verdict on a reload. The daemon gets it from `latido reload --trial`.
+use crate::guards::{
+    ConfigVersion, GuardOccasion, Objection, ObjectionWeight, PeerFacts, against_daemon,
+};
+use crate::running::RunningNode;
 use latido_api::{Client, ClientError, ControlReply};
-use latido_config::{NodeConfig, VirtualService};
-use std::net::IpAddr;
+use latido_messages::msg;
 use std::path::Path;
+use std::time::Duration;
 
-const FIX: &str = "correct it and try `latido check --now`, or use `latido reload --force`";
+/// How long a peer's state may lag behind: a fixed time besides two heartbeats, and the limit.
+const LAG: (Duration, Duration) = (Duration::from_millis(300), Duration::from_secs(3));
 
-/// Tests the configuration on disk, and returns the error reply if it must not be loaded.
-pub fn refusal(runtime_dir: &Path) -> Result<Option<ControlReply>, ClientError> {
-    let mut client = Client::connect(runtime_dir)?;
-    let status = client.status()?;
-    let running = if status.balance.is_some() { client.balance()?.services } else { Vec::new() };
-    let source = latido_config::source_of(&status.config.source);
+/// Consults the guards about the configuration on disk. Returns the refusal, or a success with the
+/// warnings in `cure`.
+///
+/// # Errors
+/// The daemon does not answer.
+pub fn verdict(runtime_dir: &Path, is_forced: bool) -> Result<ControlReply, ClientError> {
+    let read = || {
+        let status = Client::connect(runtime_dir)?.status()?;
+        Ok::<_, ClientError>(RunningNode::with_status(runtime_dir, status))
+    };
+    let running = read()?;
+    let reply = consult(&running, is_forced);
+    let Some(config) = running.config.as_ref().filter(|_| !reply.ok) else { return Ok(reply) };
+    // A peer that has just reloaded or started may not have been heard yet.
+    std::thread::sleep((LAG.0 + config.timing.interval * 2).min(LAG.1));
+    let now = read()?;
+    let is_same = PeerFacts::of(&now.status) == PeerFacts::of(&running.status);
+    Ok(if is_same { reply } else { consult(&now, is_forced) })
+}
+
+fn consult(running: &RunningNode, is_forced: bool) -> ControlReply {
+    let name = Some(&*running.status.node);
+    let loaded = latido_import::load_as(&running.source, name);
+    let found = loaded.config.as_ref().and_then(|it| Some((it, it.find_node(name).ok()?)));
     // If the file is invalid, let the daemon report the errors.
-    let Some(new) = latido_import::load_as(&source, Some(&status.node)).config else {
-        return Ok(None);
-    };
-    let conflict = old_daemons::conflict(&OldDaemon::all(), &new);
-    let found = conflict.map(|(why, fix)| (why.to_string(), fix.to_string())).or_else(|| {
-        let why = without_servers(&running, &new).or_else(|| {
-            let loaded = runtime_dir.join(latido_engine::LOADED_FILE);
-            let old = latido_config::load_draft(&loaded, &status.node).config?;
-            check_of_removed_address(&old, &new).or_else(|| failing_check(&old, new, &status.node))
-        });
-        Some((why?, FIX.to_owned()))
-    });
-    Ok(found.map(|(why, fix)| ControlReply::no(format!("nothing was changed: {why}"), fix)))
-}
-
-/// A check of a floating address that `new` removes. It passes now, and would then fail everywhere.
-fn check_of_removed_address(old: &NodeConfig, new: &NodeConfig) -> Option<String> {
-    let has = |config: &NodeConfig, address| config.addresses().any(|it| it.address == address);
-    new.groups.iter().find_map(|group| {
-        let checks = group.resources.iter().flat_map(|resource| &resource.checks);
-        let checks = checks.chain(group.tracks.iter().map(|track| &track.check));
-        let mut hosts = checks.filter_map(|check| check.question.host()?.parse::<IpAddr>().ok());
-        let address = hosts.find(|host| has(old, *host) && !has(new, *host))?;
-        Some(format!("this file removes {address}, but a check of {} still uses it", group.name))
+    let Some((config, node)) = found else { return ControlReply::done(None) };
+    let new = ConfigVersion { config, node, diagnostics: &loaded.diagnostics };
+    let occasion = if is_forced { GuardOccasion::ForcedReload } else { GuardOccasion::Reload };
+    against_daemon(occasion, new, Some(running), |change| {
+        let mut warnings = Vec::new();
+        for objection in change.objections().filter(|it| it.is_new) {
+            if objection.stops() {
+                return refusal(objection);
+            }
+            warnings.push(format!("{}; {}", objection.what, objection.fix).replace('\n', " "));
+        }
+        let cure = (!warnings.is_empty()).then(|| warnings.join("\n"));
+        ControlReply { cure, ..ControlReply::done(None) }
     })
 }
 
-/// The first failure among the tracked checks that `new` adds to existing groups.
-fn failing_check(old: &NodeConfig, mut new: NodeConfig, node: &str) -> Option<String> {
-    for group in &mut new.groups {
-        let old = old.groups.iter().find(|it| it.name == group.name);
-        group.tracks.retain(|track| old.is_some_and(|old| !old.tracks.contains(track)));
-    }
-    let me = new.find_node(Some(node)).unwrap_or(0);
-    ask_tracked(&new, me).iter().find_map(|(_, asked)| asked.failure())
-}
-
-/// A working virtual service whose servers would all fail their checks.
-fn without_servers(running: &[VirtualServiceReport], new: &NodeConfig) -> Option<String> {
-    new.balance.services.iter().find_map(|service| {
-        let name = service.rule.key.to_string();
-        let why = outage(running.iter().find(|it| it.name == name)?, service)?;
-        Some(format!("with this file, {name} would have no available server ({why})"))
-    })
-}
-
-fn outage(now: &VirtualServiceReport, new: &VirtualService) -> Option<String> {
-    let up =
-        &now.servers.iter().find(|it| it.state == RealServerState::Up && it.weight > 0)?.address;
-    let is_drained = |address: String| {
-        now.servers.iter().any(|it| it.address == address && it.state == RealServerState::Drained)
-    };
-    let mut usable = new.servers.clone();
-    usable.retain(|it| it.rule.weight > 0 && !is_drained(it.rule.address.to_string()));
-    if usable.is_empty() {
-        return Some("all are drained or have weight 0".to_owned());
-    }
-    // Try a server that is up now first: if it passes, the others need no check.
-    if let Some(same) = usable.iter().find(|it| it.rule.address.to_string() == *up) {
-        ask_servers(new, std::slice::from_ref(same))?;
-    }
-    ask_servers(new, &usable)
+fn refusal(Objection { what, fix, weight, is_error, .. }: Objection) -> ControlReply {
+    let may_force = weight == ObjectionWeight::Problem && !is_error;
+    ControlReply::refused(msg!(guard_unchanged, what), msg!(guard_reload_fix, fix, may_force))
 }

@@ -4,6 +4,7 @@ use crate::cli::command::CommandError;
 use crate::cli::show;
 use latido_config::{Durability, replace_file};
 use latido_inspect::PROGRAM;
+use latido_inspect::forgotten::FilePurpose;
 use latido_platform::netlink::{Flags, IfAddress, NetlinkSocket, Scope};
 use latido_platform::permissions::{admit, reject_untrusted};
 use latido_platform::process::printed_by;
@@ -177,6 +178,7 @@ fn update_unit(ip: IpAddr, program: Option<&Path>, args: &RealServerArgs) -> io:
              [Install]\nWantedBy=multi-user.target\n",
             latido_config::toml_string(&program)
         );
+        crate::cli::forgotten::warn_of(FilePurpose::Other, &path);
         replace_file(&path, unit.as_bytes(), 0o644, Durability::PowerCut).map_err(failed)?;
         execute(&systemd::command_line(&["enable", "--quiet", &name]))?;
         show(&format!("enabled {name}, which runs {program} at boot\n"));

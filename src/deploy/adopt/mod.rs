@@ -17,6 +17,7 @@ use inspection::NodeReadiness;
 use latido_api::health::HealthState;
 use latido_api::health::health_line;
 use latido_core::io::Phase;
+use latido_inspect::forgotten::FilePurpose;
 use latido_platform::signal::{self, Signals};
 use plan::{AdoptPlan, AdoptedNode};
 use std::path::PathBuf;
@@ -107,6 +108,9 @@ fn adopt(nodes: &mut BothNodes, args: &AdoptOptions) -> Result<String, String> {
     let mut plan = AdoptPlan::new(nodes, args)?;
     let problems = preflight::run(nodes, &mut plan)?;
     plan.show(nodes);
+    for (node, planned) in nodes.iter().zip(&plan.nodes) {
+        node.warn_if_forgotten(Some(&planned.draft), &FilePurpose::OF_NODE, &[])?;
+    }
     if problems > 0 && !args.force {
         return Err("nothing was changed: fix the problems above, or add --force".to_owned());
     }

@@ -10,6 +10,7 @@ use crate::remote::{
 };
 use latido_api::report::Report;
 use latido_config::LATIDO_TOML;
+use latido_inspect::guards::{GuardOccasion, owned_sync_paths};
 use latido_messages::msg;
 pub(crate) use phases::{connect_all, review, roll_out};
 use std::path::PathBuf;
@@ -131,11 +132,12 @@ pub fn run(args: &ApplyOptions) -> Result<String, String> {
     if targets.iter().all(|target| target.is_current(&new.file)) {
         return up_to_date(&targets, args);
     }
-    crate::volume::refuse_missing(&machines, &new).map_err(unchanged)?;
     preflight::show_changes(&targets, &new.file)?;
-    let owned = preflight::compare(&targets, &new.file, &summary, args).map_err(unchanged)?;
-    preflight::check(&targets, &new.file, owned, args.force)
-        .map_err(|why| rollout::reject(&targets[0], &why, args))?;
+    if preflight::has_problems(&targets, &new.file, GuardOccasion::Apply, args)
+        .map_err(unchanged)?
+    {
+        return Err(rollout::reject(&targets[0], &localized(msg!(deploy_fix_or_force)), args));
+    }
     test_ports(&Vec::from_iter(&machines), &new).map_err(unchanged)?;
     let diverged = preflight::warn_if_diverged(&targets, &new.file)?;
     if args.dry_run {
@@ -156,12 +158,10 @@ pub fn run(args: &ApplyOptions) -> Result<String, String> {
 /// may create its directory.
 fn warn_of_missing_paths(machine: &AgentSession, new: &ConfigDraft) {
     let (Ok((config, _)), Ok(Some(status))) = (new.load(), machine.status()) else { return };
-    for group in status.groups.iter().filter(|it| it.owner.as_ref() == Some(&status.node)) {
-        let syncs = config.syncs.iter().filter(|sync| sync.group == group.name);
-        for path in syncs.flat_map(|sync| &sync.paths).map(|path| path.display().to_string()) {
-            if machine.has(&path) == Ok(false) {
-                say(msg!(apply_sync_path_missing, node = machine.name, path, group = group.name));
-            }
+    for (group, path) in owned_sync_paths(&config, &status) {
+        if machine.has(&path.to_string_lossy()) == Ok(false) {
+            let (what, fix) = (msg!(guard_sync_path, path, group), msg!(guard_sync_path_fix));
+            say(msg!(deploy_finding, node = machine.name, serious = false, what, fix));
         }
     }
 }

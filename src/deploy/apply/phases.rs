@@ -1,6 +1,9 @@
 //! `apply` in three phases, for commands that do their own work between the checks and the rollout.
 use super::{ApplyOptions, ApplyTarget, connect, open, preflight, rollout};
+use crate::console::localized;
 use crate::remote::{AgentSession, ConfigDraft, KnownHosts, lock_all, test_ports};
+use latido_inspect::guards::GuardOccasion;
+use latido_messages::msg;
 
 /// Locks all nodes. Returns them, this one first, and the file to apply.
 pub(crate) fn connect_all(args: &ApplyOptions) -> Result<(Vec<AgentSession>, ConfigDraft), String> {
@@ -39,8 +42,9 @@ pub(crate) fn review(
         targets[0].on_disk = new.file.clone();
     }
     preflight::show_changes(&targets, &new.file)?;
-    let owned = preflight::compare(&targets, &new.file, &machines[0].summarise(new)?, args)?;
-    preflight::check(&targets, &new.file, owned, args.force)?;
+    if preflight::has_problems(&targets, &new.file, GuardOccasion::VolumeCommand, args)? {
+        return Err(localized(msg!(deploy_fix_or_force)));
+    }
     test_ports(&Vec::from_iter(machines), new)?;
     preflight::warn_if_diverged(&targets, &new.file).map(drop)
 }

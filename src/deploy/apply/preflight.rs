@@ -1,8 +1,11 @@
-//! The checks of `latido apply` before it changes anything.
+//! The checks of `latido apply` before it changes anything. Those that one node can make alone are
+//! in `latido_inspect::guards`, so that `latido check` and a reload make them too.
 use super::{ApplyOptions, ApplyTarget};
 use crate::console::{localized, say};
-use crate::remote::{ConfigSummary, FileContents, InspectionOptions};
-use latido_messages::msg;
+use crate::remote::{ChangeQuery, FileContents, InspectionOptions};
+use latido_inspect::forgotten::FilePurpose;
+use latido_inspect::guards::{GuardOccasion, Objection, ObjectionWeight};
+use latido_messages::{Message, msg};
 
 /// Prints each distinct diff once.
 pub(super) fn show_changes(targets: &[ApplyTarget<'_>], new: &FileContents) -> Result<(), String> {
@@ -48,12 +51,10 @@ pub(super) fn warn_if_diverged(
     Ok(diverged)
 }
 
-/// Refuses a file that would undo other changes, or that cannot be applied one node at a time.
-/// Returns the floating addresses of the old files.
-pub(super) fn compare(
+/// Refuses a file that would undo other changes. Returns the floating addresses of the old files.
+fn compare(
     targets: &[ApplyTarget<'_>],
     new: &FileContents,
-    summary: &ConfigSummary,
     args: &ApplyOptions,
 ) -> Result<Vec<String>, String> {
     let mut addresses = Vec::new();
@@ -66,43 +67,56 @@ pub(super) fn compare(
         if !args.force && has_third_version(target, local, new) && target.has_skipped(local)? {
             return Err(machine.error(&localized(msg!(apply_missed_update))));
         }
-        let Ok(old) = machine.summarise(&target.draft(old)) else { continue };
-        let same = old.cluster == summary.cluster
-            && old.nodes == summary.nodes
-            && old.witnesses == summary.witnesses;
-        if !same && target.status.is_some() {
-            return Err(machine.error(&localized(msg!(apply_other_voters))));
-        }
-        // While a node is skipped, a synced group must keep its name: replicas are matched by it.
-        if let Some(group) = old.synced.iter().find(|group| !summary.synced.contains(group))
-            && !args.without.is_empty()
-            && !args.force
-        {
-            return Err(localized(msg!(apply_needs_all_nodes, group)));
-        }
-        addresses.extend(old.addresses);
+        addresses
+            .extend(machine.summarise(&target.draft(old)).into_iter().flat_map(|it| it.addresses));
     }
     Ok(addresses)
 }
 
-/// Checks the file on every node. Problems that the old file has too are ignored.
-pub(super) fn check(
+/// Consults the guards of every node, and prints what they find. Returns whether a problem stops
+/// the change; a refusal, which `--force` does not override, is an error.
+pub(super) fn has_problems(
     targets: &[ApplyTarget<'_>],
     new: &FileContents,
-    owned: Vec<String>,
-    force: bool,
-) -> Result<(), String> {
-    let (how, mut problems) = (InspectionOptions { adopting: false, doctor: false, owned }, 0);
+    occasion: GuardOccasion,
+    args: &ApplyOptions,
+) -> Result<bool, String> {
+    let (owned, mut problems) = (compare(targets, new, args)?, 0);
     for target in targets {
+        let (machine, draft) = (target.machine, target.draft(new));
         let old =
             Some(target.old_file()).filter(|old| target.loaded.is_some() || old.bytes != new.bytes);
-        match target.machine.examine(&target.draft(new), old, &how)? {
-            0 => say(msg!(apply_check_passed, node = target.machine.name)),
-            found => problems += found,
+        let (absent, owned) = (args.without.clone(), owned.clone());
+        let how = InspectionOptions { adopting: false, doctor: false, owned: owned.clone() };
+        let change = ChangeQuery { occasion, new: draft.clone(), old: old.cloned(), absent, owned };
+        let found = match machine.objections(change)? {
+            Some(objections) => show(target, &objections)?,
+            // A node of the previous release has two requests instead of the list.
+            None => {
+                if occasion == GuardOccasion::Apply {
+                    crate::volume::refuse_missing(machine, draft.clone())?;
+                }
+                machine.examine(&draft, old, &how)?
+            }
+        };
+        if found == 0 {
+            say(msg!(apply_check_passed, node = machine.name));
         }
+        problems += found;
+        let changed = [FilePurpose::Configuration, FilePurpose::Sync];
+        machine.warn_if_forgotten(Some(&draft), &changed, &[])?;
     }
-    match problems > 0 && !force {
-        true => Err(localized(msg!(deploy_fix_or_force))),
-        false => Ok(()),
+    Ok(problems > 0 && !args.force)
+}
+
+/// Prints a node's objections, and returns the number of problems.
+fn show(target: &ApplyTarget<'_>, objections: &[Objection]) -> Result<usize, String> {
+    let machine = target.machine;
+    if let Some(it) = objections.iter().find(|it| it.weight == ObjectionWeight::Refusal) {
+        return Err(machine.error(&localized(Message::join([&it.what, &it.fix], "; "))));
     }
+    for objection @ Objection { what, fix, .. } in objections {
+        say(msg!(deploy_finding, node = machine.name, serious = objection.stops(), what, fix));
+    }
+    Ok(objections.iter().filter(|it| it.stops()).count())
 }

@@ -49,10 +49,11 @@ pub(super) fn run(
         RolloutCommand::Apply => !owns_a_group(target),
         RolloutCommand::Volume => target.machine.destination.is_some(),
     });
+    let force = args.force || passes_stopped_node(targets, summary);
     let update_all = || {
         for target in &order {
             keep_records(target, new, &args.without)?;
-            update(target, new, args.wait, args.force)?;
+            update(target, new, args.wait, force)?;
             let expect =
                 Expectation { checks: &summary.checks, new_groups: false, recovers: false };
             verify(target, &expect, args.wait)?;
@@ -80,6 +81,14 @@ pub(super) fn run(
         why += &format!("\n{}", retry_hint(local));
     }
     Err(why)
+}
+
+/// Whether a reload would refuse to rename a synced group because Latido is stopped on a node,
+/// although that node gets the file too.
+fn passes_stopped_node(targets: &[ApplyTarget<'_>], new: &ConfigSummary) -> bool {
+    let mut synced = targets.iter().flat_map(|it| &it.status).flat_map(|status| &status.syncs);
+    targets.iter().any(|target| target.status.is_none())
+        && synced.any(|sync| !new.synced.contains(&sync.group))
 }
 
 fn owns_a_group(target: &ApplyTarget<'_>) -> bool {
@@ -167,12 +176,17 @@ fn update(
     for group in status.groups.iter().filter(|group| is_serving(group) && !has_failed(group)) {
         machine.on_rollback(&["latido", "resource", "clear", &daemon, "--", &group.name])?;
     }
-    machine.on_rollback(&["latido", "reload", &daemon, "--force"])?;
+    // The previous release has no `--rollback`, and no guard that `--force` does not override.
+    let is_known = machine.test(&["latido", "reload", "--rollback", "--help"])?.success;
+    let undo = if is_known { "--rollback" } else { "--force" };
+    machine.on_rollback(&["latido", "reload", &daemon, undo])?;
     machine.write(path, &file)?;
     let mut reload = vec!["latido", "reload", &daemon, "--wait", &wait];
     reload.extend(force.then_some("--force"));
     machine.start(&reload, seconds.saturating_add(30))?;
-    say(msg!(apply_reloaded, node = machine.name, result = machine.wait()?));
+    // Any earlier lines are warnings, which the checks have shown.
+    let output = machine.wait()?;
+    say(msg!(apply_reloaded, node = machine.name, result = output.lines().last().unwrap_or("")));
     Ok(())
 }
 

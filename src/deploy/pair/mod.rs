@@ -11,7 +11,9 @@ pub(crate) use install::LINKS_DROP_IN;
 pub(crate) use network_managers::NETWORK_MANAGER_FILE;
 
 use crate::console::{confirm, localized, say};
+use crate::members::WITNESS_TOML;
 use crate::remote::{AgentSession, KnownHosts, SshTarget, finish, lock_all};
+use latido_inspect::forgotten::FilePurpose;
 use latido_messages::msg;
 use plan::PairPlan;
 use std::path::PathBuf;
@@ -69,6 +71,11 @@ pub fn run(args: &PairOptions) -> Result<String, String> {
     machines[..2].iter().try_for_each(crate::uninstall::refuse_standalone)?;
     let plan = PairPlan::new(&machines, args)?;
     plan.show()?;
+    for (index, machine) in machines.iter().enumerate() {
+        let draft = (index < 2).then(|| plan.draft(index));
+        let witness = Vec::from_iter(draft.is_none().then(|| WITNESS_TOML.into()));
+        machine.warn_if_forgotten(draft.as_ref(), &FilePurpose::OF_NODE, &witness)?;
+    }
     // An early check would fail on passwords and scripts that are not copied yet.
     let check_first = !plan.copies_other_files;
     if check_first {

@@ -3,6 +3,7 @@ use super::FileContents;
 use latido_config::{ConfigSource, Diagnostic, Medium, NodeConfig, ResourceSpec};
 use latido_inspect::check::{DuplicateSearch, machine_advice, machine_findings};
 use latido_inspect::doctor::{self, FindingLevel};
+use latido_inspect::guards::ConfigVersion;
 use serde::{Deserialize, Serialize};
 use std::os::fd::AsRawFd;
 use std::path::Path;
@@ -83,13 +84,19 @@ impl ConfigDraft {
     }
 }
 
-struct LoadedDraft {
+pub(super) struct LoadedDraft {
     config: NodeConfig,
     node: usize,
     warnings: Vec<Diagnostic>,
 }
 
-fn load(draft: &ConfigDraft) -> Result<LoadedDraft, String> {
+impl LoadedDraft {
+    pub(super) fn version(&self) -> ConfigVersion<'_> {
+        ConfigVersion { config: &self.config, node: self.node, diagnostics: &self.warnings }
+    }
+}
+
+pub(super) fn load(draft: &ConfigDraft) -> Result<LoadedDraft, String> {
     let file = latido_platform::process::file_of(&draft.file.bytes)
         .map_err(|error| format!("cannot create a temporary file: {error}"))?;
     // Use the draft's permissions, so that the loader's warning about readable passwords is right.
@@ -182,7 +189,7 @@ pub(super) fn examine(draft: &ConfigDraft, how: InspectionOptions) -> Result<Vec
     }
     let probe =
         if how.adopting { DuplicateSearch::Adopting } else { DuplicateSearch::Except(&how.owned) };
-    for found in machine_findings(&config, node, probe).0 {
+    for found in machine_findings(&config, node, probe) {
         add(found.message, found.cure, true);
     }
     for found in machine_advice(&config) {

@@ -11,6 +11,7 @@ mod inspection;
 mod link_probe;
 mod program_search;
 mod protocol;
+mod queries;
 mod session;
 mod shell;
 mod survey;
@@ -24,6 +25,8 @@ pub(super) use inspection::{ConfigDraft, ConfigSummary, InspectionOptions, LinkE
 pub(super) use latido_inspect::PROGRAM;
 pub(super) use link_probe::{BeaconPlan, ProbeOutcome};
 pub(super) use protocol::{FileContents, encode};
+pub(super) use queries::ChangeQuery;
+pub use queries::answer_query;
 pub(super) use session::{AgentSession, finish, lock_all, wait_until};
 pub(super) use shell::AgentProgram;
 pub(super) use survey::{NetworkPort, Survey};

@@ -9,6 +9,7 @@ use crate::members::{self, ClusterMember, MemberRole};
 use crate::remote::{AgentSession, SshTarget, UNDO_SECONDS, finish, lock_all};
 use latido_api::orders::forecast;
 use latido_config::VOLUMES_DIR;
+use latido_inspect::forgotten::FilePurpose;
 use latido_messages::{Message, msg};
 use removal::MachineRemoval;
 use standalone::StandaloneService;
@@ -53,6 +54,9 @@ pub fn run(args: &UninstallOptions) -> Result<String, String> {
     match &standalone {
         Some(service) => service.show(),
         None => consequences(&members, args)?.into_iter().for_each(say),
+    }
+    for member in &members {
+        member.machine.warn_if_forgotten(None, &[FilePurpose::Program], &[])?;
     }
     if args.dry_run {
         return Ok(localized(msg!(deploy_dry_run)));

@@ -14,6 +14,7 @@ pub use units::newer_unit;
 use crate::console::{confirm, localized};
 use crate::members::{self, ClusterMember};
 use crate::remote::{AgentProgram, AgentSession, KnownHosts, SshTarget, lock_all};
+use latido_inspect::forgotten::FilePurpose;
 use latido_messages::msg;
 use plan::MachineUpgrade;
 use std::path::PathBuf;
@@ -54,6 +55,9 @@ pub fn run(args: &UpgradeOptions) -> Result<String, String> {
     }
     preflight::check(&members, &steps, args.force).map_err(unchanged)?;
     steps.iter().for_each(|step| step.show(&version));
+    for step in &steps {
+        step.member.machine.warn_if_forgotten(None, &[FilePurpose::Program], &[])?;
+    }
     if args.dry_run {
         return Ok(localized(msg!(deploy_dry_run)));
     }

@@ -4,7 +4,10 @@ use super::node::VolumeRequest;
 use super::plan::VolumeWork;
 use super::site::{DRY_RUN, VolumeSite, ask, proceeds};
 use crate::apply::{self, ApplyOptions};
+use crate::console::localized;
 use crate::remote::{AgentSession, ConfigDraft, FileContents, progress};
+use latido_inspect::forgotten::FilePurpose;
+use latido_messages::msg;
 use latido_resource::volume::VolumeStage;
 
 /// Creates or repairs all volumes, applies the configuration, and returns the closing message.
@@ -24,11 +27,18 @@ pub fn create(args: &ApplyOptions) -> Result<String, String> {
         draft.file = file;
         site = VolumeSite::survey(&machines, &draft)?;
     }
+    for (machine, survey) in machines.iter().zip(&site.surveys) {
+        // The directories that are about to be renamed would return, too.
+        let new = survey.copies.iter().filter(|copy| !copy.holds_data).flat_map(|it| &it.config);
+        let directories = Vec::from_iter(new.flat_map(|config| config.paths.clone()));
+        machine.warn_if_forgotten(Some(&draft), &[FilePurpose::Volume], &directories)?;
+    }
     let unchanged = |why| format!("{why}\nNothing was changed.");
     let plans = plan_all(&site).map_err(unchanged)?;
     let mut orphans = site.ends().filter(|end| end.copy.config.is_none());
     if let Some(end) = orphans.find(|end| end.copy.stage().is_some_and(VolumeStage::is_usable)) {
-        return Err(unchanged(end.machine.error(&still_in_use(&end.copy.name))));
+        let why = localized(msg!(guard_volume_dropped, name = end.copy.name));
+        return Err(unchanged(end.machine.error(&why)));
     }
     if plans.is_empty() {
         let entry = "{ volume = \"/srv/data\", size = \"4GiB\" }";
@@ -63,27 +73,14 @@ fn has_volume(file: &FileContents) -> bool {
     latido_config::has_volume(&file.text())
 }
 
-/// The refusal of a configuration that would leave a service with an empty mount point.
-pub(super) fn still_in_use(name: &str) -> String {
-    format!(
-        "the volume {name} holds data, but this file does not give it to this node: put its entry \
-         back, or run `latido volume remove {name}`"
-    )
-}
-
-/// Fails unless a configuration has just the volumes that these nodes have.
-pub(crate) fn refuse_missing(machines: &[AgentSession], file: &ConfigDraft) -> Result<(), String> {
-    for machine in machines {
-        let loaded = machine.loaded_config()?.unwrap_or_default();
-        if !has_volume(&file.file) && !has_volume(&loaded) {
-            continue;
-        }
-        let draft = ConfigDraft { node: machine.name.clone(), ..file.clone() };
-        if let Some(why) = ask::<Vec<String>>(machine, &VolumeRequest::Missing(draft))?.first() {
-            return Err(machine.error(why));
-        }
+/// Fails unless a configuration has just the volumes that a node has. It is for nodes of the
+/// previous release, which have no list of guards.
+pub(crate) fn refuse_missing(machine: &AgentSession, draft: ConfigDraft) -> Result<(), String> {
+    if !has_volume(&draft.file) && !has_volume(&machine.loaded_config()?.unwrap_or_default()) {
+        return Ok(());
     }
-    Ok(())
+    let problems: Vec<String> = ask(machine, &VolumeRequest::Missing(draft))?;
+    problems.first().map_or(Ok(()), |why| Err(machine.error(why)))
 }
 
 /// Gives a new node its copies of the volumes that the other one has. DRBD then fills them.

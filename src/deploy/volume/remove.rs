@@ -55,6 +55,7 @@ pub fn remove(args: &ApplyOptions, word: &str) -> Result<String, String> {
     let text = remove_volume(&draft.file.text(), &paths[0]);
     draft.file.bytes = text.map_or(draft.file.bytes, String::into_bytes);
     apply::review(&machines, &draft, args)?;
+    ends.iter().try_for_each(|end| end.machine.warn_if_forgotten(None, &[], paths))?;
     first.note(match kind {
         RemovalKind::Abandon => "it was never used: put the old directories back on both nodes",
         _ => "stop its group, copy its data to plain directories on both nodes, start the group",

@@ -1,21 +1,7 @@
-//! The checks of this machine's DRBD resources and volumes.
+//! The checks of this machine's DRBD resources.
 use super::local_machine::HostFinding;
 use latido_config::{NodeConfig, ResourceSpec};
 use latido_resource::drbd::DrbdSettings;
-use latido_resource::volume::VolumeRecord;
-
-/// A warning for each volume that this node cannot attach as it is configured.
-pub(super) fn volumes(config: &NodeConfig) -> Vec<HostFinding> {
-    // Only root can read the records.
-    let me = config.find_node(None).ok().filter(|_| rustix::process::geteuid().is_root());
-    let found = me.into_iter().flat_map(|me| config.volumes_on(me)).filter_map(|(volume, _)| {
-        let why = VolumeRecord::objection(volume)?;
-        let (word, message) =
-            (volume.paths[0].to_string_lossy(), format!("volume {}: {why}", volume.name));
-        Some(HostFinding::warning(&word, message, "see docs/volumes.md"))
-    });
-    found.collect()
-}
 
 /// A warning for each DRBD resource of this machine whose settings can lose writes.
 pub(super) fn check(config: &NodeConfig) -> Vec<HostFinding> {

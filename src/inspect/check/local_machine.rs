@@ -12,11 +12,11 @@ use latido_resource::Inspection;
 
 /// A finding, and the word in the configuration that it refers to.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(super) struct HostFinding {
-    severity: Severity,
-    word: String,
-    pub(super) message: String,
-    pub(super) cure: String,
+pub(crate) struct HostFinding {
+    pub(crate) severity: Severity,
+    pub(crate) word: String,
+    pub(crate) message: String,
+    pub(crate) cure: String,
 }
 
 /// The floating addresses to probe for duplicates. An address that a node owns is no conflict.
@@ -87,11 +87,15 @@ fn obstacles(config: &NodeConfig, node: usize) -> Vec<HostFinding> {
 }
 
 /// Warnings about this machine that do not keep a node from working.
-pub fn advice(config: &NodeConfig) -> Vec<Diagnostic> {
+pub fn machine_advice(config: &NodeConfig) -> Vec<Diagnostic> {
+    advice(config).into_iter().map(|one| one.into_diagnostic(config)).collect()
+}
+
+pub(crate) fn advice(config: &NodeConfig) -> Vec<HostFinding> {
     let Some(here) = interfaces::LocalNetwork::current(config) else { return Vec::new() };
     let found =
         super::address_readers::check(config, &here).into_iter().chain(leases(config, &here));
-    found.chain(super::containers::advice(config)).map(|one| one.into_diagnostic(config)).collect()
+    found.chain(super::containers::advice(config)).collect()
 }
 
 /// Warns about unicast `peers` that are dynamic (DHCP or autoconfigured) addresses of this machine.
@@ -117,15 +121,27 @@ fn leases(config: &NodeConfig, here: &interfaces::LocalNetwork) -> Vec<HostFindi
     peers.filter(is_leased).map(warning).collect()
 }
 
-/// Returns the errors and warnings for this machine, and informational notes. `node` is this
-/// machine's index.
-pub fn look(
+/// Informational notes about this machine.
+pub(super) fn notes(config: &NodeConfig) -> Vec<String> {
+    let here = interfaces::LocalNetwork::current(config);
+    here.iter().flat_map(|here| interfaces::on_loopback(config, here)).collect()
+}
+
+/// Returns the errors and warnings for this machine. `node` is this machine's index.
+pub fn machine_findings(
     config: &NodeConfig,
     node: usize,
     probe: DuplicateSearch<'_>,
-) -> (Vec<Diagnostic>, Vec<String>) {
+) -> Vec<Diagnostic> {
+    findings(config, node, probe).into_iter().map(|one| one.into_diagnostic(config)).collect()
+}
+
+pub(crate) fn findings(
+    config: &NodeConfig,
+    node: usize,
+    probe: DuplicateSearch<'_>,
+) -> Vec<HostFinding> {
     let mut found = Vec::new();
-    let mut notes = Vec::new();
     let own = match latido_resource::find_own_address(config) {
         Ok(own) => {
             own.map(|own| HostFinding::warning(&own.address.to_string(), own.problem(), own.cure))
@@ -147,7 +163,6 @@ pub fn look(
         found.extend(direct_links::check(config, &here));
         found.extend(duplicate_addresses::taken(config, node, &here, probe));
         found.extend(uplink::check(config, node, &here));
-        notes.extend(interfaces::on_loopback(config, &here));
     }
     found.extend(serial::missing(config));
     found.extend(programs::missing(config));
@@ -188,5 +203,5 @@ pub fn look(
     for (name, why) in fence::rejected(config) {
         found.push(HostFinding::warning(name, why, "it cannot fence until this is fixed"));
     }
-    (found.into_iter().map(|one| one.into_diagnostic(config)).collect(), notes)
+    found
 }

@@ -8,7 +8,7 @@ mod duplicate_addresses;
 mod gate;
 mod hardening;
 mod interfaces;
-mod local_machine;
+pub(crate) mod local_machine;
 pub mod mon;
 mod notify;
 pub mod now;
@@ -22,15 +22,20 @@ mod uplink;
 
 pub use gate::Tried;
 pub use interfaces::LocalNetwork;
-pub use local_machine::{DuplicateSearch, advice as machine_advice, look as machine_findings};
+pub(crate) use local_machine::HostFinding;
+pub use local_machine::{DuplicateSearch, machine_advice, machine_findings};
 pub use page::page_obstacles;
 pub use serial::ports as serial_ports;
 
+use crate::guards::{ConfigVersion, GuardOccasion, Objection, against_daemon};
+use crate::running::RunningNode;
 use latido_config::{
     ConfigSource, Diagnostic, LinkMismatch, Loaded, NodeConfig, Severity, about, deaf_links,
     disagreements,
 };
 use latido_import::load_as;
+use latido_messages::msg;
+use std::path::Path;
 
 /// The result of `latido check`.
 #[derive(Debug)]
@@ -84,24 +89,34 @@ impl CheckedConfigs {
         }
     }
 
-    /// Warns about slow takeovers and, if this machine is a node, checks its prerequisites.
-    pub fn look_here(&mut self, name: Option<&str>) {
-        for (_, loaded) in &mut self.checked {
-            let Some(config) = &loaded.config else { continue };
-            let slow = takeover::slow(config).into_iter().map(|one| one.into_diagnostic(config));
-            loaded.diagnostics.extend(slow);
+    /// Warns about slow takeovers and, if this machine is a node, consults the guards. They compare
+    /// the configuration with that of the daemon in `runtime_dir`, if it is meant for that daemon.
+    pub fn look_here(&mut self, name: Option<&str>, runtime_dir: &Path) {
+        for (source, Loaded { config, diagnostics }) in &mut self.checked {
+            let Some(config) = &*config else { continue };
+            let mut found = Vec::from_iter(
+                takeover::slow(config).into_iter().map(|one| one.into_diagnostic(config)),
+            );
             if let Ok(node) = config.find_node(name) {
-                let (found, notes) =
-                    local_machine::look(config, node, DuplicateSearch::UnlessRunning);
-                loaded.diagnostics.extend(found);
-                loaded.diagnostics.extend(machine_advice(config));
-                loaded
-                    .diagnostics
-                    .extend(drbd::volumes(config).into_iter().map(|it| it.into_diagnostic(config)));
-                loaded.diagnostics.extend(mon::look_here(config));
-                self.notes.extend(notes);
-                loaded.diagnostics.sort_by_key(|found| !found.is_error());
+                let running = RunningNode::at(runtime_dir).filter(|running| {
+                    let cluster = running.config.as_ref().map(|it| &it.cluster);
+                    running.status.node == config.nodes[node]
+                        && (running.source == *source || cluster == Some(&config.cluster))
+                });
+                let new = ConfigVersion { config, node, diagnostics };
+                let objections: Vec<Objection> =
+                    against_daemon(GuardOccasion::Check, new, running.as_ref(), |change| {
+                        change.objections().collect()
+                    });
+                found.extend(objections.iter().filter_map(|it| it.diagnostic(config)));
+                found.extend(mon::look_here(config));
+                self.notes.extend(local_machine::notes(config));
+                let is_compared = running.is_some_and(|it| it.config.is_some());
+                let stop = objections.iter().find(|it| is_compared && it.stops());
+                self.notes.extend(stop.map(|it| msg!(guard_would_refuse, what = it.what).into()));
             }
+            diagnostics.extend(found);
+            diagnostics.sort_by_key(|found| !found.is_error());
         }
     }
 }

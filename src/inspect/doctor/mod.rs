@@ -12,6 +12,7 @@ mod storage;
 
 pub use firewall::{Certainty, opening_command};
 pub use peers::closed_on_peers;
+pub use storage::forgotten;
 
 use crate::board::{Profile, detect, read};
 use crate::old_daemons::{OldDaemon, OldProgram, conflict};

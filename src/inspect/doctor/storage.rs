@@ -1,11 +1,22 @@
-//! Diagnosis of cards and disks: read-only, worn, failing.
-use super::{Diagnosis, FindingLevel};
+//! Diagnosis of cards and disks: read-only, forgetful, worn, failing.
+use super::{Diagnosis, Finding, FindingLevel};
+use crate::forgotten::LastingFiles;
+use latido_platform::forgetful::FileSystems;
+use std::path::Path;
 
 pub(super) fn check(diagnosis: &mut Diagnosis<'_>) {
     root(diagnosis);
     errors(diagnosis);
     wear(diagnosis);
     journal(diagnosis);
+}
+
+/// What a boot of the system at `root` would undo.
+pub fn forgotten(root: &Path, files: LastingFiles) -> Vec<Finding> {
+    let files = files.forgotten(root);
+    let level = if files.is_a_risk() { FindingLevel::Warning } else { FindingLevel::Note };
+    let warnings = files.warnings().into_iter().map(|(what, fix)| (what.into(), fix.into()));
+    warnings.map(|(what, cure)| Finding { topic: "storage", level, what, cure }).collect()
 }
 
 /// Checks the mount options of `/`.
@@ -23,9 +34,10 @@ fn root(diagnosis: &mut Diagnosis<'_>) {
             "storage",
             FindingLevel::Fault,
             format!("{device} is mounted read-only, after errors or as a precaution"),
-            "check dmesg and replace the card; an intentional overlay is fine",
+            "check dmesg and replace the card; for a root that is read-only on purpose, see \
+             docs/raspberry-pi.md",
         );
-    } else {
+    } else if FileSystems::at(diagnosis.root).forgets(Path::new("/")).is_none() {
         diagnosis.good("storage", format!("/ is on {device}"));
     }
     let card = device.starts_with("/dev/mmcblk");

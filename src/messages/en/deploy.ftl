@@ -90,17 +90,10 @@ apply-wrong-machine = { $destination } is { $name }, which is not another node t
 apply-changes = Changes on { $nodes }:{"\u000A"}{ $diff }{"\u000A"}
 apply-diverged = { $node }: warning: its file already differs from this node's, and may be the newer
     one. Check the changes above.
-apply-sync-path-missing = { $node }: warning: { $path } does not exist, so no file of { $group } is
-    copied. Create it there, or correct `paths` in [[sync]].
 apply-other-edits = { $path } has other edits that were not applied. Copy what you need from it into
     your version, then add --force to overwrite it
 apply-missed-update = its file was updated while this node was down. Run `latido apply` there, or
     add --force to undo that update
-apply-other-voters = it is running with another cluster name, other nodes or other witnesses. To
-    change them, stop Latido on all nodes first. Only `latido pair --witness HOST` adds a first
-    witness without that
-apply-needs-all-nodes = renaming { $group } or removing its [[sync]] needs all nodes: a skipped node
-    could serve outdated files when it returns
 apply-check-passed = { $node }: check passed
 apply-retry = The old file is restored. Your edits are in { $edited }{"\u000A"}To retry: latido
     apply --file { $edited }

@@ -101,17 +101,10 @@ apply-wrong-machine = { $destination } es { $name }, que no es otro nodo por act
 apply-changes = Cambios en { $nodes }:{"\u000A"}{ $diff }{"\u000A"}
 apply-diverged = { $node }: aviso: su archivo ya difiere del de este nodo y puede ser el más
     reciente. Revise los cambios anteriores.
-apply-sync-path-missing = { $node }: aviso: { $path } no existe, así que no se copia ningún archivo
-    de { $group }. Créelo allí, o corrija `paths` en [[sync]].
 apply-other-edits = { $path } tiene otros cambios sin aplicar. Copie a su versión lo que necesite y
     añada --force para sobrescribirlo
 apply-missed-update = su archivo se actualizó mientras este nodo estaba caído. Ejecute allí `latido
     apply`, o añada --force para deshacer esa actualización
-apply-other-voters = funciona con otro nombre de clúster, otros nodos u otros testigos. Para
-    cambiarlos, detenga antes Latido en todos los nodos. Solo `latido pair --witness HOST` añade un
-    primer testigo sin hacerlo
-apply-needs-all-nodes = para renombrar { $group } o quitar su [[sync]] hacen falta todos los nodos:
-    uno omitido podría servir archivos anticuados al volver
 apply-check-passed = { $node }: comprobación superada
 apply-retry = Se ha restaurado el archivo anterior. Sus cambios están en { $edited }{"\u000A"}Para
     reintentarlo: latido apply --file { $edited }

@@ -56,14 +56,14 @@ WantedBy=multi-user.target
 ";
 
 /// An ext4 disk. It disappears with its last user, however the test ends.
-struct Disk {
+pub(super) struct Disk {
     _dir: TempDir,
     number: u64,
     _open: File,
 }
 
 impl Disk {
-    fn new() -> Disk {
+    pub(super) fn new() -> Disk {
         let dir = TempDir::new();
         let image = dir.path("disk");
         File::create(&image).and_then(|file| file.set_len(8 << 20)).expect("an image");
@@ -73,6 +73,17 @@ impl Disk {
         output(Command::new("losetup").args(["--detach", device.trim()]));
         let meta = open.metadata().expect("a device");
         Disk { _dir: dir, number: std::os::unix::fs::MetadataExt::rdev(&meta), _open: open }
+    }
+
+    /// Gives a machine the disk as `device`, now and after each boot.
+    pub(super) fn build_in(&self, machine: &Machine, device: &str) {
+        use rustix::fs::{CWD, FileType, Mode, mknodat};
+        std::fs::create_dir_all(machine.dir.join("up/dev")).expect("a directory");
+        for root in [format!("/proc/{}/root", machine.pid), format!("{}/up", machine.dir.display())]
+        {
+            let mode = Mode::RUSR | Mode::WUSR;
+            mknodat(CWD, root + device, FileType::BlockDevice, mode, self.number).expect("root");
+        }
     }
 
     /// Attaches the disk to a machine.

@@ -14,6 +14,7 @@ mod manual;
 mod network;
 mod ordinary;
 mod pair;
+mod read_only;
 mod restart;
 mod router;
 mod services;

@@ -3,6 +3,7 @@ mod commands;
 mod explain;
 mod files;
 mod fixtures;
+mod guards;
 mod heartbeat;
 mod leftovers;
 mod memory;

@@ -5,6 +5,7 @@ use crate::remote::ConfigDraft;
 use latido_api::volumes::VolumeState;
 use latido_config::{NodeConfig, VolumeConfig};
 use latido_inspect::check::LocalNetwork;
+use latido_inspect::guards::volume_objections;
 use latido_messages::Message;
 use latido_platform::mount_table::MountTable;
 use latido_platform::netlink::{Lifetime, Scope};
@@ -91,19 +92,7 @@ impl DrbdCopyStatus {
 
 pub(super) fn missing(draft: &ConfigDraft) -> Result<Vec<String>, Message> {
     let (config, me) = draft.load()?;
-    let problems = config.volumes_on(me).filter_map(|(volume, _)| {
-        Some(format!("volume {}: {}", volume.name, VolumeRecord::objection(volume)?))
-    });
-    let mut dropped = VolumeRecord::names();
-    dropped.retain(|name| {
-        config.volumes_on(me).all(|(volume, _)| volume.name != *name)
-            && VolumeRecord::usable(name).is_ok()
-    });
-    Ok(dropped
-        .iter()
-        .map(|name| crate::volume::create::still_in_use(name))
-        .chain(problems)
-        .collect())
+    Ok(volume_objections(&config, me).into_iter().map(|it| it.what.into()).collect())
 }
 
 pub(super) fn survey(draft: &ConfigDraft) -> Result<VolumeSurvey, Message> {

@@ -32,6 +32,14 @@ fn a_directory_becomes_a_volume_fills_up_grows_and_becomes_a_directory_again() {
 
     site.does(0, "grep -v volume /etc/latido/latido.toml >/without");
     refused(site, 0, "latido apply --file /without", "latido volume remove app");
+    site.does(0, "cd /etc/latido; cp latido.toml /with; sed s,/srv/app,/srv/b/app, /with >/moved");
+    for file in ["/without", "/moved"] {
+        site.does(0, &format!("cp {file} /etc/latido/latido.toml"));
+        for command in ["latido check", "latido reload", "latido reload --force"] {
+            refused(site, 0, command, "latido volume remove app");
+        }
+    }
+    site.does(0, "cp /with /etc/latido/latido.toml");
     site.does(0, "sed 's/size =/name = \"new\", &/' /etc/latido/latido.toml >/renamed");
     refused(site, 0, &format!("{CREATE} --file /renamed"), "belongs to the volume app");
 

@@ -1,0 +1,103 @@
+//! `latido agent --query`: the questions to a machine that the agent's released protocol has no
+//! request for. Each is JSON on standard input, and so is the answer.
+use super::inspection::{LoadedDraft, load};
+use super::{AgentSession, ConfigDraft, FileContents};
+use crate::console::say;
+use latido_config::ConfigSource;
+use latido_inspect::check::DuplicateSearch;
+use latido_inspect::forgotten::{FilePurpose, LastingFiles};
+use latido_inspect::guards::{GuardOccasion, Objection, ProposedChange};
+use latido_inspect::running::RunningNode;
+use latido_messages::{Message, msg};
+use serde::de::DeserializeOwned;
+use serde::{Deserialize, Serialize};
+use serde_json::{Value, json};
+use std::path::{Path, PathBuf};
+
+/// The change that a node's guards are to judge.
+#[derive(Serialize, Deserialize)]
+pub(crate) struct ChangeQuery {
+    pub(crate) occasion: GuardOccasion,
+    pub(crate) new: ConfigDraft,
+    pub(crate) old: Option<FileContents>,
+    /// The nodes that are skipped.
+    pub(crate) absent: Vec<String>,
+    /// The floating addresses that a node may own now. All others must be unused.
+    pub(crate) owned: Vec<String>,
+}
+
+/// A question. The answer is a `Result<T, String>` with the `T` named here.
+#[derive(Serialize, Deserialize)]
+enum MachineQuery {
+    /// `Vec<Objection>`
+    Objections(ChangeQuery),
+    /// `Vec<(Message, Message)>`: what a boot would undo, and the fixes.
+    Forgotten { draft: Option<ConfigDraft>, purposes: Vec<FilePurpose>, more: Vec<PathBuf> },
+}
+
+/// Answers the question on standard input.
+pub fn answer_query() -> String {
+    let query = serde_json::from_reader(std::io::stdin().lock());
+    // No `Err` for a question of a later release, so that the caller takes this for an older one.
+    query.map_or(Value::Null, |(runtime_dir, query)| json!(answer(runtime_dir, query))).to_string()
+}
+
+fn answer(runtime_dir: PathBuf, query: MachineQuery) -> Result<Value, String> {
+    let running = RunningNode::at(&runtime_dir);
+    match query {
+        MachineQuery::Objections(query) => Ok(json!(objections(query, running.as_ref())?)),
+        MachineQuery::Forgotten { draft, purposes, more } => {
+            let mut files = LastingFiles::of_machine(running.as_ref());
+            if let Some(draft) = draft {
+                let (source, node) = (ConfigSource::Latido((&draft.path).into()), &*draft.node);
+                let config = draft.load().ok().map(|(config, _)| config);
+                files = files
+                    .with_source(&source, &draft.file.text(), Some(node))
+                    .with_data(config.as_ref(), Some(node));
+            }
+            let add = |files: LastingFiles, path| files.with(FilePurpose::Other, path);
+            let files = more.into_iter().fold(files.only(&purposes), add);
+            Ok(json!(files.forgotten(Path::new("/")).warnings()))
+        }
+    }
+}
+
+fn objections(query: ChangeQuery, running: Option<&RunningNode>) -> Result<Vec<Objection>, String> {
+    let ChangeQuery { occasion, new, old, absent, owned } = query;
+    let old = old.and_then(|file| load(&ConfigDraft { file, ..new.clone() }).ok());
+    let (new, duplicates) = (load(&new)?, DuplicateSearch::Except(&owned));
+    let (new, old) = (new.version(), old.as_ref().map(LoadedDraft::version));
+    let change = ProposedChange { occasion, new, old, running, absent: &absent, duplicates };
+    Ok(change.objections().filter(|it| it.is_new).collect())
+}
+
+impl AgentSession {
+    /// `None`: the machine's release does not know the question.
+    fn query<T: DeserializeOwned>(&self, query: &MachineQuery) -> Result<Option<T>, String> {
+        let input = json!((&self.runtime_dir, query)).to_string();
+        let output = self.test_with(&["latido", "agent", "--query"], input.as_bytes())?.text;
+        let parse = |line| serde_json::from_str::<Result<T, String>>(line).ok();
+        output.lines().rev().find_map(parse).transpose().map_err(|why| self.error(&why))
+    }
+
+    /// The new objections of the node's guards; `None` if its release has no such list.
+    pub(crate) fn objections(&self, change: ChangeQuery) -> Result<Option<Vec<Objection>>, String> {
+        self.query(&MachineQuery::Objections(change))
+    }
+
+    /// Warns if a boot would undo a change to the machine's files with these `purposes`, or to the
+    /// paths in `more`. `draft` is any node's copy of the configuration that names the files.
+    pub(crate) fn warn_if_forgotten(
+        &self,
+        draft: Option<&ConfigDraft>,
+        purposes: &[FilePurpose],
+        more: &[PathBuf],
+    ) -> Result<(), String> {
+        let draft = draft.map(|draft| ConfigDraft { node: self.name.clone(), ..draft.clone() });
+        let query = MachineQuery::Forgotten { draft, purposes: purposes.into(), more: more.into() };
+        for (what, fix) in self.query::<Vec<(Message, Message)>>(&query)?.unwrap_or_default() {
+            say(msg!(deploy_finding, node = self.name, serious = false, what, fix));
+        }
+        Ok(())
+    }
+}
