@@ -210,7 +210,7 @@ mod tests {
             ("0:9 / /etc rw - overlay o upperdir=/run/a\\040b".into(), "/etc/x", Some("/etc")),
             ("0:9 / /etc rw - overlay o upperdir=/data/upper".into(), "/etc/x", None),
             ("0:9 / /etc ro - overlay o lowerdir=/run:/data".into(), "/etc/x", None),
-            ("0:9 / /run/nas rw - nfs4 nas:/ rw".into(), "/run/nas/x", None),
+            (format!("0:9 / {var}\n31 30 0:8 / /var/nas rw - nfs4 a rw"), "/var/nas/x", None),
             (String::new(), "/opt/state/new", Some("/run")),
             (String::new(), "/opt/circle", None),
             (String::new(), "/run/kept/x", None),
