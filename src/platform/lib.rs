@@ -14,6 +14,7 @@ pub mod echo;
 pub mod echoes;
 pub mod filter;
 pub mod firmware;
+pub mod forgetful;
 pub mod fs_freeze;
 pub mod fs_shutdown;
 pub mod gate;
