@@ -34,7 +34,8 @@ pub struct CopyReport {
     pub copying: bool,
     /// The number of switchovers that the node has cancelled, modulo 256.
     pub refusals: u8,
-    /// How many times an administrator has chosen this copy or one of its ancestors.
+    /// How many times an administrator has chosen this copy or one of its ancestors, or it was
+    /// defended against one that went back in time.
     pub decisions: u16,
 }
 

@@ -187,11 +187,13 @@ pub enum FileMutation {
     DistrustsRestore,
     /// An owner does not detect that its directory has become empty.
     TrustsEmptyDirectory,
+    /// Rule 16: a copy that went back in time ranks like one that was only away.
+    TrustsImages,
 }
 
 impl FileMutation {
     /// All variants.
-    pub const ALL: [FileMutation; 8] = [
+    pub const ALL: [FileMutation; 9] = [
         Self::CutsOnce,
         Self::CommitsUnverified,
         Self::NeverFreezes,
@@ -200,6 +202,7 @@ impl FileMutation {
         Self::ReceivesUnderService,
         Self::DistrustsRestore,
         Self::TrustsEmptyDirectory,
+        Self::TrustsImages,
     ];
 }
 

@@ -3,6 +3,7 @@
 //! Internal to `latido`, with no stable interface: depend on `latido` instead.
 pub mod cut;
 pub mod file;
+pub mod rewind;
 pub mod role;
 pub mod room;
 pub mod source;

@@ -6,12 +6,15 @@ use super::setup::Setup;
 use super::trace::TraceLine;
 use super::world::{SimEvent, World};
 use latido_core::Bar;
+use latido_core::generation::Generation;
 use latido_core::id::{JobId, NodeId};
 use latido_core::io::Phase;
 use latido_core::replica::{Integrity, Replica};
 use latido_replication::file::{Arriving, Existing, Provenance, decide};
+use latido_replication::rewind::{self, CopyHistory, RewindVerdict};
 use latido_replication::role::{self, CopyRole, RoleFacts};
 use latido_replication::source::Replacement;
+use std::collections::BTreeMap;
 
 /// A set of writes, one bit each.
 pub(super) type Writes = u128;
@@ -27,6 +30,10 @@ pub enum DataFault {
     Empty(usize),
     /// A powered-off node is reinstalled: it has no record, and some files of its own.
     Reinstall(usize),
+    /// An image is taken of a node's files and record.
+    TakeImage(usize),
+    /// A powered-off node gets the files and the record of its last image.
+    RestoreImage(usize),
     /// Blocks or unblocks file replication. Heartbeats are not affected.
     Block(bool),
 }
@@ -41,6 +48,10 @@ pub(super) struct SimDisk {
     /// Conflict copies.
     pub(super) saved: Writes,
     pub(super) record: Replica,
+    /// The newest generation that it knows all nodes to have had, and the writes in it.
+    pub(super) shared: (Generation, Writes),
+    /// The newest generation that it has sent or received.
+    exchanged: Generation,
     /// The disk's files were lost, or were never received completely.
     pub(super) incomplete: bool,
     /// Writes that the companion has not noticed yet.
@@ -58,6 +69,10 @@ pub(super) struct SimDisk {
 }
 
 impl SimDisk {
+    fn history(&self) -> CopyHistory {
+        CopyHistory { replica: self.record, shared: self.shared.0, exchanged: self.exchanged }
+    }
+
     /// Applies the sender's version of some files. Clients here only ever add files.
     fn commit(&mut self, theirs: Writes, part: Writes) {
         for (files, existing, arriving) in [
@@ -76,6 +91,7 @@ impl SimDisk {
 #[derive(Clone, Debug, Default)]
 pub(super) struct SimData {
     pub(super) disks: Vec<SimDisk>,
+    images: BTreeMap<usize, SimDisk>,
     pub(super) blocked_since: Option<u64>,
     pub(super) ledger: WriteLedger,
 }
@@ -105,7 +121,17 @@ impl World {
             }
             DataFault::Block(true) => _ = self.data.blocked_since.get_or_insert(self.now),
             DataFault::Block(false) => self.data.blocked_since = None,
-            DataFault::Empty(node) | DataFault::Reinstall(node) if self.machines[node].on => {}
+            DataFault::TakeImage(node) => {
+                let image = SimDisk { unnoticed: 0, ..self.data.disks[node].clone() };
+                self.data.images.insert(node, image);
+            }
+            DataFault::Empty(node) | DataFault::Reinstall(node) | DataFault::RestoreImage(node)
+                if self.machines[node].on => {}
+            DataFault::RestoreImage(node) => {
+                if let Some(image) = self.data.images.get(&node) {
+                    self.rewind_disk(node, SimDisk { recorded_at: self.now, ..image.clone() });
+                }
+            }
             DataFault::Empty(node) => {
                 let disk = &mut self.data.disks[node];
                 if disk.files != 0 && disk.record.integrity.is_whole() {
@@ -119,6 +145,7 @@ impl World {
                 let Replica { waits, .. } = disk.record;
                 disk.record =
                     Replica { integrity: Integrity::Foreign, waits, ..Replica::default() };
+                (disk.shared, disk.exchanged) = Default::default();
                 self.data.ledger.destroyed |= std::mem::take(&mut disk.saved);
                 self.lose_disk(node);
             }
@@ -279,6 +306,17 @@ impl World {
             self.begin_anew(from);
             self.report_replica(from);
         }
+        let (ours, theirs) = (self.data.disks[to].history(), self.data.disks[from].history());
+        match rewind::judge(&ours, &theirs, yields) {
+            RewindVerdict::Receive | RewindVerdict::CatchUp => {}
+            RewindVerdict::SaveAll => {
+                self.data.disks[to].shared = Default::default();
+                self.data.ledger.secured = 0;
+            }
+            RewindVerdict::Overrule => {
+                return rewind::overrule(&mut self.data.disks[to].record, &theirs.replica);
+            }
+        }
         let part = Writes::from(self.random.bits()) << 64 | Writes::from(self.random.bits());
         let (source, now) = (self.data.disks[from].clone(), self.now);
         let disk = &mut self.data.disks[to];
@@ -307,6 +345,14 @@ impl World {
         }
         disk.record.received(&source.record);
         (disk.incomplete, disk.level_at, disk.record.follows) = (false, Some(now), true);
+        let generation = source.record.generation;
+        disk.exchanged = generation;
+        self.data.disks[from].exchanged = generation;
+        if self.data.disks.iter().all(|disk| disk.exchanged == generation) {
+            for node in [from, to] {
+                self.data.disks[node].shared = (generation, source.recorded);
+            }
+        }
         self.report_replica(to);
         true
     }

@@ -3,7 +3,7 @@
 //! instead.
 //!
 //! The checker uses the writes that each disk contains, not the generations that the core compares.
-use super::data::Writes;
+use super::data::{SimDisk, Writes};
 use super::world::{Violation, World};
 use latido_core::generation::Relation;
 use latido_core::io::{Command, Event, Phase, StopReason};
@@ -23,6 +23,9 @@ pub(super) struct WriteLedger {
     excused: Writes,
     /// Writes that were on a disk that a fault destroyed.
     pub(super) destroyed: Writes,
+    /// Writes that all nodes had before one was restored from an image. They must be served, even
+    /// if they are excused.
+    pub(super) secured: Writes,
     /// When a move was last forced, or a node was last unable to serve or shutting down.
     forced_at: Option<u64>,
     unable_at: [Option<u64>; VOTERS_MAX],
@@ -82,6 +85,16 @@ impl World {
         let left = whole.fold(0, |all, disk| all | disk.recorded);
         self.data.ledger.excused |= lost & !left;
         self.data.ledger.destroyed |= lost;
+    }
+
+    /// Replaces a node's disk with an image, and records the loss in the ledger.
+    pub(super) fn rewind_disk(&mut self, node: usize, image: SimDisk) {
+        let old = std::mem::replace(&mut self.data.disks[node], image);
+        let (disks, ledger) = (&self.data.disks, &mut self.data.ledger);
+        let others = || disks.iter().enumerate().filter(|it| it.0 != node).map(|it| it.1);
+        ledger.secured = others().fold(0, |all, disk| all | disk.shared.1 & disk.files);
+        ledger.excused |= old.files & !ledger.secured;
+        ledger.destroyed |= (old.files | old.saved) & !others().fold(0, |all, it| all | it.files);
     }
 
     /// Notes that `node` lost power before it recorded `writes`. If another node has already taken
@@ -215,6 +228,10 @@ impl World {
         if missing & !ledger.excused != 0 {
             let lacks = missing & !ledger.excused;
             return Err(self.violation(format!("n{owner} serves without {lacks:#b}")));
+        }
+        let lacks = ledger.secured & !disks[owner].files;
+        if lacks != 0 {
+            return Err(self.violation(format!("an image has reverted {lacks:#b} on n{owner}")));
         }
         if let Some(node) = disks.iter().position(|disk| disk.files != disks[owner].files) {
             return Err(self.violation(format!("n{node} has other files than n{owner}")));

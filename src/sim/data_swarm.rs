@@ -1,6 +1,6 @@
 //! Random scenarios for a group with files: writes, power cuts of one or all nodes, lost disks,
 //! partitions, blocked copying and switchovers. All faults are repaired after each round.
-use super::data::DataFault::{self, Block, Empty, Reinstall, Write};
+use super::data::DataFault::{self, Block, Empty, Reinstall, RestoreImage, TakeImage, Write};
 use super::fault::Fault;
 use super::random::Random;
 use super::setup::Setup;
@@ -25,10 +25,18 @@ pub fn setup(seed: u64) -> Setup {
 /// # Errors
 /// The first [`Violation`], which may be a panic of the core.
 pub fn run(seed: u64) -> Result<Summary, Violation> {
-    run_with(setup(seed), |world| play(world, seed))
+    run_with(setup(seed), |world| play(world, seed, false))
 }
 
-fn play(world: &mut World, seed: u64) -> Result<(), Violation> {
+/// Like [`run`], but no disk is lost. In each round one node goes back to an earlier image instead.
+///
+/// # Errors
+/// The first [`Violation`], which may be a panic of the core.
+pub fn run_images(seed: u64) -> Result<Summary, Violation> {
+    run_with(setup(seed), |world| play(world, seed, true))
+}
+
+fn play(world: &mut World, seed: u64, images: bool) -> Result<(), Violation> {
     let mut random = Random::new(seed ^ 0xda7a);
     let (nodes, dead) = (world.setup.nodes, world.setup.dead);
     world.copy_files(random.chance(250_000));
@@ -44,8 +52,12 @@ fn play(world: &mut World, seed: u64) -> Result<(), Violation> {
     world.apply(Fault::Data(Write));
     for _ in 0..ROUNDS {
         let mut at = world.now + unit;
+        let begin = at;
         for _ in 0..random.between(1, 8) {
-            at = plan_step(world, &mut random, at, unit);
+            at = plan_step(world, &mut random, (at, unit), !images);
+        }
+        if images {
+            at = plan_image(world, &mut random, [begin, at], unit);
         }
         world.run_until(at + unit)?;
         world.apply(Fault::Data(Block(false)));
@@ -71,8 +83,36 @@ fn settle(world: &mut World, unit: u64) -> Result<(), Violation> {
     world.check_served()
 }
 
-/// Schedules one event at `at`. Returns the earliest time for the next one.
-fn plan_step(world: &mut World, random: &mut Random, at: u64, unit: u64) -> u64 {
+/// Takes an image between `begin` and `at`, and then restores it or an older one. The node may serve
+/// alone before the others return. Returns the time of the last event.
+fn plan_image(world: &mut World, random: &mut Random, [begin, at]: [u64; 2], unit: u64) -> u64 {
+    let (nodes, node) = (world.setup.nodes, random.index(world.setup.nodes));
+    if random.chance(700_000) {
+        world.plan(random.between(begin, at), Fault::Data(TakeImage(node)));
+    }
+    world.plan(at, Fault::Data(Write));
+    let mut at = at + unit;
+    let alone = random.chance(600_000);
+    for other in (0..nodes).filter(|other| alone || *other == node) {
+        world.plan(at, Fault::PowerOff(other));
+    }
+    world.plan(at + 1, Fault::Data(RestoreImage(node)));
+    // Each boot with a write is an epoch, and a generation stores only four.
+    for _ in 0..[0, 1, 1, 6][random.index(4)] {
+        world.plan(at + 2, Fault::PowerOff(node));
+        world.plan(at + 3, Fault::PowerOn(node));
+        at += 2 * unit;
+        for _ in 0..random.below(4) {
+            world.plan(at, Fault::Data(Write));
+            at += world.setup.dead;
+        }
+    }
+    at
+}
+
+/// Schedules one event at `at`. `loses`: it may destroy a disk. Returns the earliest time for the
+/// next one.
+fn plan_step(world: &mut World, random: &mut Random, (at, unit): (u64, u64), loses: bool) -> u64 {
     let (nodes, dead) = (world.setup.nodes, world.setup.dead);
     let node = random.index(nodes);
     let span = if random.chance(300_000) { random.between(1, dead) } else { unit * 2 };
@@ -90,8 +130,8 @@ fn plan_step(world: &mut World, random: &mut Random, at: u64, unit: u64) -> u64 
         3..=5 => {
             (0..nodes).for_each(|node| world.plan(at, Fault::PowerOff(node)));
             match random.below(4) {
-                0 => data(world, at + 1, Empty(node)),
-                1 => data(world, at + 1, Reinstall(node)),
+                0 if loses => data(world, at + 1, Empty(node)),
+                1 if loses => data(world, at + 1, Reinstall(node)),
                 _ => {}
             }
             let alone = random.chance(400_000);

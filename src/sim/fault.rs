@@ -448,6 +448,7 @@ impl Fault {
             Fault::Command(..) => "command",
             Fault::Data(DataFault::Write) => "write",
             Fault::Data(DataFault::Block(_)) => "blocked copying",
+            Fault::Data(DataFault::TakeImage(_) | DataFault::RestoreImage(_)) => "image",
             Fault::Data(_) => "lost files",
             Fault::RepairAll => "mend",
         }

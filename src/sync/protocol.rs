@@ -36,6 +36,8 @@ pub(super) struct Hello {
     pub(super) node: String,
     /// The record of the receiver's copy; `None`: its release has no generation records.
     pub(super) replica: Option<Replica>,
+    /// The newest generation that the receiver knows all nodes to have had.
+    pub(super) shared: Generation,
     /// A person has moved the group away from the receiver, though its copy may be the better one.
     pub(super) yields: bool,
     /// The receiver's release asks for cuts, and compares what diverged copies have written.
@@ -61,6 +63,10 @@ pub(super) struct Welcome {
     pub(super) log: Option<ChangeLog>,
     /// The record of the owner's copy; `None`: its release has no generation records.
     pub(super) replica: Option<Replica>,
+    /// The newest generation that the owner knows all nodes to have had.
+    pub(super) shared: Generation,
+    /// The newest generation that it has sent or received; `None`: its release does not record that.
+    pub(super) exchanged: Option<Generation>,
     /// Where the owner keeps its files; `None`: it takes no cuts for this receiver.
     pub(super) layout: Option<OwnerLayout>,
 }
@@ -166,6 +172,8 @@ pub(super) struct ChangeBatch {
     pub(super) log: Option<ChangeLog>,
     /// The record of the receiver's copy once it has committed all batches up to this one.
     pub(super) reaches: Option<Replica>,
+    /// The newest generation that all nodes besides the receiver have had.
+    pub(super) shared: Option<Generation>,
     /// The age of the oldest change that the receiver lacks, in milliseconds; 0 if there is none.
     pub(super) behind_ms: u64,
     /// What the receiver lacks, including this batch's entries.

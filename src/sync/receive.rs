@@ -24,6 +24,7 @@ use latido_platform::backoff::Backoff;
 use latido_platform::changes::FsWatcher;
 use latido_platform::process::Wake;
 use latido_platform::thread::{self, lock};
+use latido_replication::rewind::{self, CopyHistory, RewindVerdict};
 use rustix::fd::OwnedFd;
 use serde::Serialize;
 use std::io;
@@ -76,6 +77,8 @@ struct ReceiverShared {
     copy: StandbyCopy,
     /// The owner may send although this copy is the better one.
     yields: AtomicBool,
+    /// A copy that went back in time has been reported.
+    rewind_reported: AtomicBool,
     halt: Halt,
     /// Wakes the worker when there may be work.
     work: Arc<Wake>,
@@ -115,6 +118,7 @@ impl Receiver {
         let shared = Arc::new(ReceiverShared {
             state: Mutex::new(ReceiverState::new(&from.node)),
             yields: AtomicBool::new(from.yields),
+            rewind_reported: AtomicBool::new(false),
             halt: Halt::new()?,
             work,
             copy,
@@ -276,9 +280,9 @@ impl ReceiverShared {
         command.args(words).args([&self.node, "session"]);
         let (input, output) = rustix::pipe::pipe_with(rustix::pipe::PipeFlags::CLOEXEC)?;
         let (group, node) = (self.sync.group.clone(), self.me.clone());
-        let (replica, yields) =
-            (Some(self.copy.recorder.replica()), self.yields.load(Ordering::Relaxed));
-        let hello = Hello { group, node, replica, yields, cuts: true };
+        let CopyHistory { replica, shared, .. } = self.copy.recorder.history();
+        let yields = self.yields.load(Ordering::Relaxed);
+        let hello = Hello { group, node, replica: Some(replica), shared, yields, cuts: true };
         let output = Arc::new(output);
         send(&output, &line_of(&hello))?;
         let (mut welcomed, mut why) = (false, None);
@@ -336,8 +340,11 @@ impl ReceiverShared {
                 return Err(msg!(sync_settings_differ, key, theirs, ours));
             }
         }
+        let is_image = self.check_history(&welcome)?;
         let own = self.copy.recorder.replica();
-        *lock(&self.copy.trust) = OwnerTrust::of(&welcome, &own);
+        let mut trust = OwnerTrust::of(&welcome, &own);
+        trust.is_image = is_image && own.integrity.is_whole();
+        *lock(&self.copy.trust) = trust;
         *lock(&self.copy.layout) = welcome.layout.clone();
         *lock(&self.owner) = Some(Arc::clone(output));
         let mut state = lock(&self.state);
@@ -349,6 +356,42 @@ impl ReceiverShared {
             state.assume(Replica { generation, provisional: false, ..own });
         }
         Ok(())
+    }
+
+    /// Checks whether one of the copies went back in time (rule 16). Returns whether this one did.
+    fn check_history(&self, welcome: &Welcome) -> Result<bool, Message> {
+        let Some(replica) = welcome.replica else { return Ok(false) };
+        let exchanged = welcome.exchanged.unwrap_or(replica.generation);
+        let owner = CopyHistory { replica, shared: welcome.shared, exchanged };
+        let (copy, group, node, me) = (&self.copy, &self.sync.group, &self.node, &self.me);
+        let yields = self.yields.load(Ordering::Relaxed);
+        let verdict = rewind::judge(&copy.recorder.history(), &owner, yields);
+        let notify = |text: &Message| {
+            if !self.rewind_reported.swap(true, Ordering::Relaxed) {
+                (copy.notify)(text);
+            }
+        };
+        match verdict {
+            RewindVerdict::Receive => {}
+            RewindVerdict::CatchUp => {
+                lock(&self.state).went_back();
+                notify(&msg!(sync_went_back, group, node = me, good = node));
+            }
+            RewindVerdict::Overrule => {
+                copy.recorder.update(|it| it.change(|own| rewind::overrule(own, &replica)));
+                let why = msg!(sync_went_back, group, node, good = me);
+                notify(&why);
+                return Err(why);
+            }
+            RewindVerdict::SaveAll => {
+                // The owner has forgotten versions that it once had, so it cannot supersede them.
+                let forgotten = copy.known.replace(std::iter::empty());
+                forgotten.map_err(|error| msg!(sync_make_writable, place = copy.place, error))?;
+                copy.recorder.update(|record| record.shared = Generation::default());
+                notify(&msg!(sync_went_back_chosen, group, node, me));
+            }
+        }
+        Ok(verdict == RewindVerdict::CatchUp)
     }
 
     fn hear(&self, line: &[u8]) -> Result<(), Message> {

@@ -165,6 +165,11 @@ impl ReceiverState {
         self.needs_comparison(now);
     }
 
+    /// Forgets earlier comparisons, because the copy went back in time.
+    pub(super) fn went_back(&mut self) {
+        self.is_complete = false;
+    }
+
     /// Sets the state that a comparison reaches, for an owner without generation records.
     pub(super) fn assume(&mut self, replica: Replica) {
         self.reaches = Some(replica);

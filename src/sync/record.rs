@@ -6,6 +6,7 @@ use latido_config::FileSync;
 use latido_core::replica::Replica;
 use latido_messages::{Message, msg};
 use latido_platform::mount_table::is_full;
+use latido_replication::rewind::CopyHistory;
 use std::path::{Path, PathBuf};
 
 /// Updates a group's generation record.
@@ -77,6 +78,14 @@ impl RecordWriter {
 
     pub(super) fn replica(&self) -> Replica {
         self.with(ReplicaRecord::replica)
+    }
+
+    pub(super) fn history(&self) -> CopyHistory {
+        self.with(|it| CopyHistory {
+            replica: it.replica(),
+            shared: it.shared,
+            exchanged: it.exchanged(),
+        })
     }
 
     /// Changes the record, saves it, and passes it to the engine.

@@ -158,6 +158,11 @@ fn play_data(seed: u64) -> swarm::Summary {
     data_swarm::run(seed).unwrap_or_else(|violation| fail(&violation, seed, test, &setup))
 }
 
+fn play_images(seed: u64) -> swarm::Summary {
+    let (test, setup) = ("image_seeds", data_swarm::setup(seed));
+    data_swarm::run_images(seed).unwrap_or_else(|violation| fail(&violation, seed, test, &setup))
+}
+
 fn play_orders(seed: u64) -> swarm::Summary {
     let (test, setup) = ("order_seeds", order_swarm::setup(seed));
     order_swarm::run(seed).unwrap_or_else(|violation| fail(&violation, seed, test, &setup))
@@ -248,6 +253,11 @@ fn fencing_seeds() {
 #[test]
 fn data_seeds() {
     swarm(play_data);
+}
+
+#[test]
+fn image_seeds() {
+    swarm(play_images);
 }
 
 #[test]

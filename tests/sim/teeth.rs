@@ -59,6 +59,7 @@ fn play(mutation: AnyMutation) -> Play {
             return crate::replication::replace;
         }
         AnyMutation::File(FileMutation::IgnoresWeight) => return crate::replication::diverge,
+        AnyMutation::File(FileMutation::TrustsImages) => return data_swarm::run_images,
         AnyMutation::File(_) => return latido_sim::cut_swarm::run,
     };
     match mutation {

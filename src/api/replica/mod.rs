@@ -48,6 +48,10 @@ pub struct ReplicaRecord {
     pub log: ChangeLog,
     /// This copy had writes that the owner lacks, and is being replaced.
     pub diverged: bool,
+    /// The newest generation that all nodes are known to have had.
+    pub shared: Generation,
+    /// An upper bound of what was sent or received before the daemon started.
+    exchanged: Option<Generation>,
     /// State that is discarded when the daemon exits.
     pub live: LiveState,
 }
@@ -65,6 +69,8 @@ pub struct LiveState {
     pub confirmed: bool,
     /// Why the record could not be saved.
     pub unsaved: Option<String>,
+    /// The newest generation that was sent or received since the daemon started.
+    pub exchanged: Option<Generation>,
 }
 
 /// The paths that the owner has seen change. Any other difference from an older copy may indicate
@@ -139,6 +145,11 @@ impl ReplicaRecord {
         self.log = ChangeLog { void: true, ..ChangeLog::since(self.replica.generation) };
     }
 
+    /// The newest generation that this node can have sent or received.
+    pub fn exchanged(&self) -> Generation {
+        self.live.exchanged.or(self.exchanged).unwrap_or(self.replica.generation)
+    }
+
     /// Whether one of these directories was added to `paths` after this copy was made.
     pub fn lacks_any_of(&self, roots: &[PathBuf]) -> bool {
         let is_known = |root: &PathBuf| self.paths.iter().any(|known| root.starts_with(known));
@@ -154,7 +165,9 @@ impl ReplicaRecord {
     /// The part of the record that is persisted.
     fn durable(&self) -> ReplicaRecord {
         let kept = Replica { follows: false, sure: false, waits: false, ..self.replica };
-        ReplicaRecord { replica: kept, live: LiveState::default(), ..self.clone() }
+        // Save the generation as the bound, so that sending it needs no disk write of its own.
+        let exchanged = self.live.exchanged.map(|_| kept.generation).or(self.exchanged);
+        ReplicaRecord { replica: kept, exchanged, live: LiveState::default(), ..self.clone() }
     }
 }
 

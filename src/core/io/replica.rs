@@ -52,7 +52,8 @@ pub struct Replica {
     pub integrity: Integrity,
     /// The copy's write history.
     pub generation: Generation,
-    /// How often an administrator has chosen this copy, or an ancestor, over all others.
+    /// How often an administrator has chosen this copy, or an ancestor, over all others. It also
+    /// counts each time that the copy was defended against one that went back in time.
     pub decisions: u16,
     /// Its history began before any peer was heard, so a peer may have the authoritative files.
     pub provisional: bool,

@@ -56,6 +56,10 @@ sync-no-thread = cannot start a thread: { $error }
 sync-flush-failed = cannot flush the files to disk: { $error }
 sync-newer-files-gone = { $group }: the files that have disappeared here were newer than those that { $node }
     serves. Remount their disk if possible: they then become conflict copies
+sync-went-back = { $group }: the copy on { $node } went back in time, as after restoring an image or a
+    snapshot. It is replaced with the files of { $good }; what was written to it since becomes conflict copies
+sync-went-back-chosen = { $group }: the copy on { $node } went back in time, but was chosen. The files that it
+    replaces on { $me } become conflict copies
 sync-ssh-missing = ssh is not installed here: apt install openssh-client
 sync-ssh-not-started = cannot start ssh: { $error }
 sync-unreachable = unreachable

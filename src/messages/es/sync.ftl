@@ -58,6 +58,11 @@ sync-no-thread = no se puede iniciar un hilo: { $error }
 sync-flush-failed = los archivos no se pueden escribir en el disco: { $error }
 sync-newer-files-gone = { $group }: los archivos que han desaparecido aquí eran más recientes que los que
     sirve { $node }. Si su disco se puede volver a montar, hágalo: pasarán a ser copias de conflicto
+sync-went-back = { $group }: la copia de { $node } ha retrocedido en el tiempo, como al restaurar una imagen o
+    una instantánea. Se sustituye por los archivos de { $good }; lo escrito en ella desde entonces pasa a ser
+    copias de conflicto
+sync-went-back-chosen = { $group }: la copia de { $node } ha retrocedido en el tiempo, pero se ha elegido. Los
+    archivos que sustituye en { $me } pasan a ser copias de conflicto
 sync-ssh-missing = aquí falta ssh: apt install openssh-client
 sync-ssh-not-started = no se puede iniciar ssh: { $error }
 sync-unreachable = inaccesible

@@ -1,7 +1,7 @@
 //! Detection of files that the owner may have lost, rather than changed or deleted on purpose.
 use crate::protocol::{ChangeBatch, Welcome};
 use latido_api::replica::{ChangeLog, hash_of};
-use latido_core::generation::Relation;
+use latido_core::generation::{Generation, Relation};
 use latido_core::replica::Replica;
 use std::collections::BTreeSet;
 use std::fs::Metadata;
@@ -20,6 +20,10 @@ pub(crate) struct OwnerTrust {
     unseen: bool,
     /// The owner's files have no history in common with the local ones.
     pub(super) foreign: bool,
+    /// The local copy went back in time, so the owner's log cannot explain what it lacks.
+    pub(crate) is_image: bool,
+    /// See [`ChangeBatch::shared`].
+    pub(crate) shared: Option<Generation>,
     /// The owner has seen one of its directories being replaced.
     pub(super) replaced_on_purpose: bool,
     /// Hashes of the paths that the owner has seen change.
@@ -43,6 +47,7 @@ impl OwnerTrust {
     /// Updates it from a batch.
     pub(crate) fn hear(&mut self, batch: &ChangeBatch, own: &Replica) {
         self.believe(batch.unseen, batch.log.as_ref(), own);
+        self.shared = batch.shared.or(self.shared);
         if let (Some(owner), Some(later)) = (&mut self.owner, batch.reaches)
             && later.generation.contains(&owner.generation)
         {
@@ -70,7 +75,7 @@ impl OwnerTrust {
 
     /// Records that a full comparison has made this copy match the owner's.
     pub(crate) fn compared(&mut self) {
-        self.foreign = false;
+        (self.foreign, self.is_image) = (false, false);
     }
 
     /// Whether the owner may have lost this version of a file. `new`: the size and time of what
@@ -81,6 +86,7 @@ impl OwnerTrust {
         let explained = path.ancestors().any(|path| self.explained.contains(&hash_of(path)));
         let updated = !self.all_explained && new.is_some_and(|(_, at)| at > meta.mtime());
         let reverted = new.is_some_and(|(_, at)| at < meta.mtime());
-        (self.unseen || self.foreign) && (emptied || reverted || !explained && !updated)
+        let is_intended = explained || updated || self.is_image;
+        (self.unseen || self.foreign) && (emptied || reverted || !is_intended)
     }
 }

@@ -17,8 +17,9 @@ use super::restore::restart_if_interrupted;
 use super::ssh;
 use latido_api::replica::FileTime;
 use latido_api::report::{GroupReport, Report};
-use latido_api::{Client, SyncSettings};
+use latido_api::{Client, CopyReport, SyncSettings};
 use latido_config::{Durability, FileSync, replace_file};
+use latido_core::generation::Relation;
 use latido_core::io::Phase;
 use latido_core::replica::Integrity;
 use latido_messages::{Message, msg};
@@ -383,6 +384,9 @@ impl SyncGroups {
         }
         if let SyncMode::Sends(outbox, _) = &state.work {
             outbox.set_stopped(group.stopped_by_hand);
+            let differs = |it: &&CopyReport| it.relation != Relation::Equal;
+            let copies = state.heard.iter().filter_map(|node| group.copy_on(node));
+            copies.filter(differs).for_each(|copy| outbox.doubt(&copy.node));
         }
         let facts = RoleFacts {
             me,

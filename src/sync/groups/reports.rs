@@ -20,7 +20,10 @@ impl SyncGroups {
                 SyncMode::Receives(.., receiver) => {
                     (receiver.behind(part.sync.lag).is_none(), receiver.held().files > 0)
                 }
-                SyncMode::Sends(..) => (false, false),
+                SyncMode::Sends(outbox, _) => {
+                    outbox.record_shared();
+                    (false, false)
+                }
                 SyncMode::Nothing | SyncMode::Hindered(_) => {
                     part.verify();
                     (false, false)

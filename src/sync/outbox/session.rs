@@ -7,10 +7,12 @@ use crate::protocol::{
     Amount, BIG, ChangeBatch, ChangeEntry, CutRequest, CutSignal, Hello, LINE_MAX, OwnerLayout,
     ReceiverReport, UsedAccount, Welcome, WirePath,
 };
-use latido_api::replica::{ChangeLog, new_epoch};
+use latido_api::replica::{ChangeLog, ReplicaRecord, new_epoch};
+use latido_core::generation::Generation;
 use latido_core::replica::{Integrity, Replica};
 use latido_messages::{Message, msg};
 use latido_platform::thread;
+use latido_replication::rewind::{self, CopyHistory, RewindVerdict};
 use latido_replication::role::is_protected;
 use serde::Serialize;
 use std::collections::BTreeSet;
@@ -103,7 +105,8 @@ impl SyncOutbox {
             state = self.wait(state, READY);
         }
         // Register before sending `Welcome`, so that changes during its comparison are tracked.
-        let session = state.arrive(hello, stream.try_clone()?);
+        let own @ CopyHistory { shared, exchanged, .. } = self.recorder.history();
+        let session = state.arrive(hello, &shared, stream.try_clone()?);
         drop(state);
         let paths = self.sync.paths.iter().map(|path| WirePath::from(path.as_path())).collect();
         let exclude = self.sync.exclude.clone();
@@ -116,10 +119,15 @@ impl SyncOutbox {
             single_files: single.map(|it| it.as_path().into()).collect(),
             file_systems: self.sources.file_systems(),
         });
-        send_line(
-            stream,
-            &Welcome { term, layout, paths, exclude, unseen, log, replica, ..Welcome::default() },
-        )?;
+        let welcome = Welcome { term, layout, paths, exclude, unseen, log, ..Welcome::default() };
+        send_line(stream, &Welcome { replica, shared, exchanged: Some(exchanged), ..welcome })?;
+        let theirs = |replica| CopyHistory { replica, shared: hello.shared, exchanged };
+        let verdict = hello.replica.map(|it| rewind::judge(&theirs(it), &own, hello.yields));
+        if verdict == Some(RewindVerdict::Overrule) {
+            // Send no generation: that would erase the evidence that this copy went back in time.
+            self.lock().leave(node, session);
+            return Ok(());
+        }
         let (input, outbox) = (stream.try_clone()?, self.clone());
         let name = node.to_owned();
         let hears =
@@ -188,7 +196,8 @@ impl SyncOutbox {
                 // End the session. The receiver reconnects, and is then told why it is refused.
                 break;
             }
-            let mut batch = ChangeBatch { reaches, ..ChangeBatch::default() };
+            let shared = reaches.map(|it| self.offer(it.generation));
+            let mut batch = ChangeBatch { reaches, shared, ..ChangeBatch::default() };
             match step {
                 SessionStep::Status => {}
                 SessionStep::Due => (batch.signal, sent.due) = (Some(CutSignal::Due), true),
@@ -223,6 +232,43 @@ impl SyncOutbox {
             (sent.at, sent.lacked, sent.promised) = (Instant::now(), batch.behind_ms > 0, reaches);
         }
         Ok(())
+    }
+
+    /// Records that `generation` is about to be sent. Returns the newest one that all nodes besides
+    /// the receiver have had.
+    fn offer(&self, generation: Generation) -> Generation {
+        let is_new = |it: &ReplicaRecord| {
+            it.live.exchanged.is_none_or(|before| !before.contains(&generation))
+        };
+        if self.recorder.with(is_new) {
+            self.recorder.update(|record| {
+                if is_new(record) {
+                    record.live.exchanged = Some(generation);
+                }
+            });
+        }
+        if self.others.len() == 1 { generation } else { self.recorder.with(|it| it.shared) }
+    }
+
+    /// Records the newest generation that all receivers have reported.
+    pub(crate) fn record_shared(&self) {
+        let state = self.lock();
+        let reached = |node| state.peers.get(node)?.reached;
+        let all = self.others.iter().map(reached).reduce(|one, other| Some(one?.common(&other?)));
+        drop(state);
+        let is_new = |all: &Generation| !self.recorder.with(|it| it.shared.contains(all));
+        if let Some(all) = all.flatten().filter(is_new) {
+            self.recorder.update(|record| record.shared = all);
+        }
+    }
+
+    /// Handles heartbeats by which `node` has other files. If it is not connected and had all
+    /// files when it was, then its copy has changed since.
+    pub(crate) fn doubt(&self, node: &str) {
+        let present = self.recorder.replica().generation;
+        if let Some(peer) = self.lock().peers.get_mut(node) {
+            peer.complete &= peer.session.is_some() || peer.reached != Some(present);
+        }
     }
 
     /// Inspects a batch's paths. Those in a directory that has become a file or a link are dropped,
@@ -420,10 +466,14 @@ impl super::OutboxPeer {
 
 impl OutboxState {
     /// Registers a receiver and closes its previous session. Returns the new session's number.
-    fn arrive(&mut self, hello: &Hello, stream: UnixStream) -> u64 {
+    fn arrive(&mut self, hello: &Hello, shared: &Generation, stream: UnixStream) -> u64 {
         self.sessions += 1;
         self.sequence += 1;
         let peer = self.peers.entry(hello.node.clone()).or_default();
+        // The backlog says nothing about a copy that has lost files or went back in time.
+        let had = peer.reached.unwrap_or(*shared);
+        let is_same = |it: Replica| it.integrity.is_whole() && it.generation.contains(&had);
+        peer.complete &= hello.replica.is_none_or(is_same);
         (peer.has_record, peer.reached, peer.deferred) = (hello.replica.is_some(), None, None);
         (peer.backlog.takes_cuts, peer.request) = (hello.cuts, None);
         peer.backlog.begin(self.sequence, peer.complete, StartTime::now());

@@ -198,7 +198,10 @@ impl ReceiverShared {
         let own = self.copy.recorder.replica();
         let mut new = own;
         new.received(&reached);
-        if new != own {
+        let shared = lock(&self.copy.trust).shared.map(|it| it.common(&reached.generation));
+        let before = self.copy.recorder.history();
+        let shared = shared.unwrap_or(before.shared);
+        if new != own || (shared, reached.generation) != (before.shared, before.exchanged) {
             if !reached.generation.contains(&own.generation) || self.halt.is_requested() {
                 return None;
             }
@@ -209,6 +212,7 @@ impl ReceiverShared {
                 });
                 record.paths.clone_from(&self.sync.paths);
                 record.log = ChangeLog::since(reached.generation);
+                (record.shared, record.live.exchanged) = (shared, Some(reached.generation));
             });
         }
         lock(&self.state).is_unreported(reached).then_some(reached)

@@ -5,6 +5,7 @@ mod conflicts;
 mod databases;
 mod days;
 mod hazards;
+mod images;
 mod measure;
 mod newest;
 mod on_purpose;
