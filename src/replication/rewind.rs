@@ -10,7 +10,7 @@ use latido_core::replica::Replica;
 
 /// What one end of a session remembers.
 #[derive(Clone, Copy, Debug)]
-pub struct CopyHistory {
+pub struct ReplicaHistory {
     /// Its copy.
     pub replica: Replica,
     /// The newest generation that it knows all nodes to have had.
@@ -33,10 +33,10 @@ pub enum RewindVerdict {
     SaveAll,
 }
 
-impl CopyHistory {
+impl ReplicaHistory {
     /// Whether this node once had writes that it has forgotten, and that `witness` still has.
-    pub fn went_back(&self, witness: &CopyHistory) -> bool {
-        let CopyHistory { replica, shared, .. } = witness;
+    pub fn went_back(&self, witness: &ReplicaHistory) -> bool {
+        let ReplicaHistory { replica, shared, .. } = witness;
         matches!(self.exchanged.relation(shared), Relation::Older | Relation::Diverged)
             && replica.integrity.is_whole()
             && replica.generation.contains(shared)
@@ -46,7 +46,7 @@ impl CopyHistory {
 
 /// Judges a session that the sender has accepted. `yields`: the receiver has given the group away
 /// although its copy may be better.
-pub fn judge(receiver: &CopyHistory, sender: &CopyHistory, yields: bool) -> RewindVerdict {
+pub fn judge(receiver: &ReplicaHistory, sender: &ReplicaHistory, yields: bool) -> RewindVerdict {
     let is_chosen = yields || sender.replica.decisions > receiver.replica.decisions;
     match sender.went_back(receiver) {
         true if is_chosen => RewindVerdict::SaveAll,
@@ -67,9 +67,9 @@ mod tests {
     use super::*;
     use latido_core::replica::Integrity;
 
-    fn copy(generation: Generation, exchanged: Generation, shared: Generation) -> CopyHistory {
+    fn copy(generation: Generation, exchanged: Generation, shared: Generation) -> ReplicaHistory {
         let replica = Replica { integrity: Integrity::Complete, generation, ..Replica::default() };
-        CopyHistory { replica, shared, exchanged }
+        ReplicaHistory { replica, shared, exchanged }
     }
 
     #[test]

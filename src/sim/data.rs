@@ -11,7 +11,7 @@ use latido_core::id::{JobId, NodeId};
 use latido_core::io::Phase;
 use latido_core::replica::{Integrity, Replica};
 use latido_replication::file::{Arriving, Existing, Provenance, decide};
-use latido_replication::rewind::{self, CopyHistory, RewindVerdict};
+use latido_replication::rewind::{self, ReplicaHistory, RewindVerdict};
 use latido_replication::role::{self, CopyRole, RoleFacts};
 use latido_replication::source::Replacement;
 use std::collections::BTreeMap;
@@ -69,8 +69,8 @@ pub(super) struct SimDisk {
 }
 
 impl SimDisk {
-    fn history(&self) -> CopyHistory {
-        CopyHistory { replica: self.record, shared: self.shared.0, exchanged: self.exchanged }
+    fn history(&self) -> ReplicaHistory {
+        ReplicaHistory { replica: self.record, shared: self.shared.0, exchanged: self.exchanged }
     }
 
     /// Applies the sender's version of some files. Clients here only ever add files.

@@ -83,8 +83,8 @@ fn settle(world: &mut World, unit: u64) -> Result<(), Violation> {
     world.check_served()
 }
 
-/// Takes an image between `begin` and `at`, and then restores it or an older one. The node may serve
-/// alone before the others return. Returns the time of the last event.
+/// Takes an image between `begin` and `at`, and then restores it or an older one. The node may
+/// serve alone before the others return. Returns the time of the last event.
 fn plan_image(world: &mut World, random: &mut Random, [begin, at]: [u64; 2], unit: u64) -> u64 {
     let (nodes, node) = (world.setup.nodes, random.index(world.setup.nodes));
     if random.chance(700_000) {

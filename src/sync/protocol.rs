@@ -65,7 +65,7 @@ pub(super) struct Welcome {
     pub(super) replica: Option<Replica>,
     /// The newest generation that the owner knows all nodes to have had.
     pub(super) shared: Generation,
-    /// The newest generation that it has sent or received; `None`: its release does not record that.
+    /// The newest generation that it has sent or received; `None`: its release does not say.
     pub(super) exchanged: Option<Generation>,
     /// Where the owner keeps its files; `None`: it takes no cuts for this receiver.
     pub(super) layout: Option<OwnerLayout>,

@@ -24,7 +24,7 @@ use latido_platform::backoff::Backoff;
 use latido_platform::changes::FsWatcher;
 use latido_platform::process::Wake;
 use latido_platform::thread::{self, lock};
-use latido_replication::rewind::{self, CopyHistory, RewindVerdict};
+use latido_replication::rewind::{self, ReplicaHistory, RewindVerdict};
 use rustix::fd::OwnedFd;
 use serde::Serialize;
 use std::io;
@@ -280,7 +280,7 @@ impl ReceiverShared {
         command.args(words).args([&self.node, "session"]);
         let (input, output) = rustix::pipe::pipe_with(rustix::pipe::PipeFlags::CLOEXEC)?;
         let (group, node) = (self.sync.group.clone(), self.me.clone());
-        let CopyHistory { replica, shared, .. } = self.copy.recorder.history();
+        let ReplicaHistory { replica, shared, .. } = self.copy.recorder.history();
         let yields = self.yields.load(Ordering::Relaxed);
         let hello = Hello { group, node, replica: Some(replica), shared, yields, cuts: true };
         let output = Arc::new(output);
@@ -362,7 +362,7 @@ impl ReceiverShared {
     fn check_history(&self, welcome: &Welcome) -> Result<bool, Message> {
         let Some(replica) = welcome.replica else { return Ok(false) };
         let exchanged = welcome.exchanged.unwrap_or(replica.generation);
-        let owner = CopyHistory { replica, shared: welcome.shared, exchanged };
+        let owner = ReplicaHistory { replica, shared: welcome.shared, exchanged };
         let (copy, group, node, me) = (&self.copy, &self.sync.group, &self.node, &self.me);
         let yields = self.yields.load(Ordering::Relaxed);
         let verdict = rewind::judge(&copy.recorder.history(), &owner, yields);

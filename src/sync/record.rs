@@ -6,7 +6,7 @@ use latido_config::FileSync;
 use latido_core::replica::Replica;
 use latido_messages::{Message, msg};
 use latido_platform::mount_table::is_full;
-use latido_replication::rewind::CopyHistory;
+use latido_replication::rewind::ReplicaHistory;
 use std::path::{Path, PathBuf};
 
 /// Updates a group's generation record.
@@ -80,8 +80,8 @@ impl RecordWriter {
         self.with(ReplicaRecord::replica)
     }
 
-    pub(super) fn history(&self) -> CopyHistory {
-        self.with(|it| CopyHistory {
+    pub(super) fn history(&self) -> ReplicaHistory {
+        self.with(|it| ReplicaHistory {
             replica: it.replica(),
             shared: it.shared,
             exchanged: it.exchanged(),

@@ -12,7 +12,7 @@ use latido_core::generation::Generation;
 use latido_core::replica::{Integrity, Replica};
 use latido_messages::{Message, msg};
 use latido_platform::thread;
-use latido_replication::rewind::{self, CopyHistory, RewindVerdict};
+use latido_replication::rewind::{self, ReplicaHistory, RewindVerdict};
 use latido_replication::role::is_protected;
 use serde::Serialize;
 use std::collections::BTreeSet;
@@ -105,7 +105,7 @@ impl SyncOutbox {
             state = self.wait(state, READY);
         }
         // Register before sending `Welcome`, so that changes during its comparison are tracked.
-        let own @ CopyHistory { shared, exchanged, .. } = self.recorder.history();
+        let own @ ReplicaHistory { shared, exchanged, .. } = self.recorder.history();
         let session = state.arrive(hello, &shared, stream.try_clone()?);
         drop(state);
         let paths = self.sync.paths.iter().map(|path| WirePath::from(path.as_path())).collect();
@@ -121,7 +121,7 @@ impl SyncOutbox {
         });
         let welcome = Welcome { term, layout, paths, exclude, unseen, log, ..Welcome::default() };
         send_line(stream, &Welcome { replica, shared, exchanged: Some(exchanged), ..welcome })?;
-        let theirs = |replica| CopyHistory { replica, shared: hello.shared, exchanged };
+        let theirs = |replica| ReplicaHistory { replica, shared: hello.shared, exchanged };
         let verdict = hello.replica.map(|it| rewind::judge(&theirs(it), &own, hello.yields));
         if verdict == Some(RewindVerdict::Overrule) {
             // Send no generation: that would erase the evidence that this copy went back in time.
