@@ -19,7 +19,7 @@ const CRC: Crc<u32> = Crc::<u32>::new(&CRC_32_ISCSI);
 const FORMAT: &[u8] = b"latido flight 1\n";
 const VERSION: &str = env!("CARGO_PKG_VERSION");
 /// The program versions whose records this version can replay.
-const REPLAYED: [&str; 2] = ["0.1.0", VERSION];
+const REPLAYED: [&str; 3] = ["0.1.0", "0.3.0", VERSION];
 
 /// The metadata that can be read without a replay.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]

@@ -22,11 +22,11 @@ fn a_power_cut_of_the_owner_causes_a_takeover() {
     site.settled(GROUP, "pi");
     let status = site.status("pi");
     let board = site.health(&status).expect("a board");
-    assert_eq!(board["firmware"], "0.3.0");
+    assert_eq!(board["firmware"], "0.4.0");
     assert_eq!(board["cause"], "it was told to");
     assert_eq!(board["starts"], 2);
     let (code, said) = site.latido("pi", &["status"]);
-    assert!(code == 0 && said.contains("firmware 0.3.0, up"), "{said}");
+    assert!(code == 0 && said.contains("firmware 0.4.0, up"), "{said}");
 }
 
 #[test]
