@@ -124,7 +124,7 @@ fn a_request_waits_for_its_peer_is_answered_and_withdrawn() {
     pair.run(300);
     assert_eq!(pair.phase(1), Phase::Running);
     for node in pair.nodes.iter().flatten() {
-        assert_eq!(node.disks.write_section(&mut [0; 64]), 0, "frames are as short as before");
+        assert_eq!(node.disks.write_sections(&mut [0; 64]), 0, "frames are as short as before");
     }
 }
 

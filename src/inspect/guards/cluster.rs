@@ -18,10 +18,9 @@ pub(super) fn membership(change: &ProposedChange<'_>) -> Vec<Objection> {
             old.cluster == new.cluster && old.nodes == new.nodes && old.witnesses == new.witnesses;
         (!is_same).then(|| (msg!(guard_other_members), msg!(guard_other_members_fix)))
     };
-    Vec::from_iter(refusal.map(|(what, fix)| Objection {
-        is_error: true,
-        ..Objection::new(ObjectionWeight::Refusal, what, fix).at("[cluster]")
-    }))
+    // `check` only warns: the file is valid, and a restart applies it.
+    let objection = |(what, fix)| Objection::new(ObjectionWeight::Refusal, what, fix);
+    Vec::from_iter(refusal.map(|found| objection(found).at("[cluster]")))
 }
 
 /// While a node is absent, a synced group must keep its name: replicas are matched by it.
@@ -34,7 +33,7 @@ pub(super) fn synced_groups(change: &ProposedChange<'_>) -> Vec<Objection> {
     let objection = |group| {
         let nodes = change.absent.join(", ");
         let (what, fix) = (msg!(guard_sync_renamed, group), msg!(guard_sync_renamed_fix, nodes));
-        Objection { is_error: true, ..Objection::new(ObjectionWeight::Problem, what, fix) }
+        Objection::new(ObjectionWeight::Problem, what, fix)
     };
     lost.into_iter().map(objection).collect()
 }

@@ -45,7 +45,7 @@ fn a_new_problem_of_the_machine_stops_a_reload_and_an_old_one_does_not() {
 }
 
 #[test]
-fn check_fails_for_another_name_or_other_voters_while_the_node_runs() {
+fn check_warns_of_another_name_or_other_voters_while_the_node_runs() {
     let scene = two_groups("10s");
     let now = config("10s");
     assert_eq!(check(&scene).0, 0);
@@ -54,7 +54,7 @@ fn check_fails_for_another_name_or_other_voters_while_the_node_runs() {
     for (text, why) in [(renamed, "by its new name"), (replaced, "the list of voters differs")] {
         scene.write("pi", "latido.toml", &text);
         let (code, text) = check(&scene);
-        assert!(code == 1 && text.contains(why), "{text}");
+        assert!(code == 0 && text.contains(why) && text.contains("would refuse"), "{text}");
     }
 }
 
@@ -69,8 +69,8 @@ fn a_synced_group_is_not_renamed_while_a_node_is_absent() {
     scene.wait_for_end("laptop");
     for changed in [synced.replace("\"web\"", "\"shop\""), config("10s")] {
         scene.write("pi", "latido.toml", &changed);
-        for (code, text) in [check(&scene), scene.latido("pi", &["reload"])] {
-            assert!(code == 1 && text.contains("could serve outdated files"), "{text}");
+        for (expected, (code, text)) in [(0, check(&scene)), (1, scene.latido("pi", &["reload"]))] {
+            assert!(code == expected && text.contains("could serve outdated files"), "{text}");
         }
     }
     scene.latido_ok("pi", &["reload", "--force"]);
