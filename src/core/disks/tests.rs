@@ -24,6 +24,6 @@ fn only_a_new_request_for_a_known_disk_is_urgent() {
 proptest! {
     #[test]
     fn any_section_is_read_to_an_end(bytes in proptest::collection::vec(any::<u8>(), 0..200)) {
-        prop_assert!(entries::<DiskEntry>(&bytes).count() <= bytes.len() / 7);
+        prop_assert!(entries::<super::DiskEntry>(&bytes).count() <= bytes.len() / 7);
     }
 }
