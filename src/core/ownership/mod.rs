@@ -161,7 +161,6 @@ impl OwnershipRules<'_> {
         }
         if let Some((doubt, peer)) = self.disks.doubt(id) {
             let reason = match doubt {
-                _ if self.cx().is_running_at(id, peer) => StopReason::Rival(peer),
                 CopyDoubt::CutOff => StopReason::Connected,
                 CopyDoubt::GaveWay | CopyDoubt::WentBack => StopReason::BetterFiles(peer),
             };
@@ -209,9 +208,16 @@ impl OwnershipRules<'_> {
             self.replicas.end_duel(id);
             return true;
         };
-        let mut has_lost = false;
-        if is_up && term > self.groups.get(id).own_term() {
-            let disks = self.disks.compare_with(id, rival);
+        let (own, disks) = (self.groups.get(id).own_term(), self.disks.compare_with(id, rival));
+        // The owner of a doubted disk stops at once, and its rival takes the next term.
+        let mut has_lost = is_up && self.disks.doubt(id).is_some();
+        let theirs = match has_lost && own > term {
+            true => Term { count: own.count.saturating_add(1), node: rival },
+            false => term,
+        };
+        if !is_up && disks.is_gt() && term > own {
+            self.raise_term(id, term);
+        } else if is_up && !has_lost && term > own {
             match self.replicas.duel(&group_context!(self), id, rival, disks) {
                 Duel::Waits => return false,
                 Duel::Loses => has_lost = true,
@@ -219,7 +225,7 @@ impl OwnershipRules<'_> {
             }
         }
         if self.groups.set_rival(id, Some(rival)) {
-            let highest = self.groups.get(id).own_term().max(term);
+            let highest = self.groups.get(id).own_term().max(theirs);
             self.fx.emit(Event::Rival(id, rival, highest, self.cx().held(id, rival)));
             if !has_lost {
                 self.groups.announce(id);

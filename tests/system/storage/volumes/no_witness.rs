@@ -52,9 +52,11 @@ impl Service {
     fn waits_for_its_peer(&self, node: usize, why: &str) {
         self.database.site.until(node, why, &|status| {
             let (group, problems) = (&status["groups"][0], status["problems"].to_string());
-            assert_eq!(group["local"], "stopped", "it serves a copy that may lack commits");
+            let is_up = group["local"] == "starting" || group["local"] == "running";
+            assert!(!is_up, "it serves a copy that may lack commits");
             let health = group["health"]["ranking"].to_string();
-            problems.contains(why)
+            status["ready"] == true
+                && problems.contains(why)
                 && problems.contains(SERVE)
                 && health.contains("old-data")
                 && !health.contains("no-network")
@@ -81,6 +83,7 @@ impl Service {
         site.set_cables(node, true);
         self.until_local(node, "stopped");
         until_state(site, node, "split-brain");
+        site.logged(1 - node, 0, &format!("/{} wins", NODES[1 - node]));
         assert_eq!(self.database.writer(), 1 - node);
     }
 
