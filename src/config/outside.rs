@@ -155,7 +155,8 @@ mod tests {
         let url = url.to_owned();
         let check = Check::new(Question::Http { url, status: None, contains: None, verify: true });
         let found = from_outside(&check, &[IpAddr::from([192, 168, 0, 20])])?;
-        Some((found.check.question.text(), found.from_loopback))
+        let Question::Http { url, .. } = found.check.question else { return None };
+        Some((url, found.from_loopback))
     }
 
     #[test]

@@ -53,6 +53,12 @@ impl ServiceProcesses {
         pids.into_iter().filter_map(ListedProcess::of).filter(|it| !is_kept(it)).collect()
     }
 
+    /// Sends SIGTERM to a process. Its end then says nothing about what the stop has reached.
+    pub(super) fn terminate(&mut self, process: &ListedProcess) {
+        self.tops.remove(&process.pid);
+        process.terminate();
+    }
+
     /// Those of `all` that the stop has not reached.
     pub(super) fn unasked<'a>(&self, all: &'a [ListedProcess]) -> Vec<&'a ListedProcess> {
         let conduct = |process: &ListedProcess| ProcessConduct {

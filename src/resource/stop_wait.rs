@@ -155,7 +155,7 @@ impl Worker {
             if is_first && !due.is_empty() {
                 log_warning(stop.label, &msg!(stop_terminates, names = names(due.iter().copied())));
             }
-            due.into_iter().for_each(ListedProcess::terminate);
+            due.into_iter().for_each(|process| processes.terminate(process));
             self.pump();
             std::thread::sleep(((now - begun) / 8).clamp(POLL.0, POLL.1));
         }

@@ -13,7 +13,7 @@ const COMPARISON: u64 = 4_000_000;
 
 /// What has really happened to a node's copy since it was last connected.
 #[derive(Clone, Copy, Debug, Default)]
-struct CopyHistory {
+struct CopyTruth {
     is_image: bool,
     /// Since when its node has no cable or is suspended, and which engine ran then.
     cut_off: Option<(u64, u64)>,
@@ -24,7 +24,7 @@ struct CopyHistory {
 #[derive(Debug, Default)]
 pub(super) struct DiskLedger {
     pub(super) acknowledged: u64,
-    histories: [CopyHistory; 2],
+    histories: [CopyTruth; 2],
     /// Since when the nodes hear each other.
     met_at: Option<u64>,
     /// Which of two owners must give way when they meet.
@@ -38,7 +38,7 @@ impl DiskLedger {
     }
 
     pub(super) fn note_image(&mut self, node: usize) {
-        self.histories[node] = CopyHistory { is_image: true, ..CopyHistory::default() };
+        self.histories[node] = CopyTruth { is_image: true, ..CopyTruth::default() };
     }
 
     /// A node whose copy was connected until now loses its cables, or is suspended.

@@ -9,7 +9,9 @@ use latido_core::id::{GroupId, Incarnation, JobId, LinkId, LinkSet};
 use latido_core::io::{Command, Input, Output, Phase};
 use latido_core::limits::{FRAME_MAX, LINKS_MAX};
 use latido_core::observations::Observation;
+use latido_core::outdating::CopyInput;
 use latido_core::time::Instant;
+use latido_core::wire::NameHash;
 use latido_core::{Cluster, Identity, MEMORY_MAX, Rule};
 use std::collections::VecDeque;
 use std::rc::Rc;
@@ -157,12 +159,7 @@ impl World {
                 self.give(node, now, Input::Replica { group, replica })
             }
             PendingInput::Disk(step) => self.give(node, now, Input::Disk { step }),
-            PendingInput::Copy(disk, input) => {
-                if let Some(engine) = &mut self.machines[node].engine {
-                    engine.cluster.report_copy(now, disk, input);
-                }
-                self.drain(node)
-            }
+            PendingInput::Copy(disk, input) => self.give_copy(node, now, disk, input),
             PendingInput::Copied { job, all } => {
                 self.give(node, now, Input::Copied { group: Setup::group(0), job, all })
             }
@@ -189,6 +186,19 @@ impl World {
             if let Some(engine) = &mut self.machines[node].engine {
                 engine.cluster.observe(now, group, Observation::Warning, on);
             }
+        }
+        self.drain(node)
+    }
+
+    fn give_copy(
+        &mut self,
+        node: usize,
+        now: Instant,
+        disk: NameHash,
+        input: CopyInput,
+    ) -> Result<(), Violation> {
+        if let Some(engine) = &mut self.machines[node].engine {
+            engine.cluster.report_copy(now, disk, input);
         }
         self.drain(node)
     }

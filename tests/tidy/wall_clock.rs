@@ -8,13 +8,15 @@ use std::path::PathBuf;
 /// periods, which are times of day, and in the test lab.
 #[test]
 fn nothing_that_decides_reads_the_wall_clock() {
-    const STAMPS: [&str; 20] = [
+    const STAMPS: [&str; 21] = [
         "src/released/",
         "src/platform/calendar.rs",
         "src/platform/changes/unwatched.rs",
         "src/api/replica/file_time.rs",
         "src/engine/file_sync.rs",
         "src/resource/outside_daemon.rs",
+        // Only as the first value of a counter.
+        "src/resource/volume/stamp.rs",
         "src/node/hooks/mod.rs",
         "src/node/logging/",
         "src/api/history/",

@@ -1,4 +1,4 @@
-//! What a node knows of its copy of a replicated disk, and shares with its peer (rules 20 to 22).
+//! The facts about a node's copy of a replicated disk, which it shares (rules 20 to 22).
 use crate::id::NodeId;
 use serde::{Deserialize, Serialize};
 

@@ -1,4 +1,4 @@
-//! What this node knows of its copy of a disk beyond DRBD's state: how it has been used since the
+//! The facts about this node's copy of a disk beyond DRBD's state: how it has been used since the
 //! connection was lost, and the core's doubt about it.
 //!
 //! A state file keeps that through a reboot. It exists only while the copies are not connected.

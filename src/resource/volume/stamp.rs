@@ -64,7 +64,7 @@ impl StampWriter {
         self.seen = None;
     }
 
-    /// Writes a stamp if one is due. `root` has just been flushed, and `written` counts its sectors.
+    /// Writes a stamp if one is due. `root` has just been flushed; `written` counts its sectors.
     pub(super) fn advance(&mut self, root: &File, written: impl Fn() -> u64) -> io::Result<()> {
         if self.seen != Some(written()) {
             self.due = STAMPS_PER_CHANGE;
