@@ -135,7 +135,7 @@ fn check_companion_failures(scene: &Scene) {
 fn checks_run_with_only_the_privileges_that_they_need() {
     let scene = Scene::pair();
     // Check programs must not inherit the capabilities(7) needed for echo requests.
-    let who = "echo $(id -un) $(grep CapEff /proc/self/status)";
+    let who = "echo $(id -un) $(grep CapEff /proc/self/status | cut -f2)";
     let resources = format!(
         r#"resources = [
   {{ address = "10.77.0.100/24", interface = "eth0" }},
@@ -148,7 +148,7 @@ fn checks_run_with_only_the_privileges_that_they_need() {
 "#
     );
     scene.toml(&format!("{PAIR}{resources}"));
-    let expected = ["responding", "nobody CapEff: 0000000000000000", "daemon CapEff: 0000"];
+    let expected = ["responding", "nobody 0000000000000000", "daemon 0000000000000000"];
     // Run manually, without a daemon.
     let pi = scene.node("pi");
     let [option, path] = scene.config_args("pi");

@@ -14,7 +14,7 @@ use std::time::{Duration, Instant};
 /// Prints endlessly from a background process, which `stop` kills by default.
 const CHATTY: &str = "#!/bin/sh
 case $1 in
-start) (while echo a word; do echo x >> {dir}/words; sleep 0.02; done) &
+start) LATIDO_KEEP=1 sh -c 'while echo a word; do echo x >> {dir}/words; sleep 0.02; done' &
   echo $! > {dir}/chatty.pid;;
 stop) [ -e {dir}/leave ] || kill $(cat {dir}/chatty.pid);;
 status) [ ! -e {dir}/leave ] && kill -0 $(cat {dir}/chatty.pid) || exit 3;;
@@ -82,7 +82,7 @@ fn a_service_that_prints_outlives_reload_crash_and_stop() {
     let kept = scene.node("pi").runtime_dir().join("output/web.chatty");
     let kept = std::fs::read_to_string(kept).expect("the end of its output is kept");
     assert!(kept.contains("a word\na word\n"), "{kept}");
-    // Like many scripts, this one leaves its background process running.
+    // The script leaves its background process running, and has marked it as one that stays.
     scene.write("pi", "leave", "");
     scene.latido_ok("pi", &["stop"]);
     talks("after `latido stop`");

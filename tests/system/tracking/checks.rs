@@ -20,7 +20,7 @@ fn a_group_prefers_a_node_that_passes_even_after_a_switchover() {
     scene.latido_ok("pi", &["switchover"]);
     set_broken(&scene, "laptop", true);
     scene.settled("web", "pi");
-    until_status_shows(&scene, "laptop", "broken: exit code 1", true);
+    until_status_shows(&scene, "laptop", "/usr/bin/test: exit code 1", true);
     assert_eq!(scene.latido("pi", &["switchover"]).0, 1);
     assert_eq!(scene.latido("laptop", &["condition", "track:test", "good"]).0, 1);
     set_broken(&scene, "pi", true);
@@ -148,7 +148,7 @@ fn a_lasting_exit_code_1_of_a_nagios_check_is_shown() {
     until_status_shows(&scene, "laptop", &format!("/bin/false {SHOWN}"), true);
     for broken in [true, false] {
         set_broken(&scene, "pi", broken);
-        until_status_shows(&scene, "pi", &format!("broken {SHOWN}"), broken);
+        until_status_shows(&scene, "pi", &format!("/usr/bin/test {SHOWN}"), broken);
         until_health(&scene, "serving");
     }
 }
