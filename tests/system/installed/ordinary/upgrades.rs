@@ -60,8 +60,11 @@ fn a_released_pair_with_files_and_a_witness_is_upgraded_by_one_command() {
     println!("{}", laptop.succeeds("/opt/new/latido upgrade"));
     assert_all_run(&[laptop, pi, nas], "/opt/new/latido");
     site.until_all_is_well();
-    site.upload(1, "second");
-    assert_eq!(site.servers_since(begun), ["laptop", "pi"]);
+    // Release 0.2.0 cannot replace its engine in place, so its group moves.
+    let is_in_place = !laptop.does("/opt/old --version").contains(" 0.2.");
+    let owner = usize::from(!is_in_place);
+    site.upload(owner, "second");
+    assert_eq!(site.servers_since(begun), ["laptop", "pi"][..=owner]);
     assert!(site.longest_outage(begun) < Duration::from_secs(10));
     println!("the longest outage: {:?}", site.longest_outage(begun));
     for (node, before) in [laptop, pi].into_iter().zip(events) {
@@ -79,7 +82,8 @@ fn a_released_pair_with_files_and_a_witness_is_upgraded_by_one_command() {
         "latido upgrade --program /usr/lib/latido/previous/latido --without pi --without nas",
     );
     assert_all_run(&[laptop], "/opt/old");
-    assert!(pi.does("latido status").contains("laptop runs an older version"));
+    let named = if is_in_place { "laptop runs version 0." } else { "laptop runs an older version" };
+    pi.until(named, || pi.does("latido status").contains(named));
 }
 
 #[test]
