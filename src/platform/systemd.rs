@@ -1,5 +1,6 @@
 //! The interface to systemd's units, through systemctl(1).
 use crate::process::printed_by;
+use std::borrow::Cow;
 use std::path::Path;
 use std::process::Command;
 use std::time::Duration;
@@ -39,7 +40,7 @@ pub struct UnitProperties(String);
 impl UnitProperties {
     /// Wraps the output of `systemctl show`.
     pub fn of(lines: &str) -> UnitProperties {
-        UnitProperties(lines.to_owned())
+        UnitProperties(lines.split_inclusive([' ', '=', '\n']).map(unquoted).collect())
     }
 
     /// The values of a key, without empty ones.
@@ -59,6 +60,20 @@ impl UnitProperties {
     }
 }
 
+/// In a list, systemctl quotes a unit name that has an escape, and doubles its backslashes:
+/// `"system-wg\\x2dquick.slice"`. It does not accept that form as an argument.
+fn unquoted(word: &str) -> Cow<'_, str> {
+    let (name, end) = word.split_at(word.trim_end().len());
+    let is_name = |it: &&str| {
+        it.contains(r"\\x")
+            && it.chars().all(|c| c.is_ascii_alphanumeric() || r":-_.@\".contains(c))
+    };
+    match name.strip_prefix('"').and_then(|it| it.strip_suffix('"')).filter(is_name) {
+        Some(name) => (name.replace(r"\\", r"\") + end).into(),
+        None => word.into(),
+    }
+}
+
 /// Queries these units. The result is empty if systemd does not answer.
 pub fn show(properties: &str, units: &[&str]) -> Vec<UnitProperties> {
     let shown = printed_by(show_command(properties, units), QUERY_TIMEOUT).unwrap_or_default();
@@ -68,4 +83,28 @@ pub fn show(properties: &str, units: &[&str]) -> Vec<UnitProperties> {
 /// The command behind [`show`]. `properties` are separated by commas.
 pub fn show_command(properties: &str, units: &[&str]) -> Command {
     command(&[&["show", &format!("--property={properties}"), "--"], units].concat())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn unit_names_in_a_list_lose_their_quotes() {
+        for (printed, expected) in [
+            ("a.service -.mount", &["a.service", "-.mount"][..]),
+            (r#""system-wg\\x2dquick.slice""#, &[r"system-wg\x2dquick.slice"]),
+            (
+                r#"a.target "b\\x2dc.mount" d@e.service"#,
+                &["a.target", r"b\x2dc.mount", "d@e.service"],
+            ),
+            // Older releases of systemd do not quote.
+            (r"b\x2dc.mount", &[r"b\x2dc.mount"]),
+            (r#""text" ""#, &[r#""text""#, r#"""#]),
+        ] {
+            let unit = UnitProperties::of(&format!("Requires={printed}\nId=x\n"));
+            assert_eq!(Vec::from_iter(unit.words("Requires")), expected, "{printed}");
+            assert_eq!(unit.value("Id"), "x");
+        }
+    }
 }

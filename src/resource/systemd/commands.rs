@@ -10,7 +10,7 @@ use std::time::Duration;
 /// The command that starts a unit: it brings back the enabled triggers, and then runs `usual`.
 pub(crate) fn start_command(unit: &str, usual: &Command) -> Command {
     const SCRIPT: &str = r#"
-        for trigger in $(systemctl show --property=TriggeredBy --value -- "$unit"); do
+        for trigger in $(names --property=TriggeredBy --value -- "$unit"); do
             [ -z "$(systemctl show --property=WantedBy --value -- "$trigger")" ] ||
                 systemctl start -- "$trigger"
         done
@@ -23,7 +23,7 @@ pub(crate) fn start_command(unit: &str, usual: &Command) -> Command {
 /// Latido exits.
 pub(crate) fn stop_command(unit: &str, usual: &Command) -> Command {
     const SCRIPT: &str = r#"mode= parts= triggers=
-        for word in $(systemctl show --property=ConsistsOf,TriggeredBy -- "$unit"); do
+        for word in $(names --property=ConsistsOf,TriggeredBy -- "$unit"); do
             case $word in ConsistsOf=*|TriggeredBy=*) list=${word%%=*} word=${word#*=};; esac
             case $list:$word in
                 ConsistsOf:?*) parts="$parts $word";;
@@ -38,8 +38,10 @@ pub(crate) fn stop_command(unit: &str, usual: &Command) -> Command {
 }
 
 fn shell(script: &str, unit: &str, usual: &Command) -> Command {
+    // systemctl quotes the names that have a backslash.
+    const NAMES: &str = r#"names() { systemctl show "$@" | sed 's/"//g; s/\\\\/\\/g'; }"#;
     let mut command = Command::new("/bin/sh");
-    command.args(["-c", &format!("set -f; unit=$1; shift; {script}"), "sh", unit]);
+    command.args(["-c", &format!("set -f; unit=$1; shift; {NAMES}; {script}"), "sh", unit]);
     command.arg(usual.get_program()).args(usual.get_args());
     command
 }
