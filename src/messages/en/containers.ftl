@@ -28,6 +28,17 @@ compose-no-image = the image { $image } is missing: { $built ->
         [true] build it on this node
        *[other] run `{ $engine } pull { $image }`
     }
+compose-no-object = the external { $kind ->
+        [network] network
+       *[other] volume
+    } { $name } does not exist: create it as on the other nodes, with `{ $engine } { $kind } create { $name }`
+compose-no-device = the device { $device } does not exist: connect it, or load its driver
+compose-no-address = a port is published on { $address }, which this node does not have: use a floating address, or
+    take each node's own from `.env`
+compose-address-late = a port is published on { $address }, but the group adds that address only after the containers,
+    so they cannot start. List the resources in this order: { $order }
+compose-too-old = Compose 1 cannot recreate a container under Docker { $docker }: install the Compose plugin (package
+    docker-compose-plugin, or docker-compose-v2 on Ubuntu)
 compose-architecture = the image { $image } is for { $architecture } processors: pull or build it on this node
 releases-unsaved = cannot save the containers' last releases in { $path }: { $error }; after a reboot this node
     may start an older one: free space or make it writable, or choose another --state-dir

@@ -28,6 +28,17 @@ compose-no-image = falta la imagen { $image }: { $built ->
         [true] constrúyala en este nodo
        *[other] ejecute `{ $engine } pull { $image }`
     }
+compose-no-object = no existe { $kind ->
+        [network] la red externa
+       *[other] el volumen externo
+    } { $name }: ejecute `{ $engine } { $kind } create { $name }` con las mismas opciones que en los demás nodos
+compose-no-device = el dispositivo { $device } no existe: conéctelo o cargue su controlador
+compose-no-address = hay un puerto publicado en { $address }, dirección que este nodo no tiene: use una dirección
+    flotante, o tome la de cada nodo de `.env`
+compose-address-late = hay un puerto publicado en { $address }, pero el grupo añade esa dirección después de los
+    contenedores, así que no pueden arrancar. Ponga los recursos en este orden: { $order }
+compose-too-old = Compose 1 no puede volver a crear un contenedor con Docker { $docker }: instale el complemento de
+    Compose (paquete docker-compose-plugin, o docker-compose-v2 en Ubuntu)
 compose-architecture = la imagen { $image } es para procesadores { $architecture }: descárguela o constrúyala en este nodo
 releases-unsaved = no se pueden guardar las últimas versiones de los contenedores en { $path }: { $error }; tras
     un reinicio este nodo podría arrancar una anterior: libere espacio o permita escribir ahí, o elija otro

@@ -41,6 +41,22 @@ impl ContainerImage {
         }))
     }
 
+    /// The images with these IDs, or `None` for one that `inspect` cannot find. The containerd
+    /// image store forgets an image when its tag is replaced, even while it runs: moby/moby#48907.
+    pub(super) fn still_known(
+        images: &[&str],
+        inspect: impl Fn(&[&str]) -> Result<Vec<Value>, Message>,
+    ) -> Result<Vec<Option<ContainerImage>>, Message> {
+        match inspect(images) {
+            Ok(all) => Ok(all.into_iter().map(ContainerImage).map(Some).collect()),
+            Err(why) if why.is(ids::compose_tool_failed) => {
+                let one = |id: &&str| inspect(&[id]).ok()?.pop().map(ContainerImage);
+                Ok(images.iter().map(one).collect())
+            }
+            Err(why) => Err(why),
+        }
+    }
+
     /// The note by which nodes compare this image. Two images are the same release if they have the
     /// same layers or the same registry digest, which covers all processor types. An image that
     /// each node builds itself can be matched only by its label.

@@ -6,6 +6,7 @@
 mod container;
 mod data;
 mod image;
+mod needs;
 mod project;
 mod slice;
 mod survey;
@@ -28,6 +29,7 @@ use image::ContainerImage;
 use latido_config::Compose;
 use latido_messages::{Message, msg};
 use latido_platform::process_tree::Family;
+use needs::{lack, needs, outdated_compose};
 use project::ComposeProject;
 use std::path::Path;
 use std::time::Duration;
@@ -78,10 +80,13 @@ pub(crate) fn start(compose: &Compose, limit: ActionDeadline) -> NativeResult {
     }
 }
 
-/// Fails if a start would fail for the file or a missing image.
+/// Fails if a start would fail for the file, or for something that it needs.
 pub(crate) fn validate(compose: &Compose, limit: ActionDeadline) -> NativeResult {
     let tools = ContainerTools::of(compose, limit);
-    ContainerImage::of_project(&tools, &ComposeProject::read(&tools, &compose.file)?).map(drop)
+    let project = ComposeProject::read(&tools, &compose.file)?;
+    ContainerImage::of_project(&tools, &project)?;
+    let missing = needs(&project).iter().find_map(|need| lack(&tools, need));
+    missing.or_else(|| outdated_compose(&tools, &project)).map_or(Ok(()), Err)
 }
 
 /// Lists and records the file's containers, whoever created them. Afterwards they can be killed

@@ -16,6 +16,10 @@ pub(super) struct ComposeProject {
     pub(super) services: Vec<ComposeService>,
     /// The definitions of the named volumes.
     pub(super) volumes: Value,
+    /// The definitions of the networks.
+    pub(super) networks: Value,
+    /// The output has no project name, as that of Compose 1.
+    pub(super) is_old: bool,
 }
 
 #[derive(Clone, Debug)]
@@ -64,7 +68,8 @@ impl ComposeProject {
             ComposeService { name: service.clone(), image, settings: settings.clone() }
         };
         let services = entries(&root["services"]).filter(is_active).map(service).collect();
-        ComposeProject { file: file.to_owned(), name, services, volumes: root["volumes"].clone() }
+        let (volumes, networks) = (root["volumes"].clone(), root["networks"].clone());
+        ComposeProject { file: file.to_owned(), name, services, volumes, networks, is_old }
     }
 
     pub(super) fn service(&self, name: &str) -> Option<&ComposeService> {

@@ -2,6 +2,7 @@
 use super::container::Container;
 use super::data::{DataPlace, bound_paths, writable_places};
 use super::image::{ContainerImage, note_of};
+use super::needs::{ComposePlace, objects, outdated_compose};
 use super::project::ComposeProject;
 use super::tools::ContainerTools;
 use crate::native::{ActionDeadline, NativeResult};
@@ -77,7 +78,10 @@ impl ComposeSurveyor {
                 survey.running = running_notes(&tools, &project, &moving)?;
                 survey.running.push(note);
             }
-            survey.add_services(&tools, (compose, &project), &moving)
+            survey.add_services(&tools, (compose, &project), &moving)?;
+            survey.obstacles.extend(outdated_compose(&tools, &project));
+            survey.obstacles.extend(self.place(config, place).obstacles(&tools, &project));
+            Ok(())
         });
         survey.obstacles.extend(inspected.err());
         survey
@@ -97,6 +101,19 @@ impl ComposeSurveyor {
         let cached = CachedProject { texts, read_at: Instant::now(), project: project.clone() };
         self.0.insert(file.to_owned(), cached);
         Ok(project)
+    }
+
+    /// The place of a resource. The earlier files of its group must have been surveyed.
+    fn place<'a>(
+        &self,
+        config: &'a NodeConfig,
+        (group, index): (usize, usize),
+    ) -> ComposePlace<'a> {
+        let group = &config.groups[group];
+        let earlier =
+            group.resources[..index].iter().filter_map(|it| self.0.get(&it.compose()?.file));
+        let created = earlier.flat_map(|it| objects(&it.project, false)).collect();
+        ComposePlace { group, index, all: &config.groups, created }
     }
 
     fn collision(&self, project: &ComposeProject) -> Option<Message> {
@@ -164,7 +181,8 @@ fn mounts_note(file: &Path, moving: &[PathBuf], bound: &[PathBuf]) -> Option<Ima
 }
 
 /// The images and mounts that the existing containers use. After a pull, their tags may name other
-/// images.
+/// images. An image that the container engine has forgotten gets no note, so the one that the nodes
+/// have recorded at its start stays valid.
 fn running_notes(
     tools: &ContainerTools,
     project: &ComposeProject,
@@ -177,9 +195,16 @@ fn running_notes(
     }
     all.sort_by(|a, b| a.service.cmp(&b.service));
     all.dedup_by(|a, b| a.service == b.service);
-    let images = tools.inspect("image", &all.iter().map(|it| &*it.image).collect::<Vec<_>>())?;
-    let note =
-        |(it, image): (&Container, _)| ContainerImage(image).note(&project.file, &it.service);
+    let ids = Vec::from_iter(all.iter().map(|it| &*it.image));
+    let images = ContainerImage::still_known(&ids, |ids| tools.inspect("image", ids))?;
+    let note = |(it, image): (&Container, Option<ContainerImage>)| {
+        Some(image?.note(&project.file, &it.service))
+    };
     let bound = Vec::from_iter(all.iter().flat_map(|it| it.binds.clone()));
-    Ok(all.iter().zip(images).map(note).chain(mounts_note(&project.file, moving, &bound)).collect())
+    Ok(all
+        .iter()
+        .zip(images)
+        .filter_map(note)
+        .chain(mounts_note(&project.file, moving, &bound))
+        .collect())
 }

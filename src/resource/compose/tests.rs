@@ -2,9 +2,13 @@
 use super::container::{Container, ContainerState, StartedContainer, first_failure};
 use super::data::{DataPlace, writable_places};
 use super::image::ContainerImage;
+use super::needs::{ComposeNeed, ComposePlace, needs, objects, version_conflict};
 use super::project::ComposeProject;
 use super::{slice, wrappers, yaml};
-use latido_config::ContainerEngine;
+use latido_config::{
+    AddressConfig, ContainerEngine, Failback, GroupConfig, Resource, ResourceSpec,
+};
+use latido_messages::msg;
 use serde_json::json;
 use std::path::Path;
 
@@ -186,4 +190,151 @@ fn a_container_is_attributed_to_the_command_that_starts_it() {
 fn a_password_that_cannot_be_interpolated_is_not_quoted() {
     let error = r#"Escape any $ in service "web": "PASSWORD=ab$!c""#;
     assert_eq!(super::tools::without_values(error), r#"Escape any $ in service "web": <hidden>"#);
+}
+
+const NEEDS_1: &str = "
+networks:
+  back: {}
+  front:
+    external:
+      name: proxy
+  unused:
+    external: true
+services:
+  web:
+    devices:
+    - /dev/ttyUSB0:/dev/zigbee:rwm
+    networks:
+      back: null
+      front: null
+    ports:
+    - 192.0.2.20:80:80/tcp
+    - 2001:db8::20::443/tcp
+    - 0.0.0.0:81:81/tcp
+    - published: 82
+      target: 82
+volumes:
+  rows:
+    external: true
+";
+const NEEDS_2: &str = "
+name: myapp
+services:
+  web:
+    devices:
+      - source: /dev/ttyUSB0
+        target: /dev/zigbee
+      - source: vendor.com/gpu=all
+    networks:
+      back: null
+      front: null
+    ports:
+      - mode: ingress
+        host_ip: 192.0.2.20
+      - host_ip: 2001:db8::20
+      - target: 82
+networks:
+  back:
+    name: myapp_back
+  front:
+    name: proxy
+    external: true
+volumes:
+  rows:
+    name: rows
+    external: true
+";
+
+fn on_address(address: &str) -> ComposeNeed {
+    ComposeNeed::Address(address.parse().expect("an address"))
+}
+
+#[test]
+fn both_versions_of_compose_give_the_same_needs() {
+    for printed in [NEEDS_1, NEEDS_2] {
+        let project = ComposeProject::parse(Path::new(FILE), printed, "");
+        let expected = [
+            ComposeNeed::Object("network", "proxy".into()),
+            ComposeNeed::Object("volume", "rows".into()),
+            ComposeNeed::Device("/dev/ttyUSB0".into()),
+            on_address("192.0.2.20"),
+            on_address("2001:db8::20"),
+        ];
+        assert_eq!(needs(&project), expected.into());
+        let created = [ComposeNeed::Object("network", "myapp_back".into())];
+        assert_eq!(objects(&project, false), created.into());
+    }
+}
+
+#[test]
+fn a_standby_looks_only_for_what_no_earlier_resource_may_provide() {
+    let floating = "192.0.2.20".parse().expect("an address");
+    let resource = |name: &str| {
+        let kind = match name {
+            "address" => ResourceSpec::Address(AddressConfig::new(floating)),
+            "service" => ResourceSpec::Service { name: name.into(), script_dirs: Vec::new() },
+            _ => ResourceSpec::Drbd(name.into()),
+        };
+        Resource { name: name.into(), ..Resource::new(kind) }
+    };
+    let network = |name: &str| ComposeNeed::Object("network", name.into());
+    for (names, need, is_provided, order) in [
+        ("address app", on_address("192.0.2.20"), true, None),
+        (
+            "disk app service address",
+            on_address("192.0.2.20"),
+            false,
+            Some("disk, address, app, service"),
+        ),
+        ("service app address", on_address("192.0.2.20"), false, Some("service, address, app")),
+        ("address app", on_address("192.0.2.2"), false, None),
+        ("disk app service", network("proxy"), false, None),
+        ("service app", network("proxy"), true, None),
+        ("app", network("of_an_earlier_file"), true, None),
+        ("disk app", ComposeNeed::Device("/dev/ttyUSB0".into()), false, None),
+        ("disk app", ComposeNeed::Device("/dev/drbd0".into()), true, None),
+    ] {
+        let all = [GroupConfig {
+            name: "web".into(),
+            prefer: vec![0],
+            failback: Failback::Auto,
+            resources: names.split(' ').map(resource).collect(),
+            needs: Vec::new(),
+            tracks: Vec::new(),
+            notify: Vec::new(),
+            objective: None,
+        }];
+        let index = names.split(' ').position(|it| it == "app").expect("listed");
+        let created = [network("of_an_earlier_file")].into();
+        let place = ComposePlace { group: &all[0], index, all: &all, created };
+        assert_eq!(place.may_provide(&need), is_provided, "{names}: {need:?}");
+        let expected = order.map(|order| msg!(compose_address_late, address = floating, order));
+        assert_eq!(place.wrong_order(floating), expected, "{names}");
+    }
+}
+
+#[test]
+fn compose_1_does_not_work_with_docker_26() {
+    for (docker, compose, expected) in [
+        ("26.1.5+dfsg1\n", "1.29.2\n", true),
+        ("29.0.0", "1.25.0", true),
+        ("25.0.5", "1.29.2", false),
+        ("26.1.5", "v2.2.3", false),
+        ("dev", "1.29.2", false),
+    ] {
+        let found = version_conflict(docker, || Some(compose.into()));
+        assert_eq!(found.is_some(), expected, "{docker} {compose}");
+    }
+}
+
+#[test]
+fn an_image_that_docker_has_forgotten_is_no_failure_of_docker() {
+    let inspect = |ids: &[&str]| match ids.contains(&"forgotten") {
+        true => Err(msg!(compose_tool_failed, command = "docker", why = "No such image")),
+        false => Ok(vec![json!({}); ids.len()]),
+    };
+    let found = ContainerImage::still_known(&["forgotten", "kept"], inspect).expect("no failure");
+    assert_eq!(Vec::from_iter(found.iter().map(Option::is_some)), [false, true]);
+    let hangs = |_: &[&str]| Err(msg!(compose_tool_hangs, command = "docker"));
+    assert!(ContainerImage::still_known(&["kept"], hangs).is_err());
 }

@@ -322,6 +322,56 @@ fn a_standby_reports_missing_and_different_images_and_local_data() {
 }
 
 #[test]
+fn a_standby_reports_a_missing_network_volume_and_device_and_a_port_before_its_address() {
+    const NEEDY: &str = "services:
+  web:
+    image: busybox:1.37
+    command: sleep 9001
+    networks: [front]
+    volumes: ['rows:/rows:ro']
+    devices: [/dev/sensor]
+    ports: ['10.88.0.100:80:80']
+networks: { front: { external: true, name: proxy } }
+volumes: { rows: { external: true } }
+";
+    let [_pi, laptop] = pair("docker", COMPOSE);
+    laptop.write("/etc/latido/app.yaml", NEEDY);
+    let lacks = ["network create proxy", "volume create rows", "/dev/sensor does not exist"];
+    let checked = laptop.run("latido check").text.split_whitespace().collect::<Vec<_>>().join(" ");
+    for words in lacks.iter().chain(&["in this order: 10.88.0.100"]) {
+        assert!(checked.contains(words), "{words}: {checked}");
+    }
+    laptop.does("docker network create proxy; docker volume create rows; mknod /dev/sensor c 1 3");
+    laptop.does("sysctl net.ipv4.ip_nonlocal_bind=1");
+    assert!(!says(&laptop, "latido check", "a takeover fails"));
+}
+
+#[test]
+fn a_later_docker_may_forget_a_running_image_but_needs_a_later_compose() {
+    const DOCKER: &str = r#"#!/bin/sh
+case "$*" in
+version*) echo 26.1.5;;
+"image inspect -- sha256:"*) echo No such image >&2; exit 1;;
+*) exec /usr/bin/docker "$@";;
+esac"#;
+    const OLD_COMPOSE: &str = r#"#!/bin/sh
+case "$*" in *version*) echo 1.29.2;; *) /usr/bin/docker-compose "$@" | grep -v ^name:;; esac"#;
+    let [pi, laptop] = pair("docker", COMPOSE);
+    start(&pi, &laptop);
+    let plugin = "/usr/local/lib/docker/cli-plugins/docker-compose";
+    for (path, script) in [("/usr/local/bin/docker", DOCKER), (plugin, OLD_COMPOSE)] {
+        pi.write("/opt/script", script);
+        pi.does(&format!("install -D /opt/script {path}; echo >>/etc/latido/app.yaml"));
+    }
+    let too_old = "Compose 1 cannot recreate a container under Docker 26";
+    until_says(&pi, "latido status", too_old);
+    assert!(!says(&pi, "latido status", "No such image"));
+    let before = processes(&pi);
+    assert!(says(&pi, "latido resource restart data/app.yaml", too_old));
+    assert_eq!(processes(&pi), before);
+}
+
+#[test]
 fn a_stopped_group_starts_where_its_last_release_is_although_latido_has_restarted() {
     let [pi, laptop] = pair("docker", COMPOSE);
     start(&pi, &laptop);
