@@ -4,7 +4,7 @@ use super::compose;
 use super::events::log_warning;
 use super::output_reader::OutputReader;
 use super::prerequisites::{QUEUED_START, end_waits};
-use super::script::{ScriptKind, ScriptStatus};
+use super::script::{ScriptKind, ScriptStatus, knows_status, omits_status};
 use super::stop_wait::ServiceStop;
 use super::systemd::{SystemdService, hold_at_shutdown};
 use super::worker::{ScriptAbort, Worker};
@@ -107,22 +107,28 @@ impl Worker {
         program: &ScriptKind,
     ) -> Result<(), Message> {
         let was_started = std::mem::replace(&mut self.started[index], true);
-        let end = Instant::now() + resource.start_timeout;
+        let mut end = Instant::now() + resource.start_timeout;
         // The exit status of `status`, if inconclusive.
         let mut unable = None;
         if self.is_mute(resource) {
             if self.has_run(resource) {
                 return Ok(());
             }
-        } else if !matches!(program, ScriptKind::Unit(_)) {
-            // As in Heartbeat, a running resource is not started again.
+            end += self.stop_stray(index, (resource, program), false).unwrap_or_default();
+        } else if matches!(program, ScriptKind::Unit(_)) {
+            end += self.stop_stray(index, (resource, program), false).unwrap_or_default();
+        } else {
+            // As in Heartbeat, a running resource is not started again, unless it is a stray.
             let limit = Instant::now() + (resource.start_timeout / 2).min(STATUS_LIMIT);
             let ran = self.act(label, None, program, "status", limit, ScriptAbort::OnStop);
             match ran.map(|ran| (program.state(ran.end, &ran.head), ran.end)) {
                 Ok((ScriptStatus::Running, _)) => {
-                    info!(target: "resource", "{label}: already running");
                     self.watched[index].has_spoken();
-                    return Ok(());
+                    let Some(took) = self.stop_stray(index, (resource, program), true) else {
+                        info!(target: "resource", "{label}: already running");
+                        return Ok(());
+                    };
+                    end += took;
                 }
                 Ok((ScriptStatus::Unpromoted, _)) => {
                     return self.promote(label, index, program, end);
@@ -176,6 +182,11 @@ impl Worker {
         abort: ScriptAbort,
     ) -> Result<(), Message> {
         let end = Instant::now() + resource.stop_timeout;
+        if let Some(program) = &ScriptKind::vanished(&resource.kind).filter(|_| started) {
+            let why = self.program(resource).err().unwrap_or_else(|| msg!(script_unreadable));
+            let stop = ServiceStop { label, index, resource, program, started, abort, end };
+            return self.stop_by_signals(&stop, why);
+        }
         let program = match self.program(resource) {
             Ok(program) => program,
             Err(why) if started => return Err(why),
@@ -219,6 +230,9 @@ impl Worker {
                 Ok(ran) if ran.end == ChildExit::Exited(0) => {
                     info!(target: "resource", "{label}: stopped");
                     return Ok(());
+                }
+                Ok(ran) if self.lacks_command(stop, ran.end) => {
+                    return self.stop_by_signals(stop, ran.message());
                 }
                 Ok(ran) => {
                     why = ran.message();
@@ -268,15 +282,16 @@ impl Worker {
         }
     }
 
-    /// Whether `resource` is a Heartbeat script without a `status` action. Such a script may ignore
-    /// its argument and act on every call.
+    /// Whether `resource` is a script without a `status` action. One that was written for Heartbeat
+    /// may ignore its argument and act on every call.
     pub(super) fn is_mute(&self, resource: &Resource) -> bool {
         match ScriptKind::locate(&resource.kind) {
             Ok(ScriptKind::Script { path, heartbeat, .. })
                 if heartbeat || self.ha_dir.is_some() =>
             {
-                !super::script::knows_status(&path)
+                !knows_status(&path)
             }
+            Ok(ScriptKind::Script { path, unit: None, .. }) => omits_status(&path),
             _ => false,
         }
     }

@@ -134,6 +134,25 @@ impl ScriptKind {
         ScriptKind::Script { path, args: args.to_vec(), heartbeat, unit }
     }
 
+    /// The script of a resource, if its file is gone or cannot be read, as on a failed disk.
+    pub(super) fn vanished(kind: &ResourceSpec) -> Option<ScriptKind> {
+        let (name, args, dirs) = match kind {
+            ResourceSpec::Service { name, script_dirs } if !systemd::is_running() => {
+                (Path::new(name), &[][..], [script_dirs, &[INIT_D.into()][..]].concat())
+            }
+            ResourceSpec::Script { script, args, script_dirs } => {
+                (script.as_path(), &args[..], script_dirs.clone())
+            }
+            _ => return None,
+        };
+        let is_readable = |path: PathBuf| {
+            path.is_file() && std::fs::File::open(path).and_then(|mut it| it.read(&mut [0])).is_ok()
+        };
+        let own = (name.components().count() > 1).then(|| name.to_owned());
+        let mut places = own.into_iter().chain(dirs.iter().map(|dir| dir.join(name)));
+        (!places.any(is_readable)).then(|| ScriptKind::script(name.to_owned(), args))
+    }
+
     /// The unit whose properties are its status.
     pub(super) fn unit(&self) -> Option<&str> {
         match self {
@@ -258,12 +277,30 @@ impl ScriptKind {
 /// program. Binary and unreadable files are assumed to support `status`.
 pub(super) fn knows_status(path: &Path) -> bool {
     let Some(text) = text_of(path) else { return true };
-    let knows = |line: &str| {
-        let has = |words: &[&str]| words.iter().any(|word| line.contains(word));
-        let passes_on = has(&["$@", "$*", "$1"]) && has(&["exec ", "init.d/", "resource.d/"]);
-        passes_on || has(&["status", "init-d-script", "init-functions", "openrc-run", "rc.common"])
+    code_lines(&text).any(|line| may_handle_status(line) || line.contains("init-functions"))
+}
+
+fn may_handle_status(line: &str) -> bool {
+    // Buildroot's scripts keep exit codes in a variable of that name.
+    let variables = ["status=", "$status", "${status}", "local status"];
+    let line = variables.iter().fold(line.to_owned(), |line, it| line.replace(it, ""));
+    let has = |words: &[&str]| words.iter().any(|word| line.contains(word));
+    let passes_on = has(&["$@", "$*", "$1"]) && has(&["exec ", "init.d/", "resource.d/"]);
+    passes_on && !has(&["start-stop-daemon"])
+        || has(&["status", "init-d-script", "openrc-run", "rc.common"])
+}
+
+/// Whether a script for a daemon lists its actions itself, and `status` is not among them. Its exit
+/// code for that word then says nothing about the daemon.
+pub(super) fn omits_status(path: &Path) -> bool {
+    let text = text_of(path).unwrap_or_default();
+    let selects_stop = |line: &str| {
+        let line = line.replace(['"', '\'', ' '], "");
+        ["stop)", "stop|", "=stop]"].iter().any(|it| line.contains(it))
     };
-    code_lines(&text).any(knows)
+    code_lines(&text).any(selects_stop)
+        && !code_lines(&text).any(may_handle_status)
+        && controls_daemon(path)
 }
 
 /// Whether a script keeps track of a process or ends one, unlike a script for a single action.
@@ -432,6 +469,32 @@ mod tests {
             );
         }
         assert_eq!(script.state(ChildExit::Signalled(9), b""), ScriptStatus::Unknown);
+    }
+
+    #[test]
+    fn a_script_for_a_daemon_may_omit_its_status() {
+        let dir = TempDir::new();
+        let kill = "kill $(cat /run/a.pid)";
+        for (text, expected) in [
+            (format!("case $1 in\nstart) a;;\nstop) {kill};;\n*) exit 1;;\nesac"), true),
+            (format!("[ \"$1\" = stop ] && {kill}"), true),
+            (format!(". /lib/lsb/init-functions\ncase $1 in 'stop') {kill};; esac"), true),
+            (
+                format!(
+                    "stop() {{ {kill}; status=$?; return \"$status\"; }}\n\
+                     case $1 in start|stop|restart) $1;; esac"
+                ),
+                true,
+            ),
+            ("case $1 in stop) start-stop-daemon -K --exec /bin/a -- \"$@\";; esac".into(), true),
+            (format!("case $1 in stop) {kill};; status) pidof a;; esac"), false),
+            (format!("case $1 in stop) {kill};; *) exec /opt/a \"$@\";; esac"), false),
+            ("pidfile=/run/a.pid\n. /etc/rc.subr\nrun_rc_command $1".into(), false),
+            ("case $1 in start) nft -f /etc/a;; stop) nft flush ruleset;; esac".into(), false),
+        ] {
+            std::fs::write(dir.join("script"), &text).expect("written");
+            assert_eq!(omits_status(&dir.join("script")), expected, "{text}");
+        }
     }
 
     #[test]

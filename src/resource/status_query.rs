@@ -104,10 +104,7 @@ impl Worker {
             ResourceSpec::Address(_) | ResourceSpec::Ipvs(_) => None,
             ResourceSpec::Run(_) => Some(self.program_status(index)),
             _ if self.is_mute(&self.group.resources[index]) => self.process_status(index),
-            _ => {
-                self.ask(index, limit);
-                None
-            }
+            _ => self.ask(index, limit),
         }
     }
 
@@ -154,8 +151,8 @@ impl Worker {
         None
     }
 
-    /// Starts a status query.
-    fn ask(&mut self, index: usize, limit: Duration) {
+    /// Starts a status query. Returns a status only if it is certain without one.
+    fn ask(&mut self, index: usize, limit: Duration) -> Option<StatusResult> {
         let resource = &self.group.resources[index];
         let label = self.label(resource);
         let asked = ScriptKind::locate(&resource.kind).and_then(|program| {
@@ -171,6 +168,7 @@ impl Worker {
             Ok(pending_query) => self.watched[index].pending_query = Some(pending_query),
             // On a standby, the readiness check reports a missing program.
             Err(_) if !self.up && !self.unpromoted.runs_here(index) => {}
+            Err(why) if self.has_vanished(index) => return Some(StatusResult::Stopped(why)),
             // The resource may still be running, so do not recover it.
             Err(why) => {
                 self.log(Level::Warning, index, &why);
@@ -178,6 +176,7 @@ impl Worker {
                 self.board(index, ResourceHealth::Unknown(why));
             }
         }
+        None
     }
 
     /// The result of the running query, if it has finished or timed out.

@@ -97,7 +97,7 @@ impl Worker {
     }
 
     /// The directories of the group's mounts.
-    fn disks(&self) -> Vec<&Path> {
+    pub(super) fn disks(&self) -> Vec<&Path> {
         let kinds = self.group.resources.iter().map(|resource| &resource.kind);
         let directories = kinds.filter_map(|kind| match kind {
             ResourceSpec::Mount(mount) => Some(mount.directory.as_path()),

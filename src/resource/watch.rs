@@ -59,6 +59,8 @@ pub(super) struct WatchedResource {
     replaced: bool,
     /// The status reported "running", but no process was found.
     headless: bool,
+    /// Processes from its start were running when the status last reported "running".
+    pub(super) had_daemon: bool,
     /// The time of the next status query.
     pub(super) next: Option<Instant>,
     pub(super) pending_query: Option<PendingStatus>,
@@ -94,6 +96,7 @@ impl WatchedResource {
             head_lines: Vec::new(),
             replaced: false,
             headless: false,
+            had_daemon: false,
             next: None,
             pending_query: None,
             record: StatusRecord::default(),
@@ -164,6 +167,11 @@ impl WatchedResource {
         if self.standby == StandbyState::Unconfirmed {
             self.standby = StandbyState::Stopped;
         }
+    }
+
+    /// Whether the status has reported "stopped" since its group last ran here.
+    pub(super) fn was_stopped(&self) -> bool {
+        self.standby != StandbyState::Unconfirmed
     }
 
     /// Whether its last status was bad, and Latido has neither restarted it nor plans to.
@@ -412,6 +420,7 @@ impl Worker {
         watched.record = StatusRecord { seen: SeenRunning::SinceStart, bad: 0 };
         (watched.serving.runs, watched.excused) = (true, false);
         watched.restarts.settle();
+        self.watched[index].had_daemon = self.has_own_processes(index);
         self.find_heads(index);
         self.board(index, ResourceHealth::Runs);
     }
@@ -492,7 +501,7 @@ impl Worker {
                 }
             }
             Some(StatusResult::Runs) => {
-                if self.watched[index].standby != StandbyState::Unconfirmed {
+                if self.watched[index].was_stopped() {
                     self.found_stray(index);
                 }
             }
@@ -552,6 +561,7 @@ impl Worker {
             // After a failed stop, the next attempt needs to know the processes.
             if stopped {
                 (self.watched[index].units, self.watched[index].outside) = Default::default();
+                self.watched[index].had_daemon = false;
                 self.board(index, ResourceHealth::Stopped);
             }
         }

@@ -1,10 +1,9 @@
 //! The worker thread of a group, which runs its jobs in sequence.
-use super::address::{OwnAddress, among, machines, places, resolve};
+use super::address::{OwnAddress, machines, places, resolve};
 use super::address_upkeep::yield_to_engine;
 use super::events::{kernel_error, log_error, log_warning};
 use super::held_address::{HeldAddress, Missing};
 use super::promotable::Unpromoted;
-use super::script::ScriptStatus;
 use super::shared::ResourcesShared;
 use super::status::ResourceHealth;
 use super::status_query::is_monitored_service;
@@ -19,17 +18,16 @@ use latido_messages::{Message, msg};
 use latido_platform::clock;
 use latido_platform::netlink::{IfAddress, NetlinkSocket};
 use latido_platform::process::{Child, wait_readable};
-use latido_platform::process_tree::Family;
 use latido_platform::thread::lock;
 use latido_platform::virtual_mac;
-use log::{debug, info};
+use log::info;
 use rustix::fd::AsFd;
 use std::io;
 use std::net::IpAddr;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 /// The time limit for attaching the lease gate to a new interface.
 const GATE_WAIT: Duration = Duration::from_secs(2);
@@ -94,6 +92,10 @@ pub(super) struct Worker {
     found_running: bool,
     /// The last job was a probe of a group that the previous engine owned.
     is_inherited: bool,
+    /// A probe has found that the group was running here, so its services are not strays.
+    pub(super) was_here: bool,
+    /// While the group is starting after it ran elsewhere or nowhere: when that start began.
+    pub(super) arrival: Option<Instant>,
     /// The group's processes were killed because the lease expired before the group had stopped.
     pub(super) killed: bool,
     /// The undo log of the last change to the group's resources.
@@ -124,6 +126,8 @@ impl Worker {
             suspended: false,
             found_running: false,
             is_inherited: false,
+            was_here: false,
+            arrival: None,
             killed: false,
             released: Vec::new(),
             group,
@@ -159,7 +163,9 @@ impl Worker {
                     self.data_begins();
                     self.install_table();
                     let mut failures = Vec::new();
+                    self.arrival = self.is_arriving().then(Instant::now);
                     let outcome = self.start(is_inherited, &mut failures);
+                    self.arrival = None;
                     self.up = outcome == Outcome::Running;
                     if self.up {
                         self.shared.check_order.store(true, Ordering::Release);
@@ -170,6 +176,7 @@ impl Worker {
                 }
                 Some(WorkerJob::Stop(job)) => {
                     let ran = std::mem::take(&mut self.up);
+                    self.was_here = false;
                     let outcome = self.stop();
                     self.remove_table();
                     self.data_ended(ran);
@@ -468,121 +475,6 @@ impl Worker {
             failure.get_or_insert(why);
         }
         failure.map_or(Ok(()), Err)
-    }
-
-    fn probe(&mut self) -> Outcome {
-        let resources = self.group.resources.clone();
-        let mut states = Vec::with_capacity(resources.len());
-        let mut found = vec![false; resources.len()];
-        // The number of optional addresses that are missing.
-        let mut spare = 0;
-        // Probe addresses first, so that they are kept alive while slow scripts run. List them only
-        // once: with hundreds of addresses, one listing each would outlast a short lease.
-        let all = self.socket.addresses().map_err(kernel_error);
-        for resource in &resources {
-            if let ResourceSpec::Address(address) = &resource.kind {
-                yield_to_engine();
-                let label = self.label(resource);
-                let there = all.as_ref().map(|all| among(all, address)).map_err(Clone::clone);
-                let state = there.and_then(|there| self.probe_address(&label, address, there));
-                spare += usize::from(address.spare && state == Ok(ScriptStatus::Stopped));
-                states.push((label, state));
-            }
-        }
-        let services = self.watched.iter().zip(&resources).filter(|(_, it)| !it.is_address());
-        Family::reunite(services.map(|(it, _)| &it.family).filter(|family| family.is_empty()));
-        // Stop leftovers first: a script with new arguments may mistake its old instance for
-        // itself.
-        let cleared = self.clear_up(ScriptAbort::OnStop);
-        for (index, resource) in resources.iter().enumerate() {
-            let state = match &resource.kind {
-                ResourceSpec::Address(_) => continue,
-                ResourceSpec::Ipvs(_) => match self.probe_table() {
-                    Some(status) => Ok(status),
-                    None => continue,
-                },
-                ResourceSpec::Run(_) if self.watched[index].family.is_empty() => {
-                    Ok(ScriptStatus::Stopped)
-                }
-                ResourceSpec::Run(_) => Ok(ScriptStatus::Running),
-                _ => self.probe_script(&self.label(resource), index, resource),
-            };
-            yield_to_engine();
-            found[index] = matches!(
-                state,
-                Ok(ScriptStatus::Running | ScriptStatus::Failed | ScriptStatus::Unknown)
-            );
-            states.push((self.label(resource), state));
-        }
-        // Mark them as started only now: with an expired lease, that would kill the remaining
-        // probes.
-        self.started.iter_mut().zip(found).for_each(|(started, found)| *started |= found);
-        let (probed, mut running, mut stopped) = (states.len(), 0, 0);
-        for (label, state) in states {
-            let shown = state.as_ref().map_err(Message::as_str);
-            debug!(target: "resource", "{label}: probe: {shown:?}");
-            match state {
-                Ok(ScriptStatus::Running) => running += 1,
-                Ok(ScriptStatus::Stopped | ScriptStatus::Unpromoted) => stopped += 1,
-                Ok(ScriptStatus::Failed) => log_warning(&label, &msg!(resource_probe_failed)),
-                Ok(ScriptStatus::Unknown) => {
-                    log_warning(&label, &msg!(resource_status_unknown, output = None::<&str>))
-                }
-                Err(why) => log_warning(&label, &msg!(resource_probe_unknown, why)),
-            }
-        }
-        match probed {
-            // Report "stopped" only if the leftovers are gone too: another node may then start the
-            // group.
-            all if all == stopped && cleared => Outcome::Stopped,
-            all if all == running + spare => Outcome::Running,
-            _ => Outcome::Partial,
-        }
-    }
-
-    /// Keeps an existing address alive if the engine's deadline for it is still valid; it would
-    /// otherwise expire while the scripts are probed.
-    fn probe_address(
-        &mut self,
-        label: &str,
-        wanted: &latido_config::AddressConfig,
-        mut there: Vec<IfAddress>,
-    ) -> Result<ScriptStatus, Message> {
-        if let Some(place) = machines(&there) {
-            let why = OwnAddress::at(&mut self.socket, place).message();
-            log_warning(label, &msg!(address_left_alone, why));
-            there.retain(|place| !place.is_the_machines());
-        }
-        if there.is_empty() {
-            // It may have expired while no daemon ran.
-            if !self.shared.is_within_deadline(self.id.index()) {
-                self.released.push(wanted.address);
-            }
-            // Remove a virtual MAC interface left by a crash: it must not receive another node's
-            // traffic.
-            if let Some(mac) = wanted.virtual_mac
-                && virtual_mac::remove_unused(&mut self.socket, mac)?
-            {
-                info!(target: "resource", "{label}: removed a leftover virtual MAC");
-            }
-            return Ok(ScriptStatus::Stopped);
-        }
-        if self.shared.is_within_deadline(self.id.index()) {
-            match resolve(&mut self.socket, wanted, &there) {
-                Ok(plan) => {
-                    let mut held = lock(&self.shared.groups[self.id.index()]);
-                    if !held.iter().any(|held| held.plan.address.address == wanted.address) {
-                        match plan.put(&mut self.socket) {
-                            Ok(()) => held.push(HeldAddress::new(plan, false)),
-                            Err(error) => log_warning(label, &kernel_error(error)),
-                        }
-                    }
-                }
-                Err(why) => log_warning(label, &why),
-            }
-            self.shared.kick();
-        }
-        Ok(ScriptStatus::Running)
     }
 }
 

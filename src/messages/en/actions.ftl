@@ -22,6 +22,8 @@ action-failed = { $action ->
         [promote] promote action { $how }
        *[other] demote action { $how }
     }
+action-stopped-by-signals = its stop action cannot run, so its processes are ended instead: { $why }
+script-unreadable = its script cannot be read: check its disk
 action-counts-stopped = considered stopped: { $why }
 action-stop-attempt = stop, attempt { $attempt }: { $why }
 action-stopped-by-status = stop failed, but status reports stopped, so it is considered stopped; the script

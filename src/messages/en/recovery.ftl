@@ -33,6 +33,8 @@ resource-status-failed = status reports a failure{ $output ->
         [none] {""}
        *[other] : { $output }
     }
+resource-stray-restarted = was already running when its group arrived: restarting it, so that it uses the current files
+    and addresses
 resource-stray-stopped = is running here without its group: stopping it
 resource-stray = is running here without its group. Only Latido may start it: if it starts at boot, use
     `systemctl disable`

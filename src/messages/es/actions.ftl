@@ -22,6 +22,8 @@ action-failed = { $action ->
         [promote] su promoción { $how }
        *[other] su degradación { $how }
     }
+action-stopped-by-signals = no se puede ejecutar su acción de parada, así que se terminan sus procesos: { $why }
+script-unreadable = no se puede leer su script: compruebe su disco
 action-counts-stopped = se da por detenido: { $why }
 action-stop-attempt = parada, intento { $attempt }: { $why }
 action-stopped-by-status = se da por detenido porque lo dice su estado, aunque su parada falló; el script

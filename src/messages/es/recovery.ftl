@@ -34,6 +34,8 @@ resource-status-failed = la consulta de estado indica un fallo{ $output ->
         [none] {""}
        *[other] : { $output }
     }
+resource-stray-restarted = ya se ejecutaba cuando llegó su grupo: se reinicia para que use los archivos y las
+    direcciones actuales
 resource-stray-stopped = se ejecuta aquí sin su grupo: se detiene
 resource-stray = se ejecuta aquí sin su grupo. Solo Latido puede arrancarlo: use `systemctl disable` si
     arranca con la máquina

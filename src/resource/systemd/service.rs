@@ -5,13 +5,15 @@ use latido_messages::{Message, msg, printable};
 use latido_platform::process::printed_by;
 use latido_platform::process_tree::Family;
 use latido_platform::systemd::{QUERY_TIMEOUT, UnitProperties, show, show_command};
+use rustix::time::{ClockId, clock_gettime};
 use std::path::Path;
 use std::process::Command;
 use std::time::{Duration, Instant};
 
 const PROPERTIES: &str = "Id,Type,RemainAfterExit,ActiveState,SubState,Result,ExecMainStatus,\
                           NRestarts,ConditionResult,ConditionTimestampMonotonic,TriggeredBy,\
-                          ConsistsOf,ControlGroup,InvocationID,Job,SourcePath";
+                          ConsistsOf,ControlGroup,InvocationID,Job,SourcePath,\
+                          InactiveExitTimestampMonotonic";
 /// This many restarts by systemd within this time count as a crash loop.
 const CRASH_LOOP: (u32, Duration) = (3, Duration::from_secs(60));
 /// How much of a unit's journal is quoted, in characters.
@@ -76,6 +78,17 @@ impl SystemdService {
     /// Whether the unit and all its parts are stopped.
     pub(crate) fn is_stopped(&self) -> bool {
         !self.units.iter().any(is_live)
+    }
+
+    /// How long its oldest unit that runs a program has been running; `None` if none is.
+    pub(crate) fn age(&self) -> Option<Duration> {
+        let running =
+            self.units.iter().filter(|it| is_live(it) && it.value("Id").ends_with(".service"));
+        let starts =
+            running.filter_map(|it| it.value("InactiveExitTimestampMonotonic").parse().ok());
+        // Unlike Latido's clock, systemd's stands still during a suspend.
+        let now = Duration::try_from(clock_gettime(ClockId::Monotonic)).ok()?;
+        Some(now.saturating_sub(Duration::from_micros(starts.min()?)))
     }
 
     /// Whether systemd has queued a start or a stop of it.

@@ -9,6 +9,7 @@ trap 'trap - TERM; touch $1.saving; sleep 2 && touch $1.saved; exit' TERM
 echo $$ >$1
 while :; do sleep 0.1; done";
 const STUBBORN: &str = "#!/bin/sh\ntrap '' TERM\necho $$ >$1\nwhile :; do sleep 0.1; done";
+const PLAIN: &str = "#!/bin/sh\necho $$ >$1\nexec sleep 60";
 const TIMEOUT: Duration = Duration::from_secs(15);
 
 fn lab_with(daemon: &str) -> Lab {
@@ -68,9 +69,47 @@ fn a_daemon_that_latido_has_not_started_is_waited_for() {
     let _daemon = Stranger::start(&lab, "pid");
     lab.pid("pid");
     lab.run(vec![hasty(&lab, "", TIMEOUT)]);
-    assert_eq!(lab.start(), Outcome::Running);
+    assert_eq!((lab.probe(), lab.start()), (Outcome::Running, Outcome::Running));
     assert_stops_with_its_data_saved(&mut lab);
     assert_eq!(lab.calls(), ["store stop"]);
+}
+
+#[test]
+fn a_daemon_that_runs_before_its_group_arrives_is_restarted() {
+    let mut lab = lab_with(PLAIN);
+    lab.run(vec![hasty(&lab, "", TIMEOUT)]);
+    let _daemon = Stranger::start(&lab, "pid");
+    let stray = lab.pid("pid");
+    assert_eq!(lab.start(), Outcome::Running);
+    assert!(!runs(stray) && runs(lab.pid("pid")));
+    assert_eq!(lab.start(), Outcome::Running, "its own daemon is no stray");
+    assert_eq!(lab.calls(), ["store stop", "store start"]);
+    assert_eq!(lab.stop(), Outcome::Stopped);
+}
+
+#[test]
+fn a_daemon_whose_script_or_command_has_vanished_is_stopped_by_signals() {
+    for is_script_left in [false, true] {
+        let mut lab = lab_with(PLAIN);
+        lab.run(vec![hasty(&lab, "", TIMEOUT)]);
+        assert_eq!(lab.start(), Outcome::Running);
+        let pid = lab.pid("pid");
+        std::fs::remove_file(lab.dir.join("store")).expect("removed");
+        if is_script_left {
+            write_script(&lab.dir.join("store"), "#!/bin/sh\nexec /no/such/control \"$@\"");
+        }
+        assert_eq!(lab.stop(), Outcome::Stopped);
+        assert!(!runs(pid));
+    }
+}
+
+#[test]
+fn a_vanished_script_without_a_daemon_cannot_be_stopped() {
+    let mut lab = Lab::without_cable();
+    lab.run(vec![lab.good("disk")]);
+    assert_eq!(lab.start(), Outcome::Running);
+    std::fs::remove_file(lab.dir.join("disk")).expect("removed");
+    assert_eq!(lab.stop(), Outcome::Failed);
 }
 
 #[test]
@@ -79,6 +118,7 @@ fn a_daemon_that_ignores_its_stop_is_killed_at_the_timeout_whoever_started_it() 
         let mut lab = lab_with(STUBBORN);
         let _daemon = is_adopted.then(|| (Stranger::start(&lab, "pid"), lab.pid("pid")));
         lab.run(vec![hasty(&lab, "", Duration::from_secs(2))]);
+        lab.probe();
         assert_eq!(lab.start(), Outcome::Running);
         let (pid, begun) = (lab.pid("pid"), Instant::now());
         assert_eq!(lab.stop(), Outcome::Stopped);
@@ -92,7 +132,7 @@ fn a_daemon_that_latido_has_not_started_is_killed_with_the_lease() {
     let _daemon = Stranger::start(&lab, "pid");
     let pid = lab.pid("pid");
     lab.run(vec![hasty(&lab, "", Duration::from_secs(600))]);
-    assert_eq!(lab.start(), Outcome::Running);
+    assert_eq!((lab.probe(), lab.start()), (Outcome::Running, Outcome::Running));
     let over = latido_platform::clock::now();
     lab.resources.as_ref().expect("running").set_lease(group(), Some(over));
     assert_eq!(lab.stop(), Outcome::Stopped);

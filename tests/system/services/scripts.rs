@@ -68,12 +68,21 @@ fn each_script_error_is_logged_in_one_line() {
 
 #[test]
 fn the_daemon_of_a_script_without_status_is_restarted() {
+    is_restarted_without_status("resource.d/old");
+}
+
+#[test]
+fn the_daemon_of_an_init_script_without_status_is_restarted() {
+    is_restarted_without_status("init.d/old");
+}
+
+fn is_restarted_without_status(file: &str) {
     let scene = Scene::pair();
-    let group = "[[group]]\nname = \"old\"\nresources = [{ script = \"{dir}/resource.d/old\" }]\n";
+    let group = format!("[[group]]\nname = 'old'\nresources = [{{ script = '{{dir}}/{file}' }}]\n");
     scene.toml(&format!("{CLUSTER}{group}"));
     let script = "#!/bin/sh\ncase $1 in\nstart) sleep 300 >/dev/null 2>&1 & echo $! >{dir}/pid;;\n\
                   stop) kill $(cat {dir}/pid); exit 0;;\nesac\n";
-    scene.write("pi", "resource.d/old", script);
+    scene.write("pi", file, script);
     scene.start("pi");
     scene.wait("its processes to be monitored", || {
         scene.latido("pi", &["resource", "list"]).1.contains("its processes").then_some(())
@@ -112,4 +121,24 @@ fn a_daemon_that_dies_at_its_first_start_is_moved_and_a_single_action_is_left_al
     scene.settled("daemon", "laptop");
     scene.settled("action", "pi");
     assert_eq!(fs::read_to_string(scene.node("pi").dir().join("starts")).unwrap(), "\n");
+}
+
+#[test]
+fn a_group_leaves_a_node_whose_script_has_vanished_with_its_process() {
+    let scene = Scene::pair();
+    let group = "[[group]]\nname = 'app'\nresources = [{ script = '{dir}/init.d/app' }]\n";
+    scene.toml(&format!("{CLUSTER}{group}"));
+    let script = "#!/bin/sh\ncase $1 in\nstart) sleep 300 >/dev/null 2>&1 & echo $! >{dir}/pid;;\n\
+                  stop) kill $(cat {dir}/pid); rm {dir}/pid;;\n\
+                  status) test -e {dir}/pid || exit 3;;\nesac\n";
+    ["pi", "laptop"].iter().for_each(|node| scene.write(node, "init.d/app", script));
+    scene.start_all();
+    scene.settled("app", "pi");
+    scene.wait("its processes to be monitored", || {
+        scene.latido("pi", &["resource", "list"]).1.contains("its processes").then_some(())
+    });
+    let pi = scene.node("pi");
+    fs::remove_file(pi.dir().join("init.d/app")).expect("removed");
+    pi.run(["kill", fs::read_to_string(pi.dir().join("pid")).unwrap().trim()], SOON).unwrap();
+    scene.settled("app", "laptop");
 }

@@ -116,3 +116,30 @@ fn a_switchover_ends_what_a_kill_mode_leaves_and_the_socket_of_a_unit() {
     until_served_by(&nodes, "pi");
     pi.does("systemctl is-active asked.socket");
 }
+
+#[test]
+fn a_stray_instance_of_a_template_is_restarted_when_its_group_arrives() {
+    // systemd quotes the names of this unit's slice and socket, because of their escapes.
+    const UNIT: &str = r"vpn-server@my\x2dhome";
+    let nodes = machines();
+    for node in &nodes {
+        let socket = "[Socket]\nListenStream=7000\n[Install]\nWantedBy=sockets.target\n";
+        node.write("/etc/systemd/system/vpn-server@.socket", socket);
+        node.write("/etc/systemd/system/vpn-server@.service", "[Service]\nExecStart=sleep 9000\n");
+        node.does(&format!("systemctl enable --now '{UNIT}.socket'"));
+    }
+    start(&nodes, Naming::Toml, &[UNIT]);
+    let [pi, laptop] = &nodes;
+    let stray = laptop.does(&format!("systemctl start '{UNIT}'; pgrep -xf 'sleep 9000'"));
+    assert!(!laptop.run("latido check").text.contains("a takeover fails"));
+    pi.does("latido switchover");
+    until_served_by(&nodes, "laptop");
+    let restarted = laptop.does("pgrep -xf 'sleep 9000'");
+    assert_ne!(restarted, stray, "{}", log(laptop));
+    assert_eq!(pi.run(&format!("systemctl is-active '{UNIT}.socket'")).text.trim(), "inactive");
+
+    laptop.does("kill -KILL $(pgrep --full '^latido engine')");
+    laptop.until("adopted", || log(laptop).contains(": adopted"));
+    until_served_by(&nodes, "laptop");
+    assert_eq!(laptop.does("pgrep -xf 'sleep 9000'"), restarted);
+}
