@@ -5,15 +5,17 @@
 //! are sent to the engine.
 use super::home_networks::HomeNetworks;
 use super::observations::{Observations, Observer};
+use latido_api::Level;
+use latido_api::event_log::log_node_event;
 use latido_config::{AddressConfig, Medium, NodeConfig, ResourceSpec};
 use latido_core::id::{GroupId, JobId, LinkId, NodeId};
 use latido_core::observations::Observation;
 use latido_core::replica::Replica;
-use latido_core::time::Duration;
+use latido_core::time::{Duration, Instant};
 use latido_messages::msg;
 use latido_platform::mailbox::Sender;
 use latido_platform::netlink::{Interface, NetChange, NetlinkMonitor, NetlinkSocket};
-use latido_platform::thread;
+use latido_platform::{clock, thread};
 use latido_resource::{Orders, home_card};
 use rustix::event::{PollFd, PollFlags, Timespec, poll};
 use std::io;
@@ -21,6 +23,9 @@ use std::path::Path;
 
 /// How long to wait before the interfaces are listed again, while something is wrong.
 const AGAIN: Timespec = Timespec { tv_sec: 0, tv_nsec: 200_000_000 };
+
+/// The time that udev gets to rename a new interface, which older kernels refuse once it is up.
+const NEW_CARD_WAIT: Duration = Duration::from_millis(1_000);
 
 /// A change that another thread reports to the event loop.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -81,9 +86,25 @@ struct WatchedLink {
     is_raw: bool,
     /// The interface that last had this name.
     card: Option<Interface>,
+    /// When to bring up an interface that has appeared and is still down.
+    raise_at: Option<Instant>,
 }
 
 impl WatchedLink {
+    /// Returns a new interface that must be brought up now. An adapter that returns to its bus is
+    /// down, and no network manager configures one without addresses. An interface that an
+    /// administrator has set down stays down. Call this before [`WatchedLink::replace_card`].
+    fn card_to_raise(&mut self, card: Option<&Interface>, now: Instant) -> Option<u32> {
+        let Some(card) = card.filter(|card| self.is_raw && !card.up) else {
+            self.raise_at = None;
+            return None;
+        };
+        if self.card.as_ref().is_none_or(|known| known.index != card.index) {
+            self.raise_at = Some(now + NEW_CARD_WAIT);
+        }
+        self.raise_at.take_if(|at| now >= *at).map(|_| card.index)
+    }
+
     /// Updates the interface. Returns true if it was replaced, so the socket must be reopened.
     fn replace_card(&mut self, card: Option<&Interface>) -> bool {
         let identity = |it: &Interface| (it.index, it.mac.filter(|_| self.is_raw));
@@ -119,7 +140,8 @@ pub(super) fn watch(
     let watched = |link: &latido_config::Link| {
         let interface = link.medium.interface()?.to_owned();
         let is_raw = matches!(link.medium, Medium::Ethernet { .. });
-        Some(WatchedLink { interface, direct: link.direct, carrier: true, is_raw, card: None })
+        let direct = link.direct;
+        Some(WatchedLink { interface, direct, carrier: true, is_raw, card: None, raise_at: None })
     };
     let mut watch = CarrierWatcher {
         links: config.links.iter().map(watched).collect(),
@@ -136,10 +158,13 @@ pub(super) fn watch(
     let mut monitor =
         if watch.needs_routes() { NetlinkMonitor::open()? } else { NetlinkMonitor::links_only()? };
     watch.update();
+    // These interfaces are not new: they may have been set down before a reload.
+    watch.links.iter_mut().flatten().for_each(|link| link.raise_at = None);
     thread::start("senses", 128 << 10, move || {
         loop {
             let mut fds = [PollFd::from_borrowed_fd(monitor.fd(), PollFlags::IN)];
-            let again = (watch.failed || watch.lacks_route()).then_some(&AGAIN);
+            let is_raising = watch.links.iter().flatten().any(|link| link.raise_at.is_some());
+            let again = (watch.failed || is_raising || watch.lacks_route()).then_some(&AGAIN);
             if poll(&mut fds, again).is_err_and(|error| error != rustix::io::Errno::INTR) {
                 log::error!("interface monitoring stopped: poll failed");
                 return;
@@ -213,6 +238,9 @@ impl CarrierWatcher {
         for (index, link) in self.links.iter_mut().enumerate() {
             let (Some(link), Some(id)) = (link, LinkId::new(index)) else { continue };
             let card = known.iter().find(|known| known.name == link.interface);
+            if let Some(index) = link.card_to_raise(card, clock::now()) {
+                raise(&mut self.netlink, index, &link.interface);
+            }
             if link.replace_card(card) {
                 self.sender.put(SensorEvent::Gone(id));
             }
@@ -270,6 +298,14 @@ impl CarrierWatcher {
     }
 }
 
+/// Brings up the interface of a link. If that fails, the status says that it is down.
+fn raise(netlink: &mut NetlinkSocket, index: u32, name: &str) {
+    match netlink.set_up(index, true) {
+        Ok(()) => log_node_event(Level::Notice, msg!(link_interface_raised, name)),
+        Err(error) => log::warn!("cannot bring {name} up: {error}"),
+    }
+}
+
 /// The interface that an address would go on; `before`: what was found last time.
 fn interface_towards(
     netlink: &mut NetlinkSocket,
@@ -296,4 +332,57 @@ fn interface_with(netlink: &mut NetlinkSocket, address: &AddressConfig) -> Optio
     let all = netlink.addresses().unwrap_or_default();
     let mut here = all.iter().filter(|place| place.address == address.address);
     here.find(|place| !place.is_the_machines()).map(|place| place.index)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use latido_platform::netlink::OperState;
+
+    fn card((index, up): (u32, bool)) -> Interface {
+        Interface {
+            index,
+            name: "eth1".into(),
+            mac: None,
+            up,
+            carrier: up,
+            oper_state: OperState::Unknown,
+            loopback: false,
+            no_arp: false,
+            mtu: 1500,
+            master: None,
+            kind: None,
+            parent: None,
+            alias: None,
+        }
+    }
+
+    #[test]
+    fn only_a_new_card_of_an_ethernet_link_is_brought_up() {
+        let (old_down, down, up) = (Some((2, false)), Some((3, false)), Some((3, true)));
+        for (what, is_raw, each_second, expected) in [
+            ("it returns", true, [None, down, down, down], &[3][..]),
+            ("it is replaced at once", true, [down, down, up, up], &[3]),
+            ("it is set down", true, [old_down; 4], &[]),
+            ("others bring it up, and down again", true, [down, up, down, down], &[]),
+            ("udev renames it", true, [down, None, None, None], &[]),
+            ("it needs an address", false, [None, down, down, down], &[]),
+        ] {
+            let mut link = WatchedLink {
+                interface: "eth1".into(),
+                direct: true,
+                carrier: true,
+                is_raw,
+                card: Some(card((2, true))),
+                raise_at: None,
+            };
+            let mut raised = Vec::new();
+            for (second, found) in (0..).zip(each_second.map(|it| it.map(card))) {
+                let now = Instant::from_micros(second * 1_000_000);
+                raised.extend(link.card_to_raise(found.as_ref(), now));
+                link.replace_card(found.as_ref());
+            }
+            assert_eq!(raised, expected, "{what}");
+        }
+    }
 }

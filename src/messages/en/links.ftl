@@ -55,6 +55,7 @@ link-udp-error-fix = check `ip addr show { $interface }`; retrying
 link-interface-missing = interface { $name } does not exist; see `ip link` for its name
 link-interface-enslaved = { $name } is a port of the { $kind } { $master }, which receives its traffic; use
     { $master } instead
+link-interface-raised = { $name } has appeared and was down; brought it up for its link
 link-interface-off = { $name } is down; run `ip link set { $name } up`
 link-interface-no-carrier = { $name } has no carrier
 link-interface-no-address = { $name } has no { $kind } address, but peers send to one; see `ip address`

@@ -58,6 +58,7 @@ link-udp-error-fix = compruebe `ip addr show { $interface }`; se reintentará
 link-interface-missing = no hay ninguna interfaz { $name }; consulte su nombre con `ip link`
 link-interface-enslaved = { $name } es un puerto de { $master } ({ $kind }), que recibe su tráfico; escriba
     { $master } en su lugar
+link-interface-raised = { $name } ha aparecido inactiva; se ha activado para su enlace
 link-interface-off = { $name } está inactiva; ejecute `ip link set { $name } up`
 link-interface-no-carrier = { $name } no tiene portadora
 link-interface-no-address = { $name } no tiene dirección { $kind }, y los demás envían a una; consulte

@@ -21,3 +21,16 @@ fn a_link_follows_its_name_to_another_card() {
         bare.wait_link("laptop", "pi", 0, "up");
     }
 }
+
+#[test]
+fn an_adapter_that_returns_down_is_brought_up() {
+    let bare = Bare::running(&(link("ethernet = \"eth1\"") + &link("ethernet = \"eth0\"")));
+    bare.ip("laptop", "link set eth1 down");
+    bare.ip("laptop", "link set eth1 name unplugged");
+    bare.wait_link("pi", "laptop", 0, "down");
+    bare.wait_status("laptop", "it misses the adapter", |status| {
+        status.to_string().contains("interface eth1 does not exist").then_some(())
+    });
+    bare.ip("laptop", "link set unplugged name eth1");
+    bare.wait_link("pi", "laptop", 0, "up");
+}
