@@ -23,6 +23,7 @@ balance-sync-not-to = connection sync on { $interface } does not reach { $node }
 balance-sync-untested = cannot test connection sync on { $interface }: { $error }; check that no other program
     uses UDP port 8848
 balance-repaired = { $service } was changed by another program, and has been restored
+balance-drains-ended = drains that have ended because their servers were removed: { $count }
 balance-drains-lost = cannot read { $path }: { $error }; drained servers are enabled unless a peer knows them
 balance-drains-unsaved = cannot save the drained servers in { $path }: { $error }; free space or make it writable
 balance-differs = { $node } has other virtual services or servers: compare `latido balance rules` on both

@@ -24,6 +24,7 @@ balance-sync-not-to = la sincronización de conexiones por { $interface } no lle
 balance-sync-untested = no se puede probar la sincronización de conexiones por { $interface }: { $error };
     compruebe que ningún otro programa usa el puerto UDP 8848
 balance-repaired = otro programa modificó { $service }, y se ha restaurado
+balance-drains-ended = drenajes que han terminado porque se quitaron sus servidores: { $count }
 balance-drains-lost = no se puede leer { $path }: { $error }; los servidores drenados vuelven al servicio si
     ningún otro nodo los conoce
 balance-drains-unsaved = no se pueden guardar los servidores drenados en { $path }: { $error }; libere espacio o

@@ -252,6 +252,7 @@ impl Director {
                 group.resend_at = Some(Instant::now() + PEER_READY);
             }
         }
+        let removed = shared.end_drains_of_removed(&mut state, &peers);
         self.exclude_servers(&mut state, &peers, &maintenance.unwrap_or_default());
         self.groups.iter_mut().for_each(|group| group.renew_persistence(&shared, &state));
         let roles: Vec<DirectorRole> = state.groups.iter().map(|group| group.role).collect();
@@ -265,6 +266,9 @@ impl Director {
         events.into_iter().for_each(&self.report);
         for (level, group, message) in changes {
             log_event(level, &format!("{group}/balance"), &message);
+        }
+        if removed > 0 {
+            log_node_event(Level::Notice, msg!(balance_drains_ended, count = removed));
         }
         self.drains.save(drains);
     }

@@ -3,12 +3,14 @@
 //! Each server has a counter of the `drain` and `enable` commands given for it; odd means drained.
 //! Nodes exchange the counters and keep the higher one, so no clock or leader is needed. A node
 //! without peers may have outdated counters, so it repeats a drain that a higher counter overrides.
+use super::peers::PeerNotes;
 use super::plan::Exclusion;
 use super::{BalanceState, Balancer, peers};
 use latido_api::ControlReply;
 use latido_config::{Durability, StateFile, name_hash};
 use latido_messages::msg;
 use latido_platform::thread::lock;
+use std::collections::BTreeSet;
 use std::net::{IpAddr, SocketAddr};
 use std::path::{Path, PathBuf};
 
@@ -76,6 +78,15 @@ impl DrainCounters {
         if (count % 2 == 1) != drained {
             self.merge((server, count.saturating_add(1)));
         }
+    }
+
+    /// Ends the drains of the servers that are not `configured`, and returns their number. No
+    /// command shows such a drain, and it would apply to the next server with that address.
+    pub(super) fn end_others(&mut self, configured: impl Iterator<Item = u32>) -> usize {
+        let mut others = BTreeSet::from_iter(self.drained());
+        configured.for_each(|hash| _ = others.remove(&hash));
+        others.iter().for_each(|hash| self.set(*hash, false));
+        others.len()
     }
 
     /// Adopts a peer's counter if it is higher.
@@ -163,6 +174,19 @@ impl Balancer {
         self.wake.set();
         Ok(())
     }
+
+    /// Ends the drains of servers that no running node has any more, and returns their number.
+    pub(super) fn end_drains_of_removed(
+        &self,
+        state: &mut BalanceState,
+        peers: &PeerNotes,
+    ) -> usize {
+        if !peers::all_have_rules(&peers[..self.nodes.len()], self.me, self.rules_digest) {
+            return 0;
+        }
+        let servers = state.services.iter().flat_map(|service| &service.servers);
+        state.drains.end_others(servers.flat_map(|it| it.hashes))
+    }
 }
 
 fn find(state: &BalanceState, server: &str) -> Result<u32, ControlReply> {
@@ -196,6 +220,16 @@ mod tests {
         old.set(7, false);
         new.merge(old.sample(0)[0]);
         assert!(new.drained().is_empty());
+    }
+
+    #[test]
+    fn a_drain_ends_with_its_server_on_all_nodes() {
+        let mut here = DrainCounters::default();
+        [7, 8].into_iter().for_each(|server| here.set(server, true));
+        let mut there = here.clone();
+        assert_eq!([(); 2].map(|()| here.end_others([8, 9].into_iter())), [1, 0]);
+        there.merge(here.sample(0)[0]);
+        assert_eq!((here.drained(), there.drained()), (vec![8], vec![8]));
     }
 
     #[test]

@@ -16,6 +16,20 @@ pub(super) fn running(peers: &PeerNotes) -> impl Iterator<Item = (usize, Balance
     })
 }
 
+/// Whether every other node of `nodes` is known to have these `rules`, or to be off. Otherwise a
+/// server that this node lacks may still, or already, be in use there.
+pub(super) fn all_have_rules(
+    nodes: &[(NodeState, Option<BalanceNote>)],
+    me: usize,
+    rules: u32,
+) -> bool {
+    nodes.iter().enumerate().filter(|(node, _)| *node != me).all(|(_, (state, note))| match state {
+        NodeState::Dead | NodeState::Left => true,
+        NodeState::Alive | NodeState::Late => note.is_some_and(|note| note.rules == rules),
+        NodeState::Unknown | NodeState::Seen => false,
+    })
+}
+
 /// The state that the director has received from its peers.
 pub(super) struct PeerExchange {
     /// Real servers that are dead nodes: the node's index, and the hash of the address.
@@ -101,5 +115,25 @@ impl PeerExchange {
     /// The time until the note may change without new input.
     pub(super) fn due(&self) -> Option<Duration> {
         self.differing.map(|_| self.turn)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_rules_are_common_only_if_no_peer_may_have_others() {
+        for (state, rules, expected) in [
+            (NodeState::Alive, Some(7), true),
+            (NodeState::Alive, Some(8), false),
+            (NodeState::Alive, None, false),
+            (NodeState::Unknown, None, false),
+            (NodeState::Dead, Some(8), true),
+        ] {
+            let note = rules.map(|rules| BalanceNote { rules, ..BalanceNote::default() });
+            let nodes = [(NodeState::Unknown, None), (state, note)];
+            assert_eq!(all_have_rules(&nodes, 0, 7), expected, "{state:?} {rules:?}");
+        }
     }
 }

@@ -19,6 +19,7 @@ fn the_table_follows_the_configuration() {
                 outside_changes_are_repaired,
                 another_program_adds_a_service,
                 a_bad_reload_changes_nothing,
+                a_drain_ends_when_no_node_has_its_server,
                 a_removed_server_drains_under_load,
                 a_removed_server_that_had_failed_is_gone,
                 the_fallback_stays_through_a_reload,
@@ -81,6 +82,23 @@ fn a_bad_reload_changes_nothing(site: &Site) {
     assert!(code == 1 && text.contains("broken") && !text.contains("latido.toml:"), "{text}");
     throughout(ms(1500), before, || site.table("pi"));
     assert_alive(&open);
+}
+
+fn a_drain_ends_when_no_node_has_its_server(site: &Site) {
+    let reload = |node, service: &str| {
+        site.configure(node, &format!("{MANUAL_GROUP}{service}"));
+        site.command(node, "reload");
+    };
+    let (both, one) = (web_service(""), without_web2(&web_service("")));
+    site.command("pi", "balance drain 192.168.0.32 --no-wait");
+    site.states_are("laptop", &["up", "drained"]);
+    reload("laptop", &one);
+    throughout(ms(1500), ["192.168.0.31=1", "192.168.0.32=0"], || site.weights("pi"));
+    reload("pi", &one);
+    site.problem_is("pi", "laptop has other virtual services or servers", false);
+    site.weights_are("pi", &BOTH[..1]);
+    NODES.into_iter().for_each(|node| reload(node, &both));
+    site.weights_are("pi", &BOTH);
 }
 
 fn a_removed_server_drains_under_load(site: &Site) {
