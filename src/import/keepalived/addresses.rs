@@ -26,7 +26,8 @@ const OPTIONS_LOST: &[&str] = &[
 const OPTIONS_WITH_VALUE: &[&str] =
     &["dev", "label", "brd", "broadcast", "scope", "peer", "preferred_lft", "track_group"];
 
-fn prefixed(word: &str) -> Option<(IpAddr, u8)> {
+/// An address and its prefix length. keepalived accepts a length even where it has no meaning.
+pub(super) fn prefixed(word: &str) -> Option<(IpAddr, u8)> {
     let (address, bits) = word.split_once('/').unwrap_or((word, ""));
     let address: IpAddr = address.parse().ok()?;
     let whole = if address.is_ipv4() { 32 } else { 128 };

@@ -1,4 +1,5 @@
 //! The tables for the whole cluster: nodes, timing, quorum, links and mail.
+use super::addresses::prefixed;
 use super::groups::ConvertedGroup;
 use super::host::KeepalivedHost;
 use super::instance::VirtualRouter;
@@ -74,9 +75,9 @@ fn links(hosts: &[KeepalivedHost], routers: &[VirtualRouter]) -> String {
         for instance in router {
             peers.extend(instance.peers.iter().cloned());
             if let Some(line) = instance.block.last(["unicast_src_ip", "mcast_src_ip"]) {
-                match line.word(1).parse::<std::net::IpAddr>() {
-                    Ok(own) => _ = peers.insert(own.to_string()),
-                    Err(_) => instance.host.invalid(line),
+                match prefixed(line.word(1)) {
+                    Some((own, _)) => _ = peers.insert(own.to_string()),
+                    None => instance.host.invalid(line),
                 }
             }
         }

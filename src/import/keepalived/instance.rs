@@ -75,9 +75,9 @@ impl<'a> VrrpInstance<'a> {
             if let Some(word) = options.find(|it| !matches!(it.as_str(), "min_ttl" | "max_ttl")) {
                 host.unknown_word(line, word);
             }
-            match line.word(0).parse::<IpAddr>() {
-                Ok(peer) => _ = instance.peers.insert(peer.to_string()),
-                Err(_) => host.invalid(line),
+            match addresses::prefixed(line.word(0)) {
+                Some((peer, _)) => _ = instance.peers.insert(peer.to_string()),
+                None => host.invalid(line),
             }
         }
         instance.resolve_conflicts();

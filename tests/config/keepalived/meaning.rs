@@ -7,6 +7,7 @@ fn instances_become_groups() {
         r#"
     - | @b interface ens3 | "10.0.0.20/24", interface = { a = "eth0", b = "ens3" } | !warning
     - | @a unicast_peer { 10.0.0.2 };@b unicast_peer { 10.0.0.1 } | ["10.0.0.1", "10.0.0.2"]
+    - | unicast_src_ip 10.0.0.1/24;unicast_peer { 10.0.0.2/24 } | "10.0.0.1", "10.0.0.2" | !warning
     - | unicast_peer { 10.0.0.1;10.0.0.2;10.0.0.3 } | # Warning: V should have one unicast
     - | advert_int 0.1;preempt_delay 9 | interval = "30ms" | failback_delay = "9s"
     - | @b virtual_router_id 8 | disagree on `virtual_router_id` | prefer = ["a", "b"]
