@@ -18,7 +18,7 @@ sched-priority = real-time priority { $priority }
 sched-priority-range = choose a priority from 1 to 99
 sched-priority-fix = run latido as root or grant CAP_SYS_NICE (in a systemd unit: LimitRTPRIO=99; with
     cgroup v1 the group needs cpu.rt_runtime_us > 0); until then a busy machine delays heartbeats, so keep
-    `dead` above 1 s
+    `dead` above 1 s. Where it cannot be granted, as in an unprivileged container, set `realtime = false`
 sched-memory-lock = memory lock
 sched-memory-lock-fix = grant CAP_IPC_LOCK or raise the limit, now { $limit } (in a systemd unit:
     LimitMEMLOCK=infinity); until then a machine that swaps delays heartbeats

@@ -18,7 +18,8 @@ sched-priority = prioridad de tiempo real { $priority }
 sched-priority-range = elija una prioridad de 1 a 99
 sched-priority-fix = ejecute latido como root o conceda CAP_SYS_NICE (en una unidad de systemd:
     LimitRTPRIO=99; con cgroup v1 el grupo necesita cpu.rt_runtime_us > 0); hasta entonces una máquina
-    ocupada retrasa los latidos, así que deje `dead` por encima de 1 s
+    ocupada retrasa los latidos, así que deje `dead` por encima de 1 s. Si no se puede conceder, como en un
+    contenedor sin privilegios, ponga `realtime = false`
 sched-memory-lock = bloqueo de memoria
 sched-memory-lock-fix = conceda CAP_IPC_LOCK o aumente el límite, ahora { $limit } (en una unidad de systemd:
     LimitMEMLOCK=infinity); hasta entonces una máquina que usa la partición de intercambio retrasa los latidos
