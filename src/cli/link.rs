@@ -192,7 +192,7 @@ fn test(args: &LinkTestArgs) -> Result<LinkVerdict, LinkTestError> {
     let wanted = LinkSelection::of(args).map_err(LinkTestError::Usage)?;
     let running = daemon(args)?;
     if let Some(report) = &running
-        && let Some(verdict) = linktest::asked(report, |name| wanted.means(name))
+        && let Some(verdict) = linktest::diagnose_links(report, |name| wanted.means(name))
     {
         return Ok(verdict);
     }

@@ -6,7 +6,7 @@ use latido_core::io::LinkState;
 
 /// Diagnoses a link from the daemon's report, or returns `None` if the daemon has no such link.
 /// `means` returns true for the name of the link under test.
-pub fn asked(report: &Report, means: impl Fn(&str) -> bool) -> Option<LinkVerdict> {
+pub(crate) fn diagnose_links(report: &Report, means: impl Fn(&str) -> bool) -> Option<LinkVerdict> {
     let link = report.links.iter().find(|link| means(&link.name))?;
     Some(diagnose(link, report))
 }

@@ -14,7 +14,7 @@ mod daemon;
 mod diagnosis;
 mod probe;
 
-pub use daemon::asked;
+pub(crate) use daemon::diagnose_links;
 pub use diagnosis::{LinkFault, LinkVerdict};
 pub use latido_deploy::initial_config::serial_link as serial;
 

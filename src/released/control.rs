@@ -1,24 +1,31 @@
 //! The client of the control socket: [`Client`], its requests and its reports.
 mod client;
+#[allow(missing_docs, reason = "hidden")]
+mod engine_facts;
 mod hooks;
+mod request;
+mod status;
 mod sync;
 
 pub use client::Client;
 #[doc(hidden)]
 pub use hooks::Hooks;
+pub use request::{ControlRequest, Order};
+pub use status::{group_problem, problems};
 pub use sync::SyncSettings;
 
 pub use latido_api::{
-    ChecksReport, ClientError, ConditionReport, ControlReply, ControlRequest, DeskReport,
-    DeviceReport, DifferenceReport, EventsReport, FenceReport, HEARD, LastReport, LinesReport,
-    MeasuredReport, Order, Quality, RivalReport, SyncPeerReport, SyncReport, SyncRole, UNNAMED,
-    UNSERVED, UNTOLD, UplinkReport, UplinkSettings, UplinkState, UplinksReport, group_problem,
-    problems, refusal,
+    ChecksReport, ClientError, ConditionReport, ControlReply, DeskReport, DeviceReport,
+    DifferenceReport, EventsReport, FenceReport, HEARD, LastReport, LinesReport, MeasuredReport,
+    Quality, RivalReport, SyncPeerReport, SyncReport, SyncRole, UNNAMED, UNSERVED, UNTOLD,
+    UplinkReport, UplinkSettings, UplinkState, UplinksReport, refusal,
 };
 
 #[doc(hidden)]
+pub use engine_facts::Reloaded;
+#[doc(hidden)]
 pub use latido_engine::control::{
-    Conditions, CopySender, Defects, EnginePort, OtherFiles, Reloaded, Server, Snapshot,
+    Conditions, CopySender, Defects, EnginePort, OtherFiles, Server, Snapshot,
 };
 
 #[doc(hidden)]
@@ -28,7 +35,13 @@ pub use latido_engine::control::{
 
 renamed! {
     Answer = latido_api::ControlReply;
-    Request = latido_api::ControlRequest;
+    Request = ControlRequest;
+}
+
+/// Converts between a report and its released copy, as a reader of the control socket would: a field
+/// that only one of them has is dropped, or gets its default.
+fn recast<T: serde::de::DeserializeOwned + Default>(report: &impl serde::Serialize) -> T {
+    serde_json::to_value(report).and_then(serde_json::from_value).unwrap_or_default()
 }
 
 /// The released items of [`latido_api::witness_board`].
@@ -52,7 +65,8 @@ pub mod checks {
 pub mod facts {
     use crate::released::config::{NodeConfig, lease::Silencer};
 
-    pub use latido_engine::control::facts::{Facts, GateFact};
+    pub use super::engine_facts::Facts;
+    pub use latido_engine::control::facts::GateFact;
 
     pub fn takeovers(config: &NodeConfig, silencer: Silencer) -> Vec<std::time::Duration> {
         latido_engine::control::facts::takeovers(&config.inner(), silencer)
@@ -66,16 +80,17 @@ pub mod quorum {
 
 /// The released items of [`latido_api::report`].
 pub mod report {
+    pub use super::status::{GroupReport, NodeReport, Report};
     pub use latido_api::report::{
-        CheckReport, ConfigReport, CounterReport, EventReport, GateReport, GroupReport, LinkReport,
-        MaintenanceReport, NodeReport, PeerLinkReport, Quorum, Realtime, Report, ResourceReport,
-        SCHEMA, TermReport, TrialReport, WatchdogReport, WhyReport,
+        CheckReport, ConfigReport, CounterReport, EventReport, GateReport, LinkReport,
+        MaintenanceReport, PeerLinkReport, Quorum, Realtime, ResourceReport, SCHEMA, TermReport,
+        TrialReport, WatchdogReport, WhyReport,
     };
 
     #[doc(hidden)]
-    pub use super::facts::{Facts, GateFact, takeovers};
+    pub use super::engine_facts::report;
     #[doc(hidden)]
-    pub use latido_engine::control::report::report;
+    pub use super::facts::{Facts, GateFact, takeovers};
 }
 
 #[doc(hidden)]

@@ -73,7 +73,14 @@ pub mod core;
 #[cfg(feature = "desk")]
 #[doc(hidden)]
 pub mod desk {
-    pub use latido_web::{ASKED_AGAIN, NameReport, names_told, open_notices, run, way_labels};
+    pub use latido_web::{ASKED_AGAIN, NameReport, names_told, run, way_labels};
+
+    pub fn open_notices(
+        place: &std::path::Path,
+        report: &super::control::report::Report,
+    ) -> Vec<latido_web::OpenIncident> {
+        latido_web::open_notices(place, &report.inner())
+    }
 
     renamed! {
         Open = latido_web::OpenIncident;

@@ -104,6 +104,7 @@ pub(crate) mod cli_migrate {
 pub(crate) mod linktest {
     use crate::linktest::{LinkTest, LinkVerdict, run};
     use crate::released::config::{Link, NodeConfig};
+    use crate::released::control::report::Report;
     use std::time::Duration;
 
     pub use crate::linktest::LinkFault as Fault;
@@ -113,6 +114,10 @@ pub(crate) mod linktest {
         pub link: Link,
         pub config: Option<(NodeConfig, usize)>,
         pub patience: Duration,
+    }
+
+    pub fn asked(report: &Report, means: impl Fn(&str) -> bool) -> Option<LinkVerdict> {
+        crate::linktest::diagnose_links(&report.inner(), means)
     }
 
     pub fn test(plan: &LinkTestPlan) -> Result<LinkVerdict, String> {

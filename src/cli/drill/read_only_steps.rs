@@ -1,6 +1,6 @@
 //! Read-only drill steps.
 use super::{Drill, DrillOutcome};
-use crate::linktest::asked;
+use crate::linktest::diagnose_links;
 use latido_api::report::{NodeReport, Report};
 use latido_api::span;
 use latido_api::states::{SelfTest, WatchdogKind};
@@ -62,7 +62,7 @@ pub(super) fn state(_: &Drill, report: &Report) -> DrillOutcome {
 pub(super) fn links(_: &Drill, report: &Report) -> DrillOutcome {
     let mut works = Vec::new();
     for link in &report.links {
-        let Some(verdict) = asked(report, |name| name == link.name) else { continue };
+        let Some(verdict) = diagnose_links(report, |name| name == link.name) else { continue };
         if !verdict.ok {
             let fix = verdict.hints.first().cloned();
             let fix = fix.unwrap_or_else(|| "check the cable and the peer's end".into());

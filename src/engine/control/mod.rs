@@ -29,6 +29,7 @@ pub mod safety;
 mod server;
 mod watchdog;
 
+pub use crate::observations::Observations;
 pub use companions::CompanionReports;
 pub use conditions::Conditions;
 pub use config_differences::OtherFiles;

@@ -93,7 +93,7 @@ impl Server {
     /// The socket cannot be created; the path may be too long (107 bytes at most).
     pub fn start(
         path: &Path,
-        facts: Facts,
+        facts: impl Into<Facts>,
         logger: Logger,
         hooks: impl Into<ServerHooks>,
     ) -> io::Result<(Server, EnginePort)> {
@@ -107,7 +107,7 @@ impl Server {
         let news = logger.journal().map(Journal::listen).transpose()?;
         let service = ServerLoop {
             peer,
-            facts,
+            facts: facts.into(),
             logger,
             hooks: hooks.into(),
             news,

@@ -73,6 +73,53 @@ impl Client {
             .map_err(|new| ClientError::Refused(ControlReply::no(new.to_string(), NewKey::CURE)))
     }
 
+    /// Sends a command. The reply only confirms that the command has started. The status shows
+    /// the outcome.
+    pub fn order(&mut self, order: Order, groups: &[String]) -> Result<ControlReply, ClientError> {
+        self.0.order(order.into(), groups)
+    }
+
+    /// Sends a command about a node. Without `sure`, the reply only describes what it would do.
+    pub fn order_node(
+        &mut self,
+        order: Order,
+        node: &str,
+        sure: bool,
+    ) -> Result<ControlReply, ClientError> {
+        self.0.order_node(order.into(), node, sure)
+    }
+
+    /// Sends a command about this machine. Without `sure`, the reply only describes what it
+    /// would do.
+    pub fn order_meant(&mut self, order: Order, sure: bool) -> Result<ControlReply, ClientError> {
+        self.0.order_meant(order.into(), sure)
+    }
+
+    /// Sends a request.
+    pub fn send(&mut self, request: &ControlRequest) -> Result<ControlReply, ClientError> {
+        self.0.send(&request.inner())
+    }
+
+    /// Sends a request with a custom timeout; `None` waits until the daemon replies.
+    pub fn send_within(
+        &mut self,
+        request: &ControlRequest,
+        patience: Option<Duration>,
+    ) -> Result<ControlReply, ClientError> {
+        self.0.send_within(&request.inner(), patience)
+    }
+
+    /// The status.
+    pub fn status(&mut self) -> Result<Report, ClientError> {
+        self.0.status().map(|it| Report::of(&it))
+    }
+
+    /// Returns the status once the state of every link is known. This takes a few heartbeats
+    /// after the nodes first make contact.
+    pub fn settled_status(&mut self) -> Result<Report, ClientError> {
+        self.0.settled_status().map(|it| Report::of(&it))
+    }
+
     forward! {
         /// Returns the events after number `since`, and whether more are available.
         fn events(&mut self, since: u64, follow: bool) -> Result<EventsReport, ClientError>;
@@ -95,38 +142,19 @@ impl Client {
         fn companion_checks(&mut self) -> Result<CompanionChecks, ClientError>;
         /// The virtual services and their real servers.
         fn balance(&mut self) -> Result<BalanceReport, ClientError>;
-        /// Sends a command. The reply only confirms that the command has started. The status shows
-        /// the outcome.
-        fn order(&mut self, order: Order, groups: &[String]) -> Result<ControlReply, ClientError>;
-        /// Sends a command about a node. Without `sure`, the reply only describes what it would do.
-        fn order_node(&mut self, order: Order, node: &str, sure: bool)
-            -> Result<ControlReply, ClientError>;
         /// Reloads the configuration. `sure` means that the caller has verified that the peers
         /// accept a key change.
         fn reload(&mut self, sure: bool) -> Result<ControlReply, ClientError>;
         /// Like `reload`, with a longer timeout: removed resources may take `patience` to stop.
         fn reload_within(&mut self, sure: bool, patience: Duration)
             -> Result<ControlReply, ClientError>;
-        /// Sends a request with a custom timeout; `None` waits until the daemon replies.
-        fn send_within(&mut self, request: &ControlRequest, patience: Option<Duration>)
-            -> Result<ControlReply, ClientError>;
         /// Sends trial frames with this key to see which nodes accept it. The status shows the
         /// result.
         fn try_key(&mut self, key: u8) -> Result<ControlReply, ClientError>;
         /// Runs a key trial and returns the nodes that accept `key`, or `None` on timeout.
         fn who_accepts(&mut self, key: u8) -> Result<Option<Vec<String>>, ClientError>;
-        /// Sends a command about this machine. Without `sure`, the reply only describes what it
-        /// would do.
-        fn order_meant(&mut self, order: Order, sure: bool) -> Result<ControlReply, ClientError>;
-        /// Sends a request.
-        fn send(&mut self, request: &ControlRequest) -> Result<ControlReply, ClientError>;
         /// The daemon's unparsed status, as one line of JSON.
         fn status_line(&mut self) -> Result<String, ClientError>;
-        /// The status.
-        fn status(&mut self) -> Result<Report, ClientError>;
-        /// Returns the status once the state of every link is known. This takes a few heartbeats
-        /// after the nodes first make contact.
-        fn settled_status(&mut self) -> Result<Report, ClientError>;
         /// The heartbeat statistics.
         fn measured(&mut self) -> Result<MeasuredReport, ClientError>;
     }

@@ -18,7 +18,8 @@ pub struct Hooks {
 
 impl From<Hooks> for ServerHooks {
     fn from(hooks: Hooks) -> Self {
-        let Hooks { reload, restore, desk, mut sync, uplink, monitor, use_uplink } = hooks;
+        let Hooks { mut reload, restore, desk, mut sync, uplink, monitor, use_uplink } = hooks;
+        let reload = Box::new(move |sure| reload(sure).map(Into::into));
         let sync = Box::new(move || sync().map(Into::into));
         ServerHooks { reload, restore, desk, sync, uplink, monitor, use_uplink }
     }
