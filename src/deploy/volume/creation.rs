@@ -183,6 +183,12 @@ impl<'a> VolumeCreation<'a> {
         Ok(())
     }
 
+    /// Whether its group has yet to be started on it.
+    fn is_unused(&self) -> bool {
+        let is_starting = |end: &VolumeEnd<'_>| end.copy.stage() == Some(VolumeStage::Starting);
+        self.work == VolumeWork::Fill || self.ends.iter().any(is_starting)
+    }
+
     /// All that can be done while the service keeps running.
     pub(super) fn connect(&self) -> Result<(), String> {
         for (end, record) in self.ends.iter().zip(&self.records) {
@@ -198,9 +204,11 @@ impl<'a> VolumeCreation<'a> {
         for (end, record) in self.ends.iter().zip(&self.records) {
             ask::<()>(end.machine, &VolumeRequest::Attach(record.clone().into()))?;
         }
-        if let VolumeWork::Replace(new) = self.work {
-            // A blank copy needs no comparison, for which its daemon would have to run.
-            self.ends[1 - new].run(VolumeStep::Connect)?;
+        // No daemon may be there to compare the stamps, and a blank or unused copy needs none.
+        for (index, end) in self.ends.iter().enumerate() {
+            if self.is_unused() || self.work == VolumeWork::Replace(1 - index) {
+                end.run(VolumeStep::Connect)?;
+            }
         }
         let Err(mut why) = self.ends[0].wait_for_connection() else { return Ok(()) };
         let port =
@@ -239,8 +247,7 @@ impl<'a> VolumeCreation<'a> {
     }
 
     pub(super) fn start(&self, seconds: u32) -> Result<(), String> {
-        let is_starting = |end: &VolumeEnd<'_>| end.copy.stage() == Some(VolumeStage::Starting);
-        if self.work != VolumeWork::Fill && !self.ends.iter().any(is_starting) {
+        if !self.is_unused() {
             return Ok(());
         }
         // Wait until each daemon knows the state of its copy, or it could claim the group with an
