@@ -13,6 +13,7 @@ volume-attach-failed = cannot attach it: { $why }
 volume-storage-missing = { $path } is missing: connect or mount its disk. For a new disk, run
     `latido volume create` on the other node
 volume-no-direct-io = { $path } does not support direct I/O: set `store` to a directory on ext4 or XFS
+volume-cloned = this copy is a clone of the one on { $node }: run `latido volume create` on { $node }
 volume-record-damaged = cannot read { $path }: { $error }. Move it away, and run `latido volume create` on the
     other node
 volume-no-program = { $program } is missing: install the package { $package }
@@ -31,7 +32,7 @@ volume-address-lost = it is not replicated, because this node no longer has the 
     cable, or run `latido volume create` to use another address
 volume-disk-failed = its disk on { $node } has failed, so it has one copy: see `dmesg` there. After the repair,
     run `latido volume create`
-volume-diverged = split brain: both nodes have written to it. Choose one with
+volume-diverged = split brain: both nodes have written to it. Choose one, usually the node that serves it now, with
     `latido volume resolve { $name } --keep NODE`, which saves the other copy
 volume-nearly-full = it has reached { $percent } % of its capacity, and may be full: delete files, or run
     `latido volume grow { $name } SIZE`

@@ -13,6 +13,7 @@ volume-attach-failed = no se puede activar: { $why }
 volume-storage-missing = falta { $path }: conecte o monte su disco. Si el disco es nuevo, ejecute
     `latido volume create` en el otro nodo
 volume-no-direct-io = { $path } no admite E/S directa: indique en `store` un directorio en ext4 o XFS
+volume-cloned = esta copia es un clon de la de { $node }: ejecute `latido volume create` en { $node }
 volume-record-damaged = no se puede leer { $path }: { $error }. Apártelo y ejecute `latido volume create` en el
     otro nodo
 volume-no-program = falta { $program }: instale el paquete { $package }
@@ -31,7 +32,7 @@ volume-address-lost = no se replica, porque este nodo ya no tiene la dirección 
     ejecute `latido volume create` para usar otra dirección
 volume-disk-failed = su disco en { $node } ha fallado y queda una sola copia: consulte `dmesg` allí. Tras la
     reparación, ejecute `latido volume create`
-volume-diverged = cerebro dividido: ambos nodos han escrito en él. Elija uno con
+volume-diverged = cerebro dividido: ambos nodos han escrito en él. Elija uno, normalmente el que lo sirve ahora, con
     `latido volume resolve { $name } --keep NODO`, que guarda la otra copia
 volume-nearly-full = ha llegado al { $percent } % de su capacidad y puede estar lleno: borre archivos o ejecute
     `latido volume grow { $name } TAMAÑO`

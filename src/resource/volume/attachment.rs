@@ -108,6 +108,10 @@ fn set_link(link: &Path, target: &str) -> Result<(), Message> {
     fs::create_dir_all(VOLUMES_DEV_DIR).and_then(|()| symlink(target, link)).map_err(about(link))
 }
 
+fn host_name() -> String {
+    rustix::system::uname().nodename().to_string_lossy().into_owned()
+}
+
 fn attach_loop(path: &Path) -> Result<(), Message> {
     let options = ["--find", "--show", "--nooverlap", "--sector-size=4096", "--direct-io=on"];
     let device = run("losetup", &[&options[..], &[&path.to_string_lossy()]].concat())?;
@@ -186,6 +190,9 @@ impl VolumeRecord {
     /// Sets up all that DRBD needs for this volume.
     pub fn prepare(&self) -> Result<(), Message> {
         missing_software().map_or(Ok(()), Err)?;
+        if host_name() == self.peer.node {
+            return Err(msg!(volume_cloned, node = self.own.node));
+        }
         let mut needed = [self.data()].into_iter().chain(self.metadata());
         if let Some(path) = needed.find(|path| !path.exists()) {
             return Err(msg!(volume_storage_missing, path));
@@ -198,9 +205,7 @@ impl VolumeRecord {
     }
 
     fn resource_text(&self) -> String {
-        let system = rustix::system::uname();
-        let host = system.nodename().to_string_lossy();
-        drbd_conf::text(self, &host, drbd_conf::is_drbd_8())
+        drbd_conf::text(self, &host_name(), drbd_conf::is_drbd_8())
     }
 
     pub(super) fn write_resource_file(&self) -> Result<(), Message> {
