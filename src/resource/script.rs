@@ -316,6 +316,17 @@ pub(super) fn reports_on_daemon(path: &Path) -> bool {
         && mentions(path, &["running", "status_of_proc", "--status", "kill -0"])
 }
 
+/// Whether a script's `status` can tell that its daemon has ended, if only by its exit code.
+pub(super) fn reports_daemons_end(path: &Path) -> bool {
+    let text = text_of(path).unwrap_or_default();
+    let branch = code_lines(&text).skip_while(|line| !line.contains("status")).take(3);
+    let searches = |line: &str| ["pgrep", "pidof", "is-active"].iter().any(|it| line.contains(it));
+    let has_code = mentions(path, &["exit 3", "return 3"]) && knows_status(path);
+    reports_on_daemon(path)
+        || controls_daemon(path) && has_code && !omits_status(path)
+        || branch.into_iter().any(searches)
+}
+
 fn mentions(script: &Path, words: &[&str]) -> bool {
     let text = text_of(script).unwrap_or_default().to_ascii_lowercase();
     code_lines(&text).any(|line| words.iter().any(|word| line.contains(word)))

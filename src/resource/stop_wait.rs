@@ -5,7 +5,7 @@
 use super::events::log_warning;
 use super::outside_daemon::signalled_by;
 use super::preflight::family_name;
-use super::script::{ScriptKind, ScriptStatus, controls_daemon, reports_on_daemon, unit_of};
+use super::script::{ScriptKind, ScriptStatus, controls_daemon, reports_daemons_end, unit_of};
 use super::service_processes::{ServiceProcesses, follow, is_kept, top_level};
 use super::systemd::{SystemdService, UnitState};
 use super::worker::{ScriptAbort, Worker};
@@ -176,7 +176,7 @@ impl Worker {
     /// Waits until the status of a daemon whose processes are unknown no longer says "running".
     pub(super) fn await_status(&mut self, stop: &ServiceStop<'_>) -> Result<(), Message> {
         let has_daemon = match stop.program {
-            ScriptKind::Script { path, unit: None, .. } => reports_on_daemon(path),
+            ScriptKind::Script { path, unit: None, .. } => reports_daemons_end(path),
             ScriptKind::Agent(agent) => controls_daemon(agent.path()),
             _ => false,
         };

@@ -167,15 +167,18 @@ fn a_daemon_that_a_script_only_reloads_is_left_alone() {
 
 #[test]
 fn the_status_decides_if_the_daemon_cannot_be_found() {
-    for (daemon, timeout, outcome) in
-        [(DAEMON, TIMEOUT, Outcome::Stopped), (STUBBORN, Duration::from_secs(2), Outcome::Failed)]
-    {
+    for (daemon, says, timeout, outcome) in [
+        (DAEMON, "echo running", TIMEOUT, Outcome::Stopped),
+        (DAEMON, "true", TIMEOUT, Outcome::Stopped),
+        (STUBBORN, "echo running", Duration::from_secs(2), Outcome::Failed),
+        (STUBBORN, "true", Duration::from_secs(2), Outcome::Failed),
+    ] {
         let mut lab = lab_with(daemon);
         let _daemon = Stranger::start(&lab, "pid");
         let pid = lab.pid("pid");
         let body = format!(
             "case $action in stop) kill {pid};;
-            status) grep -q '^State:.[^Z]' /proc/{pid}/status && echo running || exit 3;; esac"
+            status) grep -q '^State:.[^Z]' /proc/{pid}/status && {says} || exit 3;; esac"
         );
         lab.run(vec![lab.script("hidden", &body, timeout)]);
         assert_eq!((lab.start(), lab.stop()), (Outcome::Running, outcome));
