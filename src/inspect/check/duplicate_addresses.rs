@@ -59,7 +59,10 @@ pub(super) fn taken(
         // Judge only the first answer: a router with proxy ARP can add a second one to a node's.
         let first = |address: &IpAddr| answers.iter().find(|it| it.address == *address);
         let is_stranger = |it: &&AddressHolder| !is_node(it.mac) && !here.has(it.mac);
-        found.extend(addresses.iter().filter_map(first).filter(is_stranger).map(finding));
+        let (of_nodes, rest): (Vec<&AddressHolder>, Vec<_>) =
+            addresses.iter().filter_map(first).partition(|it| others.contains(&it.address));
+        found.extend(of_nodes.into_iter().map(|it| node_finding(it.address)));
+        found.extend(rest.into_iter().filter(is_stranger).map(finding));
     }
     found
 }
@@ -69,6 +72,11 @@ fn finding(&AddressHolder { address, mac, .. }: &AddressHolder) -> HostFinding {
     let message = format!("{address} is already in use by {mac}");
     let fix = "choose an unused address (ignore this if another node is running the group)";
     HostFinding::warning(&address.to_string(), message, fix)
+}
+
+fn node_finding(address: IpAddr) -> HostFinding {
+    let message = format!("{address} is another node's own address, not a floating address");
+    HostFinding::warning(&address.to_string(), message, "choose an unused address")
 }
 
 /// Where to probe for an IPv4 address: an Ethernet interface that is up and in its network.

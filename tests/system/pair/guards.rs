@@ -32,6 +32,11 @@ fn a_new_problem_of_the_machine_stops_a_reload_and_an_old_one_does_not() {
         scene.signal("pi", Signal::HUP);
         scene.logged("pi", from, &["configuration not changed", why]);
     }
+    let peers = "[[link]]\nudp = \"unicast\"\npeers = [\"10.77.0.1\", \"10.77.0.2\"]\ninterface = \"eth0\"\nport = 778\n";
+    let typo = with_group("{ address = \"10.77.0.2/24\", interface = \"eth0\" }") + peers;
+    scene.write("pi", "latido.toml", &typo);
+    let (code, text) = scene.latido("pi", &["reload"]);
+    assert!(code == 1 && text.contains("10.77.0.2 is another node's own address"), "{text}");
     assert_eq!(scene.status("pi")["pid"], pid, "nothing was applied");
 
     let link = config("10s") + "[[link]]\nudp = \"broadcast\"\ninterface = \"eth7\"\nport = 777\n";
