@@ -361,6 +361,14 @@ impl Diagnostics {
         }
     }
 
+    /// A message about `at`, without the secrets of that file.
+    pub fn hide_secrets(&self, at: At, message: &str) -> String {
+        match self.files.get(at.file) {
+            Some(file) => file.secrets.get_or_init(|| FileSecrets::of(&file.text)).hide(message),
+            None => message.to_owned(),
+        }
+    }
+
     /// Removes the secrets of the file from a diagnostic.
     fn redact(&self, at: At, found: &mut Diagnostic) {
         let Some(SourceFile { text, secrets, .. }) = self.files.get(at.file) else { return };

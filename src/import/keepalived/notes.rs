@@ -99,7 +99,7 @@ impl ConversionNotes {
             return;
         }
         if kind == NoteKind::Loss {
-            add_once(&mut notes.losses, &problem);
+            add_once(&mut notes.losses, &notes.report.hide_secrets(at, &problem));
         }
         match kind {
             NoteKind::Error => notes.report.error(at, problem, fix),
