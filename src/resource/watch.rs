@@ -81,6 +81,8 @@ pub(super) struct WatchedResource {
     pub(super) intervention: Option<(latido_core::time::Instant, Instant)>,
     /// It was stopped externally. If it stays stopped, it is started without counting a failure.
     pub(super) excused: bool,
+    /// The node was in maintenance when the status was last polled.
+    pub(super) was_maintained: bool,
 }
 
 impl WatchedResource {
@@ -110,6 +112,7 @@ impl WatchedResource {
             serving: ServingRecord::default(),
             intervention: None,
             excused: false,
+            was_maintained: false,
         }
     }
 
@@ -534,7 +537,6 @@ impl Worker {
                 output.read();
                 if output.fd().is_none() {
                     output.finish();
-                    watched.output = None;
                 }
             }
         }
@@ -587,6 +589,9 @@ impl Worker {
             checks_patience: is_checked.then(|| serving.grace_period(resource)),
         };
         self.shared.board.note((self.id.index(), index), note);
+        let families = watched.units.iter().chain([&watched.family]).cloned().collect();
+        let others = watched.outside.iter().map(|process| process.pid).collect();
+        self.shared.board.note_processes((self.id.index(), index), (families, others));
     }
 
     /// Logs an event of a resource.
