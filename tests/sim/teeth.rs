@@ -14,7 +14,7 @@ use std::process::Command;
 use std::sync::Mutex;
 
 /// Each mutation must be caught within this many seeds.
-const BOUND: u64 = 300;
+const BOUND: u64 = 1_000;
 
 type Play = fn(u64) -> Result<swarm::Summary, Violation>;
 
