@@ -108,4 +108,7 @@ pub struct OutsideTask {
     pub lan_links: Vec<String>,
     /// Each check, with the name under which `tracked` reports its result.
     pub checks: Vec<(String, Check)>,
+    /// The indices of those that the owner runs only against `localhost`. It repeats them too,
+    /// while no standby does.
+    pub from_loopback: Vec<usize>,
 }

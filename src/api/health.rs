@@ -45,6 +45,9 @@ pub struct HealthReport {
     /// The node to which an order is moving it.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub ordered: Option<String>,
+    /// The node to which a drill is moving it, or on which it keeps it.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub drill: Option<String>,
     /// Warnings that do not count as problems, because clients may still be served.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub warnings: Vec<String>,
@@ -65,9 +68,11 @@ impl HealthReport {
         matches!(self.state.known(), Some(Starting | Failing | Down))
     }
 
-    /// Whether there is an outage that needs attention, unlike a brief switchover or restart.
+    /// Whether there is an outage that needs attention, unlike a brief switchover or restart. A
+    /// drill has its own time limit.
     pub fn is_alarming(&self) -> bool {
-        self.is_outage() && (!self.planned || self.since_s >= PLANNED_GRACE_S)
+        let is_long = self.since_s >= PLANNED_GRACE_S && self.drill.is_none();
+        self.is_outage() && (!self.planned || is_long)
     }
 }
 
@@ -84,6 +89,8 @@ pub fn reason_word(reason: HealthReason) -> &'static str {
         HealthReason::Restart(_) => "restart",
         HealthReason::Unchecked => "unchecked",
         HealthReason::Switchover => "hand-over",
+        HealthReason::Drill => "drill",
+        HealthReason::Maintenance => "maintenance",
         HealthReason::Shutdown => "shutdown",
         HealthReason::ByHand => "by-hand",
         HealthReason::Boot => "boot",
@@ -108,6 +115,7 @@ pub fn reason_word(reason: HealthReason) -> &'static str {
 pub fn is_planned(cause: &str) -> bool {
     ["starting", "restart", "hand-over", "connected", "shutdown", "by-hand", "boot"]
         .contains(&cause)
+        || ["drill", "maintenance"].contains(&cause)
 }
 
 /// A short description of a reason.
@@ -133,6 +141,8 @@ pub fn reason_message(
         HealthReason::Restart(place) => msg!(health_restart, resource = name(place), node),
         HealthReason::Unchecked => msg!(health_unchecked),
         HealthReason::Switchover => msg!(health_switchover),
+        HealthReason::Drill => msg!(outage_drill),
+        HealthReason::Maintenance => msg!(outage_maintenance),
         HealthReason::Shutdown => msg!(health_shutdown, node),
         HealthReason::ByHand => msg!(health_by_hand),
         HealthReason::Boot => msg!(health_boot),

@@ -76,6 +76,7 @@ pub fn handicap_word(handicap: Handicap) -> &'static str {
         Handicap::NotWished => "not-wished",
         Handicap::Starting => "starting",
         Handicap::Late => "late",
+        Handicap::Busy => "busy",
     }
 }
 
@@ -122,7 +123,8 @@ pub fn explanations(group: &GroupReport) -> impl Iterator<Item = Message> {
         "not-wished",
         "manual-failback",
     ];
-    let ordered = group.health.ordered.iter().map(|node| msg!(placement_ordered, node));
+    let ordered = group.health.ordered.iter().filter(|_| group.health.drill.is_none());
+    let ordered = ordered.map(|node| msg!(placement_ordered, node));
     ordered.chain(group.health.ranking.iter().filter_map(|rank| {
         let unowned = || rank.fault().filter(|_| group.owner.is_none() && !group.stopped_by_hand);
         let (node, reason) = (&rank.node, rank.why_not.as_deref().or_else(unowned)?);

@@ -199,6 +199,9 @@ pub enum Order {
     Tracked,
     /// Show a problem in the status for the next few seconds.
     Warn,
+    /// Move each group to each of its standbys and back. `sure` overrides the refusals that rest on
+    /// a guess. The drill ends early if a client that follows it hangs up.
+    Drill,
 }
 
 impl Order {
@@ -244,6 +247,7 @@ impl Order {
             Order::ServerChecked => "server-checked",
             Order::Tracked => "tracked",
             Order::Warn => "warn",
+            Order::Drill => "drill",
         }
     }
 }
@@ -336,7 +340,7 @@ pub fn command(request: &ControlRequest, names: &Names) -> Result<Option<Command
         Order::ClearResource | Order::Checks | Order::Checked | Order::Restrict => None,
         Order::Events | Order::Desk | Order::Note | Order::Monitor => None,
         Order::Sync | Order::Uplink | Order::Told | Order::UseUplink => None,
-        Order::Balance | Order::Drain | Order::Enable => None,
+        Order::Balance | Order::Drain | Order::Enable | Order::Drill => None,
         Order::AllChecks | Order::ServerChecked | Order::Tracked | Order::Warn => None,
         Order::Unfit => Some(Command::Standby),
         Order::Fit => Some(Command::Failback(GroupSet::EMPTY)),

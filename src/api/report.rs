@@ -6,6 +6,7 @@ use super::guards::{HeldBack, ReferenceReport};
 use super::health::HealthReport;
 pub use super::quorum::Quorum;
 use super::states::{Mismatch, ResourceKind, ResourceState, StateWord};
+use super::trials::{NodeTrial, PortsReport};
 pub use super::watchdog::WatchdogReport;
 use super::witness_board::BoardReport;
 use super::{
@@ -330,6 +331,15 @@ pub struct GroupReport {
     /// its start.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub waits_for: Option<String>,
+    /// For each node in `prefer`: whether it has been tried.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub trials: Vec<NodeTrial>,
+    /// The ports that must answer after a move.
+    #[serde(skip_serializing_if = "PortsReport::is_empty")]
+    pub ports: PortsReport,
+    /// This node has lost the owner on the group's LAN, so its checks from outside prove nothing.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub apart: bool,
 }
 
 /// Identifies one period of ownership.

@@ -13,6 +13,9 @@ nodes with your ssh and uses sudo where needed. It shows the changes, checks the
 and reloads one node at a time. If the check or a reload fails, or a group stops serving, all nodes
 get their old file back, and your version is saved as latido.toml.edited.
 
+If a group has changed, it then offers a drill: see `latido drill --help`. Without a terminal or
+--drill, no group moves.
+
 Without HOST it uses the ssh destination that worked last time, or else the node's name or address.
 
 Examples:
@@ -20,7 +23,7 @@ Examples:
   latido apply ana@pi.local --dry-run
   latido apply --file /etc/latido/latido.toml.edited
 
-Exit codes: 0 all nodes have the file, 1 refused or rolled back, 2 usage error";
+Exit codes: 0 all nodes have the file, 1 refused, rolled back or the drill failed, 2 usage error";
 
 #[derive(clap::Args)]
 #[command(after_help = AFTER)]
@@ -43,6 +46,9 @@ pub(super) struct ApplyArgs {
     /// Ignore problems found on a node, overwrite other changes, and do not wait for new groups
     #[arg(long)]
     force: bool,
+    /// Try the changed groups on their standbys afterwards; all groups if none has changed
+    #[arg(long)]
+    drill: bool,
     /// How long to wait for each reload, and for the groups to serve after it
     #[arg(long, value_name = "TIME", default_value = "60s", value_parser = durations::seconds)]
     wait: u32,
@@ -58,6 +64,7 @@ pub(super) fn run(args: ApplyArgs) -> ExitCode {
         dry_run: args.dry_run,
         yes: args.yes,
         force: args.force,
+        drill: args.drill,
         wait: args.wait,
         runtime_dir: args.place.runtime_dir,
     };

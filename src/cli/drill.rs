@@ -1,4 +1,4 @@
-//! `latido drill`: failure tests on a pair that is not in production.
+//! `latido drill`: the trial of the standbys, and failure tests of the hardware.
 mod disruptive_steps;
 mod manual_steps;
 mod outage_timer;
@@ -22,10 +22,13 @@ const POLL_INTERVAL: Duration = Duration::from_millis(5);
 const OUT_OF_ORDER: &str = "the pair is not healthy: see `state`";
 
 const HELP: &str = "\
-The drill interrupts services: run it on a pair that is not in production, once on each node. It
-checks the links, machine health, watchdog and fence devices. It then moves every group to the other
-node and back, and reports how long that took and how long the group's address was unreachable from
-this node. Destructive steps run only on request:
+Moves each group to its standby, checks it from the other node as a client would, and moves it back.
+Clients see two short interruptions. At the first failure the group returns at once, and the
+service's own reason is shown. The drill is refused while a copy of the data is not in sync, while
+the standby has another release of the application, or if the group could not return.
+
+It also checks the links, machine health, watchdog and fence devices. Destructive steps run only on
+request; use them on a pair that is not in production, once on each node:
 
   --yes-really engine   kill this node's engine; it must restart at once, with no group moving
   --yes-really power    move the other node's groups here, then cut its power with its fence device
@@ -35,10 +38,20 @@ docs/hardware-tests.md lists the tests that must be done manually.
 
 Exit codes: 0 no step failed, 1 a step failed, 2 usage error, 3 no daemon is running";
 
-/// Run failure tests on a pair that is not in production.
+/// Try the standbys: move each group there and back.
 #[derive(clap::Args, Clone, Debug)]
 #[command(after_help = HELP)]
 pub(super) struct DrillArgs {
+    /// Try only these groups.
+    #[arg(value_name = "GROUP")]
+    groups: Vec<String>,
+    /// Move the groups even if the standby has another release of a package, or fails a tracked
+    /// check.
+    #[arg(long)]
+    force: bool,
+    /// Skip all steps but the moves, whatever other problems the pair has.
+    #[arg(long, conflicts_with_all = ["yes_really", "hands"])]
+    moves_only: bool,
     /// Also run this destructive step; can be repeated.
     #[arg(long, value_name = "STEP", value_enum)]
     yes_really: Vec<Disruption>,
@@ -129,16 +142,30 @@ pub(super) fn run(args: &DrillArgs) -> ExitCode {
     let config = load_as(&source_of(&report.config.source), Some(&report.node)).config;
     let drill = Drill { args: args.clone(), config };
     let mut done = Vec::new();
+    if let Some(name) =
+        args.groups.iter().find(|name| report.groups.iter().all(|it| it.name != **name))
+    {
+        super::complain(format_args!("drill: unknown group {name}: see `latido status`"));
+        return ExitCode::from(super::FAILED);
+    }
+    if args.moves_only {
+        drill.note(&mut done, "switchover", disruptive_steps::switchover(&drill, &report));
+        drill.conclude(&report.node, &done);
+        return ExitCode::from(if any_failed(&done) { super::FAILED } else { super::DONE });
+    }
     for (name, step) in READ_ONLY_STEPS {
         drill.note(&mut done, name, step(&drill, &report));
     }
-    let in_order = matches!(done[0].1, DrillOutcome::Passed(_));
+    let mut in_order = matches!(done[0].1, DrillOutcome::Passed(_));
     for (name, step) in DISRUPTIVE_STEPS {
         let outcome = match in_order.then(|| drill.settled()) {
             None => DrillOutcome::LeftOut(OUT_OF_ORDER.into()),
             Some(Ok(report)) => step(&drill, &report),
             Some(Err(why)) => DrillOutcome::failed(why, "see `latido status` and the log"),
         };
+        // Otherwise each further step would wait for a node that has died meanwhile.
+        in_order &= !matches!(outcome, DrillOutcome::Failed { .. })
+            || status(&args.place).is_ok_and(|it| read_only_steps::disorder(&it).is_none());
         drill.note(&mut done, name, outcome);
     }
     let last = disruptive_steps::reset(&drill, in_order);

@@ -191,7 +191,7 @@ enum CliCommand {
     Init(init::InitArgs),
     /// Check this machine for problems and show the fixes.
     Doctor(doctor::DoctorArgs),
-    /// Test links, switchovers and fencing on a running cluster.
+    /// Try each standby, and test the links and fencing.
     Drill(drill::DrillArgs),
     /// Install Latido on a Raspberry Pi's SD card.
     Image(image::ImageArgs),

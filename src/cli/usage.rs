@@ -5,8 +5,8 @@ use std::ffi::OsString;
 /// The commands that `-h` lists, by task. They must fit on a screen.
 const MAIN_GROUPS: [(&str, &str); 3] = [
     ("Start", "demo pair adopt apply"),
-    ("Every day", "status events switchover failback maintenance upgrade"),
-    ("Trouble", "doctor check explain bug-report"),
+    ("Every day", "status events switchover drill failback maintenance upgrade"),
+    ("Trouble", "doctor explain bug-report"),
 ];
 
 /// The commands that `--help` adds.
@@ -15,8 +15,8 @@ const OTHER_GROUPS: [(&str, &str); 6] = [
     ("Data", "volume sync drbd"),
     ("Monitoring", "notify page report monitor trap"),
     ("Network", "link advise balance uplink ddns"),
-    ("Split brain", "witness watchdog fence confirm-dead drill"),
-    ("By hand", "init keygen key run reload image migrate uninstall"),
+    ("Split brain", "witness watchdog fence confirm-dead"),
+    ("By hand", "init check keygen key run reload image migrate uninstall"),
 ];
 
 const MORE_HELP: &str = "`latido --help` lists all commands. `latido COMMAND --help` explains one.";

@@ -125,7 +125,17 @@ impl VolumeChangeArgs {
         super::console::on_interrupt(&msg!(volume_interrupted));
         let VolumeChangeArgs { hosts, dry_run, yes, force, wait } = self;
         let runtime_dir = runtime_dir.to_owned();
-        ApplyOptions { hosts, file, without: Vec::new(), dry_run, yes, force, wait, runtime_dir }
+        ApplyOptions {
+            hosts,
+            file,
+            without: Vec::new(),
+            drill: false,
+            dry_run,
+            yes,
+            force,
+            wait,
+            runtime_dir,
+        }
     }
 }
 

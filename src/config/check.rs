@@ -110,6 +110,7 @@ pub fn check(mut raw: Raw, report: &mut Diagnostics) -> Option<NodeConfig> {
         watchdog: raw.watchdog.map(|written| written.watchdog),
         wires: raw.wires.into_iter().map(|wire| wire.value).collect(),
         panel: raw.panel,
+        drill: raw.drill,
         health: raw.health,
         hooks: raw.hooks,
         programs: raw.programs,
@@ -616,8 +617,18 @@ fn make_group(group: RawGroup, nodes: &[String]) -> GroupConfig {
         .collect();
     names::number_namesakes(&mut resources);
     let needs = group.needs.into_iter().map(|condition| condition.value).collect();
-    let RawGroup { name, failback, objective, tracks, notify, .. } = group;
-    GroupConfig { name: name.value, prefer, failback, resources, needs, tracks, notify, objective }
+    let RawGroup { name, failback, objective, tracks, notify, ignore_ports, .. } = group;
+    GroupConfig {
+        name: name.value,
+        prefer,
+        failback,
+        resources,
+        needs,
+        tracks,
+        notify,
+        objective,
+        ignore_ports,
+    }
 }
 
 /// The default start and stop timeout. A resource that `replaces` a script gets a script's timeout,

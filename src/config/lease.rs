@@ -308,6 +308,7 @@ mod tests {
             tracks: Vec::new(),
             notify: Vec::new(),
             objective: None,
+            ignore_ports: Vec::new(),
         }
     }
 
@@ -335,6 +336,7 @@ mod tests {
             watchdog: None,
             wires: Vec::new(),
             panel: crate::Panel::default(),
+            drill: None,
             health: None,
             hooks: None,
             desk: crate::WebConfig::default(),

@@ -16,6 +16,7 @@ mod compare;
 mod ddns;
 pub mod diagnostic;
 mod digest;
+mod drill;
 mod encoding;
 pub mod fence;
 mod fence_agents;
@@ -72,6 +73,7 @@ pub use diagnostic::colours;
 pub use diagnostic::{Diagnostic, Severity, log_all, print_all};
 pub use digest::subject;
 pub use digest::{name_hash, tag_of};
+pub use drill::DrillSchedule;
 pub use fence::{
     DeviceKind, DeviceOptions, FenceDevice, Fencing, Method, Parameters, Relay, SelfFence, TIMEOUT,
     TRIES,
@@ -174,6 +176,8 @@ pub struct NodeConfig {
     pub wires: Vec<Wire>,
     /// LEDs and a button.
     pub panel: Panel,
+    /// When drills run by themselves.
+    pub drill: Option<DrillSchedule>,
     /// Limits beyond which this machine is unhealthy.
     pub health: Option<HealthLimits>,
     /// Hooks that run on events.
@@ -380,6 +384,8 @@ pub struct GroupConfig {
     pub notify: Vec<NotifyProgram>,
     /// The availability objective as a fraction, such as 0.999.
     pub objective: Option<f64>,
+    /// The TCP ports that need not answer after a move.
+    pub ignore_ports: Vec<u16>,
 }
 
 /// Whether a group returns to its preferred node automatically.

@@ -59,6 +59,7 @@ pub fn migrate_with_keys(config: &NodeConfig, keys: &Path) -> String {
         text += &entry("gpio", drive).put("watch", watch).under("[[link]]");
     }
     text += &config.panel.table();
+    text.extend(config.drill.as_ref().map(super::DrillSchedule::table));
     text.extend(config.health.as_ref().map(|health| health.table()));
     text.extend(config.hooks.as_ref().map(Hooks::table));
     text.extend(config.programs.iter().map(Program::table));
@@ -114,6 +115,15 @@ fn line_fields(line: &SerialLine) -> TomlEntries {
     }
 }
 
+impl NodeConfig {
+    /// A hash of all that the configuration says about how a group starts and is checked here.
+    pub fn fingerprint(&self, group: &GroupConfig) -> u32 {
+        let failback = super::Failback::Manual;
+        let group = GroupConfig { prefer: Vec::new(), failback, objective: None, ..group.clone() };
+        super::name_hash(&group_table(self, &group))
+    }
+}
+
 fn group_table(config: &NodeConfig, group: &GroupConfig) -> String {
     let prefer = group.prefer.iter().filter_map(|node| config.nodes.get(*node));
     let objective = group.objective.map(|objective| {
@@ -139,6 +149,7 @@ fn group_table(config: &NodeConfig, group: &GroupConfig) -> String {
         .list("track", &Vec::from_iter(group.tracks.iter().map(super::Track::fields)))
         .list("notify", &Vec::from_iter(group.notify.iter().map(super::NotifyProgram::fields)))
         .optional("objective", objective)
+        .list("ignore_ports", &group.ignore_ports)
         .put("resources", RawToml(format!("[\n{resources}]")))
         .under("[[group]]")
 }

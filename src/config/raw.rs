@@ -32,6 +32,7 @@ pub struct Raw {
     pub watchdog: Option<RawWatchdog>,
     pub wires: Vec<Located<Wire>>,
     pub panel: Panel,
+    pub drill: Option<super::DrillSchedule>,
     pub health: Option<HealthLimits>,
     pub hooks: Option<Hooks>,
     pub programs: Vec<Program>,
@@ -77,6 +78,7 @@ pub struct RawGroup {
     pub tracks: Vec<super::Track>,
     pub notify: Vec<super::NotifyProgram>,
     pub objective: Option<f64>,
+    pub ignore_ports: Vec<u16>,
 }
 
 /// A resource as parsed, before validation.

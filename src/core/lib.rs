@@ -214,7 +214,8 @@ pub use cluster::accessors::Inspected;
 pub use config::{Config, ConfigError, GroupSettings, Identity, Rule, Settings, StopFailure};
 pub use io::copies::{Bar, CopiesStatus, CopyStatus};
 pub use io::{
-    balance, cluster_orders, generation, handicap, images, observations, replica, tracking,
+    balance, bulletin, cluster_orders, generation, group_input, handicap, images, observations,
+    replica, tracking,
 };
 pub use memory::wishes::Wishes;
 pub use memory::{MEMORY_MAX, change_voters, rename_groups};

@@ -121,6 +121,11 @@ resources = [
 {page}[page]
 {page}listen = "{any}:7694"
 
+# Move each group to its standby and back once a week: see docs/drills.md.
+# [drill]
+# days = ["sunday"]
+# time = "04:00"
+
 # Notifications: see docs/notifications.md.
 # [[notify]]
 # webhook = "https://ntfy.sh/YOUR-TOPIC"
@@ -164,11 +169,11 @@ mod tests {
         let bare =
             optional.iter().fold(text.clone(), |it, key| it.replace(&format!("\n{key}"), "\n#"));
         assert_eq!(read(&bare), read(&text));
-        let examples = ["[", "{", "serial", "listen", "webhook"];
+        let examples = ["[", "{", "serial", "listen", "webhook", "days", "time ="];
         let full =
             read(&examples.iter().fold(text, |it, start| it.replace(&format!("# {start}"), start)));
         assert_eq!((full.groups[0].resources[1].checks.len(), full.desk.notify.len()), (1, 1));
-        assert!(full.desk.page.is_some());
+        assert!(full.desk.page.is_some() && full.drill.is_some_and(|it| it.is_due(6, 240)));
     }
 
     #[test]

@@ -38,6 +38,16 @@ pub(crate) struct ContainerFindings {
     missed_deployments: Mutex<BTreeMap<usize, Vec<Message>>>,
     /// The groups whose release an administrator has just accepted.
     accepted: Mutex<BTreeSet<usize>>,
+    starts: Mutex<BTreeMap<usize, ContainerStart>>,
+}
+
+/// What a start of one group's containers would be like on this node.
+#[derive(Clone, Default)]
+struct ContainerStart {
+    /// The key and a hash of each image.
+    images: Vec<(u32, u32)>,
+    ports: Vec<std::net::SocketAddr>,
+    has_obstacles: bool,
 }
 
 impl ContainerFindings {
@@ -62,6 +72,24 @@ impl ContainerFindings {
 
     pub(crate) fn accept_release(&self, group: usize) {
         lock(&self.accepted).insert(group);
+    }
+
+    fn start(&self, group: usize) -> ContainerStart {
+        lock(&self.starts).get(&group).cloned().unwrap_or_default()
+    }
+
+    /// The key and a hash of each image that a start would use.
+    pub(crate) fn own_images(&self, group: usize) -> Vec<(u32, u32)> {
+        self.start(group).images
+    }
+
+    /// The TCP ports that the group's containers publish.
+    pub(crate) fn published_ports(&self, group: usize) -> Vec<std::net::SocketAddr> {
+        self.start(group).ports
+    }
+
+    pub(crate) fn would_not_start(&self, group: usize) -> bool {
+        self.start(group).has_obstacles
     }
 
     pub(crate) fn strays(&self, group: usize) -> Vec<Message> {
@@ -261,8 +289,13 @@ impl ContainerInspection {
     fn publish(&self, index: usize) {
         let (group, findings) = (&self.config.groups[index], self.facts.obstacles.containers());
         let (mut obstacles, mut warnings, mut missed) = (Vec::new(), Vec::new(), Vec::new());
+        let mut start = ContainerStart::default();
         for one in self.resources.iter().filter(|it| it.place.0 == index) {
             let (survey, label) = (&one.survey, &group.resources[one.place.1].name);
+            let hash = |note: &ImageNote| latido_config::name_hash(&format!("{:?}", note.marks));
+            start.images.extend(survey.images.iter().map(|(note, _)| (note.key, hash(note))));
+            start.ports.extend(&survey.ports);
+            start.has_obstacles |= !survey.obstacles.is_empty();
             let labelled = |text: &Message| msg!(labelled, label, text);
             let differs = |(note, _): &&(ImageNote, Message)| findings.differs(note);
             let images = survey.images.iter().filter(differs).map(|it| &it.1);
@@ -280,6 +313,7 @@ impl ContainerInspection {
                 warnings.push(labelled(&msg!(compose_too_many, most = IMAGES_MAX)));
             }
         }
+        lock(&findings.starts).insert(index, start);
         let what = (Observation::NotReady, Observer::Containers);
         let mut before = self.facts.obstacles.set(index, what, obstacles.clone());
         // A takeover ends the obstacles without removing their cause.

@@ -110,6 +110,8 @@ pub(super) struct EngineParts {
     pub(super) disks: super::drbd::SharedDisks,
     pub(super) balancer: Option<Arc<latido_resource::balance::Balancer>>,
     pub(super) containers: Arc<crate::containers::ContainerFindings>,
+    pub(super) trials: Arc<crate::trials::TrialBoard>,
+    pub(super) routers: Arc<crate::own_network::RouterQueries>,
     pub(super) roles: super::programs::NotifiedGroups,
 }
 
@@ -472,6 +474,7 @@ impl Engine {
                 Output::Event(event) => {
                     self.note_return(event);
                     self.note_death(event);
+                    self.parts.trials.wake();
                     if let latido_core::io::Event::HeldBack(
                         group,
                         _,
@@ -556,6 +559,7 @@ impl Engine {
 
     fn publish(&mut self) {
         self.parts.ring.note(&self.parts.cluster);
+        self.parts.routers.want(self.parts.cluster.lan_queries());
         self.parts.disks.iter().for_each(|disks| disks.show(&self.parts.cluster));
         self.parts.balancer.iter().for_each(|balancer| balancer.observe(&self.parts.cluster));
         if self.parts.wishes.waits {

@@ -51,6 +51,10 @@ pub(super) enum SensorEvent {
     Observed(GroupId, Observation, bool),
     /// Truncates the list of container images that run here at this index, and appends the note.
     Image(usize, Option<latido_core::images::ImageNote>),
+    /// Another input about a group.
+    Group(GroupId, latido_core::group_input::GroupInput),
+    /// The next piece of this node's new bulletin.
+    Bulletin(latido_core::bulletin::BulletinPiece),
     /// Whether the kernel can run a group's virtual services.
     Ipvs(GroupId, bool),
     /// What the load balancer shares with its peers.

@@ -22,11 +22,15 @@ pub(crate) enum Observer {
     Containers,
     /// The monitoring of this machine's own addresses and routes.
     Network,
+    /// The comparison of the route to a floating address with its network.
+    Route,
     /// The monitoring of `[health]`.
     Hardware,
     /// The probe of a new owner's ports.
     Probe,
-    /// The checks against another node.
+    /// The judgement of a move by the ports that answered before it.
+    Ports,
+    /// The checks against the floating addresses.
     Outside,
 }
 
@@ -100,11 +104,12 @@ impl Observations {
         let mut all = lock(&self.0.reasons);
         let holds = |all: &Reasons| of(all, group, what).next().is_some();
         let held = holds(&all);
+        // The core clears these when the owner's term ends, so they must be repeated. Each observer
+        // repeats only its own: another's reason may still be about the last owner.
+        let is_repeated = Observation::OF_OWNER.contains(&what) && !reasons.is_empty();
         let before = all.insert((group, what, by), reasons).unwrap_or_default();
-        // The core clears these when the owner's term ends, so they must be repeated.
-        let is_about_owner = Observation::OF_OWNER.contains(&what);
         if let (Some(engine), Some(id)) = (self.0.engine.get(), GroupId::new(group))
-            && (held != holds(&all) || held && is_about_owner)
+            && (held != holds(&all) || is_repeated)
         {
             engine.put(SensorEvent::Observed(id, what, holds(&all)));
         }
@@ -149,4 +154,24 @@ impl Observations {
 fn of(all: &Reasons, group: usize, what: Observation) -> impl Iterator<Item = &Message> {
     all.range((group, what, Observer::Resources)..=(group, what, Observer::Outside))
         .flat_map(|(_, reasons)| reasons)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn an_observer_that_sees_no_fault_does_not_repeat_that_of_another() {
+        let (events, engine) = latido_platform::mailbox::mailbox(8).expect("a queue");
+        let all = Observations::default();
+        all.0.engine.get_or_init(|| engine);
+        let sent = |by, holds| {
+            all.set_bare(0, (Observation::FailsFromOutside, by), holds);
+            events.take().map(|event| matches!(event, SensorEvent::Observed(_, _, true)))
+        };
+        assert_eq!(sent(Observer::Network, true), Some(true));
+        assert_eq!(sent(Observer::Network, true), Some(true));
+        assert_eq!(sent(Observer::Outside, false), None);
+        assert_eq!(sent(Observer::Network, false), Some(false));
+    }
 }

@@ -49,6 +49,8 @@ struct RepeatedCheck {
 enum OutsideBlame {
     /// The owner does not serve its clients.
     Owner,
+    /// This node is the owner, and does not answer on the floating address.
+    Own,
     /// It is reported, but does not count against the owner.
     Unproven,
 }
@@ -67,6 +69,8 @@ struct OutsideResults {
     confirmed: BTreeSet<String>,
     /// The indices of those that pass for the present owner.
     passing: BTreeSet<usize>,
+    /// The indices of those that pass against this node's own addresses.
+    passing_here: BTreeSet<usize>,
     failing: Vec<OutsideFailure>,
     /// The groups with an address conflict, and when its report expires.
     conflicts: BTreeMap<usize, Instant>,
@@ -147,8 +151,12 @@ impl OutsideChecks {
         }
         results.failing.retain(|it| it.check != index);
         results.passing.remove(&index);
-        results.passing.extend((request.state.as_deref() == Some("good")).then_some(index));
+        results.passing_here.remove(&index);
+        let is_own = request.node.as_ref() == Some(&self.node);
+        let passing = if is_own { &mut results.passing_here } else { &mut results.passing };
+        passing.extend((request.state.as_deref() == Some("good")).then_some(index));
         match request.state.as_deref() {
+            Some("good") if is_own => {}
             Some("good") if results.confirmed.insert(name.clone()) => {
                 // Without the file, the next engine waits for the check to pass once more.
                 let _ = self
@@ -159,6 +167,7 @@ impl OutsideChecks {
                 let lasts = outside.check.every + 2 * outside.check.timeout + OVERDUE;
                 let fails_here = !self.conditions.suit(condition.as_slice());
                 let blame = match state {
+                    "bad" if is_own => OutsideBlame::Own,
                     "bad" if !fails_here => OutsideBlame::Owner,
                     _ => OutsideBlame::Unproven,
                 };
@@ -205,6 +214,8 @@ impl OutsideChecks {
                 continue;
             } else if has_passed && *blame == OutsideBlame::Unproven {
                 closed.push(msg!(outside_no_answer, group = name, question, node, answer));
+            } else if has_passed && *blame == OutsideBlame::Own {
+                failing.push(msg!(outside_fails_here, group = name, question, node, answer));
             } else if has_passed {
                 failing.push(msg!(outside_fails, group = name, question, node, answer));
             } else if !check.outside.from_loopback {
@@ -231,12 +242,32 @@ impl OutsideChecks {
         public.map(|it| results.confirmed.contains(&it.name)).min() == Some(true)
     }
 
+    /// Whether the checks that have passed from here, for another owner, pass for this node: from a
+    /// standby, or else against its own addresses.
+    pub(crate) fn is_proven(&self, group: usize, health: &HealthReport) -> bool {
+        let results = lock(&self.results);
+        let own = self.checks.iter().enumerate().filter(|(_, it)| it.group == group);
+        let mut confirmed = own.filter(|(_, it)| results.confirmed.contains(&it.name));
+        match health.checked_by.is_empty() {
+            true => confirmed
+                .all(|(at, it)| !it.outside.from_loopback || results.passing_here.contains(&at)),
+            false => confirmed.next().is_none() || !health.confirmed_by.is_empty(),
+        }
+    }
+
+    /// Whether a standby gets no answer from this owner, where the last owner gave one.
+    pub(crate) fn is_contradicted(&self, group: usize, health: &HealthReport) -> bool {
+        !health.unconfirmed_by.is_empty() && self.has_confirmed(group)
+    }
+
     /// Discards outdated failures. For each group that is `running` here and that no peer
     /// confirms, looks for a closed port in this node's firewall.
     pub(crate) fn inspect(&self, running: &[bool], runtime: &Path, to: &Observations) {
         let (now, mut results) = (Instant::now(), lock(&self.results));
-        let is_outdated =
-            |it: &mut OutsideFailure| now >= it.expires || running[self.checks[it.check].group];
+        let is_outdated = |it: &mut OutsideFailure| {
+            let is_own = it.blame == OutsideBlame::Own;
+            now >= it.expires || running[self.checks[it.check].group] != is_own
+        };
         let outdated: Vec<_> = results.failing.extract_if(.., is_outdated).collect();
         for failure in outdated {
             self.publish(self.checks[failure.check].group, &results, to);
@@ -276,25 +307,26 @@ impl OutsideChecks {
         let open: Vec<_> = confirmed.filter_map(|it| it.outside.check.question.port()).collect();
         drop(results);
         let group = &self.groups[index];
-        let closed =
-            |(port, address): (latido_config::ServicePort, &latido_config::AddressConfig)| {
-                let mut command = Command::new("/proc/self/exe");
-                command.args([
-                    "port-test",
-                    "rule",
-                    port.transport.word(),
-                    &port.number.to_string(),
-                ]);
-                command.args(["--", &address.address.to_string()]).args(&address.interface);
-                let fix = printed_by(command, FIREWALL).filter(|fix| !fix.trim().is_empty())?;
-                let (port, node, fix) = (port.to_string(), &self.node, fix.trim());
-                Some(msg!(outside_port_closed, group = group.name, port, node, fix))
-            };
+        let closed = |(port, address)| closed_port(&group.name, &self.node, port, address);
         let ports = group.public_ports().into_iter().filter(|(port, _)| open.contains(port));
         let mut problems: Vec<Message> = ports.filter_map(closed).collect();
         problems.dedup();
         problems
     }
+}
+
+/// The problem of a port that this node's firewall drops for every sender. May block for seconds.
+pub(crate) fn closed_port(
+    group: &str,
+    node: &str,
+    port: latido_config::ServicePort,
+    address: &latido_config::AddressConfig,
+) -> Option<Message> {
+    let mut command = Command::new("/proc/self/exe");
+    command.args(["port-test", "rule", port.transport.word(), &port.number.to_string()]);
+    command.args(["--", &address.address.to_string()]).args(&address.interface);
+    let fix = printed_by(command, FIREWALL).filter(|fix| !fix.trim().is_empty())?;
+    Some(msg!(outside_port_closed, group, port = port.to_string(), node, fix = fix.trim()))
 }
 
 /// Whether a standby gets no answer from a running group, or none is left to check it.
@@ -316,5 +348,6 @@ fn task(config: &NodeConfig, group: &GroupConfig, checks: &[RepeatedCheck]) -> O
         virtual_macs: addresses().filter_map(|it| it.virtual_mac).collect(),
         lan_links: config.links.iter().filter(is_lan).map(|link| link.name.clone()).collect(),
         checks: checks.iter().map(|it| (it.name.clone(), it.outside.check.clone())).collect(),
+        from_loopback: (0..checks.len()).filter(|at| checks[*at].outside.from_loopback).collect(),
     }
 }

@@ -75,7 +75,7 @@ impl Startup<'_> {
     ) -> Result<(Box<Engine>, Server), String> {
         self.config.secrets().register();
         let (parts, server) =
-            self.parts(in_force, remembered, noted, (signals, notices), started)?;
+            self.parts((in_force, remembered), noted, (signals, notices), started)?;
         let engine = Engine::new(parts);
         let engine = engine.map_err(|error| format!("cannot start the event loop: {error}"))?;
         Ok((Box::new(engine), server))
@@ -85,8 +85,7 @@ impl Startup<'_> {
     /// they do not inherit it.
     fn parts(
         &self,
-        in_force: bool,
-        remembered: Option<Vec<u8>>,
+        (in_force, remembered): (bool, Option<Vec<u8>>),
         (voters, leases): (std::sync::mpsc::SyncSender<()>, leases::LeaseNote),
         (signals, notices): (Signals, logging::NoticeSender),
         started: Instant,
@@ -98,7 +97,6 @@ impl Startup<'_> {
         let (resources, running) = self.resources(shared.clone(), report_sender, &inputs)?;
         let ports = opener(config).and_then(Ports::new).map_err(ctx("cannot open links"))?;
         let (fences, fenced) = fences(config, me).map_err(ctx("cannot prepare fencing"))?;
-        let own = own(config, me).map_err(ctx("cannot prepare self_fence"))?;
         let (guards, findings) = self.guards(&resources)?;
         let diagnoser = diagnoser(config, &guards, logger).map_err(ctx("cannot start a thread"))?;
         let stats = StatsRecorder::open(runtime, config, me, started).map_err(|e| e.to_string())?;
@@ -111,7 +109,7 @@ impl Startup<'_> {
         let disks = self.companions(&facts, inputs.clone())?;
         self.observers(&facts, &resources, inputs.clone())?;
         facts.balancer = self.balancer(&resources, inputs.clone())?;
-        let Facts { files, copy, balancer, link_witnesses, obstacles: seen, .. } = facts.clone();
+        let (boards, seen) = (facts.clone(), facts.obstacles.clone());
         let (ring, clerk) = keys::connect().map_err(ctx("cannot create a queue"))?;
         let control = control((options, config, me), runtime, logger, facts, clerk, running);
         let (server, control, troubles) = control.map_err(ctx("cannot open the control socket"))?;
@@ -127,7 +125,9 @@ impl Startup<'_> {
             resources,
             ports,
             floating: config.addresses().map(|it| it.address).collect(),
-            link_witnesses,
+            link_witnesses: boards.link_witnesses,
+            trials: boards.trials,
+            routers: boards.routers,
             reports,
             senses,
             guards,
@@ -135,8 +135,8 @@ impl Startup<'_> {
             recorder: stats,
             findings,
             control,
-            files,
-            copy,
+            files: boards.files,
+            copy: boards.copy,
             troubles,
             signals,
             guardian: supervisor::guardian(),
@@ -150,14 +150,14 @@ impl Startup<'_> {
             gate,
             fences,
             fenced,
-            own,
+            own: own(config, me).map_err(ctx("cannot prepare self_fence"))?,
             ring,
             watchdog,
             flight,
             wires: self.wires(inputs)?,
             copier,
             disks,
-            balancer,
+            balancer: boards.balancer,
             containers: seen.containers().clone(),
             roles: programs::notified_groups(config, me),
         };
@@ -357,8 +357,9 @@ impl Startup<'_> {
         facts.obstacles.connect(senses.clone(), OutsideChecks::new(config, facts, places.1));
         let first = !supervisor::is_started_again() && self.adoption.is_none();
         let waits = resources.expected_addresses();
-        super::own_network::watch((config, me, first), places, (facts, waits), senses)
+        super::own_network::watch((config, me, first), places, (facts, waits), senses.clone())
             .and_then(|()| super::inspection::start((config, me), places, facts))
+            .and_then(|()| super::trials::start((config, me), places, facts, senses))
             .map_err(ctx("cannot inspect this node"))
     }
 

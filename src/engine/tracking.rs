@@ -1,19 +1,25 @@
 //! The results of tracked checks. Each is a condition, which the checks companion sets.
 use crate::control::Conditions;
 use crate::control::facts::Facts;
+use crate::interfaces::SensorEvent;
 use latido_api::Level;
 use latido_api::checks::TrackingTask;
 use latido_api::event_log::log_event;
 use latido_api::protocol::{ControlReply, ControlRequest};
 use latido_config::TrackedCheck;
+use latido_core::group_input::GroupInput;
+use latido_core::id::GroupId;
 use latido_core::time;
 use latido_core::tracking::Tracking;
 use latido_messages::{Message, msg};
+use latido_platform::mailbox::Sender;
 use latido_platform::{clock, thread};
 use std::time::{Duration, Instant};
 
 /// How long the companion may take to start.
 const COMPANION_START: Duration = Duration::from_secs(10);
+/// How long a notify program may take to start a tracked service.
+const SERVICE_START: Duration = Duration::from_secs(10);
 const STACK: usize = 64 << 10;
 
 /// Discards results that no longer apply, or all results if this is the daemon's `first` engine.
@@ -45,6 +51,22 @@ pub(super) fn start(facts: &Facts, first: bool) -> std::io::Result<()> {
 /// How long a group waits for a check's first result.
 fn first_result_timeout(check: &TrackedCheck) -> Duration {
     COMPANION_START + if check.is_required() { check.track.check.timeout } else { Duration::ZERO }
+}
+
+/// How long a new owner gets to pass a check that it failed as a standby.
+pub(super) fn turn_length(check: &TrackedCheck) -> Duration {
+    let check = &check.track.check;
+    SERVICE_START + check.every * check.rise
+}
+
+/// Makes the nodes take turns with each group whose tracked checks fail everywhere.
+pub(super) fn announce_turns(facts: &Facts, engine: &Sender<SensorEvent>) {
+    for id in GroupId::all().take(facts.names.groups.len()) {
+        let own = facts.tracked.iter().filter(|it| it.groups.iter().any(|it| it.0 == id.index()));
+        if let Some(length) = own.map(turn_length).max() {
+            engine.put(SensorEvent::Group(id, GroupInput::TurnLength(latido_config::span(length))));
+        }
+    }
 }
 
 /// Returns the worst result among a group's tracked checks, and the time when the oldest current
@@ -90,12 +112,12 @@ pub(super) fn take_result(request: &ControlRequest, facts: &Facts) -> ControlRep
         return ControlReply::no("no such check", "request the list again");
     };
     let answer = request.messages.get(request.why.as_deref().unwrap_or_default());
-    record(check, request.for_ms, &answer, &facts.conditions);
+    facts.owner_checks.take(check, (request.for_ms, answer), facts);
     ControlReply::done(None)
 }
 
 /// Records a check's result. `bad_for_ms`: how long it has been failing; `None` if it passes.
-fn record(
+pub(super) fn record(
     check: &TrackedCheck,
     bad_for_ms: Option<u64>,
     answer: &Message,

@@ -65,6 +65,15 @@ pub fn local_time(seconds: u64) -> Option<DateTime> {
     is_set(Duration::from_secs(seconds)).then(|| ZONE.to_datetime(at))
 }
 
+/// The local day of the week, from 0 for Monday, and the minutes after midnight. `None`: as for
+/// [`local_time`].
+pub fn weekday_and_minute(seconds: u64) -> Option<(usize, u16)> {
+    let time = local_time(seconds)?;
+    let minute =
+        u16::from(time.hour().unsigned_abs()) * 60 + u16::from(time.minute().unsigned_abs());
+    Some((time.weekday().to_monday_zero_offset().unsigned_abs().into(), minute))
+}
+
 /// The start of the local day that contains `seconds`, both in Unix time. Returns `seconds` if the
 /// clock was not set.
 pub fn midnight(seconds: f64) -> f64 {

@@ -99,6 +99,16 @@ impl ListedProcess {
         words.map(|word| std::ffi::OsStr::from_bytes(word).to_owned()).collect()
     }
 
+    /// The inodes of its sockets.
+    pub fn sockets(&self) -> Vec<u32> {
+        let open = std::fs::read_dir(format!("/proc/{}/fd", self.pid));
+        let inode = |file: std::fs::DirEntry| {
+            let target = std::fs::read_link(file.path()).ok()?;
+            target.to_str()?.strip_prefix("socket:[")?.strip_suffix(']')?.parse().ok()
+        };
+        open.into_iter().flatten().flatten().filter_map(inode).collect()
+    }
+
     /// Its real user ID.
     pub fn user(&self) -> Option<u32> {
         self.status().field("Uid:").split_whitespace().next()?.parse().ok()

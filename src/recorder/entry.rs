@@ -1,4 +1,6 @@
 //! One entry of the flight recorder: a single step of a node.
+use latido_core::bulletin::BulletinPiece;
+use latido_core::group_input::GroupInput;
 use latido_core::id::{GroupId, LinkId};
 use latido_core::images::ImageNote;
 use latido_core::io::{Input, Output};
@@ -27,6 +29,10 @@ pub(super) enum TapeEntry<'a> {
     Image(usize, Option<ImageNote>),
     /// An input about this node's copy of a disk.
     Copy(Duration, NameHash, CopyInput),
+    /// An input about a group.
+    Group(Duration, GroupId, GroupInput),
+    /// A piece of this node's bulletin.
+    Bulletin(BulletinPiece),
 }
 
 /// A received frame.

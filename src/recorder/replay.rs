@@ -184,6 +184,12 @@ fn replay_input(
             cluster.report_copy(at, disk, input);
             on_step(&ReplayStep { at, what: StepKind::Told(Input::Tick) }, cluster);
         }
+        TapeEntry::Group(after, group, input) => {
+            let at = cluster.time() + after;
+            cluster.report_group(at, group, input);
+            on_step(&ReplayStep { at, what: StepKind::Told(Input::Tick) }, cluster);
+        }
+        TapeEntry::Bulletin(piece) => cluster.share_bulletin(piece),
         TapeEntry::Image(place, note) => cluster.share_image(place, note),
         TapeEntry::NoOutput | TapeEntry::Output(_) => {}
     }

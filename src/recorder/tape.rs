@@ -6,6 +6,8 @@ use super::delta::{CHANGE_MAX, DeltaCodec, FrameDelta, SLOTS};
 use super::entry::{RecordedFrame, TapeEntry};
 use heapless::Vec as Bounded;
 use latido_core::Cluster;
+use latido_core::bulletin::BulletinPiece;
+use latido_core::group_input::GroupInput;
 use latido_core::id::GroupId;
 use latido_core::id::LinkId;
 use latido_core::images::ImageNote;
@@ -98,6 +100,21 @@ impl RecordedCluster {
         let after = now.since(self.cluster.time());
         self.recorder.pending.push(&TapeEntry::Copy(after, disk, input));
         self.cluster.report_copy(now, disk, input);
+    }
+
+    /// As [`Cluster::report_group`].
+    pub fn report_group(&mut self, now: Instant, group: GroupId, input: GroupInput) {
+        self.recorder.make_room(&self.cluster);
+        let after = now.since(self.cluster.time());
+        self.recorder.pending.push(&TapeEntry::Group(after, group, input));
+        self.cluster.report_group(now, group, input);
+    }
+
+    /// As [`Cluster::share_bulletin`].
+    pub fn share_bulletin(&mut self, piece: BulletinPiece) {
+        self.recorder.make_room(&self.cluster);
+        self.recorder.pending.push(&TapeEntry::Bulletin(piece));
+        self.cluster.share_bulletin(piece);
     }
 
     /// As [`Cluster::share_image`].

@@ -38,8 +38,8 @@ renamed! {
     Request = ControlRequest;
 }
 
-/// Converts between a report and its released copy, as a reader of the control socket would: a field
-/// that only one of them has is dropped, or gets its default.
+/// Converts between a report and its released copy, as a reader of the control socket would: a
+/// field that only one of them has is dropped, or gets its default.
 fn recast<T: serde::de::DeserializeOwned + Default>(report: &impl serde::Serialize) -> T {
     serde_json::to_value(report).and_then(serde_json::from_value).unwrap_or_default()
 }

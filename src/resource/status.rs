@@ -4,6 +4,8 @@ use latido_config::{GroupConfig, Resource};
 use latido_core::time::{Duration, Instant};
 use latido_messages::{Message, MessageTable};
 use latido_platform::clock;
+use latido_platform::process_tree::Family;
+use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex};
 
 /// The number of response times kept for each check.
@@ -99,15 +101,35 @@ pub struct ResourceTable {
     rows: Arc<Mutex<Vec<Vec<ResourceStatus>>>>,
     /// The [full names](latido_config::Resource::full_name), which may contain secrets.
     full_names: Arc<[Vec<String>]>,
+    /// Where the processes of each resource are, by the indices of its group and itself.
+    processes: Arc<Mutex<BTreeMap<(usize, usize), ProcessPlaces>>>,
 }
 
+/// The control groups of a resource, and the ids of its processes elsewhere.
+type ProcessPlaces = (Vec<Family>, Vec<i32>);
+
 impl ResourceTable {
+    /// The ids of the processes of a group's resources, as far as they are known.
+    pub fn processes(&self, group: usize) -> Vec<i32> {
+        let known = lock(&self.processes).clone();
+        let own = known.into_iter().filter(|(place, _)| place.0 == group).map(|(_, it)| it);
+        own.flat_map(|(families, others)| {
+            Vec::from_iter(families.iter().flat_map(Family::processes).chain(others))
+        })
+        .collect()
+    }
+
+    pub(super) fn note_processes(&self, place: (usize, usize), places: ProcessPlaces) {
+        lock(&self.processes).insert(place, places);
+    }
+
     pub(super) fn new(groups: &[GroupConfig]) -> ResourceTable {
         let rows = |group: &GroupConfig| vec![ResourceStatus::default(); group.resources.len()];
         let names = |group: &GroupConfig| group.resources.iter().map(Resource::full_name).collect();
         ResourceTable {
             rows: Arc::new(Mutex::new(groups.iter().map(rows).collect())),
             full_names: groups.iter().map(names).collect(),
+            processes: Arc::default(),
         }
     }
 
@@ -122,6 +144,11 @@ impl ResourceTable {
     /// The status of a group's resources, in their order.
     pub fn of(&self, group: usize) -> Vec<ResourceStatus> {
         lock(&self.rows).get(group).cloned().unwrap_or_default()
+    }
+
+    /// Whether one of a group's resources is stopped, so that the group does not run here.
+    pub fn has_stopped(&self, group: usize) -> bool {
+        self.of(group).iter().any(|resource| resource.health == ResourceHealth::Stopped)
     }
 
     fn change(&self, (group, resource): (usize, usize), change: impl FnOnce(&mut ResourceStatus)) {

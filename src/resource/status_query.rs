@@ -13,6 +13,8 @@ use latido_platform::process::{Child, ChildExit};
 use latido_platform::process_tree::WatchedProcess;
 use std::time::{Duration, Instant};
 
+/// The longest query interval for a resource that has failed, and that nothing restarts.
+const FAILED_INTERVAL: Duration = Duration::from_secs(1);
 /// The minimum query interval on a node that does not run the group.
 const STANDBY_INTERVAL: Duration = Duration::from_secs(60);
 
@@ -84,6 +86,22 @@ impl Worker {
         let is_old = watched.pending_query.as_ref().is_some_and(|it| it.began_in_maintenance);
         if is_old && !self.shared.is_maintained() {
             watched.cancel_query();
+            watched.query_within(Duration::ZERO);
+        }
+        // A failure that nothing repairs may end at any moment, so it is measured again.
+        let is_left_down = self.watched[index].serving.failure().is_some_and(|it| !it.by_check)
+            && self.is_left_alone(index);
+        let every = if is_left_down { every.min(FAILED_INTERVAL) } else { every };
+        let watched = &mut self.watched[index];
+        let is_polled = watched.next.is_some();
+        if is_left_down && is_polled {
+            watched.query_within(every);
+        }
+        let is_maintained = self.shared.is_maintained();
+        if std::mem::replace(&mut watched.was_maintained, is_maintained)
+            && !is_maintained
+            && is_polled
+        {
             watched.query_within(Duration::ZERO);
         }
         if let Some(news) = self.answer(index) {

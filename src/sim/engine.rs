@@ -140,6 +140,7 @@ impl World {
             PendingInput::Tracked { group, tracking } => {
                 self.give(node, now, Input::Tracked { group, result: tracking, since: now })
             }
+            PendingInput::Group(group, input) => self.give_group(node, now, group, input),
             PendingInput::Warning { on } => self.give_warning(node, now, on),
             PendingInput::Maintained { on } => self.give(node, now, Input::Maintained { on }),
             PendingInput::Report { group, job, outcome } => {
@@ -168,6 +169,20 @@ impl World {
                 self.give(node, now, Input::Command { id, command })
             }
         }
+    }
+
+    fn give_group(
+        &mut self,
+        node: usize,
+        now: Instant,
+        group: GroupId,
+        input: latido_core::group_input::GroupInput,
+    ) -> Result<(), Violation> {
+        self.restart_bound();
+        if let Some(engine) = &mut self.machines[node].engine {
+            engine.cluster.report_group(now, group, input);
+        }
+        self.drain(node)
     }
 
     /// Records a command in the checker and the trace.

@@ -96,6 +96,8 @@ pub enum Fault {
     Maintain(usize, bool),
     /// A machine gets or loses a warning, such as a weak power supply.
     Warning(usize, bool),
+    /// A node's engine gets an input about a group. Its next engine does not.
+    Group(usize, usize, latido_core::group_input::GroupInput),
     /// Sets how many [reference hosts](Setup::settle) a machine reaches.
     References(usize, u8),
     /// An operator's command.
@@ -120,11 +122,7 @@ impl World {
                 self.kill(node);
             }
             Fault::Revive(node) => self.revive(node),
-            Fault::Forget(node) => {
-                self.machines[node].memory = None;
-                self.machines[node].life += 1;
-                self.machines[node].held_until = Default::default();
-            }
+            Fault::Forget(node) => self.lose_memory(node),
             Fault::Freeze(node) => {
                 let machine = &mut self.machines[node];
                 machine.frozen = true;
@@ -172,6 +170,9 @@ impl World {
             }
             Fault::Tracked(node, group, tracking) => self.track(node, group, tracking),
             Fault::Maintain(node, on) => self.maintain(node, on),
+            Fault::Group(node, group, input) => {
+                self.enqueue(node, PendingInput::Group(Setup::group(group), input));
+            }
             Fault::Warning(node, on) => {
                 self.machines[node].warning = on;
                 self.enqueue(node, PendingInput::Warning { on });
@@ -187,6 +188,12 @@ impl World {
         }
         self.update_conditions();
         self.expect_agreement();
+    }
+
+    fn lose_memory(&mut self, node: usize) {
+        self.machines[node].memory = None;
+        self.machines[node].life += 1;
+        self.machines[node].held_until = Default::default();
     }
 
     fn reload(&mut self, node: usize, version: u32) {
@@ -444,6 +451,7 @@ impl Fault {
             Fault::Tracked(..) => "tracked check",
             Fault::Maintain(..) => "maintenance",
             Fault::Warning(..) => "warning",
+            Fault::Group(..) => "group input",
             Fault::References(..) => "reference hosts",
             Fault::Command(..) => "command",
             Fault::Data(DataFault::Write) => "write",

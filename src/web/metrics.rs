@@ -1,6 +1,7 @@
 //! Metrics in the Prometheus format. docs/metrics.md lists them all.
 mod balance;
 mod services;
+mod trials;
 mod volumes;
 pub(super) mod witness;
 
@@ -96,6 +97,7 @@ pub(super) async fn text(web: &WebState, open: bool) -> String {
         own(&mut out, report);
         nodes(&mut out, report);
         groups(&mut out, report);
+        trials::trials(&mut out, report);
         services::resources(&mut out, report);
         services::checks(&mut out, report);
         environment(&mut out, report);

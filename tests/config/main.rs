@@ -8,6 +8,7 @@ mod commands;
 mod comparing;
 mod compose;
 mod direct;
+mod drills;
 mod fencing;
 mod fixtures;
 mod fleet;

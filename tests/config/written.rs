@@ -235,7 +235,12 @@ interface = "eth0"
 [[group]]
 name = "ip"
 objective = "99.95%"
+ignore_ports = [8080, 9090]
 resources = [{ address = "10.0.0.20/24" }]
+[drill]
+days = ["saturday", "sunday"]
+time = "04:05"
+groups = ["ip"]
 [page]
 listen = ["0.0.0.0:7694", "[::1]:80"]
 login = true

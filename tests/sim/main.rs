@@ -1,8 +1,10 @@
 //! The real core in the simulator: scenarios with exact times, and a swarm of random ones.
+mod blame;
 mod clock;
 mod clones;
 mod commands;
 mod config_skew;
+mod drills;
 mod failing;
 mod failures;
 mod fences;

@@ -9,6 +9,7 @@ mod checks;
 mod copiers;
 mod ddns;
 mod demo;
+mod drills;
 mod faults;
 mod fencing;
 mod firmware;

@@ -5,15 +5,17 @@ use std::path::PathBuf;
 /// instead that no decision-making code reads it. The wall clock may be read only to timestamp log
 /// lines and events, to display times, in the web companion, to compare with the times of files
 /// (when copying and watching them, and to recognise a stale PID file) and certificates, for alert
-/// periods, which are times of day, and in the test lab.
+/// periods and drills, which have times of day, and in the test lab.
 #[test]
 fn nothing_that_decides_reads_the_wall_clock() {
-    const STAMPS: [&str; 21] = [
+    const STAMPS: [&str; 23] = [
         "src/released/",
         "src/platform/calendar.rs",
         "src/platform/changes/unwatched.rs",
         "src/api/replica/file_time.rs",
         "src/engine/file_sync.rs",
+        "src/engine/drills/schedule.rs",
+        "src/engine/trials/",
         "src/resource/outside_daemon.rs",
         // Only as the first value of a counter.
         "src/resource/volume/stamp.rs",

@@ -165,14 +165,14 @@ impl OrderedGroup {
         (self.before.copy_on(owner)?.refusals != group.copy_on(owner)?.refusals).then_some(owner)
     }
 
-    /// Whether only a target's recent start delays the move. The target itself then sees no reason
-    /// for the delay.
+    /// Whether only a target's recent start or stop delays the move. The target itself then sees
+    /// no reason for the delay.
     pub(super) fn awaits_start(&self, now: &Report) -> bool {
         let groups = now.groups.iter().filter(|group| group.name == self.before.name);
         let mut ranks = groups.flat_map(|group| &group.health.ranking);
         ranks.any(|it| {
             self.is_destination(&it.node, now)
-                && matches!(it.why_not.as_deref(), Some("starting" | "soon"))
+                && matches!(it.why_not.as_deref(), Some("starting" | "busy" | "soon"))
         })
     }
 
@@ -195,6 +195,10 @@ impl OrderedGroup {
             return GroupOutcome::Waiting(unserved);
         } else if !health.is_unsaid() && health.state != HealthState::Serving {
             return GroupOutcome::UnderWay(unserved);
+        }
+        if group.ports.awaited {
+            let ports = group.ports.learnt.clone();
+            return GroupOutcome::UnderWay(msg!(ports_awaited, group = name, node, ports));
         }
         // If outside checks passed before the move, they must pass again.
         let was_confirmed = !self.before.health.confirmed_by.is_empty();

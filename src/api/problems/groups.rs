@@ -4,7 +4,7 @@ use crate::placement::{describe, rank_of};
 use crate::report::{GroupReport, NodeReport, Report};
 use crate::span_message;
 use latido_core::Rule;
-use latido_core::handicap::Handicaps;
+use latido_core::handicap::{Handicap, Handicaps};
 use latido_core::io::{NodeState, Phase};
 use latido_core::time::Duration;
 use latido_messages::{Message, msg};
@@ -114,7 +114,12 @@ fn no_standby_problem(group: &GroupReport, report: &Report) -> Option<Message> {
             && !group.copy_on(&node.name).is_some_and(|copy| copy.barred)
     };
     let others: Vec<&NodeReport> = report.nodes.iter().filter(may).collect();
-    let could = |node: &&NodeReport| group.candidates.contains(&node.name);
+    let isolated = Handicaps::of(&[Handicap::Isolated]);
+    let could = |node: &&NodeReport| {
+        let rank = rank_of(group, &node.name);
+        group.candidates.contains(&node.name)
+            && rank.is_none_or(|rank| rank.heaviest_of(isolated).is_none())
+    };
     if others.iter().any(could) {
         return None;
     }

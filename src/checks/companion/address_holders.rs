@@ -54,10 +54,10 @@ impl QuerySource {
     }
 }
 
-/// Whether an ordinary request for `floating`, such as any client sends, gets two answers.
-pub(super) fn has_two_answers(floating: IpAddr) -> bool {
+/// The number of answers to an ordinary request for `floating`, such as any client sends.
+pub(super) fn count_answers(floating: IpAddr) -> usize {
     let ask = |from: QuerySource| holders(from.index, &[from.request(floating)?], 1).ok();
-    QuerySource::towards(floating).and_then(ask).is_some_and(|answers| answers.len() > 1)
+    QuerySource::towards(floating).and_then(ask).map_or(0, |answers| answers.len())
 }
 
 /// Looks for two machines that both have `floating`.

@@ -2,7 +2,7 @@
 //!
 //! It cannot wait for a check to fail: this node may reach the owner while the clients reach the
 //! other machine.
-use super::address_holders::{OwnerIdentity, SecondHolder, has_two_answers, second_holder};
+use super::address_holders::{OwnerIdentity, SecondHolder, count_answers, second_holder};
 use crate::RiseFall;
 use latido_messages::{Message, msg};
 use std::net::IpAddr;
@@ -55,7 +55,7 @@ impl ConflictWatch {
     pub(super) fn query(&mut self, addresses: &[IpAddr], owner: OwnerIdentity<'_>) {
         self.last_query = Some(Instant::now());
         for &address in addresses {
-            if self.found.is_none() && has_two_answers(address) {
+            if self.found.is_none() && count_answers(address) > 1 {
                 self.note(address, second_holder(address, owner).filter(|it| it.is_owner_known));
             }
         }

@@ -1,6 +1,7 @@
-//! The checks that a standby repeats against the floating addresses, as a client would. Each group
-//! has a thread.
-use super::address_holders::OwnerIdentity;
+//! The checks that a standby repeats against the floating addresses, as a client would. While no
+//! standby sees them pass, the owner repeats those that it otherwise sends to `localhost`. Each
+//! group has a thread.
+use super::address_holders::{OwnerIdentity, count_answers};
 use super::conflict_watch::{ConflictVerdict, ConflictWatch};
 use crate::connect::TimedStream;
 use crate::{CheckError, CheckLimit, RiseFall};
@@ -47,8 +48,14 @@ impl SharedStatus {
     }
 }
 
-/// A term: its count and its node.
-type OwnerTerm = (u32, String);
+/// An ownership that is being checked.
+#[derive(Clone, PartialEq, Eq)]
+struct OwnerTerm {
+    count: u32,
+    node: String,
+    /// This node is the owner.
+    is_own: bool,
+}
 
 /// One check, during one ownership.
 #[derive(Default)]
@@ -86,13 +93,19 @@ pub(super) fn start(task: OutsideTask, status: Arc<SharedStatus>) -> std::io::Re
 }
 
 impl OutsideLoop {
-    /// The owner's term, if another node owns the group and its own checks pass.
+    /// The owner's term, if its own checks pass and this node must repeat them.
     fn owner_term(&self, report: &Report) -> Option<OwnerTerm> {
         let group = report.groups.iter().find(|group| group.name == self.task.group)?;
-        let is_elsewhere = group.owner.as_ref().is_some_and(|owner| *owner != report.node);
+        let is_own = *group.owner.as_ref()? == report.node;
+        let is_needed = !is_own || group.health.confirmed_by.is_empty();
         let serves = group.health.state == HealthState::Serving
             || ["outside", "address-conflict"].contains(&&*group.health.reason);
-        (is_elsewhere && serves && group.able).then(|| (group.term.count, group.term.node.clone()))
+        let (count, node) = (group.term.count, group.term.node.clone());
+        (is_needed && serves && group.able).then_some(OwnerTerm { count, node, is_own })
+    }
+
+    fn is_owner(&self) -> bool {
+        self.term.as_ref().is_some_and(|term| term.is_own)
     }
 
     fn turn(&mut self) {
@@ -105,12 +118,13 @@ impl OutsideLoop {
         }
         for index in 0..self.progress.len() {
             if self.term.is_some()
+                && (!self.is_owner() || self.task.from_loopback.contains(&index))
                 && self.progress[index].next.is_none_or(|at| Instant::now() >= at)
             {
                 self.run(index);
             }
         }
-        if self.term.is_some() && self.conflicts.is_due() {
+        if self.term.is_some() && !self.is_owner() && self.conflicts.is_due() {
             let checks = self.task.checks.iter();
             let mut targets = Vec::from_iter(checks.filter_map(|(_, check)| self.target(check)));
             targets.sort_unstable();
@@ -126,7 +140,7 @@ impl OutsideLoop {
     fn run(&mut self, index: usize) {
         let (check, begun) = (self.task.checks[index].1.clone(), Instant::now());
         let target = self.target(&check);
-        if let Some(target) = target
+        if let Some(target) = target.filter(|_| !self.is_owner())
             && !std::mem::replace(&mut self.progress[index].is_probed, true)
             && let Err(CheckError::Bad(answer)) = probe(&check, target)
             && self.is_owners_failure(target)
@@ -139,7 +153,7 @@ impl OutsideLoop {
         let answer = match result {
             Some((_, Ok(_))) => None,
             Some((target, Err(CheckError::Bad(answer)))) if self.is_owners_failure(target) => {
-                if self.is_conflict(target) {
+                if !self.is_owner() && self.is_conflict(target) {
                     // The check says nothing about the owner. It runs again in the next round.
                     return self.reset(index);
                 }
@@ -183,7 +197,7 @@ impl OutsideLoop {
     }
 
     fn owner_address(&self) -> Option<IpAddr> {
-        let (report, (_, owner)) = (self.status.get(POLL)?, self.term.as_ref()?);
+        let (report, owner) = (self.status.get(POLL)?, &self.term.as_ref()?.node);
         report.nodes.iter().find(|node| node.name == *owner)?.address.as_ref()?.parse().ok()
     }
 
@@ -206,11 +220,12 @@ impl OutsideLoop {
     fn report(&self, index: usize, state: &str, answer: &Message) {
         let mut request = ControlRequest::of(Order::Tracked);
         request.name = Some(self.task.checks[index].0.clone());
+        request.node = self.term.as_ref().map(|term| term.node.clone());
         (request.state, request.why) = (Some(state.into()), Some(request.messages.add(answer)));
         let _ = lock(&self.status.client).send(&request);
     }
 
-    /// The floating address that a check goes to. `None`: it goes elsewhere, or to this machine,
+    /// The floating address that a check goes to. `None`: it goes elsewhere, or to this standby,
     /// which has the address as a real server.
     fn target(&self, check: &Check) -> Option<IpAddr> {
         let found =
@@ -218,13 +233,22 @@ impl OutsideLoop {
         let address =
             found.ok()?.first().map(|it| it.ip()).filter(|it| self.task.addresses.contains(it))?;
         let route = NetlinkSocket::open().ok()?.route_to(address, None).ok()??;
-        (!route.local).then_some(address)
+        (route.local == self.is_owner()).then_some(address)
     }
 
-    /// Whether a failure is the owner's: it still has the group, and this node reaches the LAN.
+    /// Whether a failure is the owner's: it still has the group, and nothing points to this node,
+    /// or to the path between the two.
     fn is_owners_failure(&self, target: IpAddr) -> bool {
         let Some(report) = self.status.get(Duration::ZERO) else { return false };
-        self.owner_term(&report) == self.term && self.reaches_lan(target, &report)
+        let has_detour =
+            || NetlinkSocket::open().is_ok_and(|mut it| it.detour_to(target).is_some());
+        // An owner that still answers ARP is not apart: its firewall drops the heartbeats too.
+        let is_apart = || {
+            report.groups.iter().any(|group| group.name == self.task.group && group.apart)
+                && count_answers(target) == 0
+        };
+        let is_control_good = || !has_detour() && !is_apart() && self.reaches_lan(target, &report);
+        self.owner_term(&report) == self.term && (self.is_owner() || is_control_good())
     }
 
     /// Whether a peer, a router or a reference host answers on the interface towards `target`,

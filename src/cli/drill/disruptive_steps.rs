@@ -3,7 +3,7 @@ use super::outage_timer::OutageMeter;
 use super::{Disruption, Drill, DrillOutcome, OUT_OF_ORDER, status};
 use crate::cli::fence::switch_off;
 use latido_api::report::{GroupReport, Report};
-use latido_api::{Client, Order};
+use latido_api::{Client, ClientError, ControlRequest, Order};
 use latido_config::ResourceSpec;
 use rustix::process::{Pid, PidfdFlags, Signal, pidfd_open, pidfd_send_signal};
 use std::io::Write as _;
@@ -17,36 +17,47 @@ fn is_mine(group: &GroupReport, report: &Report) -> bool {
     group.owner.as_deref() == Some(report.node.as_str())
 }
 
-/// Moves each group in turn to the other node and back.
+/// Has the daemon move each group in turn to its standbys and back.
 pub(super) fn switchover(drill: &Drill, report: &Report) -> DrillOutcome {
-    if report.groups.is_empty() {
-        return DrillOutcome::LeftOut("no groups are configured".into());
+    let is_chosen = |group: &&GroupReport| match &drill.args.groups[..] {
+        [] => group.prefer.len() > 1 && !group.stopped_by_hand,
+        names => names.contains(&group.name),
+    };
+    let (mut details, mut fixes) = (Vec::new(), Vec::new());
+    for group in report.groups.iter().filter(is_chosen) {
+        let listener = listen(drill, group);
+        let result = there_and_back(drill, group);
+        let silence = listener.map(OutageMeter::end).filter(|_| result.is_ok());
+        details.push(result.unwrap_or_else(|(why, fix)| {
+            fixes.push(fix);
+            why
+        }));
+        details.extend(silence);
     }
-    let there_and_back = |group: &GroupReport| there_and_back(drill, group, report);
-    match report.groups.iter().map(there_and_back).collect::<Result<Vec<_>, _>>() {
-        Ok(details) => DrillOutcome::Passed(details.join("; ")),
-        Err(why) => DrillOutcome::failed(why, "see `latido status`, and the log of both nodes"),
+    match fixes.into_iter().next() {
+        _ if details.is_empty() => DrillOutcome::LeftOut("no group has a standby".into()),
+        Some(fix) => DrillOutcome::failed(details.join("; "), fix),
+        None => DrillOutcome::Passed(details.join("; ")),
     }
 }
 
-fn there_and_back(drill: &Drill, group: &GroupReport, report: &Report) -> Result<String, String> {
-    let name = [group.name.clone()];
-    let (away, back) = match is_mine(group, report) {
-        true => (Order::Standby, Order::Takeover),
-        false => (Order::Takeover, Order::Standby),
+/// The error is the reason and the fix. If this process ends, the daemon returns the group at once.
+fn there_and_back(drill: &Drill, group: &GroupReport) -> Result<String, (String, String)> {
+    let request = ControlRequest {
+        groups: vec![group.name.clone()],
+        sure: drill.args.force,
+        follow: true,
+        for_ms: Some(u64::from(drill.args.wait) * 1000),
+        ..ControlRequest::of(Order::Drill)
     };
-    let listener = listen(drill, group);
-    let moved = drill.order(away, &name).and_then(|away| {
-        let back = drill.order(back, &name)?;
-        Ok(format!("{away}, {back}"))
-    });
-    let silence = listener.map(OutageMeter::end);
-    let moved = moved?;
-    unpin(drill, group)?;
-    Ok(match silence {
-        Some(silence) => format!("{moved}; {silence}"),
-        None => moved,
-    })
+    let client = Client::connect(&drill.args.place.runtime_dir);
+    match client.and_then(|mut client| client.send_within(&request, None)) {
+        Ok(reply) => Ok(reply.note.unwrap_or_default()),
+        Err(ClientError::Refused(reply)) => {
+            Err((reply.why.unwrap_or_default(), reply.cure.unwrap_or_default()))
+        }
+        Err(error) => Err((error.to_string(), "see `latido status` and the log".into())),
+    }
 }
 
 /// Removes the pin left by the drill's manual move, if the group was unpinned and on its preferred

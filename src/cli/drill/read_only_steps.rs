@@ -1,11 +1,14 @@
 //! Read-only drill steps.
 use super::{Drill, DrillOutcome};
 use crate::linktest::diagnose_links;
+use latido_api::placement::NodeRank;
 use latido_api::report::{NodeReport, Report};
 use latido_api::span;
 use latido_api::states::{SelfTest, WatchdogKind};
+use latido_core::handicap::{Handicap, Handicaps};
 use latido_core::io::{NodeState, Phase};
 use latido_core::time::Duration;
+use latido_messages::ids;
 
 /// The reason the pair is not healthy, or `None` if all nodes are up and all groups are running.
 pub(super) fn disorder(report: &Report) -> Option<String> {
@@ -25,12 +28,19 @@ pub(super) fn disorder(report: &Report) -> Option<String> {
     if let Some(node) = report.nodes.iter().find(|node| !node.me && node.fence.proof.is_some()) {
         return Some(format!("{} was off and has not rejoined", node.name));
     }
-    for group in &report.groups {
+    for group in report.groups.iter().filter(|group| !group.stopped_by_hand) {
         if group.owner.is_none() || group.state != Phase::Running {
             return Some(format!("{} is {}", group.name, group.state));
         }
         let owner = group.owner.as_ref();
-        if group.prefer.len() > 1 && !group.candidates.iter().any(|node| Some(node) != owner) {
+        // A node on which the group has failed may have been repaired, which the move will show.
+        let may_try = |rank: &NodeRank| {
+            let vetoes = Handicaps::VETOES.without(Handicaps::of(&[Handicap::RetryPause]));
+            Some(&rank.node) != owner && rank.heaviest_of(vetoes).is_none()
+        };
+        let has_standby = group.candidates.iter().any(|node| Some(node) != owner)
+            || group.health.ranking.iter().any(may_try);
+        if group.prefer.len() > 1 && !has_standby {
             return Some(format!("no other node could take {}", group.name));
         }
     }
@@ -44,12 +54,16 @@ pub(super) fn state(_: &Drill, report: &Report) -> DrillOutcome {
             "see `latido status`; to leave standby, run `latido failback`",
         );
     }
-    if let [first, rest @ ..] = &report.problems[..] {
+    // The problems that only a drill can show to be over.
+    let earlier = [ids::problem_drill, ids::problem_group_failed, ids::problem_tracking_elsewhere];
+    let mut problems = report.problems.clone();
+    problems.retain(|it| !earlier.iter().any(|id| report.messages.get(it).is(*id)));
+    if let [first, rest @ ..] = &problems[..] {
         let more =
             if rest.is_empty() { String::new() } else { format!(" (and {} more)", rest.len()) };
         return DrillOutcome::failed(
             format!("{first}{more}"),
-            "first fix the problems in `latido status`",
+            "first fix the problems in `latido status`, or add --moves-only",
         );
     }
     let names: Vec<&str> = report.nodes.iter().map(|node| node.name.as_str()).collect();

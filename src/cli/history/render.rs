@@ -29,6 +29,8 @@ fn why(cause: &str) -> Message {
         "node-dead" => msg!(outage_node_dead),
         "hand-over" | "handed-over" | "connected" => msg!(outage_hand_over),
         "rival" | "contested" => msg!(outage_rival),
+        "drill" => msg!(outage_drill),
+        "maintenance" => msg!(outage_maintenance),
         "daemon" => msg!(outage_daemon),
         "power" => msg!(outage_power),
         "by-hand" => msg!(outage_by_hand),

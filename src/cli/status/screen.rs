@@ -219,6 +219,7 @@ fn group_lines(group: &GroupReport, report: &Report, language: Language) -> Stri
         text.push_str(&wrapped("  ", "    ", &render(health_line(health, report))));
     }
     text.extend(placement::explanations(group).map(|why| wrapped("  ", "    ", &render(why))));
+    text.extend(group.trial_lines().map(|line| wrapped("  ", "    ", &render(line))));
     for warning in &health.warnings {
         text.push_str(&wrapped("  ", "    ", &render(report.messages.get(warning))));
     }

@@ -111,9 +111,24 @@ pub(super) fn read(
             tracks,
             notify: tracking::notify(&table, all_nodes, report),
             objective: objective(&table, report),
+            ignore_ports: ports(&table, "ignore_ports", report),
         });
     }
     (groups, volumes)
+}
+
+/// Reads a list of port numbers.
+fn ports<'a>(table: &TomlTable<'a>, key: &'a str, report: &mut Diagnostics) -> Vec<u16> {
+    let items = table.items(key, report);
+    let port = |item: &super::table::TomlValue<'_>| {
+        let number = item.value.as_integer();
+        let port = number.and_then(|it| u16::from_str_radix(it.as_str(), it.radix()).ok());
+        if port.is_none_or(|port| port == 0) {
+            report.error(item.at, "this is not a port", "use numbers from 1 to 65535: [8080]");
+        }
+        port
+    };
+    items.iter().filter_map(port).collect()
 }
 
 /// The group's availability objective, such as `"99.9%"`, as a fraction.

@@ -4,6 +4,7 @@ mod announcing;
 mod balance;
 mod checks;
 mod ddns;
+mod drill;
 mod fence;
 mod group;
 mod health;
@@ -125,6 +126,7 @@ fn read(document: TomlTable, path: &Path, ring: KeyRing<'_>, report: &mut Diagno
         watchdog: watchdog::read(&document, report),
         wires: links.wires,
         panel: panel::read(&document, report),
+        drill: drill::read(&document, report),
         health: health::read(&document, report),
         hooks: hooks::read(&document, report),
         programs: programs::read(&document, report),

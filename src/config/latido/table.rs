@@ -8,7 +8,7 @@ use toml::Spanned;
 use toml::de::{DeTable, DeValue};
 
 /// The valid keys of each table, also used to suggest where a misplaced key belongs.
-const KEYS: [(&str, &[&str]); 25] = [
+const KEYS: [(&str, &[&str]); 26] = [
     ("[cluster]", &["name", "nodes"]),
     ("[[witness]]", &["name"]),
     ("[timing]", &["interval", "warn", "dead", "initial_dead", "failback_delay"]),
@@ -54,6 +54,7 @@ const KEYS: [(&str, &[&str]); 25] = [
             "announce_check",
             "neighbours",
             "objective",
+            "ignore_ports",
         ],
     ),
     ("[resources]", &super::monitoring::KEYS),
@@ -96,6 +97,7 @@ const KEYS: [(&str, &[&str]); 25] = [
             "recovers",
         ],
     ),
+    ("[drill]", &["days", "time", "groups"]),
     ("[panel]", &["owner", "standby", "alarm", "button"]),
     ("[page]", &["listen", "login", "users", "tls", "certificate", "key", "nodes"]),
     ("[metrics]", &["listen"]),
@@ -192,7 +194,7 @@ const KEYS: [(&str, &[&str]); 25] = [
 ];
 
 /// Top-level keys.
-pub(super) const TOP: [&str; 29] = [
+pub(super) const TOP: [&str; 30] = [
     "realtime",
     "monitor",
     "watch",
@@ -208,6 +210,7 @@ pub(super) const TOP: [&str; 29] = [
     "self_fence",
     "watchdog",
     "panel",
+    "drill",
     "health",
     "resources",
     "hooks",

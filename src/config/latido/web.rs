@@ -210,16 +210,20 @@ pub(super) fn word<'a>(
     found.copied()
 }
 
+/// Parses a time such as `04:00` into minutes after midnight.
+pub(super) fn minute_of_day(text: &str) -> Option<u16> {
+    let (hours, minutes) = text.trim().split_once(':')?;
+    let (hours, minutes): (u16, u16) = (hours.parse().ok()?, minutes.parse().ok()?);
+    (hours < 24 && minutes < 60).then(|| hours * 60 + minutes)
+}
+
 /// Parses quiet hours such as `"22:00-07:00"` into minutes after midnight.
 fn quiet(table: &TomlTable, report: &mut Diagnostics) -> Option<(u16, u16)> {
     let written = table.string("quiet", report)?;
-    let clock = |text: &str| {
-        let (hours, minutes) = text.trim().split_once(':')?;
-        let (hours, minutes): (u16, u16) = (hours.parse().ok()?, minutes.parse().ok()?);
-        (hours < 24 && minutes < 60).then_some(hours * 60 + minutes)
-    };
-    let hours =
-        written.value.split_once('-').and_then(|(from, to)| Some((clock(from)?, clock(to)?)));
+    let hours = written
+        .value
+        .split_once('-')
+        .and_then(|(from, to)| minute_of_day(from).zip(minute_of_day(to)));
     if hours.is_none() {
         let message = format!("`{}` is not a valid time range", written.value);
         report.error(written.at, message, "for example \"22:00-07:00\"");

@@ -433,6 +433,7 @@ impl Cluster {
             disks: _,
             balance: _,
             images: _,
+            bulletin: _,
             versions: _,
         } = self;
         (now, due.at, reply.is_some(), placement).hash(hasher);

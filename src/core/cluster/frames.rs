@@ -4,7 +4,7 @@ use crate::context::base_context;
 use crate::fencing::GoodbyeState;
 use crate::groups::Group;
 use crate::groups::context::group_context;
-use crate::id::{LinkId, LinkSet};
+use crate::id::{LinkId, LinkSet, NodeId};
 use crate::io::{Output, Phase};
 use crate::limits::FRAME_MAX;
 use crate::peers::peer_context;
@@ -51,14 +51,14 @@ impl Cluster {
         let health = appendix::read(Mark::Health, rest).filter(|_| self.health.is_used());
         let observations = appendix::read(Mark::Observations, rest);
         let placement = appendix::read(Mark::Placement, rest);
-        let needs_places = health.or(observations).or(placement).is_some()
+        let [lans, drills] = [Mark::Lans, Mark::Drills].map(|mark| appendix::read(mark, rest));
+        let needs_places = health.or(observations).or(placement).or(lans).or(drills).is_some()
             || !self.replicas.replicated().is_empty();
         let places = (needs_places && !is_witness).then(|| places_of(&self.config, &body));
         let places = places.as_ref();
-        let promises = if is_witness {
-            PromiseSection::of_witness(rest)
-        } else {
-            PromiseSection::of_node(rest)
+        let promises = match is_witness {
+            true => PromiseSection::of_witness(rest),
+            false => PromiseSection::of_node(rest),
         };
         if promises.is_some() && !is_witness {
             self.disks.enable_promises(sent);
@@ -78,7 +78,6 @@ impl Cluster {
         if !self.cx().peers.get(node).is_newest(&header) {
             return Ok(has_changed);
         }
-
         let has_restarted = frame.before != Some(header.incarnation);
         if let Some(places) = places {
             let refused = self.replicas.read_section(node, (places, rest), has_restarted);
@@ -96,8 +95,9 @@ impl Cluster {
                 );
                 self.ownership().clear_failures(repaired);
             }
-            self.balance.read_section(&base_context!(self), node, rest);
-            self.images.read_section(rest);
+            self.route_plain_sections(node, rest, has_restarted);
+            self.health.read_lans(node, places.zip(lans));
+            self.health.read_drills(node, places.zip(drills));
             self.versions.read_section(node, body.count, rest, has_restarted);
             self.health.read_observations(node, places.zip(observations));
         }
@@ -107,6 +107,16 @@ impl Cluster {
         self.peers.set_board(node, board);
         self.fences.read_power_answer(&base_context!(self), node, answers.unwrap_or_default());
         Ok(has_changed)
+    }
+
+    /// Routes those sections of a node's newest frame that do not refer to groups by position.
+    fn route_plain_sections(&mut self, node: NodeId, rest: &[u8], has_restarted: bool) {
+        self.balance.read_section(&base_context!(self), node, rest);
+        self.images.read_section(rest);
+        self.bulletin.read_section(node, rest);
+        if has_restarted || self.cx().peers.get(node).renewed_at() == Some(self.now) {
+            self.bulletin.repeat(self.fx.counters().sent);
+        }
     }
 
     /// Routes the body, and the placement section, because a vote depends on the ranking.
@@ -261,7 +271,10 @@ impl Cluster {
             .balance
             .write_section(&base_context!(self), out.get_mut(len..).unwrap_or_default());
         len += self.health.write_observations(cx, out.get_mut(len..).unwrap_or_default());
+        len += self.health.write_lans(cx, out.get_mut(len..).unwrap_or_default());
+        len += self.health.write_drills(cx, out.get_mut(len..).unwrap_or_default());
         len += self.images.write_section(out.get_mut(len..).unwrap_or_default(), sent);
+        len += self.bulletin.write_section(out.get_mut(len..).unwrap_or_default(), sent);
         len + self.versions.write_section(body, out.get_mut(len..).unwrap_or_default())
     }
 }

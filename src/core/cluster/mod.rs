@@ -7,6 +7,7 @@ pub(crate) mod accessors;
 #[cfg(test)]
 mod disk_tests;
 mod frames;
+mod group_inputs;
 #[cfg(test)]
 mod key_tests;
 #[cfg(feature = "_record")]
@@ -36,6 +37,7 @@ use crate::quorum::VoteTable;
 use crate::replicas::Replicas;
 use crate::sending::FrameSchedule;
 use crate::sending::balance::BalanceNotes;
+use crate::sending::bulletin::BulletinSender;
 use crate::sending::images::ImageNotes;
 use crate::sending::versions::NodeVersions;
 use crate::time::Instant;
@@ -66,6 +68,7 @@ pub struct Cluster {
     schedule: FrameSchedule,
     balance: BalanceNotes,
     images: ImageNotes,
+    bulletin: BulletinSender,
     versions: NodeVersions,
 }
 
@@ -105,6 +108,7 @@ impl Cluster {
             schedule: FrameSchedule::new(now),
             balance: BalanceNotes::default(),
             images: ImageNotes::default(),
+            bulletin: BulletinSender::default(),
             versions: NodeVersions::default(),
             config,
         }
@@ -344,6 +348,8 @@ impl Cluster {
         self.guard.watch_probes(&group_context!(self), is_expected);
         self.quorum.watch_leases(&group_context!(self));
         self.health.watch_observations(&group_context!(self), &self.guard, &mut self.fx);
+        self.health.watch_lans(&group_context!(self));
+        self.turn_drills();
         self.turn_copies();
         let contested = self.health.watch_address_conflicts(&group_context!(self));
         contested.iter().for_each(|id| self.groups.announce(id));

@@ -20,7 +20,7 @@ crate::snapshot::snapshot_fields! {
         Reply: reply;
     }
     parts: fx, local, fences, peers, groups, guard, quorum, health, placement, schedule;
-    elsewhere: config, disks, replicas, balance, images, versions;
+    elsewhere: config, disks, replicas, balance, images, bulletin, versions;
 }
 
 impl Serialize for Cluster {
@@ -70,6 +70,11 @@ impl Cluster {
             save_section(Mark::Images, self.images.is_used(), &self.images, out.get_mut(len..)?)?;
         let has_version = self.versions.own.is_some();
         len += save_section(Mark::Version, has_version, &self.versions, out.get_mut(len..)?)?;
+        len += self.health.save(Mark::Lans, out.get_mut(len..)?)?;
+        len += self.health.save(Mark::Drills, out.get_mut(len..)?)?;
+        len += self.placement.save_turns(out.get_mut(len..)?)?;
+        let bulletin = &self.bulletin;
+        len += save_section(Mark::Bulletin, bulletin.is_used(), bulletin, out.get_mut(len..)?)?;
         Some(len)
     }
 
@@ -86,6 +91,8 @@ impl Cluster {
         load_section(Mark::Balance, rest, &mut cluster.balance)?;
         load_section(Mark::Images, rest, &mut cluster.images)?;
         load_section(Mark::Version, rest, &mut cluster.versions)?;
+        load_section(Mark::Bulletin, rest, &mut cluster.bulletin)?;
+        cluster.placement.load_turns(rest)?;
         cluster.health.load(rest)?;
         appendix::is_sections(rest).then_some(cluster)
     }

@@ -86,7 +86,7 @@ impl HealthMonitor {
         let local = self.table.groups[id.index()].local.fault;
         let local = local.or(self.fails_tracking(id).then_some(HealthReason::Tracking));
         let local = local.or_else(|| self.observed_outage(cx, id, cx.config.me));
-        let is_connected = self.has_network(id) && self.isolated_since(cx).is_none();
+        let is_connected = self.has_network(id) && self.isolated_since(cx, id).is_none();
         let local = if is_connected { local } else { Some(HealthReason::Unreachable) };
         let failure = local.filter(|fault| fault.state() == HealthState::Failing);
         match (group.phase(), group.job().map(|job| job.kind)) {

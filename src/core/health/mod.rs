@@ -2,7 +2,9 @@
 //! and why, so that all nodes report the same. It moves no group; `placement` does.
 mod checks;
 mod cluster_orders;
+mod drills;
 mod frames;
+mod lan;
 mod observations;
 mod outages;
 
@@ -12,6 +14,8 @@ use crate::groups::context::GroupContext;
 use crate::guard::Guard;
 use crate::health::checks::ClientNetwork;
 use crate::health::cluster_orders::ClusterOrders;
+use crate::health::drills::DrillTable;
+use crate::health::lan::LanTable;
 use crate::health::observations::ObservationTable;
 use crate::id::{GroupId, GroupSet, NodeId, NodeSet};
 use crate::io::Phase;
@@ -36,13 +40,15 @@ pub(crate) struct HealthMonitor {
     /// The result of each group's tracked checks, and since when.
     tracking: [(Urgent<Tracking>, Instant); GROUPS_MAX],
     observations: ObservationTable,
+    lans: LanTable,
+    drills: DrillTable,
 }
 
 #[cfg(feature = "_record")]
 crate::snapshot::snapshot_fields! {
     HealthMonitor in SnapshotSlot {}
     per_group: networks;
-    elsewhere: table, tracking, observations;
+    elsewhere: table, tracking, observations, lans, drills;
 }
 
 /// A time that may precede this machine's boot, which [`Instant`] cannot represent. A node that
@@ -176,6 +182,8 @@ impl HealthMonitor {
             checked_by: self.observers(cx, id, Observation::RepeatsChecks),
             confirmed_by: self.observers(cx, id, Observation::PassesFromOutside),
             waiting_witnesses: cx.config.voters().filter(waits).fold(NodeSet::EMPTY, NodeSet::with),
+            is_drilled: self.is_drilled(cx, id),
+            is_apart: self.is_apart_from_owner(cx, id),
             ..GroupHealth::default()
         }
     }
@@ -324,7 +332,7 @@ impl HealthMonitor {
     #[cfg(feature = "_record")]
     pub(crate) fn save(&self, mark: Mark, out: &mut [u8]) -> Option<usize> {
         use crate::snapshot::save_section;
-        let HealthMonitor { table, tracking, observations, .. } = self;
+        let HealthMonitor { table, tracking, observations, lans, drills, .. } = self;
         match mark {
             Mark::Health => save_section(mark, table.used, table, out),
             Mark::Tracking => save_section(
@@ -336,6 +344,8 @@ impl HealthMonitor {
             Mark::Observations => {
                 save_section(mark, *observations != Default::default(), observations, out)
             }
+            Mark::Lans => save_section(mark, *lans != Default::default(), lans, out),
+            Mark::Drills => save_section(mark, *drills != Default::default(), drills, out),
             _ => Some(0),
         }
     }
@@ -345,12 +355,15 @@ impl HealthMonitor {
         use crate::snapshot::load_section;
         load_section(Mark::Health, sections, &mut self.table)?;
         load_section(Mark::Tracking, sections, &mut self.tracking)?;
+        load_section(Mark::Lans, sections, &mut self.lans)?;
+        load_section(Mark::Drills, sections, &mut self.drills)?;
         load_section(Mark::Observations, sections, &mut self.observations)
     }
 
     /// The exhaustive search reports no checks, so only the networks matter.
     pub(crate) fn identify(&self, hasher: &mut impl Hasher) {
-        let HealthMonitor { networks, table: _, tracking: _, observations: _ } = self;
+        let HealthMonitor { networks, table: _, tracking: _, observations: _, lans: _, drills: _ } =
+            self;
         networks.hash(hasher);
     }
 }

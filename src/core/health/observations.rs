@@ -16,7 +16,8 @@ use crate::wire::appendix::Mark;
 use crate::wire::places::{Places, own_groups};
 use serde::{Deserialize, Serialize};
 
-/// The longest time by which two nodes may differ in noticing that a reference host is back.
+/// The longest time by which two nodes may differ in noticing that a reference host or the router
+/// is back.
 const REFERENCE_SKEW: Duration = Duration::from_millis(3_000);
 
 /// The time within which checks from outside give a result. After a longer gap, the outage is not
@@ -162,10 +163,17 @@ impl HealthMonitor {
         cx.config.others().chain([cx.config.me]).filter(counts).fold(NodeSet::EMPTY, NodeSet::with)
     }
 
-    /// Since when this node has been isolated, if that has lasted too long to be a coincidence.
-    pub(super) fn isolated_since(&self, cx: &GroupContext<'_>) -> Option<Instant> {
+    /// Since when this node has been cut off from the group's clients, if that has lasted too long
+    /// to be a coincidence.
+    pub(super) fn isolated_since(&self, cx: &GroupContext<'_>, id: GroupId) -> Option<Instant> {
         let limit = cx.config.settle.map_or(REFERENCE_SKEW, |settle| settle.min(REFERENCE_SKEW));
-        self.observations.isolated_since.filter(|since| cx.now.since(*since) >= limit)
+        let signs = self.observations.isolated_since.into_iter().chain(self.lan_lost_since(id));
+        signs.min().filter(|since| cx.now.since(*since) >= limit)
+    }
+
+    /// Whether this node has lost the group's LAN for too long to be a coincidence.
+    pub(crate) fn has_lost_lan(&self, cx: &GroupContext<'_>, id: GroupId) -> bool {
+        self.lan_lost_since(id).is_some_and(|since| cx.now.since(since) >= REFERENCE_SKEW)
     }
 
     /// Why the clients of `owner` are not served, although its resources work.

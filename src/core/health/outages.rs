@@ -116,6 +116,10 @@ impl HealthMonitor {
             let cause = if by_hand { HealthReason::ByHand } else { HealthReason::Starting };
             return Downtime { since: Beginning::at(cx.now), cause, ended: None };
         }
+        let is_maintained = match entry.outage() {
+            Some(known) => known.cause == HealthReason::Maintenance,
+            None => owner.is_some_and(|owner| self.is_in_maintenance(cx, owner)),
+        };
         if let Some(heard) = heard.filter(|heard| (heard.cause == HealthReason::ByHand) == by_hand)
         {
             outage.since = outage.since.min(heard.since);
@@ -126,7 +130,18 @@ impl HealthMonitor {
             }
         }
         outage.cause = fault.filter(|it| !it.is_planned() && !by_hand).unwrap_or(outage.cause);
+        let was_planned = entry.outage().is_none_or(|known| known.cause.is_planned());
+        if was_planned {
+            outage.cause = excused(outage.cause, self.is_drilled(cx, id), is_maintained);
+        }
         outage
+    }
+
+    fn is_in_maintenance(&self, cx: &GroupContext<'_>, node: NodeId) -> bool {
+        match node == cx.config.me {
+            true => cx.local.in_maintenance(),
+            false => self.peers_in_maintenance().contains(node),
+        }
     }
 
     /// Records that `node` has booted while this one was cut off. Unless a peer knows better, the
@@ -179,7 +194,7 @@ impl HealthMonitor {
                 (self.tracking[id.index()].1.max(served_since).min(cx.now), HealthReason::Tracking)
             }
             _ if owner == Some(cx.config.me) && fault == Some(HealthReason::Unreachable) => {
-                let since = self.isolated_since(cx).unwrap_or(cx.now);
+                let since = self.isolated_since(cx, id).unwrap_or(cx.now);
                 (since.max(served_since), HealthReason::Unreachable)
             }
             _ if fault == Some(HealthReason::Outside) => {
@@ -203,5 +218,25 @@ impl HealthMonitor {
         if core::mem::replace(&mut self.table.groups[id.index()].reported, reported) != reported {
             fx.emit(Event::Health(id, change));
         }
+    }
+}
+
+/// The cause under which an outage is booked. A person who runs a drill or does maintenance expects
+/// a service to fail, but not a node to die.
+const fn excused(cause: HealthReason, is_drilled: bool, is_maintained: bool) -> HealthReason {
+    use HealthReason::{Check, NoNode, Notify, Outside, Resource, StartFailed, Switchover};
+    match cause {
+        Check(_) | Resource(_) | Switchover | StartFailed | NoNode | Outside | Notify
+            if is_drilled =>
+        {
+            HealthReason::Drill
+        }
+        HealthReason::Tracking | HealthReason::Unreachable | HealthReason::Starting
+            if is_drilled =>
+        {
+            HealthReason::Drill
+        }
+        Check(_) | Resource(_) if is_maintained => HealthReason::Maintenance,
+        cause => cause,
     }
 }

@@ -57,7 +57,7 @@ handicaps! {
     HadTurn = 12,
     /// It runs the group but does not serve clients, and a restart cannot fix that.
     NotServing = 13,
-    /// It reaches no reference host, and another node does.
+    /// It reaches no reference host, or not the router, and another node does.
     Isolated = 14,
     /// A tracked check fails there.
     TrackedCheck = 15,
@@ -95,6 +95,8 @@ handicaps! {
     Starting = 27,
     /// Its heartbeat is late.
     Late = 28,
+    /// A notify program is still running there, since it gave up the group.
+    Busy = 29,
 }
 
 impl Handicap {
@@ -123,7 +125,7 @@ impl Handicaps {
     /// The handicaps with which a node would not serve the group.
     pub const FAULTS: Handicaps = Handicaps::range(Handicap::HadTurn, Handicap::Condition);
     /// The handicaps that only delay a move.
-    pub const DELAYS: Handicaps = Handicaps::range(Handicap::Starting, Handicap::Late);
+    pub const DELAYS: Handicaps = Handicaps::range(Handicap::Starting, Handicap::Busy);
     /// The handicaps that do not prevent an administrator from moving a group to the node.
     pub const TOLERABLE: Handicaps =
         Handicaps::of(&[Handicap::Condition, Handicap::Warning, Handicap::FewerReferences]);

@@ -79,6 +79,10 @@ pub enum HealthReason {
     Notify,
     /// Another machine has one of its addresses too.
     AddressConflict,
+    /// The cause of an outage in a drill, even if the group fails on the node that is tried.
+    Drill,
+    /// The cause of an outage that began with a service's failure during maintenance.
+    Maintenance,
 }
 
 impl HealthReason {
@@ -87,6 +91,7 @@ impl HealthReason {
     pub(crate) const fn for_frames(self) -> HealthReason {
         match self {
             Self::Outside | Self::Notify | Self::AddressConflict => Self::Unreachable,
+            Self::Drill | Self::Maintenance => Self::Switchover,
             other => other,
         }
     }
@@ -95,7 +100,7 @@ impl HealthReason {
     pub const fn is_planned(self) -> bool {
         use HealthReason::{Boot, ByHand, NoAnswerYet, Restart, Shutdown, Starting, Switchover};
         matches!(self, Starting | NoAnswerYet(_) | Restart(_) | Switchover | Shutdown)
-            || matches!(self, ByHand | Boot)
+            || matches!(self, ByHand | Boot | Self::Drill | Self::Maintenance)
     }
 
     /// Whether it says why a node has given up the group.
@@ -156,6 +161,11 @@ pub struct GroupHealth {
     pub wish: Option<NodeId>,
     /// The target of an order that is not complete.
     pub ordered: Option<NodeId>,
+    /// Whether that order is a drill.
+    pub is_drilled: bool,
+    /// Whether this node has lost the owner on the group's LAN, although the owner may not have
+    /// lost the LAN.
+    pub is_apart: bool,
 }
 
 /// One node in a group's ranking.

@@ -1,10 +1,12 @@
 //! The core's interface: inputs, outputs, events and status.
 pub mod balance;
+pub mod bulletin;
 pub mod cluster_orders;
 pub(crate) mod copies;
 pub(crate) mod disk_copies;
 pub(crate) mod disks;
 pub mod generation;
+pub mod group_input;
 pub mod handicap;
 pub(crate) mod health;
 pub mod images;

@@ -4,7 +4,10 @@ use crate::id::{LinkId, LinkSet, NodeId};
 use crate::io::{Event, LinkState};
 use crate::peers::presence::PeerPresence;
 use crate::peers::{PeerContext, PeerTable};
-use crate::time::Instant;
+use crate::time::{Duration, Instant};
+
+/// The shortest silence after which a link is no longer fresh.
+const FRESH: Duration = Duration::from_millis(1_000);
 
 /// The last reported state of a link to a peer, and its present state with the time of the change.
 #[derive(Clone, Copy, Debug, Default)]
@@ -62,6 +65,15 @@ impl PeerPresence<'_> {
     pub(crate) fn has_link_to(&self, node: NodeId) -> bool {
         let works = |link| self.link_state(node, link) != LinkState::Down;
         self.config.links().iter().any(works) || !self.table.hung_up.links().is_empty()
+    }
+
+    /// Whether `link` to `node` has worked both ways a moment ago. A check can fail long before a
+    /// link counts as down.
+    pub(crate) fn is_link_fresh(&self, node: NodeId, link: LinkId) -> bool {
+        let every = self.config.every.get(link.index()).copied().unwrap_or(1);
+        let slack = self.config.interval.times(4 * u64::from(every)).max(FRESH);
+        self.table.links_up.contains(link)
+            && self.get(node).link(link, self.now, slack) == LinkState::Up
     }
 
     /// Whether contact with `node` began or resumed within `dead`.

@@ -18,6 +18,11 @@ const TURN_FACTORS: (u64, u64) = (9, 12);
 /// The minimum base delay for a flapping node, and the maximum number of doublings.
 const DAMPING: (Duration, u8) = (Duration::from_millis(2_000), 6);
 
+/// The time until a node gets its next turn, in an outage that has lasted so long.
+pub(super) fn turn_pause(timeout: Duration, outage: Duration) -> Duration {
+    outage.times(TURN_FACTORS.0).min(timeout.times(TURN_FACTORS.1)).max(timeout)
+}
+
 /// How a group has failed on this node.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub(crate) enum FailureKind {
@@ -55,7 +60,7 @@ impl FailureRecord {
         kind: FailureKind,
         [timeout, outage]: [Duration; 2],
     ) {
-        let pause = outage.times(TURN_FACTORS.0).min(timeout.times(TURN_FACTORS.1)).max(timeout);
+        let pause = turn_pause(timeout, outage);
         (self.until, self.kind, self.turn_at) = (Some(now + timeout), kind, now + pause);
     }
 

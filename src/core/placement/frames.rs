@@ -27,7 +27,7 @@ const SCORE_ABLE: u8 = 100;
 #[cfg_attr(feature = "_record", derive(serde::Serialize, serde::Deserialize))]
 pub(super) struct PeerPlacement {
     /// `None`: the frame has no section, so its score and flags count.
-    handicaps: Option<Handicaps>,
+    pub(super) handicaps: Option<Handicaps>,
     /// The node to which it does not return the group yet.
     pub(super) flapping: Option<NodeId>,
     /// The node to which an administrator there has ordered the group.
@@ -64,7 +64,7 @@ impl PlacementTable {
         });
         let others = cx.config.group_ids().flat_map(|id| {
             let (placement, place) = (self.entry(id), u8::from(id));
-            let target = placement.order.map(|order| order.to).filter(|to| *to != cx.config.me);
+            let target = self.own_target(cx, id).filter(|to| *to != cx.config.me);
             let is_new = cx.now < placement.wish_sent_until;
             [
                 placement.damping.flapping().map(|node| PlacementItem::Flapping(place, node)),
@@ -185,7 +185,8 @@ impl PlacementTable {
         };
         let has_failed = own.has(Handicap::Failed) || own.has(Handicap::TrackedCheck);
         let connected = if cx.config.settle.is_some() { cx.guard.references() } else { 0 };
-        let present = own.without(Handicaps::of(&[Handicap::HadTurn, Handicap::Failed]));
+        let present =
+            own.without(Handicaps::of(&[Handicap::HadTurn, Handicap::Failed, Handicap::Busy]));
         match present.heaviest() {
             _ if own.has_any(Handicaps::VETOES) || has_failed && is_second() => 0,
             Some(Handicap::NotServing | Handicap::Restarting) => SCORE_FAILING,
@@ -199,10 +200,10 @@ impl PlacementTable {
     /// `declined`, which overrides all other criteria in older releases.
     pub(crate) fn flags(&self, cx: &PlacementContext<'_>, id: GroupId) -> GroupFlags {
         let (group, me, ranking) = (cx.groups.get(id), cx.config.me, self.ranking(cx, id));
-        let GroupPlacement { order, wish, failure, .. } = self.entry(id);
+        let GroupPlacement { wish, failure, .. } = self.entry(id);
         let declines = ranking.above(me).any(|node| ranking.difference(me, node).is_some());
         GroupFlags::default()
-            .with_wanted(order.is_some_and(|order| order.to == me))
+            .with_wanted(self.own_target(cx, id) == Some(me))
             .with_pinned(wish.target == Some(me) && group.claim().is_some())
             .with_declined(declines)
             .with_failed(

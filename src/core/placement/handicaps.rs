@@ -17,7 +17,8 @@ impl PlacementTable {
         let is_failing = placement.failing.is_some();
         let is_dark =
             group.phase() == Phase::Running && cx.health.observed_fault(cx, id, me).is_some();
-        let is_isolated = cx.config.settle.is_some() && cx.health.is_isolated();
+        let is_isolated =
+            cx.config.settle.is_some() && cx.health.is_isolated() || cx.health.has_lost_lan(cx, id);
         let has_warning = cx.health.has_observed(me, id, Observation::Warning);
         let not_ready = cx.health.has_observed(me, id, Observation::NotReady);
         let failed = placement.failure.handicaps(cx.now);
@@ -34,6 +35,7 @@ impl PlacementTable {
             .with(Handicap::Restarting, is_failing)
             .with(Handicap::Condition, placement.unsuited.get())
             .with(Handicap::Warning, has_warning)
+            .or(self.turn_handicaps(cx, id))
     }
 
     /// Whether nothing on this node itself forbids a start.
@@ -72,25 +74,27 @@ impl PlacementTable {
     pub(crate) fn ranking(&self, cx: &PlacementContext<'_>, id: GroupId) -> Ranking {
         let (me, placement, owner) = (cx.config.me, self.entry(id), cx.owner(id));
         let heard = || cx.config.others().filter(|node| cx.peers.is_alive(*node));
-        let is_ordered = self.ordered_targets(cx, id).next().is_some();
+        let own = |node: NodeId| match node == me {
+            true => self
+                .own_handicaps(cx, id)
+                .with(Handicap::Standby, cx.local.is_standby())
+                .with(Handicap::Maintenance, cx.local.in_maintenance()),
+            false => self.peer_handicaps(cx, id, node),
+        };
+        // A drill's target forgets its earlier failures. After a new one, it is not tried again.
+        let is_spent = |node| cx.health.is_drilled(cx, id) && own(node).has(Handicap::Failed);
+        let is_ordered = self.ordered_targets(cx, id).any(|target| !is_spent(target));
         let has_declined = |node| node != me && self.has_declined(cx, id, node);
         // An earlier release cannot change the wish, but it can decline the group.
         let wished = placement.wish.target.filter(|node| !has_declined(*node));
         let handicaps = |node: NodeId| {
-            let known = if node == me {
-                self.own_handicaps(cx, id)
-                    .with(Handicap::Standby, cx.local.is_standby())
-                    .with(Handicap::Maintenance, cx.local.in_maintenance())
-            } else {
-                self.peer_handicaps(cx, id, node)
-            };
             let is_flapping = placement.damping.flapping() == Some(node)
                 || heard().any(|peer| placement.peers[peer.index()].flapping == Some(node));
             let not_wished = has_declined(node) || wished.is_some_and(|target| target != node);
             let not_ordered =
                 is_ordered && self.ordered_targets(cx, id).all(|target| target != node);
             let is_vetoed = not_wished && on(PlacementMutation::WishIsVeto) && !is_ordered;
-            known
+            own(node)
                 .with(Handicap::OldData, owner != Some(node) && cx.replicas.is_barred(id, node))
                 .with(Handicap::NotOrdered, not_ordered || is_vetoed)
                 .with(Handicap::Flapping, is_flapping)

@@ -8,6 +8,7 @@ mod frames;
 mod handicaps;
 mod orders;
 pub(crate) mod ranking;
+mod turns;
 pub(crate) mod wish;
 
 use crate::disks::DiskTable;
@@ -26,6 +27,7 @@ use crate::mutation::{Mutation, on};
 use crate::placement::failures::{Damping, FailureKind, FailureRecord, REMEMBERED};
 use crate::placement::frames::PeerPlacement;
 use crate::placement::ranking::RankedMove;
+use crate::placement::turns::TurnTable;
 use crate::placement::wish::{GroupWish, MoveOrder};
 use crate::replicas::Replicas;
 use crate::time::{Duration, Instant};
@@ -70,12 +72,14 @@ pub(crate) use placement_context;
 #[derive(Clone, Default, Hash)]
 pub(crate) struct PlacementTable {
     entries: [GroupPlacement; GROUPS_MAX],
+    turns: TurnTable,
 }
 
 #[cfg(feature = "_record")]
 crate::snapshot::snapshot_fields! {
     PlacementTable in SnapshotSlot {}
     per_group: entries;
+    elsewhere: turns;
 }
 
 #[derive(Clone, Copy, Debug, Default, Hash)]
@@ -158,6 +162,7 @@ impl PlacementTable {
         }
         // Unlike a new failure, an expired one can wait for the next heartbeat.
         fx.save_if(before != failure.is_remembered());
+        self.watch_turn(cx, id);
         self.watch_order(cx, id, fx);
         self.watch_wish(cx, id, fx);
         if let Some(node) = self.entry(id).damping.flapping() {
@@ -224,6 +229,7 @@ impl PlacementTable {
         } else if cx.health.observed_fault(cx, id, cx.config.me).is_some() {
             self.note_failure(cx, id, FailureKind::Lasting, REMEMBERED, fx);
         }
+        self.end_turn(cx, id);
         let now = cx.now;
         if cause.is_some_and(Handicap::is_fault) {
             let damping = self.entries[id.index()].damping.edit(fx);
@@ -232,7 +238,7 @@ impl PlacementTable {
             self.entries[id.index()].damping.edit(fx).given(now, to);
         } else {
             *self.entries[id.index()].damping.edit(fx) = Damping::default();
-            if self.entry(id).order.is_none() {
+            if self.entry(id).order.is_none() && !cx.health.is_drilled(cx, id) {
                 // End the old wish. The requesting node sets the new one, unless it runs an earlier
                 // release.
                 self.set_wish(cx, id, self.wish(id).ended(), fx);
@@ -336,6 +342,7 @@ impl PlacementTable {
         let entry = &mut self.entries[id.index()];
         *entry.failure.edit(fx) = FailureRecord::default();
         *entry.damping.edit(fx) = Damping::default();
+        self.forget_turn(id);
     }
 
     pub(crate) fn failures(&self, id: GroupId) -> (FailureRecord, Damping) {
@@ -353,6 +360,18 @@ impl PlacementTable {
         (entry.failure, entry.damping) = (SavedUrgent::new(failure), SavedUrgent::new(damping));
     }
 
+    /// Writes the snapshot section of the turns, if they are in use.
+    #[cfg(feature = "_record")]
+    pub(crate) fn save_turns(&self, out: &mut [u8]) -> Option<usize> {
+        let (mark, turns) = (crate::wire::appendix::Mark::Turns, &self.turns);
+        crate::snapshot::save_section(mark, *turns != TurnTable::default(), turns, out)
+    }
+
+    #[cfg(feature = "_record")]
+    pub(crate) fn load_turns(&mut self, sections: &[u8]) -> Option<()> {
+        crate::snapshot::load_section(crate::wire::appendix::Mark::Turns, sections, &mut self.turns)
+    }
+
     /// When the group's placement next changes without an input.
     pub(crate) fn deadline(&self, cx: &PlacementContext<'_>, id: GroupId) -> Option<Instant> {
         let placement = self.entry(id);
@@ -362,7 +381,7 @@ impl PlacementTable {
             placement.order.map(|order| order.until),
             self.planned_move(cx, id).map(|(_, at)| at),
         ];
-        all.into_iter().flatten().filter(|at| *at > cx.now).min()
+        all.into_iter().chain(self.turn_deadlines(id)).flatten().filter(|at| *at > cx.now).min()
     }
 
     /// This node's role for a group, or `None` while the role is changing or not yet known.

@@ -110,12 +110,33 @@ impl PlacementTable {
         cx: &PlacementContext<'_>,
         id: GroupId,
     ) -> impl Iterator<Item = NodeId> {
-        let theirs =
-            cx.config.others().filter(|node| cx.peers.is_alive(*node)).filter_map(move |node| {
-                let wants = cx.peers.get(node).group(id).flags.wanted();
-                wants.then_some(node).or(self.entry(id).peers[node.index()].sends_to)
-            });
-        self.entry(id).order.map(|order| order.to).into_iter().chain(theirs)
+        self.own_target(cx, id).into_iter().chain(self.peers_targets(cx, id))
+    }
+
+    /// The node to which an order or a drill on this node sends the group.
+    pub(super) fn own_target(&self, cx: &PlacementContext<'_>, id: GroupId) -> Option<NodeId> {
+        self.entry(id).order.map(|order| order.to).or(cx.health.own_drill(id))
+    }
+
+    fn peers_targets(
+        &self,
+        cx: &PlacementContext<'_>,
+        id: GroupId,
+    ) -> impl Iterator<Item = NodeId> {
+        cx.config.others().filter(|node| cx.peers.is_alive(*node)).filter_map(move |node| {
+            let wants = cx.peers.get(node).group(id).flags.wanted();
+            wants.then_some(node).or(self.entry(id).peers[node.index()].sends_to)
+        })
+    }
+
+    /// Whether there is an order besides this node's drill.
+    pub(crate) fn has_order(&self, cx: &PlacementContext<'_>, id: GroupId) -> bool {
+        self.entry(id).order.is_some() || self.peers_targets(cx, id).next().is_some()
+    }
+
+    /// Whether a drill sends the group to this node.
+    pub(crate) fn is_drilled_here(&self, cx: &PlacementContext<'_>, id: GroupId) -> bool {
+        cx.health.is_drilled(cx, id) && self.ordered_targets(cx, id).any(|it| it == cx.config.me)
     }
 
     /// Whether an administrator moves the group: then it may go to a node with other voters.

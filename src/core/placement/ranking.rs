@@ -84,6 +84,8 @@ impl Ranking {
             WhyNot::Handicap(Handicap::Starting)
         } else if theirs.has(Handicap::Late) && is_served {
             WhyNot::Handicap(Handicap::Late)
+        } else if theirs.has(Handicap::Busy) && is_served {
+            WhyNot::Handicap(Handicap::Busy)
         } else {
             WhyNot::Soon
         }
@@ -135,7 +137,7 @@ mod tests {
             // A node with a warning or a standing order is better than one that does not serve.
             (&[TrackedCheck], &[Warning], Some(TrackedCheck)),
             (&[Condition], &[Standby], Some(Condition)),
-            (&[NotServing], &[Maintenance, Warning, Late], Some(NotServing)),
+            (&[NotServing], &[Maintenance, Warning, Late, Busy], Some(NotServing)),
             (&[Standby], &[Warning], Some(Standby)),
             (&[Standby, Maintenance], &[], Some(Standby)),
             (&[Standby, Condition], &[Condition], Some(Standby)),
@@ -173,6 +175,7 @@ mod tests {
             (&[NotOrdered], &[RequiredCheck], WhyNot::Handicap(RequiredCheck)),
             (&[NotServing], &[Starting], WhyNot::Handicap(Starting)),
             (&[Standby], &[Late], WhyNot::Handicap(Late)),
+            (&[NotOrdered], &[Busy], WhyNot::Handicap(Busy)),
             (&[NotServing, Maintenance], &[], WhyNot::Paused),
             (&[Maintenance], &[], WhyNot::Paused),
         ];

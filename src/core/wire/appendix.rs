@@ -33,8 +33,17 @@ pub(crate) enum Mark {
     Images = 0xdf,
     /// The version of the sender's program.
     Version = 0xe0,
+    /// Whether the sender reaches the router on each group's LAN.
+    Lans = 0xe2,
     /// The state of the sender's copies of replicated disks.
     Copies = 0xe3,
+    /// The groups for which the sender's order is a drill.
+    Drills = 0xe4,
+    /// A piece of the sender's bulletin.
+    Bulletin = 0xe5,
+    /// The turns of groups whose tracked checks fail everywhere; only in snapshots.
+    #[cfg(feature = "_record")]
+    Turns = 0xe6,
 }
 
 impl Mark {

@@ -1,4 +1,5 @@
 //! `latido apply`: copies this node's configuration file to all nodes and reloads them.
+mod drill;
 mod phases;
 mod preflight;
 mod rollout;
@@ -32,6 +33,8 @@ pub struct ApplyOptions {
     pub yes: bool,
     /// Ignore problems found on a node, overwrite other changes, and do not wait for new groups.
     pub force: bool,
+    /// Try the groups that have changed on their standbys afterwards, without asking.
+    pub drill: bool,
     /// How long to wait for each reload, and for the groups to serve after it.
     pub wait: u32,
     /// The runtime directory of the daemons.
@@ -130,7 +133,11 @@ pub fn run(args: &ApplyOptions) -> Result<String, String> {
         return Err(unchanged(localized(msg!(apply_modified, path = new.path))));
     }
     if targets.iter().all(|target| target.is_current(&new.file)) {
-        return up_to_date(&targets, args);
+        let done = up_to_date(&targets, args)?;
+        if !args.dry_run {
+            drill::offer(&targets[0], &[], args)?;
+        }
+        return Ok(done);
     }
     preflight::show_changes(&targets, &new.file)?;
     if preflight::has_problems(&targets, &new.file, GuardOccasion::Apply, args)
@@ -151,6 +158,7 @@ pub fn run(args: &ApplyOptions) -> Result<String, String> {
     for node in &args.without {
         say(msg!(apply_skipped, node));
     }
+    drill::offer(&targets[0], &drill::changed_groups(&targets[0], &new), args)?;
     Ok(localized(msg!(apply_done, nodes = names.join(", "))))
 }
 

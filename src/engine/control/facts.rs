@@ -100,6 +100,12 @@ pub struct Facts {
     pub copy: CopySender,
     /// The latest reports of the companions.
     pub told: CompanionReports,
+    /// Whether each node has been tried with each group.
+    pub trials: std::sync::Arc<crate::trials::TrialBoard>,
+    /// The tracked checks that only an owner can pass.
+    pub owner_checks: std::sync::Arc<crate::owner_checks::OwnerChecks>,
+    /// The queries of the routers.
+    pub routers: std::sync::Arc<crate::own_network::RouterQueries>,
     /// The load balancer, if it is configured.
     pub balancer: Option<std::sync::Arc<latido_resource::balance::Balancer>>,
     /// The translatable messages behind the texts in `gate` and `realtime`.
@@ -240,6 +246,9 @@ impl Facts {
             files: OtherFiles::default(),
             copy: CopySender::default(),
             told: CompanionReports::default(),
+            trials: Default::default(),
+            owner_checks: Default::default(),
+            routers: Default::default(),
             balancer: None,
             messages: MessageTable::default(),
         }

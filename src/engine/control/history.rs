@@ -73,6 +73,7 @@ fn belongs_in_history(order: Order) -> bool {
     moves
         || recovers
         || matches!(order, Fence | ConfirmDead | UseUplink | Order::Drain | Order::Enable)
+        || order == Order::Drill
 }
 
 /// Records a command and its user: the status page login, or the original login on this machine,

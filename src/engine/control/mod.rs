@@ -12,6 +12,7 @@ mod config_differences;
 mod copies;
 mod defects;
 mod direct_requests;
+mod drills;
 mod duplicate_cluster;
 mod engine_channel;
 pub mod facts;

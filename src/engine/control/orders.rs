@@ -1,6 +1,8 @@
 //! The group commands in progress. Each is validated against a fresh report, passed to the core,
 //! and tracked until its groups are served, whichever client sent it.
+use super::drills::{self, OpenDrill};
 use super::facts::Facts;
+use latido_api::Level;
 use latido_api::orders::{OrderState, PendingOrder, forecast};
 use latido_api::protocol::{self, ControlReply, ControlRequest, Order};
 use latido_api::report::Report;
@@ -12,6 +14,8 @@ use latido_platform::clock;
 
 /// The least interval between two reports, while no client waits for a result.
 const UNFOLLOWED: Duration = Duration::from_millis(100);
+/// The interval between two reports during a drill.
+const DRILLED: Duration = Duration::from_millis(25);
 /// `force` applies to orders given within this time, as in the core.
 const FORCED: Duration = Duration::from_millis(10_000);
 
@@ -21,8 +25,8 @@ pub(super) enum OrderAction {
     Send(u32, Command),
     /// Answer the client that waits under this id.
     Answer(u32, ControlReply),
-    /// An order has failed: log that, since its client may have gone.
-    Log(Message),
+    /// Log a result, since the client may have gone.
+    Log(Level, Message),
 }
 
 enum OrderStage {
@@ -56,6 +60,7 @@ impl OpenOrder {
 #[derive(Default)]
 pub(super) struct OpenOrders {
     open: Vec<OpenOrder>,
+    drill: Option<OpenDrill>,
     /// The groups of the last `force` (empty means all), and its expiry.
     forced: Option<(Vec<String>, Instant)>,
     /// When a report was last requested.
@@ -81,9 +86,28 @@ impl OpenOrders {
         is_followed
     }
 
+    /// Begins a drill. Returns the reply, unless the client waits for the result.
+    pub(super) fn begin_drill(
+        &mut self,
+        id: u32,
+        request: &ControlRequest,
+    ) -> Option<ControlReply> {
+        if self.drill.is_some() {
+            return Some(drills::busy());
+        }
+        self.drill = Some(OpenDrill::new(id, request));
+        (!request.follow).then(|| ControlReply::done(None))
+    }
+
+    /// Ends a drill early, because its client has hung up or was told that it failed.
+    pub(super) fn interrupt_drill(&mut self, id: u32) {
+        self.drill.iter_mut().filter(|drill| drill.id == id).for_each(OpenDrill::interrupt);
+    }
+
     /// Drops an order that has not reached the core, because its client was told that it failed.
     pub(super) fn withdraw(&mut self, id: u32) {
         self.open.retain(|it| it.id != id || !matches!(it.stage, OrderStage::Unchecked(_)));
+        self.interrupt_drill(id);
     }
 
     /// Drops an order that could not be sent.
@@ -92,16 +116,21 @@ impl OpenOrders {
     }
 
     pub(super) fn has(&self, id: u32) -> bool {
-        self.open.iter().any(|order| order.id == id)
+        self.open.iter().any(|order| order.id == id) || self.drill.iter().any(|it| it.id == id)
     }
 
     pub(super) fn is_empty(&self) -> bool {
-        self.open.is_empty()
+        self.open.is_empty() && self.drill.is_none()
     }
 
     /// The time until the next report is needed; `None`: there is no order.
     pub(super) fn next_poll(&self) -> Option<std::time::Duration> {
-        let interval = self.open.iter().map(OpenOrder::poll_interval).min()?;
+        let interval = self
+            .open
+            .iter()
+            .map(OpenOrder::poll_interval)
+            .chain(self.drill.iter().map(|_| DRILLED))
+            .min()?;
         Some(std::time::Duration::from_micros(
             (self.polled + interval).since(clock::now()).micros(),
         ))
@@ -188,6 +217,7 @@ impl OpenOrders {
             }
             OrderStage::Sent(_) | OrderStage::Accepted(..) => true,
         });
+        self.drill.take_if(|drill| drill.advance((report, at), facts, &mut actions));
         actions
     }
 }
@@ -206,7 +236,7 @@ fn conclude(
             let commands = undo.iter().filter_map(|it| protocol::command(it, &facts.names).ok()?);
             to.extend(commands.map(|command| OrderAction::Send(super::NOBODY, command)));
             let event = msg!(order_failed, order = order.word(), why = Message::join(&why, ". "));
-            to.push(OrderAction::Log(event));
+            to.push(OrderAction::Log(Level::Warning, event));
             to.push(OrderAction::Answer(id, failed(Message::join(why, "\n").into())));
         }
     }

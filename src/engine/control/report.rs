@@ -15,7 +15,7 @@ use latido_api::watchdog::WatchdogReport;
 use latido_api::witness_board::BoardReport;
 use latido_core::handicap::Handicap;
 use latido_core::id::{GroupId, LinkId, NodeId, NodeSet};
-use latido_core::io::{Counters, LinkState, NodeState, PeerLink, Status};
+use latido_core::io::{Counters, LinkState, NodeState, PeerLink, Phase, Status};
 use latido_core::observations::Observation;
 use latido_core::quality::LinkQuality;
 use latido_core::time::Duration;
@@ -275,8 +275,13 @@ fn group_report(
 ) -> GroupReport {
     let (names, known) = (&facts.names, &status.groups[group.index()]);
     let configured = |node: &NodeId| node.index() < names.nodes.len();
+    let (name, prefer) =
+        (names.group(group), facts.prefer.get(group.index()).cloned().unwrap_or_default());
+    let trials = facts.trials.known().trials(name, &prefer, messages);
+    let running = known.owner.filter(|_| known.phase == Phase::Running).map(|it| names.node(it));
+    let ports = facts.trials.known().ports((group.index(), name), running);
     GroupReport {
-        name: names.group(group).to_owned(),
+        name: name.to_owned(),
         owner: known.owner.map(|node| names.node(node).to_owned()),
         state: known.phase.into(),
         health: resources::health(group, status, facts, messages),
@@ -303,20 +308,18 @@ fn group_report(
             .filter(configured)
             .map(|node| names.node(node).to_owned())
             .collect(),
-        prefer: facts.prefer.get(group.index()).cloned().unwrap_or_default(),
+        prefer,
         objective: facts.objectives.get(group.index()).copied().flatten(),
         waits_for: known.waits_for.map(|node| names.node(node).to_owned()),
         resources: resources::report(group, facts, messages),
+        trials,
+        ports,
+        apart: known.health.is_apart,
         obstacles: messages.add_all(
-            facts
-                .obstacles
-                .by(group.index(), Observation::NotReady, Observer::Resources)
+            [Observer::Resources, Observer::Containers, Observer::Route]
+                .map(|by| facts.obstacles.by(group.index(), Observation::NotReady, by))
+                .concat()
                 .iter()
-                .chain(&facts.obstacles.by(
-                    group.index(),
-                    Observation::NotReady,
-                    Observer::Containers,
-                ))
                 .chain(&facts.balancer.as_ref().and_then(|it| it.obstacle_of(group))),
         ),
         copies: super::copies::report(&known.copies, names),

@@ -78,6 +78,8 @@ pub(super) fn health(
         confirmed_by: names(known.health.confirmed_by, facts),
         ranking: ranking(group, known, facts),
         ordered: known.health.ordered.map(|node| facts.names.node(node).to_owned()),
+        drill: (known.health.ordered.filter(|_| known.health.is_drilled))
+            .map(|node| facts.names.node(node).to_owned()),
         warnings: messages.add_all(&warnings(group, known, facts)),
         volumes: facts.told.volumes(facts.names.group(group), messages),
     }
@@ -170,6 +172,7 @@ fn warnings(id: GroupId, known: &GroupStatus, facts: &Facts) -> Vec<Message> {
         warnings
             .extend(others(unconfirmed_by).map(|node| msg!(outside_unconfirmed_by, group, node)));
     }
+    warnings.extend(facts.trials.known().warnings.get(&id.index()).cloned());
     warnings.extend(others(not_ready(known)).map(|node| msg!(warning_not_ready, group, node)));
     warnings.extend(facts.obstacles.containers().warnings(id.index()));
     let replacements = names(replacements, facts);
@@ -185,6 +188,8 @@ pub(super) fn problems(id: GroupId, known: &GroupStatus, facts: &Facts) -> Vec<M
     if known.local == Phase::Stopped {
         problems.extend(facts.obstacles.containers().strays(index));
     }
+    let nodes = facts.prefer.get(index).map_or(&[][..], Vec::as_slice);
+    problems.extend(facts.trials.known().problems(group, nodes));
     problems.extend(facts.obstacles.of(index, Observation::AddressConflict));
     problems.extend(facts.obstacles.containers().missed_deployments(index));
     if known.health.reason == Some(HealthReason::Outside) {

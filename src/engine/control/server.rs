@@ -198,7 +198,11 @@ impl ServerLoop {
             for index in 0..self.clients.len() {
                 self.serve_client(index);
             }
-            self.clients.retain(|client| !client.gone);
+            for client in self.clients.extract_if(.., |client| client.gone) {
+                if let ClientWait::Reply(id, _) = client.waiting {
+                    self.orders.interrupt_drill(id);
+                }
+            }
             if self.orders.take_poll() {
                 self.request_snapshot();
             }
@@ -381,11 +385,15 @@ impl ServerLoop {
         };
         match (request.command, command) {
             (_, Some(command)) => {
-                let id = self.next;
-                self.next = self.next.wrapping_add(1) % super::NOBODY;
-                self.clients[index].waiting = ClientWait::Reply(id, now);
+                let id = self.await_reply(index, now);
                 if !self.orders.begin(id, request, command) {
                     self.act(OrderAction::Send(id, command));
+                }
+            }
+            (Order::Drill, None) => {
+                let id = self.await_reply(index, now);
+                if let Some(reply) = self.orders.begin_drill(id, request) {
+                    self.clients[index].reply(&reply);
                 }
             }
             (Order::Reload, None) => match self.reload(request.sure, request.state.as_deref()) {
@@ -401,6 +409,14 @@ impl ServerLoop {
                 self.request_snapshot();
             }
         }
+    }
+
+    /// Makes a client wait for the reply with the returned id.
+    fn await_reply(&mut self, index: usize, now: Instant) -> u32 {
+        let id = self.next;
+        self.next = self.next.wrapping_add(1) % super::NOBODY;
+        self.clients[index].waiting = ClientWait::Reply(id, now);
+        id
     }
 
     fn request_snapshot(&self) {
@@ -426,11 +442,12 @@ impl ServerLoop {
                 };
                 self.clients.iter_mut().filter(waits).for_each(|client| client.reply(&reply));
             }
-            OrderAction::Log(text) => {
+            OrderAction::Log(level, text) => {
                 if let Some(journal) = self.logger.journal() {
-                    journal.note(Record::saying("command", "warning", &text));
+                    let word = latido_api::states::StateWord::from(level);
+                    journal.note(Record::saying("command", word.as_str(), &text));
                 }
-                self.logger.say(Level::Warning, text);
+                self.logger.say(level, text);
             }
         }
     }

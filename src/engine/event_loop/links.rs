@@ -73,6 +73,9 @@ impl Engine {
         if let Some(note) = self.parts.cluster.heard_image() {
             self.parts.containers.note_image(note);
         }
+        if let Some((node, piece)) = self.parts.cluster.heard_bulletin() {
+            self.parts.trials.put_piece(node, &piece);
+        }
         if let Some((node, piece)) = self.parts.cluster.piece() {
             self.parts.files.put(node, piece);
         }

@@ -1,15 +1,20 @@
 //! Delivery of this node's roles to the groups' notify programs.
 use super::Engine;
+use latido_core::group_input::GroupInput;
+use latido_core::tracking::GroupRole;
 use latido_node::logging::Notice;
 
 impl Engine {
-    /// Queues each role that has changed. If the queue is full, the next call tries again.
+    /// Queues each role that has changed. If the queue is full, the next call tries again. A
+    /// node that has been MASTER is busy until its programs have run.
     pub(super) fn report_roles(&mut self) {
         for (group, reported) in &mut self.parts.roles {
             if let Some(role) = self.parts.cluster.role(*group).filter(|it| Some(*it) != *reported)
                 && self.parts.notices.offer(self.now, Notice::Role(*group, role))
+                && reported.replace(role) == Some(GroupRole::Master)
             {
-                *reported = Some(role);
+                self.parts.cluster.report_group(self.now, *group, GroupInput::Busy(true));
+                self.parts.trials.note_release(*group);
             }
         }
     }

@@ -25,6 +25,14 @@ impl Engine {
                     self.parts.cluster.share_image(place, note);
                     continue;
                 }
+                SensorEvent::Group(group, input) => {
+                    self.parts.cluster.report_group(self.now, group, input);
+                    continue;
+                }
+                SensorEvent::Bulletin(piece) => {
+                    self.parts.cluster.share_bulletin(piece);
+                    continue;
+                }
                 SensorEvent::Copy(disk, input) => {
                     self.parts.cluster.report_copy(self.now, disk, input);
                     continue;

@@ -7,8 +7,10 @@
 mod expectations;
 mod network_manager;
 mod other_cards;
+mod routers;
 
 pub(super) use other_cards::restore as restore_arp_settings;
+pub(crate) use routers::RouterQueries;
 
 use crate::control::facts::Facts;
 use crate::interfaces::SensorEvent;
@@ -90,6 +92,8 @@ struct NetworkWatcher {
     expectations: Expectations,
     losses: BTreeMap<(String, NetworkPart), NetworkLoss>,
     other_cards: OtherCards,
+    /// The interface of each link.
+    links: Vec<Option<String>>,
     waits: ExpectedAddresses,
     /// The groups last reported as unable to run here.
     unable: latido_core::id::GroupSet,
@@ -136,6 +140,7 @@ pub(super) fn watch(
         expectations: Expectations::load(file),
         losses: BTreeMap::new(),
         other_cards: OtherCards::new(runtime),
+        links: routers::link_interfaces(config),
         waits,
         unable: Default::default(),
         problem: None,
@@ -143,6 +148,7 @@ pub(super) fn watch(
         netlink: NetlinkSocket::open()?,
         sender,
     };
+    routers::start(facts.routers.clone(), watcher.sender.clone())?;
     let mut monitor = NetlinkMonitor::routing()?;
     let mut is_excluded = watcher.floating.iter().all(|it| it.config.virtual_mac.is_none());
     // Only the first engine waits for NetworkManager: after a reload, addresses are in use.
@@ -206,6 +212,22 @@ impl NetworkWatcher {
         self.decide_waits(&state, now);
         self.report_losses(now);
         self.other_cards.silence(&self.floating, &state, &mut self.netlink);
+        self.facts.routers.update(&self.floating, &state, &self.links);
+        self.report_detours();
+    }
+
+    /// A node whose packets to the LAN leave by another interface would not reach the clients. The
+    /// first address of each group stands for all.
+    fn report_detours(&mut self) {
+        for first in self.floating.chunk_by(|a, b| a.group == b.group).map(|all| &all[0]) {
+            let (address, index) = (first.config.address, first.group.index());
+            let detour = self.netlink.detour_to(address);
+            let now =
+                Vec::from_iter(detour.map(|interface| msg!(network_detour, address, interface)));
+            let what = (Observation::NotReady, Observer::Route);
+            let before = self.facts.obstacles.set(index, what, now.clone());
+            crate::standby::log_changes(self.facts.names.group(first.group), &before, &now);
+        }
     }
 
     fn find_homes(&mut self, state: &NetworkState) {

@@ -231,6 +231,7 @@ fn read_group(
         tracks: Vec::new(),
         notify: Vec::new(),
         objective: None,
+        ignore_ports: Vec::new(),
     })
 }
 

@@ -86,6 +86,7 @@ pub(super) fn read(
         watchdog,
         wires: Vec::new(),
         panel: Panel::default(),
+        drill: None,
         health: None,
         hooks: None,
         desk: latido_config::WebConfig::default(),

@@ -16,7 +16,7 @@ placement-reason = { $reason ->
         [had-turn] it has failed on { $node }
         [failed] it has failed on { $node }
         [not-serving] it does not serve its clients on { $node }
-        [isolated] { $node } reaches no reference host
+        [isolated] { $node } reaches no reference host, or not the router
         [tracked-check] a tracked check fails on { $node }
         [restarting] one of its resources keeps failing on { $node }
         [not-ready] { $node } is not ready for it
@@ -30,6 +30,7 @@ placement-reason = { $reason ->
         [not-wished] the last switchover sent it away from { $node }
         [starting] { $node } has just started
         [late] the heartbeat of { $node } is late
+        [busy] a notify program is still running on { $node }
         [prefer] { $node } comes later in `prefer`
         [paused] its owner is in maintenance, which pauses moves to { $node }
         [manual-failback] failback to { $node } is manual
@@ -44,7 +45,7 @@ placement-fix = { $reason ->
         [old-data] see `latido status` on { $node }; `--force` moves a group without its latest files
         [no-network] check its cable, and see `latido status` there
         [required-check] `latido status` there names the check
-        [tracked-check] `latido status` there names the check
+        [tracked-check] `latido status` there names the check; if only an owner can pass it, use `latido drill --force`
         [retry-pause] fix it there, then run `latido resource clear { $group }`
         [had-turn] fix it there, then run `latido resource clear { $group }`
         [failed] fix it there, then run `latido resource clear { $group }`

@@ -16,7 +16,7 @@ placement-reason = { $reason ->
         [had-turn] ha fallado en { $node }
         [failed] ha fallado en { $node }
         [not-serving] no atiende a sus clientes en { $node }
-        [isolated] { $node } no alcanza ningún equipo de referencia
+        [isolated] { $node } no alcanza ningún equipo de referencia, o no alcanza el router
         [tracked-check] falla una comprobación de seguimiento en { $node }
         [restarting] uno de sus recursos falla una y otra vez en { $node }
         [not-ready] { $node } no está preparado para ejecutarlo
@@ -30,6 +30,7 @@ placement-reason = { $reason ->
         [not-wished] el último traslado manual lo sacó de { $node }
         [starting] { $node } acaba de arrancar
         [late] el latido de { $node } llega con retraso
+        [busy] aún se ejecuta un programa de notificación en { $node }
         [prefer] { $node } va después en `prefer`
         [paused] su propietario está en mantenimiento, lo que suspende los traslados a { $node }
         [manual-failback] la vuelta a { $node } es manual
@@ -44,7 +45,8 @@ placement-fix = { $reason ->
         [old-data] consulte `latido status` en { $node }; `--force` mueve un grupo sin sus últimos archivos
         [no-network] revise su cable, y consulte allí `latido status`
         [required-check] `latido status` indica allí qué comprobación
-        [tracked-check] `latido status` indica allí qué comprobación
+        [tracked-check] `latido status` indica allí qué comprobación; si solo la pasa el propietario, use
+            `latido drill --force`
         [retry-pause] corríjalo allí y después ejecute `latido resource clear { $group }`
         [had-turn] corríjalo allí y después ejecute `latido resource clear { $group }`
         [failed] corríjalo allí y después ejecute `latido resource clear { $group }`

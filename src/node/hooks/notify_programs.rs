@@ -68,6 +68,12 @@ impl NotifyCall {
         std::fs::write(role_file(runtime, group), role.unwrap_or_default())
     }
 
+    /// Whether the group's programs have all run for a role other than MASTER.
+    pub fn has_stepped_down(runtime: &Path, group: &str) -> bool {
+        let role = std::fs::read_to_string(role_file(runtime, group));
+        role.is_ok_and(|role| !role.is_empty() && role != GroupRole::Master.word())
+    }
+
     /// The failure of a group's MASTER notify program. It is kept until the role changes.
     pub fn master_failure(runtime: &Path, group: &str) -> Option<String> {
         std::fs::read_to_string(failure_file(runtime, group)).ok()

@@ -14,6 +14,7 @@ mod neighbour;
 mod nftables;
 mod route;
 mod rule;
+mod sockets;
 mod table;
 
 pub use address::{Flags, IfAddress, Lifetime, Scope};
@@ -25,6 +26,7 @@ pub use monitor::{IfName, NetChange, NetlinkMonitor};
 pub(crate) use nftables::{NftHook, NftRule, NftStep, Nftables};
 pub use route::KernelRoute;
 pub use rule::RoutingRule;
+pub use sockets::{TcpSocket, tcp_connections, tcp_listeners};
 pub use table::{DropRoute, TableRoute};
 
 use codec::{NetlinkRequest, attributes, message, text, u32_at};

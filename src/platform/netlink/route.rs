@@ -48,6 +48,18 @@ impl NetlinkSocket {
         routes.filter_map(|route| route.gateway).collect()
     }
 
+    /// The interface by which packets to `address` leave, if another one is in that address's
+    /// network and this one is not. A VPN that offers a route to the LAN causes that.
+    pub fn detour_to(&mut self, address: IpAddr) -> Option<String> {
+        let route = self.route_to(address, None).ok()?.filter(|route| !route.local)?;
+        let own = self.addresses().ok()?.into_iter().filter(|it| it.subnet_contains(address));
+        let cards: Vec<u32> = own.map(|it| it.index).collect();
+        let mut link = |index| self.link_by_index(index).ok().flatten();
+        let is_detour = !cards.contains(&route.index)
+            && cards.iter().any(|index| link(*index).is_some_and(|link| link.carrier));
+        is_detour.then(|| link(route.index)).flatten().map(|link| link.name)
+    }
+
     /// Looks up the route to `address`, restricted to the interface `through` if given. Returns
     /// `None` if there is no route.
     ///

@@ -31,6 +31,7 @@ conversions! {
         name, prefer, failback, needs, tracks, notify, objective
     }
     lists { resources }
+    new { ignore_ports: "[[group]]" "ignore_ports" }
 }
 
 impl GroupConfig {

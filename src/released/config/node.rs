@@ -81,6 +81,7 @@ conversions! {
     }
     lists { groups, syncs }
     new { volumes: "a resource" "volume" }
+    new { drill: "the file" "drill" }
 }
 
 impl ToNodeConfig for NodeConfig {

@@ -7,6 +7,7 @@ mod container;
 mod data;
 mod image;
 mod needs;
+mod ports;
 mod project;
 mod slice;
 mod survey;

@@ -73,7 +73,7 @@ fn device(entry: &Value) -> Option<PathBuf> {
 }
 
 /// The address of a published port, in either syntax; `None` for all addresses.
-fn host_address(port: &Value) -> Option<IpAddr> {
+pub(super) fn host_address(port: &Value) -> Option<IpAddr> {
     let written = port["host_ip"].as_str().or_else(|| text(port).rsplitn(3, ':').nth(2))?;
     written.trim_matches(['[', ']']).parse().ok().filter(|it: &IpAddr| !it.is_unspecified())
 }

@@ -33,6 +33,8 @@ pub struct ComposeSurvey {
     pub file: Option<(ImageNote, Message)>,
     /// The file, the images and the mounts of the containers, if they run here.
     pub running: Vec<ImageNote>,
+    /// The TCP ports that it publishes.
+    pub ports: Vec<std::net::SocketAddr>,
 }
 
 /// Inspects resources. It remembers their files, because Compose takes seconds on a small machine.
@@ -70,6 +72,7 @@ impl ComposeSurveyor {
         let note = note_of(file, "", &[&texts[0]]);
         let inspected = self.project(&tools, file, texts).and_then(|project| {
             survey.file = Some((note, msg!(compose_file_differs, file)));
+            survey.ports = super::ports::published_ports(&project);
             survey.obstacles.extend(self.collision(&project));
             let moving = moving_paths(config, group);
             let mounts = mounts_note(file, &moving, &bound_paths(&project));

@@ -13,6 +13,7 @@ fn found(kinds: Vec<ResourceSpec>) -> Vec<String> {
         tracks: Vec::new(),
         notify: Vec::new(),
         objective: None,
+        ignore_ports: Vec::new(),
     };
     let check = |how| obstacles(&group, std::slice::from_ref(&group), how);
     let all = check(Inspection::Files).into_iter().chain(check(Inspection::Programs));

@@ -108,6 +108,7 @@ impl Lab {
             tracks: Vec::new(),
             notify: Vec::new(),
             objective: None,
+            ignore_ports: Vec::new(),
         };
         let groups: Vec<GroupConfig> = groups.into_iter().map(group).collect();
         let (sender, reports) = channel();

@@ -5,7 +5,7 @@ use super::outage::OutageFacts;
 use super::pending::IncidentUpdate;
 use super::real_servers;
 use super::snapshot::ServingSnapshot;
-use super::snapshot::{STANDBY, UPLINK_DOWN, VOLUME};
+use super::snapshot::{DRILL, STANDBY, UPLINK_DOWN, VOLUME};
 use latido_api::health::{HealthState, is_planned};
 use latido_messages::{Message, msg};
 
@@ -31,9 +31,11 @@ pub(super) fn of(part: &IncidentUpdate, snapshot: &ServingSnapshot) -> (Importan
         }
         ("condition", _) => {
             let (name, node) = name.rsplit_once('/').unwrap_or((name, ""));
-            match (name.strip_prefix(STANDBY), name.strip_prefix(VOLUME)) {
-                (_, Some(name)) => msg!(volume_notify, name, node, over),
-                (Some(group), _) => msg!(notify_not_ready, node, group, over),
+            let drill = name.strip_prefix(DRILL).and_then(|rest| rest.split_once(" of "));
+            match (name.strip_prefix(STANDBY), name.strip_prefix(VOLUME), drill) {
+                (.., Some((node, group))) => msg!(notify_drill, node, group, over),
+                (_, Some(name), _) => msg!(volume_notify, name, node, over),
+                (Some(group), ..) => msg!(notify_not_ready, node, group, over),
                 _ if name == UPLINK_DOWN => msg!(notify_uplink, node, over),
                 _ => msg!(notify_condition, name, node, over),
             }

@@ -34,11 +34,16 @@ pub(super) struct OutageFacts {
     pub(super) follows_stop: bool,
 }
 
+/// Seconds of outage in which a drill with the default limit has ended. If it has failed, that is
+/// notified instead.
+const DRILL: f64 = 130.0;
+
 impl OutageFacts {
     /// Seconds that the outage may last without a notification.
     pub(super) fn grace(&self) -> f64 {
         match self.cause.as_str() {
             "boot" => FIRST_START,
+            "drill" => DRILL,
             cause if is_planned(cause) => PLANNED_GRACE_S as f64,
             _ => 0.0,
         }

@@ -2,7 +2,7 @@
 use super::channels::NotifyChannel;
 use super::incident::{EventWeight, Incident, IncidentEvent, Notified};
 use super::ledger::IncidentLog;
-use super::snapshot::{GroupService, ServingSnapshot};
+use super::snapshot::{DRILL, GroupService, ServingSnapshot};
 use latido_api::health::HealthState;
 
 /// Seconds that a link or condition must stay bad before it is notified.
@@ -140,6 +140,8 @@ fn of(
     let gather = notify.gather.as_secs_f64();
     let hold_down = match &incident.outage {
         Some(facts) => facts.grace(),
+        // A drill's result does not flicker.
+        None if incident.kind().1.starts_with(DRILL) => 0.0,
         None if ["link", "condition"].contains(&incident.kind().0) => HOLD_DOWN,
         None => 0.0,
     };

@@ -35,6 +35,8 @@ pub(super) const UPLINK_DOWN: &str = "uplink-down";
 /// Prefix of the pseudo-condition for a standby that cannot start a group. Real conditions have no
 /// spaces in their names.
 pub(super) const STANDBY: &str = "standby for ";
+/// Prefix of the pseudo-condition for a failed drill. The node and the group follow.
+pub(super) const DRILL: &str = "drill on ";
 /// Prefix of the pseudo-condition for a volume that has a problem.
 pub(super) const VOLUME: &str = "volume ";
 
@@ -254,7 +256,20 @@ impl StatusView<'_> {
             let name = format!("{VOLUME}{}", volume.name);
             (!problems.is_empty()).then(|| (name, Message::join(problems, ". ")))
         });
-        bad.chain(defects.into_iter().flatten()).chain(not_ready).chain(volumes).collect()
+        let bad = bad.chain(defects.into_iter().flatten()).chain(not_ready).chain(volumes);
+        bad.chain(self.failed_drills()).collect()
+    }
+
+    /// The failures of the drills that this node has run.
+    fn failed_drills(&self) -> impl Iterator<Item = (String, Message)> {
+        let report = self.0;
+        report.groups.iter().flat_map(move |group| {
+            let own = group.trials.iter().filter(|it| it.drilled_by.as_ref() == Some(&report.node));
+            own.filter_map(move |trial| {
+                let why = report.messages.get(trial.drill_failure.as_ref()?);
+                Some((format!("{DRILL}{} of {}", trial.node, group.name), why))
+            })
+        })
     }
 
     /// The pseudo-conditions whose absence proves nothing yet. Ending their incidents would send an

@@ -118,6 +118,8 @@ fn why(outage: &Outage) -> Message {
         "restart" => msg!(page_why_restart),
         "stop-failed" => msg!(page_why_blocked),
         "hand-over" | "handed-over" | "connected" | "better-files" => msg!(page_why_moved),
+        "drill" => msg!(outage_drill),
+        "maintenance" => msg!(outage_maintenance),
         "by-hand" => msg!(page_why_stopped),
         "shutdown" => msg!(page_why_ended),
         "lease-over" | "rival" | "contested" | "unreachable" | "cut-off" => msg!(page_why_lease),

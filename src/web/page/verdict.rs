@@ -197,16 +197,24 @@ fn lead(verdict: &Headline, groups: &[GroupView]) -> Option<Message> {
     }
 }
 
-/// Describes which node would take over if the serving node failed.
+/// Describes which node would take over if the serving node failed. Only one that has been tried
+/// is known to.
 fn ready(groups: &[GroupView]) -> Option<Message> {
     let running = groups.iter().filter(|group| group.health() == HealthState::Serving);
+    let is_tried =
+        running.clone().all(|it| it.others().next().is_some_and(|node| it.group.is_tried_on(node)));
     let pairs: Vec<[&str; 2]> = running
         .map(|group| Some([group.node()?, group.others().next()?]))
         .collect::<Option<_>>()?;
     let first = pairs.first()?;
     let same = pairs.iter().all(|pair| pair == first);
     let [node, peer] = first;
-    Some(if same { msg!(page_second_ready, node, peer) } else { msg!(page_any_ready) })
+    Some(match (is_tried, same) {
+        (true, true) => msg!(page_second_ready, node, peer),
+        (true, false) => msg!(page_any_ready),
+        (false, true) => msg!(page_second_untried, node, peer),
+        (false, false) => msg!(page_any_untried),
+    })
 }
 
 fn maintenance(report: &Report, now: f64, language: Language) -> Markup {

@@ -180,7 +180,7 @@ fn a_replica_that_dies_while_it_connects_to_the_new_master_is_restarted() {
         shell(&scene, node, MACHINE).unwrap_or_else(|| panic!("{node} cannot be prepared"));
     }
     let block = "nft 'table inet slow { chain input { type filter hook input priority 0;
-        iif != lo tcp dport 6379 reject with tcp reset; }; }'";
+        iif != lo ip daddr != 10.77.0.101 tcp dport 6379 reject with tcp reset; }; }'";
     shell(&scene, "laptop", block).expect("a firewall");
     scene.start_all();
     says(&scene, "laptop", "redis-cli info replication", &["master_link_status:up"]);

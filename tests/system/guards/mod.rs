@@ -3,5 +3,6 @@
 mod partitions;
 mod probes;
 mod references;
+mod routers;
 mod scene;
 mod strangers;

@@ -4,6 +4,7 @@ mod away;
 mod conflicts;
 mod databases;
 mod days;
+mod drills;
 mod hazards;
 mod images;
 mod measure;

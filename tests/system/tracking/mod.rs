@@ -1,6 +1,7 @@
 //! Tracked checks and notify programs, with real daemons.
 mod checks;
 mod notify;
+mod turns;
 
 use crate::world::{Config, Scene};
 

@@ -26,6 +26,15 @@ fn expect_calls(scene: &Scene, node: &str, expected: &[&str]) {
     std::fs::remove_file(file).expect("removed");
 }
 
+/// Makes the required check fail on the owner until the other node has the group.
+fn fail_over(scene: &Scene, owner: &str, other: &str) {
+    set_broken(scene, owner, true);
+    scene.settled("web", other);
+    let from = scene.log(owner).len();
+    set_broken(scene, owner, false);
+    scene.logged(owner, from, &["the state for notify programs is BACKUP"]);
+}
+
 #[test]
 fn each_change_is_reported_once_and_in_order() {
     let lines = format!(
@@ -46,13 +55,12 @@ fn each_change_is_reported_once_and_in_order() {
     let runner = laptop.processes().into_iter().find(|it| it.command.contains(&"hooks".into()));
     laptop.signal(runner.expect("the runner").pid, Signal::KILL).expect("killed");
 
-    // A hung program does not delay a move, and no state change is lost.
+    // A hung program does not delay a move after a failure, and no state change is lost.
     scene.write("pi", "hold", "");
-    for (broken, owner) in [(true, "laptop"), (false, "pi")] {
-        set_broken(&scene, "pi", broken);
-        scene.settled("web", owner);
-    }
-    expect_calls(&scene, "laptop", &["a $b", "INSTANCE web MASTER 90", "INSTANCE web BACKUP 90"]);
+    fail_over(&scene, "pi", "laptop");
+    expect_calls(&scene, "laptop", &["a $b", "INSTANCE web MASTER 90"]);
+    fail_over(&scene, "laptop", "pi");
+    expect_calls(&scene, "laptop", &["INSTANCE web FAULT 90", "INSTANCE web BACKUP 90"]);
     std::fs::remove_file(scene.node("pi").dir().join("hold")).expect("removed");
     expect_calls(
         &scene,
@@ -62,10 +70,10 @@ fn each_change_is_reported_once_and_in_order() {
 
     // A queued MASTER call is skipped if it is outdated by the time it would run.
     scene.write("pi", "hold", "");
-    for (broken, owner) in [(true, "laptop"), (false, "pi"), (true, "laptop")] {
-        set_broken(&scene, "pi", broken);
-        scene.settled("web", owner);
-    }
+    fail_over(&scene, "pi", "laptop");
+    fail_over(&scene, "laptop", "pi");
+    set_broken(&scene, "pi", true);
+    scene.settled("web", "laptop");
     std::fs::remove_file(scene.node("pi").dir().join("hold")).expect("removed");
     expect_calls(
         &scene,

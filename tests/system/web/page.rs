@@ -117,3 +117,17 @@ fn a_page_that_cannot_be_served_is_a_problem_and_health_needs_no_login() {
     assert!(!health.body.contains("192.0.2.7"), "{health:?}");
     assert_eq!(curl(&scene, &[&format!("{page}/metrics")]).status, 303);
 }
+
+#[test]
+fn the_page_and_the_metrics_call_a_standby_untried_until_it_has_served() {
+    let scene = pair(&format!("{PAGE}[metrics]\n"));
+    let metrics = format!("{ADDRESS}/metrics");
+    let expect = |sentence: &str, tried: u8| {
+        until(&scene, &[ADDRESS], sentence, |reply| reply.body.contains(sentence));
+        let line = format!("latido_group_tried{{group=\"web\",node=\"laptop\"}} {tried}");
+        until(&scene, &[&metrics], &line, |reply| reply.body.contains(&line));
+    };
+    expect("If pi fails, laptop should take over. That is untried", 0);
+    scene.latido_ok("pi", &["drill"]);
+    expect("If pi fails, laptop takes over.", 1);
+}

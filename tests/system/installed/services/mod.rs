@@ -1,5 +1,6 @@
 //! The simplest pair: an address and a service under systemd, without a check.
 mod debian;
+mod drills;
 mod units;
 
 use super::machine::Machine;

@@ -1,0 +1,68 @@
+//! The trials of a group on its standbys, and the ports that judge a move: docs/drills.md.
+use crate::report::GroupReport;
+use latido_messages::{Message, msg};
+use serde::{Deserialize, Serialize};
+
+/// What a node of a group's `prefer` has shown.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct NodeTrial {
+    /// The node's name.
+    pub node: String,
+    /// It has served the group with passing checks, and with the configuration, units, scripts and
+    /// images that it has now. False if it is not heard, or runs an earlier release.
+    pub tried: bool,
+    /// When it last began to serve the group, in seconds since 1970 by its own clock.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub served_at: Option<u64>,
+    /// Why the last drill failed there, unless it has served the group since.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub drill_failure: Option<String>,
+    /// The node that ran that drill, and notifies of it.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub drilled_by: Option<String>,
+}
+
+/// The TCP ports on a group's floating addresses that every owner must answer on.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct PortsReport {
+    /// Each as `address:port`.
+    pub learnt: Vec<String>,
+    /// The group has moved, and they have not all answered yet.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub awaited: bool,
+}
+
+impl PortsReport {
+    /// Whether no port is known.
+    pub fn is_empty(&self) -> bool {
+        self.learnt.is_empty()
+    }
+}
+
+impl GroupReport {
+    /// Whether `node` is known to serve the group as it is now.
+    pub fn is_tried_on(&self, node: &str) -> bool {
+        self.trials.iter().any(|trial| trial.node == node && trial.tried)
+    }
+
+    /// The trials of the nodes that do not own the group. There are none while nobody does.
+    pub fn standby_trials(&self) -> impl Iterator<Item = &NodeTrial> {
+        let is_standby = |it: &&NodeTrial| self.owner.as_ref().is_some_and(|own| *own != it.node);
+        self.trials.iter().filter(is_standby)
+    }
+
+    /// A line for each standby that could take the group over, and says whether it has been tried.
+    pub fn trial_lines(&self) -> impl Iterator<Item = Message> {
+        let able = self.standby_trials().filter(|trial| {
+            let rank = crate::placement::rank_of(self, &trial.node);
+            trial.drill_failure.is_none() && rank.is_some_and(|rank| rank.fault().is_none())
+        });
+        let line = |it: &NodeTrial| {
+            msg!(trial_status, node = it.node, tried = it.tried, group = self.name)
+        };
+        let drill = self.health.drill.iter().map(|node| msg!(trial_in_progress, node));
+        drill.chain(able.filter(|_| self.health.drill.is_none()).map(line))
+    }
+}

@@ -1,0 +1,37 @@
+//! `[drill]`: the schedule on which each owner tries its standbys.
+use super::write::entry;
+
+/// The days of the week, as the file names them.
+pub(super) const DAYS: [&str; 7] =
+    ["monday", "tuesday", "wednesday", "thursday", "friday", "saturday", "sunday"];
+
+/// When drills run by themselves.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct DrillSchedule {
+    /// The days, from 0 for Monday. None means every day.
+    pub days: Vec<usize>,
+    /// The local time, in minutes after midnight.
+    pub minute: u16,
+    /// The groups. None means all.
+    pub groups: Vec<String>,
+}
+
+impl DrillSchedule {
+    /// Whether a drill begins in this minute of this day.
+    pub fn is_due(&self, day: usize, minute: u16) -> bool {
+        minute == self.minute && (self.days.is_empty() || self.days.contains(&day))
+    }
+
+    /// Whether the group is tried.
+    pub fn includes(&self, group: &str) -> bool {
+        self.groups.is_empty() || self.groups.iter().any(|name| name == group)
+    }
+
+    pub(super) fn table(&self) -> String {
+        let days: Vec<&str> = self.days.iter().filter_map(|day| DAYS.get(*day).copied()).collect();
+        entry("time", format!("{:02}:{:02}", self.minute / 60, self.minute % 60))
+            .list("days", &days)
+            .list("groups", &self.groups)
+            .under("[drill]")
+    }
+}

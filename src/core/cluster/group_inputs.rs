@@ -1,0 +1,63 @@
+//! The inputs and queries about single groups, and the bulletin, which [`Input`] has no room for.
+use crate::cluster::Cluster;
+use crate::id::{GroupId, GroupSet, NodeId};
+use crate::io::Input;
+use crate::io::bulletin::BulletinPiece;
+use crate::io::group_input::GroupInput;
+use crate::time::Instant;
+
+impl Cluster {
+    /// Takes an input about one group. Drain [`poll`](Self::poll) afterwards.
+    pub fn report_group(&mut self, now: Instant, id: GroupId, input: GroupInput) {
+        match input {
+            GroupInput::LanLinks(links) => self.health.set_lan_links(id, links),
+            GroupInput::Lan(reach) => {
+                self.health.set_lan_reach((id, self.config.me), reach, &mut self.fx);
+            }
+            GroupInput::Busy(is_busy) => {
+                self.placement.set_busy(id, is_busy);
+                self.fx.send_now();
+            }
+            GroupInput::TurnLength(length) => self.placement.set_turn_length(id, length),
+            GroupInput::Drill(to) => {
+                // As for any order, a copy that has just failed is tried again.
+                self.replicas.end_retry_pause(id);
+                self.health.set_drill(id, to, &mut self.fx);
+            }
+        }
+        self.due.at = self.now;
+        self.handle(now, Input::Tick);
+    }
+
+    /// The groups for which the router must be asked now, every second or so. Pass the results to
+    /// [`report_group`](Self::report_group).
+    pub fn lan_queries(&self) -> GroupSet {
+        self.health.lan_queries(self.config.me)
+    }
+
+    /// Takes the pieces of this node's new bulletin, in their order.
+    pub fn share_bulletin(&mut self, piece: BulletinPiece) {
+        if self.bulletin.set(piece, self.fx.counters().sent) {
+            self.fx.send_now();
+        }
+    }
+
+    /// The piece of a peer's bulletin in the newest frame.
+    pub fn heard_bulletin(&self) -> Option<(NodeId, BulletinPiece)> {
+        self.bulletin.heard()
+    }
+
+    /// Ends a drill that another order has replaced. The target of a drill counts as repaired, or a
+    /// failed drill could not be repeated.
+    pub(super) fn turn_drills(&mut self) {
+        for id in self.config.group_ids() {
+            if self.health.own_drill(id).is_some() && self.placement.has_order(&self.cx(), id) {
+                self.health.set_drill(id, None, &mut self.fx);
+            }
+            let is_arriving = self.placement.is_drilled_here(&self.cx(), id);
+            if self.health.note_drill_arrival(id, is_arriving) {
+                self.ownership().clear_failures(GroupSet::EMPTY.with(id));
+            }
+        }
+    }
+}

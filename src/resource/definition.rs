@@ -1,0 +1,131 @@
+//! The files that say how a group's resources start on this node: units, scripts and Compose files.
+use crate::readiness::group_provides;
+use crate::script::{ScriptKind, unit_of};
+use latido_config::{GroupConfig, ResourceSpec};
+use latido_platform::process::printed_by;
+use std::path::{Path, PathBuf};
+use std::process::Command;
+use std::time::Duration;
+
+/// The directories of unit files, without those of generators: systemd.unit(5).
+const UNIT_DIRS: [&str; 5] = [
+    "/etc/systemd/system",
+    "/run/systemd/system",
+    "/usr/local/lib/systemd/system",
+    "/usr/lib/systemd/system",
+    "/lib/systemd/system",
+];
+/// The endings of a program's arguments that are programs themselves.
+const SCRIPTS: [&str; 7] = ["sh", "py", "pl", "rb", "js", "php", "jar"];
+const DPKG_LIMIT: Duration = Duration::from_secs(10);
+
+/// What one resource is started from.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct ResourceDefinition {
+    /// The resource's name.
+    pub name: String,
+    /// The file names of its unit and of that unit's template.
+    units: Vec<String>,
+    files: Vec<PathBuf>,
+}
+
+/// The definitions of the resources of `group`, which is one of `all`. Files on a group's disk are
+/// left out: they move with it. May block for seconds.
+pub fn definitions(group: &GroupConfig, all: &[GroupConfig]) -> Vec<ResourceDefinition> {
+    let mut found = Vec::new();
+    for resource in &group.resources {
+        let mut files = match &resource.kind {
+            ResourceSpec::Compose(it) => vec![it.file.clone(), it.file.with_file_name(".env")],
+            ResourceSpec::Run(run) => {
+                let is_script = |path: &PathBuf| {
+                    path.extension().is_some_and(|it| SCRIPTS.iter().any(|known| it == *known))
+                };
+                let mut words = run.command.iter().map(PathBuf::from);
+                let program = words.next();
+                program.into_iter().chain(words.filter(is_script)).collect()
+            }
+            // A script that has vanished cannot be located any more.
+            ResourceSpec::Script { script, .. } if script.is_absolute() => vec![script.clone()],
+            kind => {
+                let program = ScriptKind::locate(kind).ok();
+                Vec::from_iter(program.as_ref().and_then(ScriptKind::file).map(Path::to_owned))
+            }
+        };
+        files.retain(|file| file.is_absolute() && !group_provides(&[], all, file));
+        let units = unit_of(&resource.kind).map(|unit| unit_files(&unit)).unwrap_or_default();
+        let is_empty = files.is_empty() && units.is_empty();
+        found.extend((!is_empty).then(|| ResourceDefinition {
+            name: resource.name.clone(),
+            units,
+            files,
+        }));
+    }
+    found
+}
+
+/// The names under which a unit's file may be stored.
+fn unit_files(unit: &str) -> Vec<String> {
+    const KINDS: [&str; 7] = ["service", "socket", "target", "timer", "mount", "path", "slice"];
+    let (name, kind) =
+        unit.rsplit_once('.').filter(|it| KINDS.contains(&it.1)).unwrap_or((unit, "service"));
+    let template = name.split_once('@').map(|(prefix, _)| format!("{prefix}@.{kind}"));
+    [format!("{name}.{kind}")].into_iter().chain(template).collect()
+}
+
+impl ResourceDefinition {
+    /// Its files that exist now, with the drop-ins of its unit.
+    pub fn files(&self) -> Vec<PathBuf> {
+        let mut files = self.files.clone();
+        for dir in UNIT_DIRS.map(Path::new) {
+            for unit in &self.units {
+                let drop_ins = std::fs::read_dir(dir.join(format!("{unit}.d")));
+                let drop_ins = drop_ins.into_iter().flatten().flatten().map(|it| it.path());
+                files.extend(drop_ins.filter(|it| it.extension().is_some_and(|it| it == "conf")));
+                files.push(dir.join(unit));
+            }
+        }
+        files.retain(|file| file.is_file());
+        files.sort();
+        files
+    }
+
+    /// The Debian package of its unit, and that package's upstream version. May block for seconds.
+    pub fn package(&self) -> Option<(String, String)> {
+        let query = |arguments: &[&str]| {
+            let mut command = Command::new("dpkg-query");
+            command.args(arguments);
+            printed_by(command, DPKG_LIMIT)
+        };
+        let owners = query(&["--search", &format!("*/systemd/system/{}", self.units.last()?)])?;
+        let is_name = |name: &&str| !name.contains(' ') && *name != "dpkg-query";
+        let name = owners.lines().find_map(|line| Some(line.split_once(':')?.0).filter(is_name))?;
+        let version = query(&["--show", "--showformat=${Version}", name])?;
+        Some((name.to_owned(), upstream_version(&version).to_owned()))
+    }
+}
+
+/// A Debian version without its epoch and revision: deb-version(7).
+fn upstream_version(version: &str) -> &str {
+    let version = version.split_once(':').map_or(version, |(_, rest)| rest);
+    version.split(['-', '+', '~']).next().unwrap_or(version).trim()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_unit_is_found_under_its_own_name_and_its_templates() {
+        assert_eq!(unit_files("nginx"), ["nginx.service"]);
+        assert_eq!(unit_files("php8.2-fpm"), ["php8.2-fpm.service"]);
+        assert_eq!(unit_files("cups.socket"), ["cups.socket"]);
+        assert_eq!(unit_files("wg-quick@wg0"), ["wg-quick@wg0.service", "wg-quick@.service"]);
+    }
+
+    #[test]
+    fn a_rebuild_is_the_same_release() {
+        for version in ["10.11.6", "1:10.11.6-0+deb12u1", "1:10.11.6+dfsg-2ubuntu1\n"] {
+            assert_eq!(upstream_version(version), "10.11.6");
+        }
+    }
+}
