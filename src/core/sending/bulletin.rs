@@ -27,6 +27,7 @@ pub(crate) struct BulletinSender {
 }
 
 impl BulletinSender {
+    #[cfg(feature = "_record")]
     pub(crate) fn is_used(&self) -> bool {
         !self.pieces.is_empty()
     }

@@ -45,7 +45,8 @@ impl PortContext<'_> {
         services.map(|it| it.start_timeout).chain(programs).fold(SHORT_GRACE, Duration::max)
     }
 
-    /// A problem for each port that this node's firewall drops for every sender.
+    /// A problem for each port, if this node's firewall leaves clients no way in. One that closes
+    /// only some ports may do so on purpose.
     fn blocked(&self, ports: &BTreeSet<ClientPort>) -> Vec<Message> {
         let problem = |port: &ClientPort| {
             let mut addresses = self.group.resources.iter().filter_map(Resource::address);
@@ -53,7 +54,9 @@ impl PortContext<'_> {
             let port = ServicePort { transport: Transport::Tcp, number: port.number };
             closed_port(&self.group.name, &self.facts.node, port, address)
         };
-        ports.iter().filter_map(problem).collect()
+        let has_checked_port = !self.group.public_ports().is_empty();
+        let all = ports.iter().filter(|_| !has_checked_port).map(problem);
+        all.collect::<Option<_>>().unwrap_or_default()
     }
 }
 
