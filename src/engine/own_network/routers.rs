@@ -25,7 +25,7 @@ const PAUSES: [Duration; 2] = [Duration::from_secs(2), Duration::from_millis(400
 /// The pause between the queries that learn a router's MAC address, while the LAN is in order.
 const LEARNING: Duration = Duration::from_secs(60);
 
-type Mac = [u8; 6];
+type RouterMac = [u8; 6];
 
 /// A request for a router.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -40,7 +40,7 @@ impl RouterQuery {
         (self.interface, self.router)
     }
 
-    fn answers(&self, attempts: u32) -> std::io::Result<Vec<Mac>> {
+    fn answers(&self, attempts: u32) -> std::io::Result<Vec<RouterMac>> {
         let found = holders(self.interface, &[(self.router, self.frame.clone())], attempts)?;
         Ok(found.iter().map(|holder| holder.mac).collect())
     }
@@ -161,9 +161,9 @@ fn query(home: &str, floating: &[FloatingAddress], state: &NetworkState) -> Opti
 }
 
 /// `known`: the router's MAC addresses. Another LAN may have a router with the same IP address.
-fn ask(query: Option<&RouterQuery>, known: Option<&Vec<Mac>>) -> LanReach {
+fn ask(query: Option<&RouterQuery>, known: Option<&Vec<RouterMac>>) -> LanReach {
     let Some(query) = query else { return LanReach::NoRouter };
-    let is_router = |mac: &Mac| known.is_none_or(|known| known.contains(mac));
+    let is_router = |mac: &RouterMac| known.is_none_or(|known| known.contains(mac));
     match query.answers(ATTEMPTS) {
         Ok(macs) if macs.iter().any(is_router) => LanReach::Yes,
         Err(error) if error.kind() == std::io::ErrorKind::PermissionDenied => LanReach::NoRouter,

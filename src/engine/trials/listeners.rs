@@ -23,25 +23,25 @@ pub(super) struct PortRules {
     /// Its servers run by themselves, so only their clients show which ports they have.
     is_only_addresses: bool,
     /// The processes that its tracked checks may be about.
-    tracked: Vec<TrackedProcess>,
+    tracked: Vec<TrackedServer>,
 }
 
 /// A process's name, and the pattern that its command line must match.
-struct TrackedProcess(String, Option<PerlRegex>);
+struct TrackedServer(String, Option<PerlRegex>);
 
-impl TrackedProcess {
-    fn all_of(check: &Check) -> Vec<TrackedProcess> {
+impl TrackedServer {
+    fn all_of(check: &Check) -> Vec<TrackedServer> {
         match &check.question {
             Question::Process(name) => {
                 let pattern = check.options.matches.as_ref().map(|it| PerlRegex::new(it, ""));
                 let pattern = pattern.transpose().into_iter();
-                pattern.map(|pattern| TrackedProcess(name.clone(), pattern)).collect()
+                pattern.map(|pattern| TrackedServer(name.clone(), pattern)).collect()
             }
             // An argument may be a server's name. The program is not: others run `python3` too.
             Question::Exec { command, .. } => {
                 let words = command.iter().skip(1).flat_map(|it| it.split([' ', '/', '"', '\'']));
                 words
-                    .map(|it| TrackedProcess(it.trim_end_matches(".service").into(), None))
+                    .map(|it| TrackedServer(it.trim_end_matches(".service").into(), None))
                     .collect()
             }
             _ => Vec::new(),
@@ -65,7 +65,7 @@ impl PortRules {
             addresses: addresses.map(|it| it.address).collect(),
             skipped: checked.map(|it| it.number).chain(group.ignore_ports.clone()).collect(),
             is_only_addresses: group.resources.iter().all(latido_config::Resource::is_address),
-            tracked: group.tracks.iter().flat_map(|it| TrackedProcess::all_of(&it.check)).collect(),
+            tracked: group.tracks.iter().flat_map(|it| TrackedServer::all_of(&it.check)).collect(),
         }
     }
 
