@@ -43,6 +43,7 @@ pub mod password;
 pub mod permissions;
 pub mod prepared_command;
 mod private_env;
+pub mod probe_traffic;
 pub mod process;
 pub mod process_list;
 pub mod process_tree;

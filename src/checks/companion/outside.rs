@@ -12,7 +12,9 @@ use latido_api::{Client, ControlRequest, Order};
 use latido_config::{Check, ServicePort, Transport};
 use latido_messages::Message;
 use latido_platform::netlink::NetlinkSocket;
+use latido_platform::probe_traffic::ProbeTraffic;
 use latido_platform::thread::{self, lock};
+use std::collections::BTreeSet;
 use std::net::IpAddr;
 use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
@@ -22,6 +24,8 @@ const STACK: usize = 256 << 10;
 const POLL: Duration = Duration::from_secs(2);
 /// How long a host in the LAN may take to answer a packet. That allows for one retransmission.
 const LAN_REPLY: Duration = Duration::from_millis(1_500);
+/// How long a probe is watched on the wire. It need only leave.
+const ON_THE_WIRE: Duration = Duration::from_millis(300);
 /// Above this loss of heartbeats, in parts per million, a check may fail for this node's own cable.
 const LOSSY_PPM: u32 = 20_000;
 /// A host must then answer this many pings in a row, each too quickly for a retransmission.
@@ -76,13 +80,15 @@ struct OutsideLoop {
     term: Option<OwnerTerm>,
     progress: Vec<CheckProgress>,
     conflicts: ConflictWatch,
+    /// The checks that this node's own firewall stops.
+    blocked: BTreeSet<usize>,
 }
 
 /// Repeats a group's checks until the process ends.
 pub(super) fn start(task: OutsideTask, status: Arc<SharedStatus>) -> std::io::Result<()> {
     let progress = task.checks.iter().map(|_| CheckProgress::default()).collect();
-    let conflicts = ConflictWatch::default();
-    let mut round = OutsideLoop { task, status, term: None, progress, conflicts };
+    let (conflicts, blocked) = Default::default();
+    let mut round = OutsideLoop { task, status, term: None, progress, conflicts, blocked };
     let run = move || {
         loop {
             round.turn();
@@ -142,8 +148,8 @@ impl OutsideLoop {
         let target = self.target(&check);
         if let Some(target) = target.filter(|_| !self.is_owner())
             && !std::mem::replace(&mut self.progress[index].is_probed, true)
-            && let Err(CheckError::Bad(answer)) = probe(&check, target)
-            && self.is_owners_failure(target)
+            && let Err(CheckError::Bad(answer)) = probe(&check, target, LAN_REPLY)
+            && self.is_owners_failure(index, target)
             && !self.is_conflict(target)
         {
             self.progress[index].is_reported = true;
@@ -151,8 +157,13 @@ impl OutsideLoop {
         }
         let result = target.map(|target| (target, crate::ask(&check, None)));
         let answer = match result {
-            Some((_, Ok(_))) => None,
-            Some((target, Err(CheckError::Bad(answer)))) if self.is_owners_failure(target) => {
+            Some((_, Ok(_))) => {
+                self.blocked.remove(&index);
+                None
+            }
+            Some((target, Err(CheckError::Bad(answer))))
+                if self.is_owners_failure(index, target) =>
+            {
                 if !self.is_owner() && self.is_conflict(target) {
                     // The check says nothing about the owner. It runs again in the next round.
                     return self.reset(index);
@@ -238,7 +249,10 @@ impl OutsideLoop {
 
     /// Whether a failure is the owner's: it still has the group, and nothing points to this node,
     /// or to the path between the two.
-    fn is_owners_failure(&self, target: IpAddr) -> bool {
+    fn is_owners_failure(&mut self, index: usize, target: IpAddr) -> bool {
+        if !self.is_owner() && self.is_blocked_here(index, target) {
+            return false;
+        }
         let Some(report) = self.status.get(Duration::ZERO) else { return false };
         let has_detour =
             || NetlinkSocket::open().is_ok_and(|mut it| it.detour_to(target).is_some());
@@ -249,6 +263,25 @@ impl OutsideLoop {
         };
         let is_control_good = || !has_detour() && !is_apart() && self.reaches_lan(target, &report);
         self.owner_term(&report) == self.term && (self.is_owner() || is_control_good())
+    }
+
+    /// Whether a filter on this node stops a check, or the owner's answer.
+    fn is_blocked_here(&mut self, index: usize, target: IpAddr) -> bool {
+        let question = &self.task.checks[index].1.question;
+        let port = question.port().map(|port| port.number);
+        let Ok(traffic) = ProbeTraffic::listen(target, port) else { return false };
+        // Nothing leaves either while no machine has the address.
+        let is_blocked = probe(&self.task.checks[index].1, target, ON_THE_WIRE).is_err()
+            && (traffic.was_accepted() || !traffic.has_left() && count_answers(target) > 0);
+        if is_blocked && self.blocked.insert(index) {
+            println!(
+                "{}: this node's own firewall stops {}, so it cannot check the owner as a client \
+                 would. Allow that connection and its answers here",
+                self.task.group,
+                question.text()
+            );
+        }
+        is_blocked
     }
 
     /// Whether a peer, a router or a reference host answers on the interface towards `target`,
@@ -281,13 +314,13 @@ impl OutsideLoop {
 
 /// Whether a check's port answers at all. Behind a firewall that drops packets, the check itself
 /// fails only after `fall` timeouts.
-fn probe(check: &Check, target: IpAddr) -> Result<(), CheckError> {
+fn probe(check: &Check, target: IpAddr, limit: Duration) -> Result<(), CheckError> {
     match check.question.port() {
         // A short timeout is enough: the kernel accepts a connection even if the server is slow.
         Some(ServicePort { transport: Transport::Tcp, number }) => {
-            TimedStream::open(&target.to_string(), number, CheckLimit::within(LAN_REPLY)).map(drop)
+            TimedStream::open(&target.to_string(), number, CheckLimit::within(limit)).map(drop)
         }
-        _ => crate::ask(&Check { timeout: check.timeout.min(LAN_REPLY), ..check.clone() }, None)
+        _ => crate::ask(&Check { timeout: check.timeout.min(limit), ..check.clone() }, None)
             .map(drop),
     }
 }

@@ -131,6 +131,25 @@ fn a_standby_with_a_bad_cable_reports_the_loss_and_does_not_blame_the_owner() {
 }
 
 #[test]
+fn a_standby_whose_own_firewall_stops_a_check_does_not_blame_the_owner() {
+    let scene = start_site(Scene::pair(), |resources| resources.replace("1m", "500ms"));
+    for (hook, rule) in [
+        ("output", "tcp dport 80 reject with tcp reset"),
+        ("output", "tcp dport 80 drop"),
+        ("input", "tcp sport 80 drop"),
+    ] {
+        let (from, hook) =
+            (scene.log("laptop").len(), format!("type filter hook {hook} priority 0"));
+        scene.nft("laptop", &format!("table inet filter {{ chain own {{ {hook}; {rule}; }}; }}"));
+        scene.logged("laptop", from, &["this node's own firewall stops"]);
+        scene.nft("laptop", "delete table inet filter");
+        until_confirmed_by(&scene, "laptop");
+    }
+    assert!(!scene.latido_ok("pi", &["events"]).contains("does not answer"));
+    assert_eq!(scene.holders(VIRTUAL), ["pi"]);
+}
+
+#[test]
 fn a_reload_that_changes_the_address_but_not_its_check_is_refused() {
     let scene = confirmed_site();
     let config = fs::read_to_string(scene.path("pi", "latido.toml")).expect("read");
