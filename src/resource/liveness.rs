@@ -86,7 +86,7 @@ pub(super) fn evaluate(
     // The missing processes confirm the status, even if it has never reported "running".
     let has_died = source == DaemonScript && status == LastStatus::Down && !has_processes;
     let tries = match (source, record.seen) {
-        (Program, _) | (_, SeenRunning::SinceStart) => 0,
+        (Program | Processes, _) | (_, SeenRunning::SinceStart) => 0,
         (Systemd, _) if status != LastStatus::Missing => 0,
         (_, SeenRunning::Never) if !has_died => FIRST_START_TRIES,
         _ => RESTART_TRIES,
@@ -133,6 +133,8 @@ mod tests {
             (Systemd, Missing, Never, 1, false, Starting(PAUSES.nth(1))),
             (Systemd, Missing, Never, 9, false, Failed),
             (Processes, Down, SinceStart, 1, false, Failed),
+            (Processes, Down, Never, 0, false, Starting(CONFIRM)),
+            (Processes, Down, Never, 1, false, Failed),
             // A script's status is trusted only after it has reported "running".
             (Script, Down, Never, 0, false, Starting(PAUSES.first)),
             (Script, Down, Never, 8, false, Unknown),

@@ -308,6 +308,16 @@ pub(super) fn controls_daemon(path: &Path) -> bool {
     mentions(path, &["start-stop-daemon", "pidfile", ".pid", "pidof", "pgrep", "kill"])
 }
 
+/// Whether a script's start must leave a process: it both starts and stops one by that tool.
+pub(super) fn requires_daemon(path: &Path) -> bool {
+    let text = text_of(path).unwrap_or_default();
+    let calls = |options: [&str; 2]| {
+        let mut calls = code_lines(&text).filter(|line| line.contains("start-stop-daemon"));
+        calls.any(|line| line.split_whitespace().any(|word| options.contains(&word)))
+    };
+    calls(["-S", "--start"]) && calls(["-K", "--stop"])
+}
+
 /// Whether a script's `status` can report on its daemon. Some scripts always report "stopped", so
 /// that they are always started.
 pub(super) fn reports_on_daemon(path: &Path) -> bool {

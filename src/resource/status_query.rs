@@ -1,6 +1,9 @@
 //! Periodic status queries, which run in a child process without blocking the worker.
 use super::liveness::{DAEMON_AGE, SeenRunning, StatusSource};
-use super::script::{ScriptKind, ScriptStatus, controls_daemon, reports_on_daemon};
+use super::outside_daemon::signalled_by;
+use super::script::{
+    ScriptKind, ScriptStatus, controls_daemon, reports_on_daemon, requires_daemon,
+};
 use super::status::ResourceHealth;
 use super::systemd::{SystemdService, UnitState};
 use super::worker::Worker;
@@ -146,13 +149,20 @@ impl Worker {
         self.watched[index].source = StatusSource::Processes;
         let script = ScriptKind::locate(&self.group.resources[index].kind);
         if self.up
-            && matches!(script, Ok(ScriptKind::Script { path, .. }) if controls_daemon(&path))
+            && let Ok(script @ ScriptKind::Script { path, .. }) = &script
+            && controls_daemon(path)
         {
+            if requires_daemon(path)
+                && !self.watched[index].has_processes()
+                && signalled_by(script, true, &self.disks()).is_empty()
+            {
+                return Some(StatusResult::Stopped(msg!(resource_ended)));
+            }
             let watched = &mut self.watched[index];
             let is_known = watched.record.seen != SeenRunning::Never;
             let age = Duration::from_micros(clock::now().micros().saturating_sub(watched.run));
             if !is_known && age < DAEMON_AGE {
-                watched.query_within(DAEMON_AGE.saturating_sub(age));
+                watched.query_within(DAEMON_AGE.saturating_sub(age).min(FAILED_INTERVAL));
                 return None;
             }
             self.find_heads(index);

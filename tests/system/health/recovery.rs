@@ -156,6 +156,21 @@ fn a_script_without_status_is_called_only_to_start_or_stop_its_group() {
 }
 
 #[test]
+fn a_script_without_status_has_failed_if_its_daemon_exits_at_once() {
+    let scene = Scene::pair();
+    let script = scene.lab.dir().join("init.d/S50app").display().to_string();
+    scene.toml(&PAIR.replace("\"eth0\" }]", &format!("\"eth0\" }}, {{ script = \"{script}\" }}]")));
+    let text = "#!/bin/sh\nPID=$0.$(uname -n).pid\n\
+        [ $(uname -n) = pi ] && lasts=1 || lasts=1000\ncase $1 in\n\
+        start) start-stop-daemon -S -b -m -p $PID -x /usr/bin/sleep -- $lasts;;\n\
+        stop) start-stop-daemon -K -o -p $PID;;\nesac\n";
+    scene.write("pi", &script, text);
+    NODES.into_iter().for_each(|node| scene.start(node));
+    scene.logged("pi", 0, &["S50app", "it has exited"]);
+    wait_health(&scene, "serving", Some("laptop"));
+}
+
+#[test]
 fn a_hung_restart_delays_the_move_by_less_than_a_minute() {
     let (scene, site) = Site::pair("", "");
     site.set(&scene, "pi", Flaw::Stuck, true);
