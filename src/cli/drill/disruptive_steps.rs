@@ -56,7 +56,11 @@ fn there_and_back(drill: &Drill, group: &GroupReport) -> Result<String, (String,
         Err(ClientError::Refused(reply)) => {
             Err((reply.why.unwrap_or_default(), reply.cure.unwrap_or_default()))
         }
-        Err(error) => Err((error.to_string(), "see `latido status` and the log".into())),
+        Err(error) => {
+            let fix = "a reload or a restart of the daemon ends a drill. See `latido status`, \
+                       then run the drill again";
+            Err((error.to_string(), fix.into()))
+        }
     }
 }
 

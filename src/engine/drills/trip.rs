@@ -16,8 +16,9 @@ const PREPARATION: Duration = Duration::from_secs(12);
 const BASELINE: Duration = Duration::from_secs(6);
 /// How long the owner may take to begin the move. A node that has just started cannot vote at once.
 const DEPARTURE: Duration = Duration::from_secs(15);
-/// How long the group must serve on the standby. Some services fail just after their start.
-const DWELL: Duration = Duration::from_secs(3);
+/// How long the group must serve on the standby. Some services fail just after their start, and
+/// an init script's daemon is missed after three seconds.
+const DWELL: Duration = Duration::from_secs(4);
 /// How long the other nodes may take to see it answer.
 const CONFIRMATION: Duration = Duration::from_secs(10);
 /// How long a tracked check that failed on the standby may go on failing there.
@@ -51,6 +52,8 @@ enum TripStage {
     Returning(TripVerdict),
     /// The group is back, and the standby's reason has not arrived.
     Explaining(DrillFault),
+    /// The group has not come back, and the origin's reason has not arrived.
+    Stranded,
 }
 
 /// A trip. Its times count from the beginning of the whole drill.
@@ -132,6 +135,7 @@ impl DrillTrip {
             }
             TripStage::Returning(verdict) => self.await_return(view, (verdict, waited), actions),
             TripStage::Explaining(fault) => self.explain(view, (fault, waited), actions),
+            TripStage::Stranded => self.explain_return(view, waited),
         }
     }
 
@@ -203,7 +207,7 @@ impl DrillTrip {
             && arrived.is_none_or(|at| view.now < at + TRACKING_GRACE);
         let is_serving = health.state == HealthState::Serving && !group.ports.awaited;
         let has_stopped_serving = self.serving.is_some() && !is_serving;
-        let has_given_up = !is_serving && self.complaint(view).is_some();
+        let has_given_up = !is_serving && self.complaint(view, target).is_some();
         if health.state == HealthState::Failing && !is_catching_up
             || has_stopped_serving
             || has_given_up
@@ -276,10 +280,10 @@ impl DrillTrip {
                 self.explain(view, (fault, Duration::ZERO), actions)
             }
             TripVerdict::Void(why) => Some(self.void(group, why)),
-            TripVerdict::Served(_) if !is_back => Some(TripResult::Failed(
-                msg!(drill_not_back, group = name, node, origin),
-                msg!(drill_failed_fix, node = origin, group = name),
-            )),
+            TripVerdict::Served(_) if !is_back => {
+                self.enter(TripStage::Stranded, view.now);
+                None
+            }
             TripVerdict::Served(took) => {
                 let [there, back] = [took, waited].map(|it| format!("{:.2}", it.as_secs_f64()));
                 Some(TripResult::Passed(msg!(
@@ -294,9 +298,18 @@ impl DrillTrip {
         }
     }
 
-    /// The reason that the target gives for its failure in this drill.
-    fn complaint(&self, view: DrillView<'_>) -> Option<String> {
-        let (term, text) = view.trials.of(&self.target, &self.before.name)?.complaint.clone()?;
+    fn explain_return(&self, view: DrillView<'_>, waited: Duration) -> Option<TripResult> {
+        let (group, origin) = (&self.before.name, self.origin());
+        let detail = self.complaint(view, origin);
+        (detail.is_some() || waited >= EXPLANATION).then(|| {
+            let text = msg!(drill_not_back, group, node = self.target, origin, detail);
+            TripResult::Failed(text, msg!(drill_failed_fix, node = origin, group))
+        })
+    }
+
+    /// The reason that a node gives for its failure in this drill.
+    fn complaint(&self, view: DrillView<'_>, node: &str) -> Option<String> {
+        let (term, text) = view.trials.of(node, &self.before.name)?.complaint.clone()?;
         (term > self.before.term.count).then_some(text)
     }
 
@@ -308,7 +321,7 @@ impl DrillTrip {
     ) -> Option<TripResult> {
         let (group, node) = (&view.status.groups[self.index], self.target.clone());
         let theirs = view.trials.of(&node, &group.name);
-        let detail = self.complaint(view);
+        let detail = self.complaint(view, &node);
         let is_expected = theirs.is_some() && kind != DrillFault::Unconfirmed;
         if detail.is_none() && is_expected && waited < EXPLANATION {
             return None;

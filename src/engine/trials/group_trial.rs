@@ -60,6 +60,8 @@ pub(super) struct GroupTrial {
     /// Whether a drill keeps the group here.
     is_target: bool,
     complaint: Option<String>,
+    /// The time of the last failure that was quoted, and the same before the present trial.
+    quoted_at: [Option<latido_core::time::Instant>; 2],
     /// The drill need not wait any longer for the group to serve here.
     is_hopeless: bool,
 }
@@ -91,6 +93,7 @@ impl GroupTrial {
             drilled_at: None,
             is_target: false,
             complaint: None,
+            quoted_at: [None; 2],
             is_hopeless: false,
         }
     }
@@ -229,14 +232,16 @@ impl GroupTrial {
         }
         self.drilled_at = Some(Instant::now());
         if is_target && !was_target {
-            self.complaint = None;
+            (self.complaint, self.quoted_at[1]) = (None, self.quoted_at[0]);
         }
         let known = facts.resource_board.of(self.index);
         let resources = || self.config.resources.iter().map(|it| &it.name).zip(&known);
         // The status may be a moment older than a failure.
         let since = self.undrilled_at - latido_core::time::Duration::from_millis(1_000);
         let failed = resources().filter_map(|(name, it)| Some((it.last.as_ref()?, name)));
-        let failed = failed.filter(|((at, _), _)| *at >= since).max();
+        let failed =
+            failed.filter(|((at, _), _)| *at >= since && Some(*at) > self.quoted_at[1]).max();
+        self.quoted_at[0] = self.quoted_at[0].max(failed.map(|((at, _), _)| *at));
         let failed = failed.map(|((_, why), name)| format!("{name}: {why}"));
         let checks = resources().flat_map(|(name, it)| it.checks.iter().map(move |it| (name, it)));
         let check =

@@ -42,7 +42,10 @@ notify-drill = { $over ->
         [true] { $node } has served { $group } since its failed drill
        *[other] a drill of { $group } has failed on { $node }
     }
-drill-not-back = { $group } served on { $node }, but does not serve on { $origin } again
+drill-not-back = { $group } served on { $node }, but does not serve on { $origin } again{ $detail ->
+        [none] {""}
+       *[other] {" "}({ $detail })
+    }
 drill-untried = { $group } was not tried on { $node }: { $why }
 drill-replaced = another order has ended the drill
 drill-interrupted = the drill was interrupted

@@ -45,7 +45,10 @@ notify-drill = { $over ->
         [true] { $node } ha servido { $group } después de su simulacro fallido
        *[other] ha fallado un simulacro de { $group } en { $node }
     }
-drill-not-back = { $group } dio servicio en { $node }, pero no vuelve a darlo en { $origin }
+drill-not-back = { $group } dio servicio en { $node }, pero no vuelve a darlo en { $origin }{ $detail ->
+        [none] {""}
+       *[other] {" "}({ $detail })
+    }
 drill-untried = { $group } no se ha probado en { $node }: { $why }
 drill-replaced = otra orden ha terminado el simulacro
 drill-interrupted = se interrumpió el simulacro

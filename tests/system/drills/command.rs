@@ -72,6 +72,16 @@ fn a_failed_drill_quotes_the_service_and_is_notified_once_until_the_standby_has_
 }
 
 #[test]
+fn a_drill_that_cannot_return_quotes_the_service() {
+    let scene = site(CHECK, "");
+    listen(&scene, "pi", None);
+    let (code, text) = scene.latido("pi", &["drill", "web"]);
+    assert!(code == 1 && text.contains("does not serve on pi again"), "{text}");
+    assert!(text.contains("cannot open the file listen"), "{text}");
+    until_served_by(&scene, "laptop");
+}
+
+#[test]
 fn a_drill_whose_command_is_killed_returns_the_group_and_keeps_an_earlier_switchover() {
     let scene = site("", "");
     scene.latido_ok("pi", &["switchover"]);
