@@ -38,9 +38,18 @@ impl ReplicaHistory {
     pub fn went_back(&self, witness: &ReplicaHistory) -> bool {
         let ReplicaHistory { replica, shared, .. } = witness;
         matches!(self.exchanged.relation(shared), Relation::Older | Relation::Diverged)
+            && !self.continues_from(shared)
             && replica.integrity.is_whole()
             && replica.generation.contains(shared)
             && !on(FileMutation::TrustsImages)
+    }
+
+    /// Whether this copy began a new epoch at exactly `shared`. It is then an image that has all
+    /// of those writes, and has only forgotten sending them.
+    fn continues_from(&self, shared: &Generation) -> bool {
+        let own = self.replica.generation;
+        own.relation(shared) == Relation::Newer
+            && own.common(&shared.with_write()).relation(shared) == Relation::Equal
     }
 }
 
@@ -91,6 +100,7 @@ mod tests {
             ("an image that has written", good, image(monday.with_epoch(2)), Overrule),
             ("an image that seems newer", good, image(alone(monday)), Overrule),
             ("a snapshot that continues its epoch", good, image(monday.with_writes(9)), Overrule),
+            ("an image with every shared write", good, image(friday.with_epoch(2)), Receive),
             ("an image that was chosen", good, chosen, SaveAll),
         ] {
             assert_eq!(judge(&receiver, &sender, false), verdict, "{case}");

@@ -52,6 +52,8 @@ pub(super) struct SimDisk {
     pub(super) shared: (Generation, Writes),
     /// The newest generation that it has sent or received.
     exchanged: Generation,
+    /// It has sent or received since its daemon started.
+    has_exchanged: bool,
     /// The disk's files were lost, or were never received completely.
     pub(super) incomplete: bool,
     /// Writes that the companion has not noticed yet.
@@ -145,7 +147,7 @@ impl World {
                 let Replica { waits, .. } = disk.record;
                 disk.record =
                     Replica { integrity: Integrity::Foreign, waits, ..Replica::default() };
-                (disk.shared, disk.exchanged) = Default::default();
+                (disk.shared, disk.exchanged, disk.has_exchanged) = Default::default();
                 self.data.ledger.destroyed |= std::mem::take(&mut disk.saved);
                 self.lose_disk(node);
             }
@@ -186,6 +188,10 @@ impl World {
         (disk.sends, disk.has_epoch, disk.source, disk.level_at) = (false, false, None, None);
         disk.record.follows = false;
         disk.record.sure &= !first;
+        if first && std::mem::take(&mut disk.has_exchanged) {
+            // The record on disk has only this upper bound.
+            disk.exchanged = disk.record.generation;
+        }
         self.data.ledger.started(node, first);
         self.report_replica(node);
     }
@@ -346,8 +352,10 @@ impl World {
         disk.record.received(&source.record);
         (disk.incomplete, disk.level_at, disk.record.follows) = (false, Some(now), true);
         let generation = source.record.generation;
-        disk.exchanged = generation;
-        self.data.disks[from].exchanged = generation;
+        for node in [from, to] {
+            let disk = &mut self.data.disks[node];
+            (disk.exchanged, disk.has_exchanged) = (generation, true);
+        }
         if self.data.disks.iter().all(|disk| disk.exchanged == generation) {
             for node in [from, to] {
                 self.data.disks[node].shared = (generation, source.recorded);

@@ -54,6 +54,11 @@ const FAILED_ONCE_DATA: &[u64] = &[
     // An emptied and a reinstalled node trusted each other while the third had the files.
     254_606_725_093_326,
 ];
+/// Failed seeds of the swarm with images.
+const FAILED_ONCE_IMAGES: &[u64] = &[
+    // An image with every shared write was overruled: the simulator lacked the record's bound.
+    189_014_358_499_706,
+];
 /// Failed seeds of the harsh swarm.
 const FAILED_ONCE_HARSH: &[u64] = &[
     // A voter that restarted during its blackout granted immediately.
@@ -188,6 +193,9 @@ fn seeds_that_failed_once() {
     }
     for seed in FAILED_ONCE_DATA {
         play_data(*seed);
+    }
+    for seed in FAILED_ONCE_IMAGES {
+        play_images(*seed);
     }
     for seed in FAILED_ONCE_HARSH {
         play_harsh(*seed);
