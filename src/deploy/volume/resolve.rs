@@ -44,6 +44,13 @@ pub fn resolve(
     for ends in &split {
         ends[1 - kept].note(&format!("{stop}save this copy, and overwrite it with that of {keep}"));
     }
+    if stops_group {
+        let other = &nodes[1 - kept];
+        ends[1 - kept].note(&format!(
+            "warning: clients use this copy. What they have written since the split will be only \
+             in the saved file. To go on serving it, use `--keep {other}`"
+        ));
+    }
     if !proceeds(args)? {
         return Ok(DRY_RUN.to_owned());
     }
