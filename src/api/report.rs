@@ -246,7 +246,7 @@ pub struct PeerLinkReport {
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 #[serde(default)]
 pub struct WhyReport {
-    /// The cause: us, key, hung, carrier, lines, noise or silent. See docs/how-it-works.md.
+    /// The cause: us, key, hung, carrier, lines, noise or silent. See docs/explain.md.
     pub cause: StateWord<SilenceCause>,
     /// The cause as a sentence.
     pub text: String,

@@ -4,6 +4,8 @@
 //!
 //! Every function runs one check, and blocks until the result or the timeout. The companions
 //! `watch`, `uplink` and `monitor` call them from threads.
+//!
+#![cfg_attr(doc, doc = include_str!("design.md"))]
 mod certificate;
 pub mod companion;
 mod connect;

@@ -1,4 +1,4 @@
-//! A group's lease and worst-case takeover time, broken down into parts (docs/protocol.md, rule 8).
+//! A group's lease and worst-case takeover time, with their parts (src/core/protocol.md, rule 8).
 use super::diagnostic::{Diagnostics, Located};
 use super::{GroupConfig, NodeConfig, Resource, Rule, StopFailure, Timing, format_duration, span};
 

@@ -104,7 +104,7 @@ pub enum StopFailure {
     Fence,
 }
 
-/// The quorum rule. docs/protocol.md compares the three.
+/// The quorum rule. src/core/protocol.md compares the three.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[cfg_attr(feature = "defmt", derive(defmt::Format))]
 #[cfg_attr(feature = "_record", derive(serde::Serialize, serde::Deserialize))]

@@ -5,7 +5,7 @@
 //!
 //! The core has no heap, clock or I/O, so the same code runs in the daemon, in the simulator and on
 //! microcontrollers. It is deterministic, its work and memory are bounded ([`limits`]), and no
-//! input makes it panic. docs/protocol.md defines its terms and rules.
+//! input makes it panic. [The protocol](#the-protocol) defines its terms and rules.
 //!
 //! # Porting Latido to another board
 //!
@@ -165,6 +165,8 @@
 //!
 //! `on(Mutation::…)` in the source marks a deliberate bug that the simulator must catch
 //! ([`mutation`]). In normal builds it is `false` at compile time.
+//!
+#![cfg_attr(doc, doc = include_str!("protocol.md"))]
 #![cfg_attr(not(test), no_std)]
 #![forbid(unsafe_code)]
 

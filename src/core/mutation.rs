@@ -2,7 +2,7 @@
 //!
 //! Without the feature, [`on`] is `false` at compile time.
 
-/// A bug that disables a rule of docs/protocol.md.
+/// A bug that disables a rule of src/core/protocol.md.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[repr(u8)]
 pub enum Mutation {
@@ -167,7 +167,7 @@ impl PlacementMutation {
         [Self::WishIsVeto, Self::ForgetsFailures, Self::WarningIsFault];
 }
 
-/// A mistake in the replication of files (docs/sync-design.md).
+/// A mistake in the replication of files (src/sync/design.md).
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[repr(u8)]
 pub enum FileMutation {

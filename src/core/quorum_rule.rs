@@ -1,4 +1,4 @@
-//! The properties of the three quorum rules. docs/protocol.md shows them side by side.
+//! The properties of the three quorum rules. src/core/protocol.md shows them side by side.
 use crate::config::Rule;
 use crate::limits::VOTERS_MAX;
 use crate::time::{Duration, Instant};

@@ -5,6 +5,10 @@
 //! The loop is one thread that never blocks and does not allocate after start-up. Anything that can
 //! block (scripts, opening links, files, clients) runs on other threads, which report through
 //! bounded mailboxes.
+//!
+#![cfg_attr(doc, doc = include_str!("design.md"))]
+//!
+#![cfg_attr(doc, doc = include_str!("code-paths.md"))]
 mod admin_state;
 mod adoption;
 mod balance;

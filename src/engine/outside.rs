@@ -7,7 +7,7 @@
 //! A tracked check that fails on this node too is only reported: the owner passes it, so this node
 //! may still have the old check of a configuration that is being replaced.
 //!
-#![doc = include_str!("outside.md")]
+#![cfg_attr(doc, doc = include_str!("outside.md"))]
 use crate::control::Conditions;
 use crate::control::facts::Facts;
 use crate::observations::{Observations, Observer};

@@ -4,6 +4,8 @@
 //!
 //! A node can run directly from Heartbeat's files, so [`load`], which accepts either format, is
 //! here too. mon's files are parsed in `latido-config`, because the mon companion reads them.
+//!
+#![cfg_attr(doc, doc = include_str!("design.md"))]
 mod copiers;
 mod heartbeat;
 mod keepalived;

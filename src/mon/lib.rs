@@ -17,6 +17,8 @@
 //!
 //! The watcher's scheduler makes the decisions, without a clock or I/O. Its persistent state is the
 //! ledger, which is replicated so that any node can take over a watch during an outage.
+//!
+#![cfg_attr(doc, doc = include_str!("design.md"))]
 mod alert;
 mod clients;
 mod downtime;

@@ -1,6 +1,8 @@
 //! The Linux-specific layer: clock, netlink, packet sockets, scheduling, processes.
 //!
 //! Internal to `latido`, with no stable interface: depend on `latido` instead.
+//!
+#![cfg_attr(doc, doc = include_str!("assumptions.md"))]
 
 pub mod backoff;
 pub mod bpf;

@@ -3,6 +3,8 @@
 //! Only one process can have a `/dev/watchdog*` device open. Opening it starts the timer. Closing
 //! it stops the timer only after the magic `V`, and never with `nowayout`. Any other close pets it
 //! once more, which is why an engine leaves it open for its successor.
+//!
+#![cfg_attr(doc, doc = include_str!("watchdog/design.md"))]
 mod fd_store;
 mod holder;
 mod kernel;

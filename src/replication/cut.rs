@@ -1,7 +1,7 @@
 //! A cut: all changes that a standby lacks at one moment, taken while services keep writing.
 //!
 //! The standby stages the cut's files, and commits only if the owner then finds the cut intact.
-//! Otherwise it stages the next cut too. docs/sync-design.md has the reasoning.
+//! Otherwise it stages the next cut too. src/sync/design.md has the reasoning.
 use latido_core::mutation::{FileMutation, on};
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};

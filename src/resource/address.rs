@@ -1,4 +1,6 @@
 //! Placement of floating addresses on interfaces, and detection of existing ones.
+//!
+#![cfg_attr(doc, doc = include_str!("address.md"))]
 
 use super::events::{kernel_error, log_warning};
 use latido_messages::{Message, msg};

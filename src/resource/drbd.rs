@@ -1,5 +1,7 @@
 //! DRBD resources (8.4 and 9). A resource is made writable on its group's owner, and only if the
 //! data there is known to be the newest.
+//!
+#![cfg_attr(doc, doc = include_str!("drbd/design.md"))]
 mod events;
 mod release;
 mod settings;

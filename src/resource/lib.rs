@@ -6,6 +6,8 @@
 //! probe, and cannot be aborted itself. Another thread, the keeper, renews and announces the
 //! addresses. The engine keeps extending an ownership deadline for each group that it runs
 //! (`deadlines`); if the deadline passes, the keeper withdraws the group's addresses.
+//!
+#![cfg_attr(doc, doc = include_str!("assumptions.md"))]
 mod action;
 mod address;
 mod address_events;

@@ -1,5 +1,7 @@
 //! File system resources. They are mounted with mount(2), or mount(8) where necessary. Unmounting
 //! terminates the processes that keep them busy.
+//!
+#![cfg_attr(doc, doc = include_str!("mount/design.md"))]
 pub(super) mod disk;
 mod holders;
 mod options;

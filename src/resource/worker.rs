@@ -1,4 +1,6 @@
 //! The worker thread of a group, which runs its jobs in sequence.
+//!
+#![cfg_attr(doc, doc = include_str!("services.md"))]
 use super::address::{OwnAddress, machines, places, resolve};
 use super::address_upkeep::yield_to_engine;
 use super::events::{kernel_error, log_error, log_warning};

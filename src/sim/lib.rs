@@ -12,6 +12,8 @@
 //! * [`disk_swarm`]: a group on a replicated disk;
 //! * [`order_swarm`]: the same for orders and failing services;
 //! * [`seats`]: candidates for a witness's seat, and their etcd.
+//!
+#![cfg_attr(doc, doc = include_str!("proof.md"))]
 
 mod availability;
 mod checker;

@@ -6,6 +6,8 @@
 //! rsync over ssh. A node fetches only from the owner that its own engine knows, or from the best
 //! copy while there is no owner. It never fetches while it owns the group. Each node records its
 //! copy's generation (`latido_api::replica`), and the core places the group by that.
+//!
+#![cfg_attr(doc, doc = include_str!("design.md"))]
 mod accounts;
 mod apply;
 mod area;

@@ -7,7 +7,7 @@
 //! with only the capabilities to open raw sockets and change routes. Its routes and rules survive a
 //! restart of the companion; the engine removes them on a clean shutdown.
 //!
-#![doc = include_str!("design.md")]
+#![cfg_attr(doc, doc = include_str!("design.md"))]
 mod choice;
 mod local_route;
 mod probe;

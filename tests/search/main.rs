@@ -1,4 +1,4 @@
-//! An exhaustive search of small clusters with the real core, as described in docs/proof.md.
+//! An exhaustive search of small clusters with the real core, as described in src/sim/proof.md.
 //! `LATIDO_SEARCH_FAULTS=2` allows any two faults, which takes much longer.
 // The properties do not hold while a mutation is active.
 #[cfg(not(feature = "mutate"))]

@@ -4,7 +4,14 @@ use std::fs;
 use std::path::{Path, PathBuf};
 
 /// The directories that contain documentation. The empty string is the repository root.
-const FOLDERS: [&str; 5] = ["", "docs", "packaging", "boards", "memory-layout"];
+const FOLDERS: [&str; 6] = ["", "docs", "packaging", "boards", "memory-layout", "benches"];
+
+/// A directory and all those below it.
+fn tree(folder: PathBuf) -> Vec<PathBuf> {
+    let entries = fs::read_dir(&folder).expect("readable");
+    let below = entries.map(|entry| entry.expect("readable").path()).filter(|path| path.is_dir());
+    below.flat_map(tree).chain([folder]).collect()
+}
 
 /// The lines of a page that are outside code blocks.
 fn prose(page: &str) -> impl Iterator<Item = &str> {
@@ -56,7 +63,7 @@ fn links_lead_somewhere() {
     let root = latido_testing::repository("");
     let mut complaints = Vec::new();
     let mut pages = 0;
-    for folder in FOLDERS.map(|folder| root.join(folder)) {
+    for folder in FOLDERS.map(|it| root.join(it)).into_iter().chain(tree(root.join("src"))) {
         // The packaged crate omits some of these directories.
         let Ok(entries) = fs::read_dir(&folder) else { continue };
         let files = entries.map(|entry| entry.expect("readable").path());

@@ -327,7 +327,7 @@ fn the_sources_are_tidy() {
     let readme = |name: &str| fs::read_to_string(root.join(name)).ok();
     complaints
         .extend(check_readmes(readme("README.md").as_deref(), readme("README.es.md").as_deref()));
-    complaints.extend(protocol::check(&sources, readme("docs/protocol.md").as_deref()));
+    complaints.extend(protocol::check(&sources, readme("src/core/protocol.md").as_deref()));
     let mut report = String::new();
     for complaint in &complaints {
         writeln!(report, "{complaint}").expect("a string takes everything");

@@ -1,4 +1,4 @@
-//! Consistency checks for docs/protocol.md: every rule that a comment cites exists, every
+//! Consistency checks for src/core/protocol.md: every rule that a comment cites exists, every
 //! deliberate mistake is listed under its rule, and the example's bytes match what the core writes.
 use super::Complaints;
 use crate::source::{Source, body, rest, words};
@@ -15,7 +15,7 @@ use serde::Serialize;
 use std::collections::BTreeMap;
 use std::fmt::Write as _;
 
-const PAGE: &str = "docs/protocol.md";
+const PAGE: &str = "src/core/protocol.md";
 const MISTAKES: &str = "src/core/mutation.rs";
 
 /// The text of each rule on the page, by number. Rule headings have the form `### Rule 4: …`.

@@ -1,5 +1,4 @@
-//! Advice on `interval`, `warn` and `dead` from measured silences: docs/tuning.md explains each
-//! step.
+//! Advice on `interval`, `warn` and `dead` from measured silences: design.md explains each step.
 //!
 //! The rate of silences of at least `d` comes from the histogram. Beyond its range, a Pareto tail
 //! is fitted to the largest values (Hill's estimator) at several thresholds, and the worst fit is

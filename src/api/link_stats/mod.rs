@@ -1,4 +1,6 @@
 //! Measured gaps between heartbeats, and the times that `latido advise` derives from them.
+//!
+#![cfg_attr(doc, doc = include_str!("design.md"))]
 pub mod advice;
 pub mod measured;
 

@@ -249,8 +249,8 @@ impl Scenario<'_> {
     fn one_way(&mut self) -> LabResult<()> {
         let (owner, peer) = (self.owner.name().to_owned(), self.peer.clone());
         let alone = self.measure.only == Some(PairLink::Lan);
-        // docs/quorum-design.md: with one path, the node that receives nothing takes over, and the
-        // owner releases the group.
+        // src/core/guard/design.md: with one path, the node that receives nothing takes over, and
+        // the owner releases the group.
         let (outcome, expect) = if alone {
             ("it takes over; the owner sees that and releases the address", self.to_peer())
         } else {

@@ -1,4 +1,4 @@
-//! The explanation of a decision: the rule of docs/protocol.md that applied, and the reasoning.
+//! The explanation of a decision: the rule of src/core/protocol.md that applied, and the reasoning.
 use super::timeline::{StateAtEvent, Timeline};
 use super::times::RecordClock;
 use latido_api::placement::{describe, handicap_word};
@@ -239,7 +239,7 @@ mod tests {
 
     #[test]
     fn the_rules_have_the_names_of_the_protocols_description() {
-        let path = latido_testing::repository("docs/protocol.md");
+        let path = latido_testing::repository("src/core/protocol.md");
         let text = std::fs::read_to_string(path).unwrap();
         for (number, name) in RULES {
             let heading = format!("### Rule {number}: {name}\n");

@@ -3,6 +3,8 @@
 //! wire still toggles.
 //!
 //! Probing begins when the peer is late, so that the answers are there when it would count as dead.
+//!
+#![cfg_attr(doc, doc = include_str!("design.md"))]
 use crate::config::Config;
 use crate::effects::Effects;
 use crate::effects::watched::Urgent;

@@ -1,5 +1,5 @@
 //! Group ownership. This part decides when this node claims, starts, stops and releases a group,
-//! from what `quorum` allows and `placement` prefers. docs/protocol.md has the rules.
+//! from what `quorum` allows and `placement` prefers. src/core/protocol.md has the rules.
 //!
 //! It has no state of its own. [`OwnershipRules::decide`] is its entry for each turn.
 mod jobs;

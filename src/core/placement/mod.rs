@@ -3,6 +3,8 @@
 //! `handicaps.rs` collects each node's handicaps, and [`ranking`] sorts the nodes by them. This
 //! file plans the move, and stores the failures, the pending order and the *wish*: the target of
 //! the last switchover.
+//!
+#![cfg_attr(doc, doc = include_str!("design.md"))]
 pub(crate) mod failures;
 mod frames;
 mod handicaps;

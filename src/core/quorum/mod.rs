@@ -1,8 +1,8 @@
 //! Votes and leases. This part decides whom this node votes for, and whether it may claim, take and
 //! keep a group under the quorum rule.
 //!
-//! `voter.rs` gives and counts votes, and `lease.rs` says when a lease expires. docs/protocol.md
-//! compares the three rules.
+//! `voter.rs` gives and counts votes, and `lease.rs` says when a lease expires.
+//! src/core/protocol.md compares the three rules.
 mod fences;
 pub(crate) mod lease;
 mod longest_lease;

@@ -1,7 +1,7 @@
 //! The trials of each group on each node: the thread that records what has served here,
 //! learns the clients' ports, and exchanges both with the peers.
 //!
-#![doc = include_str!("design.md")]
+#![cfg_attr(doc, doc = include_str!("design.md"))]
 mod board;
 mod bulletin;
 mod fingerprint;

@@ -10,7 +10,7 @@
 //!  commands ──► socket ──► control ◄── companions: etcd, metrics
 //! ```
 //!
-#![doc = include_str!("design.md")]
+#![cfg_attr(doc, doc = include_str!("design.md"))]
 mod companions;
 mod control;
 mod event_loop;

@@ -4,7 +4,7 @@
 //! aborts any test and tries the devices in order: it switches the node off, confirms that, reports
 //! the result, and only then switches the node on again.
 //!
-#![doc = include_str!("design.md")]
+#![cfg_attr(doc, doc = include_str!("design.md"))]
 mod program;
 mod relay;
 mod self_fence;

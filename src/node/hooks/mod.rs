@@ -5,6 +5,8 @@
 //! hangs or fails delays only the events after it.
 //!
 //! The groups' notify programs use a separate runner: see `notify_programs.rs`.
+//!
+#![cfg_attr(doc, doc = include_str!("design.md"))]
 mod notify_programs;
 
 pub use notify_programs::NotifyCall;

@@ -4,7 +4,9 @@
 //! them with epoll, and returns lost ones. An open [`Port`] never blocks or allocates, and this
 //! module does not interpret frames.
 //!
-#![doc = include_str!("serial.md")]
+#![cfg_attr(doc, doc = include_str!("serial.md"))]
+//!
+#![cfg_attr(doc, doc = include_str!("ethernet.md"))]
 mod arp_refresh;
 mod bus;
 mod ethernet;

@@ -12,6 +12,8 @@
 //! namespace. Using tcx and inheriting deadlines also need CAP_SYS_ADMIN; without it, the old gate
 //! is removed and the new one starts closed. The gate covers the network namespace of the thread
 //! that calls [`Gate::open`].
+//!
+#![cfg_attr(doc, doc = include_str!("design.md"))]
 mod assembler;
 mod attach;
 mod attach_wait;

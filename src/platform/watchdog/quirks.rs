@@ -1,6 +1,6 @@
 //! Quirks of watchdog drivers that do not behave as they report.
 //!
-//! docs/outside.md gives the source of each.
+//! src/platform/assumptions.md gives the source of each.
 use std::time::Duration;
 
 /// A driver's known deviations from standard behaviour.

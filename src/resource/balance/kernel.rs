@@ -68,7 +68,7 @@ fn an_interface_forwards() -> bool {
     all.any(|dir| std::fs::read(dir.path().join("forwarding")).is_ok_and(|value| value != b"0\n"))
 }
 
-/// Applies the settings of docs/balance.md. They affect every user of IPVS, so changes are logged.
+/// Applies the settings of design.md. They affect every user of IPVS, so changes are logged.
 pub(super) fn apply_settings(config: &BalanceConfig) -> Result<(), Message> {
     let (balances, syncs) = (!config.services.is_empty(), config.sync.is_some());
     let hashes = config.services.iter().any(|service| service.rule.hashes_source());

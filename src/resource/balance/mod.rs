@@ -5,7 +5,7 @@
 //! table from these facts (`plan`) and applies it to the kernel (`table`). The thread runs in the
 //! engine's process, so a takeover does not depend on a companion.
 //!
-#![doc = include_str!("design.md")]
+#![cfg_attr(doc, doc = include_str!("design.md"))]
 mod connection_sync;
 mod director;
 mod drain_file;

@@ -3,6 +3,8 @@
 //! Compose only starts them, with a second file that removes their restart policies and puts them
 //! into one slice. Status and stop need neither Compose nor the file, and use the kernel's control
 //! groups if the container engine does not answer.
+//!
+#![cfg_attr(doc, doc = include_str!("design.md"))]
 mod container;
 mod data;
 mod image;

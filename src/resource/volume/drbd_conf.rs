@@ -40,7 +40,7 @@ pub(super) fn is_drbd_8() -> bool {
     std::fs::read_to_string("/proc/drbd").is_ok_and(|it| it.starts_with("version: 8"))
 }
 
-/// The text of the resource file. docs/volumes-design.md explains the settings.
+/// The text of the resource file. src/resource/volume/design.md explains the settings.
 pub(super) fn text(record: &VolumeRecord, host_name: &str, is_drbd_8: bool) -> String {
     let VolumeRecord { name, minor, secret, runtime_dir, .. } = record;
     let fencing = "fencing resource-and-stonith;";

@@ -2,6 +2,8 @@
 //!
 //! `latido volume` creates and changes them (`src/deploy/volume`). Nothing here formats or resizes
 //! a disk.
+//!
+#![cfg_attr(doc, doc = include_str!("design.md"))]
 mod attachment;
 mod backing_files;
 mod comparison;

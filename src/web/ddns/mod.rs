@@ -5,7 +5,7 @@
 //! neither a successful update nor a refused one. State that may be stale is compared with the
 //! actual record ([`verify`]).
 //!
-#![doc = include_str!("design.md")]
+#![cfg_attr(doc, doc = include_str!("design.md"))]
 mod address;
 mod cloudflare;
 mod dyndns;

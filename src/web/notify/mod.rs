@@ -5,7 +5,7 @@
 //! picks the node that sends it. The nodes exchange what they have sent ([`ChannelReport`]) and
 //! save it ([`store`]), so that each notification is sent once even if a node dies.
 //!
-#![doc = include_str!("design.md")]
+#![cfg_attr(doc, doc = include_str!("design.md"))]
 mod channels;
 mod event_loop;
 mod events;

@@ -6,6 +6,8 @@
 //! Over `/follow`, the server sends [`part`] as the event `page` after each change, and the event
 //! `alive` each second. The script needs the latter because a browser does not notice when the
 //! server loses power.
+//!
+#![cfg_attr(doc, doc = include_str!("design.md"))]
 
 /// A message of the catalogue, rendered in a language.
 macro_rules! say {

@@ -9,7 +9,7 @@ use latido_core::outdating::{Answer, Request, Step};
 use latido_core::replica::{Integrity, Replica};
 use latido_core::wire::NameHash;
 
-/// The marker bytes of the two frame sections (docs/protocol.md).
+/// The marker bytes of the two frame sections (src/core/protocol.md).
 const REPLICAS: u8 = 0xd2;
 const DISKS: u8 = 0xd8;
 

@@ -9,7 +9,7 @@ use latido_core::id::GroupSet;
 use latido_core::io::{Command, Input};
 use latido_core::time::{Duration, Instant};
 
-/// The marker byte of the frame section (docs/protocol.md).
+/// The marker byte of the frame section (src/core/protocol.md).
 const HEALTH: u8 = 0xd9;
 
 /// An input from a worker or an administrator.

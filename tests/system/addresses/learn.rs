@@ -53,7 +53,7 @@ fn a_virtual_mac_serves_a_client_that_ignores_announcements() {
     outage.expect("the client has nothing to learn");
 }
 
-/// The measurements in docs/addresses.md; takes a few minutes.
+/// The measurements in benches/README.md; takes a few minutes.
 #[test]
 #[ignore = "prints figures"]
 fn figures_of_a_client_that_ignores_announcements() {

@@ -1,4 +1,4 @@
-//! Measurements of the cost of each kind of link, for docs/links.md and docs/performance.md. Run
+//! Measurements of the cost of each kind of link, for docs/links.md and benches/README.md. Run
 //! them with `cargo test --test system links::figures -- --ignored --nocapture --test-threads=1`.
 use super::scene::{Bare, link, toml};
 use latido_config::{ETHERTYPE, Link, Medium, PORT};

@@ -1,5 +1,5 @@
 //! A comparison with Debian's mon in virtual time. The same `mon.cf` and failures must give the
-//! same alerts in the same minutes, except for the bugs of mon in docs/mon.md.
+//! same alerts in the same minutes, except for the bugs of mon in docs/from-mon.md.
 use super::scene::Directory;
 use latido_config::monitor::{Moment, is_in_period, read_mon_cf};
 use latido_mon::Trap;
@@ -307,7 +307,8 @@ fn alerts_match_mon_with_dependencies_traps_and_commands() {
 fn alerts_follow_the_manual_where_mon_deviates_from_it() {
     let cases: Vec<Case> = FAULTS.iter().map(|(case, _)| *case).collect();
     let (theirs, ours) = both(&cases, FAULT_DEEDS, AUTUMN, 12);
-    let manual = std::fs::read_to_string(Path::new(env!("CARGO_MANIFEST_DIR")).join("docs/mon.md"));
+    let manual =
+        std::fs::read_to_string(Path::new(env!("CARGO_MANIFEST_DIR")).join("docs/from-mon.md"));
     let manual = manual.expect("the manual");
     for ((name, ..), expected) in FAULTS.iter().skip(1) {
         let short = |all: &Alerts| {

@@ -211,7 +211,7 @@ fn measure(site: &Site, what: &str, who: &[(&str, &str)], work: impl FnOnce()) {
 }
 
 #[test]
-#[ignore = "the figures of docs/performance.md: ten minutes, with LATIDO_PROGRAM=a release program"]
+#[ignore = "the figures of benches/README.md: ten minutes, with LATIDO_PROGRAM=a release program"]
 fn figures() {
     let minute = || std::thread::sleep(Duration::from_secs(60));
     let both = [("pi", "monitor"), ("laptop", "monitor"), ("pi", "engine")];

@@ -6,7 +6,7 @@ use std::collections::BTreeMap;
 const MONDIR: &str = "/usr/lib/mon/mon.d:/usr/lib/mon/mon-local.d";
 
 /// The exit code, and the line without `.monitor` and `;;`. `@N` is 127.0.0.N, and `~` the
-/// directory of `servers.sh`. Of two codes, the first is Debian's; docs/mon.md explains the
+/// directory of `servers.sh`. Of two codes, the first is Debian's; docs/from-mon.md explains the
 /// difference.
 const BUILT_IN: &str = r"
     0 ping @1

@@ -1,4 +1,4 @@
-//! The cost of monitoring the maximum number of resources, for docs/performance.md:
+//! The cost of monitoring the maximum number of resources, for benches/README.md:
 //! `cargo test --test system figures_of_many -- --ignored --nocapture`.
 use super::scene::etc;
 use crate::world::{Config, Scene, group_of};
@@ -62,7 +62,7 @@ fn measure(monitor: &str) {
 }
 
 #[test]
-#[ignore = "prints figures for docs/performance.md"]
+#[ignore = "prints figures for benches/README.md"]
 fn figures_of_many_watched_resources() {
     measure("false");
     measure("\"10s\"");

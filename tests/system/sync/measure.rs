@@ -1,4 +1,4 @@
-//! A benchmark of file sync between two nodes. docs/performance.md explains how to run it.
+//! A benchmark of file sync between two nodes. benches/README.md explains how to run it.
 //!
 //! Latido is compared with lsyncd over sshd, in the same lab and with the same files. For both,
 //! only the sync program on each node and its child processes are measured.

@@ -174,7 +174,7 @@ fn withdrawal_delay(lab: &mut Lab) -> Duration {
     Duration::from_micros(clock::now().micros().checked_sub(until).expect("not before its time"))
 }
 
-/// Prints table rows for docs/performance.md.
+/// Prints table rows for benches/README.md.
 #[test]
 #[ignore = "a benchmark: benches/figures addresses"]
 fn figures_of_an_address() {

@@ -1,4 +1,4 @@
-//! The measurements of volumes in docs/performance.md.
+//! The measurements of volumes in benches/README.md.
 use super::scene::*;
 use crate::storage::drbd::join_new_disks;
 use crate::storage::pair::Pair;

@@ -253,7 +253,7 @@ fn truncated_frames_pass() {
 
 /// A measurement: `cargo test -p latido-platform figures_of_the_gate -- --ignored --nocapture`.
 #[test]
-#[ignore = "prints figures for docs/gate.md"]
+#[ignore = "prints figures for benches/README.md"]
 fn figures_of_the_gate() {
     let fixture = Fixture::new();
     let echo = [128, 0, 0, 0, 0, 0, 0, 0];
