@@ -1,14 +1,16 @@
-//! Support for the tests of all crates: temporary directories, scripts, waits, private mounts and
-//! the path of the repository.
+//! Support for the tests of all crates: temporary directories, scripts, waits, private mounts,
+//! generated pages and the path of the repository.
 //!
 //! A unit test that needs root, or a program that a minimal Debian with rsync lacks, belongs in a
 //! module named `as_root`. `cargo test -p CRATE -- --skip as_root::` runs the others without root.
+mod generated;
 mod mounts;
 mod script;
 mod temp_dir;
 mod time_zone;
 mod wait;
 
+pub use generated::assert_generated;
 pub use mounts::{on_own_disk, with_own_mounts};
 pub use script::write_script;
 pub use temp_dir::TempDir;
@@ -17,7 +19,7 @@ pub use wait::{wait_for, wait_until};
 
 use std::path::PathBuf;
 
-/// A path in the repository, such as `docs/protocol.md`.
+/// A path in the repository, such as `src/core/protocol.md`.
 ///
 /// Cargo starts a test in its crate's directory. The path is not compiled in, so that another
 /// checkout can reuse the build.

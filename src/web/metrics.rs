@@ -1,5 +1,7 @@
-//! Metrics in the Prometheus format. docs/metrics.md lists them all.
+//! Metrics in the Prometheus format. docs/metrics.md is generated from their help texts.
 mod balance;
+#[cfg(test)]
+mod reference;
 mod services;
 mod trials;
 mod volumes;
@@ -104,7 +106,7 @@ pub(super) async fn text(web: &WebState, open: bool) -> String {
         files(&mut out, report);
         uplinks(&mut out, report);
         volumes::write(&mut out, report);
-        served(&mut out, web, report);
+        served(&mut out, &web.history_stats().ratios, report);
         let balance = super::balance::report(web).await;
         balance::write(&mut out, balance.as_ref().map_or(&[], |it| &it.services));
     }
@@ -248,7 +250,7 @@ fn paths(out: &mut MetricsWriter, nodes: &[NodeReport]) {
 }
 
 fn groups(out: &mut MetricsWriter, report: &Report) {
-    out.family("latido_group_owner", MetricKind::Gauge, "Which node owns a group.");
+    out.family("latido_group_owner", MetricKind::Gauge, "1 for the node that owns a group.");
     for group in &report.groups {
         for node in &report.nodes {
             let owns = group.owner.as_ref() == Some(&node.name);
@@ -278,7 +280,7 @@ fn group_values(out: &mut MetricsWriter, report: &Report) {
         ("latido_group_serving", "Whether a group is running and its checks pass.", |group| {
             Some(flag(known_health(group)? == HealthState::Serving))
         }),
-        ("latido_group_outage_seconds", "Duration of the current outage.", |group| {
+        ("latido_group_outage_seconds", "Duration of the current outage, or 0.", |group| {
             known_health(group)?;
             Some(if group.health.is_outage() { group.health.since_s as f64 } else { 0.0 })
         }),
@@ -338,7 +340,7 @@ fn files(out: &mut MetricsWriter, report: &Report) {
     type Value = fn(&SyncPeerReport) -> u64;
     let families: [(&str, &str, Value); 2] = [
         ("latido_files_lag_seconds", "Sync lag of a node's files.", |peer| peer.lag_s),
-        ("latido_files_missing", "Files missing on a node.", |peer| peer.files),
+        ("latido_files_missing", "Files not yet replicated to a node.", |peer| peer.files),
     ];
     for (name, help, value) in families {
         out.family(name, MetricKind::Gauge, help);
@@ -375,10 +377,10 @@ fn uplinks(out: &mut MetricsWriter, report: &Report) {
 }
 
 /// Writes each group's availability, computed from the history of all nodes.
-fn served(out: &mut MetricsWriter, web: &WebState, report: &Report) {
+fn served(out: &mut MetricsWriter, ratios: &[(String, &str, f64)], report: &Report) {
     let name = "latido_availability_ratio";
-    out.family(name, MetricKind::Gauge, "Fraction of time a group was available.");
-    for (group, window, ratio) in &web.history_stats().ratios {
+    out.family(name, MetricKind::Gauge, "Fraction of the last 1d, 30d or 90d that a group served.");
+    for (group, window, ratio) in ratios {
         out.put(name, &[("group", group), ("window", window)], *ratio);
     }
     let name = "latido_availability_objective";

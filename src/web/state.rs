@@ -374,6 +374,11 @@ impl WebState {
         lock(&self.status).as_ref().map(|(report, at)| (report.clone(), at.elapsed()))
     }
 
+    #[cfg(test)]
+    pub(super) fn set_status(&self, report: Report) {
+        *lock(&self.status) = Some((Arc::new(report), Instant::now()));
+    }
+
     /// Up to `most` local records after `number`.
     pub(super) fn own_since(&self, number: u64, most: usize) -> Vec<Record> {
         let own = lock(&self.own);

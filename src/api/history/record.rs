@@ -3,12 +3,12 @@ use latido_messages::{Message, MessageSource};
 use serde::{Deserialize, Serialize};
 use std::fmt;
 
-/// The event types, with short descriptions. docs/history.md lists them too.
+/// The event types, with short descriptions. The list in docs/history.md is generated from them.
 pub const EVENTS: [(&str, &str); 30] = [
-    ("takeover", "this node takes over a group from a dead node"),
-    ("switchover", "this node takes a group in a planned move"),
+    ("takeover", "this node takes over a group from a dead node (`peer`)"),
+    ("switchover", "this node takes a group from a running node"),
     ("group-running", "a group is running here"),
-    ("group-stopping", "a group is being stopped here"),
+    ("group-stopping", "a group is being stopped here, and why"),
     ("group-stopped", "a group has stopped here"),
     ("group-failed", "a group failed to start or stop here, or fails repeatedly"),
     ("group-nowhere", "no node is available to run a group"),
@@ -21,20 +21,20 @@ pub const EVENTS: [(&str, &str); 30] = [
     ("node-left", "a peer was shut down"),
     ("node-why", "why a node is silent"),
     ("link-up", "a link to another node works both ways"),
-    ("link-down", "a link has failed"),
+    ("link-down", "a link to another node no longer works both ways"),
     ("fenced", "a peer is confirmed to be powered off"),
     ("fence-failed", "fencing failed"),
     ("uplink", "the active uplink changed, or none works"),
     ("started", "Latido has started on this node"),
     ("ending", "Latido is stopping on this node"),
     ("stalled", "this node stalled for a while"),
-    ("clock", "this machine's clock was set"),
+    ("clock", "this machine's clock was changed by a second or more"),
     ("data", "a group's files are out of date, in conflict, or not copied"),
     ("command", "a user ran a command"),
     ("acknowledged", "a problem was acknowledged"),
-    ("notified", "a notification was sent or failed"),
-    ("name", "a DNS record was updated, or the update failed"),
-    ("watch", "an alert for a watched service that triggers a notification"),
+    ("notified", "a notification was sent or failed, or real servers have failed or recovered"),
+    ("name", "a DNS record was updated or had another address, or the update failed"),
+    ("watch", "an alert for a watched service (`peer`) that triggers a notification"),
 ];
 
 /// The event for the start or end of an outage. It is separate because the length of [`EVENTS`] is
@@ -131,5 +131,21 @@ impl Record {
     pub fn is_of_group(&self) -> bool {
         self.group.is_some() && self.event != "resource"
             || ["started", "ending", "clock", "command"].contains(&self.event.as_str())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_generated_events_are_current() {
+        let mut text = "| event | when | runs a hook |\n|---|---|---|\n".to_owned();
+        let health = (HEALTH_EVENT, "an outage of a group begins or ends");
+        for (name, meaning) in EVENTS.into_iter().chain([health]) {
+            let hook = if latido_config::EVENTS.contains(&name) { "yes" } else { "" };
+            text += &format!("| `{name}` | {meaning} | {hook} |\n");
+        }
+        latido_testing::assert_generated("docs/history.md", "src/api/history/record.rs", &text);
     }
 }

@@ -237,13 +237,30 @@ fn started(
 mod tests {
     use super::*;
 
-    #[test]
-    fn the_rules_have_the_names_of_the_protocols_description() {
-        let path = latido_testing::repository("src/core/protocol.md");
-        let text = std::fs::read_to_string(path).unwrap();
-        for (number, name) in RULES {
-            let heading = format!("### Rule {number}: {name}\n");
-            assert!(text.contains(&heading), "{heading}");
+    /// Replaces each Markdown link by its text.
+    fn without_links(text: &str) -> String {
+        let mut parts = text.split("](");
+        let mut plain = parts.next().unwrap_or_default().to_owned();
+        for part in parts {
+            plain.remove(plain.rfind('[').expect("the start of a link"));
+            plain += part.split_once(')').expect("the end of a link").1;
         }
+        plain
+    }
+
+    /// An explanation points to docs/protocol.md, which every node can show.
+    #[test]
+    fn the_generated_rules_are_current_and_have_the_protocols_titles() {
+        const SOURCE: &str = "src/core/protocol.md";
+        let protocol = std::fs::read_to_string(latido_testing::repository(SOURCE)).unwrap();
+        let (mut rules, mut text) = (RULES, String::new());
+        rules.sort_unstable();
+        for (number, name) in rules {
+            let heading = format!("## Rule {number}: {name}\n");
+            let (_, rest) = protocol.split_once(&heading).expect(&heading);
+            let (rule, _) = rest.split_once("*Mutation").expect("its mutations");
+            text += &(heading + &without_links(rule));
+        }
+        latido_testing::assert_generated("docs/protocol.md", SOURCE, &text);
     }
 }

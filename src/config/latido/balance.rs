@@ -35,7 +35,7 @@ pub(super) const KEYS: [&str; 17] = [
     "fallback",
     "check",
 ];
-const SERVER_KEYS: [&str; 6] =
+pub(super) const SERVER_KEYS: [&str; 6] =
     ["address", "weight", "method", "max_connections", "resume_connections", "check"];
 /// The longest persistence that ipvsadm accepts: 31 days.
 const PERSISTENCE_MAX_S: u32 = 31 * 86_400;

@@ -9,7 +9,7 @@ use std::time::Duration;
 use toml::de::DeValue;
 
 /// The check types other than service banners, each with its specific keys.
-const KINDS: [(&str, &[&str]); 9] = [
+pub(super) const KINDS: [(&str, &[&str]); 9] = [
     ("http", HTTP_KEYS),
     ("https", HTTP_KEYS),
     ("icmp", &[]),
@@ -22,7 +22,7 @@ const KINDS: [(&str, &[&str]); 9] = [
 ];
 const HTTP_KEYS: &[&str] =
     &["status", "contains", "verify", "matches", "host", "head", "follow_redirects"];
-const TIMES: [&str; 4] = ["every", "timeout", "rise", "fall"];
+pub(super) const TIMES: [&str; 4] = ["every", "timeout", "rise", "fall"];
 
 /// The subject of a check, which determines the placeholders and the default timing.
 #[derive(Clone, Copy, PartialEq, Eq)]

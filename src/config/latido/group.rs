@@ -14,7 +14,7 @@ use std::time::Duration;
 /// Longest start or stop timeout.
 const TIMEOUT_MAX: Duration = Duration::from_secs(86_400);
 /// The resource types: the key that selects each, its name in messages, and its specific keys.
-const KINDS: [(&str, &str, &[&str]); 12] = [
+pub(super) const KINDS: [(&str, &str, &[&str]); 12] = [
     (
         "address",
         "an address",
@@ -42,7 +42,7 @@ const KINDS: [(&str, &str, &[&str]); 12] = [
     ("ocf", "an OCF agent", &[]),
 ];
 /// Keys common to all resources, apart from the monitoring keys.
-const COMMON: [&str; 4] = ["start_timeout", "stop_timeout", "check", "replaces"];
+pub(super) const COMMON: [&str; 4] = ["start_timeout", "stop_timeout", "check", "replaces"];
 
 fn common() -> Vec<&'static str> {
     COMMON.into_iter().chain(monitoring::KEYS).collect()

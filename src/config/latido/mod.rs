@@ -9,6 +9,8 @@ mod fence;
 mod group;
 mod health;
 mod hooks;
+#[cfg(test)]
+mod key_reference;
 mod link;
 mod monitor;
 mod monitoring;

@@ -10,9 +10,9 @@ use crate::monitor::{MonPlan, MonSettings, Service, Watch, is_variable};
 use std::path::Path;
 use toml::de::{DeTable, DeValue};
 
-const OF_SERVICE: [Keywords; 3] = [SERVICE, INHERITED, OWN_SERVICE];
+pub(super) const OF_SERVICE: [Keywords; 3] = [SERVICE, INHERITED, OWN_SERVICE];
 /// The keys of a service that are not mon-style keywords.
-const SERVICE_PARTS: [&str; 5] = ["name", "check", "environment", "notify", "period"];
+pub(super) const SERVICE_PARTS: [&str; 5] = ["name", "check", "environment", "notify", "period"];
 
 /// Reads `[monitor]` and every `[[watch]]`.
 pub(super) fn read(document: &TomlTable, report: &mut Diagnostics) -> MonPlan {

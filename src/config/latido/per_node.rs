@@ -12,8 +12,8 @@ use toml::Spanned;
 use toml::de::{DeTable, DeValue};
 
 /// The space-separated keys of a table that may differ between nodes, or `*` for all keys. Never
-/// list a setting that the nodes must agree on. docs/configuration.md has the same list.
-fn local_keys(name: &str, table: &DeTable<'_>) -> &'static str {
+/// list a setting that the nodes must agree on. The key reference is generated from it.
+pub(super) fn local_keys(name: &str, table: &DeTable<'_>) -> &'static str {
     match name {
         "" => "realtime",
         "link" => {

@@ -7,8 +7,9 @@ use std::time::Duration;
 use toml::Spanned;
 use toml::de::{DeTable, DeValue};
 
-/// The valid keys of each table, also used to suggest where a misplaced key belongs.
-const KEYS: [(&str, &[&str]); 26] = [
+/// The valid keys of each table, also used to suggest where a misplaced key belongs. `keys.toml`
+/// describes each for the manual.
+pub(super) const KEYS: [(&str, &[&str]); 26] = [
     ("[cluster]", &["name", "nodes"]),
     ("[[witness]]", &["name"]),
     ("[timing]", &["interval", "warn", "dead", "initial_dead", "failback_delay"]),

@@ -12,7 +12,7 @@ use toml::de::DeValue;
 
 /// The keys that a tracked check accepts in addition to the common check keys.
 pub(super) const TRACK_KEYS: [&str; 4] = ["label", "required", "invert", "nodes"];
-const NOTIFY_KEYS: [&str; 9] =
+pub(super) const NOTIFY_KEYS: [&str; 9] =
     ["exec", "on", "user", "group", "timeout", "nodes", "type", "name", "priority"];
 /// Maximum number of tracked checks across all groups. Each uses a thread.
 const TRACKS_MAX: usize = 128;

@@ -11,6 +11,12 @@ use std::path::{Path, PathBuf};
 const FILE_MAX: u64 = 4 << 20;
 /// The witness's metrics port. It differs from a node's, because one machine may run both.
 const METRICS_PORT: u16 = 7697;
+/// The keys at the top of the file.
+pub(super) const TOP_KEYS: [&str; 7] =
+    ["name", "listen", "cluster_dir", "cluster", "link", "metrics", "etcd"];
+/// The keys of `[etcd]`.
+pub(super) const ETCD_KEYS: [&str; 7] =
+    ["seat", "endpoints", "user", "password_file", "ca", "certificate", "key"];
 
 /// The witness configuration before validation.
 #[derive(Default)]
@@ -45,7 +51,7 @@ pub(crate) fn read(path: &Path, report: &mut Diagnostics) -> Option<RawWitness> 
     let base = path.parent().unwrap_or(Path::new(""));
     let document = syntax::parse(&text, file, report)?;
     let document = TomlTable::document(document.get_ref(), file);
-    document.only(&["name", "listen", "cluster_dir", "cluster", "link", "metrics", "etcd"], report);
+    document.only(&TOP_KEYS, report);
     let name = document.string("name", report).map(|name| name.value);
     let mut clusters = Vec::new();
     for table in document.tables("cluster", "[[cluster]]", report) {
@@ -91,7 +97,7 @@ pub(crate) fn read(path: &Path, report: &mut Diagnostics) -> Option<RawWitness> 
 }
 
 fn etcd(table: &TomlTable, report: &mut Diagnostics) -> EtcdConfig {
-    table.only(&["seat", "endpoints", "user", "password_file", "ca", "certificate", "key"], report);
+    table.only(&ETCD_KEYS, report);
     let seat = table.string("seat", report);
     match seat.as_ref().map(|seat| values::node_name(&seat.value)) {
         Some(Ok(())) => {}

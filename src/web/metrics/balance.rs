@@ -44,7 +44,7 @@ const TRAFFIC: [ServerMetric; 5] = [
 
 pub(super) fn write(out: &mut MetricsWriter, services: &[VirtualServiceReport]) {
     let name = "latido_balance_available_servers";
-    out.family(name, Gauge, "Real servers that accept new connections.");
+    out.family(name, Gauge, "Real servers that accept new connections, without the fallback.");
     for it in services {
         out.put(name, &[("group", &it.group), ("service", &it.name)], it.available.into());
     }

@@ -90,7 +90,7 @@ pub(super) async fn watches(out: &mut MetricsWriter, web: &WebState) {
     watched_services(out, overview.map_or(&[], |overview| &overview.watches));
 }
 
-fn watched_services(out: &mut MetricsWriter, watches: &[WatchReport]) {
+pub(super) fn watched_services(out: &mut MetricsWriter, watches: &[WatchReport]) {
     let all = || watches.iter().flat_map(|watch| watch.services.iter().map(move |it| (watch, it)));
     let name = "latido_watch_state";
     out.family(name, MetricKind::Gauge, "The state of a watched service.");

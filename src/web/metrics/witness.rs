@@ -1,4 +1,4 @@
-//! The metrics of a witness. docs/fleet.md lists them.
+//! The metrics of a witness. Their list in docs/fleet.md is generated.
 use super::MetricKind::{Counter, Gauge};
 use super::{MetricsWriter, flag};
 use latido_api::witness::{SiteReport, SiteState, WitnessReport};
@@ -54,7 +54,7 @@ fn of_process(out: &mut MetricsWriter, report: &WitnessReport) {
     put("active", flag(report.active), "Whether this process answers nodes.");
     put("clusters", served.count() as f64, "Clusters whose keys are loaded.");
     put("clusters_heard", report.clusters_heard as f64, "Clusters whose frames arrive.");
-    put("config_errors", errors as f64, "Unusable key files, and a refused reload.");
+    put("config_errors", errors as f64, "Unusable key files or settings, and a refused reload.");
     put("frames_received_total", report.received as f64, "Frames received.");
     put("frames_sent_total", report.sent as f64, "Frames sent.");
     put("throttled_senders", report.throttled.len() as f64, "Senders that flood the witness.");
