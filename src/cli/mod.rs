@@ -20,6 +20,7 @@ mod explain;
 mod fence;
 mod forgotten;
 mod heartbeat;
+mod help;
 mod history;
 mod image;
 mod init;
@@ -41,6 +42,9 @@ mod page;
 mod pair;
 mod port_test;
 mod readiness;
+// A smaller build lacks some commands.
+#[cfg(all(test, feature = "etcd", feature = "monitor"))]
+mod reference;
 mod reload;
 mod resource;
 mod run;
@@ -214,6 +218,8 @@ enum CliCommand {
     Uninstall(uninstall::UninstallArgs),
     /// Write one file for a bug report, without secrets.
     BugReport(bug_report::BugReportArgs),
+    /// Show a page of the manual, such as docs/rules.md.
+    Help(help::HelpArgs),
     /// Move groups to the other node.
     Switchover(switchover::SwitchoverArgs),
     /// The process that `pair` and `apply` start on each machine.
@@ -288,6 +294,7 @@ fn dispatch(command: CliCommand) -> ExitCode {
         CliCommand::UpgradeFacts(fact) => upgrade::print_fact(&fact),
         CliCommand::Uninstall(args) => uninstall::run(args),
         CliCommand::BugReport(args) => bug_report::run(args),
+        CliCommand::Help(args) => help::run(&args),
         CliCommand::Agent { query: true, .. } => {
             u8::from(!show(&(latido_deploy::answer_query() + "\n"))).into()
         }

@@ -6,7 +6,7 @@ use std::ffi::OsString;
 const MAIN_GROUPS: [(&str, &str); 3] = [
     ("Start", "demo pair adopt apply"),
     ("Every day", "status events switchover drill failback maintenance upgrade"),
-    ("Trouble", "doctor explain bug-report"),
+    ("Trouble", "doctor explain bug-report help"),
 ];
 
 /// The commands that `--help` adds.
@@ -47,7 +47,7 @@ pub(super) fn with_grouped_help(root: Command) -> Command {
         text
     };
     let (main, other) = (MAIN_GROUPS.map(list), OTHER_GROUPS.map(list));
-    let short = format!("{}\n{MORE_HELP}", main.concat());
+    let short = main.concat() + MORE_HELP;
     let notes = root.get_after_help().unwrap_or_default();
     let long = format!("{}\n{}\n{OPTIONS}\n{notes}", main.join("\n"), other.join("\n"));
     root.before_help(short)
