@@ -231,7 +231,7 @@ impl PlacementTable {
         } else if cx.health.observed_fault(cx, id, cx.config.me).is_some() {
             self.note_failure(cx, id, FailureKind::Lasting, REMEMBERED, fx);
         }
-        self.end_turn(cx, id);
+        self.end_turn(cx, id, to);
         let now = cx.now;
         if cause.is_some_and(Handicap::is_fault) {
             let damping = self.entries[id.index()].damping.edit(fx);

@@ -2,7 +2,7 @@
 //!
 //! Such a check may be one that only an owner can pass, because a notify program starts the
 //! service. So its failure on a standby proves nothing, and each node gets the group for a while.
-use crate::id::GroupId;
+use crate::id::{GroupId, NodeId};
 use crate::io::Phase;
 use crate::io::handicap::{Handicap, Handicaps};
 use crate::io::tracking::Tracking;
@@ -65,10 +65,12 @@ impl PlacementTable {
             && able.map(|handicaps| handicaps.has(Handicap::TrackedCheck)).min() == Some(true)
     }
 
-    /// Records that this node gives the group away. If its checks fail, it has had its turn.
-    pub(super) fn end_turn(&mut self, cx: &PlacementContext<'_>, id: GroupId) {
-        if self.turns.0[id.index()].length.is_some() && cx.health.tracking(id) == Tracking::Failing
-        {
+    /// Records that this node gives the group away. If its checks fail on both nodes, it has had
+    /// its turn. Giving way to a node that passes them is no turn.
+    pub(super) fn end_turn(&mut self, cx: &PlacementContext<'_>, id: GroupId, to: NodeId) {
+        let fails = cx.health.tracking(id) == Tracking::Failing
+            && self.reported_handicaps(cx, id, to).has(Handicap::TrackedCheck);
+        if self.turns.0[id.index()].length.is_some() && fails {
             let pause = turn_pause(REMEMBERED, cx.health.outage_length(id, cx.now));
             self.turns.0[id.index()].next = cx.now + pause;
         }

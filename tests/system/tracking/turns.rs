@@ -28,7 +28,7 @@ fn a_standby_gets_its_turn_and_is_then_not_judged_by_the_check() {
     set_broken(&scene, "pi", true);
     scene.settled("web", "laptop");
     until_status_shows(&scene, "laptop", "serving for", true);
-    until_status_shows(&scene, "laptop", "it has failed on pi", true);
+    until_status_shows(&scene, "laptop", "a tracked check fails on pi", true);
     assert!(!scene.latido("pi", &["status"]).1.contains("only the owner can pass"));
 }
 
