@@ -17,8 +17,8 @@ static OVER_LIMIT: AtomicI32 = AtomicI32::new(0);
 ///
 /// The whole executable is faulted in, so that a takeover works even if the disk has failed. Unused
 /// stack and later mappings are locked on first use. If `RLIMIT_MEMLOCK` limits the process, later
-/// mappings are locked only when a thread starts, because `MCL_FUTURE` would make allocations fail
-/// at the limit.
+/// mappings are locked only when a thread starts or the status is read, because `MCL_FUTURE` would
+/// make allocations fail at the limit.
 pub fn lock_memory() -> Result<(), SchedError> {
     // Raise the limit as far as permitted: the soft limit is often below the hard one.
     let limit = getrlimit(Resource::Memlock);
@@ -51,9 +51,10 @@ pub(super) fn lock_new_memory() {
     }
 }
 
-/// Why some memory is not locked although [`lock_memory`] succeeded: the process has outgrown its
-/// limit.
+/// Locks what the heap has gained, and returns why some memory is not locked although
+/// [`lock_memory`] succeeded: the process has outgrown its limit.
 pub fn memory_lock_lapse() -> Option<SchedError> {
+    lock_new_memory();
     let error = OVER_LIMIT.load(Ordering::Acquire);
     (error != 0).then(|| refusal(Errno::from_raw_os_error(error)))
 }

@@ -13,7 +13,10 @@ fn all_is_locked_after_a_takeover(wrapper: &str) {
     scene.settled("web", "pi");
     scene.cut_power("pi");
     scene.settled("web", "laptop");
-    assert_eq!(scene.status("laptop")["realtime"]["locked"], true);
+    // Under a limit, the first status may grow the heap, which the next one locks.
+    for _ in 0..3 {
+        assert_eq!(scene.status("laptop")["realtime"]["locked"], true);
+    }
     assert_all_locked(scene.node("laptop").engine().expect("an engine").pid);
 }
 
