@@ -52,6 +52,9 @@ impl<'a> VolumeCreation<'a> {
         let random = latido_config::keys::random_key()?;
         let [secret, copy_id] = [&random[..24], &random[28..]]
             .map(|bytes| String::from_iter(bytes.iter().map(|byte| format!("{byte:02x}"))));
+        let [own_id, peer_id] = ends.map(|end| end.copy.record.as_ref()?.node_id);
+        let node_id = if work == VolumeWork::Replace(0) { None } else { own_id };
+        let node_id = node_id.or(peer_id.map(|id| id ^ 1));
         let shared = VolumeRecord {
             version: VolumeRecord::VERSION,
             name: config.name.clone(),
@@ -69,6 +72,7 @@ impl<'a> VolumeCreation<'a> {
             suffix: String::new(),
             runtime_dir: ends[0].machine.runtime_dir.clone(),
             needs: source.needs.clone(),
+            node_id: node_id.filter(|_| work != VolumeWork::Fill),
         };
         let records = plan::records(&shared, surveys, [config, theirs], link);
         Ok(VolumeCreation { ends, config, work, link, records })

@@ -114,7 +114,7 @@ pub(super) fn link<'a>(
     best.ok_or_else(|| format!("the nodes have no addresses for replication: {fix}"))
 }
 
-/// The records of the two nodes, from one that has the shared fields.
+/// The records of the two nodes, from one that has the shared fields and the first node's number.
 pub(super) fn records(
     shared: &VolumeRecord,
     surveys: [&VolumeSurvey; 2],
@@ -135,6 +135,7 @@ pub(super) fn records(
             peer,
             backing,
             interface: configs[node].interface.clone(),
+            node_id: shared.node_id.map(|id| id ^ u8::from(node == 1)),
             ..shared.clone()
         }
     })

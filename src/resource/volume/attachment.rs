@@ -108,7 +108,7 @@ fn set_link(link: &Path, target: &str) -> Result<(), Message> {
     fs::create_dir_all(VOLUMES_DEV_DIR).and_then(|()| symlink(target, link)).map_err(about(link))
 }
 
-fn host_name() -> String {
+pub(super) fn host_name() -> String {
     rustix::system::uname().nodename().to_string_lossy().into_owned()
 }
 

@@ -43,6 +43,9 @@ pub struct VolumeRecord {
     pub runtime_dir: String,
     /// What its data needed when this node last saw it.
     pub needs: DataNeeds,
+    /// This node's number in DRBD 9's metadata, 0 or 1, once the addresses may have changed.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub node_id: Option<u8>,
 }
 
 /// One of a volume's two nodes.

@@ -93,8 +93,11 @@ fn answer(request: VolumeRequest) -> Result<Value, Message> {
         VolumeRequest::Attach(new) => {
             let _lock = VolumeLock::take(&new.name)?;
             let VolumeRecord { name, group, interface, own, peer, needs, .. } = *new;
-            let record =
-                VolumeRecord { group, interface, own, peer, needs, ..VolumeRecord::read(&name)? };
+            let mut old = VolumeRecord::read(&name)?;
+            if (old.own.address, old.peer.address) != (own.address, peer.address) {
+                old.pin_node_id();
+            }
+            let record = VolumeRecord { group, interface, own, peer, needs, ..old };
             record.save()?;
             directories::unmount_leftover(&record);
             record.attach().map(|()| Value::Null)?

@@ -139,7 +139,9 @@ pub(super) fn survey(draft: &ConfigDraft) -> Result<VolumeSurvey, Message> {
 }
 
 fn existing(name: &str) -> Result<CopyFacts, Message> {
-    let record = VolumeRecord::exists(name).then(|| VolumeRecord::read(name)).transpose()?;
+    let mut record = VolumeRecord::exists(name).then(|| VolumeRecord::read(name)).transpose()?;
+    // A replaced node must take the other number.
+    record.iter_mut().for_each(VolumeRecord::pin_node_id);
     Ok(CopyFacts {
         name: name.to_owned(),
         holds_data: record.as_ref().is_some_and(disk::holds_data),
