@@ -15,6 +15,8 @@ container-foreign = the container { $name } was not started by Latido
 container-stray = The container { $name } of { $resource } is running on { $node } without its group. Run
     `{ $engine } stop { $name }`, then remove its restart policy or use a `compose` resource.
 compose-not-installed = Docker Compose is not installed (Debian package docker-compose); Podman needs it too
+compose-snap = Docker is installed as a snap, which is not supported: it cannot read the Compose file. Replace it with
+    the package docker.io or docker-ce
 compose-no-daemon = Docker is not running: run `systemctl enable --now docker`
 compose-tool-failed = `{ $command }` has failed: { $why }
 compose-tool-hangs = `{ $command }` does not answer in time

@@ -15,6 +15,8 @@ container-foreign = el contenedor { $name } no fue iniciado por Latido
 container-stray = El contenedor { $name } de { $resource } se ejecuta en { $node } sin su grupo. Ejecute
     `{ $engine } stop { $name }` y después quite su política de reinicio o use un recurso `compose`.
 compose-not-installed = Docker Compose no está instalado (paquete docker-compose de Debian); Podman también lo necesita
+compose-snap = Docker está instalado como snap, que no se admite: no puede leer el archivo de Compose. Sustitúyalo por
+    el paquete docker.io o docker-ce
 compose-no-daemon = Docker no está en marcha: ejecute `systemctl enable --now docker`
 compose-tool-failed = `{ $command }` ha fallado: { $why }
 compose-tool-hangs = `{ $command }` no responde a tiempo

@@ -15,6 +15,8 @@ standby-no-file = { $program } necesita { $path }, que no existe
 standby-closed-directory = no se puede iniciar: su usuario no puede entrar en { $directory }; muévalo a
     /usr/local/bin
 standby-no-command = la orden `{ $command }` no está instalada
+standby-only-script = systemd no tiene la unidad { $unit }, pero hay un script de arranque: cambie `service` por
+    `script = "{ $script }"`
 standby-no-unit = systemd no tiene la unidad { $unit }
 standby-unit-masked = la unidad { $unit } está enmascarada: instale su paquete, o `systemctl unmask { $unit }`
 standby-unit-broken = systemd no puede cargar la unidad { $unit }: consulte `systemctl status { $unit }`

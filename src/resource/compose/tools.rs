@@ -75,8 +75,19 @@ impl ContainerTools {
         }
     }
 
+    /// Docker's snap is confined, and cannot read a Compose file in /etc.
+    fn refuse_snap(&self) -> Result<(), Message> {
+        let is_snap = Path::new("/snap/bin/docker").is_symlink() && find("dockerd").is_none();
+        if is_snap && self.engine == ContainerEngine::Docker {
+            Err(msg!(compose_snap))
+        } else {
+            Ok(())
+        }
+    }
+
     /// Runs `docker` or `podman`, and returns its output.
     pub(super) fn run(&self, arguments: &[&str]) -> Result<String, Message> {
+        self.refuse_snap()?;
         let command = self.engine.word();
         let program = find(command).ok_or_else(|| msg!(standby_no_command, command))?;
         // Fail if dockerd is not running: a query would start it by socket activation, although an
@@ -99,6 +110,7 @@ impl ContainerTools {
 
     /// Runs Docker Compose on a file, and returns its output.
     pub(super) fn compose(&self, file: &Path, arguments: &[&str]) -> Result<String, Message> {
+        self.refuse_snap()?;
         let plugin = |dir: &&str| find(&format!("{dir}/cli-plugins/docker-compose"));
         let program = PLUGIN_DIRS.iter().find_map(plugin).or_else(|| find("docker-compose"));
         let program = program.ok_or_else(|| msg!(compose_not_installed))?;

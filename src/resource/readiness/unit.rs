@@ -35,7 +35,15 @@ pub(super) fn evaluate_unit(
     let value = |key| shown.values(key).next();
     let unit = value("Id").unwrap_or(name);
     match value("LoadState") {
-        Some("not-found") => return Err(msg!(standby_no_unit, unit)),
+        Some("not-found") => {
+            // From version 260, systemd makes no units of init scripts.
+            let script =
+                std::path::Path::new("/etc/init.d").join(unit.trim_end_matches(".service"));
+            return Err(match script.is_file() {
+                true => msg!(standby_only_script, unit, script),
+                false => msg!(standby_no_unit, unit),
+            });
+        }
         Some("masked") => return Err(msg!(standby_unit_masked, unit)),
         Some("bad-setting" | "error") => return Err(msg!(standby_unit_broken, unit)),
         _ => {}

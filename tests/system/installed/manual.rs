@@ -22,6 +22,12 @@ pub(super) fn page(name: &str) -> String {
     std::fs::read_to_string(latido_testing::repository(&format!("docs/{name}"))).expect("the page")
 }
 
+/// Whether a block's second line, such as `# Debian 13`, names another system than the node's.
+fn is_for_another_system(block: &str, node: &Machine) -> bool {
+    let version = block.lines().nth(1).and_then(|line| line.strip_prefix("# Debian "));
+    version.is_some_and(|it| !node.does("cat /etc/debian_version").starts_with(&it[..2]))
+}
+
 /// Carries out every code block of a text, and returns the output of each `sh` block on `laptop`,
 /// which is the first of `nodes`. A `text` block must be part of the output before it.
 pub(super) fn follow(text: &str, nodes: &[&Machine]) -> Vec<String> {
@@ -32,6 +38,7 @@ pub(super) fn follow(text: &str, nodes: &[&Machine]) -> Vec<String> {
             continue;
         }
         match part.split_once('\n').expect("a block") {
+            ("sh", lines) if is_for_another_system(lines, laptop) => {}
             ("sh", lines) if lines.starts_with("# On laptop\n") => {
                 outputs.push(laptop.succeeds(lines))
             }
