@@ -16,7 +16,7 @@ const HELP: &str = "\
 Checks for consoles on serial ports, and checks the watchdog, clock, realtime scheduling, power,
 sleep settings, network and SD card, and whether a boot would undo changes to Latido's files.
 Changes nothing. If there is a configuration, it checks what that uses. Use --root DIR to inspect a
-mounted card or another system's files.
+mounted card as it will boot, or another system's files.
 
 Exit codes: 0 no faults, 1 a fault was found, 2 usage error";
 
@@ -88,7 +88,7 @@ pub(super) fn run(args: &DoctorArgs) -> ExitCode {
         findings.extend(closed_on_peers(config));
     }
     findings.extend(forgotten(&args.root, lasting_files(args, &source, config.as_ref())));
-    if written && config.is_none() {
+    if written && config.is_none() && findings.iter().all(|it| it.topic != "config") {
         let error = diagnostics.iter().find(|found| found.is_error());
         findings.push(Finding {
             topic: "config",

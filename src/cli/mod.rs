@@ -352,7 +352,7 @@ fn dispatch(command: CliCommand) -> ExitCode {
         CliCommand::Init(args) => init::run(&args),
         CliCommand::Doctor(args) => doctor::run(&args),
         CliCommand::Drill(args) => drill::run(&args),
-        CliCommand::Image(args) => image::run(&args),
+        CliCommand::Image(args) => image::run(args),
         CliCommand::Witness(args) => witness::run(&args),
         CliCommand::Watchdog(args) => watchdog::run(&args),
     }

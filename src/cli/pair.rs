@@ -9,12 +9,12 @@ use std::process::ExitCode;
 
 const AFTER: &str = "\
 Connects with your ssh and uses sudo where needed. Finds the LAN, crossover cables and serial cables
-by sending test frames, shows the configuration and asks. Then it installs Latido, the systemd unit,
+by sending test frames, shows the configuration and asks. Then it installs Latido, its service,
 the key and the configuration, starts both nodes and tests a switchover.
 
 If a step fails or the connection drops, the changes are rolled back. The command is safe to repeat.
 If one of the machines already has a configuration, the other one joins it: that replaces a dead
-node. See docs/setup.md.
+node. On a running pair, it adds new cables without an outage. See docs/setup.md.
 
 Examples:
   latido pair ana@pi --address 192.168.0.20/24
@@ -58,7 +58,7 @@ pub(super) struct PairArgs {
 }
 
 /// Parses an address with an optional prefix length, and returns it in canonical form.
-fn address(text: &str) -> Result<String, String> {
+pub(super) fn address(text: &str) -> Result<String, String> {
     let (address, prefix) = text.split_at(text.find('/').unwrap_or(text.len()));
     let address = address.parse::<IpAddr>().ok().filter(|address| {
         let bits = 1..=if address.is_ipv4() { 32 } else { 128 };

@@ -2,13 +2,14 @@
 //!
 //! Internal to `latido`, with no stable interface: depend on `latido` instead.
 //!
-//! The systemd files are included through the symbolic links in `packaging`, because a published
-//! crate contains only the files under its own directory.
+//! The init systems' files are included through the symbolic links in `packaging`, because a
+//! published crate contains only the files under its own directory.
 pub mod adopt;
 pub mod apply;
 pub mod bug_report;
 pub mod card;
 mod console;
+mod init_system;
 pub mod initial_config;
 mod members;
 pub mod pair;

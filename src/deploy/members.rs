@@ -1,5 +1,6 @@
 //! The machines of an installed cluster: its nodes and witnesses.
 use crate::console::{localized, say};
+use crate::init_system::{InitAction, LatidoService};
 use crate::remote::{AgentSession, ConfigDraft, KnownHosts, SshTarget};
 use latido_api::report::Report;
 use latido_api::witness::WitnessReport;
@@ -7,7 +8,6 @@ use latido_config::{LATIDO_TOML, position_of};
 use latido_messages::msg;
 
 pub(crate) const WITNESS_TOML: &str = "/etc/latido/witness.toml";
-pub(crate) const WITNESS_UNIT: &str = include_str!("packaging/latido-witness.service");
 
 /// What a machine does in the cluster.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -20,9 +20,10 @@ pub(crate) enum MemberRole {
 pub(crate) struct ClusterMember<'a> {
     pub(crate) machine: &'a AgentSession,
     pub(crate) role: MemberRole,
+    pub(crate) service: LatidoService<'a>,
     /// The status of a running node.
     pub(crate) status: Option<Report>,
-    /// The main process of its unit, if that is running.
+    /// The main process of its service, if that is running.
     pub(crate) main_pid: Option<u32>,
 }
 
@@ -31,7 +32,8 @@ impl<'a> ClusterMember<'a> {
         let status = machine.status()?;
         let is_witness = status.is_none() && witness_name(machine)?.is_some();
         let role = if is_witness { MemberRole::Witness } else { MemberRole::Node };
-        let mut member = ClusterMember { machine, role, status, main_pid: None };
+        let service = LatidoService::on(machine, is_witness)?;
+        let mut member = ClusterMember { machine, role, service, status, main_pid: None };
         member.main_pid = member.present_main_pid()?;
         let is_outside_unit = match &member.status {
             Some(status) => status.supervisor != member.main_pid,
@@ -47,16 +49,8 @@ impl<'a> ClusterMember<'a> {
         &self.machine.name
     }
 
-    pub(crate) fn unit(&self) -> &'static str {
-        match self.role {
-            MemberRole::Node => "latido.service",
-            MemberRole::Witness => "latido-witness.service",
-        }
-    }
-
     pub(crate) fn present_main_pid(&self) -> Result<Option<u32>, String> {
-        let pid =
-            self.machine.systemctl(&["show", "--property=MainPID", "--value", self.unit()])?;
+        let pid = self.service.run(InitAction::MainPid)?;
         Ok(pid.parse().ok().filter(|pid| *pid != 0))
     }
 

@@ -2,18 +2,21 @@
 //!
 //! The profiles in `boards/NAME.toml` are compiled in. They are included through symbolic links,
 //! because a published crate contains only the files under its own directory.
+use crate::linked_file;
 use serde::Deserialize;
 use std::fs;
 use std::path::Path;
 
 const PROFILES: [&str; 6] = [
-    include_str!("boards/pi-zero.toml"),
-    include_str!("boards/pi-3.toml"),
-    include_str!("boards/pi-4.toml"),
-    include_str!("boards/pi-5.toml"),
-    include_str!("boards/x86-laptop.toml"),
-    include_str!("boards/qemu-virt-arm64.toml"),
+    linked_file(include_str!("boards/pi-zero.toml")),
+    linked_file(include_str!("boards/pi-3.toml")),
+    linked_file(include_str!("boards/pi-4.toml")),
+    linked_file(include_str!("boards/pi-5.toml")),
+    linked_file(include_str!("boards/x86-laptop.toml")),
+    linked_file(include_str!("boards/qemu-virt-arm64.toml")),
 ];
+/// The UART on pins 8 and 10 of every Raspberry Pi whose `config.txt` has its profile's lines.
+pub const PI_HEADER_PORT: &str = "/dev/ttyAMA0";
 /// The profile used for any PC.
 const PC: &str = "x86-laptop";
 
@@ -42,11 +45,27 @@ pub struct Profile {
     pub traps: Vec<KnownIssue>,
 }
 
+impl Profile {
+    /// Whether a device is the UART on pins 8 and 10 of this board.
+    pub fn is_header(&self, device: &str) -> bool {
+        !self.uart.boot.is_empty() && [&self.uart.device, PI_HEADER_PORT].contains(&device)
+    }
+
+    /// The problem and its fix, if a device is on the pins of other boards only.
+    pub(crate) fn wrong_port(&self, device: &str) -> Option<(String, String)> {
+        let is_pi = !self.uart.boot.is_empty();
+        (is_pi && device == "/dev/serial0" && !self.is_header(device)).then(|| {
+            let what = format!("on a {}, {device} is the debug connector", self.title);
+            (what, format!("for pins 8 and 10, use {PI_HEADER_PORT}"))
+        })
+    }
+}
+
 /// A serial line.
 #[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Uart {
-    /// The path of the watchdog device.
+    /// The path of the port's device.
     pub device: String,
     /// The maximum speed, in bit/s.
     pub max: u32,
@@ -129,6 +148,16 @@ pub fn named(name: &str) -> Result<Profile, String> {
     all.iter().find(|profile| profile.name == name).cloned().ok_or(known)
 }
 
+/// The profile for a model name from the device tree.
+pub fn of_model(model: &str) -> Option<Profile> {
+    let fits = |profile: &Profile| {
+        let begins = profile.models.iter().filter(|name| model.starts_with(name.as_str()));
+        begins.map(String::len).max()
+    };
+    let best = all().into_iter().filter_map(|profile| Some((fits(&profile)?, profile)));
+    best.max_by_key(|(len, _)| *len).map(|(_, profile)| profile)
+}
+
 /// The model from the device tree or DMI, and its profile. `root` is the machine's root directory.
 pub fn detect(root: &Path) -> (Option<String>, Option<Profile>) {
     let tree = read(root, "proc/device-tree/model").or_else(|| {
@@ -137,13 +166,8 @@ pub fn detect(root: &Path) -> (Option<String>, Option<Profile>) {
     });
     if let Some(model) = tree {
         let model = model.trim_end_matches('\0').trim().to_owned();
-        let fits = |profile: &Profile| {
-            let begins = profile.models.iter().filter(|name| model.starts_with(name.as_str()));
-            begins.map(String::len).max()
-        };
-        let best = all().into_iter().filter_map(|profile| Some((fits(&profile)?, profile)));
-        let best = best.max_by_key(|(len, _)| *len).map(|(_, profile)| profile);
-        return (Some(model), best);
+        let profile = of_model(&model);
+        return (Some(model), profile);
     }
     let maker = read(root, "sys/class/dmi/id/sys_vendor");
     let product = read(root, "sys/class/dmi/id/product_name");
@@ -168,7 +192,7 @@ pub(crate) fn read(root: &Path, path: &str) -> Option<String> {
 /// overridden later.
 pub fn holds_for_all(text: &str, wanted: &str) -> bool {
     let (mut for_all, mut holds) = (true, false);
-    let key = wanted.split_once('=').map_or(wanted, |(key, _)| key);
+    let key = wanted.rsplit_once('=').map_or(wanted, |(key, _)| key);
     for line in text.lines() {
         // Comments need their own line. A trailing comment is harmless after a number, but after an
         // overlay name the firmware reads it as part of the name and loads nothing.
@@ -178,7 +202,7 @@ pub fn holds_for_all(text: &str, wanted: &str) -> bool {
             for_all = section == "all]";
         } else if line == wanted {
             holds |= for_all;
-        } else if key != "dtoverlay" && line.split_once('=').is_some_and(|(name, _)| name == key) {
+        } else if key != "dtoverlay" && line.rsplit_once('=').is_some_and(|(name, _)| name == key) {
             holds = false;
         }
     }

@@ -2,7 +2,7 @@
 use super::inspection::OldNode;
 use super::replacement::{self, DROP_IN};
 use super::{AdoptOptions, AdoptRequest, BothNodes};
-use crate::card::{SYSUSERS, UNIT};
+use crate::init_system::{SYSUSERS, UNIT};
 use crate::remote::{AgentSession, ConfigDraft, FileContents, PROGRAM, progress};
 use latido_config::{
     GroupConfig, HA_DIR, KEYS_FILE, LATIDO_TOML, NodeConfig, Rule, identity, print_all,

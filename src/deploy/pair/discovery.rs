@@ -1,7 +1,9 @@
 //! The discovery of the links between the machines.
+use super::wiring_advice::{self, PortTrial};
 use crate::console::{localized, say};
 use crate::remote::{
-    AgentSession, BeaconPlan, LinkEnd, NetworkPort, ProbeOutcome, Survey, opening_command,
+    AgentSession, BeaconPlan, ConfigSummary, LinkEnd, NetworkPort, ProbeOutcome, Survey,
+    opening_command,
 };
 use latido_config::{ServicePort, Transport, per_node_value, toml_string};
 use latido_core::limits::LINKS_MAX;
@@ -66,6 +68,19 @@ impl Wiring {
 
     fn connects(&self, one: (usize, usize), other: (usize, usize)) -> bool {
         self.hears(one, Some(other)) && self.hears(other, Some(one))
+    }
+
+    /// What each port of the two nodes has received, except their first ones, which are the LAN.
+    fn trials<'a>(&self, candidates: &[Vec<LinkCandidate<'a>>]) -> Vec<PortTrial<'a>> {
+        let ports = |node: usize| (0..candidates[node].len()).map(move |link| (node, link));
+        let all = || ports(0).chain(ports(1));
+        let named = |(node, link): (usize, usize)| (node, candidates[node][link].device);
+        let trial = |port: (usize, usize)| PortTrial {
+            port: named(port),
+            heard: all().filter(|from| self.hears(port, Some(*from))).map(named).collect(),
+            is_on_switch: self.hears(port, Some((1 - port.0, 0))),
+        };
+        all().filter(|port| port.1 > 0).map(trial).collect()
     }
 }
 
@@ -196,22 +211,43 @@ pub(super) fn connects(machines: &[AgentSession], devices: [&str; 2]) -> Result<
     Ok(wiring.connects((0, 0), (1, 0)))
 }
 
-/// The `[[link]]` tables for the crossover and serial cables between the two nodes.
+/// The `[[link]]` tables for the cables that a running pair does not use yet.
+pub(super) fn new_cable_links(
+    machines: &[AgentSession],
+    surveys: &[Survey],
+    summaries: &[ConfigSummary],
+) -> Result<String, String> {
+    let lan = machines.iter().zip(surveys).map(|(machine, it)| lan_port(machine, it, true));
+    match lan.collect::<Result<Vec<_>, _>>() {
+        Ok(lan) => cable_links(machines, surveys, &lan, summaries),
+        // Without a known LAN, a card on the switch would pass for a direct cable.
+        Err(_) => Ok(String::new()),
+    }
+}
+
+/// The `[[link]]` tables for the crossover and serial cables between the two nodes, without the
+/// links that they have `configured`.
 pub(super) fn cable_links(
     machines: &[AgentSession],
     surveys: &[Survey],
     lan: &[&NetworkPort],
+    configured: &[ConfigSummary],
 ) -> Result<String, String> {
     let both_have_serial = surveys.iter().all(|survey| !survey.serial.is_empty());
+    let links_of = |node: usize| configured.get(node).map_or(&[][..], |it| &it.links);
     let mut candidates = Vec::new();
-    for (survey, lan) in surveys.iter().zip(lan) {
+    for (node, (survey, lan)) in surveys.iter().zip(lan).enumerate() {
         // Index 0 is the LAN. A card that receives its frames is on the switch, not a direct cable.
         let mut ports = vec![ethernet(&lan.name)];
         ports.extend(survey.interfaces.iter().filter(|it| it.spare).map(|it| ethernet(&it.name)));
         ports.extend(survey.serial.iter().filter(|_| both_have_serial).map(|it| serial(it, BAUD)));
+        let is_link =
+            |port: &LinkCandidate<'_>| links_of(node).iter().any(|it| it.device == port.device);
+        ports.retain(|port| port.device == lan.name || !is_link(port));
         candidates.push(ports);
     }
-    let (mut tables, mut used, mut has_serial) = (Vec::new(), Vec::new(), false);
+    let (mut tables, mut used) = (Vec::new(), Vec::new());
+    let mut has_serial = links_of(0).iter().any(|link| link.baud.is_some());
     if candidates.iter().all(|ports| ports.len() > 1) {
         let wiring = Wiring::probe(machines, &candidates, probe_seconds(surveys))?;
         wiring.report_skipped(machines);
@@ -232,13 +268,12 @@ pub(super) fn cable_links(
                 tables.push(format!("[[link]]\nethernet = {value}\ndirect   = true\n\n"));
             }
         }
+        wiring_advice::report_unused(machines, &wiring.trials(&candidates))?;
     }
-    for (machine, survey) in machines.iter().zip(surveys).filter(|_| !has_serial) {
-        for why in &survey.skipped {
-            say(msg!(pair_serial_skipped, node = machine.name, why));
-        }
+    if !has_serial {
+        wiring_advice::report_untried(machines, surveys)?;
     }
-    tables.truncate(LINKS_MAX - 1);
+    tables.truncate(LINKS_MAX.saturating_sub(links_of(0).len().max(1)));
     Ok(tables.concat())
 }
 

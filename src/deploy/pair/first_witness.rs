@@ -3,6 +3,7 @@
 use super::discovery;
 use super::plan::{MachinePlan, PairPlan};
 use crate::console::{localized, say};
+use crate::init_system::InitAction;
 use crate::initial_config::SPLIT_BRAIN;
 use crate::remote::{PROGRAM, Survey, wait_until};
 use latido_api::report::Report;
@@ -60,7 +61,8 @@ pub(super) fn reload_nodes(plan: &PairPlan<'_>) -> Result<(), String> {
 fn reload(plan: &PairPlan<'_>, node: &MachinePlan<'_>) -> Result<(), String> {
     let (machine, witness) = (node.machine, &plan.machines[2].machine.name);
     // A reload cannot remove a voter, so the rollback may need a restart.
-    let undo = format!("{PROGRAM} reload --force || systemctl restart latido");
+    let restart = node.service.line(InitAction::Restart);
+    let undo = format!("{PROGRAM} reload --force || {restart}");
     machine.on_rollback(&["sh", "-c", &undo])?;
     machine.write(LATIDO_TOML, &plan.config)?;
     machine.run(&["latido", "reload"])?;

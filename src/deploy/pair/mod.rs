@@ -6,8 +6,9 @@ mod network_managers;
 mod plan;
 mod second_card;
 mod verification;
+mod wiring_advice;
 
-pub(crate) use install::LINKS_DROP_IN;
+pub(crate) use install::{LINKS_DROP_IN, LINKS_LIST, raised_cards};
 pub(crate) use network_managers::NETWORK_MANAGER_FILE;
 
 use crate::console::{confirm, localized, say};

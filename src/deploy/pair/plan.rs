@@ -3,10 +3,10 @@
 use super::discovery::{self, Newcomer};
 use super::network_managers::CableSettings;
 use super::{PairOptions, first_witness, install};
-use crate::card::{SYSUSERS, UNIT};
 use crate::console::{localized, say};
+use crate::init_system::{InitAction, LatidoService};
 use crate::initial_config::ConfigTemplate;
-use crate::members::{WITNESS_TOML, WITNESS_UNIT};
+use crate::members::WITNESS_TOML;
 use crate::remote::{
     AgentSession, ConfigDraft, ConfigSummary, FileContents, LinkEnd, NetworkPort, PROGRAM, Survey,
     progress,
@@ -20,7 +20,8 @@ use latido_platform::systemd;
 /// The state of one machine, and the changes that it needs.
 pub(super) struct MachinePlan<'a> {
     pub(super) machine: &'a AgentSession,
-    pub(super) is_witness: bool,
+    pub(super) service: LatidoService<'a>,
+    is_witness: bool,
     pub(super) running: bool,
     pub(super) enabled: bool,
     /// The machine's current `latido.toml` or `witness.toml`.
@@ -28,20 +29,14 @@ pub(super) struct MachinePlan<'a> {
     /// The files to write, in this order.
     pub(super) files: Vec<(String, FileContents)>,
     /// Interfaces that were down before this run, or that no manager will bring up after it.
-    down: Vec<String>,
+    pub(super) down: Vec<String>,
     /// The commands that make the network managers read their new files.
     pub(super) manager_reloads: Vec<&'static [&'static str]>,
 }
 
 impl<'a> MachinePlan<'a> {
     fn read(machine: &'a AgentSession, is_witness: bool) -> Result<Self, String> {
-        if !machine.test(&["test", "-d", systemd::BOOTED_DIR])?.success {
-            return Err(machine.error(&localized(msg!(pair_no_systemd))));
-        }
-        let (unit, text) =
-            if is_witness { ("latido-witness", WITNESS_UNIT) } else { ("latido", UNIT) };
-        let systemctl =
-            |verb| machine.test(&systemd::command_line(&[verb, unit])).map(|it| it.success);
+        let service = LatidoService::on(machine, is_witness)?;
         let config = machine.read(if is_witness { WITNESS_TOML } else { LATIDO_TOML })?;
         let status = machine.status()?;
         if config.is_none() && machine.read(&format!("{HA_DIR}/ha.cf"))?.is_some() {
@@ -52,11 +47,12 @@ impl<'a> MachinePlan<'a> {
         {
             return Err(machine.error(&localized(msg!(pair_other_source, source))));
         }
-        let running = if is_witness { systemctl("is-active")? } else { status.is_some() };
-        let (enabled, files, down) = (systemctl("is-enabled")?, Vec::new(), Vec::new());
+        let running = if is_witness { service.is(InitAction::IsActive)? } else { status.is_some() };
+        let (enabled, files, down) = (service.is(InitAction::IsEnabled)?, Vec::new(), Vec::new());
         let manager_reloads = Vec::new();
         let mut plan = MachinePlan {
             machine,
+            service,
             is_witness,
             running,
             enabled,
@@ -65,18 +61,8 @@ impl<'a> MachinePlan<'a> {
             down,
             manager_reloads,
         };
-        if !systemctl("cat")? {
-            if !is_witness {
-                plan.needs("/etc/sysusers.d/latido.conf", &FileContents::new(SYSUSERS, 0o644))?;
-            }
-            let path = format!("/etc/systemd/system/{unit}.service");
-            plan.needs(&path, &FileContents::new(text, 0o644))?;
-        }
+        service.missing_files()?.iter().try_for_each(|(path, file)| plan.needs(path, file))?;
         Ok(plan)
-    }
-
-    pub(super) fn unit(&self) -> &'static str {
-        if self.is_witness { "latido-witness" } else { "latido" }
     }
 
     /// Plans to write a file, unless it already has these contents.
@@ -109,17 +95,25 @@ impl<'a> MachinePlan<'a> {
         Ok(())
     }
 
+    /// Plans the file that brings up the cards of links.
+    fn raise_at_start(&mut self, is_link: impl Fn(&String) -> bool) -> Result<(), String> {
+        let mut cards = install::raised_cards(self.machine)?;
+        cards.retain(|name| self.running && is_link(name) && !self.down.contains(name));
+        cards.extend(self.down.iter().cloned());
+        let (path, file) = install::links_file(self.service.init, &cards);
+        if self.down.is_empty() { Ok(()) } else { self.needs(path, &file) }
+    }
+
     fn steps(&self) -> Vec<String> {
-        let mut steps = Vec::new();
+        let (mut steps, unit) = (Vec::new(), self.service.title());
         steps.extend(
             (!self.machine.installed)
                 .then(|| localized(msg!(deploy_step_install, program = PROGRAM))),
         );
         steps.extend(self.files.iter().map(|(path, _)| localized(msg!(deploy_step_write, path))));
         steps.extend(self.down.iter().map(|name| localized(msg!(pair_step_raise, name))));
-        steps.extend((!self.running).then(|| localized(msg!(pair_step_start, unit = self.unit()))));
-        steps
-            .extend((!self.enabled).then(|| localized(msg!(pair_step_enable, unit = self.unit()))));
+        steps.extend((!self.running).then(|| localized(msg!(pair_step_start, unit))));
+        steps.extend((!self.enabled).then(|| localized(msg!(pair_step_enable, unit))));
         steps
     }
 }
@@ -137,6 +131,8 @@ pub(super) struct PairPlan<'a> {
     pub(super) copies_other_files: bool,
     /// Whether an existing pair gets its first witness.
     pub(super) adds_witness: bool,
+    /// Whether a running pair gets links for new cables.
+    pub(super) adds_cables: bool,
 }
 
 impl<'a> PairPlan<'a> {
@@ -156,12 +152,15 @@ impl<'a> PairPlan<'a> {
             summaries,
             copies_other_files: false,
             adds_witness: false,
+            adds_cables: false,
         };
         let address = plan.floating_address(args)?;
+        let is_complete = matches!(&plan.machines[..], [one, other] if one.running && other.running)
+            && plan.summaries.first().is_some_and(|it| it.nodes.len() == 2);
         let mut surveys = Vec::new();
         for MachinePlan { machine, running, is_witness, down, .. } in &mut plan.machines {
             let mut survey = machine.survey(&address)?;
-            if !*running && !*is_witness {
+            if is_complete || !*running && !*is_witness {
                 *down = discovery::raise_spare_cards(machine, &survey)?;
             }
             if args.no_serial {
@@ -172,6 +171,12 @@ impl<'a> PairPlan<'a> {
         match source {
             Some(source) => plan.join(source, sessions, &surveys[..2])?,
             None => plan.config = new_config(sessions, &surveys, args)?,
+        }
+        if is_complete {
+            let tables = discovery::new_cable_links(sessions, &surveys, &plan.summaries)?;
+            plan.adds_cables = !tables.is_empty();
+            let text = format!("\n{}\n", tables.trim_end());
+            plan.config.bytes.extend(text.bytes().filter(|_| plan.adds_cables));
         }
         if let Some(survey) = surveys.get(2)
             && plan.summaries.first().is_some_and(|existing| existing.witnesses.is_empty())
@@ -257,19 +262,17 @@ impl<'a> PairPlan<'a> {
         self.mark_replacement()?;
         for ((node, summary), survey) in self.machines.iter_mut().zip(&self.summaries).zip(surveys)
         {
-            if !node.running {
-                let is_link = |name: &String| summary.links.iter().any(|it| it.device == *name);
-                for name in node.down.iter().filter(|name| !is_link(name)) {
-                    node.machine.run(&["ip", "link", "set", "dev", name, "down"])?;
-                }
-                node.down.retain(is_link);
+            let is_link = |name: &String| summary.links.iter().any(|it| it.device == *name);
+            for name in node.down.iter().filter(|name| !is_link(name)) {
+                node.machine.run(&["ip", "link", "set", "dev", name, "down"])?;
+            }
+            node.down.retain(is_link);
+            if !node.running || self.adds_cables {
                 node.release_cables(&summary.links, survey)?;
-                if !node.down.is_empty() {
-                    node.needs(install::LINKS_DROP_IN, &install::links_drop_in(&node.down))?;
-                }
-                if let Some(path) = &summary.key_file {
-                    node.needs(path, &key)?;
-                }
+                node.raise_at_start(is_link)?;
+            }
+            if let Some(path) = summary.key_file.as_ref().filter(|_| !node.running) {
+                node.needs(path, &key)?;
             }
             node.needs(LATIDO_TOML, &self.config)?;
         }
@@ -456,7 +459,7 @@ fn new_config(
         address += &format!("/{prefix}");
     }
     let mut links = discovery::lan_link(machines, &lan)?;
-    let cables = discovery::cable_links(machines, &surveys[..2], &lan)?;
+    let cables = discovery::cable_links(machines, &surveys[..2], &lan, &[])?;
     links += &cables;
     links += &super::second_card::tables(machines, (&surveys[..2], &lan), cables.is_empty())?;
     let nodes = [machines[0].name.as_str(), &machines[1].name];

@@ -2,7 +2,7 @@
 //! running pair afterwards.
 use super::plan::PairPlan;
 use crate::console::{health_text, localized, problem_lines, say};
-use crate::remote::{ConfigSummary, InspectionOptions, progress, test_ports, wait_until};
+use crate::remote::{Concern, ConfigSummary, InspectionOptions, progress, test_ports, wait_until};
 use latido_api::health::HealthState;
 use latido_api::report::NodeReport;
 use latido_messages::msg;
@@ -21,15 +21,25 @@ pub(super) fn examine(plan: &PairPlan<'_>, force: bool) -> Result<(), String> {
         doctor: true,
         owned: if may_serve { addresses.clone() } else { Vec::new() },
     };
-    let mut problems = 0;
+    // Each finding is shown once, with the nodes that have it.
+    let (mut found, mut passed) = (Vec::<(Vec<&str>, Concern)>::new(), Vec::new());
     for (index, node) in plan.machines[..2].iter().enumerate().filter(|(_, node)| !node.running) {
-        match node.machine.examine(&plan.draft(index), None, &how)? {
-            0 => say(msg!(pair_checks_passed, node = node.machine.name)),
-            found => problems += found,
+        let (name, concerns) =
+            (&node.machine.name, node.machine.concerns(plan.draft(index), &how)?);
+        passed.extend(concerns.iter().all(|it| !it.serious).then_some(name));
+        for concern in concerns {
+            match found.iter_mut().find(|(_, known)| *known == concern) {
+                Some((nodes, _)) => nodes.push(name),
+                None => found.push((vec![name], concern)),
+            }
         }
     }
+    for (nodes, Concern { what, fix, serious }) in &found {
+        say(msg!(deploy_finding, node = nodes.join(", "), serious = *serious, what, fix));
+    }
+    passed.into_iter().for_each(|node| say(msg!(pair_checks_passed, node)));
     test_ports(&[plan.machines[0].machine, plan.machines[1].machine], &plan.draft(0))?;
-    match problems > 0 && !force {
+    match found.iter().any(|(_, concern)| concern.serious) && !force {
         true => Err(localized(msg!(deploy_fix_or_force))),
         false => Ok(()),
     }
@@ -51,6 +61,9 @@ pub(super) fn verify(plan: &PairPlan<'_>) -> Result<(), String> {
             }))
         })?;
     }
+    if plan.adds_cables {
+        wait_for_links(plan)?;
+    }
     if plan.sets_up_sync() {
         let command = ["latido", "sync", "setup", "--yes", "--wait", "60s"];
         nodes.iter().try_for_each(|node| node.machine.start(&command, SERVE_SECONDS))?;
@@ -58,6 +71,18 @@ pub(super) fn verify(plan: &PairPlan<'_>) -> Result<(), String> {
         say(msg!(pair_sync_ready));
     }
     if plan.tests_switchover() { test_switchover(plan) } else { Ok(()) }
+}
+
+/// Waits until the link that was added last carries heartbeats.
+fn wait_for_links(plan: &PairPlan<'_>) -> Result<(), String> {
+    let (local, last) = (plan.machines[0].machine, plan.summaries[0].links.last());
+    wait_until(MEET_SECONDS, &mut || {
+        let status = local.report()?;
+        let mut links = status.nodes.iter().flat_map(|node| &node.links);
+        let is_up =
+            links.any(|it| Some(&it.name) == last.map(|it| &it.name) && it.state.as_str() == "up");
+        Ok((!is_up).then(|| local.error(&problem_lines(&status))))
+    })
 }
 
 fn test_switchover(plan: &PairPlan<'_>) -> Result<(), String> {

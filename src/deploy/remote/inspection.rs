@@ -69,12 +69,12 @@ pub(crate) struct InspectionOptions {
 }
 
 /// A finding of `check` or `doctor`.
-#[derive(Serialize, Deserialize)]
-pub(super) struct Concern {
-    pub(super) what: String,
-    pub(super) fix: String,
+#[derive(PartialEq, Serialize, Deserialize)]
+pub(crate) struct Concern {
+    pub(crate) what: String,
+    pub(crate) fix: String,
     /// Whether something that the configuration needs does not work on this machine.
-    pub(super) serious: bool,
+    pub(crate) serious: bool,
 }
 
 impl ConfigDraft {
@@ -113,7 +113,8 @@ pub(super) fn load(draft: &ConfigDraft) -> Result<LoadedDraft, String> {
     let node = config.find_node(Some(&draft.node)).map_err(|_| {
         format!(
             "{} is not one of the nodes in {} ({}). A replacement needs the name of the node that \
-             it replaces: run `hostnamectl set-hostname NAME` on it",
+             it replaces: run `hostnamectl set-hostname NAME` on it, and change the name in \
+             /boot/firmware/user-data if it has that file",
             draft.node,
             draft.path,
             config.nodes.join(", ")

@@ -21,16 +21,17 @@ pub(super) use crate::console::progress;
 pub(super) use firewalls::{opening_command, test_ports};
 pub(super) use hosts::KnownHosts;
 pub use hosts::SshTarget;
-pub(super) use inspection::{ConfigDraft, ConfigSummary, InspectionOptions, LinkEnd};
+pub(super) use inspection::{Concern, ConfigDraft, ConfigSummary, InspectionOptions, LinkEnd};
 pub(super) use latido_inspect::PROGRAM;
 pub(super) use link_probe::{BeaconPlan, ProbeOutcome};
+pub(super) use program_search::{ALL_TARGETS, belongs_to, programs_in};
 pub(super) use protocol::{FileContents, encode};
 pub(super) use queries::ChangeQuery;
 pub use queries::answer_query;
 pub(super) use session::{AgentSession, finish, lock_all, wait_until};
 pub(super) use shell::AgentProgram;
-pub(super) use survey::{NetworkPort, Survey};
+pub(super) use survey::{NetworkPort, Survey, survey};
 pub(super) use transaction::{Transaction, UNDO_SECONDS};
 
 /// The running program.
-const THIS_PROGRAM: &str = "/proc/self/exe";
+pub(super) const THIS_PROGRAM: &str = "/proc/self/exe";

@@ -1,5 +1,5 @@
 //! The search for a build of Latido that runs on another machine.
-use crate::card::{AARCH64, ARM, X86_64};
+use latido_inspect::card::Processor::{self, Arm, Arm64, X86_64};
 use std::os::unix::fs::MetadataExt;
 use std::path::{Path, PathBuf};
 
@@ -7,15 +7,16 @@ const VERSION: &str = env!("CARGO_PKG_VERSION");
 
 /// A released target.
 #[derive(Clone, Copy)]
-pub(super) struct BuildTarget {
-    pub(super) name: &'static str,
-    pub(super) elf_machine: u16,
+pub(crate) struct BuildTarget {
+    pub(crate) name: &'static str,
+    pub(crate) processor: Processor,
 }
 
-const PC: BuildTarget = BuildTarget { name: "x86_64-unknown-linux-musl", elf_machine: X86_64 };
-const ARM64: BuildTarget = BuildTarget { name: "aarch64-unknown-linux-musl", elf_machine: AARCH64 };
-const ARMV7: BuildTarget = BuildTarget { name: "armv7-unknown-linux-musleabihf", elf_machine: ARM };
-const ARMV6: BuildTarget = BuildTarget { name: "arm-unknown-linux-musleabihf", elf_machine: ARM };
+const PC: BuildTarget = BuildTarget { name: "x86_64-unknown-linux-musl", processor: X86_64 };
+const ARM64: BuildTarget = BuildTarget { name: "aarch64-unknown-linux-musl", processor: Arm64 };
+const ARMV7: BuildTarget = BuildTarget { name: "armv7-unknown-linux-musleabihf", processor: Arm };
+const ARMV6: BuildTarget = BuildTarget { name: "arm-unknown-linux-musleabihf", processor: Arm };
+pub(crate) const ALL_TARGETS: [BuildTarget; 4] = [PC, ARM64, ARMV7, ARMV6];
 
 /// The targets that a kernel with this `uname -m` may run, best first.
 pub(super) fn targets_for(machine: &str) -> &'static [BuildTarget] {
@@ -30,7 +31,7 @@ pub(super) fn targets_for(machine: &str) -> &'static [BuildTarget] {
 
 /// The programs for these targets in a directory with the files of a release, or with the sources.
 /// The best target comes first, and for each target the newest file.
-pub(super) fn programs_in(dir: &Path, targets: &[BuildTarget]) -> Vec<PathBuf> {
+pub(crate) fn programs_in(dir: &Path, targets: &[BuildTarget]) -> Vec<PathBuf> {
     let of_target = |BuildTarget { name, .. }: &BuildTarget| {
         let places = [
             format!("latido-{VERSION}-{name}"),
@@ -48,7 +49,7 @@ pub(super) fn programs_in(dir: &Path, targets: &[BuildTarget]) -> Vec<PathBuf> {
 
 /// Whether a file and its parent directories belong to `user` or root and are not world-writable.
 /// The file will run as root, and anyone can create one with a release's name in /tmp.
-pub(super) fn belongs_to(user: u32, file: &Path) -> bool {
+pub(crate) fn belongs_to(user: u32, file: &Path) -> bool {
     const ALL_MAY_WRITE: u32 = 0o002;
     const STICKY: u32 = 0o1000;
     let is_own = |path: &Path| {

@@ -265,6 +265,15 @@ impl AgentSession {
         self.call(&AgentRequest::Summarise(draft.clone()))
     }
 
+    /// Checks a configuration against the machine.
+    pub(crate) fn concerns(
+        &self,
+        draft: ConfigDraft,
+        how: &InspectionOptions,
+    ) -> Result<Vec<Concern>, String> {
+        self.call(&AgentRequest::Examine(draft, how.clone()))
+    }
+
     /// Checks a configuration against the machine, and prints the findings that are new compared
     /// with `old`. Returns how many of them would keep the node from working.
     pub(crate) fn examine(
@@ -273,7 +282,7 @@ impl AgentSession {
         old: Option<&FileContents>,
         how: &InspectionOptions,
     ) -> Result<usize, String> {
-        let examine = |draft| self.call::<Vec<Concern>>(&AgentRequest::Examine(draft, how.clone()));
+        let examine = |draft| self.concerns(draft, how);
         let old = old.map(|old| ConfigDraft { file: old.clone(), ..draft.clone() });
         let known = old.and_then(|old| examine(old).ok()).unwrap_or_default();
         let mut serious = 0;

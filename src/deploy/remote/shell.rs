@@ -5,6 +5,7 @@
 use super::program_search::{BuildTarget, belongs_to, programs_in, targets_for};
 use super::{PROGRAM, SshTarget, THIS_PROGRAM, protocol};
 use crate::console::{console, localized, say, warn};
+use latido_inspect::card::Processor;
 use latido_messages::msg;
 use latido_platform::permissions;
 use latido_platform::user::User;
@@ -184,11 +185,11 @@ impl RemoteShell {
         let (name, label) = (path.display(), self.label.clone());
         let bytes = std::fs::read(path)
             .map_err(|error| localized(msg!(deploy_cannot_read, name, error)))?;
-        let Some(elf_machine) = crate::card::elf_machine(&bytes) else {
+        if !bytes.starts_with(b"\x7fELF") {
             let target = targets.first().map_or("TARGET", |it| it.name);
             return Err(localized(msg!(deploy_not_a_program, name, target)));
-        };
-        if !targets.iter().any(|target| target.elf_machine == elf_machine) {
+        }
+        if !targets.iter().any(|target| Processor::of(&bytes) == Some(target.processor)) {
             return Ok(false);
         }
         let (created, dir) = self.run(CREATE_PROGRAM)?;

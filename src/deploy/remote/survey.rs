@@ -35,7 +35,7 @@ pub(crate) struct NetworkPort {
     pub(crate) spare: bool,
 }
 
-pub(super) fn survey(address: &str) -> Result<Survey, String> {
+pub(crate) fn survey(address: &str) -> Result<Survey, String> {
     let floating: Option<IpAddr> = address.parse().ok();
     let network = LocalNetwork::read(&[]).ok_or("cannot list the network interfaces")?;
     let wireless = |name: &str| Path::new("/sys/class/net").join(name).join("phy80211").exists();

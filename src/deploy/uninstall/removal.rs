@@ -1,7 +1,8 @@
 //! The removal of Latido from one machine.
 use crate::console::say;
+use crate::init_system::{InitAction, InitSystem};
 use crate::members::ClusterMember;
-use crate::pair::{LINKS_DROP_IN, NETWORK_MANAGER_FILE};
+use crate::pair::{LINKS_DROP_IN, LINKS_LIST, NETWORK_MANAGER_FILE, raised_cards};
 use crate::remote::{AgentSession, PROGRAM};
 use crate::upgrade::FALLBACK_DROP_IN;
 use latido_api::versions::PREVIOUS_PROGRAM;
@@ -10,15 +11,19 @@ use latido_node::run_dir::{DEFAULT_DIR, STATE_DIR};
 
 const NETWORKD_FILES: &str = "/etc/systemd/network/05-latido-";
 /// Shell patterns for what `pair`, `adopt`, `image`, `upgrade` and `watchdog setup` write.
-const FILES: [&str; 10] = [
+const FILES: [&str; 14] = [
     "/etc/systemd/system/latido.service",
     "/etc/systemd/system/latido-witness.service",
+    "/etc/systemd/system/*.wants/latido-first-boot.service",
+    "/etc/systemd/system/latido-first-boot.service",
+    "/etc/init.d/latido /etc/init.d/latido-witness",
     "/etc/systemd/system/latido.service.d/watchdog.conf",
     "/etc/systemd/system.conf.d/60-latido-watchdog.conf",
     "/etc/systemd/system/keepalived.service.d/latido.conf",
     "/etc/systemd/system/heartbeat.service.d/latido.conf",
     "/etc/sysusers.d/latido.conf /etc/tmpfiles.d/latido.conf",
     LINKS_DROP_IN,
+    LINKS_LIST,
     NETWORK_MANAGER_FILE,
     PREVIOUS_PROGRAM,
 ];
@@ -52,13 +57,13 @@ fn existing(machine: &AgentSession, patterns: &str) -> Result<Vec<String>, Strin
 impl<'a> MachineRemoval<'a> {
     pub(super) fn plan(member: &'a ClusterMember<'a>) -> Result<Self, String> {
         let machine = member.machine;
-        let fallback = format!("/run/systemd/system/{}.d/{FALLBACK_DROP_IN}", member.unit());
+        let fallback =
+            format!("/run/systemd/system/{}.d/{FALLBACK_DROP_IN}", member.service.title());
         let patterns = format!("{} {NETWORKD_FILES}*.network {fallback}", FILES.join(" "));
         let mut files = existing(machine, &patterns)?;
         files.extend((machine.installed && !machine.packaged).then(|| PROGRAM.to_owned()));
         let mut cards = Vec::new();
-        let drop_in = machine.read(LINKS_DROP_IN)?.unwrap_or_default().text();
-        for card in drop_in.lines().filter_map(|line| line.split('"').nth(1)) {
+        for card in &raised_cards(machine)? {
             let list = ["ip", "-oneline", "address", "show", "dev", card, "scope", "global"];
             cards.extend(machine.test(&list)?.text.is_empty().then(|| card.to_owned()));
         }
@@ -71,7 +76,7 @@ impl<'a> MachineRemoval<'a> {
     }
 
     pub(super) fn show(&self) {
-        let mut steps = vec![msg!(uninstall_step_stop, unit = self.member.unit())];
+        let mut steps = vec![msg!(uninstall_step_stop, unit = self.member.service.title())];
         steps.extend(self.cards.iter().map(|card| msg!(uninstall_step_card, card)));
         steps.extend(self.files.iter().map(|path| msg!(uninstall_step_remove, path)));
         steps.extend(self.kept.iter().map(|what| msg!(uninstall_step_keep, what)));
@@ -102,7 +107,7 @@ impl<'a> MachineRemoval<'a> {
                 let _ = machine.test(reload);
             }
         }
-        machine.systemctl(&["daemon-reload"]).map(drop)
+        self.member.service.run(InitAction::Reread).map(drop)
     }
 }
 
@@ -123,20 +128,22 @@ fn kept(member: &ClusterMember<'_>, removed: &[String]) -> Result<Vec<Message>, 
 
 /// Stops Latido for good. It is an error if a group may still be running afterwards.
 pub(super) fn stop(member: &ClusterMember<'_>) -> Result<(), String> {
-    let (machine, unit) = (member.machine, member.unit());
-    if machine.systemctl(&["show", "--property=LoadState", "--value", unit])? != "loaded" {
+    let (machine, service) = (member.machine, member.service);
+    if !service.is(InitAction::IsDefined)? {
         return Ok(());
     }
-    machine.systemctl(&["disable", unit])?;
+    service.run(InitAction::Disable)?;
     if member.status.is_some() {
-        // Unlike systemd, this command reports a group that could not be stopped.
+        // Unlike an init system, this command reports a group that could not be stopped.
         let seconds = crate::remote::UNDO_SECONDS;
         machine.start(&["latido", "stop", "--wait=300"], seconds)?;
         machine.wait()?;
     }
-    machine.systemctl(&["stop", unit])?;
-    // The units that order a shutdown. Stopping them does nothing else.
-    machine.systemctl(&["stop", "latido-stops-*.service"])?;
-    say(msg!(uninstall_stopped, node = machine.name, unit));
+    service.run(InitAction::Stop)?;
+    if service.init == InitSystem::Systemd {
+        // The units that order a shutdown. Stopping them does nothing else.
+        machine.systemctl(&["stop", "latido-stops-*.service"])?;
+    }
+    say(msg!(uninstall_stopped, node = machine.name, unit = service.title()));
     Ok(())
 }

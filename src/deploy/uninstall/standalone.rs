@@ -1,6 +1,7 @@
 //! The groups of a cluster as plain systemd units on one machine, for `--keep-serving`.
 use super::removal;
 use crate::console::{localized, say};
+use crate::init_system::{InitAction, InitSystem};
 use crate::members::{ClusterMember, config_of};
 use crate::remote::{AgentSession, FileContents, UNDO_SECONDS};
 use latido_config::{AddressConfig, ResourceSpec};
@@ -39,6 +40,9 @@ impl<'a> StandaloneService<'a> {
             node.status.as_ref().zip(config_of(node.machine)?).ok_or_else(unknown)?;
         if let Some(other) = status.nodes.iter().find(|it| skipped.contains(&it.name)) {
             return Err(localized(msg!(uninstall_second_owner, node = other.name)));
+        }
+        if node.service.init != InitSystem::Systemd {
+            return Err(node.machine.error(&localized(msg!(uninstall_needs_systemd))));
         }
         let (elsewhere, addresses, units) = Default::default();
         let mut plan = StandaloneService { node, elsewhere, addresses, units };
@@ -125,7 +129,8 @@ impl<'a> StandaloneService<'a> {
     pub(super) fn take_over(&self, addresses: &[[String; 2]]) -> Result<(), String> {
         let machine = self.node.machine;
         let on_rollback = |words: &[&str]| machine.on_rollback(&systemd::command_line(words));
-        on_rollback(&["enable", "--now", self.node.unit()])?;
+        self.node.service.on_rollback(InitAction::Start)?;
+        self.node.service.on_rollback(InitAction::Enable)?;
         machine.write(UNIT_FILE, &FileContents::new(&self.unit_text(addresses), 0o644))?;
         on_rollback(&["disable", UNIT])?;
         machine.systemctl(&["enable", UNIT])?;

@@ -91,14 +91,14 @@ impl<'a> MachineUpgrade<'a> {
         steps.push(match self.activation {
             Activation::AtNextStart => msg!(upgrade_step_stopped),
             Activation::InPlace => msg!(upgrade_step_in_place),
-            Activation::Restart => msg!(upgrade_step_restart, unit = self.member.unit()),
+            Activation::Restart => msg!(upgrade_step_restart, unit = self.member.service.title()),
         });
         say(msg!(deploy_planned, node = self.member.name(), steps = Message::join(steps, "\n  ")));
     }
 }
 
 fn unit_update(member: &ClusterMember<'_>) -> Result<Option<UnitUpdate>, String> {
-    let path = format!("/etc/systemd/system/{}", member.unit());
+    let path = member.service.path();
     let new = member.machine.test(&["latido", "upgrade-facts", "unit", &path])?;
     let old = if new.success { member.machine.read(&path)? } else { None };
     Ok(old.map(|old| UnitUpdate {

@@ -5,6 +5,7 @@
 use super::plan::{Activation, MachineUpgrade};
 use super::settling;
 use crate::console::{localized, say};
+use crate::init_system::InitAction;
 use crate::members::ClusterMember;
 use crate::remote::{PROGRAM, UNDO_SECONDS};
 use latido_api::versions::PREVIOUS_PROGRAM;
@@ -63,7 +64,7 @@ fn answers(member: &ClusterMember<'_>) -> bool {
 impl MachineUpgrade<'_> {
     /// Calls `with` with the command line for an action of `switch.sh`.
     fn script<T>(&self, action: &str, with: impl FnOnce(&[&str]) -> T) -> T {
-        let (machine, unit) = (self.member.machine, self.member.unit());
+        let (machine, unit) = (self.member.machine, self.member.service.title());
         let activation = match self.activation {
             Activation::AtNextStart => "none",
             Activation::InPlace => "in-place",
@@ -73,9 +74,12 @@ impl MachineUpgrade<'_> {
         let supervisor = self.member.main_pid.unwrap_or_default().to_string();
         let drop_in = format!("/run/systemd/system/{unit}.d/{FALLBACK_DROP_IN}");
         let link = format!("{}/{NEXT_PROGRAM}", machine.runtime_dir);
+        let commands = [InitAction::Reread, InitAction::MainPid, InitAction::Restart];
+        let commands = commands.map(|action| self.member.service.line(action));
         let mut words = vec!["sh", "-c", include_str!("switch.sh"), "sh"];
-        words.extend([action, unit, activation, origin, &supervisor]);
+        words.extend([action, &unit, activation, origin, &supervisor]);
         words.extend([PROGRAM, PREVIOUS_PROGRAM, &drop_in, &link, &self.old_program]);
+        words.extend(commands.iter().map(String::as_str));
         with(&words)
     }
 
@@ -134,7 +138,6 @@ impl MachineUpgrade<'_> {
     }
 
     fn log(&self) -> String {
-        let command = ["journalctl", "-qu", self.member.unit(), "-n20", "-ocat"];
-        self.member.machine.run(&command).unwrap_or_default()
+        self.member.service.run(InitAction::Log).unwrap_or_default()
     }
 }

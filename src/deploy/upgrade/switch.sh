@@ -2,6 +2,8 @@
 # agent must be able to go back alone, and with a new program that does not work.
 set -eu
 action=$1 unit=$2 activation=$3 origin=$4 supervisor=$5 installed=$6 previous=$7 drop_in=$8 link=$9
+# The init system's commands.
+reread=${11} main_pid=${12} restart=${13}
 
 # Replaces the file $2 with a copy of $1. A hard link also works on a full disk.
 put() {
@@ -12,13 +14,13 @@ put() {
 }
 
 activate() {
-    systemctl daemon-reload
-    main=$(systemctl show --property=MainPID --value "$unit")
+    sh -c "$reread"
+    main=$(sh -c "$main_pid")
     if [ "$activation" = in-place ] && [ "$main" = "$supervisor" ]; then
         ln -sfn "$1" "$link"
         kill -USR2 "$supervisor"
     elif [ "$activation" != none ]; then
-        systemctl restart "$unit"
+        sh -c "$restart"
     fi
 }
 

@@ -82,12 +82,7 @@ pub fn diagnose(
     let mut diagnosis = Diagnosis { root, profile, config, adopting, found: Vec::new() };
     if diagnosis.names("proc").is_empty() && diagnosis.names("sys").is_empty() {
         // On a mounted SD card, only the files can be checked.
-        if diagnosis.profile.is_none() {
-            let what = "cannot detect the board from a mounted card";
-            diagnosis.report("board", FindingLevel::Note, what, "pass --board NAME");
-        }
-        serial::card(&mut diagnosis);
-        return diagnosis.found;
+        return crate::card::judge_mounted(root, profile, config);
     }
     diagnosis.board();
     serial::check(&mut diagnosis);

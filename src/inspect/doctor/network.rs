@@ -6,8 +6,22 @@ const DEFAULT_NAMES: [&str; 3] = ["raspberrypi", "localhost", "debian"];
 
 pub(super) fn check(diagnosis: &mut Diagnosis<'_>) {
     name(diagnosis);
+    hosts_file(diagnosis);
     interfaces(diagnosis);
     manager(diagnosis);
+}
+
+/// Warns of lines in /etc/hosts that cloud-init will delete, because its template lacks them.
+fn hosts_file(diagnosis: &mut Diagnosis<'_>) {
+    const TEMPLATE: &str = "etc/cloud/templates/hosts.debian.tmpl";
+    let hosts = diagnosis.read("etc/hosts").filter(|text| text.contains("manage_etc_hosts"));
+    let Some((hosts, template)) = hosts.zip(diagnosis.read(TEMPLATE)) else { return };
+    let is_lost = |line: &&str| !line.starts_with("127.0.1.1") && !template.contains(line);
+    let lost = hosts.lines().map(str::trim).filter(|line| !line.starts_with('#')).find(is_lost);
+    if let Some(line) = lost {
+        let what = format!("cloud-init rewrites /etc/hosts at each boot, without `{line}`");
+        diagnosis.report("name", FindingLevel::Warning, what, format!("add it to /{TEMPLATE}"));
+    }
 }
 
 fn name(diagnosis: &mut Diagnosis<'_>) {
@@ -19,7 +33,8 @@ fn name(diagnosis: &mut Diagnosis<'_>) {
         } else {
             let what = format!("{name} is not a configured node");
             let fix = format!(
-                "the nodes are {}; set the host name with hostnamectl",
+                "the nodes are {}; set the host name with hostnamectl. On Raspberry Pi OS, also \
+                 change it in /boot/firmware/user-data, or cloud-init restores the old one",
                 config.nodes.join(", ")
             );
             diagnosis.report("name", FindingLevel::Fault, what, fix);

@@ -1,19 +1,12 @@
 //! Diagnosis of serial lines: present, free of consoles and services, and not suspended.
 use super::{Diagnosis, FindingLevel};
-use crate::board::holds_for_all;
-
-/// Locations of the boot loader's configuration, newest first.
-const BOOT_FILES: [&str; 2] = ["boot/firmware/config.txt", "boot/config.txt"];
+use crate::board::{Profile, Uart};
+use crate::card::{BootFiles, CMDLINE, CONFIG_TXT, UartNeeds};
 
 pub(super) fn check(diagnosis: &mut Diagnosis<'_>) {
     let devices = diagnosis.serial_devices();
     if devices.is_empty() {
-        diagnosis.report(
-            "serial",
-            FindingLevel::Note,
-            "no serial link is configured",
-            "a null-modem cable is unaffected by network failures; see docs/cables.md",
-        );
+        without_link(diagnosis);
     }
     for device in &devices {
         one(diagnosis, device);
@@ -22,25 +15,38 @@ pub(super) fn check(diagnosis: &mut Diagnosis<'_>) {
     services(diagnosis, &devices);
 }
 
-/// Checks the serial configuration on a mounted SD card.
-pub(super) fn card(diagnosis: &mut Diagnosis<'_>) {
-    let devices = diagnosis.serial_devices();
-    let taken = devices.iter().filter(|device| console(diagnosis, device)).count();
-    if taken == 0 && !devices.is_empty() {
-        diagnosis.good("serial", format!("no console on {}", devices.join(", ")));
+/// Says what a serial cable would need on this board.
+fn without_link(diagnosis: &mut Diagnosis<'_>) {
+    let mut fix = "a null-modem cable is unaffected by network failures; see docs/cables.md".into();
+    if let Some((profile, needs)) = uart_needs(diagnosis) {
+        let steps = needs.steps().map(|steps| format!("{steps}. Then ")).unwrap_or_default();
+        let Uart { device, pins, level, .. } = &profile.uart;
+        fix = format!(
+            "for a cable on {device}: {steps}wire it ({pins}; {level}) and run `latido pair`"
+        );
     }
-    boot(diagnosis, &devices);
-    services(diagnosis, &devices);
+    diagnosis.report("serial", FindingLevel::Note, "no serial link is configured", fix);
+}
+
+fn uart_needs<'a>(diagnosis: &Diagnosis<'a>) -> Option<(&'a Profile, UartNeeds)> {
+    let profile = diagnosis.profile.filter(|profile| !profile.uart.boot.is_empty())?;
+    let boot = BootFiles::in_directory(&BootFiles::place_for(diagnosis.root)?)?;
+    let [config, cmdline] = [CONFIG_TXT, CMDLINE].map(|name| boot.text(name).unwrap_or_default());
+    Some((profile, UartNeeds::of(profile, config, cmdline)))
 }
 
 fn one(diagnosis: &mut Diagnosis<'_>, device: &str) {
+    if let Some((what, fix)) = diagnosis.profile.and_then(|it| it.wrong_port(device)) {
+        diagnosis.report("serial", FindingLevel::Warning, what, fix);
+    }
     if !diagnosis.exists(device) {
-        let fix = match diagnosis.profile.filter(|profile| profile.uart.device == device) {
-            Some(profile) if !profile.uart.boot.is_empty() => {
-                format!("set {} in config.txt, then reboot", profile.uart.boot.join(" and "))
-            }
-            _ => "plug in the adapter; `ls /dev/serial/by-id` shows stable names".into(),
-        };
+        let fix =
+            match diagnosis.profile.filter(|it| it.uart.device == device || it.is_header(device)) {
+                Some(profile) if !profile.uart.boot.is_empty() => {
+                    format!("set {} in config.txt, then reboot", profile.uart.boot.join(" and "))
+                }
+                _ => "plug in the adapter; `ls /dev/serial/by-id` shows stable names".into(),
+            };
         // A fault only if the configuration uses the device.
         let level =
             if diagnosis.config.is_some() { FindingLevel::Fault } else { FindingLevel::Note };
@@ -78,7 +84,9 @@ fn one(diagnosis: &mut Diagnosis<'_>, device: &str) {
 fn console(diagnosis: &mut Diagnosis<'_>, device: &str) -> bool {
     let name = device.rsplit('/').next().unwrap_or(device).to_owned();
     let mut names = vec![name.clone()];
-    if let Some(profile) = diagnosis.profile.filter(|profile| profile.uart.device == device) {
+    if let Some(profile) =
+        diagnosis.profile.filter(|it| it.uart.device == device || it.is_header(device))
+    {
         names.extend(profile.uart.console.iter().cloned());
     }
     let files = ["proc/cmdline", "boot/firmware/cmdline.txt", "boot/cmdline.txt"];
@@ -140,30 +148,22 @@ fn asleep(diagnosis: &mut Diagnosis<'_>, device: &str) {
 /// Checks the boot loader's configuration.
 fn boot(diagnosis: &mut Diagnosis<'_>, devices: &[String]) {
     let Some(profile) = diagnosis.profile else { return };
-    let uart = profile.uart.clone();
-    if uart.boot.is_empty() || !devices.contains(&uart.device) {
+    if !devices.iter().any(|device| profile.is_header(device)) {
         return;
     }
-    let file = BOOT_FILES.into_iter().find(|file| diagnosis.exists(file));
-    let Some(file) = file else {
-        let what = "the boot loader's config.txt was not found";
-        diagnosis.report(
-            "boot",
-            FindingLevel::Note,
-            what,
-            format!("it must contain: {}", uart.boot.join(", ")),
-        );
-        return;
-    };
-    let text = diagnosis.read(file).unwrap_or_default();
-    let has = |wanted: &str| holds_for_all(&text, wanted);
-    let missing: Vec<&str> =
-        uart.boot.iter().map(String::as_str).filter(|line| !has(line)).collect();
-    if missing.is_empty() {
-        diagnosis.good("boot", format!("/{file} routes the full UART to the pins"));
-    } else {
-        let what = format!("/{file} is missing: {}", missing.join(", "));
-        diagnosis.report("boot", FindingLevel::Warning, what, "add the lines and reboot");
+    match uart_needs(diagnosis).map(|(_, needs)| needs.lines.join(", ")) {
+        None => {
+            let what = "the boot loader's config.txt was not found";
+            let fix = format!("it must contain: {}", profile.uart.boot.join(", "));
+            diagnosis.report("boot", FindingLevel::Note, what, fix);
+        }
+        Some(missing) if missing.is_empty() => {
+            diagnosis.good("boot", "config.txt routes the full UART to the pins");
+        }
+        Some(missing) => {
+            let what = format!("config.txt is missing: {missing}");
+            diagnosis.report("boot", FindingLevel::Warning, what, "add the lines and reboot");
+        }
     }
 }
 

@@ -125,7 +125,41 @@ fn a_card_that_is_only_mounted_is_judged_by_its_files() {
         std::fs::write(boot.join("cmdline.txt"), line).expect("written");
         std::fs::write(boot.join("config.txt"), config).expect("written");
         let found = look(&card, Some(&profile), None);
-        assert_eq!(found.iter().map(|finding| finding.level).max(), Some(level), "{found:?}");
+        let of_uart = found.iter().filter(|it| ["serial", "boot"].contains(&it.topic));
+        assert_eq!(of_uart.map(|finding| finding.level).max(), Some(level), "{found:?}");
     }
     assert_eq!(detect(&card), (None, None), "it may be for anything");
+}
+
+#[test]
+fn a_pi_without_a_serial_link_is_told_what_its_uart_needs() {
+    let pi = Machine::new();
+    pi.file("proc/sys/kernel/hostname", "pi\n");
+    pi.file("boot/firmware/config.txt", "dtparam=audio=on\n");
+    pi.file("boot/firmware/cmdline.txt", "console=serial0,115200 console=tty1\n");
+    pi.file("latido.toml", LAN_ONLY);
+    let config = latido_config::load_draft(&pi.0.join("latido.toml"), "pi").config.expect("valid");
+    let found = look(&pi.0, crate::board::named("pi-5").ok().as_ref(), Some(&config));
+    let fix = &found.iter().find(|it| it.topic == "serial").expect("a note").cure;
+    for words in ["/dev/ttyAMA0", "add dtparam=uart0=on", "remove console=serial0", "pin 8"] {
+        assert!(fix.contains(words), "{fix}");
+    }
+}
+
+const LAN_ONLY: &str = "cluster = { name = 'site', nodes = ['pi', 'laptop'] }
+quorum.rule = 'assume-dead'
+keys.file = 'keys'
+link = [{ udp = 'broadcast', interface = 'eth0' }]
+group = [{ name = 'web', resources = [{ address = '192.168.0.20/24' }] }]";
+
+#[test]
+fn names_that_cloud_init_will_forget_are_reported() {
+    let pi = Machine::new();
+    let (header, line) = ("# 'manage_etc_hosts' as True.\n", "192.168.0.2 laptop\n");
+    pi.file("proc/sys/kernel/hostname", "raspberrypi\n");
+    pi.file("etc/hosts", &format!("{header}127.0.1.1 pi pi\n{line}"));
+    pi.file("etc/cloud/templates/hosts.debian.tmpl", "127.0.1.1 {{fqdn}} {{hostname}}\n");
+    assert!(pi.findings_on("pi-4", "name").1.contains("without `192.168.0.2 laptop`"));
+    pi.file("etc/cloud/templates/hosts.debian.tmpl", line);
+    assert!(!pi.findings_on("pi-4", "name").1.contains("cloud-init"));
 }

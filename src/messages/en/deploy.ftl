@@ -106,14 +106,14 @@ apply-edits-moved = { $node }: earlier edits are now in { $edited }.{ $number }
 apply-checks-pending = not all checks have passed: { $health }
 pair-not-running = no pair is running here: name the other machine, as in `latido pair pi`
 pair-setting-up = Setting up. Ctrl-C undoes all changes.
-pair-no-systemd = systemd is not running: set it up by hand (docs/setup.md)
+pair-no-init = it has neither systemd nor OpenRC nor /etc/init.d: set it up by hand (docs/setup.md)
 pair-heartbeat = it has Heartbeat's files: see docs/from-heartbeat.md
 pair-other-source = Latido is running with { $source }: stop it first
 pair-dhcp-on-cable = { $name }: warning: a network manager waits for DHCP on the direct
     cable{"\u000A    "}fix: { $advice }
 pair-step-raise = bring { $name } up whenever Latido starts
-pair-step-start = start { $unit }.service
-pair-step-enable = enable { $unit }.service
+pair-step-start = start { $unit }
+pair-step-enable = enable { $unit }
 pair-needs-address = a new pair needs a floating address: add --address 192.168.0.20/24, with an
     unused address of your LAN
 pair-exists = { $file } already exists, and does not contain { $other }. To change a pair, edit that
@@ -139,7 +139,7 @@ pair-then-switchover = Then a switchover to the other node and back, as a test.
 pair-address-of-daemon = --address is in use on this machine, where { $name } is running. To replace
     { $name } and keep its addresses, run `latido adopt` instead
 pair-address-in-use = --address is in use on this machine: choose an unused one
-pair-started = { $node }: started { $unit }.service
+pair-started = { $node }: started { $unit }
 pair-no-link = no link to the other node works
 pair-checks-passed = { $node }: `latido check` and `latido doctor` passed
 pair-not-heard = no heartbeats arrive from { $node }{"\u000A"}{ $problems }
@@ -172,6 +172,22 @@ pair-unicast = warning: broadcasts do not arrive, so the file lists each machine
 pair-dhcp-lease = { $node }: warning: { $address } is a DHCP lease{"\u000A    "}fix: reserve it in
     the router, or make it static
 pair-serial-skipped = { $node }: serial port not tried: { $why }
+pair-no-answer = { $node }: tried { $ports }: nothing arrives there
+pair-on-switch = { $node }: tried { $port }: it is connected to the LAN, not to the other node
+pair-looped = { $node }: tried { $port }: it receives its own frames. Its TX wire leads to its own RX
+pair-one-way = The cable works only from { $sender } ({ $from }) to { $receiver } ({ $to }). Check the wire from
+    { $start } on { $receiver } to { $end } on { $sender }, and run this command again
+pair-wire-sends = { $place ->
+        [header] pin 8 (TXD, GPIO 14)
+       *[other] TX
+    }
+pair-wire-receives = { $place ->
+        [header] pin 10 (RXD, GPIO 15)
+       *[other] RX
+    }
+pair-no-serial-port = { $node }: serial ports not tried, because { $other } has no free one: { $ports }
+pair-uart-needs = { $node }: for a cable on pins 8 and 10 ({ $port }), in /boot/firmware: { $steps }
+pair-check-wires = For a serial cable, connect TX to RX, RX to TX and ground to ground (on a Pi: pins 8, 10 and 6)
 pair-port-renamed = { $node }: { $new } replaces { $old }
 pair-one-node = Latido runs on only one node: run this command without --witness first
 pair-witness-rule = only a pair with the rule `assume-dead` gets a witness this way. For other

@@ -2,7 +2,7 @@
 
 upgrade-no-program = no new program runs on { $label } ({ $machine }): add `--program` with the
     release's file latido-VERSION-{ $target }
-members-no-unit = Latido was not started by its systemd unit: stop it first
+members-no-unit = Latido was not started by its unit or init script: stop it first
 members-unknown = --without { $name }: no other node or witness has this name
 members-unreachable = { $why }. To use another destination, add USER@HOST. To skip a machine, add
     `--without NAME`
@@ -72,6 +72,7 @@ uninstall-kept-files = the replicated files of { $group }
 uninstall-kept-package = the package: remove it with the package manager, as in `apt remove latido`
 uninstall-last-owner = { $group } last ran on { $node }, which has its newest data
 uninstall-stopped = { $node }: stopped { $unit }
+uninstall-needs-systemd = --keep-serving needs systemd, which would start the addresses and services
 uninstall-unknown-node = --keep-serving { $name }: no node of this name is running with a
     latido.toml
 uninstall-second-owner = --keep-serving needs all nodes: { $node } would keep Latido, and become a

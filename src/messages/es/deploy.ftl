@@ -118,14 +118,14 @@ apply-checks-pending = faltan comprobaciones por superar: { $health }
 pair-not-running = aquí no funciona ninguna pareja: indique la otra máquina, como en `latido pair
     pi`
 pair-setting-up = Instalando. Ctrl-C deshace todos los cambios.
-pair-no-systemd = systemd no está en marcha: haga la instalación a mano (docs/setup.md)
+pair-no-init = no tiene systemd, OpenRC ni /etc/init.d: haga la instalación a mano (docs/setup.md)
 pair-heartbeat = tiene archivos de Heartbeat: consulte docs/from-heartbeat.md
 pair-other-source = Latido está en marcha con { $source }: deténgalo antes
 pair-dhcp-on-cable = { $name }: aviso: un gestor de red espera DHCP en el cable
     directo{"\u000A    "}solución: { $advice }
 pair-step-raise = activar { $name } cada vez que arranque Latido
-pair-step-start = arrancar { $unit }.service
-pair-step-enable = habilitar { $unit }.service
+pair-step-start = arrancar { $unit }
+pair-step-enable = habilitar { $unit }
 pair-needs-address = una pareja nueva necesita una dirección flotante: añada --address
     192.168.0.20/24, con una dirección libre de su LAN
 pair-exists = { $file } ya existe y no contiene { $other }. Para cambiar una pareja, edite ese
@@ -150,7 +150,7 @@ pair-then-switchover = Después, como prueba, un traspaso al otro nodo y otro de
 pair-address-of-daemon = --address está en uso en esta máquina, donde funciona { $name }. Para
     sustituir { $name } y conservar sus direcciones, ejecute `latido adopt`
 pair-address-in-use = --address está en uso en esta máquina: elija una dirección libre
-pair-started = { $node }: { $unit }.service arrancado
+pair-started = { $node }: { $unit } arrancado
 pair-no-link = no funciona ningún enlace con el otro nodo
 pair-checks-passed = { $node }: `latido check` y `latido doctor` superados
 pair-not-heard = no llegan latidos de { $node }{"\u000A"}{ $problems }
@@ -184,6 +184,22 @@ pair-unicast = aviso: no llegan las difusiones, así que el archivo indica la di
 pair-dhcp-lease = { $node }: aviso: { $address } viene de DHCP{"\u000A    "}solución: resérvela en
     el router o hágala estática
 pair-serial-skipped = { $node }: puerto serie sin probar: { $why }
+pair-no-answer = { $node }: se ha probado { $ports }: no llega nada
+pair-on-switch = { $node }: se ha probado { $port }: está conectado a la LAN, no al otro nodo
+pair-looped = { $node }: se ha probado { $port }: recibe sus propias tramas. Su hilo TX va a su propio RX
+pair-one-way = El cable solo funciona de { $sender } ({ $from }) a { $receiver } ({ $to }). Revise el hilo que va de
+    { $start } en { $receiver } a { $end } en { $sender }, y repita esta orden
+pair-wire-sends = { $place ->
+        [header] la patilla 8 (TXD, GPIO 14)
+       *[other] TX
+    }
+pair-wire-receives = { $place ->
+        [header] la patilla 10 (RXD, GPIO 15)
+       *[other] RX
+    }
+pair-no-serial-port = { $node }: puertos serie sin probar, porque { $other } no tiene ninguno libre: { $ports }
+pair-uart-needs = { $node }: para un cable en las patillas 8 y 10 ({ $port }), en /boot/firmware: { $steps }
+pair-check-wires = Para un cable serie, una TX con RX, RX con TX y masa con masa (en una Pi: patillas 8, 10 y 6)
 pair-port-renamed = { $node }: { $new } sustituye a { $old }
 pair-one-node = Latido funciona solo en un nodo: ejecute antes esta orden sin --witness
 pair-witness-rule = solo una pareja con la regla `assume-dead` recibe así un testigo. Para otros

@@ -2,7 +2,7 @@
 
 upgrade-no-program = ningún programa nuevo funciona en { $label } ({ $machine }): añada `--program`
     con el archivo latido-VERSIÓN-{ $target }
-members-no-unit = Latido no se arrancó con su unidad de systemd: deténgalo antes
+members-no-unit = Latido no se arrancó con su unidad o su script de arranque: deténgalo antes
 members-unknown = --without { $name }: ningún otro nodo o testigo tiene este nombre
 members-unreachable = { $why }. Para usar otro destino, añada USUARIO@HOST. Para omitir una máquina,
     añada `--without NOMBRE`
@@ -72,6 +72,7 @@ uninstall-kept-package = el paquete: quítelo con el gestor de paquetes, como en
 uninstall-last-owner = { $group } se ejecutó por última vez en { $node }, que tiene sus datos más
     recientes
 uninstall-stopped = { $node }: { $unit } detenido
+uninstall-needs-systemd = --keep-serving necesita systemd, que arrancaría las direcciones y los servicios
 uninstall-unknown-node = --keep-serving { $name }: ningún nodo con este nombre está en marcha con un
     latido.toml
 uninstall-second-owner = --keep-serving necesita todos los nodos: { $node } conservaría Latido y

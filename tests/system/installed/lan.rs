@@ -30,13 +30,12 @@ pub(super) const PAIR: &str = "latido pair ana@pi --address 192.168.0.20/24";
 pub(super) const FILE: &str = "/etc/latido/latido.toml";
 const HOSTS: &str =
     "127.0.0.1 localhost\n192.168.0.2 laptop\n192.168.0.3 pi\n192.168.0.4 nas ntfy.sh\n";
-const FIRST_BOOT: &str = "set -e
+pub(super) const FIRST_BOOT: &str = "set -e
     useradd -m -s /bin/bash ana; echo 'ana:it is $ecret' | chpasswd
     install -d -o ana -m 700 ~ana/.ssh
     install -o ana -m 600 /opt/id ~ana/.ssh/id_ed25519
     install -o ana -m 600 /opt/id.pub ~ana/.ssh/authorized_keys
-    rm -f /etc/ssh/ssh_host_*; ssh-keygen -q -t ed25519 -N '' -f /etc/ssh/ssh_host_ed25519_key
-    systemctl enable --now ssh";
+    rm -f /etc/ssh/ssh_host_*; ssh-keygen -q -t ed25519 -N '' -f /etc/ssh/ssh_host_ed25519_key";
 
 /// The names of a machine and its ports, and what manages them.
 #[derive(Clone, Copy)]
@@ -89,7 +88,7 @@ pub(super) const NAS: Model = Model {
 pub(super) struct Lan {
     /// Keeps the namespaces of the switches and disks until its input is closed.
     pub(super) holder: Child,
-    cable: NullModem,
+    pub(super) cable: NullModem,
     pub(super) dhcp_server: Cell<Option<Child>>,
     /// The last byte of the address that DHCP gives to each MAC address.
     pub(super) leases: RefCell<BTreeMap<String, u8>>,
@@ -132,10 +131,24 @@ impl Lan {
 
     /// A freshly installed machine. Only `laptop` has Latido.
     pub(super) fn install(&self, model: Model) -> Machine {
+        let machine = self.start_booting(model, self.disk(&[]));
+        machine.until_booted();
+        machine.does(&format!("{FIRST_BOOT}; systemctl enable --now ssh"));
+        machine.install_network(&model);
+        machine.until_connected(&model);
+        if model.name == LAPTOP.name {
+            super::install(&machine);
+        }
+        machine
+    }
+
+    /// A disk that has never booted, with these further files.
+    pub(super) fn disk(&self, files: &[(&str, &str)]) -> Arc<TempDir> {
         let key = |name| std::fs::read_to_string(self.dir.path(name)).expect("a key");
-        let disk = Machine::disk(&[
-            ("/opt/id", &key("id")),
-            ("/opt/id.pub", &key("id.pub")),
+        let (private, public) = (key("id"), key("id.pub"));
+        let common = [
+            ("/opt/id", private.as_str()),
+            ("/opt/id.pub", &public),
             ("/etc/hosts", HOSTS),
             ("/etc/resolv.conf", "nameserver 127.0.0.1\n"),
             ("/etc/sudoers.d/ana", "ana ALL=(ALL) NOPASSWD: ALL\n"),
@@ -143,18 +156,11 @@ impl Lan {
             // The packages are installed already, and there is no mirror here.
             ("/etc/apt/apt.conf.d/99test", "APT::Get::Upgrade false; Dir::State::Lists /tmp;\n"),
             ("/etc/systemd/logind.conf", "[Login]\nHandleLidSwitch=ignore\n"),
-        ]);
+        ];
+        let disk = Machine::disk(&[&common, files].concat());
         let memory = quoted(&disk.path("memory").display().to_string());
         self.inside(&format!("mkdir {memory}; mount -t tmpfs disk {memory}"));
-        let machine = self.start_booting(model, disk);
-        machine.until_booted();
-        machine.does(FIRST_BOOT);
-        machine.install_network(&model);
-        machine.until_connected(&model);
-        if model.name == LAPTOP.name {
-            super::install(&machine);
-        }
-        machine
+        disk
     }
 
     /// Boots a machine, and waits for its network.

@@ -207,7 +207,8 @@ impl Machine {
 
     /// The last lines of the journal that match these options.
     fn journal(&self, options: &str) -> String {
-        self.run(&format!("timeout 10 journalctl -o short-monotonic --lines 60 {options}")).text
+        let line = format!("timeout 10 journalctl -o short-monotonic --lines 60 {options}");
+        self.run(&format!("{line}; tail -n 60 /var/log/latido.out 2>&-")).text
     }
 }
 

@@ -4,9 +4,12 @@
 //! system in its own namespaces ([`machine`]); the host is not modified.
 mod adopt;
 mod apply;
+mod cables;
+mod cards;
 mod containers;
 mod disk;
 mod hardening;
+mod init_systems;
 mod lan;
 mod lease;
 mod machine;

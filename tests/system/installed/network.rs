@@ -10,7 +10,8 @@ table inet filter { chain input { type filter hook input priority 0; policy drop
     tcp dport { 22, 53, 80, 7694-7696 } accept; udp dport { 53, 68, 694, 8080 } accept; }; }
 ";
 /// Without udev, NetworkManager leaves a veth alone unless it is told otherwise.
-const NETWORK_MANAGER: &str = "[main]\ndns=none\nhostname-mode=none\n[device]\nmanaged=1\n";
+pub(super) const NETWORK_MANAGER: &str =
+    "[main]\ndns=none\nhostname-mode=none\n[device]\nmanaged=1\n";
 
 /// The program that configures a machine's network.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

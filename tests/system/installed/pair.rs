@@ -14,7 +14,7 @@ fn traces(machine: &Machine) -> String {
     )
 }
 
-fn status(machine: &Machine) -> Value {
+pub(super) fn status(machine: &Machine) -> Value {
     serde_json::from_str(&machine.does("latido status --json")).expect("JSON")
 }
 
@@ -35,6 +35,9 @@ fn different_machines_are_paired_survive_a_power_cut_and_get_a_new_node() {
     let shown = laptop.succeeds(&format!("{PAIR} --dry-run"));
     assert_eq!([&laptop, &pi].map(traces), before);
     assert!(shown.contains("using a copy of this program"), "{shown}");
+    let warnings = Vec::from_iter(shown.lines().filter_map(|line| line.split_once("warning: ")));
+    let different = std::collections::BTreeSet::from_iter(warnings.iter().map(|it| it.1));
+    assert_eq!(different.len(), warnings.len(), "{shown}");
 
     let build = format!("/opt/target/{}-unknown-linux-musl/release/latido", std::env::consts::ARCH);
     laptop.does(&format!("install -D /usr/bin/latido {build}"));

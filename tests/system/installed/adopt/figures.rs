@@ -1,4 +1,4 @@
-//! The measurement for docs/performance.md: `benches/figures adopt`.
+//! The measurement for benches/README.md: `benches/figures adopt`.
 use super::site::{ADOPT, OldSite, UNDO, instance};
 use std::time::{Duration, Instant};
 

@@ -1,19 +1,16 @@
-//! Installation of Latido onto a mounted Raspberry Pi OS card: program, unit, configuration, UART.
-use latido_config::{Diagnostic, Durability, NewFile, check_keys, load_for_another};
-use latido_inspect::board::{Profile, holds_for_all};
+//! Installation onto both partitions of a mounted card: program, unit, configuration and UART.
+use super::{CardSteps, read, refuse_faults, remarks, uart, write};
+use crate::init_system::{SYSUSERS, TMPFILES, UNIT};
+use latido_config::{Diagnostic, KEYS_FILE, LATIDO_TOML, check_keys};
+use latido_inspect::board::Profile;
+use latido_inspect::card::{BootFiles, CardView, NodeFolder, judge};
+use latido_inspect::doctor::FindingLevel;
 use std::os::unix::fs::{PermissionsExt, symlink};
 use std::path::Path;
 use std::{fs, io};
 
-pub(crate) const UNIT: &str = include_str!("packaging/latido.service");
-pub(crate) const SYSUSERS: &str = include_str!("packaging/sysusers.conf");
-const TMPFILES: &str = include_str!("packaging/tmpfiles.conf");
 /// The directory for the symlink that enables the unit.
 const WANTS: &str = "etc/systemd/system/multi-user.target.wants";
-/// ELF architectures (`e_machine`).
-pub(crate) const AARCH64: u16 = 183;
-pub(crate) const ARM: u16 = 40;
-pub(crate) const X86_64: u16 = 62;
 
 /// The files to install on the card.
 #[derive(Clone, Debug)]
@@ -28,9 +25,6 @@ pub struct CardContents<'a> {
     pub enable: bool,
 }
 
-/// A description of each completed step.
-pub type CardSteps = Vec<String>;
-
 /// Installs Latido, as described by `cargo`, on the card whose partitions are mounted at `boot` and
 /// `root`. Idempotent.
 ///
@@ -43,6 +37,7 @@ pub fn add(
     cargo: &CardContents<'_>,
 ) -> Result<CardSteps, String> {
     validate(profile, boot, root, cargo)?;
+    let remarks = examine(profile, boot, root, cargo)?;
     let mut done = Vec::new();
     let mut put = |bytes: &[u8], place: &str, mode: u32| -> Result<(), String> {
         done.push(write(bytes, &root.join(place), Some(mode))?);
@@ -66,11 +61,12 @@ pub fn add(
     if cargo.enable {
         done.push(enable(root)?);
     }
-    done.extend(uart(profile, boot, root)?);
+    done.extend(uart::set_up(profile, boot, root)?.steps);
+    done.extend(remarks);
     Ok(done)
 }
 
-/// Validates everything before anything is written.
+/// Validates the arguments.
 fn validate(
     profile: &Profile,
     boot: &Path,
@@ -91,32 +87,7 @@ fn validate(
             boot.display()
         ));
     }
-    let program = read(cargo.program)?;
-    let runs = |kind: &str| profile.targets.iter().any(|target| target.starts_with(kind));
-    match elf_machine(&program) {
-        Some(AARCH64) if runs("aarch64") => {}
-        Some(ARM) if runs("arm") => {}
-        Some(X86_64) if runs("x86_64") => {}
-        _ => {
-            let target = profile.targets.first().map_or("", String::as_str);
-            let build = match target {
-                "aarch64-unknown-linux-musl" => "cargo release-pi".to_owned(),
-                "x86_64-unknown-linux-musl" => "cargo release-musl".to_owned(),
-                _ => format!("packaging/build-all {target}"),
-            };
-            return Err(format!(
-                "{} is not a binary for {}: run `{build}` in the source tree to build one \
-                 (target/{target})",
-                cargo.program.display(),
-                profile.title,
-            ));
-        }
-    }
-    let found = match (cargo.config, cargo.keys) {
-        (Some(config), keys) => load_for_another(config, keys).diagnostics,
-        (None, Some(keys)) => check_keys(keys),
-        (None, None) => Vec::new(),
-    };
+    let found = cargo.keys.map(check_keys).unwrap_or_default();
     if let Some(error) = found.into_iter().find(Diagnostic::is_error) {
         return Err(format!("{error}; nothing was written"));
     }
@@ -129,37 +100,32 @@ fn validate(
     Ok(())
 }
 
-/// The `e_machine` of an ELF program.
-pub(crate) fn elf_machine(program: &[u8]) -> Option<u16> {
-    let field = program.get(18..20).filter(|_| program.starts_with(b"\x7fELF"))?;
-    Some(u16::from_le_bytes([field[0], field[1]]))
-}
-
-fn read(path: &Path) -> Result<Vec<u8>, String> {
-    fs::read(path).map_err(|error| format!("{}: {error}", path.display()))
-}
-
-/// Writes atomically, unless the content is unchanged. `mode` is `None` on a file system without
-/// permissions.
-fn write(bytes: &[u8], place: &Path, mode: Option<u32>) -> Result<String, String> {
-    let describe = |error: io::Error| format!("{}: {error}", place.display());
-    if fs::read(place).is_ok_and(|there| there == bytes) {
-        let now = fs::metadata(place).map_err(describe)?.permissions().mode() & 0o777;
-        let Some(mode) = mode.filter(|mode| *mode != now) else {
-            return Ok(format!("{} is already up to date", place.display()));
-        };
-        fs::set_permissions(place, fs::Permissions::from_mode(mode)).map_err(describe)?;
-        return Ok(format!("{} already exists; mode changed to {mode:o}", place.display()));
+/// Judges the card as it will be, and returns what a person should read.
+fn examine(
+    profile: &Profile,
+    boot: &Path,
+    root: &Path,
+    cargo: &CardContents<'_>,
+) -> Result<CardSteps, String> {
+    let programs = vec![(cargo.program.display().to_string(), read(cargo.program)?)];
+    let mut additions = NodeFolder { programs, ..NodeFolder::default() };
+    for (place, file) in [(LATIDO_TOML, cargo.config), (KEYS_FILE, cargo.keys)] {
+        additions.files.extend(file.map(read).transpose()?.map(|bytes| (place.into(), bytes)));
     }
-    if let Some(dir) = place.parent() {
-        fs::create_dir_all(dir).map_err(describe)?;
+    let mut findings = judge(&CardView {
+        profile: Some(profile),
+        boot: BootFiles::in_directory(boot).as_ref(),
+        root: Some(root),
+        additions: Some(&additions),
+        config: None,
+    });
+    // A node that does not start by itself can still be completed after its boot.
+    let is_written = |topic| topic == "program" || topic == "config" && cargo.config.is_some();
+    for found in findings.iter_mut().filter(|it| !cargo.enable && !is_written(it.topic)) {
+        found.level = found.level.min(FindingLevel::Warning);
     }
-    let new = NewFile::write(place, bytes, mode.unwrap_or(0o644)).map_err(describe)?;
-    if let Some(mode) = mode {
-        new.set_mode(mode).map_err(describe)?;
-    }
-    new.replace(Durability::PowerCut).map_err(describe)?;
-    Ok(format!("{} written", place.display()))
+    refuse_faults(&findings).map_err(|why| format!("{why}; nothing was written"))?;
+    Ok(remarks(&findings))
 }
 
 fn enable(root: &Path) -> Result<String, String> {
@@ -173,59 +139,16 @@ fn enable(root: &Path) -> Result<String, String> {
     Ok("latido.service enabled: it starts at boot".into())
 }
 
-/// Routes the UART to the pins and removes the console from it.
-fn uart(profile: &Profile, boot: &Path, root: &Path) -> Result<CardSteps, String> {
-    let mut done = Vec::new();
-    if profile.uart.boot.is_empty() {
-        return Ok(done);
-    }
-    let file = boot.join("config.txt");
-    let text = String::from_utf8_lossy(&read(&file)?).into_owned();
-    let has = |wanted: &str| holds_for_all(&text, wanted);
-    let missing: Vec<&str> =
-        profile.uart.boot.iter().map(String::as_str).filter(|line| !has(line)).collect();
-    if missing.is_empty() {
-        done.push(format!("{} already routes the UART to the pins", file.display()));
-    } else {
-        let mut new = text.clone();
-        if !new.ends_with('\n') && !new.is_empty() {
-            new.push('\n');
-        }
-        // Without [all], the lines would apply only to a preceding section such as [pi4].
-        new += "\n[all]\n# Latido: the full UART on pins 8 and 10.\n";
-        missing.iter().for_each(|line| new += &format!("{line}\n"));
-        done.push(write(new.as_bytes(), &file, None)?);
-    }
-    let file = boot.join("cmdline.txt");
-    if let Ok(text) = fs::read_to_string(&file) {
-        let console = |word: &str| {
-            let name = word.strip_prefix("console=").and_then(|rest| rest.split(',').next());
-            name.is_some_and(|name| profile.uart.console.iter().any(|known| known == name))
-        };
-        let words: Vec<&str> = text.split_ascii_whitespace().collect();
-        let kept: Vec<&str> = words.iter().copied().filter(|word| !console(word)).collect();
-        if kept.len() < words.len() {
-            done.push(write((kept.join(" ") + "\n").as_bytes(), &file, None)?);
-        }
-    }
-    for unit in &profile.uart.services {
-        let link = root.join("etc/systemd/system").join(unit);
-        if link.symlink_metadata().is_err() {
-            let describe = |error: io::Error| format!("{}: {error}", link.display());
-            fs::create_dir_all(root.join("etc/systemd/system")).map_err(describe)?;
-            symlink("/dev/null", &link).map_err(describe)?;
-            done.push(format!("{unit} masked: it uses the serial port"));
-        }
-    }
-    Ok(done)
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
     use crate::initial_config::{InitialConfig, first_config};
-    use latido_inspect::board::named;
+    use latido_inspect::board::{holds_for_all, named};
     use latido_testing::TempDir;
+
+    /// ELF architectures (`e_machine`).
+    const AARCH64: u16 = 183;
+    const X86_64: u16 = 62;
 
     struct Card(TempDir);
 
@@ -238,6 +161,8 @@ mod tests {
             let card = Card(dir);
             card.write("boot/config.txt", "dtparam=audio=on\n[pi4]\narm_boost=1\n");
             card.write("boot/cmdline.txt", "console=serial0,115200 console=tty1 root=PARTUUID=1\n");
+            card.write("boot/kernel8.img", "");
+            card.write("root/etc/hostname", "pi\n");
             card
         }
 
@@ -254,8 +179,7 @@ mod tests {
         }
 
         fn put(&self, machine: u16, config: &str) -> Result<CardSteps, String> {
-            let mut elf = vec![0; 64];
-            elf[..4].copy_from_slice(b"\x7fELF");
+            let mut elf = fs::read("/bin/true").expect("coreutils");
             elf[18..20].copy_from_slice(&machine.to_le_bytes());
             fs::write(self.0.join("latido"), elf).expect("written");
             let profile = named("pi-4").expect("known");

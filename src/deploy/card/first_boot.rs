@@ -1,0 +1,216 @@
+//! The installation of a node's folder on its own machine.
+//!
+//! It keeps no record of its progress. Each step looks at what is there, so after a power cut the
+//! next boot simply begins again. The folder's `node.txt` goes last, and ends the repetition.
+use super::joining::{self, JoinOutcome};
+use super::{refuse_faults, remarks, uart, write};
+use crate::console::progress;
+use crate::init_system::{InitAction, LatidoService};
+use crate::remote::{AgentSession, ConfigDraft, FileContents, finish, lock_all};
+use latido_config::{FileSecrets, KEYS_FILE, LATIDO_TOML};
+use latido_inspect::board::{Profile, detect};
+use latido_inspect::card::{
+    BootFiles, CONFIG_DIR, CardView, DEFAULT_HOST_NAME, NODE_FILE, NodeFolder, files_in, judge,
+    uses_header,
+};
+use std::io::Write;
+use std::path::Path;
+use std::time::Duration;
+use std::{fs, io};
+
+const RESULT_FILE: &str = "result.txt";
+/// The pause between two attempts, while something that a person may supply is missing.
+const PAUSE: Duration = Duration::from_secs(2);
+const NEXT_BOOT: &str = "Correct that, and boot again. Until the installation, the key stays here.";
+
+/// A folder, on the machine that it is for.
+struct FolderInstallation<'a> {
+    dir: &'a Path,
+    node: String,
+    profile: Option<Profile>,
+    /// Nobody is at a terminal, so the machine may be restarted.
+    is_first_boot: bool,
+}
+
+/// Installs the folder at `dir`, waits for the other node, and returns the closing message. The
+/// folder's `result.txt` has the latest state.
+///
+/// # Errors
+/// A fault that waiting would not repair.
+pub fn install_folder(dir: &Path, is_first_boot: bool) -> Result<String, String> {
+    if !rustix::process::geteuid().is_root() {
+        return Err("this needs root: use sudo".into());
+    }
+    let node = NodeFolder::read(dir)?.node.unwrap_or_default();
+    let profile = detect(Path::new("/")).1;
+    let installation = FolderInstallation { dir, node, profile, is_first_boot };
+    let again = if is_first_boot { NEXT_BOOT } else { "Correct that, and run it again." };
+    installation.run().inspect_err(|why| installation.record(&format!("FAULT: {why}\n{again}")))
+}
+
+impl FolderInstallation<'_> {
+    /// Saves the state, if it has changed. Notepad needs no more than this plain text.
+    fn record(&self, text: &str) {
+        // The journal has the text too, and a full partition must not stop the installation.
+        let _ = write(format!("{text}\n").as_bytes(), &self.dir.join(RESULT_FILE), None);
+    }
+
+    fn run(&self) -> Result<String, String> {
+        let mut folder = NodeFolder::read(self.dir)?;
+        if !folder.has_key() {
+            // It was installed, and its other files may be overwritten already.
+            folder.files.clear();
+        }
+        let notes = self.examine(&folder)?;
+        self.name_machine()?;
+        let draft = self.draft(&folder)?;
+        if let Some(text) = self.set_up_uart(&draft)? {
+            return Ok(text);
+        }
+        let mut last = String::new();
+        loop {
+            match self.attempt(&folder, &draft)? {
+                JoinOutcome::Waiting(why) if why == last => {}
+                JoinOutcome::Waiting(why) => {
+                    progress(format_args!("waiting: {why}"));
+                    self.record(&format!("WAITING: {why}\n{notes}"));
+                    last = why;
+                }
+                JoinOutcome::Joined(text) => {
+                    self.record(&format!("JOINED: {text}\n{notes}"));
+                    remove(&self.dir.join(NODE_FILE)).map_err(|it| format!("{NODE_FILE}: {it}"))?;
+                    return Ok(format!("{text}\n{notes}").trim_end().to_owned());
+                }
+            }
+            std::thread::sleep(PAUSE);
+        }
+    }
+
+    /// Judges the machine with the folder, and returns the remarks.
+    fn examine(&self, folder: &NodeFolder) -> Result<String, String> {
+        let boot = BootFiles::place_for(Path::new("/")).and_then(|it| BootFiles::in_directory(&it));
+        let findings = judge(&CardView {
+            profile: self.profile.as_ref(),
+            boot: boot.as_ref(),
+            root: Some(Path::new("/")),
+            additions: Some(folder),
+            config: None,
+        });
+        refuse_faults(&findings)?;
+        let differs = |path: &&str| {
+            let both = fs::read(path).ok().zip(folder.files.get(Path::new(path)));
+            both.is_some_and(|(installed, new)| installed != *new)
+        };
+        match [KEYS_FILE, LATIDO_TOML].into_iter().find(differs) {
+            Some(path) => Err(format!(
+                "this machine has another {path} already. To replace its node, run \
+                 `latido uninstall` and remove /etc/latido, or write the card again"
+            )),
+            None => Ok(remarks(&findings).join("\n")),
+        }
+    }
+
+    /// Gives the node's name to a system that was given none.
+    fn name_machine(&self) -> Result<(), String> {
+        if rustix::system::uname().nodename().to_bytes() != DEFAULT_HOST_NAME.as_bytes() {
+            return Ok(());
+        }
+        let hosts = fs::read_to_string("/etc/hosts").unwrap_or_default();
+        let hosts = hosts.replace(DEFAULT_HOST_NAME, &self.node);
+        write(hosts.as_bytes(), Path::new("/etc/hosts"), Some(0o644))?;
+        write(format!("{}\n", self.node).as_bytes(), Path::new("/etc/hostname"), Some(0o644))?;
+        rustix::system::sethostname(self.node.as_bytes())
+            .map_err(|error| format!("cannot set the host name: {error}"))
+    }
+
+    fn draft(&self, folder: &NodeFolder) -> Result<ConfigDraft, String> {
+        let bytes = folder.files.get(Path::new(LATIDO_TOML)).cloned();
+        let bytes = bytes.map_or_else(|| super::read(LATIDO_TOML.as_ref()), Ok)?;
+        let file = FileContents { mode: mode_of(LATIDO_TOML.as_ref(), &bytes), bytes };
+        Ok(ConfigDraft { path: LATIDO_TOML.into(), file, node: self.node.clone() })
+    }
+
+    /// Returns a message if the machine must boot before it goes on.
+    fn set_up_uart(&self, draft: &ConfigDraft) -> Result<Option<String>, String> {
+        let (root, config) = (Path::new("/"), draft.load()?.0);
+        let profile = self.profile.as_ref().filter(|profile| uses_header(profile, &config));
+        let Some((profile, boot)) = profile.zip(BootFiles::place_for(root)) else {
+            return Ok(None);
+        };
+        if !uart::set_up(profile, &boot, root)?.needs_boot {
+            return Ok(None);
+        } else if !self.is_first_boot {
+            return Err("the serial port is set up, but needs a reboot".into());
+        }
+        let text = "the serial port is set up, and the machine restarts once";
+        self.record(&format!("WAITING: {text}"));
+        let reboot = ["reboot", "--no-block"];
+        let ordered = latido_platform::systemd::run(&reboot, Duration::from_secs(30));
+        ordered.map(|_| Some(text.into())).ok_or_else(|| "`systemctl reboot` has failed".into())
+    }
+
+    fn attempt(&self, folder: &NodeFolder, draft: &ConfigDraft) -> Result<JoinOutcome, String> {
+        let machines = [AgentSession::open(None, &[])?];
+        lock_all(&machines)?;
+        let [machine] = &machines;
+        let service = LatidoService::on(machine, false)?;
+        // Until now, a wrong address can still be corrected in the folder.
+        if let Some(why) = joining::obstacle(machine, draft)? {
+            return Ok(JoinOutcome::Waiting(why));
+        }
+        finish(&[machine], install(machine, service, folder))?;
+        let secrets = self.dir.join(CONFIG_DIR);
+        wipe(&secrets).map_err(|error| format!("cannot erase {}: {error}", secrets.display()))?;
+        joining::join(machine, service, draft, self.profile.as_ref())
+    }
+}
+
+/// A FAT partition has no permissions, so they follow from what a file is.
+fn mode_of(path: &Path, bytes: &[u8]) -> u32 {
+    let text = String::from_utf8_lossy(bytes);
+    match path == Path::new(LATIDO_TOML) {
+        true if FileSecrets::of(&text).hide(&text) == text => 0o644,
+        false if text.starts_with("#!") => 0o755,
+        _ => 0o600,
+    }
+}
+
+/// Installs what is not there yet. Each file is on the disk before the next is written.
+fn install(
+    machine: &AgentSession,
+    service: LatidoService<'_>,
+    folder: &NodeFolder,
+) -> Result<(), String> {
+    if !machine.installed {
+        machine.install_program()?;
+    }
+    let mut files = service.missing_files()?;
+    for (path, bytes) in folder.files.iter().filter(|(path, _)| !path.exists()) {
+        let file = FileContents { mode: mode_of(path, bytes), bytes: bytes.clone() };
+        files.push((path.display().to_string(), file));
+    }
+    files.iter().try_for_each(|(path, file)| machine.write(path, file))?;
+    if files.is_empty() { Ok(()) } else { service.run(InitAction::Reread).map(drop) }
+}
+
+/// Overwrites and deletes the files that anybody could read on this partition. The key goes first,
+/// because its absence says that the others are installed.
+fn wipe(dir: &Path) -> io::Result<()> {
+    if !dir.exists() {
+        return Ok(());
+    }
+    let mut files = Vec::from_iter(files_in(dir)?);
+    files.sort_by_key(|(name, _)| !Path::new(KEYS_FILE).ends_with(name));
+    for (name, bytes) in files {
+        let mut file = fs::File::options().write(true).open(dir.join(name))?;
+        file.write_all(&vec![0; bytes.len()])?;
+        file.sync_all()?;
+    }
+    remove(dir)
+}
+
+/// Removes a file or a directory for good.
+fn remove(path: &Path) -> io::Result<()> {
+    if path.is_dir() { fs::remove_dir_all(path) } else { fs::remove_file(path) }?;
+    fs::File::open(latido_config::directory(path))?.sync_all()
+}

@@ -1,0 +1,81 @@
+//! The report on the ports that have not become links, and what to do about each.
+use crate::console::say;
+use crate::remote::{AgentSession, Survey};
+use latido_inspect::board::{PI_HEADER_PORT, Profile, of_model};
+use latido_inspect::card::{CMDLINE, CONFIG_TXT, UartNeeds};
+use latido_messages::msg;
+
+/// A node's index, and one of its interfaces or serial ports.
+pub(super) type NodePort<'a> = (usize, &'a str);
+
+/// What one port has received.
+pub(super) struct PortTrial<'a> {
+    pub(super) port: NodePort<'a>,
+    pub(super) heard: Vec<NodePort<'a>>,
+    pub(super) is_on_switch: bool,
+}
+
+fn board(machine: &AgentSession) -> Result<Option<Profile>, String> {
+    let model = machine.read("/sys/firmware/devicetree/base/model")?;
+    Ok(model.and_then(|model| of_model(&model.text())))
+}
+
+/// Where a port's wires are: on a Pi's `header`, or elsewhere.
+fn place(machines: &[AgentSession], (node, device): NodePort<'_>) -> Result<&'static str, String> {
+    let is_header = match board(&machines[node])? {
+        Some(profile) => profile.is_header(device),
+        None => device == "/dev/serial0",
+    };
+    Ok(if is_header { "header" } else { "other" })
+}
+
+/// Reports each port that was tried, and is not part of a working cable.
+pub(super) fn report_unused(
+    machines: &[AgentSession],
+    trials: &[PortTrial<'_>],
+) -> Result<(), String> {
+    let hears = |port, from| trials.iter().any(|it| it.port == port && it.heard.contains(&from));
+    let mut silent = [Vec::new(), Vec::new()];
+    for PortTrial { port: own @ (index, port), heard, is_on_switch } in trials {
+        let node = &machines[*index].name;
+        let is_heard = trials.iter().any(|it| it.port.0 != *index && it.heard.contains(own));
+        match heard.iter().find(|from| from.0 != *index) {
+            _ if *is_on_switch => say(msg!(pair_on_switch, node, port)),
+            Some(from) if hears(*from, *own) => {}
+            Some(from) => {
+                let start = msg!(pair_wire_sends, place = place(machines, *own)?);
+                let end = msg!(pair_wire_receives, place = place(machines, *from)?);
+                let (sender, from) = (&machines[from.0].name, from.1);
+                say(msg!(pair_one_way, sender, from, receiver = node, to = port, start, end));
+            }
+            None if heard.contains(own) => say(msg!(pair_looped, node, port)),
+            None => silent[*index].extend((!is_heard).then_some(*port)),
+        }
+    }
+    for (machine, ports) in machines.iter().zip(&silent).filter(|it| !it.1.is_empty()) {
+        say(msg!(pair_no_answer, node = machine.name, ports));
+    }
+    if silent.iter().all(|ports| ports.iter().any(|port| port.starts_with('/'))) {
+        say(msg!(pair_check_wires));
+    }
+    Ok(())
+}
+
+/// Reports the serial ports that were not tried, and what a Pi's UART needs.
+pub(super) fn report_untried(machines: &[AgentSession], surveys: &[Survey]) -> Result<(), String> {
+    for (index, (machine, survey)) in machines.iter().zip(surveys).enumerate() {
+        let (node, other) = (&machine.name, &machines[1 - index].name);
+        survey.skipped.iter().for_each(|why| say(msg!(pair_serial_skipped, node, why)));
+        if !survey.serial.is_empty() && surveys[1 - index].serial.is_empty() {
+            say(msg!(pair_no_serial_port, node, other, ports = survey.serial));
+        }
+        let Some(profile) = board(machine)? else { continue };
+        let read = |name| machine.read(&format!("/boot/firmware/{name}"));
+        if let Some((config, cmdline)) = read(CONFIG_TXT)?.zip(read(CMDLINE)?)
+            && let Some(steps) = UartNeeds::of(&profile, &config.text(), &cmdline.text()).steps()
+        {
+            say(msg!(pair_uart_needs, node, port = PI_HEADER_PORT, steps));
+        }
+    }
+    Ok(())
+}

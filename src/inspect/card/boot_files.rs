@@ -1,0 +1,100 @@
+//! The files on a Raspberry Pi's boot partition that decide how it boots, and what Raspberry Pi
+//! Imager has put into them.
+use super::Processor;
+use std::collections::BTreeMap;
+use std::path::{Path, PathBuf};
+
+/// The firmware's settings.
+pub const CONFIG_TXT: &str = "config.txt";
+/// The kernel's command line.
+pub const CMDLINE: &str = "cmdline.txt";
+/// Imager's settings for cloud-init, from Raspberry Pi OS Trixie on.
+pub const USER_DATA: &str = "user-data";
+/// Imager's settings for earlier systems.
+pub const FIRSTRUN: &str = "firstrun.sh";
+const KERNELS_32: [&str; 3] = ["kernel.img", "kernel7.img", "kernel7l.img"];
+const KERNELS_64: [&str; 2] = ["kernel8.img", "kernel_2712.img"];
+
+/// The settings of a boot partition, and the names of its kernels.
+#[derive(Clone, Debug, Default)]
+pub struct BootFiles {
+    texts: BTreeMap<&'static str, String>,
+    kernels: Vec<&'static str>,
+}
+
+impl BootFiles {
+    /// Reads a partition through two functions of a file's name. `None`: it has no `config.txt`.
+    pub fn read(
+        read: impl Fn(&str) -> Option<Vec<u8>>,
+        exists: impl Fn(&str) -> bool,
+    ) -> Option<BootFiles> {
+        let text = |name| Some((name, String::from_utf8_lossy(&read(name)?).into_owned()));
+        let names = [CONFIG_TXT, CMDLINE, USER_DATA, FIRSTRUN];
+        let kernels = KERNELS_32.into_iter().chain(KERNELS_64).filter(|name| exists(name));
+        let texts = names.into_iter().filter_map(text).collect();
+        Some(BootFiles { texts, kernels: kernels.collect() })
+            .filter(|it| it.text(CONFIG_TXT).is_some())
+    }
+
+    /// Reads a mounted partition.
+    pub fn in_directory(dir: &Path) -> Option<BootFiles> {
+        BootFiles::read(|name| std::fs::read(dir.join(name)).ok(), |name| dir.join(name).exists())
+    }
+
+    /// Where the boot partition of the system at `root` is mounted: in it, or beside it under the
+    /// name that a desktop gives it. Next to `/boot/firmware`, `/boot` has only placeholders.
+    pub fn place_for(root: &Path) -> Option<PathBuf> {
+        let firmware = root.join("boot/firmware");
+        let inside = if firmware.is_dir() { firmware } else { root.join("boot") };
+        let number = root.file_name().and_then(|name| name.to_str()?.strip_prefix("rootfs"));
+        let beside = number.map(|number| root.with_file_name(format!("bootfs{number}")));
+        [inside].into_iter().chain(beside).find(|dir| dir.join(CONFIG_TXT).is_file())
+    }
+
+    /// The text of one of the four files of settings.
+    pub fn text(&self, name: &str) -> Option<&str> {
+        self.texts.get(name).map(String::as_str)
+    }
+
+    /// Whether the next boot runs `firstrun.sh`.
+    pub fn runs_firstrun(&self) -> bool {
+        let mut words = self.text(CMDLINE).unwrap_or_default().split_whitespace();
+        self.text(FIRSTRUN).is_some()
+            && words.any(|word| word.starts_with("systemd.run=") && word.ends_with(FIRSTRUN))
+    }
+
+    /// The host name that was entered in Imager.
+    pub fn host_name(&self) -> Option<String> {
+        let (file, before) = match self.runs_firstrun() {
+            true => (FIRSTRUN, "/usr/lib/raspberrypi-sys-mods/imager_custom set_hostname "),
+            false => (USER_DATA, "hostname:"),
+        };
+        // In YAML an indented key belongs to something else.
+        let lines =
+            self.text(file)?.lines().map(|it| if file == FIRSTRUN { it.trim() } else { it });
+        let value = lines.filter_map(|line| line.strip_prefix(before)).next_back()?;
+        Some(value.split_whitespace().next()?.trim_matches(['"', '\'']).to_owned())
+    }
+
+    /// Whether cloud-init will put a login console on the UART.
+    pub(super) fn will_enable_console(&self) -> bool {
+        let lines = self.text(USER_DATA).unwrap_or_default().lines();
+        let section = lines.skip_while(|line| line.trim_end() != "rpi:").skip(1);
+        let mut section = section.take_while(|line| line.starts_with(' '));
+        section.any(|line| ["serial: true", "console: true"].contains(&line.trim()))
+    }
+
+    /// The processor of the system's own programs, as far as its kernels show it.
+    pub(super) fn processor(&self) -> Option<Processor> {
+        let has = |names: &[&str]| self.kernels.iter().any(|kernel| names.contains(kernel));
+        has(&KERNELS_32).then_some(Processor::Arm).or(has(&KERNELS_64).then_some(Processor::Arm64))
+    }
+
+    /// Whether a 32-bit system boots its 64-bit kernel. A Pi 4 or 5 does so unless told otherwise.
+    pub(super) fn boots_64_bits(&self, board: Option<&str>) -> bool {
+        let config = self.text(CONFIG_TXT).unwrap_or_default();
+        let is_set = |line| crate::board::holds_for_all(config, line);
+        let is_default = matches!(board, Some("pi-4" | "pi-5")) && !is_set("arm_64bit=0");
+        self.kernels.contains(&KERNELS_64[0]) && (is_default || is_set("arm_64bit=1"))
+    }
+}
