@@ -37,8 +37,25 @@ jobs:
           path: target/dist
           if-no-files-found: error
 
+  # README's other way to build, in the real images. The full run has only stand-ins for them.
+  cross:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 45
+    strategy:
+      matrix:
+        target:
+          - x86_64-unknown-linux-musl
+          - aarch64-unknown-linux-musl
+          - armv7-unknown-linux-musleabihf
+          - arm-unknown-linux-musleabihf
+    steps:
+      - uses: actions/checkout@v6
+      - run: rustup update --no-self-update stable && rustup default stable
+      - run: cargo install --locked cross --version 0.2.5
+      - run: cross run --locked --release --target ${{ matrix.target }} --bin latido -- --version
+
   publish:
-    needs: [checks, build]
+    needs: [checks, build, cross]
     runs-on: ubuntu-24.04
     permissions:
       contents: write
