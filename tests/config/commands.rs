@@ -219,7 +219,7 @@ fn a_takeover_that_takes_too_long_is_refused_with_what_takes_long() {
     assert!(find(&loaded, "largest part: dead 1s").cure.contains("[timing] dead"));
 }
 
-/// Checks the complete configuration and the additional tables in both languages of the README.
+/// Checks the configuration in both languages of the README.
 #[test]
 fn what_the_readme_shows_works() {
     for readme in [include_str!("../../README.md"), include_str!("../../README.es.md")] {
@@ -229,16 +229,12 @@ fn what_the_readme_shows_works() {
         let keys = dir.0.join("keys");
         keygen::generate(&keys, false).unwrap();
         let text = shown.replace("/etc/latido/keys", &keys.display().to_string());
-        // The program, because the released library has no volumes or containers.
         let mut check = std::process::Command::new(env!("CARGO_BIN_EXE_latido"));
         let output =
             check.args(["check", "--config"]).arg(dir.write("latido.toml", text)).output().unwrap();
         let said = String::from_utf8_lossy(&output.stdout);
         assert!(output.status.success(), "{output:?}");
-        for expected in [
-            "files     ftp: copied from the owner to the other nodes: /srv/ftp\n",
-            "internet  via the best working uplink: fibre (eth0), mobile (eth1)\n",
-        ] {
+        for expected in ["192.168.0.20/24", "nginx", "/dev/tty"] {
             assert!(said.contains(expected), "`{expected}` is missing:\n{said}");
         }
     }
