@@ -1,8 +1,10 @@
 //! `latido image add` with a node's folder, which needs only the card's boot partition.
 use super::disk_image::DiskImage;
+use super::folders::checksum_line;
 use super::{CardSteps, hook, refuse_faults, remarks, write};
 use latido_inspect::board::Profile;
 use latido_inspect::card::{BootFiles, CardView, FOLDER, NODE_FILE, NodeFolder, files_in, judge};
+use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use std::{fs, io};
 
@@ -64,6 +66,19 @@ impl BootPartition<'_> {
     }
 }
 
+/// Makes the tests of `install.sh`, which must be there itself.
+fn check_parts(folder: &NodeFolder, files: &BTreeMap<PathBuf, Vec<u8>>) -> Result<(), String> {
+    let part = |name: &str| {
+        let bytes = files.get(Path::new(name)).map(|bytes| String::from_utf8_lossy(bytes));
+        bytes.ok_or_else(|| format!("{name} is missing: copy the whole folder again"))
+    };
+    let (sums, _) = (part("SHA256SUMS")?, part("install.sh")?);
+    match folder.programs.iter().find(|(name, bytes)| !sums.contains(&checksum_line(name, bytes))) {
+        Some((name, _)) => Err(format!("{name} is damaged: copy the folder again")),
+        None => Ok(()),
+    }
+}
+
 /// Puts a node's folder on a mounted boot partition or into an image file, and makes the first
 /// boot install it.
 ///
@@ -89,6 +104,8 @@ pub fn add_folder(place: &Path, choice: &FolderChoice<'_>) -> Result<CardSteps, 
     refuse_faults(&findings).map_err(unchanged)?;
     let edits = hook::edits(&boot).map_err(unchanged)?;
     let files = files_in(&source).map_err(|error| format!("{}: {error}", source.display()))?;
+    check_parts(&folder, &files)
+        .map_err(|why| unchanged(format!("{}: {why}", source.display())))?;
     let size = files.values().map(|bytes| bytes.len() as u64).sum::<u64>() + SPARE_BYTES;
     if partition.room(&Vec::from_iter(files.keys())).map_err(describe)? < size {
         return Err(unchanged(format!("{} needs {} MiB free", place.display(), size >> 20)));

@@ -97,14 +97,11 @@ impl FolderInstallation<'_> {
             config: None,
         });
         refuse_faults(&findings)?;
-        let differs = |path: &&str| {
-            let both = fs::read(path).ok().zip(folder.files.get(Path::new(path)));
-            both.is_some_and(|(installed, new)| installed != *new)
-        };
-        match [KEYS_FILE, LATIDO_TOML].into_iter().find(differs) {
-            Some(path) => Err(format!(
-                "this machine has another {path} already. To replace its node, run \
-                 `latido uninstall` and remove /etc/latido, or write the card again"
+        match folder.files.iter().find(|(path, new)| fs::read(path).is_ok_and(|it| it != **new)) {
+            Some((path, _)) => Err(format!(
+                "this machine has another {} already. To replace its node, run \
+                 `latido uninstall` and remove /etc/latido, or write the card again",
+                path.display()
             )),
             None => Ok(remarks(&findings).join("\n")),
         }
@@ -170,7 +167,7 @@ fn mode_of(path: &Path, bytes: &[u8]) -> u32 {
     let text = String::from_utf8_lossy(bytes);
     match path == Path::new(LATIDO_TOML) {
         true if FileSecrets::of(&text).hide(&text) == text => 0o644,
-        false if text.starts_with("#!") => 0o755,
+        false if text.starts_with("#!") || text.starts_with("\x7fELF") => 0o755,
         _ => 0o600,
     }
 }
@@ -183,6 +180,10 @@ fn install(
 ) -> Result<(), String> {
     if !machine.installed {
         machine.install_program()?;
+    }
+    // An enabled service means that this node has met its peer, which a new one has not.
+    if folder.has_key() && service.is(InitAction::IsEnabled)? {
+        service.run(InitAction::Disable)?;
     }
     let mut files = service.missing_files()?;
     for (path, bytes) in folder.files.iter().filter(|(path, _)| !path.exists()) {

@@ -104,6 +104,13 @@ fn programs(args: &FolderOptions, is_node: bool) -> Result<BTreeMap<String, Vec<
         let bytes = read(&path)?;
         let processor = Processor::of(&bytes)
             .ok_or_else(|| format!("{} is not a program for a PC or a Pi", path.display()))?;
+        // Only a program that can write a folder can install one.
+        if !bytes.utf8_chunks().any(|chunk| chunk.valid().contains(hook::CLOUD_INIT)) {
+            let path = path.display();
+            return Err(format!(
+                "{path} is not this version of Latido: build it again, or delete it"
+            ));
+        }
         let mut targets = ALL_TARGETS.iter().filter(|it| it.processor == processor);
         let target = targets.find(|it| path.to_string_lossy().contains(it.name));
         let target = target.map_or(processor.target(), |it| it.name);
@@ -165,6 +172,12 @@ fn config(args: &FolderOptions, here: Option<usize>) -> Result<String, String> {
     Ok(template.text())
 }
 
+/// A program's line in `SHA256SUMS`.
+pub(super) fn checksum_line(name: &str, program: &[u8]) -> String {
+    let sum = String::from_iter(Sha256::digest(program).iter().map(|byte| format!("{byte:02x}")));
+    format!("{sum}  {name}\n")
+}
+
 fn write_folder(folder: &NodeFolder, node: &str) -> io::Result<()> {
     fs::DirBuilder::new().mode(0o700).create(node)?;
     let dir = Path::new(node).join(FOLDER);
@@ -172,8 +185,7 @@ fn write_folder(folder: &NodeFolder, node: &str) -> io::Result<()> {
     let mut sums = String::new();
     for (name, bytes) in &folder.programs {
         fs::write(dir.join(name), bytes)?;
-        sums.extend(Sha256::digest(bytes).iter().map(|byte| format!("{byte:02x}")));
-        sums += &format!("  {name}\n");
+        sums += &checksum_line(name, bytes);
     }
     for (path, bytes) in &folder.files {
         fs::write(dir.join(CONFIG_DIR).join(path.file_name().unwrap_or_default()), bytes)?;

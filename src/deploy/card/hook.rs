@@ -35,10 +35,14 @@ fn with_command(old: &str) -> Result<Option<String>, String> {
         |why| format!("{USER_DATA} {why}. Add this command to its `bootcmd`: {CLOUD_INIT}");
     let is_code = |line: &&str| !line.trim().is_empty() && !line.trim().starts_with('#');
     let mut lines = Vec::from_iter(old.lines().map(str::to_owned));
-    if old.lines().filter(is_code).any(|line| line.contains(CLOUD_INIT)) {
+    if lines.iter().filter(|line| line.starts_with("bootcmd:")).count() > 1 {
+        return Err(by_hand("has two `bootcmd` keys, of which only one counts"));
+    } else if old.lines().filter(is_code).any(|line| line.contains(CLOUD_INIT)) {
         return Ok(None);
     } else if !old.trim_start().starts_with("#cloud-config") {
         return Err(by_hand("does not begin with #cloud-config"));
+    } else if old.lines().find(is_code).is_some_and(|first| first.starts_with([' ', '{'])) {
+        return Err(by_hand("has an unusual layout"));
     }
     match lines.iter().rposition(|line| line.starts_with("bootcmd:")) {
         None => lines.push(format!("bootcmd: [{CLOUD_INIT}]")),
@@ -69,8 +73,12 @@ mod tests {
             assert_eq!(with_command(&format!("#cloud-config\n{old}")), Ok(Some(new.clone())));
             assert_eq!(with_command(&new), Ok(None));
         }
-        for unknown in ["#!/bin/sh\n", "#cloud-config\nbootcmd: [date]\n"] {
-            assert!(with_command(unknown).is_err_and(|why| why.contains(CLOUD_INIT)));
+        assert!(with_command("#!/bin/sh\n").is_err());
+        for unknown in ["bootcmd: [date]", "  hostname: pi1", "bootcmd:\n- date\nbootcmd:\n- id"] {
+            assert!(
+                with_command(&format!("#cloud-config\n{unknown}"))
+                    .is_err_and(|why| why.contains(CLOUD_INIT))
+            );
         }
     }
 }

@@ -8,12 +8,14 @@ case ${1:-} in
 cloud-init* | firstrun*)
     # The work is left to a unit, which runs after Imager's settings, at each boot until it is done.
     [ -e node.txt ] || exit 0
+    # cloud-init ends after the usual target, which a system without a user never reaches.
+    case $1 in cloud-init*) after="multi-user.target cloud-final.service" ;; *) after=network.target ;; esac
     cat >$unit.new <<END
 [Unit]
 Description=Latido's first boot
 ConditionPathExists=$folder/node.txt
 RequiresMountsFor=$folder
-After=multi-user.target cloud-final.service
+After=$after
 
 [Service]
 ExecStart=/bin/sh $folder/install.sh first-boot
@@ -50,10 +52,10 @@ for target in $targets; do
         copy=/var/tmp/latido-first-boot
         rm -f $copy && (set -C; cat "$program" >$copy) && chmod 700 $copy || fail "cannot write $copy"
         exec 3<$copy && rm $copy
-        if /proc/self/fd/3 --version >/dev/null 2>&1; then
+        if /proc/self/fd/3 image install --help >/dev/null 2>&1; then
             exec /proc/self/fd/3 image install ${1:+--first-boot} "$folder"
         fi
-        why="$program does not run on this system"
+        why="$program does not run on this system, or is an earlier release"
     done
 done
 fail "$why. Run \`latido image new\` again for both nodes, with --program"

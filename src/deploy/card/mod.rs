@@ -19,6 +19,7 @@ pub use folders::{FolderOptions, new_folders};
 
 use latido_config::{Durability, NewFile};
 use latido_inspect::doctor::{Finding, FindingLevel};
+use std::io::Read;
 use std::os::unix::fs::PermissionsExt;
 use std::path::Path;
 use std::{fs, io};
@@ -46,8 +47,19 @@ fn read(path: &Path) -> Result<Vec<u8>, String> {
     fs::read(path).map_err(|error| format!("{}: {error}", path.display()))
 }
 
-/// Writes atomically, unless the content is unchanged. `mode` is `None` on a file system without
-/// permissions.
+/// Overwrites a file on a FAT partition. There a power cut after a rename can leave it empty, so
+/// it stays in its clusters. A shorter text is padded until it is on the disk.
+fn overwrite(bytes: &[u8], place: &Path) -> io::Result<()> {
+    let mut file = fs::File::options().write(true).create(true).truncate(false).open(place)?;
+    let rest = file.metadata()?.len().saturating_sub(bytes.len() as u64);
+    io::copy(&mut bytes.chain(io::repeat(b' ').take(rest)), &mut file)?;
+    file.sync_all()?;
+    file.set_len(bytes.len() as u64)?;
+    file.sync_all()?;
+    fs::File::open(latido_config::directory(place))?.sync_all()
+}
+
+/// Writes a file, unless the content is unchanged. `mode` is `None` on a boot partition.
 fn write(bytes: &[u8], place: &Path, mode: Option<u32>) -> Result<String, String> {
     let describe = |error: io::Error| format!("{}: {error}", place.display());
     if fs::read(place).is_ok_and(|there| there == bytes) {
@@ -61,10 +73,14 @@ fn write(bytes: &[u8], place: &Path, mode: Option<u32>) -> Result<String, String
     if let Some(dir) = place.parent() {
         fs::create_dir_all(dir).map_err(describe)?;
     }
-    let new = NewFile::write(place, bytes, mode.unwrap_or(0o644)).map_err(describe)?;
-    if let Some(mode) = mode {
-        new.set_mode(mode).map_err(describe)?;
+    match mode {
+        None => overwrite(bytes, place).map_err(describe)?,
+        Some(mode) => {
+            let new = NewFile::write(place, bytes, mode).map_err(describe)?;
+            new.set_mode(mode)
+                .and_then(|()| new.replace(Durability::PowerCut))
+                .map_err(describe)?;
+        }
     }
-    new.replace(Durability::PowerCut).map_err(describe)?;
     Ok(format!("{} written", place.display()))
 }

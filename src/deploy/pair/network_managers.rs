@@ -29,6 +29,7 @@ impl CableSettings {
         let (mut settings, mut in_network_manager) = (CableSettings::default(), Vec::new());
         let output =
             |command: &[&str]| machine.test(command).ok().filter(|it| it.success).map(|it| it.text);
+        let earlier = machine.read(NETWORK_MANAGER_FILE)?.unwrap_or_default().text();
         for &card in cards {
             let state = output(&["nmcli", "--get-values", "GENERAL.STATE", "device", "show", card]);
             // 10 is "unmanaged".
@@ -46,8 +47,9 @@ impl CableSettings {
                 settings.advice.extend(is_managed.then(|| localized(msg!(pair_fix_manager, card))));
                 continue;
             }
-            if by_network_manager {
-                in_network_manager.push(format!("interface-name:{card}"));
+            let entry = format!("interface-name:{card}");
+            if by_network_manager || earlier.split(['=', ';', '\n']).any(|it| it == entry) {
+                in_network_manager.push(entry);
             }
             if by_networkd {
                 let text = format!("{HEADER}[Match]\nName={card}\n\n[Link]\nUnmanaged=yes\n");

@@ -2,7 +2,7 @@
 //! interrupted run needs no record, because the next one finds what is still missing.
 use super::discovery::{self, Newcomer};
 use super::network_managers::CableSettings;
-use super::{PairOptions, first_witness, install};
+use super::{PairOptions, first_witness, install, wiring_advice};
 use crate::console::{localized, say};
 use crate::init_system::{InitAction, LatidoService};
 use crate::initial_config::ConfigTemplate;
@@ -173,6 +173,10 @@ impl<'a> PairPlan<'a> {
             None => plan.config = new_config(sessions, &surveys, args)?,
         }
         if is_complete {
+            wiring_advice::report_one_way_links(sessions, &plan.summaries)?;
+            if !args.yes && !wiring_advice::may_try_serial(&surveys) {
+                surveys.iter_mut().for_each(|survey| survey.serial.clear());
+            }
             let tables = discovery::new_cable_links(sessions, &surveys, &plan.summaries)?;
             plan.adds_cables = !tables.is_empty();
             let text = format!("\n{}\n", tables.trim_end());

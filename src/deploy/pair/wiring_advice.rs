@@ -1,9 +1,12 @@
 //! The report on the ports that have not become links, and what to do about each.
-use crate::console::say;
-use crate::remote::{AgentSession, Survey};
+use crate::console::{console, localized, say};
+use crate::remote::{AgentSession, ConfigSummary, Survey};
 use latido_inspect::board::{PI_HEADER_PORT, Profile, of_model};
 use latido_inspect::card::{CMDLINE, CONFIG_TXT, UartNeeds};
 use latido_messages::msg;
+
+/// A link on which a heartbeat has arrived within this time receives.
+const RECENT_MS: u64 = 2_000;
 
 /// A node's index, and one of its interfaces or serial ports.
 pub(super) type NodePort<'a> = (usize, &'a str);
@@ -29,6 +32,45 @@ fn place(machines: &[AgentSession], (node, device): NodePort<'_>) -> Result<&'st
     Ok(if is_header { "header" } else { "other" })
 }
 
+fn report_one_way(
+    machines: &[AgentSession],
+    from: NodePort<'_>,
+    to: NodePort<'_>,
+) -> Result<(), String> {
+    let start = msg!(pair_wire_sends, place = place(machines, to)?);
+    let end = msg!(pair_wire_receives, place = place(machines, from)?);
+    let [sender, receiver] = [from, to].map(|port| &machines[port.0].name);
+    say(msg!(pair_one_way, sender, from = from.1, receiver, to = to.1, start, end));
+    Ok(())
+}
+
+/// Reports the serial links of a running pair on which only one node hears the other.
+pub(super) fn report_one_way_links(
+    machines: &[AgentSession],
+    summaries: &[ConfigSummary],
+) -> Result<(), String> {
+    let statuses = [machines[0].report()?, machines[1].report()?];
+    let links = summaries[0].links.iter().zip(&summaries[1].links);
+    for ends in links.map(<[_; 2]>::from).filter(|ends| ends[0].baud.is_some()) {
+        let hears = |node: usize| {
+            let links = statuses[node].nodes.iter().flat_map(|peer| &peer.links);
+            let mut own = links.filter(|link| link.name == ends[node].name);
+            own.any(|link| link.last_ms.is_some_and(|ms| ms < RECENT_MS))
+        };
+        if let Some(to) = [0, 1].into_iter().find(|node| hears(*node) && !hears(1 - node)) {
+            report_one_way(machines, (1 - to, &ends[1 - to].device), (to, &ends[to].device))?;
+        }
+    }
+    Ok(())
+}
+
+/// Asks before a running pair's idle serial ports get test frames: a UPS may be connected there.
+pub(super) fn may_try_serial(surveys: &[Survey]) -> bool {
+    let ports = Vec::from_iter(surveys.iter().flat_map(|survey| &survey.serial));
+    surveys.iter().any(|survey| survey.serial.is_empty())
+        || console().is_some_and(|it| it.agrees(&localized(msg!(pair_try_serial, ports))))
+}
+
 /// Reports each port that was tried, and is not part of a working cable.
 pub(super) fn report_unused(
     machines: &[AgentSession],
@@ -42,12 +84,7 @@ pub(super) fn report_unused(
         match heard.iter().find(|from| from.0 != *index) {
             _ if *is_on_switch => say(msg!(pair_on_switch, node, port)),
             Some(from) if hears(*from, *own) => {}
-            Some(from) => {
-                let start = msg!(pair_wire_sends, place = place(machines, *own)?);
-                let end = msg!(pair_wire_receives, place = place(machines, *from)?);
-                let (sender, from) = (&machines[from.0].name, from.1);
-                say(msg!(pair_one_way, sender, from, receiver = node, to = port, start, end));
-            }
+            Some(from) => report_one_way(machines, *from, *own)?,
             None if heard.contains(own) => say(msg!(pair_looped, node, port)),
             None => silent[*index].extend((!is_heard).then_some(*port)),
         }

@@ -11,9 +11,10 @@ use latido_node::run_dir::{DEFAULT_DIR, STATE_DIR};
 
 const NETWORKD_FILES: &str = "/etc/systemd/network/05-latido-";
 /// Shell patterns for what `pair`, `adopt`, `image`, `upgrade` and `watchdog setup` write.
-const FILES: [&str; 14] = [
+const FILES: [&str; 15] = [
     "/etc/systemd/system/latido.service",
     "/etc/systemd/system/latido-witness.service",
+    "/boot/firmware/latido/node.txt",
     "/etc/systemd/system/*.wants/latido-first-boot.service",
     "/etc/systemd/system/latido-first-boot.service",
     "/etc/init.d/latido /etc/init.d/latido-witness",
@@ -129,6 +130,10 @@ fn kept(member: &ClusterMember<'_>, removed: &[String]) -> Result<Vec<Message>, 
 /// Stops Latido for good. It is an error if a group may still be running afterwards.
 pub(super) fn stop(member: &ClusterMember<'_>) -> Result<(), String> {
     let (machine, service) = (member.machine, member.service);
+    if service.init == InitSystem::Systemd {
+        // A card that still waits for its peer would install Latido again. Others lack this unit.
+        machine.test(&["systemctl", "stop", "latido-first-boot.service"])?;
+    }
     if !service.is(InitAction::IsDefined)? {
         return Ok(());
     }

@@ -12,6 +12,8 @@ pub const CMDLINE: &str = "cmdline.txt";
 pub const USER_DATA: &str = "user-data";
 /// Imager's settings for earlier systems.
 pub const FIRSTRUN: &str = "firstrun.sh";
+/// Names the first user of a system that Imager has not customised.
+const USERCONF: [&str; 2] = ["userconf.txt", "userconf"];
 const KERNELS_32: [&str; 3] = ["kernel.img", "kernel7.img", "kernel7l.img"];
 const KERNELS_64: [&str; 2] = ["kernel8.img", "kernel_2712.img"];
 
@@ -20,6 +22,7 @@ const KERNELS_64: [&str; 2] = ["kernel8.img", "kernel_2712.img"];
 pub struct BootFiles {
     texts: BTreeMap<&'static str, String>,
     kernels: Vec<&'static str>,
+    has_userconf: bool,
 }
 
 impl BootFiles {
@@ -31,8 +34,9 @@ impl BootFiles {
         let text = |name| Some((name, String::from_utf8_lossy(&read(name)?).into_owned()));
         let names = [CONFIG_TXT, CMDLINE, USER_DATA, FIRSTRUN];
         let kernels = KERNELS_32.into_iter().chain(KERNELS_64).filter(|name| exists(name));
+        let has_userconf = USERCONF.into_iter().any(&exists);
         let texts = names.into_iter().filter_map(text).collect();
-        Some(BootFiles { texts, kernels: kernels.collect() })
+        Some(BootFiles { texts, kernels: kernels.collect(), has_userconf })
             .filter(|it| it.text(CONFIG_TXT).is_some())
     }
 
@@ -74,6 +78,25 @@ impl BootFiles {
             self.text(file)?.lines().map(|it| if file == FIRSTRUN { it.trim() } else { it });
         let value = lines.filter_map(|line| line.strip_prefix(before)).next_back()?;
         Some(value.split_whitespace().next()?.trim_matches(['"', '\'']).to_owned())
+    }
+
+    /// The lines of the settings that the next boot applies, without comments.
+    fn settings(&self) -> impl Iterator<Item = &str> {
+        let file = if self.runs_firstrun() { FIRSTRUN } else { USER_DATA };
+        self.text(file).unwrap_or_default().lines().filter(|line| !line.trim().starts_with('#'))
+    }
+
+    /// Whether the next boot runs the script of a node's folder.
+    pub(super) fn starts_folder(&self) -> bool {
+        self.settings().any(|line| line.contains("/latido/install.sh"))
+    }
+
+    /// Whether the next boot creates a user.
+    pub(super) fn creates_user(&self) -> bool {
+        let names_user = |line: &str| {
+            line.starts_with("user:") || line.starts_with("users:") || line.contains("userconf")
+        };
+        self.has_userconf || self.settings().any(names_user)
     }
 
     /// Whether cloud-init will put a login console on the UART.

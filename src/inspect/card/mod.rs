@@ -2,6 +2,7 @@
 //!
 //! Each of them sees another part of it. What none of its parts shows is reported as not seen.
 mod boot_files;
+mod first_boot;
 mod folder;
 mod identity;
 mod program;
@@ -65,6 +66,7 @@ pub fn judge(card: &CardView<'_>) -> Vec<Finding> {
     let config = identity::check(card, &mut verdict);
     program::check(card, config.is_some(), &mut verdict);
     serial::check(card, config.as_ref().or(card.config), &mut verdict);
+    first_boot::check(card, &mut verdict);
     verdict.0
 }
 
@@ -78,5 +80,8 @@ pub(crate) fn judge_mounted(
     let boot = place.as_deref().and_then(BootFiles::in_directory);
     let folder = place.and_then(|it| NodeFolder::read(&it.join(FOLDER)).ok());
     let additions = folder.as_ref().filter(|it| it.has_key());
-    judge(&CardView { profile, boot: boot.as_ref(), root: Some(root), additions, config })
+    let card = CardView { profile, boot: boot.as_ref(), root: Some(root), additions, config };
+    let mut verdict = CardVerdict(judge(&card));
+    first_boot::check_hook(&card, &mut verdict);
+    verdict.0
 }

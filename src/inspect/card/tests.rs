@@ -36,7 +36,13 @@ fn program(machine: u8) -> Vec<u8> {
 
 impl TestCard {
     fn new() -> TestCard {
-        let boot = [(CONFIG_TXT, ""), (USER_DATA, "hostname: pi1\n"), ("kernel8.img", "")].into();
+        let boot = [
+            (CONFIG_TXT, ""),
+            (USER_DATA, "hostname: pi1\n"),
+            ("userconf.txt", ""),
+            ("kernel8.img", ""),
+        ]
+        .into();
         let key = format!("use 1\n1 {}\n", "5a".repeat(32));
         let files = [(LATIDO_TOML.into(), CONFIG.into()), (KEYS_FILE.into(), key.into())].into();
         let programs = vec![("latido-aarch64".into(), program(183))];
@@ -81,7 +87,11 @@ fn a_card_that_will_join_has_no_findings() {
 #[test]
 fn each_mistake_is_named() {
     const FIRSTRUN_TEXT: &str = "   /usr/lib/raspberrypi-sys-mods/imager_custom set_hostname pi2\n";
-    let cases: [(&str, CardChange); 13] = [
+    let cases: [(&str, CardChange); 15] = [
+        ("warning: the card creates no user", |card| _ = card.boot.remove("userconf.txt")),
+        ("fault: the script /etc/latido/start was saved for Windows", |card| {
+            card.folder.files.insert("/etc/latido/start".into(), "#!/bin/sh\r\n".into());
+        }),
         ("fault: latido-aarch64 is incomplete", |card| card.folder.programs[0].1.truncate(9000)),
         ("which needs aarch64", |card| card.folder.programs[0].1 = program(62)),
         ("fault: the card has no program", |card| card.folder.programs.clear()),
@@ -136,4 +146,10 @@ fn the_placeholders_on_the_root_partition_are_not_taken_for_the_boot_partition()
     write("bootfs/cmdline.txt", "console=tty1\n");
     write("bootfs/user-data", "rpi:\n  interfaces:\n    serial:\n      console: true\n");
     assert!(findings().contains("Imager's serial option"), "{}", findings());
+
+    write("bootfs/latido/node.txt", "pi1\n");
+    write("bootfs/latido/config/keys", "use 1\n");
+    assert!(findings().contains("no line that starts"), "{}", findings());
+    write("bootfs/user-data", "bootcmd: [sh /boot/firmware/latido/install.sh cloud-init]\n");
+    assert!(!findings().contains("no line that starts"), "{}", findings());
 }

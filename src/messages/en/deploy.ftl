@@ -172,6 +172,7 @@ pair-unicast = warning: broadcasts do not arrive, so the file lists each machine
 pair-dhcp-lease = { $node }: warning: { $address } is a DHCP lease{"\u000A    "}fix: reserve it in
     the router, or make it static
 pair-serial-skipped = { $node }: serial port not tried: { $why }
+pair-try-serial = Look for a new cable by sending test frames to { $ports }? [y/N]
 pair-no-answer = { $node }: tried { $ports }: nothing arrives there
 pair-on-switch = { $node }: tried { $port }: it is connected to the LAN, not to the other node
 pair-looped = { $node }: tried { $port }: it receives its own frames. Its TX wire leads to its own RX

@@ -184,6 +184,7 @@ pair-unicast = aviso: no llegan las difusiones, así que el archivo indica la di
 pair-dhcp-lease = { $node }: aviso: { $address } viene de DHCP{"\u000A    "}solución: resérvela en
     el router o hágala estática
 pair-serial-skipped = { $node }: puerto serie sin probar: { $why }
+pair-try-serial = ¿Buscar un cable nuevo enviando tramas de prueba a { $ports }? [s/N]
 pair-no-answer = { $node }: se ha probado { $ports }: no llega nada
 pair-on-switch = { $node }: se ha probado { $port }: está conectado a la LAN, no al otro nodo
 pair-looped = { $node }: se ha probado { $port }: recibe sus propias tramas. Su hilo TX va a su propio RX

@@ -30,6 +30,11 @@ fn a_loose_wire_is_named_and_repaired_cables_are_added_without_an_outage() {
     assert_eq!(pi.config(), laptop.config());
     assert!(laptop.succeeds(PAIR).contains("already"));
 
+    lan.cable.set(CableEnd::First, false);
+    let wire = "from TX on laptop to pin 10 (RXD, GPIO 15) on pi";
+    laptop.until("the wire is named", || laptop.succeeds(PAIR).replace('\n', " ").contains(wire));
+    lan.cable.set(CableEnd::First, true);
+
     let laptop = lan.power_on(LAPTOP, lan.cut_power(LAPTOP, laptop));
     laptop.until_all_is_well();
     let shown = laptop.does("latido status");
