@@ -119,3 +119,10 @@ pub struct BalanceSummary {
     /// Problems that need attention.
     pub problems: Vec<String>,
 }
+
+impl RealServerReport {
+    /// Whether it is listed in `servers` in the configuration.
+    pub fn is_configured(&self) -> bool {
+        !matches!(self.state.known(), Some(RealServerState::Fallback | RealServerState::Removed))
+    }
+}

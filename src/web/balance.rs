@@ -1,6 +1,6 @@
 //! The engine's report on load balancing. It can be large, so it is fetched only on demand.
 use super::state::WebState;
-use latido_api::balance::{BalanceReport, RealServerReport, RealServerState};
+use latido_api::balance::BalanceReport;
 use latido_api::{ControlRequest, Order};
 use std::sync::Arc;
 use std::time::{Duration, Instant};
@@ -25,9 +25,4 @@ pub(super) async fn report(web: &WebState) -> Option<Arc<BalanceReport>> {
         *cached = Some((report.ok().and_then(Result::ok).map(Arc::new), Instant::now()));
     }
     cached.as_ref()?.0.clone()
-}
-
-/// Whether `server` is listed in `servers` in the configuration.
-pub(super) fn is_configured(server: &RealServerReport) -> bool {
-    !matches!(server.state.known(), Some(RealServerState::Fallback | RealServerState::Removed))
 }

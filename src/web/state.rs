@@ -7,7 +7,7 @@ use super::exchange::{OneTimeTokens, PeerUpdate};
 use super::history::StatsCache;
 use super::login::{Authenticator, Session};
 use super::logouts::Logouts;
-use super::notify::Notifier;
+use super::notify::SharedNotifier;
 use super::tls::{PageCertificate, PemFiles};
 use super::view::{JITTER, now};
 use super::watches::OverviewCache;
@@ -63,7 +63,7 @@ pub(super) struct WebState {
     pub(super) tokens: OneTimeTokens,
     /// Broadcasts each new event of any node once.
     events: broadcast::Sender<Arc<Record>>,
-    pub(super) notifier: Notifier,
+    pub(super) notifier: SharedNotifier,
     pub(super) names: DdnsState,
     pub(super) watches: OverviewCache,
     pub(super) balance: BalanceCache,
@@ -127,7 +127,7 @@ impl WebState {
     pub(super) fn new(settings: DeskReport, engine: EngineClient) -> WebState {
         let names = settings.nodes.iter().filter(|node| **node != settings.node);
         let others = names.map(|node| (node.clone(), PeerState::default())).collect();
-        let (notifier, authenticator) = (Notifier::new(&settings), Authenticator::default());
+        let (notifier, authenticator) = (SharedNotifier::new(&settings), Authenticator::default());
         let names = DdnsState::new(&settings);
         let users = Mutex::new((settings.users.clone().into(), Instant::now()));
         WebState {
@@ -390,6 +390,14 @@ impl WebState {
         let own = lock(&self.own).clone();
         let others = lock(&self.others);
         history::merge(std::iter::once(own).chain(others.values().map(|one| one.records.clone())))
+    }
+
+    /// Runs `work` on this node's history and the peers' states, without copying them.
+    pub(super) fn with_histories<T>(
+        &self,
+        work: impl FnOnce(&[Record], &BTreeMap<String, PeerState>) -> T,
+    ) -> T {
+        work(&lock(&self.own), &lock(&self.others))
     }
 
     pub(super) fn others(&self) -> BTreeMap<String, PeerState> {

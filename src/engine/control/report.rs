@@ -6,14 +6,14 @@ use super::{
 };
 use crate::observations::Observer;
 use latido_api::LinesReport;
+use latido_api::core_report::NamedStatus;
 use latido_api::report::{
     ConfigReport, CounterReport, EventReport, GroupReport, LinkReport, MaintenanceReport,
-    NodeReport, PeerLinkReport, Realtime, Report, SCHEMA, TermReport, TrialReport, WhyReport,
+    NodeReport, PeerLinkReport, Realtime, Report, TrialReport, WhyReport,
 };
 use latido_api::states::StateWord;
 use latido_api::watchdog::WatchdogReport;
 use latido_api::witness_board::BoardReport;
-use latido_core::handicap::Handicap;
 use latido_core::id::{GroupId, LinkId, NodeId, NodeSet};
 use latido_core::io::{Counters, LinkState, NodeState, PeerLink, Phase, Status};
 use latido_core::observations::Observation;
@@ -45,22 +45,18 @@ pub(super) fn build(
     log_trouble: Option<Message>,
 ) -> Report {
     let status = &snapshot.status;
-    let me = status.me;
-    let nodes = (0..facts.names.nodes.len()).filter_map(NodeId::new);
+    let base = NamedStatus { status, names: &facts.names }.report();
     let witnesses = (0..facts.names.witnesses.len()).filter_map(latido_core::Config::witness);
     let links = (0..facts.names.links.len()).filter_map(LinkId::new);
-    let groups = (0..facts.names.groups.len()).filter_map(GroupId::new);
+    let groups = GroupId::all().zip(base.groups);
     let older = events.len().saturating_sub(EVENTS);
     let mut messages = facts.messages.clone();
     messages.absorb(&mut facts.watchdog.fact().messages);
-    let mut node = |node| node_report(node, me, snapshot, facts, &mut messages);
-    let (nodes, witnesses): (Vec<_>, Vec<_>) =
-        (nodes.map(&mut node).collect(), witnesses.map(node).collect());
+    let mut node = |(node, base)| node_report(node, base, snapshot, facts, &mut messages);
+    let nodes: Vec<_> = NodeId::all().zip(base.nodes).map(&mut node).collect();
+    let witnesses = witnesses.zip(base.witnesses).map(node).collect();
     let rivals = address_conflicts::known(&nodes, snapshot, facts);
     let mut report = Report {
-        ok: true,
-        schema: SCHEMA,
-        node: facts.names.node(me).to_owned(),
         version: env!("CARGO_PKG_VERSION").to_owned(),
         pid: std::process::id(),
         supervisor: facts.supervisor,
@@ -69,10 +65,6 @@ pub(super) fn build(
             .is_some_and(|pid| pid != std::os::unix::process::parent_id()),
         namesake: namesake(snapshot),
         log_trouble: log_trouble.map(|why| messages.add(&why)),
-        problems: Vec::new(),
-        ready: status.ready,
-        cut_off: status.cut_off,
-        shutting_down: status.shutting_down,
         uptime_s: snapshot.at.since(facts.started).micros() / 1_000_000,
         config: ConfigReport {
             source: facts.source.clone(),
@@ -81,7 +73,6 @@ pub(super) fn build(
         },
         quorum: quorum::report(snapshot, facts, &mut messages),
         authenticated: facts.authenticated,
-        key: status.key,
         trial: trial(snapshot, facts),
         stranger: duplicate_cluster::stranger(snapshot, facts).map(|who| messages.add(&who)),
         copied: duplicate_cluster::is_copied(snapshot, facts),
@@ -106,6 +97,7 @@ pub(super) fn build(
         realtime: realtime(facts, &mut messages),
         events: events.into_iter().skip(older).map(|it| event_report(it, &mut messages)).collect(),
         messages,
+        ..base
     };
     latido_api::own_links::explain(&mut report);
     facts.told.add_messages(&mut report.messages);
@@ -194,49 +186,31 @@ fn namesake(snapshot: &Snapshot) -> Option<String> {
 
 fn node_report(
     node: NodeId,
-    me: NodeId,
+    base: NodeReport,
     snapshot: &Snapshot,
     facts: &Facts,
     messages: &mut MessageTable,
 ) -> NodeReport {
     let known = &snapshot.status.nodes[node.index()];
-    let is_me = node == me;
-    let heard = !is_me && known.state != NodeState::Unknown;
-    let links = (0..facts.names.links.len()).filter_map(LinkId::new).filter(|_| !is_me);
-    let links = links.filter(|link| facts.link_witnesses[link.index()].is_none_or(|to| to == node));
+    let links = (0..).map_while(LinkId::new).zip(base.links);
+    let links =
+        links.filter(|(it, _)| facts.link_witnesses[it.index()].is_none_or(|to| to == node));
     let differences =
         if known.differs { facts.files.report(node, &facts.file) } else { Vec::new() };
     NodeReport {
-        name: facts.names.node(node).to_owned(),
-        state: match known.state {
-            // The node has restarted, and no longer hears us.
-            NodeState::Dead if known.deaf => NodeState::Seen,
-            state => state,
-        }
-        .into(),
-        me: is_me,
-        maintenance: snapshot.status.maintained.contains(node),
-        standby: if is_me { snapshot.status.standby } else { known.standby },
-        silence_ms: heard.then(|| known.silence.millis()),
-        config_differs: known.differs,
         runs_besides: config_differences::besides(&known.besides, &differences),
         differences,
-        other_voters: known.other_voters,
         fence: fence::report(node, snapshot, facts, messages),
         board: known.board.map(|health| BoardReport::of(health, messages)),
         address: snapshot.sources[node.index()].map(address),
-        references: if is_me { snapshot.status.references } else { known.references },
-        key: known.key,
         links: links
-            .map(|link| {
-                let quality = &snapshot.quality[node.index()][link.index()];
-                link_report(facts.names.link(link), &known.links[link.index()], quality)
-            })
+            .map(|(link, base)| link_report(base, &snapshot.quality[node.index()][link.index()]))
             .collect(),
         refused: duplicate_cluster::refused(node, snapshot, facts).map(StateWord::Known),
         why: facts.inquests.of(node).filter(|_| known.state == NodeState::Dead && !known.deaf).map(
             |found| WhyReport { cause: found.cause.into(), text: messages.add(&found.message) },
         ),
+        ..base
     }
 }
 
@@ -250,13 +224,9 @@ fn address(source: SocketAddr) -> String {
     }
 }
 
-fn link_report(name: &str, peer: &PeerLink, quality: &LinkQuality) -> PeerLinkReport {
+fn link_report(base: PeerLinkReport, quality: &LinkQuality) -> PeerLinkReport {
     let micros = |span: Option<Duration>| span.map(Duration::micros);
     PeerLinkReport {
-        name: name.to_owned(),
-        state: peer.state.into(),
-        fresh: peer.fresh,
-        rtt_us: micros(peer.rtt),
         rtt_mean_us: micros(quality.rtt_mean),
         rtt_max_us: micros(quality.rtt_max),
         jitter_us: micros(quality.jitter),
@@ -264,57 +234,34 @@ fn link_report(name: &str, peer: &PeerLink, quality: &LinkQuality) -> PeerLinkRe
         sent: quality.total.sent,
         lost: quality.total.lost,
         last_ms: quality.silence.map(Duration::millis),
+        ..base
     }
 }
 
 fn group_report(
-    group: GroupId,
+    (group, base): (GroupId, GroupReport),
     status: &Status,
     facts: &Facts,
     messages: &mut MessageTable,
 ) -> GroupReport {
     let (names, known) = (&facts.names, &status.groups[group.index()]);
-    let configured = |node: &NodeId| node.index() < names.nodes.len();
     let (name, prefer) =
         (names.group(group), facts.prefer.get(group.index()).cloned().unwrap_or_default());
     let trials = facts.trials.known().trials(name, &prefer, messages);
     let running = known.owner.filter(|_| known.phase == Phase::Running).map(|it| names.node(it));
     let ports = facts.trials.known().ports((group.index(), name), running);
     GroupReport {
-        name: name.to_owned(),
-        owner: known.owner.map(|node| names.node(node).to_owned()),
-        state: known.phase.into(),
-        health: resources::health(group, status, facts, messages),
-        term: TermReport { count: known.term.count, node: names.node(known.term.node).to_owned() },
-        local: known.local.into(),
-        lease_left_ms: known.lease_left.map(|left| left.millis()),
+        health: resources::health((group, base.health), status, facts, messages),
         takeover_ms: facts
             .takeovers
             .get(group.index())
             .map(|span| u64::try_from(span.as_millis()).unwrap_or(u64::MAX)),
-        blind_left_ms: known.blind_left.map(|left| left.millis()),
-        failed_here: known.failed_here,
         held_back: guards::held_back(known, names, messages),
-        pinned: known.pinned,
-        stopped_by_hand: known.by_hand,
-        may_still_run_on: known.left.iter().map(|node| names.node(node).to_owned()).collect(),
-        able: known.able,
-        failing: known.failing,
-        unsuited: known.unsuited
-            || known.health.nodes[status.me.index()].handicaps.has(Handicap::Warning),
-        candidates: known
-            .candidates
-            .iter()
-            .filter(configured)
-            .map(|node| names.node(node).to_owned())
-            .collect(),
         prefer,
         objective: facts.objectives.get(group.index()).copied().flatten(),
-        waits_for: known.waits_for.map(|node| names.node(node).to_owned()),
         resources: resources::report(group, facts, messages),
         trials,
         ports,
-        apart: known.health.is_apart,
         obstacles: messages.add_all(
             [Observer::Resources, Observer::Containers, Observer::Route]
                 .map(|by| facts.obstacles.by(group.index(), Observation::NotReady, by))
@@ -323,6 +270,7 @@ fn group_report(
                 .chain(&facts.balancer.as_ref().and_then(|it| it.obstacle_of(group))),
         ),
         copies: super::copies::report(&known.copies, names),
+        ..base
     }
 }
 

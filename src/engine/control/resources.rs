@@ -1,7 +1,8 @@
 //! Builder of the reports on single resources, and on whether they serve.
 use super::facts::Facts;
 use crate::observations::Observer;
-use latido_api::health::{HealthReport, reason_message, reason_word};
+use latido_api::core_report::{NamedStatus, unready_standbys};
+use latido_api::health::HealthReport;
 use latido_api::placement::{NodeRank, handicap_word, why_not_word};
 use latido_api::report::{CheckReport, ResourceReport};
 use latido_api::states::ResourceState;
@@ -56,44 +57,27 @@ fn complete(report: &mut ResourceReport, mut known: ResourceStatus, messages: &m
     report.checks = said.filter(|((text, _), _)| !text.is_empty()).map(check).collect();
 }
 
-/// The health of a group.
+/// Completes the health of a group.
 pub(super) fn health(
-    group: GroupId,
+    (group, base): (GroupId, HealthReport),
     status: &Status,
     facts: &Facts,
     messages: &mut MessageTable,
 ) -> HealthReport {
     let known = &status.groups[group.index()];
-    let GroupHealth { state, reason, lasts, planned, unconfirmed_by, .. } = known.health;
-    let why = reason.map(|reason| describe(reason, (group, known), status, facts));
     HealthReport {
-        state: state.into(),
-        reason: reason.map_or("", reason_word).to_owned(),
-        why: messages.add(&why.unwrap_or_default()),
-        since_s: lasts.millis() / 1000,
-        planned,
-        not_ready: names(not_ready(known), facts),
-        unconfirmed_by: names(unconfirmed_by, facts),
+        why: messages.add(&describe((group, known), status, facts)),
         checked_by: names(checkers(known), facts),
-        confirmed_by: names(known.health.confirmed_by, facts),
         ranking: ranking(group, known, facts),
-        ordered: known.health.ordered.map(|node| facts.names.node(node).to_owned()),
-        drill: (known.health.ordered.filter(|_| known.health.is_drilled))
-            .map(|node| facts.names.node(node).to_owned()),
         warnings: messages.add_all(&warnings(group, known, facts)),
         volumes: facts.told.volumes(facts.names.group(group), messages),
+        ..base
     }
 }
 
 /// Why a group is not served, with the checks, nodes or voters that are concerned.
-fn describe(
-    reason: HealthReason,
-    (id, known): (GroupId, &GroupStatus),
-    status: &Status,
-    facts: &Facts,
-) -> Message {
-    let last_owner = known.owner.or((reason == HealthReason::NoQuorum).then_some(known.term.node));
-    let why = reason_message(reason, (id, last_owner), &facts.names);
+fn describe((id, known): (GroupId, &GroupStatus), status: &Status, facts: &Facts) -> Message {
+    let why = NamedStatus { status, names: &facts.names }.why_unserved(id).unwrap_or_default();
     let tracking = Handicaps::of(&[Handicap::TrackedCheck, Handicap::RequiredCheck]);
     let failing = having(known, tracking);
     let is_silent = |voter: &NodeId| {
@@ -103,8 +87,8 @@ fn describe(
     let witnesses = (0..facts.names.witnesses.len()).filter_map(latido_core::Config::witness);
     let voters = NodeId::all().take(facts.names.nodes.len()).chain(witnesses);
     let voters: Vec<&str> = voters.filter(is_silent).map(|it| facts.names.node(it)).collect();
-    match reason {
-        HealthReason::Tracking if !failing.is_empty() => {
+    match known.health.reason {
+        Some(HealthReason::Tracking) if !failing.is_empty() => {
             let all =
                 facts.tracked.iter().filter(|it| it.groups.iter().any(|it| it.0 == id.index()));
             let all: Vec<&str> = all.map(|it| it.condition.as_str()).collect();
@@ -114,7 +98,9 @@ fn describe(
             let checks = (!checks.is_empty()).then_some(checks);
             msg!(placement_checks_fail, checks, nodes = names(failing, facts))
         }
-        HealthReason::NoQuorum if !voters.is_empty() => msg!(placement_voters_missing, why, voters),
+        Some(HealthReason::NoQuorum) if !voters.is_empty() => {
+            msg!(placement_voters_missing, why, voters)
+        }
         _ => why,
     }
 }
@@ -146,11 +132,6 @@ fn ranking(id: GroupId, known: &GroupStatus, facts: &Facts) -> Vec<NodeRank> {
     facts.prefer.get(id.index()).into_iter().flatten().filter_map(rank).collect()
 }
 
-fn not_ready(known: &GroupStatus) -> NodeSet {
-    let all = known.health.not_ready;
-    known.owner.map_or(all, |owner| all.without(owner))
-}
-
 fn names(nodes: NodeSet, facts: &Facts) -> Vec<String> {
     nodes.iter().map(|node| facts.names.node(node).to_owned()).collect()
 }
@@ -173,7 +154,8 @@ fn warnings(id: GroupId, known: &GroupStatus, facts: &Facts) -> Vec<Message> {
             .extend(others(unconfirmed_by).map(|node| msg!(outside_unconfirmed_by, group, node)));
     }
     warnings.extend(facts.trials.known().warnings.get(&id.index()).cloned());
-    warnings.extend(others(not_ready(known)).map(|node| msg!(warning_not_ready, group, node)));
+    warnings
+        .extend(others(unready_standbys(known)).map(|node| msg!(warning_not_ready, group, node)));
     warnings.extend(facts.obstacles.containers().warnings(id.index()));
     let replacements = names(replacements, facts);
     warnings.extend(replacements.iter().map(|node| msg!(warning_replacement, group, node)));

@@ -3,21 +3,18 @@
 //! The engine passes [`Notice`]s through a bounded queue. One thread formats them and writes them
 //! to the configured destinations. Logging never blocks: if the queue is full, entries are dropped
 //! and their number is logged.
-mod groups;
-mod health;
 mod heartbeat;
-mod keys;
 mod limit;
-mod nodes;
-mod record;
+mod origin;
 mod sink;
 pub mod systemd;
 mod text;
 mod thread;
 
 pub use heartbeat::{daemon as heartbeat_line, link_word};
-pub use keys::{origin, other_cluster};
-pub(crate) use record::EventNames;
+pub(crate) use latido_incidents::EventNames;
+pub use latido_incidents::texts::other_cluster;
+pub use origin::origin;
 pub use sink::{LogSettings, stderr};
 pub use sink::{ago, short_date, stamp_at};
 #[cfg(test)]

@@ -2,14 +2,14 @@
 use super::Notice;
 use super::heartbeat::{HeartbeatLine, HeartbeatLog};
 use super::limit::{RateDecision, RateLimiter};
-use super::record::RecordBuilder;
 use super::sink::{LogLine, LogSettings, Sinks};
 use super::text::{self, LogMessage};
 use crate::hooks::{HookSender, HookSettings};
 use heapless::spsc::{Consumer, Producer, Queue};
-use latido_api::history::Journal;
+use latido_api::history::{Journal, Record};
 use latido_api::{Level, Names, event_log};
 use latido_core::time::{Duration, Instant};
+use latido_incidents::{RecordBuilder, level_word, record_of_line};
 use latido_messages::{Message, MessageSource};
 use latido_platform::thread;
 use rustix::event::{EventfdFlags, PollFd, PollFlags, Timespec, eventfd, poll};
@@ -404,7 +404,13 @@ impl LogWriter {
                 });
             }
             self.call_hooks(|hooks| hooks.dispatch(notice, &names, &sentence).err());
-            let record = self.recorder.of(notice, at, &names, &sentence);
+            let record = match notice {
+                Notice::Core(event) => self.recorder.of(event, at, &names),
+                Notice::AskedToEnd => {
+                    Some(Record::saying("ending", level_word(sentence.level), &sentence.says()))
+                }
+                _ => None,
+            };
             self.note(record.filter(|record| written || record.is_of_group()));
             let LogMessage { level, text, message } = sentence;
             self.shared.history.push(PastEvent { wall, at, level, text, cause: None, message });
@@ -420,7 +426,7 @@ impl LogWriter {
             if keep && written {
                 let names =
                     self.shared.names.lock().unwrap_or_else(PoisonError::into_inner).clone();
-                self.note(Some(super::record::of_line(level, &text, (cause, subject), &names)));
+                self.note(Some(record_of_line(level, &text, (cause, subject), &names)));
                 self.keep(level, text, cause);
             }
         }
@@ -449,14 +455,14 @@ impl LogWriter {
         for complaint in complaints {
             if self.put(Level::Warning, source_key(&complaint), &complaint, uptime()) {
                 let (level, text) = (Level::Warning, Message::from(complaint));
-                self.note(Some(latido_api::history::Record::saying("resource", "warning", &text)));
+                self.note(Some(Record::saying("resource", "warning", &text)));
                 self.keep(level, text, None);
             }
         }
     }
 
     /// Adds a record to the history, if there is one.
-    fn note(&self, record: Option<latido_api::history::Record>) {
+    fn note(&self, record: Option<Record>) {
         if let (Some(journal), Some(record)) = (self.shared.journal.get(), record) {
             journal.note(record);
         }

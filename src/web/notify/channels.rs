@@ -1,82 +1,54 @@
 //! Notification channels.
-use super::message::Notification;
 use super::{mail, mqtt, program, webhook};
 use crate::http::{self, HttpError};
 use latido_config::{Notify, NotifyMethod};
+use latido_incidents::notify::{Notification, NotifyChannel, digest};
 use latido_messages::{Message, msg};
-use sha2::{Digest, Sha256};
-use std::fmt::Write as _;
 use std::time::Duration;
 
 /// Timeout for one delivery attempt.
 const TIMEOUT: Duration = Duration::from_secs(30);
 
-/// One `[[notify]]`.
-#[derive(Clone, Debug, PartialEq)]
-pub(super) struct NotifyChannel {
-    /// Identifies the channel across nodes.
-    pub(super) id: String,
-    /// The display name. It omits a webhook's URL, which may be secret.
-    pub(super) label: Message,
-    pub(super) notify: Notify,
-}
-
-/// A short hash that is the same on every machine.
-pub(super) fn digest(text: &str) -> String {
-    let hash = Sha256::digest(text.as_bytes());
-    hash.iter().take(8).fold(String::new(), |mut hex, byte| {
-        let _ = write!(hex, "{byte:02x}");
-        hex
-    })
-}
-
-impl NotifyChannel {
-    /// The configured channels, with unique ids and labels.
-    pub(super) fn all(notify: &[Notify]) -> Vec<NotifyChannel> {
-        let mut channels: Vec<NotifyChannel> = Vec::new();
-        for notify in notify {
-            let (target, label) = describe(&notify.way);
-            let filters = [&notify.events[..], &notify.groups[..]].concat().join(" ");
-            let mut id = digest(&format!("{target}\n{filters}"));
-            let (mut shown, mut count) = (label.clone(), 1);
-            while channels.iter().any(|channel| channel.id == id || channel.label == shown) {
-                count += 1;
-                shown = msg!(channel_numbered, label, count);
-                if channels.iter().any(|channel| channel.id == id) {
-                    id = digest(&format!("{id} {count}"));
-                }
+/// The configured channels, with unique ids and labels.
+pub(super) fn all(notify: &[Notify]) -> Vec<NotifyChannel> {
+    let mut channels: Vec<NotifyChannel> = Vec::new();
+    for notify in notify {
+        let (target, label) = describe(&notify.way);
+        let filters = [&notify.events[..], &notify.groups[..]].concat().join(" ");
+        let mut id = digest(&format!("{target}\n{filters}"));
+        let (mut shown, mut count) = (label.clone(), 1);
+        while channels.iter().any(|channel| channel.id == id || channel.label == shown) {
+            count += 1;
+            shown = msg!(channel_numbered, label, count);
+            if channels.iter().any(|channel| channel.id == id) {
+                id = digest(&format!("{id} {count}"));
             }
-            channels.push(NotifyChannel { id, label: shown, notify: notify.clone() });
         }
-        channels
+        channels.push(NotifyChannel { id, label: shown, notify: notify.clone() });
     }
+    channels
+}
 
-    /// False for a ping, which only signals that the cluster is alive.
-    pub(super) fn sends_messages(&self) -> bool {
-        !matches!(self.notify.way, NotifyMethod::Ping { .. })
-    }
-
-    /// Makes one delivery attempt.
-    ///
-    /// # Errors
-    /// Delivery was not confirmed.
-    pub(super) async fn send(&self, message: &Notification) -> Result<(), HttpError> {
-        let attempt = async {
-            match &self.notify.way {
-                NotifyMethod::Mail(mail) => mail::send(mail, message).await,
-                NotifyMethod::Webhook(hook) => webhook::call(hook, message).await,
-                NotifyMethod::Mqtt(mqtt) => mqtt::send(mqtt, message).await,
-                NotifyMethod::Exec { command } => program::run(command, message).await,
-                NotifyMethod::Ping { url, .. } => http::ping(url).await,
-            }
-        };
-        let late = || {
-            let why = msg!(http_timeout);
-            Err(HttpError::Later(why))
-        };
-        let result = tokio::time::timeout(TIMEOUT, attempt).await.unwrap_or_else(|_| late());
-        result.map_err(|error| error.without(&self.notify.way.secrets()))
-    }
+/// Makes one delivery attempt.
+///
+/// # Errors
+/// Delivery was not confirmed.
+pub(super) async fn send(channel: &NotifyChannel, message: &Notification) -> Result<(), HttpError> {
+    let attempt = async {
+        match &channel.notify.way {
+            NotifyMethod::Mail(mail) => mail::send(mail, message).await,
+            NotifyMethod::Webhook(hook) => webhook::call(hook, message).await,
+            NotifyMethod::Mqtt(mqtt) => mqtt::send(mqtt, message).await,
+            NotifyMethod::Exec { command } => program::run(command, message).await,
+            NotifyMethod::Ping { url, .. } => http::ping(url).await,
+        }
+    };
+    let late = || {
+        let why = msg!(http_timeout);
+        Err(HttpError::Later(why))
+    };
+    let result = tokio::time::timeout(TIMEOUT, attempt).await.unwrap_or_else(|_| late());
+    result.map_err(|error| error.without(&channel.notify.way.secrets()))
 }
 
 /// A string that identifies the destination, and its display name.

@@ -23,7 +23,7 @@ pub(super) fn part(name: &str) -> String {
     let mut part: String = name.chars().map(|c| if fits(c) { c } else { '_' }).collect();
     if part != name {
         // Keep different names distinct.
-        part.push_str(&format!("_{}", &super::channels::digest(name)[..6]));
+        part.push_str(&format!("_{}", &latido_incidents::notify::digest(name)[..6]));
     }
     part
 }

@@ -1,8 +1,8 @@
 //! Mail delivery, by SMTP or the local `sendmail`.
-use super::message::{Importance, Notification};
 use crate::http::{CONNECT_TIMEOUT, HttpError};
 use crate::{resolve, trust};
 use latido_config::{Mail, Security};
+use latido_incidents::notify::{Importance, Notification};
 use latido_messages::{Message, msg};
 use lettre::Address;
 use lettre::message::header::{ContentType, HeaderName, HeaderValue};
@@ -193,7 +193,7 @@ fn explain(error: &lettre::transport::smtp::Error, mail: &Mail) -> HttpError {
     if let Some(refusal) = trust::refusal(error) {
         return refusal;
     }
-    let why = super::incident::clean(&error.to_string());
+    let why = super::clean(&error.to_string());
     let code = error.status().map(|code| code.to_string());
     if code.as_deref().is_some_and(|code| ["530", "534", "535", "538"].contains(&code)) {
         let file = mail.login.as_ref().map(|login| login.password_file.display().to_string());
@@ -248,7 +248,7 @@ mod tests {
     fn text_cannot_inject_headers() {
         let nasty = "web\r\nBcc: all@example.org\r\n\r\n<b>ü";
         let message = Notification {
-            title: crate::notify::incident::clean(nasty),
+            title: crate::notify::clean(nasty),
             text: nasty.to_owned(),
             cluster: "home".into(),
             id: "1".into(),

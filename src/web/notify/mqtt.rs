@@ -1,12 +1,12 @@
 //! MQTT notifications: messages for people, and the state of the cluster for Home Assistant.
-use super::channels::NotifyChannel;
 use super::home_assistant::Topics;
-use super::message::Notification;
 use super::retained::RetainedTopics;
 use crate::http::HttpError;
 use crate::state::WebState;
 use crate::{resolve, trust};
 use latido_config::{Mqtt, NotifyMethod};
+use latido_incidents::notify::Notification;
+use latido_incidents::notify::NotifyChannel;
 use latido_messages::{Language, msg};
 use latido_platform::thread::lock;
 use rumqttc::{
@@ -150,7 +150,7 @@ impl BrokerSession<'_> {
             let Some((report, _)) = web.status() else { continue };
             // Only one node publishes, to avoid conflicting updates.
             let (is_first, is_time) =
-                (web.notifier.is_first(self.channel), repaired.elapsed() >= REPAIR_INTERVAL);
+                (web.notifier.lock().is_first(self.channel), repaired.elapsed() >= REPAIR_INTERVAL);
             let is_seen = seen.as_ref().is_some_and(|seen| Arc::ptr_eq(seen, &report));
             if is_seen && is_first == was_first && !is_time {
                 continue;

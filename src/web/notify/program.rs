@@ -1,7 +1,7 @@
 //! Notification programs: the configured ones, and this machine's `sendmail`. The launcher runs
 //! them as a different user from the web companion.
-use super::message::Notification;
 use crate::http::HttpError;
+use latido_incidents::notify::Notification;
 use latido_messages::msg;
 use latido_platform::process::{self, ChildExit, Launch};
 use latido_platform::runner::CapturedOutput;
@@ -72,7 +72,7 @@ fn wait(command: Command, input: &[u8]) -> Result<(), HttpError> {
     let exit = child.run_until(Instant::now() + TIMEOUT, Duration::ZERO, &mut output);
     let text = output.text();
     let last = text.lines().rfind(|line| !line.trim().is_empty()).unwrap_or_default();
-    let last = super::incident::clean(last.trim());
+    let last = super::clean(last.trim());
     let last = if last.is_empty() { last } else { format!(": {last}") };
     match exit {
         Some(ChildExit::Exited(0)) => Ok(()),

@@ -1,7 +1,7 @@
 //! Webhook requests: built-in templates for popular services, and a custom body for all others.
-use super::message::{Importance, Notification};
 use crate::http::{self, HttpCall, HttpError};
 use latido_config::{UrlParts, Webhook};
+use latido_incidents::notify::{Importance, Notification};
 use latido_messages::msg;
 use serde_json::{Value, json};
 

@@ -52,7 +52,7 @@ fn service(
 ) -> Markup {
     let VirtualServiceReport { name, group, available, director, .. } = service;
     let mut servers: Vec<_> = service.servers.iter().collect();
-    let count = servers.iter().filter(|it| crate::balance::is_configured(it)).count();
+    let count = servers.iter().filter(|it| it.is_configured()).count();
     servers.sort_by_key(|it| rank(it));
     servers.truncate(most);
     let unusual = servers.partition_point(|it| rank(it) != ServerRank::Normal);

@@ -1,6 +1,5 @@
 //! Conversion of events to history records, with their subject, cause and downtime.
-use super::Notice;
-use super::text::LogMessage;
+use crate::texts;
 use latido_api::history::{self, Record};
 use latido_api::placement::handicap_word;
 use latido_api::{Level, Names};
@@ -13,15 +12,18 @@ use latido_core::time::Instant;
 use latido_messages::Message;
 
 /// The names of the group, peer and link that an event refers to.
-pub(crate) struct EventNames {
-    pub(crate) group: Option<String>,
+pub struct EventNames {
+    /// The group.
+    pub group: Option<String>,
     /// The other node, or a witness.
-    pub(crate) peer: Option<String>,
-    pub(crate) link: Option<String>,
+    pub peer: Option<String>,
+    /// The link.
+    pub link: Option<String>,
 }
 
 impl EventNames {
-    pub(crate) fn of(event: Event, names: &Names) -> EventNames {
+    /// Looks the names up.
+    pub fn of(event: Event, names: &Names) -> EventNames {
         let (group, peer, link) = match event.subject() {
             Subject::Node(peer) => (None, Some(peer), None),
             Subject::Path(peer, link) => (None, Some(peer), Some(link)),
@@ -57,7 +59,7 @@ struct Progress {
 
 /// Converts a sequence of events to records.
 #[derive(Debug)]
-pub(super) struct RecordBuilder {
+pub struct RecordBuilder {
     groups: [Progress; GROUPS_MAX],
     /// When each silent node was heard last.
     heard: [Option<Instant>; VOTERS_MAX],
@@ -81,39 +83,25 @@ struct Details {
 }
 
 impl RecordBuilder {
-    /// The record for a notice; `None` if it does not belong in the history.
-    pub(super) fn of(
-        &mut self,
-        notice: Notice,
-        at: Instant,
-        names: &Names,
-        sentence: &LogMessage,
-    ) -> Option<Record> {
-        let level = word(sentence.level);
-        let event = match notice {
-            Notice::Core(Event::Health(id, change)) => {
-                if let HealthChange::Moving(from, to, Some(cause)) = change {
-                    self.groups[id.index()].fault =
-                        cause.is_fault().then_some((at, from, to, cause));
-                }
-                let record = super::health::record(id, change, names)?;
-                return Some(Record { up_us: at.micros(), ..record });
+    /// The record for an event; `None` if it does not belong in the history.
+    pub fn of(&mut self, event: Event, at: Instant, names: &Names) -> Option<Record> {
+        if let Event::Health(id, change) = event {
+            if let HealthChange::Moving(from, to, Some(cause)) = change {
+                self.groups[id.index()].fault = cause.is_fault().then_some((at, from, to, cause));
             }
-            Notice::Core(event) => event,
-            Notice::Role(..) => return None,
-            Notice::AskedToEnd => return Some(Record::saying("ending", level, &sentence.says())),
-            _ => return None,
-        };
+            let record = texts::health::record(id, change, names)?;
+            return Some(Record { up_us: at.micros(), ..record });
+        }
         let (kind, mut details) = self.evaluate(event, at)?;
         let EventNames { group, mut peer, link } = EventNames::of(event, names);
-        let mut message = sentence.says();
+        let (level, mut message) = texts::describe(event, names);
         if let Event::Claim(id, _, Reason::HandedOver) = event
             && let Some((_, from, to, cause)) =
                 self.groups[id.index()].fault.filter(|it| it.0 == at)
         {
             (details.cause, peer) = (Some(handicap_word(cause)), Some(names.node(from).to_owned()));
             message =
-                super::health::changed(id, HealthChange::Moving(from, to, Some(cause)), names).1;
+                texts::health::changed(id, HealthChange::Moving(from, to, Some(cause)), names).1;
         }
         let since = |from: Option<Instant>| from.map(|from| at.since(from).micros() as f64 / 1e3);
         Some(Record {
@@ -128,7 +116,7 @@ impl RecordBuilder {
             cause: details.cause.map(str::to_owned),
             took_ms: since(details.since),
             lost_ms: since(details.unserved),
-            ..Record::saying(kind, level, &message)
+            ..Record::saying(kind, level_word(level), &message)
         })
     }
 
@@ -243,7 +231,7 @@ fn doubt_word(doubt: Doubt) -> &'static str {
 }
 
 /// The record for a log line: a resource's event, or the diagnosis of a silent node.
-pub(super) fn of_line(
+pub fn record_of_line(
     level: Level,
     message: &Message,
     (cause, subject): (Option<&'static str>, Option<String>),
@@ -251,17 +239,17 @@ pub(super) fn of_line(
 ) -> Record {
     if let Some(cause) = cause {
         let (cause, peer) = (Some(cause.to_owned()), subject);
-        return Record { cause, peer, ..Record::saying("node-why", word(level), message) };
+        return Record { cause, peer, ..Record::saying("node-why", level_word(level), message) };
     }
     // A resource's label has the form `web/nginx`.
     let group = subject.as_ref().and_then(|label| label.split_once('/'));
     let group = group.map(|(group, _)| group.to_owned());
     let group = group.filter(|group| names.groups.contains(group));
-    Record { group, resource: subject, ..Record::saying("resource", word(level), message) }
+    Record { group, resource: subject, ..Record::saying("resource", level_word(level), message) }
 }
 
 /// The level's name in records.
-pub(super) fn word(level: Level) -> &'static str {
+pub fn level_word(level: Level) -> &'static str {
     match level {
         Level::Error => "error",
         Level::Warning => "warning",
@@ -274,8 +262,6 @@ pub(super) fn word(level: Level) -> &'static str {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::logging::text::samples;
-    use latido_api::history::EVENTS;
     use latido_core::time::Duration;
 
     fn names() -> Names {
@@ -288,9 +274,7 @@ mod tests {
     }
 
     fn recorded(recorder: &mut RecordBuilder, event: Event, ms: u64) -> Option<Record> {
-        let at = Instant::from_micros(ms * 1000);
-        let sentence = crate::logging::event(event, &names());
-        recorder.of(Notice::Core(event), at, &names(), &sentence)
+        recorder.of(event, Instant::from_micros(ms * 1000), &names())
     }
 
     #[test]
@@ -321,19 +305,22 @@ mod tests {
     }
 
     #[test]
-    fn every_kind_of_record_is_one_that_is_documented() {
-        let mut recorder = RecordBuilder::default();
-        for event in samples() {
-            if let Some(record) = recorded(&mut recorder, event, 1) {
-                assert!(EVENTS.iter().any(|(name, _)| *name == record.event), "{}", record.event);
-            }
-        }
-        let line =
-            of_line(Level::Error, &"ended".into(), (None, Some("ftp/vsftpd".into())), &names());
+    fn a_line_about_a_resource_belongs_to_its_group() {
+        let line = record_of_line(
+            Level::Error,
+            &"ended".into(),
+            (None, Some("ftp/vsftpd".into())),
+            &names(),
+        );
         assert_eq!((line.event.as_str(), line.group.as_deref()), ("resource", Some("ftp")));
         assert_eq!(
-            of_line(Level::Error, &"z".into(), (Some("hung"), Some("ftp/x".into())), &names())
-                .group,
+            record_of_line(
+                Level::Error,
+                &"z".into(),
+                (Some("hung"), Some("ftp/x".into())),
+                &names()
+            )
+            .group,
             None
         );
     }

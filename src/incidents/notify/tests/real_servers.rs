@@ -18,7 +18,7 @@ fn titles(steps: &[(usize, usize, &str, f64)]) -> Vec<String> {
         let servers = (0..1000).map(server).collect();
         let service = VirtualServiceReport { group: "web".into(), servers, ..Default::default() };
         let report = BalanceReport { services: vec![service], ..BalanceReport::default() };
-        let ledger = pair.companions[director].notifier.state.lock().expect("free").ledger.clone();
+        let ledger = pair.companions[director].notifier.ledger.clone();
         if let Some(event) = change(&ledger, &report, "web", pair.now) {
             pair.note(director, event);
         }

@@ -9,7 +9,7 @@ use latido_core::time::Duration;
 use latido_messages::{Message, msg};
 
 /// The level and message of a health change.
-pub(super) fn changed(id: GroupId, change: HealthChange, names: &Names) -> (Level, Message) {
+pub(crate) fn changed(id: GroupId, change: HealthChange, names: &Names) -> (Level, Message) {
     let group = names.group(id);
     match change {
         HealthChange::Outage(cause, _, owner) => {
@@ -35,7 +35,7 @@ pub(super) fn changed(id: GroupId, change: HealthChange, names: &Names) -> (Leve
 
 /// The `health` event (docs/health.md). `None` for a move, whose cause is part of the `switchover`
 /// event.
-pub(super) fn record(id: GroupId, change: HealthChange, names: &Names) -> Option<Record> {
+pub(crate) fn record(id: GroupId, change: HealthChange, names: &Names) -> Option<Record> {
     let (cause, owner, ago, lasted) = match change {
         HealthChange::Outage(cause, ago, owner) => (reason_word(cause), owner, Some(ago), None),
         HealthChange::Moving(..) => return None,
@@ -50,6 +50,6 @@ pub(super) fn record(id: GroupId, change: HealthChange, names: &Names) -> Option
         cause: Some(cause.to_owned()),
         took_ms: ago.map(millis),
         lost_ms: lasted.map(millis),
-        ..Record::saying(HEALTH_EVENT, super::record::word(level), &message)
+        ..Record::saying(HEALTH_EVENT, crate::level_word(level), &message)
     })
 }

@@ -1,5 +1,5 @@
 //! The text of a notification: a title that fits a phone's lock screen, and a body.
-use super::channels::NotifyChannel;
+use super::NotifyChannel;
 use super::headline;
 use super::incident::{Incident, IncidentLine};
 use super::ledger::IncidentLog;
@@ -22,7 +22,7 @@ const TEXT_MAX: usize = 50_000;
 
 /// The severity of a notification.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) enum Importance {
+pub enum Importance {
     /// An all-clear, or an opt-in event.
     #[default]
     Info,
@@ -34,7 +34,7 @@ pub(super) enum Importance {
 
 impl Importance {
     /// The `level` passed to programs and webhooks.
-    pub(super) fn word(self) -> &'static str {
+    pub fn word(self) -> &'static str {
         match self {
             Importance::Info => "news",
             Importance::Warning => "trouble",
@@ -45,21 +45,23 @@ impl Importance {
 
 /// A rendered notification.
 #[derive(Clone, Debug, Default, PartialEq)]
-pub(super) struct Notification {
+pub struct Notification {
     /// A one-line title.
-    pub(super) title: String,
+    pub title: String,
     /// The title in translatable form.
-    pub(super) headline: Message,
+    pub headline: Message,
     /// The body.
-    pub(super) text: String,
-    pub(super) importance: Importance,
-    pub(super) cluster: String,
+    pub text: String,
+    /// The severity.
+    pub importance: Importance,
+    /// The cluster's name.
+    pub cluster: String,
     /// The sending node.
-    pub(super) node: String,
+    pub node: String,
     /// The incidents' subjects, such as `node:laptop`.
-    pub(super) subjects: Vec<String>,
+    pub subjects: Vec<String>,
     /// Identifies the content, regardless of the sending node.
-    pub(super) id: String,
+    pub id: String,
 }
 
 /// The sender of a notification.
@@ -126,7 +128,7 @@ pub(super) fn write(
 }
 
 /// Marks a notification as delayed, because newer ones may have overtaken it.
-pub(super) fn delayed(message: &Notification, channel: &NotifyChannel, by: f64) -> Notification {
+pub fn delayed(message: &Notification, channel: &NotifyChannel, by: f64) -> Notification {
     let language = Language::of(&channel.notify.language).unwrap_or_default();
     let title = msg!(notify_delayed_title, by = seconds(by), text = message.title).render(language);
     let text = format!("{}\n\n{}", msg!(notify_delayed_text).render(language), message.text);
@@ -149,15 +151,14 @@ fn identity(
         let (subject, over) = (&incident.subject, incident.ended.is_some());
         text.push_str(&format!("\n{subject} {} {over} {began} {round}", events.join(" ")));
     }
-    super::channels::digest(&text)
+    super::digest(&text)
 }
 
 /// The notification for `latido notify test`.
-pub(super) fn test(channel: &NotifyChannel, from: MessageOrigin<'_>) -> Notification {
+pub(super) fn test(channel: &NotifyChannel, from: MessageOrigin<'_>, serial: u128) -> Notification {
     let (language, node) = (Language::of(&channel.notify.language).unwrap_or_default(), from.node);
     let headline = msg!(notify_test_title, node);
     let text = Message::join([msg!(notify_test_text), from.signature()], "\n\n");
-    let now = SystemTime::now().duration_since(SystemTime::UNIX_EPOCH).unwrap_or_default();
     Notification {
         title: headline.render(language),
         headline,
@@ -166,7 +167,7 @@ pub(super) fn test(channel: &NotifyChannel, from: MessageOrigin<'_>) -> Notifica
         cluster: from.cluster.to_owned(),
         node: node.to_owned(),
         subjects: vec!["test".to_owned()],
-        id: format!("test-{}-{}", super::channels::digest(node), now.as_millis()),
+        id: format!("test-{}-{serial}", super::digest(node)),
     }
 }
 

@@ -330,6 +330,11 @@ impl StatusView<'_> {
 }
 
 impl ServingSnapshot {
+    pub(super) fn set_time(&mut self, time: &super::NotifierTime) {
+        (self.now, self.minute) = (time.now, time.minute);
+        self.wall = time.unix.map(|unix| unix - time.now);
+    }
+
     /// Updates the snapshot from the engine's status.
     pub(super) fn update(&mut self, report: &Report) {
         (self.node, self.cut_off) = (report.node.clone(), report.cut_off);

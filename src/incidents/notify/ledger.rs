@@ -32,7 +32,7 @@ pub(super) const REMOVED: &str = "removed";
 /// All incidents.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
-pub(super) struct IncidentLog {
+pub struct IncidentLog {
     pub(super) incidents: Vec<Incident>,
     /// The number of the last processed record, by node.
     pub(super) seen: BTreeMap<String, u64>,
@@ -42,7 +42,7 @@ pub(super) struct IncidentLog {
     #[serde(rename = "courses")]
     pub(super) deliveries: BTreeMap<String, DeliveryState>,
     /// When the log was written.
-    pub(super) written: f64,
+    pub written: f64,
 }
 
 /// The delivery state of a channel.

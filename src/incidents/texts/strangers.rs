@@ -1,10 +1,8 @@
-//! Log messages about unexpected senders: other clusters that use our key, and frame origins.
-use crate::reachability::Origin;
+//! Log messages about other clusters that use our key.
 use latido_api::Names;
 use latido_config::{other_spelling, tag_of};
 use latido_core::io::Stranger;
 use latido_messages::{Message, msg};
-use latido_platform::neighbour;
 
 /// The message for a foreign cluster seen on this link.
 pub(super) fn heard(link: &str, stranger: Stranger, names: &Names) -> Message {
@@ -26,16 +24,6 @@ pub fn other_cluster(stranger: Stranger, names: &Names) -> Message {
         true => msg!(stranger_same_voters, node = names.node(stranger.node), theirs, ours),
         false => msg!(stranger_other_voters, theirs, ours),
     }
-}
-
-/// The source IP and MAC addresses of frames, if known.
-pub fn origin(origin: Origin) -> Option<Message> {
-    let address = origin.address.map(|address| address.ip().to_canonical());
-    let mac = origin.mac.or_else(|| neighbour::learnt(address?));
-    let mac = mac.map(|mac| msg!(stranger_mac, mac = neighbour::show(mac)));
-    let parts: Vec<Message> =
-        address.map(|it| it.to_string().into()).into_iter().chain(mac).collect();
-    (!parts.is_empty()).then(|| Message::join(parts, ", "))
 }
 
 #[cfg(test)]

@@ -3,22 +3,16 @@
 mod outages;
 mod real_servers;
 
-use super::channels::NotifyChannel;
 use super::ledger::IncidentLog;
 use super::message::{Importance, MessageOrigin, Notification, write};
 use super::pending::next_notification;
 use super::sender_election::{self, NotifyPeer};
 use super::snapshot::{GroupService, ServingSnapshot};
-use super::{Notifier, NotifierState};
-use crate::http::HttpError;
-use latido_api::DeskReport;
+use super::{DeliveryOutcome, Notifier, NotifierTime, NotifyChannel};
 use latido_api::health::HealthState::{self, Down, Failing, Serving, Starting};
 use latido_api::history::{Record, RecordTerm};
-use latido_config::{Notify, NotifyMethod, WebConfig};
+use latido_config::{Notify, NotifyMethod};
 use latido_messages::{Message, msg};
-use latido_testing::TempDir;
-use std::path::PathBuf;
-use std::sync::Mutex;
 use std::time::Duration;
 
 /// Simulated time between polls of a web companion, in seconds.
@@ -60,27 +54,28 @@ struct TestCompanion {
     heard: bool,
     sent: Vec<(f64, Notification)>,
     /// A notification being sent, and when it completes.
-    in_flight: Option<(f64, Vec<super::pending::IncidentUpdate>, Notification)>,
+    in_flight: Option<(f64, super::Draft)>,
 }
 
 const NAMES: [&str; 2] = ["pi", "laptop"];
 
-fn notifier(node: &str, notify: &[Notify], place: PathBuf) -> Notifier {
-    let known = DeskReport {
-        cluster: "home".into(),
-        node: node.into(),
-        nodes: NAMES.map(str::to_owned).to_vec(),
-        desk: WebConfig { notify: notify.to_vec(), ..WebConfig::default() },
-        place,
-        ..DeskReport::default()
-    };
-    Notifier { clock: crate::clock::LedgerClock::at(0.0), ..Notifier::new(&known) }
+fn channel(notify: Notify) -> NotifyChannel {
+    NotifyChannel { id: "phone".into(), label: "phone".into(), notify }
+}
+
+fn notifier(node: &str, notify: &Notify, ledger: IncidentLog) -> Notifier {
+    Notifier::new(("home", node), &NAMES.map(str::to_owned), vec![channel(notify.clone())], ledger)
+}
+
+/// The clocks at `now`, which is also the Unix time.
+fn time(now: f64) -> NotifierTime {
+    NotifierTime { now, unix: Some(now), ..NotifierTime::default() }
 }
 
 impl Pair {
     fn new(notify: &Notify) -> Pair {
         let companion = |node| TestCompanion {
-            notifier: notifier(node, std::slice::from_ref(notify), "/nonexistent".into()),
+            notifier: notifier(node, notify, IncidentLog::default()),
             on: true,
             online: true,
             heard: true,
@@ -99,10 +94,11 @@ impl Pair {
     fn note(&mut self, node: usize, record: Record) {
         self.number += 1;
         let record = Record { node: NAMES[node].into(), number: self.number, ..record };
-        for (index, companion) in self.companions.iter().enumerate() {
-            if companion.on && (index == node || self.companions[node].heard) {
+        let is_heard = self.companions[node].heard;
+        for (index, companion) in self.companions.iter_mut().enumerate() {
+            if companion.on && (index == node || is_heard) {
                 let channel = [companion.notifier.channels[0].id.clone()];
-                let mut state = companion.notifier.state.lock().expect("free");
+                let state = &mut companion.notifier;
                 state.ledger.take(&record, (self.now, self.now), NAMES[index], &channel);
             }
         }
@@ -180,13 +176,12 @@ impl Pair {
         let other = &self.companions[1 - index];
         let reachable = other.on && other.heard;
         let channel = self.companions[index].notifier.channels[0].clone();
-        let sent =
-            other.notifier.state.lock().expect("free").ledger.peer_report(&channel.id, self.now);
+        let sent = other.notifier.ledger.peer_report(&channel.id, self.now);
         let peer =
             NotifyPeer { name: NAMES[1 - index].into(), reachable, reports: vec![sent], ago: 0.0 };
         let (now, groups) = (self.now, self.groups.clone());
         let companion = &mut self.companions[index];
-        let mut state = companion.notifier.state.lock().expect("free");
+        let state = &mut companion.notifier;
         if reachable {
             state.ledger.merge_peer_reports(&peer.reports, 0.0, now);
             state.peers = vec![peer];
@@ -194,28 +189,17 @@ impl Pair {
             state.peers.iter_mut().for_each(|peer| peer.reachable = false);
         }
         state.snapshot = ServingSnapshot { now, groups, ..ServingSnapshot::default() };
-        drop(state);
-        if let Some((end, parts, message)) = companion.in_flight.take_if(|(end, ..)| *end <= now) {
+        if let Some((end, draft)) = companion.in_flight.take_if(|(end, _)| *end <= now) {
             let outcome = match companion.online {
-                true => Ok(()),
-                false => Err(HttpError::Later("cut".into())),
+                true => DeliveryOutcome::Sent,
+                false => DeliveryOutcome::Later("cut".into(), 0.0),
             };
-            if companion.online {
-                companion.sent.push((end, message));
-                let mut state = companion.notifier.state.lock().expect("free");
-                parts
-                    .iter()
-                    .for_each(|part| state.ledger.delivered(&channel.id, &part.incident, now));
-            }
-            companion.notifier.done(&channel);
-            companion.notifier.update_delivery(&channel, outcome, now);
+            state.finish(&channel, &draft, companion.online, now);
+            state.note_outcome(&channel, outcome, now);
+            companion.sent.extend(companion.online.then_some((end, draft.message)));
         }
-        if companion.in_flight.is_none() && companion.notifier.begin(&channel).is_some() {
-            let state = companion.notifier.state.lock().expect("free");
-            let parts = next_notification(&state.ledger, &channel, &state.snapshot).parts;
-            let message = write(&parts, &channel, &state.snapshot, companion.notifier.from());
-            drop(state);
-            companion.in_flight = Some((now + 0.5, parts, message));
+        if companion.in_flight.is_none() && state.begin(&channel).is_some() {
+            companion.in_flight = state.compose(&channel).map(|draft| (now + 0.5, draft));
         }
     }
 
@@ -362,7 +346,7 @@ fn brief_minor_incidents_are_not_notified() {
 
 #[test]
 fn quiet_hours_delay_all_but_urgent_notifications() {
-    let channel = NotifyChannel::all(&[Notify { quiet: Some((1320, 420)), ..notify() }]).remove(0);
+    let channel = channel(Notify { quiet: Some((1320, 420)), ..notify() });
     let mut ledger = IncidentLog::default();
     let peer = Some("laptop".to_owned());
     let dead = Record { node: "pi".into(), peer, ..Record::new("node-dead", "error", "silent") };
@@ -385,11 +369,11 @@ fn quiet_hours_delay_all_but_urgent_notifications() {
 
 #[test]
 fn notifications_use_the_channels_language() {
-    let channel = NotifyChannel::all(&[Notify { language: "es".into(), ..notify() }]).remove(0);
+    let channel = channel(Notify { language: "es".into(), ..notify() });
     let mut pair = Pair::new(&notify());
     pair.takeover(4);
     pair.advance(6.0);
-    let state = pair.companions[0].notifier.state.lock().expect("free");
+    let state = &pair.companions[0].notifier;
     let mut ledger = state.ledger.clone();
     ledger.incidents.iter_mut().for_each(|incident| incident.notified.clear());
     let parts = next_notification(&ledger, &channel, &state.snapshot).parts;
@@ -400,31 +384,20 @@ fn notifications_use_the_channels_language() {
 
 #[test]
 fn a_restart_forgets_nothing() {
-    let place = TempDir::new();
     let mut pair = Pair::new(&notify());
     pair.companions[0].online = false;
     pair.takeover(4);
     pair.advance(60.0);
-    let mut ledger = pair.companions[0].notifier.state.lock().expect("free").ledger.clone();
-    ledger.written = pair.now;
-    super::store(&place).write(&ledger).expect("written");
-    let again = notifier("pi", &[notify()], place.to_path_buf());
-    std::fs::write(super::store(&place).path(), b"{\"incidents\": [{}").expect("written");
-    let broken = notifier("pi", &[notify()], place.to_path_buf());
-    let state = Mutex::new(NotifierState {
-        snapshot: ServingSnapshot { now: pair.now, ..ServingSnapshot::default() },
-        ..NotifierState::default()
-    });
-    let mut state = state.into_inner().expect("free");
-    state.ledger = again.state.lock().expect("free").ledger.clone();
-    assert!(again.due(&state, &again.channels[0]).is_some(), "it is still to be told");
-    assert!(broken.state.lock().expect("free").ledger.incidents.is_empty());
+    let saved = serde_json::to_string(&pair.companions[0].notifier.ledger).expect("JSON");
+    let mut again = notifier("pi", &notify(), serde_json::from_str(&saved).expect("a ledger"));
+    again.snapshot.now = pair.now;
+    assert!(again.due(&again.channels[0]).is_some(), "it is still to be sent");
     assert!(!sender_election::announces("pi", &NAMES.map(str::to_owned), &[], "w"));
 }
 
 #[test]
 fn a_returning_node_repeats_no_notification() {
-    let channel = NotifyChannel::all(&[notify()]).remove(0);
+    let channel = channel(notify());
     let of = |node: &str, number, event: &str| Record {
         node: node.into(),
         number,
@@ -527,7 +500,7 @@ fn a_flapping_node_is_throttled_and_uses_bounded_memory() {
     }
     let sent = pair.titles().len();
     assert!((2..30).contains(&sent), "{sent} messages in an hour");
-    let state = pair.companions[0].notifier.state.lock().expect("free");
+    let state = &pair.companions[0].notifier;
     assert!(state.ledger.incidents.len() <= 100);
     assert!(state.ledger.incidents.iter().all(|one| one.lines.len() <= 20));
 }
@@ -587,37 +560,25 @@ fn the_status_closes_stale_incidents() {
 
 #[test]
 fn a_status_from_before_a_second_death_does_not_end_it() {
-    let companion = notifier("pi", &[notify()], "/nonexistent".into());
-    let mut state = NotifierState::default();
-    let record = |event| Record {
-        node: "pi".into(),
-        peer: Some("laptop".into()),
-        boot: latido_platform::clock::boot().expect("a boot id"),
-        up_us: latido_platform::clock::now().micros(),
-        ..Record::new(event, "error", event)
-    };
+    let mut state = notifier("pi", &notify(), IncidentLog::default());
     for (now, event) in [(1000.0, "node-dead"), (1100.0, "node-alive"), (1130.0, "node-dead")] {
-        state.snapshot.now = now;
-        companion.take(&mut state, "pi", &[record(event)]);
+        let (node, peer) = ("pi".into(), Some("laptop".into()));
+        let record = Record { node, peer, time: now, ..Record::new(event, "error", event) };
+        state.take("pi", &[record], &time(now));
     }
     let alive = serde_json::json!({ "nodes": [{ "name": "laptop", "state": "alive" }] });
     let alive = serde_json::from_value(alive).expect("a report");
     state.snapshot.now = 1131.0;
-    for (age, is_open) in [(9_000, true), (500, false)] {
-        state.reconcile(&super::snapshot::StatusView(&alive), Duration::from_millis(age));
-        assert_eq!(state.ledger.open("node:laptop").is_some(), is_open, "{age} ms");
+    for (age, is_open) in [(9.0, true), (0.5, false)] {
+        state.reconcile(&super::snapshot::StatusView(&alive), age);
+        assert_eq!(state.ledger.open("node:laptop").is_some(), is_open, "{age} s");
     }
 }
 
 #[test]
 fn history_before_the_first_contact_is_not_notified() {
-    let companion = notifier("pi", &[notify()], "/nonexistent".into());
-    let mut state = NotifierState {
-        snapshot: ServingSnapshot { now: 1e9, ..ServingSnapshot::default() },
-        ..NotifierState::default()
-    };
-    let wall = std::time::SystemTime::now().duration_since(std::time::SystemTime::UNIX_EPOCH);
-    let wall = wall.expect("after 1970").as_secs_f64();
+    let (mut state, wall) = (notifier("pi", &notify(), IncidentLog::default()), 1e9);
+    state.snapshot.now = wall;
     let old = |number: u64, ago: f64| Record {
         node: "laptop".into(),
         number,
@@ -631,12 +592,14 @@ fn history_before_the_first_contact_is_not_notified() {
     for part in 0..3 {
         let all: Vec<Record> =
             (1..500).map(|at| old(part * 500 + at, 86_400.0 * (at % 2) as f64)).collect();
-        assert!(!companion.take(&mut state, "laptop", &all));
+        assert!(!state.take("laptop", &all, &time(wall)));
     }
-    assert_eq!(next_notification(&state.ledger, &companion.channels[0], &state.snapshot).due, None);
-    assert!(companion.take(&mut state, "laptop", &[old(2000, 10.0)]), "this is news");
-    state.snapshot.now += 100.0;
-    assert!(companion.take(&mut state, "laptop", &[old(2001, 0.0)]), "its clock was never set");
+    assert_eq!(next_notification(&state.ledger, &state.channels[0], &state.snapshot).due, None);
+    assert!(state.take("laptop", &[old(2000, 10.0)], &time(wall)), "this is news");
+    assert!(
+        state.take("laptop", &[old(2001, 0.0)], &time(wall + 100.0)),
+        "its clock was never set"
+    );
 }
 
 #[test]
@@ -652,7 +615,7 @@ fn a_new_channel_gets_only_open_incidents() {
         ledger.take(&record, (1000.0, 1000.0), "pi", &[]);
     }
     ledger.incidents[0].ended = Some(1001.0);
-    let channel = NotifyChannel::all(&[notify()]).remove(0);
+    let channel = channel(notify());
     ledger.set_channels(std::slice::from_ref(&channel.id));
     let sent = next_notification(
         &ledger,

@@ -1,5 +1,5 @@
 //! Pending notifications of a channel, and when they are due.
-use super::channels::NotifyChannel;
+use super::NotifyChannel;
 use super::incident::{EventWeight, Incident, IncidentEvent, Notified};
 use super::ledger::IncidentLog;
 use super::snapshot::{DRILL, GroupService, ServingSnapshot};

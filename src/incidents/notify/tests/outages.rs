@@ -74,9 +74,9 @@ fn a_new_channel_does_not_turn_earlier_switchovers_into_outages() {
     pair.advance(2.0);
     pair.served("pi");
     pair.advance(60.0);
-    for TestCompanion { notifier, .. } in &pair.companions {
+    for TestCompanion { notifier, .. } in &mut pair.companions {
         let channels = [notifier.channels[0].id.clone(), "new".to_owned()];
-        notifier.state.lock().expect("free").ledger.set_channels(&channels);
+        notifier.ledger.set_channels(&channels);
     }
     pair.advance(60.0);
     assert!(pair.titles().is_empty(), "{:?}", pair.titles());
@@ -116,8 +116,7 @@ fn a_node_that_stays_off_is_notified_and_one_that_is_cut_off_blames_nobody() {
         let nodes = serde_json::json!([{ "name": "pi", "me": true }, { "name": "laptop" }]);
         let report = serde_json::json!({ "node": "pi", "nodes": nodes, "cut_off": cut_off });
         let report = serde_json::from_value(report).expect("a report");
-        let (channel, mut ledger) =
-            (NotifyChannel::all(&[notify()]).remove(0), IncidentLog::default());
+        let (channel, mut ledger) = (channel(notify()), IncidentLog::default());
         let record = Record { peer: Some("laptop".into()), ..Record::new(event, "error", event) };
         ledger.take(&record, (0.0, 0.0), "pi", &[]);
         let mut due = |now| {
@@ -148,7 +147,7 @@ fn an_outage_that_was_only_presumed_is_taken_back() {
 
 #[test]
 fn a_peers_all_clear_does_not_cover_a_later_outage() {
-    let (channel, mut ledger) = (NotifyChannel::all(&[notify()]).remove(0), IncidentLog::default());
+    let (channel, mut ledger) = (channel(notify()), IncidentLog::default());
     let record = Record::new("health", "warning", "not served");
     let record = Record { group: Some("web".into()), cause: Some("check".into()), ..record };
     ledger.take_health(&record, 103.0, &[]);
@@ -196,8 +195,8 @@ fn a_group_that_is_removed_while_it_is_down_gets_a_last_message() {
     pair.check_fails(0.0);
     pair.advance(60.0);
     let without_groups = latido_api::report::Report::default();
-    for companion in &pair.companions {
-        let mut state = companion.notifier.state.lock().expect("free");
+    for companion in &mut pair.companions {
+        let state = &mut companion.notifier;
         state.ledger.reconcile(&crate::notify::snapshot::StatusView(&without_groups), pair.now);
     }
     pair.groups.clear();

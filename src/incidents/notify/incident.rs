@@ -162,7 +162,7 @@ impl IncidentLine {
 }
 
 /// Reduces text to one line of bounded length without control characters.
-pub(crate) fn clean(text: &str) -> String {
+pub fn clean(text: &str) -> String {
     printable(text).chars().take(TEXT_MAX).collect()
 }
 
