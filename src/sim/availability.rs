@@ -125,7 +125,7 @@ impl World {
         service.able && service.suits && passes && !service.breaks && !is_mute && !is_isolated
     }
 
-    fn serves_well(&self, node: usize, group: usize) -> bool {
+    pub(super) fn serves_well(&self, node: usize, group: usize) -> bool {
         let service = &self.machines[node].services[group];
         self.machines[node].runs()
             && service.runs == RunState::All

@@ -141,7 +141,13 @@ impl World {
                 self.give(node, now, Input::Tracked { group, result: tracking, since: now })
             }
             PendingInput::Group(group, input) => self.give_group(node, now, group, input),
-            PendingInput::Warning { on } => self.give_warning(node, now, on),
+            PendingInput::Warning { on } => {
+                let groups = (0..self.setup.groups).map(Setup::group);
+                self.observe((node, now), groups, Observation::Warning, on)
+            }
+            PendingInput::Observed { group, what, holds } => {
+                self.observe((node, now), [group], what, holds)
+            }
             PendingInput::Maintained { on } => self.give(node, now, Input::Maintained { on }),
             PendingInput::Report { group, job, outcome } => {
                 self.trace.push(self.now, node, TraceLine::Report(group.index(), outcome));
@@ -196,10 +202,16 @@ impl World {
         self.trace.push(self.now, node, TraceLine::Command(command));
     }
 
-    fn give_warning(&mut self, node: usize, now: Instant, on: bool) -> Result<(), Violation> {
-        for group in (0..self.setup.groups).map(Setup::group) {
+    fn observe(
+        &mut self,
+        (node, now): (usize, Instant),
+        groups: impl IntoIterator<Item = GroupId>,
+        what: Observation,
+        on: bool,
+    ) -> Result<(), Violation> {
+        for group in groups {
             if let Some(engine) = &mut self.machines[node].engine {
-                engine.cluster.observe(now, group, Observation::Warning, on);
+                engine.cluster.observe(now, group, what, on);
             }
         }
         self.drain(node)

@@ -11,10 +11,12 @@
 //! * [`cut_swarm`]: a standby that follows an application's files;
 //! * [`disk_swarm`]: a group on a replicated disk;
 //! * [`order_swarm`]: the same for orders and failing services;
+//! * [`account`]: the history and the notifications, against a client and a phone;
 //! * [`seats`]: candidates for a witness's seat, and their etcd.
 //!
 #![cfg_attr(doc, doc = include_str!("proof.md"))]
 
+pub mod account;
 mod availability;
 mod checker;
 pub mod clock;

@@ -34,6 +34,7 @@ pub(super) enum PendingInput {
     Tracked { group: GroupId, tracking: Tracking },
     Maintained { on: bool },
     Warning { on: bool },
+    Observed { group: GroupId, what: latido_core::observations::Observation, holds: bool },
     Group(GroupId, latido_core::group_input::GroupInput),
     Report { group: GroupId, job: JobId, outcome: Outcome },
     Fenced { node: NodeId, request: JobId, outcome: Fenced },

@@ -144,6 +144,8 @@ pub struct World {
     pub(super) random: Random,
     pub(super) trace: Trace,
     pub(super) checker: Checker,
+    /// A client that records its answers, if the swarm needs one.
+    pub(super) client: Option<super::account::SimClient>,
     /// The files of group 0, if it has any.
     pub(super) data: SimData,
     /// The event queue: time, ticket and index in `scheduled`. Tickets are serial numbers, so
@@ -215,6 +217,7 @@ impl World {
             random: Random::new(setup.seed),
             trace: Trace::default(),
             checker: Checker::default(),
+            client: None,
             data: SimData::default(),
             timeline: BinaryHeap::new(),
             scheduled: Vec::new(),
@@ -245,6 +248,7 @@ impl World {
             self.free.push(slot);
             self.now = self.now.max(at);
             self.dispatch(event)?;
+            self.ask_as_client();
             self.check()?;
         }
         self.now = self.now.max(end);

@@ -1,4 +1,5 @@
 //! The real core in the simulator: scenarios with exact times, and a swarm of random ones.
+mod account;
 mod blame;
 mod clock;
 mod clones;

@@ -229,6 +229,11 @@ fn disk_seeds() {
 }
 
 #[test]
+fn account_seeds() {
+    swarm(|seed| latido_sim::account::run(seed).unwrap_or_else(|why| panic!("{why}\nseed {seed}")));
+}
+
+#[test]
 fn cut_seeds() {
     swarm(|seed| {
         latido_sim::cut_swarm::run(seed).unwrap_or_else(|why| panic!("{why}\nseed {seed}"))
