@@ -245,6 +245,39 @@ impl DiskMutation {
     ];
 }
 
+/// A deliberate mistake in what users are told, one for each invariant of the simulator's `account`.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[repr(u8)]
+pub enum AccountMutation {
+    /// A blackout counts only from the next boot.
+    ForgetsBlackouts = 224,
+    /// A node ignores what its peers have sent.
+    IgnoresPeers,
+    /// A switchover counts as a fault.
+    BlamesSwitchovers,
+    /// A node that has resumed is taken for a second owner.
+    StallIsSplitBrain,
+    /// A problem that has not been measured again counts as over.
+    UnknownIsGood,
+}
+
+impl AccountMutation {
+    /// All variants, in the order of the invariants.
+    pub const ALL: [AccountMutation; 5] = [
+        Self::ForgetsBlackouts,
+        Self::IgnoresPeers,
+        Self::BlamesSwitchovers,
+        Self::StallIsSplitBrain,
+        Self::UnknownIsGood,
+    ];
+}
+
+impl From<AccountMutation> for AnyMutation {
+    fn from(mutation: AccountMutation) -> AnyMutation {
+        AnyMutation::Account(mutation)
+    }
+}
+
 /// Any deliberate mistake.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum AnyMutation {
@@ -256,6 +289,8 @@ pub enum AnyMutation {
     File(FileMutation),
     /// One about replicated disks.
     Disk(DiskMutation),
+    /// One in what users are told.
+    Account(AccountMutation),
 }
 
 impl From<DiskMutation> for AnyMutation {
@@ -293,6 +328,7 @@ mod chosen {
         match mutation.into() {
             AnyMutation::Safety(mutation) => mutation as u8, // cast: its number
             AnyMutation::Disk(mutation) => mutation as u8,   // cast: its number
+            AnyMutation::Account(mutation) => mutation as u8, // cast: its number
             AnyMutation::File(mutation) => mutation as u8,   // cast: its number
             AnyMutation::Placement(mutation) => mutation as u8, // cast: its number
         }

@@ -27,7 +27,7 @@ pub(super) fn note_start(journal: &Journal, deadlines: &Path) {
         return;
     }
     let version = env!("CARGO_PKG_VERSION");
-    let last = journal.since(journal.last().saturating_sub(1)).pop();
+    let last = journal.after(journal.last().saturating_sub(1)).pop();
     let (cause, downtime) = match since_last_deadline(deadlines) {
         // Only the daemon was down, not the machine.
         Some(ago) => ("daemon", Some(ago)),
@@ -37,7 +37,7 @@ pub(super) fn note_start(journal: &Journal, deadlines: &Path) {
     let noted = last.map(|record| SystemTime::UNIX_EPOCH + Duration::from_secs_f64(record.time));
     let since = noted.and_then(|at| SystemTime::now().duration_since(at).ok());
     let downtime = downtime.zip(since).map(|(downtime, since)| downtime.min(since));
-    journal.note(Record {
+    journal.add(Record {
         cause: Some(cause.to_owned()),
         lost_ms: downtime.map(|downtime| downtime.as_millis() as f64),
         ..Record::saying("started", "notice", &msg!(daemon_started, version))

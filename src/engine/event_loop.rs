@@ -510,7 +510,9 @@ impl Engine {
             Event::NodeDead(..) | Event::NodeDeaf(_) | Event::NodeLeft(_) => {
                 self.parts.resources.set_heard(false);
             }
-            Event::Rival(..) => self.parts.guards.note_reunion(self.now),
+            Event::Rival(..) | Event::Health(_, latido_core::health::HealthChange::Resumed(..)) => {
+                self.parts.guards.note_reunion(self.now)
+            }
             _ => {}
         }
         if matches!(event, Event::NodeAlive(_) | Event::PeerLink(_, _, LinkState::Up)) {

@@ -73,6 +73,7 @@ fn weight(event: Event) -> Option<DumpTrigger> {
     match event {
         Event::Claim(_, _, ClaimReason::OwnerDead(_))
         | Event::Stopping(_, StopReason::LeaseOver)
+        | Event::Health(_, HealthChange::Resumed(..))
         | Event::Rival(..) => Some(DumpTrigger::Asked),
         Event::Health(_, HealthChange::Moving(_, _, Some(cause))) if cause.is_fault() => {
             Some(DumpTrigger::Asked)

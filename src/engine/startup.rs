@@ -278,6 +278,10 @@ impl Startup<'_> {
         let identity = identity(memory, held_until)?;
         let mut cluster = Cluster::new(settings, &identity, clock::now());
         cluster.announce_version(latido_api::versions::own());
+        let periods = latido_node::logging::PeriodFile::of(self.runtime.path());
+        let resumed = periods.read(&latido_api::Names::of(self.config), clock::now());
+        cluster.name_periods(identity.seed, resumed);
+        self.logger.keep_periods(periods);
         if supervisor::is_started_again() {
             cluster.goes_on(memory.unwrap_or_default());
         }

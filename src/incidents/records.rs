@@ -4,7 +4,7 @@ use latido_api::history::{self, Record};
 use latido_api::placement::handicap_word;
 use latido_api::{Level, Names};
 use latido_core::handicap::Handicap;
-use latido_core::health::HealthChange;
+use latido_core::health::{HealthChange, PeriodId, ServicePeriod};
 use latido_core::id::{GroupId, NodeId, Term};
 use latido_core::io::{Doubt, Event, LinkState, Proof, Reason, StopReason, Subject};
 use latido_core::limits::{GROUPS_MAX, VOTERS_MAX};
@@ -55,6 +55,10 @@ struct Progress {
     stopping: Option<(Instant, &'static str)>,
     /// The last move that a fault has caused: when, from where, to where, and why.
     fault: Option<(Instant, NodeId, NodeId, Handicap)>,
+    /// The id of its last period of service.
+    period: PeriodId,
+    /// That period and when it was reported, unless it has ended.
+    serving: Option<(ServicePeriod, Instant)>,
 }
 
 /// Converts a sequence of events to records.
@@ -85,6 +89,35 @@ struct Details {
 impl RecordBuilder {
     /// The record for an event; `None` if it does not belong in the history.
     pub fn of(&mut self, event: Event, at: Instant, names: &Names) -> Option<Record> {
+        let Subject::Group(id) = event.subject() else { return self.build(event, at, names) };
+        let known = &mut self.groups[id.index()];
+        match event {
+            Event::Health(_, HealthChange::Began(period, _)) => {
+                (known.period, known.serving) = (period.id, Some((period, at)));
+            }
+            Event::Health(_, HealthChange::Outage(..)) => known.serving = None,
+            _ => {}
+        }
+        let period = known.period.0;
+        let record = self.build(event, at, names)?;
+        Some(Record { period: record.group.is_some().then_some(period), ..record })
+    }
+
+    /// The periods of service that have not ended, with their ages at `now`.
+    pub fn periods(&self, now: Instant) -> impl Iterator<Item = (GroupId, ServicePeriod)> {
+        GroupId::all().filter_map(move |id| {
+            let (period, at) = self.groups[id.index()].serving?;
+            Some((id, ServicePeriod { age: period.age + now.since(at), ..period }))
+        })
+    }
+
+    /// Continues the periods of the previous engine.
+    pub fn resume(&mut self, id: GroupId, period: ServicePeriod, now: Instant) {
+        let known = &mut self.groups[id.index()];
+        (known.period, known.serving) = (period.id, Some((period, now)));
+    }
+
+    fn build(&mut self, event: Event, at: Instant, names: &Names) -> Option<Record> {
         if let Event::Health(id, change) = event {
             if let HealthChange::Moving(from, to, Some(cause)) = change {
                 self.groups[id.index()].fault = cause.is_fault().then_some((at, from, to, cause));

@@ -2,12 +2,14 @@
 mod client;
 #[allow(missing_docs, reason = "hidden")]
 mod engine_facts;
+mod events;
 mod hooks;
 mod request;
 mod status;
 mod sync;
 
 pub use client::Client;
+pub use events::EventsReport;
 #[doc(hidden)]
 pub use hooks::Hooks;
 pub use request::{ControlRequest, Order};
@@ -16,9 +18,9 @@ pub use sync::SyncSettings;
 
 pub use latido_api::{
     ChecksReport, ClientError, ConditionReport, ControlReply, DeskReport, DeviceReport,
-    DifferenceReport, EventsReport, FenceReport, HEARD, LastReport, LinesReport, MeasuredReport,
-    Quality, RivalReport, SyncPeerReport, SyncReport, SyncRole, UNNAMED, UNSERVED, UNTOLD,
-    UplinkReport, UplinkSettings, UplinkState, UplinksReport, refusal,
+    DifferenceReport, FenceReport, HEARD, LastReport, LinesReport, MeasuredReport, Quality,
+    RivalReport, SyncPeerReport, SyncReport, SyncRole, UNNAMED, UNSERVED, UNTOLD, UplinkReport,
+    UplinkSettings, UplinkState, UplinksReport, refusal,
 };
 
 #[doc(hidden)]

@@ -142,16 +142,7 @@ pub mod flight {
 
 #[cfg(feature = "std")]
 #[doc(hidden)]
-pub mod history {
-    pub use latido_api::history::{
-        Availability, BATCH, Day, ELSEWHERE, EVENTS, Journal, Objective, Outage, Record, Ring,
-        Span, availability, merge, others, place, places, read, settle_times,
-    };
-
-    renamed! {
-        Term = latido_api::history::RecordTerm;
-    }
-}
+pub mod history;
 
 #[cfg(feature = "std")]
 #[doc(hidden)]

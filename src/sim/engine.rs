@@ -389,6 +389,10 @@ impl World {
         };
         let now = machine.clock.local(self.now);
         let mut cluster = Cluster::new(machine.config.clone(), &identity, now);
+        if self.client.is_some() {
+            let resumed = machine.periods.periods(now);
+            cluster.name_periods(identity.seed, resumed);
+        }
         if self.now - machine.ended < SUPERVISOR_RESTART_WITHIN {
             cluster.goes_on(machine.memory.as_deref().unwrap_or_default());
         }

@@ -245,6 +245,7 @@ impl World {
         machine.suspended = None;
         machine.maintained = false;
         machine.memory = None;
+        machine.periods = Default::default();
         machine.watchdog_expiry = None;
         machine.disk = true;
         machine.held_until = [Instant::default(); latido_core::limits::GROUPS_MAX];

@@ -212,6 +212,8 @@ pub struct SimMachine {
     pub(super) warning: bool,
     /// The state saved in the runtime directory, which a power failure erases.
     pub(super) memory: Option<Vec<u8>>,
+    /// The periods of service in the runtime directory, as the log's thread keeps them.
+    pub(super) periods: latido_incidents::RecordBuilder,
     pub(super) held_until: [Instant; GROUPS_MAX],
     pub(super) carrier: Vec<bool>,
     pub(super) services: Vec<SimService>,

@@ -179,6 +179,7 @@ impl World {
             references: Setup::REFERENCES,
             warning: false,
             memory: None,
+            periods: Default::default(),
             held_until: [Instant::default(); GROUPS_MAX],
             carrier: vec![true; setup.links],
             services: vec![SimService::new(); setup.groups],

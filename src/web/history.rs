@@ -1,7 +1,7 @@
 //! History statistics for pages and metrics, computed once for all clients.
 use super::state::WebState;
 use super::view::{EVENTS, GroupUptime, now};
-use latido_api::history::{Objective, Record, Span, availability, date_blackouts, present_state};
+use latido_api::history::{Objective, Record, Span, availability, complete_lengths, present_state};
 use latido_platform::thread::lock;
 use std::sync::{Arc, Mutex};
 
@@ -60,7 +60,7 @@ impl WebState {
             }
         }
         history.truncate(stored);
-        date_blackouts(&mut history);
+        complete_lengths(&mut history);
         stats.events = history.into_iter().rev().take(EVENTS).collect();
         stats
     }

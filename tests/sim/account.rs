@@ -1,6 +1,13 @@
 //! The history and the notifications, compared with what a client and a phone have seen.
 use latido_sim::account;
 
+#[test]
+fn users_are_told_what_happened() {
+    for seed in 1..=40 {
+        account::run(seed).unwrap_or_else(|why| panic!("{why}\nseed {seed}"));
+    }
+}
+
 /// Lists the seeds that fail. `LATIDO_SIM_SEEDS=…` sets their number (default 200).
 #[test]
 #[ignore = "for comparing two versions"]

@@ -6,7 +6,7 @@
 //! and `LATIDO_SIM_MUTATION` selects one mutation.
 use latido_core::Rule;
 use latido_core::mutation::{
-    AnyMutation, DiskMutation, FileMutation, Mutation, PlacementMutation, choose,
+    AccountMutation, AnyMutation, DiskMutation, FileMutation, Mutation, PlacementMutation, choose,
 };
 use latido_sim::machine::ScriptBehaviour;
 use latido_sim::{Fault, Setup, Violation, World, data_swarm, harsh, order_swarm, swarm};
@@ -32,11 +32,13 @@ fn all() -> impl Iterator<Item = AnyMutation> {
         .chain(FileMutation::ALL.map(AnyMutation::from))
         .chain(DiskMutation::ALL.map(AnyMutation::from))
         .chain(PlacementMutation::ALL.map(AnyMutation::from))
+        .chain(AccountMutation::ALL.map(AnyMutation::from))
 }
 
 fn name(mutation: AnyMutation) -> String {
     match mutation {
         AnyMutation::Safety(mutation) => format!("{mutation:?}"),
+        AnyMutation::Account(mutation) => format!("{mutation:?}"),
         AnyMutation::Disk(mutation) => format!("{mutation:?}"),
         AnyMutation::File(mutation) => format!("{mutation:?}"),
         AnyMutation::Placement(mutation) => format!("{mutation:?}"),
@@ -47,6 +49,11 @@ fn name(mutation: AnyMutation) -> String {
 fn play(mutation: AnyMutation) -> Play {
     let mutation = match mutation {
         AnyMutation::Safety(mutation) => mutation,
+        AnyMutation::Account(AccountMutation::ForgetsBlackouts) => return account::<1>,
+        AnyMutation::Account(AccountMutation::IgnoresPeers) => return account::<2>,
+        AnyMutation::Account(AccountMutation::BlamesSwitchovers) => return account::<3>,
+        AnyMutation::Account(AccountMutation::StallIsSplitBrain) => return account::<4>,
+        AnyMutation::Account(AccountMutation::UnknownIsGood) => return account::<5>,
         AnyMutation::Disk(_) => return latido_sim::disk_swarm::run,
         AnyMutation::Placement(_) => return order_swarm::run,
         AnyMutation::File(FileMutation::ReceivesUnderService) => {
@@ -78,6 +85,14 @@ fn play(mutation: AnyMutation) -> Play {
             |seed| latido_sim::seats::run(seed).map(|_| swarm::Summary::default())
         }
         _ => harsh::run,
+    }
+}
+
+/// The swarm for what users are told, in which only one invariant counts.
+fn account<const INVARIANT: u8>(seed: u64) -> Result<swarm::Summary, Violation> {
+    match latido_sim::account::run(seed) {
+        Err(other) if !other.what.starts_with(&format!("{INVARIANT}:")) => Ok(Default::default()),
+        result => result,
     }
 }
 

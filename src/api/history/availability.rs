@@ -1,6 +1,5 @@
 //! Availability of a group, computed from the nodes' records.
 use super::Record;
-use super::outages::OutageTracker;
 use std::collections::BTreeMap;
 
 /// A time interval, with bounds in seconds since 1970.
@@ -127,21 +126,15 @@ pub fn availability(records: &[Record], group: &str, wanted: Span) -> Availabili
     if timed().next().is_none() {
         return Availability::default();
     }
-    let (mut tracker, mut moves) = (OutageTracker::new(records), BTreeMap::new());
-    // Read past the end of `wanted`: an outage within it may have been recorded later.
-    for record in timed() {
-        let about = record.group.as_deref() == Some(group);
-        if about
-            && let Some(kind) = completed_move(record)
-            && (wanted.from..=wanted.to).contains(&record.time)
-        {
-            *moves.entry(kind.to_owned()).or_default() += 1;
-        }
-        if about || record.event == "started" {
-            tracker.take(record);
-        }
+    let mut moves = BTreeMap::new();
+    let about = timed().filter(|it| it.group.as_deref() == Some(group));
+    for kind in
+        about.filter(|it| (wanted.from..=wanted.to).contains(&it.time)).filter_map(completed_move)
+    {
+        *moves.entry(kind.to_owned()).or_default() += 1;
     }
-    let (known, mut outages) = tracker.finish(wanted.to);
+    let (known, outages) = super::outages(records, group, wanted.to);
+    let mut outages = Vec::from_iter(outages.into_iter().map(|named| named.outage));
     let known = known.within(wanted);
     outages.retain(|outage| outage.span.within(known).seconds() > 0.0);
     Availability { known, outages, moves }
@@ -378,7 +371,7 @@ mod tests {
             health(116.0, "a", "boot", "a", 0.0),
             ends(116.044, "a", "a", 0.044),
         ];
-        crate::history::date_blackouts(&mut records);
+        crate::history::complete_lengths(&mut records);
         assert_eq!(records[3].text, "group web: served by a, after an outage of 16 s");
     }
 

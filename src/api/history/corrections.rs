@@ -19,22 +19,21 @@ pub fn present_state(status: &Report, now: f64) -> impl Iterator<Item = Record> 
         group: Some(group.name.clone()),
         peer: group.owner.clone(),
         cause: Some("serving".to_owned()),
+        period: Some(0),
         took_ms: Some(group.health.since_s as f64 * 1e3),
         ..Record::new(HEALTH_EVENT, "info", String::new())
     };
     status.groups.iter().filter(|group| group.health.state == HealthState::Serving).map(record)
 }
 
-/// Sets the full outage length in each record that ends a blackout. The node that wrote the record
-/// knew only the time since its boot.
-pub fn date_blackouts(records: &mut [Record]) {
+/// Gives each record that ends an outage the length that the report has. After a blackout, the node
+/// that wrote it knew only the time since its boot.
+pub fn complete_lengths(records: &mut [Record]) {
     let groups: BTreeSet<String> = records.iter().filter_map(|it| it.group.clone()).collect();
     let to = records.iter().map(|record| record.time).fold(0.0, f64::max);
     for group in groups {
         let outages = availability(records, &group, Span { from: 0.0, to }).outages;
-        let blackouts =
-            outages.iter().filter(|it| ["power", "daemon", "shutdown"].contains(&&*it.cause));
-        for outage in blackouts {
+        for outage in outages {
             let lost_ms = outage.span.seconds() * 1e3;
             let ends_it = |it: &&mut Record| {
                 let ended = it.time - it.took_ms.unwrap_or(0.0) / 1e3;

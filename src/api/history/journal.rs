@@ -105,7 +105,7 @@ impl Journal {
     }
 
     /// Records an event and returns its number, without waiting for the disk.
-    pub fn note(&self, mut record: Record) -> u64 {
+    pub fn add(&self, mut record: Record) -> u64 {
         if record.up_us == 0 {
             record.up_us = clock::now().micros();
         }
@@ -141,7 +141,7 @@ impl Journal {
     }
 
     /// Returns up to [`BATCH`] events after `number`, oldest first.
-    pub fn since(&self, number: u64) -> Vec<Record> {
+    pub fn after(&self, number: u64) -> Vec<Record> {
         let table = self.0.lock();
         let newer = |record: &&Record| record.number > number;
         if number.saturating_add(1) >= table.oldest {
@@ -234,7 +234,7 @@ impl JournalWriter {
             self.journal.0.wake.clear();
             if self.clock.as_mut().is_some_and(ClockSteps::take) {
                 // `settle_times` uses this record to correct the times of earlier ones.
-                self.journal.note(Record::saying("clock", "info", &msg!(history_clock_set)));
+                self.journal.add(Record::saying("clock", "info", &msg!(history_clock_set)));
             }
             match self.due() {
                 Some(Duration::ZERO) => self.write(),
@@ -317,10 +317,10 @@ mod tests {
             let event = if number % 2 == 0 { "takeover" } else { "link-up" };
             let group = (number % 2 == 0).then(|| "web".to_owned());
             let record = Record { group, ..Record::new(event, "notice", "text") };
-            assert_eq!(journal.note(record), number);
+            assert_eq!(journal.add(record), number);
         }
         wait_readable(&[Some(listener.as_fd())], Some(Duration::from_secs(20)));
-        journal.note(Record::new("ending", "notice", "text"));
+        journal.add(Record::new("ending", "notice", "text"));
         journal.finish(Duration::from_secs(20));
         assert_eq!(crate::history::places(&dir), std::slice::from_ref(&place));
         let all = crate::history::read(&place);
@@ -329,8 +329,8 @@ mod tests {
 
         let again = start(&place);
         assert_eq!(again.last(), 151);
-        assert_eq!(again.note(Record::new("started", "notice", "text")), 152);
-        let numbers = |since| again.since(since).iter().map(|one| one.number).collect::<Vec<_>>();
+        assert_eq!(again.add(Record::new("started", "notice", "text")), 152);
+        let numbers = |since| again.after(since).iter().map(|one| one.number).collect::<Vec<_>>();
         assert_eq!(numbers(0), Vec::from_iter(1..=100));
         assert_eq!(numbers(100), Vec::from_iter(101..=152));
         assert_eq!((numbers(151), numbers(152)), (vec![152], vec![]));
@@ -338,9 +338,9 @@ mod tests {
 
         // After an unclean exit, numbers that peers may have seen are skipped.
         let third = start(&place);
-        assert_eq!((third.last(), third.since(152).len()), (152, 0));
-        assert_eq!(third.note(Record::new("node-alive", "notice", "text")), 153 + GAP);
-        assert_eq!(third.since(152).len(), 1);
+        assert_eq!((third.last(), third.after(152).len()), (152, 0));
+        assert_eq!(third.add(Record::new("node-alive", "notice", "text")), 153 + GAP);
+        assert_eq!(third.after(152).len(), 1);
         third.finish(Duration::from_secs(20));
     }
 
@@ -349,10 +349,10 @@ mod tests {
         let (sender, errors) = std::sync::mpsc::channel();
         let on_error = move |why: Option<&str>| sender.send(why.map(str::to_owned)).expect("heard");
         let journal = Journal::start(Path::new("/dev/null/x"), "pi", on_error).expect("starts");
-        let number = journal.note(Record { group: Some("web".into()), ..Record::default() });
+        let number = journal.add(Record { group: Some("web".into()), ..Record::default() });
         let why = errors.recv_timeout(Duration::from_secs(20)).expect("told").expect("why");
         assert!(why.contains("/dev/null/x") && why.contains("--state-dir"), "{why}");
-        let recent = journal.since(number - 1);
+        let recent = journal.after(number - 1);
         assert_eq!(
             recent[0].group.as_deref(),
             Some("web"),
@@ -366,7 +366,7 @@ mod tests {
         let (obstacle, place) = (temp.path("state"), temp.path("state/history"));
         std::fs::write(&obstacle, "").expect("written");
         let journal = Journal::load(&place, "pi").expect("loads");
-        journal.note(Record { up_us: 1, ..Record::new("started", "notice", "text") });
+        journal.add(Record { up_us: 1, ..Record::new("started", "notice", "text") });
         let mut writer = JournalWriter::new(journal, None, Box::new(|_| {}));
         writer.write();
         assert!(writer.due() > Some(Duration::ZERO), "it would keep a CPU busy");

@@ -10,16 +10,21 @@ mod availability;
 mod clock_steps;
 mod corrections;
 mod journal;
+mod legacy;
 mod merge;
 mod outages;
+mod periods;
 mod record;
+mod released;
 mod ring;
 
 pub use availability::{Availability, Day, Objective, Outage, Span, availability};
-pub use corrections::{date_blackouts, present_state};
+pub use corrections::{complete_lengths, present_state};
 pub use journal::{BATCH, Journal};
 pub use merge::{merge, settle_times};
+pub use outages::{NamedOutage, UNRECORDED, name_after, outages};
 pub use record::{EVENTS, HEALTH_EVENT, Record, RecordTerm};
+pub use released::ReleasedRecord;
 pub use ring::Ring;
 
 use std::path::{Path, PathBuf};

@@ -91,6 +91,10 @@ pub struct Record {
     /// For a `resource` event: the resource, such as `web/nginx`, or the fence device.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub resource: Option<String>,
+    /// For an event of a group: the id of its last period of service that the node knew, or 0.
+    /// Earlier releases omit it.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub period: Option<u32>,
 }
 
 /// Identifies one period of ownership of a group.
@@ -111,7 +115,7 @@ impl fmt::Display for RecordTerm {
 }
 
 impl Record {
-    /// An event with this type and text; [`Journal::note`](super::Journal) fills in the rest.
+    /// An event with this type and text; [`Journal::add`](super::Journal) fills in the rest.
     pub fn new(event: &str, level: &str, text: impl Into<String>) -> Record {
         let (event, level) = (event.to_owned(), level.to_owned());
         Record { event, level, text: text.into(), ..Record::default() }

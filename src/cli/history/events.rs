@@ -63,7 +63,7 @@ pub(in crate::cli) fn run(args: &EventsArgs) -> ExitCode {
 
 fn show(args: &EventsArgs) -> Result<bool, CommandError> {
     let LoadedHistory { mut records, mut last, client, .. } = args.whose.read()?;
-    latido_api::history::date_blackouts(&mut records);
+    latido_api::history::complete_lengths(&mut records);
     let language = Language::of_locale();
     let wanted = |record: &&Record| {
         args.group.is_none() || record.group == args.group || record.event == "started"

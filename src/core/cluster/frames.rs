@@ -51,9 +51,11 @@ impl Cluster {
         let health = appendix::read(Mark::Health, rest).filter(|_| self.health.is_used());
         let observations = appendix::read(Mark::Observations, rest);
         let placement = appendix::read(Mark::Placement, rest);
-        let [lans, drills] = [Mark::Lans, Mark::Drills].map(|mark| appendix::read(mark, rest));
-        let needs_places = health.or(observations).or(placement).or(lans).or(drills).is_some()
-            || !self.replicas.replicated().is_empty();
+        let [lans, drills, periods] =
+            [Mark::Lans, Mark::Drills, Mark::Periods].map(|mark| appendix::read(mark, rest));
+        let needs_places =
+            health.or(observations).or(placement).or(lans).or(drills).or(periods).is_some()
+                || !self.replicas.replicated().is_empty();
         let places = (needs_places && !is_witness).then(|| places_of(&self.config, &body));
         let places = places.as_ref();
         let promises = match is_witness {
@@ -98,6 +100,7 @@ impl Cluster {
             self.route_plain_sections(node, rest, has_restarted);
             self.health.read_lans(node, places.zip(lans));
             self.health.read_drills(node, places.zip(drills));
+            self.health.read_periods(&group_context!(self), node, places.zip(periods));
             self.versions.read_section(node, body.count, rest, has_restarted);
             self.health.read_observations(node, places.zip(observations));
         }
@@ -273,6 +276,7 @@ impl Cluster {
         len += self.health.write_observations(cx, out.get_mut(len..).unwrap_or_default());
         len += self.health.write_lans(cx, out.get_mut(len..).unwrap_or_default());
         len += self.health.write_drills(cx, out.get_mut(len..).unwrap_or_default());
+        len += self.health.write_periods(cx, out.get_mut(len..).unwrap_or_default(), sent);
         len += self.images.write_section(out.get_mut(len..).unwrap_or_default(), sent);
         len += self.bulletin.write_section(out.get_mut(len..).unwrap_or_default(), sent);
         len + self.versions.write_section(body, out.get_mut(len..).unwrap_or_default())

@@ -4,9 +4,24 @@ use crate::id::{GroupId, GroupSet, NodeId};
 use crate::io::Input;
 use crate::io::bulletin::BulletinPiece;
 use crate::io::group_input::GroupInput;
+use crate::io::health::ServicePeriod;
 use crate::time::Instant;
 
 impl Cluster {
+    /// Makes this node name the periods in which it serves, with ids from the random `seed`.
+    /// `resumed` are the periods that the previous engine of this boot knew. Call it before the
+    /// first input.
+    pub fn name_periods(
+        &mut self,
+        seed: u64,
+        resumed: impl IntoIterator<Item = (GroupId, ServicePeriod)>,
+    ) {
+        self.health.name_periods(seed);
+        resumed
+            .into_iter()
+            .for_each(|(id, period)| self.health.resume_period(self.now, id, period));
+    }
+
     /// Takes an input about one group. Drain [`poll`](Self::poll) afterwards.
     pub fn report_group(&mut self, now: Instant, id: GroupId, input: GroupInput) {
         match input {

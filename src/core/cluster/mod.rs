@@ -317,6 +317,7 @@ impl Cluster {
             return;
         }
         self.fx.emit(Event::Stalled(late));
+        self.health.note_stall(&group_context!(self), now, late);
         self.local.ignore_silence_until(now + self.cx().peers.longest_dead());
         self.schedule.set_next_beat(now);
         self.peers.discount_stall(late, now);

@@ -75,7 +75,7 @@ impl Cluster {
         len += self.placement.save_turns(out.get_mut(len..)?)?;
         let bulletin = &self.bulletin;
         len += save_section(Mark::Bulletin, bulletin.is_used(), bulletin, out.get_mut(len..)?)?;
-        Some(len)
+        Some(len + self.health.save(Mark::Periods, out.get_mut(len..)?)?)
     }
 
     /// Restores the state written by [`save`](Self::save); `None` if the bytes are invalid or from

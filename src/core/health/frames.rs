@@ -18,7 +18,7 @@ use serde::{Deserialize, Serialize};
 /// The end of an outage is dated back to the first good answer, by at most this time.
 const END_SENT: Duration = Duration::from_millis(3_000);
 /// The maximum number of entries per frame.
-const ENTRIES: usize = 4;
+pub(super) const ENTRIES: usize = 4;
 /// Each frame starts this many 65,536ths further into the list. With the golden ratio, a link that
 /// carries every n-th frame gets all entries, for any n.
 const GOLDEN_STEP: u64 = 40_503;
@@ -42,6 +42,17 @@ struct HealthItem {
     fault: Option<HealthReason>,
     /// The outage's cause, beginning and end.
     outage: Option<(HealthReason, u64, Option<u64>)>,
+}
+
+/// The index of the entry, of `count`, with which this frame's list begins.
+pub(super) fn first_in_rotation(frames_sent: u64, count: usize) -> usize {
+    let turn = usize::try_from(frames_sent.wrapping_mul(GOLDEN_STEP) & 0xffff);
+    (turn.unwrap_or_default() * count) >> 16
+}
+
+/// How long frames repeat news.
+pub(super) fn sent_for(cx: &GroupContext<'_>) -> Duration {
+    cx.config.dead + END_SENT
 }
 
 impl HealthMonitor {
@@ -71,8 +82,7 @@ impl HealthMonitor {
         if listed.is_empty() && summary == HealthSummary::default() {
             return 0;
         }
-        let turn = usize::try_from(frames_sent.wrapping_mul(GOLDEN_STEP) & 0xffff);
-        let first = (turn.unwrap_or_default() * listed.iter().count()) >> 16;
+        let first = first_in_rotation(frames_sent, listed.iter().count());
         appendix::write(Mark::Health, out, |out| {
             let Ok(mut len) = postcard::to_slice(&summary, out).map(|written| written.len()) else {
                 return 0;
@@ -96,7 +106,7 @@ impl HealthMonitor {
     /// a node that returns.
     fn outage_to_send(&self, cx: &GroupContext<'_>, id: GroupId) -> Option<Downtime> {
         let has_returned = || cx.config.others().any(|node| cx.peers.is_newly_alive(node));
-        let fresh = |ended| cx.now.since(ended) < cx.config.dead + END_SENT || has_returned();
+        let fresh = |ended| cx.now.since(ended) < sent_for(cx) || has_returned();
         let is_sent = |downtime: &Downtime| match downtime.ended {
             Some(ended) => cx.groups.get(id).is_up() && fresh(ended),
             // Omit a manual stop: it may last for months, and every node knows of it.

@@ -7,6 +7,7 @@ mod frames;
 mod lan;
 mod observations;
 mod outages;
+mod periods;
 
 use crate::effects::Effects;
 use crate::effects::watched::Urgent;
@@ -17,11 +18,13 @@ use crate::health::cluster_orders::ClusterOrders;
 use crate::health::drills::DrillTable;
 use crate::health::lan::LanTable;
 use crate::health::observations::ObservationTable;
+use crate::health::periods::PeriodTable;
 use crate::id::{GroupId, GroupSet, NodeId, NodeSet};
 use crate::io::Phase;
 
 pub use crate::io::health::{
-    GroupHealth, HealthChange, HealthReason, HealthState, LocalHealth, NodePlacement,
+    GroupHealth, HealthChange, HealthReason, HealthState, LocalHealth, NodePlacement, PeriodId,
+    ServicePeriod,
 };
 use crate::io::observations::Observation;
 use crate::io::tracking::Tracking;
@@ -42,13 +45,14 @@ pub(crate) struct HealthMonitor {
     observations: ObservationTable,
     lans: LanTable,
     drills: DrillTable,
+    periods: PeriodTable,
 }
 
 #[cfg(feature = "_record")]
 crate::snapshot::snapshot_fields! {
     HealthMonitor in SnapshotSlot {}
     per_group: networks;
-    elsewhere: table, tracking, observations, lans, drills;
+    elsewhere: table, tracking, observations, lans, drills, periods;
 }
 
 /// A time that may precede this machine's boot, which [`Instant`] cannot represent. A node that
@@ -332,7 +336,7 @@ impl HealthMonitor {
     #[cfg(feature = "_record")]
     pub(crate) fn save(&self, mark: Mark, out: &mut [u8]) -> Option<usize> {
         use crate::snapshot::save_section;
-        let HealthMonitor { table, tracking, observations, lans, drills, .. } = self;
+        let HealthMonitor { table, tracking, observations, lans, drills, periods, .. } = self;
         match mark {
             Mark::Health => save_section(mark, table.used, table, out),
             Mark::Tracking => save_section(
@@ -346,6 +350,7 @@ impl HealthMonitor {
             }
             Mark::Lans => save_section(mark, *lans != Default::default(), lans, out),
             Mark::Drills => save_section(mark, *drills != Default::default(), drills, out),
+            Mark::Periods => save_section(mark, self.names_periods(), periods, out),
             _ => Some(0),
         }
     }
@@ -356,14 +361,22 @@ impl HealthMonitor {
         load_section(Mark::Health, sections, &mut self.table)?;
         load_section(Mark::Tracking, sections, &mut self.tracking)?;
         load_section(Mark::Lans, sections, &mut self.lans)?;
+        load_section(Mark::Periods, sections, &mut self.periods)?;
         load_section(Mark::Drills, sections, &mut self.drills)?;
         load_section(Mark::Observations, sections, &mut self.observations)
     }
 
     /// The exhaustive search reports no checks, so only the networks matter.
     pub(crate) fn identify(&self, hasher: &mut impl Hasher) {
-        let HealthMonitor { networks, table: _, tracking: _, observations: _, lans: _, drills: _ } =
-            self;
+        let HealthMonitor {
+            networks,
+            table: _,
+            tracking: _,
+            observations: _,
+            lans: _,
+            drills: _,
+            periods: _,
+        } = self;
         networks.hash(hasher);
     }
 }

@@ -22,7 +22,8 @@ impl HealthMonitor {
         let entry = &mut self.table.groups[id.index()];
         let heard = entry.heard.take().filter(|downtime| downtime.ended.is_some());
         let mut outage = entry.outage();
-        if entry.state != HealthState::Serving || entry.served_by != Some(owner) {
+        if entry.state != HealthState::Serving || entry.served_by != Some(owner) || outage.is_some()
+        {
             // These outages end now: local checks passed throughout, so they cannot date the end.
             let cut = matches!(
                 entry.reason.map(HealthReason::for_frames),
@@ -30,6 +31,9 @@ impl HealthMonitor {
             );
             entry.changed = match outage {
                 Some(_) if cut => Beginning::at(now),
+                Some(outage) if outage.cause == HealthReason::Stalled => {
+                    claimed.unwrap_or(Beginning::at(now))
+                }
                 _ if owner == cx.config.me => Beginning::at(entry.local.since.min(now)),
                 Some(_) => Beginning::at(now),
                 None => claimed.unwrap_or(Beginning::at(now)),
@@ -45,6 +49,10 @@ impl HealthMonitor {
             entry.changed = entry.changed.max(Beginning::at(ended));
         }
         (entry.state, entry.reason, entry.served_by) = (HealthState::Serving, None, Some(owner));
+        if self.names_periods() {
+            return self.report_period(cx, (id, owner), outage, fx);
+        }
+        let entry = &self.table.groups[id.index()];
         let lasted = outage.and_then(|it| Some(it.since.until(it.ended?)));
         let change = HealthChange::Serving(owner, entry.changed.until(now), lasted);
         self.report_health(id, Reported::Serving(owner), change, fx);
@@ -92,6 +100,7 @@ impl HealthMonitor {
             // Do not name the new owner in an outage that the previous owner caused.
             let owner = owner.filter(|_| fault == Some(cause) || !cause.is_of_last_owner());
             let change = HealthChange::Outage(cause, since.until(cx.now), owner);
+            self.end_period(id);
             self.report_health(id, Reported::Outage { planned, by_hand }, change, fx);
         }
     }

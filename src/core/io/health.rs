@@ -83,6 +83,8 @@ pub enum HealthReason {
     Drill,
     /// The cause of an outage that began with a service's failure during maintenance.
     Maintenance,
+    /// The owner stood still for longer than `dead`, as in a suspend.
+    Stalled,
 }
 
 impl HealthReason {
@@ -92,6 +94,7 @@ impl HealthReason {
         match self {
             Self::Outside | Self::Notify | Self::AddressConflict => Self::Unreachable,
             Self::Drill | Self::Maintenance => Self::Switchover,
+            Self::Stalled => Self::NoQuorum,
             other => other,
         }
     }
@@ -105,7 +108,10 @@ impl HealthReason {
 
     /// Whether it says why a node has given up the group.
     pub(crate) const fn is_of_last_owner(self) -> bool {
-        matches!(self, Self::Shutdown | Self::StartFailed | Self::NoQuorum | Self::Tracking)
+        matches!(
+            self,
+            Self::Shutdown | Self::StartFailed | Self::NoQuorum | Self::Tracking | Self::Stalled
+        )
     }
 
     pub(crate) const fn state(self) -> HealthState {
@@ -195,6 +201,34 @@ pub enum HealthChange {
     Serving(NodeId, Duration, Option<Duration>),
     /// The source and target of a move, and the handicap that causes it; `None` if `prefer` does.
     Moving(NodeId, NodeId, Option<Handicap>),
+    /// Like `Serving`, on a node that names periods. It is repeated if the period goes on after a
+    /// time in which this node did not know.
+    Began(ServicePeriod, Option<Duration>),
+    /// A node that stood still has resumed with the group, and the node that has taken it over
+    /// meanwhile. One of them releases it now.
+    Resumed(NodeId, NodeId),
+}
+
+/// The random name of a period of service, which its owner gives it.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "defmt", derive(defmt::Format))]
+pub struct PeriodId(pub u32);
+
+impl PeriodId {
+    /// The id of every period whose owner names none.
+    pub const UNKNOWN: PeriodId = PeriodId(0);
+}
+
+/// A time for which one node serves a group without a break.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "defmt", derive(defmt::Format))]
+pub struct ServicePeriod {
+    /// Its name.
+    pub id: PeriodId,
+    /// The node that serves.
+    pub owner: NodeId,
+    /// How long it has lasted so far.
+    pub age: Duration,
 }
 
 /// Why a group is not on a node.

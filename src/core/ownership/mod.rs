@@ -17,6 +17,7 @@ use crate::guard::{Guard, yields_address};
 use crate::health::HealthMonitor;
 use crate::id::{GroupId, NodeId, Term};
 use crate::io::disk_copies::CopyDoubt;
+use crate::io::health::HealthChange;
 use crate::io::{Event, NodeState, Phase, Reason, StopReason, Timer};
 use crate::local::LocalNode;
 use crate::mutation::{Mutation, on};
@@ -226,7 +227,14 @@ impl OwnershipRules<'_> {
         }
         if self.groups.set_rival(id, Some(rival)) {
             let highest = self.groups.get(id).own_term().max(theirs);
-            self.fx.emit(Event::Rival(id, rival, highest, self.cx().held(id, rival)));
+            let event = match self.health.stalled_owner(&self.cx(), id, rival) {
+                Some(node) => {
+                    let other = if node == rival { self.config.me } else { rival };
+                    Event::Health(id, HealthChange::Resumed(node, other))
+                }
+                None => Event::Rival(id, rival, highest, self.cx().held(id, rival)),
+            };
+            self.fx.emit(event);
             if !has_lost {
                 self.groups.announce(id);
             }

@@ -33,6 +33,8 @@ pub(crate) enum Mark {
     Images = 0xdf,
     /// The version of the sender's program.
     Version = 0xe0,
+    /// The ids of the periods in which the sender serves its groups.
+    Periods = 0xe1,
     /// Whether the sender reaches the router on each group's LAN.
     Lans = 0xe2,
     /// The state of the sender's copies of replicated disks.

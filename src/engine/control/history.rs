@@ -15,7 +15,7 @@ const NOTED: [&str; 7] = ["acknowledged", "notified", "command", "data", "uplink
 
 /// The events after number `since`.
 pub(super) fn events(journal: Option<&Journal>, since: u64) -> EventsReport {
-    let events = journal.map(|journal| journal.since(since)).unwrap_or_default();
+    let events = journal.map(|journal| journal.after(since)).unwrap_or_default();
     let place = journal.map(|journal| journal.place().to_owned()).unwrap_or_default();
     let last = journal.map_or(0, Journal::last);
     EventsReport { ok: true, more: events.len() == BATCH, last, events, place }
@@ -51,7 +51,7 @@ pub(super) fn note(
         _ => {}
     }
     if let Some(journal) = journal {
-        journal.note(Record {
+        journal.add(Record {
             group: group.as_ref().map(clean),
             peer: peer.as_ref().map(clean),
             cause: cause.as_ref().map(clean),
@@ -103,5 +103,5 @@ pub(super) fn command(request: &ControlRequest, client: &impl AsFd, journal: Opt
     let group = request.groups.first().filter(|_| request.groups.len() == 1);
     let cause = Some(request.command.word().to_owned());
     let (group, peer) = (group.cloned(), request.node.clone());
-    journal.note(Record { group, peer, cause, by, ..Record::new("command", "info", text) });
+    journal.add(Record { group, peer, cause, by, ..Record::new("command", "info", text) });
 }

@@ -445,7 +445,7 @@ impl ServerLoop {
             OrderAction::Log(level, text) => {
                 if let Some(journal) = self.logger.journal() {
                     let word = latido_api::states::StateWord::from(level);
-                    journal.note(Record::saying("command", word.as_str(), &text));
+                    journal.add(Record::saying("command", word.as_str(), &text));
                 }
                 self.logger.say(level, text);
             }

@@ -54,6 +54,9 @@ pub struct ChannelReport {
 #[serde(default)]
 pub struct NotifiedReport {
     pub(super) subject: String,
+    /// The incident's names. Earlier releases send none.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub(super) names: Vec<String>,
     /// Seconds since the incident began.
     pub(super) age: f64,
     /// Seconds since the last notification.

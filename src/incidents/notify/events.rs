@@ -1,7 +1,7 @@
 //! The effect of each kind of event on notifications. Outages are handled in a separate module.
 use super::incident::{EventClass, EventWeight, IncidentEvent};
 use super::real_servers::{self, DOWN, UP};
-use latido_api::history::Record;
+use latido_api::history::{Record, name_after};
 
 /// The effect of an event on the incidents.
 #[derive(Clone, Debug, PartialEq)]
@@ -14,15 +14,15 @@ pub(super) enum Effect {
     End(String),
     /// Adds detail to this subject's open incident.
     Explain(String),
-    /// Adds detail to this subject's outage, if there is one.
-    ExplainOutage(String),
+    /// Adds the finding that a node which was silent has only stood still.
+    Stalled(String),
     /// An administrator has acknowledged the incident.
     Acknowledged(String, String),
 }
 
 /// The effects of a history record.
 pub(super) fn effects(record: &Record) -> Vec<Effect> {
-    use Effect::{Acknowledged, End, Explain, ExplainOutage, OneOff, Open};
+    use Effect::{Acknowledged, End, Explain, OneOff, Open, Stalled};
     use EventClass::{Fence, Group, Link, Node, Switchover, Takeover, Watch};
     use EventWeight::{Minor, OptIn, Serious};
     let group = record.group.as_ref();
@@ -42,6 +42,7 @@ pub(super) fn effects(record: &Record) -> Vec<Effect> {
         "node-dead" => vec![Open(peer(), event("dead", Node, Minor))],
         "node-left" => vec![Open(peer(), event("left", Node, OptIn))],
         "node-alive" => vec![End(peer())],
+        "node-why" if cause == "stalled" => vec![Stalled(peer())],
         "node-why" => vec![Explain(peer())],
         "fenced" => vec![Open(peer(), event("fenced", Fence, OptIn))],
         "fence-failed" => {
@@ -53,7 +54,8 @@ pub(super) fn effects(record: &Record) -> Vec<Effect> {
         }
         "takeover" => {
             let key = format!("takeover:{}", term());
-            vec![Open(peer(), of_group(key, Takeover, Serious))]
+            let outage = record.period.filter(|id| *id != 0).map(name_after);
+            vec![Open(peer(), IncidentEvent { outage, ..of_group(key, Takeover, Serious) })]
         }
         "switchover" => {
             let key = format!("switchover:{}", term());
@@ -74,8 +76,8 @@ pub(super) fn effects(record: &Record) -> Vec<Effect> {
         "data" => data(record).map(|entry| OneOff(subject(), entry)).into_iter().collect(),
         "link-down" => vec![Open(link(record), event("down", Link, Minor))],
         "link-up" => vec![End(link(record))],
-        "started" | "stalled" => vec![OneOff(here(), event(&own(), Node, OptIn))],
-        "resource" if group.is_some() => vec![line(record), ExplainOutage(subject())],
+        "started" => vec![OneOff(here(), event(&own(), Node, OptIn))],
+        "stalled" => vec![OneOff(here(), event(&own(), Node, OptIn)), Stalled(here())],
         "resource" => vec![line(record)],
         "notified" if cause == "certificate" => {
             vec![OneOff(format!("certificate:{}", record.node), event(&own(), Node, Serious))]

@@ -42,7 +42,7 @@ pub(super) fn of(part: &IncidentUpdate, snapshot: &ServingSnapshot) -> (Importan
         }
         _ => last_line(incident),
     };
-    let is_one_off = incident.ended == Some(incident.began) && incident.outage.is_none();
+    let is_one_off = incident.is_one_off();
     let is_up = incident.events.last().is_some_and(|event| event.key.starts_with("up:"));
     let importance = match snapshot.is_urgent(incident) {
         true => Importance::Urgent,
@@ -117,8 +117,12 @@ fn node(part: &IncidentUpdate, node: &str, snapshot: &ServingSnapshot) -> Messag
         Some(_) if has(super::snapshot::CUT_OFF) => {
             return msg!(notify_connected_again, node = snapshot.node);
         }
+        Some(_) if has(super::ledger::STALLED) && part.known => {
+            return msg!(notify_node_resumed, node);
+        }
+        Some(_) if has(super::ledger::STALLED) => msg!(notify_node_resumed, node),
         Some(_) if part.known || has("left") => return msg!(notify_node_back, node),
-        Some(_) => msg!(notify_node_was_dead, node),
+        Some(_) => msg!(notify_node_was_unreachable, node),
         None if has("unfenced") => msg!(notify_node_unfenced, node),
         None if has("dead") => msg!(health_owner_dead, node),
         None if has(super::snapshot::STAYS_OFF) => msg!(notify_node_stays_off, node),

@@ -9,6 +9,8 @@ use std::collections::BTreeMap;
 const LINES_MAX: usize = 20;
 /// Maximum number of events per incident.
 const EVENTS_MAX: usize = 40;
+/// Seconds by which two nodes may disagree about the time of an event.
+pub(super) const SIMULTANEOUS: f64 = 1.0;
 /// The maximum length of a line's text, in characters.
 const TEXT_MAX: usize = 600;
 
@@ -18,6 +20,13 @@ const TEXT_MAX: usize = 600;
 pub(super) struct Incident {
     /// The cluster-wide name, such as `node:laptop` or `group:web`.
     pub(super) subject: String,
+    /// What identifies it on all nodes: its first records, and for an outage the period before it.
+    /// Empty if it comes from a status or from an earlier release.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub(super) names: Vec<String>,
+    /// For a problem: its code.
+    #[serde(skip_serializing_if = "String::is_empty")]
+    pub(super) code: String,
     /// When it began, in seconds on the companion's `LedgerClock`.
     pub(super) began: f64,
     /// `None` while it is open. Equal to `began` for a one-off event.
@@ -64,6 +73,12 @@ pub(super) struct IncidentEvent {
     /// When this node learned of it.
     #[serde(default)]
     pub(super) at: f64,
+    /// When it happened.
+    #[serde(default)]
+    pub(super) happened: f64,
+    /// For a takeover: the name of the outage that it ends.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(super) outage: Option<String>,
 }
 
 /// The values of `events` in `[[notify]]`.
@@ -127,7 +142,15 @@ impl IncidentEvent {
         class: EventClass,
         weight: EventWeight,
     ) -> IncidentEvent {
-        IncidentEvent { key: key.into(), class, group: None, weight, at: 0.0 }
+        IncidentEvent {
+            key: key.into(),
+            class,
+            group: None,
+            weight,
+            at: 0.0,
+            happened: 0.0,
+            outage: None,
+        }
     }
 
     /// Sets the group.
@@ -176,6 +199,34 @@ impl Incident {
         self.subject.split_once(':').unwrap_or((&self.subject, ""))
     }
 
+    /// Whether it has an event with this key.
+    pub(super) fn has(&self, key: &str) -> bool {
+        self.events.iter().any(|event| event.key == key)
+    }
+
+    /// Whether it is a single event, which has no duration.
+    pub(super) fn is_one_off(&self) -> bool {
+        self.ended == Some(self.began) && self.outage.is_none()
+    }
+
+    /// How far it is from an incident with these names and times, or `None` if that is another one.
+    /// Times count only if one of the two has no names.
+    pub(super) fn distance_to(
+        &self,
+        names: &[String],
+        began: f64,
+        ended: Option<f64>,
+    ) -> Option<f64> {
+        let is_same = match self.names.is_empty() || names.is_empty() {
+            true => {
+                began < self.ended.unwrap_or(f64::MAX) + SIMULTANEOUS
+                    && self.began < ended.unwrap_or(f64::MAX) + SIMULTANEOUS
+            }
+            false => self.names.iter().any(|name| names.contains(name)),
+        };
+        is_same.then(|| (self.began - began).abs())
+    }
+
     /// Adds an event unless it is a duplicate or over the limit. Returns whether it was added.
     pub(super) fn add(&mut self, event: IncidentEvent) -> bool {
         let known = self.events.iter().any(|one| one.key == event.key);
@@ -201,6 +252,23 @@ impl Incident {
     /// Whether it has an event that is notified by default.
     pub(super) fn needs_attention(&self) -> bool {
         self.events.iter().any(|event| event.weight != EventWeight::OptIn)
+    }
+
+    /// Adds what a node has sent about it. Returns whether that was new.
+    pub(super) fn merge_notified(&mut self, channel: &str, known: &Notified) -> bool {
+        let ours = self.notified.entry(channel.to_owned()).or_default();
+        if known.over && !ours.events.is_empty() && known.at < ours.at {
+            // Ignore an all-clear that predates the last notification.
+            return false;
+        }
+        let new =
+            Vec::from_iter(known.events.iter().filter(|key| !ours.events.contains(key)).cloned());
+        // A small difference is only clock jitter.
+        let changed = !new.is_empty() || (known.over && !ours.over) || known.at > ours.at + 5.0;
+        ours.events.extend(new);
+        ours.over |= known.over;
+        ours.at = ours.at.max(known.at);
+        changed
     }
 
     /// Marks the whole incident as notified on a channel.

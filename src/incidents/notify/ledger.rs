@@ -1,29 +1,33 @@
 //! The record of incidents and of the notifications sent for them. It uses no clock and no I/O: the
 //! caller passes the time, in seconds.
 use super::events::{Effect, effects};
-use super::incident::{EventClass, EventWeight, Incident, IncidentEvent, IncidentLine, Notified};
-use super::outage::OutageFacts;
+use super::incident::{
+    EventClass, EventWeight, Incident, IncidentEvent, IncidentLine, Notified, SIMULTANEOUS,
+};
 use super::snapshot::StatusView;
 use super::{ChannelReport, NotifiedReport};
-use latido_api::history::{HEALTH_EVENT, Record};
+use latido_api::history::Record;
+use latido_core::mutation::{AccountMutation, on};
 use latido_messages::{Message, msg};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 
 /// Maximum number of incidents kept.
 const INCIDENTS_MAX: usize = 100;
+/// Maximum number of records that name one incident.
+const NAMES_MAX: usize = 8;
 /// Seconds for which a closed incident is kept.
-const RETENTION: f64 = 3600.0;
+pub(super) const RETENTION: f64 = 3600.0;
 /// Seconds for which a one-off event is kept, such as a failed test of a fence device.
 const ONE_OFF_RETENTION: f64 = 86_400.0;
-/// A recurrence within this many seconds reopens the incident.
-pub(super) const REOPEN_WITHIN: f64 = 60.0;
-/// Seconds by which two nodes may disagree about the start of an incident.
-const START_TOLERANCE: f64 = 30.0;
-/// The same tolerance for events that all nodes see at once, such as outages.
-const SIMULTANEOUS_TOLERANCE: f64 = 5.0;
+/// Seconds after which the status ends an incident, if no record has.
+const RECORD_TIME: f64 = 60.0;
+/// Seconds within which two nodes record one event that has only a term as its name.
+const SAME_TERM: f64 = 10.0;
+/// The event key for a silent node that had only stood still.
+pub(super) const STALLED: &str = "stalled";
 /// A peer's events older than this many seconds are left for that peer to notify.
-const PEER_EVENT_AGE_MAX: f64 = 900.0;
+pub(super) const PEER_EVENT_AGE_MAX: f64 = 900.0;
 /// Seconds for which a closed incident is kept while a channel fails to deliver it.
 const UNDELIVERED_RETENTION: f64 = 7.0 * 86_400.0;
 /// The event key for an incident whose subject was removed from the configuration.
@@ -41,6 +45,8 @@ pub struct IncidentLog {
     /// By channel id.
     #[serde(rename = "courses")]
     pub(super) deliveries: BTreeMap<String, DeliveryState>,
+    /// Outages that ended before this time are not news: they were dropped, or predate the log.
+    pub(super) forgotten: Option<f64>,
     /// When the log was written.
     pub written: f64,
 }
@@ -79,8 +85,7 @@ impl IncidentLog {
         me: &str,
         channels: &[String],
     ) -> bool {
-        let is_own_health = record.event == HEALTH_EVENT && record.node == me;
-        let mut changed = is_own_health && self.take_health(record, at, channels);
+        let mut changed = false;
         let late = record.node != me && now - at > PEER_EVENT_AGE_MAX;
         for effect in effects(record) {
             let Some(index) = self.apply(effect, record, at, now) else { continue };
@@ -90,6 +95,9 @@ impl IncidentLog {
                     .iter()
                     .for_each(|channel| self.incidents[index].mark_notified(channel, at));
             }
+        }
+        if let Some(group) = record.group.as_ref().filter(|_| record.event == "resource") {
+            self.explain_outages(group);
         }
         self.prune(now);
         changed
@@ -101,19 +109,21 @@ impl IncidentLog {
         match effect {
             Effect::Open(subject, event) => {
                 let index = self.find_or_open(&subject, at);
-                self.incidents[index].add(IncidentEvent { at: now, ..event });
-                self.incidents[index].add_line(line);
+                let incident = &mut self.incidents[index];
+                if incident.names.len() < NAMES_MAX {
+                    incident.names.push(format!("{}/{}", record.node, record.number));
+                }
+                incident.add(IncidentEvent { at: now, happened: at, ..event });
+                incident.add_line(line);
                 Some(index)
             }
             Effect::OneOff(subject, event) => self.add_one_off(&subject, event, line, now),
             Effect::End(subject) => {
-                let index = self.open(&subject)?;
+                let index =
+                    self.lasting_at(&subject, at).filter(|it| self.incidents[*it].began <= at)?;
                 let incident = &mut self.incidents[index];
-                // Ignore a delayed record from a peer that predates this incident.
-                if at < incident.began {
-                    return None;
-                }
-                incident.ended = Some(at);
+                incident.ended =
+                    Some(incident.ended.unwrap_or(at).min(at).max(incident.began + 1e-3));
                 incident.add_line(line);
                 Some(index)
             }
@@ -122,7 +132,13 @@ impl IncidentLog {
                 self.incidents[index].add_line(line);
                 Some(index)
             }
-            Effect::ExplainOutage(subject) => self.explain_outage(&subject, line),
+            Effect::Stalled(subject) => {
+                let index = self.lasting_at(&subject, at - SIMULTANEOUS)?;
+                let event = IncidentEvent::new(STALLED, EventClass::Node, EventWeight::OptIn);
+                self.incidents[index].add(IncidentEvent { at: now, ..event });
+                self.incidents[index].add_line(line);
+                Some(index)
+            }
             Effect::Acknowledged(subject, by) => {
                 let index = self.open(&subject)?;
                 self.incidents[index].acknowledged = Some(by);
@@ -144,7 +160,7 @@ impl IncidentLog {
         let is_same = |one: &Incident| {
             let has_event =
                 one.subject == subject && one.events.iter().any(|it| it.key == event.key);
-            has_event && (!by_term || (one.began - line.at).abs() < 2.0 * SIMULTANEOUS_TOLERANCE)
+            has_event && (!by_term || (one.began - line.at).abs() < SAME_TERM)
         };
         if self.incidents.iter().any(is_same) {
             return None;
@@ -166,27 +182,27 @@ impl IncidentLog {
         self.incidents.iter().rposition(open)
     }
 
-    /// The index of the incident for an event at `at`. Reopens or creates one if necessary.
+    /// The index of the subject's incident that lasted at the time `at`. A peer's record may arrive
+    /// long after that.
+    fn lasting_at(&self, subject: &str, at: f64) -> Option<usize> {
+        let within = |margin: f64| {
+            self.incidents.iter().rposition(|one| {
+                let during = one.began - margin..=one.ended.unwrap_or(f64::MAX);
+                one.subject == subject && !one.is_one_off() && during.contains(&at)
+            })
+        };
+        // Two nodes may notice one fault some seconds apart.
+        within(0.0).or_else(|| within(SAME_TERM))
+    }
+
+    /// The index of the incident for an event at `at`, which is created if necessary. One that has
+    /// ended is never opened again.
     pub(super) fn find_or_open(&mut self, subject: &str, at: f64) -> usize {
-        let known = self.open(subject).or_else(|| {
-            // One-off incidents are never reopened.
-            let lasted = |one: &Incident| one.ended.is_some_and(|ended| ended > one.began);
-            let same = |one: &Incident| one.subject == subject && lasted(one) && at >= one.began;
-            let index = self.incidents.iter().rposition(same)?;
-            let incident = &mut self.incidents[index];
-            let ended = incident.ended.filter(|ended| at < ended + REOPEN_WITHIN)?;
-            let has_all_clear = incident.notified.values().any(|known| known.over);
-            // A delayed record from before the end does not reopen the incident.
-            if at > ended {
-                if has_all_clear {
-                    return None;
-                }
-                incident.ended = None;
-            }
-            Some(index)
-        });
-        known.unwrap_or_else(|| {
-            self.incidents.push(Incident::new(subject, at));
+        self.lasting_at(subject, at).unwrap_or_else(|| {
+            let later =
+                self.incidents.iter().filter(|it| it.subject == subject && !it.is_one_off());
+            let ended = later.map(|it| it.began).filter(|began| *began > at).min_by(f64::total_cmp);
+            self.incidents.push(Incident { ended, ..Incident::new(subject, at) });
             self.incidents.len() - 1
         })
     }
@@ -249,9 +265,8 @@ impl IncidentLog {
             (removed.ended, changed) = (Some(now), true);
         }
         let open = self.incidents.iter_mut().filter(|one| one.ended.is_none());
-        for incident in open.filter(|one| now - one.began > REOPEN_WITHIN && facts.is_over(one)) {
+        for incident in open.filter(|one| now - one.began > RECORD_TIME && facts.is_over(one)) {
             incident.ended = Some(now);
-            incident.outage.iter_mut().for_each(|facts| facts.lost += now - facts.since);
             changed = true;
         }
         changed | facts.note_absences(self, now)
@@ -287,59 +302,37 @@ impl IncidentLog {
     pub(super) fn delivered(&mut self, channel: &str, sent: &Incident, at: f64) {
         let events = sent.events.iter().map(|event| event.key.clone()).collect();
         let known = Notified { events, over: sent.ended.is_some(), at };
-        self.merge_notified(channel, &sent.subject, sent.began, &known);
-        let is_it = |one: &&mut Incident| one.subject == sent.subject && one.began == sent.began;
-        let notified =
-            self.incidents.iter_mut().filter(is_it).filter_map(|one| one.notified.get_mut(channel));
-        notified.for_each(|notified| notified.over &= known.over);
+        if let Some(incident) = self.find(&sent.subject, &sent.names, sent.began, &known) {
+            incident.merge_notified(channel, &known);
+            incident.notified.entry(channel.to_owned()).and_modify(|it| it.over &= known.over);
+        }
     }
 
-    /// Merges a delivered notification into the matching incident. Returns whether that changed it.
-    pub(super) fn merge_notified(
+    /// The incident that a notification was about.
+    fn find(
         &mut self,
-        channel: &str,
         subject: &str,
+        names: &[String],
         began: f64,
-        known: &Notified,
-    ) -> bool {
-        let apart = |one: &Incident| (one.began - began).abs();
-        let of_outage = known.events.iter().any(|key| key == super::outage::OUTAGE);
-        let same = |one: &&mut Incident| {
-            let both_last = !known.over && one.ended.is_none();
-            // Match on the outage's real start: a node that was off detects it late.
-            let since = one.outage.as_ref().map_or(one.began, |it| it.since.min(one.began));
-            let is_during =
-                began > since - SIMULTANEOUS_TOLERANCE && one.ended.is_some_and(|end| began < end);
-            let is_near = match of_outage {
-                true => apart(one) < SIMULTANEOUS_TOLERANCE || both_last || is_during,
-                false => apart(one) < START_TOLERANCE,
+        sent: &Notified,
+    ) -> Option<&mut Incident> {
+        let of_outage = sent.events.iter().any(|key| key == super::outage::OUTAGE);
+        let distance = |one: &Incident| {
+            let shares_event = one.events.iter().any(|it| sent.events.contains(&it.key));
+            let is_alike = one.subject == subject && one.outage.is_some() == of_outage;
+            // Without a name, an all-clear is about no incident that began after it.
+            let is_named = !one.names.is_empty() && !names.is_empty();
+            let is_later = sent.over && sent.at < one.began && !is_named;
+            let distance = match one.is_one_off() {
+                // Its key names it, but the same key may come again later.
+                true => Some((one.began - began).abs())
+                    .filter(|it| shares_event && *it < 3.0 * SAME_TERM),
+                false => one.distance_to(names, began, Some(sent.at)),
             };
-            // Match one-off incidents by event key too, so that neighbours in time stay distinct.
-            let is_one_off = one.ended == Some(one.began) && one.outage.is_none();
-            let is_it = !is_one_off || one.events.iter().any(|it| known.events.contains(&it.key));
-            one.subject == subject && one.outage.is_some() == of_outage && is_near && is_it
+            distance.filter(|_| is_alike && !is_later)
         };
-        let all = self.incidents.iter_mut().filter(same);
-        let Some(incident) = all.min_by(|a, b| apart(a).total_cmp(&apart(b))) else { return false };
-        // The next interruption may also begin while the all-clear is being sent.
-        let is_later =
-            |it: &OutageFacts| known.at < it.since || incident.ended.is_none() && it.lost > 0.0;
-        if known.over && incident.outage.as_ref().is_some_and(is_later) {
-            return incident.begin_after_all_clear(known.at);
-        }
-        let ours = incident.notified.entry(channel.to_owned()).or_default();
-        if known.over && !ours.events.is_empty() && known.at < ours.at {
-            // Ignore an all-clear that predates the last notification.
-            return false;
-        }
-        let new = known.events.iter().filter(|key| !ours.events.contains(key));
-        let new: Vec<String> = new.cloned().collect();
-        // A small difference is only clock jitter.
-        let changed = !new.is_empty() || (known.over && !ours.over) || known.at > ours.at + 5.0;
-        ours.events.extend(new);
-        ours.over |= known.over;
-        ours.at = ours.at.max(known.at);
-        changed
+        let near = self.incidents.iter_mut().filter_map(|one| Some((distance(one)?, one)));
+        near.min_by(|a, b| a.0.total_cmp(&b.0)).map(|(_, one)| one)
     }
 
     /// Merges a peer's reports, received `ago` seconds before `now`. Returns whether any was new.
@@ -350,7 +343,7 @@ impl IncidentLog {
         now: f64,
     ) -> bool {
         let mut changed = false;
-        for report in reports {
+        for report in reports.iter().filter(|_| !on(AccountMutation::IgnoresPeers)) {
             for notified in &report.notified {
                 let known = Notified {
                     events: notified.events.clone(),
@@ -358,7 +351,8 @@ impl IncidentLog {
                     at: now - ago - notified.ago,
                 };
                 let began = now - ago - notified.age;
-                changed |= self.merge_notified(&report.channel, &notified.subject, began, &known);
+                let found = self.find(&notified.subject, &notified.names, began, &known);
+                changed |= found.is_some_and(|it| it.merge_notified(&report.channel, &known));
             }
         }
         changed
@@ -371,6 +365,7 @@ impl IncidentLog {
             let known = incident.notified.get(channel)?;
             Some(NotifiedReport {
                 subject: incident.subject.clone(),
+                names: incident.names.clone(),
                 age: now - incident.began,
                 ago: now - known.at,
                 events: known.events.clone(),
@@ -391,20 +386,22 @@ impl IncidentLog {
 
     /// Drops old incidents.
     pub(super) fn prune(&mut self, now: f64) {
-        self.incidents.retain(|one| {
-            let is_one_off = one.ended == Some(one.began) && one.outage.is_none();
-            let kept = if is_one_off { ONE_OFF_RETENTION } else { RETENTION };
+        let mut dropped = Vec::from_iter(self.incidents.extract_if(.., |one| {
+            let kept = if one.is_one_off() { ONE_OFF_RETENTION } else { RETENTION };
             // Keep undelivered incidents longer.
             let waits = self.deliveries.iter().any(|(channel, delivery)| {
                 delivery.failing.is_some()
                     && one.notified.get(channel).is_none_or(|known| !known.over)
             });
             let kept = if waits { UNDELIVERED_RETENTION } else { kept };
-            one.ended.is_none_or(|ended| now - ended < kept)
-        });
+            one.ended.is_some_and(|ended| now - ended >= kept)
+        }));
         while self.incidents.len() > INCIDENTS_MAX {
             let over = self.incidents.iter().position(|one| one.ended.is_some());
-            self.incidents.remove(over.unwrap_or(0));
+            dropped.push(self.incidents.remove(over.unwrap_or(0)));
         }
+        let ends = dropped.iter().filter(|it| it.outage.is_some()).filter_map(|it| it.ended);
+        self.forgotten =
+            ends.map(|end| end + SIMULTANEOUS).chain(self.forgotten).max_by(f64::total_cmp);
     }
 }

@@ -146,7 +146,8 @@ fn identity(
     for part in parts {
         let incident = &part.incident;
         let events: Vec<&str> = incident.events.iter().map(|one| one.key.as_str()).collect();
-        let began = (incident.began / 5.0) as u64;
+        let first = incident.names.iter().min().cloned();
+        let began = first.unwrap_or_else(|| ((incident.began / 5.0) as u64).to_string());
         let round = if part.again { ((snapshot.now - incident.began) / repeat) as u64 } else { 0 };
         let (subject, over) = (&incident.subject, incident.ended.is_some());
         text.push_str(&format!("\n{subject} {} {over} {began} {round}", events.join(" ")));
@@ -179,10 +180,8 @@ fn paragraphs(
 ) -> Vec<Message> {
     let incident = &part.incident;
     let group = incident.kind().1;
-    let (began, lasted) = match (&incident.outage, incident.ended) {
-        (Some(it), ended) => (it.since.min(incident.began), ended.and(Some(it.lost))),
-        (None, ended) => (incident.began, ended.map(|ended| ended - incident.began)),
-    };
+    let (began, lost) = (incident.began, incident.outage.as_ref().map(|it| it.lost));
+    let lasted = incident.ended.map(|ended| lost.unwrap_or(ended - began));
     let lasted = lasted.filter(|lasted| *lasted > 0.0).map(seconds);
     let mut facts = vec![msg!(notify_began, time = snapshot.clock(began), lasted)];
     let is_blackout = incident.outage.as_ref().is_some_and(|it| it.cause == "power");

@@ -4,11 +4,13 @@ use super::message::{self, MessageOrigin, Notification};
 use super::pending::{self, IncidentUpdate};
 use super::sender_election::{self, NotifyPeer};
 use super::snapshot::{ServingSnapshot, StatusView};
-use super::{ChannelReport, IncidentLog, NotifierInputs, NotifierTime, NotifyChannel};
+use super::{ChannelReport, IncidentLog, NotifierInputs, NotifierTime, NotifyChannel, PeerNews};
 use latido_api::balance::BalanceReport;
-use latido_api::history::{self, Record, Span, availability};
-use latido_api::report::Report;
+use latido_api::health::HealthState;
+use latido_api::history::{self, Record};
+use latido_api::report::{GroupReport, Report};
 use latido_messages::Message;
+use std::collections::BTreeMap;
 
 /// Seconds for the peers to learn that this node is about to send a notification.
 pub const ANNOUNCE_DELAY_S: f64 = 1.5;
@@ -35,8 +37,10 @@ pub struct Notifier {
     pub(super) ledger: IncidentLog,
     pub(super) snapshot: ServingSnapshot,
     pub(super) peers: Vec<NotifyPeer>,
-    /// What the peers have sent is not known yet.
-    awaits_peers: bool,
+    /// The peers that run but have not said yet what they have sent, and since when.
+    awaited: BTreeMap<String, f64>,
+    /// The number of each node's last record that the outages were derived from.
+    followed: Vec<u64>,
     /// `latido notify test` is pending.
     test: bool,
     /// The ledger has unsaved changes.
@@ -82,6 +86,8 @@ impl Notifier {
         for delivery in ledger.deliveries.values_mut() {
             (delivery.reported, delivery.next, delivery.busy) = (false, 0.0, None);
         }
+        // An earlier release has notified the outages until then, and has not kept them all.
+        ledger.forgotten = ledger.forgotten.or(Some(ledger.written).filter(|at| *at > 0.0));
         ledger.set_channels(&Vec::from_iter(channels.iter().map(|it| it.id.clone())));
         let (cluster, node, nodes) = (cluster.to_owned(), node.to_owned(), nodes.to_vec());
         Notifier { channels, cluster, node, nodes, ledger, ..Notifier::default() }
@@ -103,16 +109,13 @@ impl Notifier {
             let records = &records[first..records.len().min(first + BATCH)];
             changed |= self.take(&node, records, &inputs.time);
         }
+        changed |= self.follow_outages(inputs);
         if let Some((report, age)) = inputs.status {
             changed |= self.read_status(report, age, inputs);
         }
-        if let Some(wall) = self.snapshot.wall {
-            let span = Span { from: 0.0, to: self.snapshot.now + wall };
-            let all = || inputs.peers.iter().map(|it| it.records).chain([inputs.own]);
-            let outages = |group: &str| {
-                availability(&history::merge(all().map(<[_]>::to_vec)), group, span).outages
-            };
-            self.ledger.date_blackouts(&self.node, (self.snapshot.now, wall), outages);
+        for peer in &self.peers {
+            self.is_unsaved |=
+                self.ledger.merge_peer_reports(&peer.reports, peer.ago, self.snapshot.now);
         }
         self.is_unsaved |= changed;
         changed
@@ -133,12 +136,51 @@ impl Notifier {
             reports: peer.channels.to_vec(),
             ago: peer.ago,
         }));
-        self.awaits_peers =
-            inputs.time.running < CONTACT_TIME && inputs.peers.iter().any(|it| !it.is_reachable);
-        for peer in &self.peers {
-            self.is_unsaved |=
-                self.ledger.merge_peer_reports(&peer.reports, peer.ago, self.snapshot.now);
+        // A peer that has just come into reach may have sent what is due here.
+        let is_awaited = |it: &&PeerNews| {
+            !it.is_reachable && (is_alive(it.name) || inputs.time.running < CONTACT_TIME)
+        };
+        let awaited = Vec::from_iter(inputs.peers.iter().filter(is_awaited).map(|it| it.name));
+        self.awaited.retain(|name, _| awaited.contains(&name.as_str()));
+        for name in awaited {
+            self.awaited.entry(name.to_owned()).or_insert(inputs.time.now);
         }
+    }
+
+    /// Makes the incidents agree with the outages in the histories, if those may have changed.
+    fn follow_outages(&mut self, inputs: &NotifierInputs<'_>) -> bool {
+        let (time, is_whole) = (
+            &inputs.time,
+            inputs.own.last().map_or(0, |it| it.number) >= inputs.last_own.unwrap_or(u64::MAX),
+        );
+        let Some((report, age)) = inputs.status.filter(|_| is_whole) else { return false };
+        // The record of an outage's end may be lost, as on a full disk.
+        let is_over = |group: &&GroupReport| {
+            let is_open = self.ledger.open(&format!("group:{}", group.name)).is_some();
+            is_open && group.health.state == HealthState::Serving && group.health.since_s > 10
+        };
+        let is_stale = report.groups.iter().any(|group| is_over(&group));
+        let histories = || inputs.peers.iter().map(|it| it.records).chain([inputs.own]);
+        let last = histories()
+            .map(|records| records.iter().rfind(|it| it.is_of_group()).map_or(0, |it| it.number));
+        let last = Vec::from_iter(last);
+        if std::mem::replace(&mut self.followed, last.clone()) == last && !is_stale {
+            return false;
+        }
+        // On the ledger's clock, records have times even if the system clock was never set.
+        let retimed = |record: &Record| {
+            let age = time.age(record, &self.node).filter(|_| record.is_of_group())?;
+            Some(Record { time: time.now - age, ..record.clone() })
+        };
+        let mut records =
+            history::merge(histories().map(|all| all.iter().filter_map(retimed).collect()));
+        let present = history::present_state(report, time.now - age);
+        records.extend(present.filter(|it| it.took_ms > Some(10_000.0) && is_stale));
+        self.ledger.forgotten.get_or_insert(time.now - FIRST_CONTACT_MARGIN);
+        report.groups.iter().fold(false, |changed, group| {
+            let (_, outages) = history::outages(&records, &group.name, time.now);
+            self.ledger.follow_outages(&group.name, &outages, &self.node, time.now) | changed
+        })
     }
 
     /// Applies new records of one node. Returns whether an incident changed.
@@ -222,7 +264,9 @@ impl Notifier {
     /// [`compose`](Self::compose).
     pub fn begin(&mut self, channel: &NotifyChannel) -> Option<bool> {
         let is_busy = self.ledger.deliveries.get(&channel.id).is_some_and(|it| it.busy.is_some());
-        if is_busy || self.awaits_peers || !channel.sends_messages() {
+        let awaits_peer =
+            self.awaited.values().any(|since| self.snapshot.now < since + CONTACT_TIME);
+        if is_busy || awaits_peer || !channel.sends_messages() {
             return None;
         }
         self.due(channel)?;

@@ -1,9 +1,9 @@
-//! Outages as incidents. Only local `health` events open and close them. Every node records those
-//! for every group, so all nodes have the same outages.
+//! Outages as incidents. They are not followed event by event: the incidents are made to agree with
+//! the outages that the history gives, which `latido report` shows too.
 use super::incident::{EventClass, EventWeight, Incident, IncidentEvent, IncidentLine};
-use super::ledger::IncidentLog;
+use super::ledger::{IncidentLog, PEER_EVENT_AGE_MAX, REMOVED, RETENTION};
 use latido_api::health::{PLANNED_GRACE_S, is_planned};
-use latido_api::history::{Outage, Record};
+use latido_api::history::NamedOutage;
 use latido_messages::{Message, ids, msg};
 use serde::{Deserialize, Serialize};
 
@@ -11,32 +11,30 @@ use serde::{Deserialize, Serialize};
 pub(super) const OUTAGE: &str = "outage";
 /// Maximum seconds between a resource's failure and the outage that it causes.
 const CAUSE_WINDOW: f64 = 2.0;
-/// Interruptions less than this many seconds apart are one incident. The nodes match incidents by
-/// their start, and could not distinguish them.
-const MERGE_GAP: f64 = 1.0;
+/// An interruption that is recorded within this many seconds of the last one continues it.
+pub(super) const RELAPSE: f64 = 1.0;
 /// Seconds before a first start counts as an outage. Under `majority` it waits for votes.
 const FIRST_START: f64 = 60.0;
+/// Seconds of outage in which a drill with the default limit has ended. If it has failed, that is
+/// notified instead.
+const DRILL: f64 = 130.0;
 
 /// The details of an outage.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
 pub(super) struct OutageFacts {
-    /// The `cause` of the `health` event.
+    /// The cause, as a keyword.
     pub(super) cause: String,
     pub(super) why: Message,
     /// The group's owner when it failed.
     pub(super) owner: Option<String>,
-    /// The start of the incident's latest interruption.
+    /// When it began.
     pub(super) since: f64,
-    /// Total seconds of the finished interruptions.
+    /// Seconds without service, once it has ended.
     pub(super) lost: f64,
     /// The group had been stopped on purpose until this outage began.
     pub(super) follows_stop: bool,
 }
-
-/// Seconds of outage in which a drill with the default limit has ended. If it has failed, that is
-/// notified instead.
-const DRILL: f64 = 130.0;
 
 impl OutageFacts {
     /// Seconds that the outage may last without a notification.
@@ -46,6 +44,26 @@ impl OutageFacts {
             "drill" => DRILL,
             cause if is_planned(cause) => PLANNED_GRACE_S as f64,
             _ => 0.0,
+        }
+    }
+
+    fn of(named: &NamedOutage, follows_stop: bool) -> OutageFacts {
+        let NamedOutage { outage, why, owner, .. } = named;
+        let (cause, why) = match outage.cause.as_str() {
+            "power" => ("power", msg!(notify_blackout)),
+            "daemon" => ("daemon", msg!(outage_daemon)),
+            "shutdown" if named.is_unattended => ("off", msg!(notify_all_stopped)),
+            cause => (cause, why.clone().unwrap_or_else(|| msg!(outage_unrecorded))),
+        };
+        let (since, lost) =
+            (outage.span.from, if outage.lasts { 0.0 } else { outage.span.seconds() });
+        OutageFacts {
+            cause: cause.to_owned(),
+            why,
+            owner: owner.clone(),
+            since,
+            lost,
+            follows_stop,
         }
     }
 }
@@ -59,16 +77,6 @@ impl Incident {
             && self.outage.as_ref().is_some_and(is_short)
     }
 
-    /// Restarts the incident at its latest interruption, because an all-clear sent at `at` covered
-    /// only the earlier ones. Returns whether anything changed.
-    pub(super) fn begin_after_all_clear(&mut self, at: f64) -> bool {
-        let Some(facts) = self.outage.as_mut().filter(|_| self.began < at) else { return false };
-        self.began = facts.since;
-        facts.lost = self.ended.map_or(0.0, |ended| ended - facts.since);
-        self.notified.retain(|_, known| known.at > facts.since);
-        true
-    }
-
     /// The response of the last failed check, such as `403 Forbidden`.
     pub(super) fn bad_answer(&self) -> Option<Message> {
         self.lines
@@ -76,130 +84,142 @@ impl Incident {
             .rev()
             .find_map(|line| line.says().part("text")?.part("why")?.part("answer"))
     }
+
+    /// Whether this incident is about the takeover that has ended `outage`.
+    pub(super) fn has_taken_over(&self, outage: &Incident) -> bool {
+        let Some((facts, ended)) = outage.outage.as_ref().zip(outage.ended) else { return false };
+        self.events.iter().filter(|it| it.taken() == Some(outage.kind().1)).any(|it| {
+            match &it.outage {
+                Some(name) if !outage.names.is_empty() => outage.names.contains(name),
+                // An earlier release names no periods.
+                _ => {
+                    facts.cause == "node-dead"
+                        && (facts.since - CAUSE_WINDOW..ended + CAUSE_WINDOW).contains(&it.happened)
+                }
+            }
+        })
+    }
+
+    /// Takes the times and the cause from `true_one`. Returns whether anything has changed.
+    fn correct(&mut self, true_one: &Incident) -> bool {
+        let before = (self.ended.is_some(), self.outage.as_ref().map(|it| it.cause.clone()));
+        let mut facts = true_one.outage.clone();
+        if let (Some(new), Some(old)) = (&mut facts, &self.outage)
+            && new.cause == old.cause
+        {
+            // The status may have made it more exact.
+            new.why = old.why.clone();
+        }
+        (self.began, self.ended, self.outage) = (true_one.began, true_one.ended, facts);
+        if !true_one.names.is_empty() {
+            self.names.clone_from(&true_one.names);
+        }
+        before != (self.ended.is_some(), self.outage.as_ref().map(|it| it.cause.clone()))
+    }
+}
+
+/// The incidents that these outages are, each with the nodes that have recorded it.
+fn as_incidents<'a>(group: &str, outages: &'a [NamedOutage]) -> Vec<(Incident, &'a [String])> {
+    let (mut all, mut follows_stop) = (Vec::<(Incident, &[String])>::new(), false);
+    for named in outages {
+        let is_stop = named.outage.cause == "by-hand";
+        let facts = OutageFacts::of(named, std::mem::replace(&mut follows_stop, is_stop));
+        if is_stop {
+            continue;
+        }
+        let ended = (!named.outage.lasts).then_some(named.outage.span.to);
+        let goes_on = |it: &&mut Incident| {
+            !facts.follows_stop && it.ended.is_some_and(|end| named.recorded < end + RELAPSE)
+        };
+        if let Some(Incident { outage: Some(first), names, ended: end, .. }) =
+            all.last_mut().map(|it| &mut it.0).filter(goes_on)
+        {
+            let (since, lost) = (first.since, first.lost + facts.lost);
+            if is_planned(&first.cause) && !is_planned(&facts.cause) {
+                *first = facts;
+            }
+            (first.since, first.lost, *end) = (since, lost, ended);
+            names.extend(named.names.iter().cloned());
+            continue;
+        }
+        let event = IncidentEvent::new(OUTAGE, EventClass::Group, EventWeight::Serious);
+        let events = vec![IncidentEvent { at: named.noticed, ..event.of(&Some(group.to_owned())) }];
+        let new = Incident::new(&format!("group:{group}"), facts.since);
+        let names = named.names.clone();
+        all.push((Incident { ended, events, names, outage: Some(facts), ..new }, &named.observers));
+    }
+    all
 }
 
 impl IncidentLog {
-    /// Applies a `health` event from the time `at`. Returns whether an incident changed.
-    pub(super) fn take_health(&mut self, record: &Record, at: f64, channels: &[String]) -> bool {
-        let subject = format!("group:{}", record.group.as_deref().unwrap_or_default());
-        let (open, changed_at) = (self.open(&subject), at - record.took_ms.unwrap_or(0.0) / 1e3);
-        match (record.cause.as_deref().unwrap_or_default(), open) {
-            ("unknown", _) | ("by-hand", None) => return false,
-            ("by-hand", Some(index)) => self.end_outage(index, changed_at),
-            ("serving", Some(index)) => self.served_again(index, record, changed_at, channels),
-            ("serving", None) => {
-                // Record the outage after the fact: this node was the owner while it was isolated.
-                let Some(lost) = record.lost_ms.filter(|lost| *lost > 0.0) else { return false };
-                let index = self.begin_outage(&subject, record, changed_at - lost / 1e3);
-                self.set_cause(
-                    index,
-                    "cut-off",
-                    msg!(notify_was_cut_off, node = record.node),
-                    None,
-                );
-                self.end_outage(index, changed_at);
+    /// Makes a group's incidents agree with its `outages`, whose times are on the ledger's clock.
+    /// Returns whether any has changed.
+    pub(super) fn follow_outages(
+        &mut self,
+        group: &str,
+        outages: &[NamedOutage],
+        me: &str,
+        now: f64,
+    ) -> bool {
+        let subject = format!("group:{group}");
+        let is_ours =
+            |it: &Incident| it.subject == subject && it.outage.is_some() && !it.has(REMOVED);
+        let mut left =
+            Vec::from_iter((0..self.incidents.len()).filter(|it| is_ours(&self.incidents[*it])));
+        let (mut changed, mut new) = (false, Vec::new());
+        for (true_one, observers) in as_incidents(group, outages).into_iter().rev() {
+            let distance = |it: &usize| {
+                self.incidents[*it].distance_to(&true_one.names, true_one.began, true_one.ended)
+            };
+            let near =
+                left.iter().enumerate().filter_map(|(place, it)| Some((place, distance(it)?)));
+            if let Some((place, _)) = near.min_by(|a, b| a.1.total_cmp(&b.1)) {
+                changed |= self.incidents[left.remove(place)].correct(&true_one);
+                continue;
             }
-            (cause, open) => {
-                let index = open.unwrap_or_else(|| self.begin_outage(&subject, record, changed_at));
-                let why = record.says().part("why").unwrap_or_default();
-                self.set_cause(index, cause, why, record.peer.clone());
+            // What only others have seen long ago, they have notified or never will.
+            let age_max =
+                if observers.iter().any(|it| it == me) { RETENTION } else { PEER_EVENT_AGE_MAX };
+            if true_one
+                .ended
+                .is_none_or(|end| end > self.forgotten.unwrap_or(f64::MIN) && now - end < age_max)
+            {
+                new.push(true_one);
             }
         }
-        true
-    }
-
-    /// Opens an incident, or reopens the last one if it just ended and has had no all-clear.
-    fn begin_outage(&mut self, subject: &str, record: &Record, since: f64) -> usize {
-        let last =
-            self.incidents.iter().rposition(|it| it.subject == subject && it.outage.is_some());
-        let is_awaited = |index: &usize| {
-            let Incident { notified, ended, .. } = &self.incidents[*index];
-            let gap = if notified.is_empty() { MERGE_GAP } else { super::ledger::REOPEN_WITHIN };
-            ended.is_some_and(|ended| since - ended < gap)
-                && notified.values().all(|known| !known.over)
-        };
-        let index = last.filter(is_awaited).unwrap_or_else(|| {
-            let event = IncidentEvent::new(OUTAGE, EventClass::Group, EventWeight::Serious);
-            let events = vec![IncidentEvent { at: since, ..event.of(&record.group) }];
-            self.incidents.push(Incident { events, ..Incident::new(subject, since) });
-            self.incidents.len() - 1
-        });
-        let prefix = format!("resource:{}/", record.group.as_deref().unwrap_or_default());
-        let resources = self.incidents.iter().filter(|one| one.subject.starts_with(&prefix));
-        let lines =
-            resources.flat_map(|one| &one.lines).filter(|line| line.at > since - CAUSE_WINDOW);
-        let lines: Vec<IncidentLine> = lines.cloned().collect();
-        let incident = &mut self.incidents[index];
-        lines.into_iter().for_each(|line| incident.add_line(line));
-        incident.ended = None;
-        incident.outage.get_or_insert_default().since = since;
-        index
-    }
-
-    /// Sets the cause. Only an unplanned cause replaces an earlier, planned one.
-    fn set_cause(&mut self, index: usize, cause: &str, why: Message, owner: Option<String>) {
-        let incident = &mut self.incidents[index];
-        // An incident saved by an earlier release has no outage details.
-        let since = incident.began;
-        let facts = incident.outage.get_or_insert(OutageFacts { since, ..OutageFacts::default() });
-        if facts.cause.is_empty() || is_planned(&facts.cause) && !is_planned(cause) {
-            (facts.cause, facts.why, facts.owner) = (cause.to_owned(), why, owner);
-        }
-    }
-
-    fn end_outage(&mut self, index: usize, at: f64) {
-        let incident = &mut self.incidents[index];
-        incident.ended = Some(at.max(incident.began));
-        incident.outage.iter_mut().for_each(|facts| facts.lost += (at - facts.since).max(0.0));
-    }
-
-    fn served_again(&mut self, index: usize, record: &Record, at: f64, channels: &[String]) {
-        // A node that was out of contact has learnt only since then when the outage began.
-        if let Some(facts) = self.incidents[index].outage.as_mut().filter(|it| it.lost == 0.0) {
-            facts.since = facts.since.min(at - record.lost_ms.unwrap_or(0.0) / 1e3);
-        }
-        self.end_outage(index, at);
-        let is_sending = self.deliveries.values().any(|delivery| delivery.busy.is_some());
-        let is_unsent = self.incidents[index].notified.is_empty() && !is_sending;
-        let Some(facts) = self.incidents[index].outage.clone() else { return };
-        let (group, by_death) =
-            (record.group.clone().unwrap_or_default(), facts.cause == "node-dead");
-        let took_over = |one: &Incident| {
-            one.events
-                .iter()
-                .any(|it| it.taken() == Some(&group) && it.at > facts.since - CAUSE_WINDOW)
-        };
-        if record.lost_ms.is_none() && record.peer.as_ref() != Some(&record.node) {
-            // This node was out of contact, so leave it to the owner to report any outage. But if
-            // one has already been notified, it still needs its all-clear.
-            self.incidents[index].outage = Some(OutageFacts { lost: 0.0, ..facts });
-            if is_unsent {
-                channels
-                    .iter()
-                    .for_each(|channel| self.incidents[index].mark_notified(channel, at));
-            }
-        } else if by_death && is_unsent {
-            // Merge it into the dead node's incident. The takeover event may arrive later.
-            let subject = facts.why.part("node").map(|node| format!("node:{node}"));
-            let is_death =
-                |one: &Incident| Some(&one.subject) == subject.as_ref() || took_over(one);
-            if let Some(death) = self.incidents.iter().rposition(is_death) {
-                self.incidents[death].lost.insert(group, facts.lost * 1e3);
+        // The rest were only presumed. One that was notified needs its all-clear.
+        for index in left.into_iter().rev() {
+            let incident = &mut self.incidents[index];
+            let is_sending = self.deliveries.values().any(|delivery| delivery.busy.is_some());
+            if incident.notified.is_empty() && !is_sending {
                 self.incidents.remove(index);
+                changed = true;
+            } else if incident.ended.is_none() {
+                (incident.ended, changed) = (Some(now), true);
+                incident.outage.iter_mut().for_each(|facts| facts.lost = 0.0);
             }
         }
+        changed |= !new.is_empty();
+        self.incidents.extend(new.into_iter().rev());
+        self.explain_outages(group);
+        self.prune(now);
+        changed
     }
 
-    /// Adds a log line to the subject's outage, if there was one at that time.
-    pub(super) fn explain_outage(&mut self, subject: &str, line: IncidentLine) -> Option<usize> {
-        let lasts = |one: &Incident| {
-            let during =
-                line.at > one.began - CAUSE_WINDOW && one.ended.is_none_or(|end| line.at < end);
-            one.subject == subject && one.outage.is_some() && during
-        };
-        let index = self.incidents.iter().rposition(lasts)?;
-        self.incidents[index].add_line(line);
-        Some(index)
+    /// Adds the lines about a group's resources to the outages that they fall into.
+    pub(super) fn explain_outages(&mut self, group: &str) {
+        let (prefix, subject) = (format!("resource:{group}/"), format!("group:{group}"));
+        let resources = self.incidents.iter().filter(|one| one.subject.starts_with(&prefix));
+        let lines: Vec<IncidentLine> = resources.flat_map(|one| &one.lines).cloned().collect();
+        for one in
+            self.incidents.iter_mut().filter(|it| it.subject == subject && it.outage.is_some())
+        {
+            let during = one.began - CAUSE_WINDOW..one.ended.unwrap_or(f64::MAX);
+            lines
+                .iter()
+                .filter(|it| during.contains(&it.at))
+                .for_each(|it| one.add_line(it.clone()));
+        }
     }
 
     /// Refines vague reasons with details from the status: the failed check or condition, or the
@@ -221,50 +241,4 @@ impl IncidentLog {
             }
         }
     }
-
-    /// Corrects the cause and start of outages that were detected at boot. `history` returns a
-    /// group's outages in the merged history. `wall` is Unix time minus the ledger's clock.
-    pub(super) fn date_blackouts(
-        &mut self,
-        me: &str,
-        (now, wall): (f64, f64),
-        history: impl Fn(&str) -> Vec<Outage>,
-    ) {
-        let is_new = |one: &&mut Incident| {
-            one.notified.is_empty()
-                && now < one.ended.unwrap_or(one.began + 10.0 * BACKDATE_WINDOW) + BACKDATE_WINDOW
-        };
-        for incident in self.incidents.iter_mut().filter(is_new) {
-            let group = incident.kind().1.to_owned();
-            let Some(facts) = incident.outage.as_mut() else { continue };
-            // Only a running peer reports this node's death. Its history may not have arrived yet.
-            if facts.cause == "node-dead" && facts.owner.as_deref() == Some(me) {
-                continue;
-            }
-            let (outages, began) = (history(&group), incident.began + wall);
-            let of_boot = ["boot", "power", "off"].contains(&&*facts.cause);
-            let is_this = |it: &&Outage| {
-                // A daemon is restarted at once, so its outage does not begin much earlier.
-                let is_quick = of_boot && it.cause == "daemon";
-                it.span.from < began + if is_quick { CAUSE_WINDOW } else { -CAUSE_WINDOW }
-                    && it.span.to > began - CAUSE_WINDOW
-            };
-            facts.follows_stop |= outages.iter().filter(is_this).any(|it| it.cause == "by-hand");
-            let last = outages.last().filter(is_this);
-            let (cause, why, from) = match last.map(|it| (it.cause.as_str(), it.span.from)) {
-                Some(("power", from)) => ("power", msg!(notify_blackout), from),
-                Some(("daemon", from)) => ("daemon", msg!(outage_daemon), from),
-                Some(("shutdown", from)) if of_boot => ("off", msg!(notify_all_stopped), from),
-                // It looked like a blackout only until a peer's history arrived.
-                _ if of_boot && facts.follows_stop => ("boot", msg!(health_boot), began),
-                // Skip it: a node was running when the outage began, and has notified it.
-                _ => continue,
-            };
-            (facts.cause, facts.why, facts.since) = (cause.to_owned(), why, from - wall);
-            facts.lost = incident.ended.map_or(0.0, |ended| ended - facts.since);
-        }
-    }
 }
-
-/// Seconds after a blackout during which the peers' histories may still correct its start.
-const BACKDATE_WINDOW: f64 = 60.0;

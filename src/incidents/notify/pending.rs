@@ -53,8 +53,19 @@ pub(super) fn next_notification(
 ) -> DueUpdates {
     let all = ledger.incidents.iter().filter(|incident| !is_explained(ledger, incident));
     let all = all.filter(|incident| !incident.is_harmless() && is_confirmed(incident, snapshot));
-    let parts = all
-        .filter_map(|one| of(one, channel, snapshot.now, ledger.throttled_until(one, &channel.id)));
+    let all = all.filter(|incident| !ledger.is_covered(incident, channel));
+    let parts = all.filter_map(|one| {
+        let (due, mut update) =
+            of(one, channel, snapshot.now, ledger.throttled_until(one, &channel.id))?;
+        let taken = ledger
+            .incidents
+            .iter()
+            .filter(|it| one.has_taken_over(it) && ledger.is_covered(it, channel));
+        let lost =
+            taken.filter_map(|it| Some((it.kind().1.to_owned(), it.outage.as_ref()?.lost * 1e3)));
+        update.incident.lost.extend(lost);
+        Some((due, update))
+    });
     let mut parts: Vec<(f64, IncidentUpdate)> = parts.collect();
     let Some(first) = parts.iter().map(|(due, _)| *due).min_by(f64::total_cmp) else {
         return DueUpdates::default();
@@ -75,10 +86,13 @@ pub(super) fn next_notification(
     DueUpdates { parts, due: Some(due) }
 }
 
-/// False for an open outage that the engine's current status does not confirm, and for the start of
+/// False for an open outage or death that the engine's status does not confirm, and for the start of
 /// a group that was removed while this node was off.
 pub(super) fn is_confirmed(incident: &Incident, snapshot: &ServingSnapshot) -> bool {
-    let Some(facts) = &incident.outage else { return true };
+    let Some(facts) = &incident.outage else {
+        let is_running = snapshot.running.iter().any(|node| incident.kind() == ("node", node));
+        return incident.ended.is_some() || !is_running;
+    };
     let group = snapshot.group(incident.kind().1);
     let is_removed = facts.follows_stop && group.is_none_or(|it| it.is_missing_on_a_peer);
     if is_removed && incident.notified.is_empty() {
@@ -112,6 +126,23 @@ impl Incident {
 }
 
 impl IncidentLog {
+    /// Whether another incident says what there is to say about one that has ended. A takeover's
+    /// message has the length of its outage, and no all-clear is sent after a relapse.
+    fn is_covered(&self, incident: &Incident, channel: &NotifyChannel) -> bool {
+        let Some(ended) = incident.ended.filter(|_| !incident.is_one_off()) else { return false };
+        let sent = incident.notified.get(&channel.id);
+        if incident.outage.is_some() {
+            return sent.is_none() && self.incidents.iter().any(|it| it.has_taken_over(incident));
+        }
+        let is_relapse = |it: &Incident| {
+            let is_told = it.ended.is_none() || it.notified.contains_key(&channel.id);
+            it.subject == incident.subject && it.began >= ended && !it.is_one_off() && is_told
+        };
+        let is_sent = |event: &IncidentEvent| sent.is_some_and(|it| it.events.contains(&event.key));
+        let mut serious = incident.events.iter().filter(|it| it.weight == EventWeight::Serious);
+        sent.is_some() && serious.all(is_sent) && self.incidents.iter().any(is_relapse)
+    }
+
     /// The earliest time to notify a subject that keeps failing.
     fn throttled_until(&self, incident: &Incident, channel: &str) -> f64 {
         let often = if incident.outage.is_some() { THROTTLE_OUTAGES_AFTER } else { THROTTLE_AFTER };
@@ -145,6 +176,8 @@ fn of(
         None if ["link", "condition"].contains(&incident.kind().0) => HOLD_DOWN,
         None => 0.0,
     };
+    // An outage may turn out to go on.
+    let settling = if incident.outage.is_some() { 1.5 * super::outage::RELAPSE } else { 0.0 };
     let part = |again| IncidentUpdate { incident: incident.clone(), known: is_known, again };
     let first = |events: Vec<&IncidentEvent>, delay: f64| {
         let first = events.iter().map(|event| event.at).min_by(f64::total_cmp)?;
@@ -162,12 +195,12 @@ fn of(
         }
         // The all-clear for a notified incident.
         Some(ended) if is_known && !known.over && notify.over => {
-            Some((ended.min(now) + gather, part(false)))
+            Some((ended.min(now) + gather.max(settling), part(false)))
         }
         // Wait briefly for log lines that explain the outage, and for a relapse.
         Some(ended) if incident.outage.is_some() => {
             first(fresh.collect(), 0.0).map(|(due, part)| {
-                (due.max(ended.min(now) + gather.min(1.0)).max(incident.began + gather), part)
+                (due.max(ended.min(now) + settling).max(incident.began + gather), part)
             })
         }
         // It ended before it was notified, so send only serious or requested events.

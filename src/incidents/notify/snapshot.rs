@@ -54,6 +54,8 @@ pub(super) struct ServingSnapshot {
     pub(super) cut_off: bool,
     /// This node is isolated under `majority`, so nothing is served if the peers are off.
     pub(super) no_quorum: bool,
+    /// The voters that run for certain: this node, and those that it hears.
+    pub(super) running: Vec<String>,
     pub(super) groups: Vec<GroupService>,
 }
 
@@ -130,10 +132,6 @@ impl StatusView<'_> {
     pub(super) fn is_over(&self, incident: &Incident) -> bool {
         match incident.kind() {
             ("node", name) => self.node(name).is_some_and(|node| node.is_heard()),
-            ("group", name) => self.group(name).is_some_and(|group| {
-                // Allow 10 s for the `health` event, which has the outage's exact end.
-                group.health.state == HealthState::Serving && group.health.since_s > 10
-            }),
             ("watch", name) => self.0.watches.as_ref().is_some_and(|watches| {
                 let all_named = watches.failing == watches.first.len();
                 all_named && !watches.first.iter().any(|failing| failing == name)
@@ -339,6 +337,9 @@ impl ServingSnapshot {
     pub(super) fn update(&mut self, report: &Report) {
         (self.node, self.cut_off) = (report.node.clone(), report.cut_off);
         self.no_quorum = report.cut_off && report.quorum.counts_majority();
+        let running =
+            report.nodes.iter().chain(&report.witnesses).filter(|it| it.me || it.is_heard());
+        self.running = running.map(|node| node.name.clone()).collect();
         self.groups = report.groups.iter().map(|group| service(group, report)).collect();
     }
 

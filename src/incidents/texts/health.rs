@@ -3,7 +3,7 @@ use latido_api::health::{reason_message, reason_word};
 use latido_api::history::{HEALTH_EVENT, Record};
 use latido_api::{Level, Names, placement, span_message};
 use latido_core::handicap::Handicap;
-use latido_core::health::HealthChange;
+use latido_core::health::{HealthChange, ServicePeriod};
 use latido_core::id::GroupId;
 use latido_core::time::Duration;
 use latido_messages::{Message, msg};
@@ -25,7 +25,12 @@ pub(crate) fn changed(id: GroupId, change: HealthChange, names: &Names) -> (Leve
             (level, msg!(placement_moving, group, from, to, why))
         }
         HealthChange::Unknown => (Level::Warning, msg!(health_event_unknown, group)),
-        HealthChange::Serving(node, _, lasted) => {
+        HealthChange::Resumed(node, other) => {
+            let (node, other) = (names.node(node), names.node(other));
+            (Level::Warning, msg!(health_event_resumed, group, node, other))
+        }
+        HealthChange::Serving(node, _, lasted)
+        | HealthChange::Began(ServicePeriod { owner: node, .. }, lasted) => {
             let (node, lasted) = (names.node(node), lasted.map(span_message));
             let level = if lasted.is_some() { Level::Notice } else { Level::Info };
             (level, msg!(health_event_serving, group, node, lasted))
@@ -39,6 +44,13 @@ pub(crate) fn record(id: GroupId, change: HealthChange, names: &Names) -> Option
     let (cause, owner, ago, lasted) = match change {
         HealthChange::Outage(cause, ago, owner) => (reason_word(cause), owner, Some(ago), None),
         HealthChange::Moving(..) => return None,
+        HealthChange::Resumed(node, _) => {
+            let (level, message) = changed(id, change, names);
+            let (peer, cause) = (Some(names.node(node).to_owned()), Some("stalled".to_owned()));
+            let record = Record::saying("node-why", crate::level_word(level), &message);
+            return Some(Record { peer, cause, ..record });
+        }
+        HealthChange::Began(it, lasted) => ("serving", Some(it.owner), Some(it.age), lasted),
         HealthChange::Unknown => ("unknown", None, None, None),
         HealthChange::Serving(node, ago, lasted) => ("serving", Some(node), Some(ago), lasted),
     };

@@ -30,6 +30,10 @@ health-shutdown = Latido was stopped{ $node ->
         [none] {""}
        *[other] {" "}on { $node }
     }
+health-stalled = { $node ->
+        [none] its node
+       *[other] { $node }
+    } stood still
 health-by-hand = it was stopped manually
 health-boot = the nodes have just started
 health-owner-dead = { $node } is dead
@@ -56,6 +60,8 @@ health-problem = { $group } has been unavailable for { $lasts }: { $why }.{ $nod
        *[other] {" "}See `latido resource list` on { $node }.
     }
 health-event-outage = group { $group }: unavailable: { $why }
+health-event-resumed = group { $group }: { $node } stood still while { $other } took it over; one of them
+    releases it now. Check { $node } for a suspend, a paused machine or high load
 health-event-unknown = group { $group }: health unknown: this node is isolated
 health-event-serving = group { $group }: served by { $node }{ $lasted ->
         [none] {""}

@@ -63,4 +63,6 @@ outage-boot = the nodes had just started
 outage-better-files = another node had newer files
 outage-cut-off = the node was isolated
 outage-silent = its node was unreachable
+outage-stalled = its node stood still
+outage-unrecorded = the cause was not recorded
 outage-stopped = it was stopped

@@ -13,7 +13,6 @@ notify-stopped-in-outage = { $group } was stopped manually after an outage of { 
 notify-served = { $group } is served by { $node }
 notify-blackout = all nodes were off
 notify-all-stopped = Latido was stopped on all nodes
-notify-was-cut-off = { $node } was isolated
 notify-runs-now = { $groups } { $groups ->
         [one] runs
        *[other] run
@@ -34,7 +33,8 @@ notify-two-owners = { $group } ran on two nodes at the same time{ $node ->
 notify-cut-off = { $node } is isolated: no peer is reachable
 notify-connected-again = { $node } has reconnected to its peers
 notify-node-back = { $node } is back
-notify-node-was-dead = { $node } was dead, and is back
+notify-node-was-unreachable = { $node } was unreachable, and is back
+notify-node-resumed = { $node } stood still, and is back
 notify-node-unfenced = { $node } could not be fenced
 notify-node-left = { $node } was stopped cleanly
 notify-node-stays-off = { $node } is still off, and cannot take over

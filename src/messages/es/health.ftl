@@ -30,6 +30,10 @@ health-shutdown = se detuvo Latido{ $node ->
         [none] {""}
        *[other] {" "}en { $node }
     }
+health-stalled = { $node ->
+        [none] su nodo
+       *[other] { $node }
+    } estuvo detenido
 health-by-hand = se detuvo manualmente
 health-boot = los nodos acaban de arrancar
 health-owner-dead = { $node } ha caído
@@ -56,6 +60,8 @@ health-problem = { $group } lleva { $lasts } sin dar servicio: { $why }.{ $node 
        *[other] {" "}Consulte `latido resource list` en { $node }.
     }
 health-event-outage = grupo { $group }: sin servicio: { $why }
+health-event-resumed = grupo { $group }: { $node } estuvo detenido mientras { $other } lo asumía; uno de los dos
+    lo libera ahora. Compruebe si { $node } se suspendió, se pausó o tuvo mucha carga
 health-event-unknown = grupo { $group }: estado desconocido: este nodo está aislado
 health-event-serving = grupo { $group }: lo sirve { $node }{ $lasted ->
         [none] {""}

@@ -68,4 +68,6 @@ outage-boot = los nodos acababan de arrancar
 outage-better-files = otro nodo tenía archivos más recientes
 outage-cut-off = el nodo estaba aislado
 outage-silent = su nodo no respondía
+outage-stalled = su nodo estuvo detenido
+outage-unrecorded = la causa no quedó registrada
 outage-stopped = se detuvo

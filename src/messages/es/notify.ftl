@@ -14,7 +14,6 @@ notify-stopped-in-outage = { $group } se detuvo manualmente tras una interrupci�
 notify-served = { $node } sirve { $group }
 notify-blackout = todos los nodos estuvieron apagados
 notify-all-stopped = Latido estuvo detenido en todos los nodos
-notify-was-cut-off = { $node } estuvo aislado
 notify-runs-now = { $groups } { $groups ->
         [one] funciona
        *[other] funcionan
@@ -32,7 +31,8 @@ notify-two-owners = { $group } funcionó en dos nodos a la vez{ $node ->
 notify-cut-off = { $node } está aislado: no tiene contacto con otros nodos
 notify-connected-again = { $node } vuelve a tener contacto con los demás nodos
 notify-node-back = { $node } ha vuelto
-notify-node-was-dead = { $node } cayó y ha vuelto
+notify-node-was-unreachable = { $node } estuvo inaccesible y ha vuelto
+notify-node-resumed = { $node } estuvo detenido y ha vuelto
 notify-node-unfenced = no se pudo aplicar fencing a { $node }
 notify-node-left = { $node } se detuvo limpiamente
 notify-node-stays-off = { $node } sigue apagado y no puede tomar el relevo

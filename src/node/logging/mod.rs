@@ -6,6 +6,7 @@
 mod heartbeat;
 mod limit;
 mod origin;
+mod periods;
 mod sink;
 pub mod systemd;
 mod text;
@@ -15,6 +16,7 @@ pub use heartbeat::{daemon as heartbeat_line, link_word};
 pub(crate) use latido_incidents::EventNames;
 pub use latido_incidents::texts::other_cluster;
 pub use origin::origin;
+pub use periods::PeriodFile;
 pub use sink::{LogSettings, stderr};
 pub use sink::{ago, short_date, stamp_at};
 #[cfg(test)]

@@ -1,13 +1,14 @@
 //! The logging thread and its two input queues.
-use super::Notice;
 use super::heartbeat::{HeartbeatLine, HeartbeatLog};
 use super::limit::{RateDecision, RateLimiter};
 use super::sink::{LogLine, LogSettings, Sinks};
 use super::text::{self, LogMessage};
+use super::{Notice, PeriodFile};
 use crate::hooks::{HookSender, HookSettings};
 use heapless::spsc::{Consumer, Producer, Queue};
 use latido_api::history::{Journal, Record};
 use latido_api::{Level, Names, event_log};
+use latido_core::io::Event;
 use latido_core::time::{Duration, Instant};
 use latido_incidents::{RecordBuilder, level_word, record_of_line};
 use latido_messages::{Message, MessageSource};
@@ -170,6 +171,12 @@ impl Logger {
         let _ = self.shared.journal.set(journal);
     }
 
+    /// Keeps the periods of service in `file`, and continues those that it has. Call it once, before
+    /// the first event of a group.
+    pub fn keep_periods(&self, file: PeriodFile) {
+        let _ = self.shared.periods.set(file);
+    }
+
     /// The event history on disk, if any.
     pub fn journal(&self) -> Option<&Journal> {
         self.shared.journal.get()
@@ -285,6 +292,7 @@ struct LoggerShared {
     trouble: Mutex<Option<Message>>,
     hooks: Mutex<Vec<HookSender>>,
     journal: OnceLock<Journal>,
+    periods: OnceLock<PeriodFile>,
 }
 
 impl LoggerShared {
@@ -323,6 +331,7 @@ pub fn start(settings: LogSettings, names: Names) -> std::io::Result<(Logger, No
         trouble: Mutex::default(),
         hooks: Mutex::default(),
         journal: OnceLock::new(),
+        periods: OnceLock::new(),
     });
     let factor = if settings.log.debug > 0 { 16.0 } else { 1.0 };
     let (sinks, complaints) = Sinks::open(settings);
@@ -339,6 +348,7 @@ pub fn start(settings: LogSettings, names: Names) -> std::io::Result<(Logger, No
         warned_at: None,
         heartbeat_log,
         recorder,
+        has_resumed: false,
     };
     thread::start("tell", STACK, move || writer.run())?;
     let log_handle = Logger { records: sender, shared: shared.clone() };
@@ -359,6 +369,8 @@ struct LogWriter {
     /// Set if the log files use Heartbeat's format.
     heartbeat_log: Option<HeartbeatLog>,
     recorder: RecordBuilder,
+    /// The recorder knows the periods of the previous engine.
+    has_resumed: bool,
 }
 
 impl LogWriter {
@@ -405,7 +417,7 @@ impl LogWriter {
             }
             self.call_hooks(|hooks| hooks.dispatch(notice, &names, &sentence).err());
             let record = match notice {
-                Notice::Core(event) => self.recorder.of(event, at, &names),
+                Notice::Core(event) => self.record(event, at, &names),
                 Notice::AskedToEnd => {
                     Some(Record::saying("ending", level_word(sentence.level), &sentence.says()))
                 }
@@ -442,6 +454,19 @@ impl LogWriter {
         }
     }
 
+    /// The record for one of the core's events. Saves the periods of service if they may change.
+    fn record(&mut self, event: Event, at: Instant, names: &Names) -> Option<Record> {
+        let file = self.shared.periods.get();
+        if let Some(file) = file.filter(|_| !std::mem::replace(&mut self.has_resumed, true)) {
+            file.read(names, at).into_iter().for_each(|(id, it)| self.recorder.resume(id, it, at));
+        }
+        let record = self.recorder.of(event, at, names);
+        if let (Some(file), Event::Health(..)) = (file, event) {
+            file.write(self.recorder.periods(at), names, at);
+        }
+        record
+    }
+
     /// Writes Heartbeat-style lines to the files.
     fn repeat(&mut self, describe: impl FnOnce(&mut HeartbeatLog) -> Vec<HeartbeatLine>) {
         let phrases = self.heartbeat_log.as_mut().map(describe).unwrap_or_default();
@@ -464,7 +489,7 @@ impl LogWriter {
     /// Adds a record to the history, if there is one.
     fn note(&self, record: Option<Record>) {
         if let (Some(journal), Some(record)) = (self.shared.journal.get(), record) {
-            journal.note(record);
+            journal.add(record);
         }
     }
 

@@ -120,18 +120,24 @@ impl Client {
         self.0.settled_status().map(|it| Report::of(&it))
     }
 
+    /// Returns the events after number `since`, and whether more are available.
+    pub fn events(&mut self, since: u64, follow: bool) -> Result<EventsReport, ClientError> {
+        self.inner().events(since, follow).map(|events| super::recast(&events))
+    }
+
+    /// Returns the next events on a connection that is subscribed to events. An empty list is a
+    /// keep-alive.
+    pub fn next_events(&mut self) -> Result<EventsReport, ClientError> {
+        self.inner().next_events().map(|events| super::recast(&events))
+    }
+
     forward! {
-        /// Returns the events after number `since`, and whether more are available.
-        fn events(&mut self, since: u64, follow: bool) -> Result<EventsReport, ClientError>;
         /// The settings of the web companion.
         fn desk(&mut self) -> Result<DeskReport, ClientError>;
         /// The settings of the companion `uplink`.
         fn uplink_settings(&mut self) -> Result<UplinkSettings, ClientError>;
         /// The settings of the companion `monitor`.
         fn monitor_settings(&mut self) -> Result<MonitorSettings, ClientError>;
-        /// Returns the next events on a connection that is subscribed to events. An empty list is a
-        /// keep-alive.
-        fn next_events(&mut self) -> Result<EventsReport, ClientError>;
         /// The checks, and which of them should run now.
         fn checks(&mut self) -> Result<ChecksReport, ClientError>;
         /// Shows a problem in the status. Call this every second for as long as the problem lasts.

@@ -1,6 +1,6 @@
 //! The released shape of a request. The program's own has more commands and fields.
 use latido_api::checks::CheckFinding;
-use latido_api::history::Record;
+use latido_api::history::ReleasedRecord as Record;
 use latido_api::watched::WatchesReport;
 use latido_api::{SyncReport, UplinksReport};
 use latido_messages::MessageTable;
@@ -143,7 +143,7 @@ impl ControlRequest {
             since,
             follow,
             by,
-            event,
+            event: event.map(Into::into),
             sync,
             uplinks,
             watches,

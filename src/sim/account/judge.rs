@@ -182,7 +182,7 @@ impl SimSite<'_> {
             ids::notify_runs_now,
         ]);
         let [silent, dead, twice] =
-            [ids::health_owner_dead, ids::notify_node_was_dead, ids::notify_two_owners]
+            [ids::health_owner_dead, ids::notify_node_resumed, ids::notify_two_owners]
                 .map(|id| line.claims(&[id]));
         let is_served_there = |it| {
             named(it).iter().all(|node| answered(it, recently, line.at, &|by| by >> node & 1 != 0))

@@ -8,7 +8,6 @@ use latido_api::history::{Record, merge, settle_times};
 use latido_api::report::Report;
 use latido_core::id::Term;
 use latido_core::observations::Observation;
-use latido_incidents::RecordBuilder;
 use latido_incidents::notify::{
     ANNOUNCE_DELAY_S, ChannelReport, DeliveryOutcome, Draft, IncidentLog, Notifier, NotifierInputs,
     NotifierTime, PeerNews,
@@ -46,7 +45,6 @@ pub(super) struct SimReporter {
     /// When it last ran, and whether it has been stopped or lost its power since.
     ran_until: u64,
     is_stopped: bool,
-    builder: RecordBuilder,
     observed: BTreeMap<(usize, Observation), (bool, Term)>,
     companion: Option<SimCompanion>,
 }
@@ -163,7 +161,7 @@ impl SimSite<'_> {
 
     /// Records a start and new events. Returns whether there were any.
     fn write_history(&mut self, node: usize) -> bool {
-        let (now, machine) = (self.world.now, &self.world.machines[node]);
+        let (now, machine) = (self.world.now, &mut self.world.machines[node]);
         let (reporter, started) = (&mut self.reporters[node], machine.starts[1]);
         let before = reporter.last_number;
         if reporter.known.1 != machine.process {
@@ -189,7 +187,7 @@ impl SimSite<'_> {
                     Record { cause, lost_ms, ..Record::new("started", "notice", "started") };
                 reporter.note(record, started, machine.clock.local(started).micros());
             }
-            (reporter.builder, reporter.observed) = Default::default();
+            reporter.observed.clear();
             reporter
                 .peers
                 .iter_mut()
@@ -211,7 +209,7 @@ impl SimSite<'_> {
         }
         for (at, event) in &machine.events[reporter.known.2..] {
             let local = machine.clock.local(*at);
-            if let Some(record) = reporter.builder.of(*event, local, &self.names) {
+            if let Some(record) = machine.periods.of(*event, local, &self.names) {
                 reporter.note(record, *at, local.micros());
             }
         }

@@ -109,6 +109,8 @@ fn why(outage: &Outage) -> Message {
     match outage.cause.as_str() {
         "node-dead" | "silent" => msg!(page_why_dead),
         "daemon" => msg!(outage_daemon),
+        "stalled" => msg!(outage_stalled),
+        latido_api::history::UNRECORDED => msg!(outage_unrecorded),
         "power" => msg!(page_why_power),
         "address-conflict" => msg!(outage_address_conflict),
         "nowhere" | "start-failed" => msg!(page_why_nowhere),

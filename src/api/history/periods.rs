@@ -1,0 +1,415 @@
+//! The gaps between a group's periods of service, as the nodes have recorded them.
+//!
+//! Each node's records are read in its own order, so no clock decides what belongs together. They
+//! give a chain of periods, with that node's testimony about the time between each two. Of several
+//! testimonies about one gap, the most trusted one counts. Wall clocks are compared only to order
+//! periods that no node has seen both of, and across a blackout.
+use super::outages::{NamedOutage, UNRECORDED, name_after};
+use super::{HEALTH_EVENT, Outage, Record, Span};
+use crate::health::is_planned;
+use latido_core::mutation::{AccountMutation, on};
+use std::collections::BTreeMap;
+
+/// Seconds by which the nodes' times may differ after they have exchanged their records.
+const SKEW: f64 = 1.0;
+
+/// A period of service.
+#[derive(Debug, Default)]
+struct Period<'a> {
+    /// 0 if its owner runs a release that names none.
+    id: u32,
+    owner: Option<&'a str>,
+    /// Its beginning, and how well the node that recorded it could know.
+    began: (f64, u8),
+    /// Its place in the order of the periods.
+    rank: f64,
+    /// When any node last recorded that it serves.
+    seen: f64,
+    /// When it turned out to lie within another period: its owner was the one that was cut off.
+    refuted: Option<f64>,
+    /// When its owner went down, by that node's estimate, and whether by `power` or `daemon`.
+    owner_down: Option<(f64, &'static str)>,
+}
+
+/// How a node knows of an outage, in ascending trust.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
+enum EndSource {
+    /// It has started during the outage, and a peer has told it.
+    Hearsay,
+    /// It has started, and found the group served by nobody.
+    Estimate,
+    /// It was running when the outage began.
+    #[default]
+    Witness,
+}
+
+/// A part of a gap. There are several if a person has stopped the group in between.
+#[derive(Clone, Copy, Debug)]
+struct GapPart<'a> {
+    from: f64,
+    first: &'a Record,
+    /// The record with its cause: the first unplanned one, or else the first.
+    cause: &'a Record,
+}
+
+/// One node's records between two periods.
+#[derive(Clone, Debug, Default)]
+struct Testimony<'a> {
+    /// The period before, as an index.
+    after: Option<usize>,
+    parts: Vec<GapPart<'a>>,
+    source: EndSource,
+    /// The node's first start in this time.
+    restart: Option<&'a Record>,
+    /// The next period that it has seen, and its record of that.
+    until: Option<(usize, &'a Record)>,
+}
+
+#[derive(Debug, Default)]
+struct ServiceTimeline<'a> {
+    periods: Vec<Period<'a>>,
+    by_id: BTreeMap<u32, usize>,
+    testimonies: Vec<Testimony<'a>>,
+}
+
+/// The time that one group's records and the nodes' starts cover up to `to`, and its outages.
+pub(super) fn gaps<'a>(
+    records: impl Iterator<Item = &'a Record>,
+    to: f64,
+) -> (Span, Vec<NamedOutage>) {
+    let mut by_node: BTreeMap<&str, Vec<&Record>> = BTreeMap::new();
+    for record in records.filter(|it| [HEALTH_EVENT, "started"].contains(&&*it.event)) {
+        by_node.entry(&record.node).or_default().push(record);
+    }
+    let mut timeline = ServiceTimeline::default();
+    for mut records in by_node.into_values() {
+        // The record of the present state has no number.
+        records.sort_by_key(|record| record.number.wrapping_sub(1));
+        timeline.read_node(&records);
+    }
+    let order = timeline.order();
+    let mut by_period: BTreeMap<Option<usize>, Vec<&Testimony>> = BTreeMap::new();
+    for testimony in timeline.testimonies.iter().filter(|it| timeline.stands(it)) {
+        by_period.entry(testimony.after).or_default().push(testimony);
+    }
+    let mut outages: Vec<NamedOutage> = Vec::new();
+    let bounds = || order.iter().copied().map(Some);
+    for (before, next) in [None].into_iter().chain(bounds()).zip(bounds().chain([None])) {
+        let own = by_period.get(&before).map_or(&[][..], Vec::as_slice);
+        for mut new in timeline.gap((before, next), own, to) {
+            let span = &mut new.outage.span;
+            span.from = outages.last().map_or(span.from, |last| last.outage.span.to.max(span.from));
+            if span.seconds() > 0.0 || new.outage.lasts {
+                outages.push(new);
+            }
+        }
+    }
+    let served = timeline.testimonies.iter().filter_map(|it| Some(it.until?.1.time));
+    let failed = outages.first().map(|it| &it.outage).filter(|it| !it.planned);
+    let from = served.chain(failed.map(|it| it.span.from)).fold(to, f64::min);
+    (Span { from, to }, outages)
+}
+
+/// When the state began that a `health` record reports.
+fn began(record: &Record) -> f64 {
+    record.time - record.took_ms.unwrap_or(0.0) / 1e3
+}
+
+fn cause(record: &Record) -> &str {
+    record.cause.as_deref().unwrap_or_default()
+}
+
+/// When a node went down before this start, and the cause of the outage if nobody took over.
+fn went_down(start: &Record) -> Option<(f64, &'static str)> {
+    let cause = if cause(start) == "daemon" { "daemon" } else { "power" };
+    // A reinstalled node does not know.
+    start.lost_ms.filter(|lost| *lost > 0.0).map(|lost| (start.time - lost / 1e3, cause))
+}
+
+fn name_of(record: &Record) -> String {
+    format!("{}/{}", record.node, record.number)
+}
+
+impl<'a> Testimony<'a> {
+    fn note_outage(&mut self, record: &'a Record) {
+        let (from, is_stop) = (began(record), cause(record) == "by-hand");
+        let new = GapPart { from, first: record, cause: record };
+        let Some(last) = self.parts.last_mut() else {
+            self.source = match (self.restart, cause(record)) {
+                (None, _) => EndSource::Witness,
+                (Some(_), "boot") => EndSource::Estimate,
+                (Some(start), _) if from >= start.time && !is_stop => EndSource::Estimate,
+                (Some(_), _) => EndSource::Hearsay,
+            };
+            return self.parts.push(new);
+        };
+        if (cause(last.cause) == "by-hand") != is_stop && from > last.from {
+            return self.parts.push(new);
+        }
+        last.from = last.from.min(from);
+        if is_planned(cause(last.cause)) && !is_planned(cause(record)) || is_stop {
+            last.cause = record;
+        }
+    }
+
+    /// The length of the outage that this node has measured at its end.
+    fn measured(&self) -> Option<f64> {
+        self.until?.1.lost_ms.map(|lost| lost / 1e3)
+    }
+
+    fn node(&self) -> Option<&'a str> {
+        self.parts.first().map(|it| it.first).or(self.until.map(|it| it.1)).map(|it| &*it.node)
+    }
+}
+
+impl<'a> ServiceTimeline<'a> {
+    fn read_node(&mut self, records: &[&'a Record]) {
+        let (mut chain, mut open) = (Vec::<Testimony>::new(), Testimony::default());
+        for &record in records {
+            match (record.event.as_str(), cause(record)) {
+                ("started", _) if open.restart.is_none() => {
+                    open.restart = Some(record);
+                    let own = open.after.map(|it| &mut self.periods[it]);
+                    if let Some(own) = own.filter(|it| it.owner == Some(&record.node)) {
+                        own.owner_down = went_down(record);
+                    }
+                }
+                ("started", _) | (_, "unknown") => {}
+                // The status may be older than the last record.
+                (_, "serving")
+                    if open
+                        .parts
+                        .last()
+                        .is_some_and(|it| record.number == 0 && record.time < it.cause.time) => {}
+                (_, "serving") => {
+                    let period = self.sight(record, &open);
+                    let next = Testimony { after: Some(period), ..Testimony::default() };
+                    let ended = std::mem::replace(&mut open, next);
+                    match chain.iter().rposition(|it| it.until.is_some_and(|it| it.0 == period)) {
+                        // Its owner has served throughout, whatever this node made of it.
+                        Some(at) => {
+                            for (other, _) in chain.drain(at + 1..).filter_map(|it| it.until) {
+                                self.periods[other].refuted = Some(record.time);
+                            }
+                        }
+                        None => chain.push(Testimony { until: Some((period, record)), ..ended }),
+                    }
+                }
+                _ => open.note_outage(record),
+            }
+        }
+        self.testimonies.extend(chain.into_iter().chain([open]));
+    }
+
+    /// The index of the period that a `serving` record reports, after the records in `before`.
+    fn sight(&mut self, record: &'a Record, before: &Testimony) -> usize {
+        let (id, owner) = (record.period.unwrap_or(0), record.peer.as_deref());
+        let is_unbroken =
+            before.parts.is_empty() && before.restart.is_none() && record.lost_ms.is_none();
+        let known = match id {
+            0 => before.after.filter(|it| is_unbroken && self.periods[*it].owner == owner),
+            id => self.by_id.get(&id).copied(),
+        };
+        let index = known.unwrap_or_else(|| {
+            self.periods.push(Period { id, owner, ..Period::default() });
+            self.by_id.insert(id, self.periods.len() - 1);
+            self.periods.len() - 1
+        });
+        let period = &mut self.periods[index];
+        let trust =
+            if owner == Some(&record.node) { 3 } else { 1 + u8::from(record.lost_ms.is_some()) };
+        if trust > period.began.1 {
+            period.began = (began(record), trust);
+        }
+        period.seen = period.seen.max(record.time);
+        if owner == Some(&record.node) {
+            period.owner_down = None;
+        }
+        index
+    }
+
+    fn is_refuted(&self, period: usize) -> bool {
+        let Period { refuted, seen, .. } = self.periods[period];
+        refuted.is_some_and(|at| seen < at)
+    }
+
+    /// The periods by their beginnings, but never against the order in which a node has seen them.
+    fn order(&mut self) -> Vec<usize> {
+        self.periods.iter_mut().for_each(|period| period.rank = period.began.0);
+        for Testimony { after, until, .. } in [&self.testimonies; 2].into_iter().flatten() {
+            if let Some((before, (next, _))) = after.zip(*until) {
+                self.periods[next].rank =
+                    self.periods[next].rank.max(self.periods[before].rank + 1e-4);
+            }
+        }
+        let mut order = Vec::from_iter((0..self.periods.len()).filter(|it| !self.is_refuted(*it)));
+        order.sort_by(|a, b| self.periods[*a].rank.total_cmp(&self.periods[*b].rank));
+        order
+    }
+
+    /// Whether a testimony says that there was an outage, and nothing speaks against it.
+    fn stands(&self, testimony: &Testimony) -> bool {
+        let Some(first) = testimony.parts.first() else { return testimony.measured().is_some() };
+        let goes_on = |it: usize| self.periods[it].seen > first.first.time + SKEW;
+        // The node has not seen the end, so it may have been the one that was cut off.
+        let is_presumed = testimony.until.is_some()
+            && testimony.measured().is_none()
+            && cause(first.cause) == "node-dead";
+        !is_presumed
+            && !testimony.after.is_some_and(goes_on)
+            && !testimony.until.is_some_and(|(next, _)| self.is_refuted(next))
+    }
+
+    /// The outages between two neighbouring periods. `all` are the testimonies after the first.
+    fn gap(
+        &self,
+        (before, next): (Option<usize>, Option<usize>),
+        all: &[&Testimony<'a>],
+        now: f64,
+    ) -> Vec<NamedOutage> {
+        let (earlier, later) =
+            (before.map(|it| &self.periods[it]), next.map(|it| &self.periods[it]));
+        let (begin, end) =
+            (earlier.map_or(0.0, |it| it.began.0), later.map_or(now, |it| it.began.0));
+        let ends_here = |it: &Testimony| it.until.map(|it| it.0) == next;
+        let mut all = all.to_vec();
+        all.retain(|it| ends_here(it) || it.parts.first().is_some_and(|it| it.from < end));
+        // Nodes that have missed the first period, because it was short or they were off.
+        let is_within = |it: &&Testimony| {
+            let is_stall = it.parts.first().is_some_and(|it| cause(it.cause) == "stalled");
+            let recorded = it.parts.last().map(|it| it.first.time).filter(|_| !is_stall);
+            it.after != before
+                && ends_here(it)
+                && recorded.is_some_and(|at| at > begin || it.source == EndSource::Witness)
+        };
+        let others = self.testimonies.iter().filter(is_within).filter(|it| self.stands(it));
+        all.extend(others.filter(|it| {
+            it.after.is_none_or(|it| self.periods[it].rank < earlier.map_or(0.0, |it| it.rank))
+        }));
+        let trust = |it: &&&Testimony| {
+            let is_owner = later.is_some_and(|period| period.owner == it.node());
+            let is_whole = ends_here(it) && (it.measured().is_some() || next.is_none());
+            let source =
+                if it.after == before { it.source } else { it.source.min(EndSource::Estimate) };
+            (!it.parts.is_empty(), source, it.after == before, is_whole, it.parts.len(), is_owner)
+        };
+        let Some(best) = all.iter().rev().max_by_key(trust) else { return Vec::new() };
+        let end = best
+            .until
+            .filter(|_| ends_here(best) && best.measured().is_some())
+            .map_or(end, |it| began(it.1));
+        let mut outages =
+            Vec::from_iter(best.parts.iter().map(|part| part.outage(end, next.is_none())));
+        if outages.is_empty() {
+            let outage = Outage {
+                span: Span { from: end, to: end },
+                cause: UNRECORDED.into(),
+                ..Outage::default()
+            };
+            outages.push(NamedOutage {
+                outage,
+                noticed: end,
+                recorded: end,
+                ..NamedOutage::default()
+            });
+        }
+        for index in 1..outages.len() {
+            let from = outages[index].outage.span.from.min(end);
+            (outages[index - 1].outage.span.to, outages[index - 1].outage.lasts) = (from, false);
+        }
+        if let ([only], Some(measured)) =
+            (&mut outages[..], best.measured().filter(|_| ends_here(best)))
+        {
+            only.outage.span.from = only.outage.span.from.min(end - measured);
+        }
+        explain(&mut outages[0], earlier, best, &all);
+        outages[0].outage.span.from = outages[0].outage.span.from.max(begin);
+        name(&mut outages, &all);
+        let is_sure = |it: &&Testimony| {
+            it.after == before
+                && (it.source == EndSource::Witness
+                    || earlier.is_some_and(|period| period.owner == it.node()))
+        };
+        let id = earlier.map(|it| it.id).filter(|id| *id != 0 && all.iter().any(is_sure));
+        outages[0].names.extend(id.map(name_after));
+        outages
+    }
+}
+
+impl GapPart<'_> {
+    fn outage(&self, to: f64, lasts: bool) -> NamedOutage {
+        let mut outage = NamedOutage {
+            outage: Outage { span: Span { from: self.from, to }, lasts, ..Outage::default() },
+            noticed: self.from,
+            recorded: self.first.time,
+            ..NamedOutage::default()
+        };
+        outage.set_cause(self.cause);
+        outage
+    }
+}
+
+impl NamedOutage {
+    /// Takes the cause from a `health` record.
+    pub(super) fn set_cause(&mut self, record: &Record) {
+        (self.outage.cause, self.outage.planned) = (
+            cause(record).into(),
+            is_planned(cause(record)) && !on(AccountMutation::BlamesSwitchovers),
+        );
+        (self.why, self.owner) = (record.says().part("why"), record.peer.clone());
+    }
+}
+
+/// Completes the cause and the beginning of a gap's first outage by what other nodes know.
+fn explain(
+    first: &mut NamedOutage,
+    earlier: Option<&Period>,
+    best: &Testimony,
+    all: &[&Testimony],
+) {
+    let witnesses =
+        || all.iter().filter(|it| it.source == EndSource::Witness && it.after == best.after);
+    let causes = || witnesses().filter_map(|it| it.parts.first()).map(|part| part.cause);
+    let faults = || causes().filter(|it| !is_planned(cause(it)));
+    // The owner knows why it fell silent.
+    let own = faults().find(|it| earlier.is_some_and(|period| period.owner == Some(&it.node)));
+    let better = match first.outage.cause.as_str() {
+        "node-dead" => own,
+        "by-hand" | "drill" | "maintenance" => None,
+        _ => faults().next().filter(|_| first.outage.planned),
+    };
+    better.inspect(|record| first.set_cause(record));
+    first.is_unattended =
+        best.restart.is_some() && all.iter().all(|it| it.restart.is_some() || it.until.is_none());
+    let Some(earlier) = earlier.filter(|_| best.source == EndSource::Estimate) else { return };
+    // Until the owner is back, assume that it went down together with the last other node.
+    let estimates = all.iter().filter_map(|it| it.restart).filter_map(went_down);
+    let estimate = estimates.map(|(at, _)| at).max_by(f64::total_cmp).map(|at| (at, "power"));
+    if let Some((at, cause)) =
+        earlier.owner_down.or(estimate).filter(|_| !on(AccountMutation::ForgetsBlackouts))
+    {
+        first.outage.span.from = first.outage.span.from.min(at);
+        (first.outage.cause, first.outage.planned) = (cause.to_owned(), false);
+        (first.why, first.owner) = (None, None);
+    }
+}
+
+/// Names a gap's first and last outage by each node's first record of them.
+fn name(outages: &mut [NamedOutage], all: &[&Testimony]) {
+    let last = outages.len() - 1;
+    for testimony in all {
+        let parts = &testimony.parts;
+        for (index, part) in parts.iter().enumerate() {
+            // A node that was away may have missed some parts.
+            let index = if parts.len() == outages.len() {
+                index
+            } else if index + 1 == parts.len() {
+                last
+            } else {
+                index.min(last)
+            };
+            outages[index].names.push(name_of(part.first));
+            outages[index].observers.push(part.first.node.clone());
+        }
+    }
+}
