@@ -3,9 +3,8 @@
 use super::protocol::{ControlRequest, REQUEST_MAX};
 use super::report::Report;
 use super::states::StateWord;
-use super::watched::WatchesReport;
 use latido_config::{FileSync, Uplink};
-use latido_messages::{Message, MessageTable};
+use latido_messages::MessageTable;
 use serde::{Deserialize, Serialize};
 use std::net::Ipv4Addr;
 use std::path::PathBuf;
@@ -206,13 +205,6 @@ impl ControlRequest {
         }
         self
     }
-}
-
-pub(super) fn problems(report: &Report) -> Vec<Message> {
-    let syncs = report.syncs.iter().flat_map(|sync| &sync.troubles);
-    let uplinks = report.uplinks.iter().flat_map(|uplinks| &uplinks.troubles);
-    let watches = report.watches.iter().flat_map(WatchesReport::problems);
-    syncs.chain(uplinks).map(|text| report.messages.get(text)).chain(watches).collect()
 }
 
 #[cfg(test)]

@@ -93,7 +93,7 @@ pub fn file_problems(report: &Report) -> Vec<Message> {
     report.groups.iter().flat_map(|group| problems(group, report)).collect()
 }
 
-fn problems(group: &GroupReport, report: &Report) -> Vec<Message> {
+pub(super) fn problems(group: &GroupReport, report: &Report) -> Vec<Message> {
     let (name, me) = (&group.name, &report.node);
     let is_heard = |node: &str| {
         report.nodes.iter().any(|known| known.name == node && (known.me || known.is_heard()))

@@ -116,14 +116,7 @@ pub(super) fn reached(report: &Report) -> Option<Message> {
         .then(|| msg!(references_reached, ours, all))
 }
 
-/// Held-back takeovers and unreachable references. The latter are skipped for an isolated node,
-/// whose own problem lists them.
-pub(super) fn problems(report: &Report) -> Vec<Message> {
-    let held_back = report.groups.iter().filter_map(|group| held_back_problem(group, report));
-    held_back.chain(reference_problem(report).filter(|_| !report.cut_off)).collect()
-}
-
-fn reference_problem(report: &Report) -> Option<Message> {
+pub(super) fn reference_problem(report: &Report) -> Option<Message> {
     let (reached, ours) = (reached(report)?, count_reached(report));
     let others = report.nodes.iter().filter(|node| !node.me && node.is_heard());
     let best = others.max_by_key(|node| node.references);
@@ -149,7 +142,7 @@ fn reference_problem(report: &Report) -> Option<Message> {
     })
 }
 
-fn held_back_problem(group: &GroupReport, report: &Report) -> Option<Message> {
+pub(super) fn held_back_problem(group: &GroupReport, report: &Report) -> Option<Message> {
     let why = report.messages.get(group.held_back.as_ref()?);
     // Takeovers are held back only in two-node clusters, so there is exactly one other node.
     let other = report.nodes.iter().find(|node| !node.me);

@@ -165,10 +165,10 @@ pub fn reason_message(
     }
 }
 
-/// One problem for each group whose clients are without service.
-pub(super) fn problems(report: &Report) -> impl Iterator<Item = Message> {
-    let alarming = report.groups.iter().filter(|group| group.health.is_alarming());
-    alarming.map(|GroupReport { name, health, owner, .. }| {
+/// The problem of a group whose clients are without service.
+pub(super) fn problem(group: &GroupReport, report: &Report) -> Option<Message> {
+    let GroupReport { name, health, owner, .. } = group;
+    health.is_alarming().then(|| {
         let lasts = span_message(Duration::from_millis(health.since_s.saturating_mul(1000)));
         let (why, node) = (report.messages.get(&health.why), owner.as_deref());
         // Do not point to a node's `latido resource list` for reasons that it does not show.

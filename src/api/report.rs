@@ -44,6 +44,9 @@ pub struct Report {
     pub log_trouble: Option<String>,
     /// Problems that need attention, most urgent first, each with its fix.
     pub problems: Vec<String>,
+    /// The same with their codes, and the problems that are unknown. Earlier releases omit it.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub problem_rows: Option<Vec<crate::problems::ProblemRow>>,
     /// Whether this node may claim groups: `initial dead` has elapsed, or all nodes have been seen.
     pub ready: bool,
     /// This node is cut off: it hears no other node, and the fault is on its own side.

@@ -2,6 +2,7 @@
 //! attention.
 use super::report::{CheckReport, GroupReport, Report, ResourceReport};
 use super::states::{ResourceKind, ResourceState};
+use crate::problems::{NodeProblem, ProblemKind};
 use crate::span_message;
 use latido_core::time::Duration;
 use latido_messages::{Message, ToArgument, msg};
@@ -11,13 +12,13 @@ use std::time::SystemTime;
 pub const CERTIFICATE_WARNING_DAYS: i64 = 14;
 
 /// The problems of a group's individual resources, each with its fix.
-pub(super) fn problems(group: &GroupReport, report: &Report) -> Vec<Message> {
+pub(super) fn problems(group: &GroupReport, report: &Report) -> Vec<NodeProblem> {
     let node = &report.node;
     let problem = |one: &ResourceReport| {
         let resource = format!("{}/{}", group.name, one.name);
         let why = report.messages.get(one.why.as_deref().unwrap_or("?"));
         let since = Duration::from_millis(one.since_s.unwrap_or(0).saturating_mul(1000));
-        Some(match one.state.known()? {
+        let text = match one.state.known()? {
             // Skip IPVS: it is never restarted, and the load balancer reports its own problems.
             _ if one.kind == ResourceKind::Ipvs => return None,
             ResourceState::Failed => {
@@ -33,9 +34,11 @@ pub(super) fn problems(group: &GroupReport, report: &Report) -> Vec<Message> {
             ResourceState::Running | ResourceState::Stopped | ResourceState::Unpromoted => {
                 return None;
             }
-        })
+        };
+        Some(ProblemKind::Resource.about(&resource, text))
     };
-    let certificates = expiring_certificates(group).map(|(_, message)| message);
+    let certificates =
+        expiring_certificates(group).map(|(_, it)| ProblemKind::Certificate.about(&group.name, it));
     group.resources.iter().filter_map(problem).chain(certificates).collect()
 }
 

@@ -13,7 +13,8 @@ use std::io::IsTerminal;
 use std::process::ExitCode;
 
 const AFTER: &str = "\
-Problems are listed first, each with its fix. Only problems are coloured; NO_COLOR is respected.
+The verdict comes first, then each problem with its fix. Only problems are coloured; NO_COLOR is
+respected.
 --json prints one line of JSON; its `schema` number changes only when the meaning of a field does.
 With a Spanish locale (LANG=es_ES.UTF-8) the output is in Spanish. JSON is never translated.
 

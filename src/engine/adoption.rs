@@ -2,6 +2,7 @@
 //! and claims nothing else until its peer runs Latido too.
 use crate::control::Defects;
 use latido_api::Client;
+use latido_api::problems::ProblemKind;
 use latido_config::{Durability, NodeConfig, replace_file};
 use latido_core::id::{GroupId, GroupSet};
 use latido_core::time::{Duration, Instant};
@@ -106,7 +107,10 @@ pub(super) fn await_peer(
 ) -> Result<Config, String> {
     let (file, runtime, defects) =
         (state_dir.join(AWAITING_PEER), runtime.to_owned(), defects.clone());
-    defects.block(AWAITING_PEER, msg!(adoption_awaits_peer, file = file.display().to_string()));
+    defects.set(
+        (ProblemKind::AwaitingPeer, ""),
+        msg!(adoption_awaits_peer, file = file.display().to_string()),
+    );
     let watch = move || {
         let is_ready =
             || Client::connect(&runtime).and_then(|mut it| it.status()).is_ok_and(|it| it.ready);
@@ -116,7 +120,7 @@ pub(super) fn await_peer(
         // Sync the removal: if the file reappeared after a power cut, this node would not serve
         // alone.
         let _ = fs::File::open(latido_config::directory(&file)).and_then(|dir| dir.sync_all());
-        defects.remove(AWAITING_PEER);
+        defects.clear((ProblemKind::AwaitingPeer, ""));
     };
     thread::start("adoption", STACK, watch)
         .map_err(|error| format!("cannot start a thread: {error}"))?;

@@ -4,13 +4,14 @@ use crate::control::facts::Facts;
 use crate::last_good::LOADED_FILE;
 use latido_api::Level;
 use latido_api::event_log::log_event;
+use latido_api::problems::ProblemKind;
 use latido_config::ConfigSource;
 use latido_messages::msg;
 use std::fs;
 use std::path::Path;
 use std::time::Duration;
 
-const DEFECT: &str = "config-on-disk";
+const DEFECT: (ProblemKind, &str) = (ProblemKind::ConfigInvalid, "");
 /// A file that has changed within this time may still be open in an editor.
 const EDITING: Duration = Duration::from_secs(60);
 
@@ -29,12 +30,12 @@ impl ConfigOnDisk {
         let is_known = bytes.is_some() && bytes == self.0;
         if is_known || latido_import::load_as(source, Some(&facts.node)).config.is_some() {
             self.0 = bytes;
-            return facts.defects.remove(DEFECT);
+            return facts.defects.clear(DEFECT);
         }
         let changed = fs::metadata(file).and_then(|it| it.modified());
         let is_fresh = changed.is_ok_and(|at| at.elapsed().is_ok_and(|age| age < EDITING));
         let problem = msg!(problem_config_invalid, file);
-        if !is_fresh && facts.defects.add(DEFECT, problem.clone()) {
+        if !is_fresh && facts.defects.set(DEFECT, problem.clone()) {
             log_event(Level::Warning, &facts.node, &problem);
         }
     }

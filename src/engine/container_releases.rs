@@ -6,6 +6,7 @@
 use crate::control::Defects;
 use latido_api::Level;
 use latido_api::event_log::log_event;
+use latido_api::problems::ProblemKind;
 use latido_config::{Durability, StateFile};
 use latido_core::images::ImageNote;
 use latido_messages::msg;
@@ -137,19 +138,19 @@ impl ReleasesFile {
 
     /// Writes the file if something has changed. A failure is a defect until a later call succeeds.
     pub(super) fn save(&mut self, mut known: KnownReleases, defects: &Defects) {
-        const DEFECT: &str = "releases";
+        const DEFECT: (ProblemKind, &str) = (ProblemKind::StateDir, "releases");
         known.images.sort_unstable_by_key(|note| note.key);
         if known != self.saved
             && let Err(error) = self.file.write(&known)
         {
             let problem = msg!(releases_unsaved, path = self.file.path().display(), error);
-            if defects.add(DEFECT, problem.clone()) {
+            if defects.set(DEFECT, problem.clone()) {
                 log_event(Level::Warning, &self.node, &problem);
             }
             return;
         }
         self.saved = known;
-        defects.remove(DEFECT);
+        defects.clear(DEFECT);
     }
 }
 

@@ -21,6 +21,7 @@ use super::interfaces::SensorEvent;
 use crate::control::facts::Facts;
 use crate::control::{Conditions, Defects};
 use disk_list::SharedDisk;
+use latido_api::problems::ProblemKind;
 use latido_api::report::Report;
 use latido_api::{Client, Level, groups_with};
 use latido_config::{NodeConfig, ResourceSpec, Rule, drbd_condition};
@@ -216,7 +217,11 @@ impl DrbdWatcher {
                 }
             }
         };
-        set_problems(&self.defects, "drbd-settings", self.names.keys().filter_map(flaw).collect());
+        set_problems(
+            &self.defects,
+            (ProblemKind::DiskSettings, ""),
+            self.names.keys().filter_map(flaw).collect(),
+        );
     }
 
     /// Reports each resource whose state has changed.
@@ -251,7 +256,7 @@ impl DrbdWatcher {
             }
             known.flaw = Some(flaw);
         }
-        set_problems(&self.defects, "drbd", split);
+        set_problems(&self.defects, (ProblemKind::DiskCopy, ""), split);
         let _ = self.ready.try_send(());
         self.board.wake.set();
     }
@@ -290,10 +295,10 @@ fn status(runtime: &Path) -> Option<Report> {
     Client::connect(runtime).and_then(|mut client| client.status()).ok()
 }
 
-fn set_problems(defects: &Defects, key: &'static str, problems: Vec<Message>) {
+fn set_problems(defects: &Defects, key: crate::control::DefectKey, problems: Vec<Message>) {
     match problems.is_empty() {
-        true => defects.remove(key),
-        false => _ = defects.add(key, Message::join(problems, ". ")),
+        true => defects.clear(key),
+        false => _ = defects.set(key, Message::join(problems, ". ")),
     }
 }
 

@@ -2,6 +2,7 @@
 use crate::control::Defects;
 use crate::control::facts::GateFact;
 use latido_api::Level;
+use latido_api::problems::ProblemKind;
 use latido_config::lease::{KERNEL_LIFETIME, Silencer};
 use latido_config::{AddressConfig, NodeConfig, ResourceSpec, Rule};
 use latido_core::time::{Duration, Instant};
@@ -136,7 +137,7 @@ impl LeaseGate {
 
 /// Reports other daemons' gates, both stale and in use.
 fn report_others(others: &Others, logger: &Logger, defects: &Defects) {
-    const WHAT: &str = "another gate";
+    const WHAT: (ProblemKind, &str) = (ProblemKind::GateConflict, "");
     if !others.removed.is_empty() {
         let places = others.removed.join(", ");
         let text = format!(
@@ -145,14 +146,14 @@ fn report_others(others: &Others, logger: &Logger, defects: &Defects) {
         );
         logger.say(Level::Notice, text);
     }
-    let Some(other) = others.in_the_way.first() else { return defects.remove(WHAT) };
+    let Some(other) = others.in_the_way.first() else { return defects.clear(WHAT) };
     let who = other.pid.map_or(msg!(gate_other_hidden), |pid| msg!(gate_other_process, pid));
     let fix = match &other.dir {
         Some(dir) => format!("`latido stop --runtime-dir {}`", dir.display()).into(),
         None => msg!(gate_other_fix),
     };
     let text = msg!(gate_other_daemon, who, address = other.address, fix);
-    if defects.block(WHAT, text.clone()) {
+    if defects.set(WHAT, text.clone()) {
         logger.say(Level::Error, text);
     }
 }

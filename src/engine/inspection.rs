@@ -7,6 +7,7 @@ use crate::observations::{Observations, Observer};
 use crate::standby::StandbyInspection;
 use latido_api::Level;
 use latido_api::event_log::log_event;
+use latido_api::problems::ProblemKind;
 use latido_config::{Durability, NodeConfig, StateFile};
 use latido_core::observations::Observation;
 use latido_messages::{Message, msg};
@@ -140,16 +141,16 @@ impl NodeInspection {
     }
 
     fn check_runtime_space(&self) {
-        const DEFECT: &str = "runtime-space";
+        const DEFECT: (ProblemKind, &str) = (ProblemKind::RuntimeDir, "");
         let Ok(disk) = rustix::fs::statvfs(&self.runtime) else { return };
         // Zero totals mean that there is no limit.
         let lacks_bytes = disk.f_blocks > 0 && disk.f_bfree * disk.f_frsize < RUNTIME_SPACE.0;
         let lacks_files = disk.f_files > 0 && disk.f_ffree < RUNTIME_SPACE.1;
         if !lacks_bytes && !lacks_files {
-            return self.facts.defects.remove(DEFECT);
+            return self.facts.defects.clear(DEFECT);
         }
         let problem = msg!(problem_runtime_full, directory = self.runtime);
-        if self.facts.defects.add(DEFECT, problem.clone()) {
+        if self.facts.defects.set(DEFECT, problem.clone()) {
             log_event(Level::Warning, &self.facts.node, &problem);
         }
     }

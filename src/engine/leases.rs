@@ -5,6 +5,7 @@
 //! voter waits at least that long anyway.
 use crate::control::Defects;
 use latido_api::Level;
+use latido_api::problems::ProblemKind;
 use latido_config::{Durability, NodeConfig, Rule, StateFile};
 use latido_core::Cluster;
 use latido_core::id::{GroupId, JobId};
@@ -107,7 +108,7 @@ impl LeaseNote {
     ) -> io::Result<LeaseWriter> {
         if let Err(trouble) = self.recall(cluster, waited) {
             logger.say(Level::Warning, trouble.clone());
-            defects.add("leases", trouble);
+            defects.set((ProblemKind::StateDir, "leases"), trouble);
         }
         self.start_writer(logger.clone(), defects)
     }

@@ -6,6 +6,7 @@
 use super::last_good;
 use super::resource_changes::twin;
 use crate::control::Defects;
+use latido_api::problems::ProblemKind;
 use latido_config::{ClusterKeys, ConfigSource, GroupConfig, NodeConfig, Resource, ResourceSpec};
 use latido_core::id::{GroupId, JobId};
 use latido_core::io::Outcome;
@@ -118,10 +119,10 @@ impl Orphans {
         while !self.stop() {
             let names: Vec<&str> = self.groups.iter().map(|(_, group)| &*group.name).collect();
 
-            defects.add("leftover", msg!(leftover_not_stopped, names));
+            defects.set((ProblemKind::Leftover, ""), msg!(leftover_not_stopped, names));
             std::thread::sleep(AGAIN);
         }
-        defects.remove("leftover");
+        defects.clear((ProblemKind::Leftover, ""));
     }
 }
 

@@ -80,6 +80,7 @@ pub use watchdog::MANAGER_REBOOTS;
 
 use crate::control::Defects;
 use latido_api::history::{self, Journal};
+use latido_api::problems::ProblemKind;
 use latido_api::{Level, Names};
 use latido_config::lease::Silencer;
 use latido_config::{ConfigSource, NodeConfig};
@@ -353,8 +354,8 @@ fn keep_history(
     let place = history::place(&options.state_dir, &config.cluster, node);
     let defects = defects.clone();
     let notify = move |trouble: Option<&Message>| match trouble {
-        Some(why) => _ = defects.add("history", why.clone()),
-        None => defects.remove("history"),
+        Some(why) => _ = defects.set((ProblemKind::StateDir, "history"), why.clone()),
+        None => defects.clear((ProblemKind::StateDir, "history")),
     };
     let journal = Journal::open(&place, node, notify)?;
     downtime::note_start(&journal, &options.runtime_dir);

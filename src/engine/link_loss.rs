@@ -4,6 +4,7 @@
 //! several samples in a row.
 use crate::control::facts::Facts;
 use latido_api::event_log::log_event;
+use latido_api::problems::ProblemKind;
 use latido_api::report::{PeerLinkReport, Report};
 use latido_api::{Client, Level};
 use latido_core::io::LinkState;
@@ -12,7 +13,7 @@ use std::collections::BTreeMap;
 use std::path::Path;
 use std::time::{Duration, Instant};
 
-const DEFECT: &str = "link-loss";
+const DEFECT: (ProblemKind, &str) = (ProblemKind::PacketLoss, "");
 const INTERVAL: Duration = Duration::from_secs(9);
 /// A sample is bad if this share of its heartbeats was lost.
 const BAD_PERCENT: u64 = 25;
@@ -58,11 +59,11 @@ impl LinkLoss {
         self.sampled_at = Some(Instant::now());
         let Ok(status) = Client::connect(runtime).and_then(|mut it| it.status()) else { return };
         match self.problem(&status) {
-            Some(problem) if facts.defects.add(DEFECT, problem.clone()) => {
+            Some(problem) if facts.defects.set(DEFECT, problem.clone()) => {
                 log_event(Level::Warning, &facts.node, &problem);
             }
             Some(_) => {}
-            None => facts.defects.remove(DEFECT),
+            None => facts.defects.clear(DEFECT),
         }
     }
 

@@ -3,6 +3,7 @@
 //! The panel runs on a separate thread that uses the control socket, outside the event loop.
 
 use crate::control::Defects;
+use latido_api::problems::ProblemKind;
 use latido_api::report::Report;
 use latido_api::{Client, Level, Order};
 use latido_messages::{Message, msg};
@@ -230,12 +231,12 @@ pub(super) fn start(
             if wanted.due(now) {
                 wanted.pins.retain(|(key, pin)| match panel.connect(key, pin, now) {
                     Ok(()) => {
-                        defects.remove(key);
+                        defects.clear((ProblemKind::Panel, key));
                         false
                     }
                     Err(why) => {
                         let text = msg!(panel_pin_error, key, why);
-                        if defects.add(key, text.clone()) {
+                        if defects.set((ProblemKind::Panel, key), text.clone()) {
                             logger.say(Level::Warning, text);
                         }
                         true
@@ -359,7 +360,11 @@ mod tests {
         assert!(wanted.due(now) && !wanted.due(now));
         let why = panel.connect("button", "gpiochip99:1", now).expect_err("no such chip");
         assert!(why.contains("gpiochip99"), "{why}");
-        assert!(defects.add("button", why.clone()) && !defects.add("button", why), "told once");
+        assert!(
+            defects.set((ProblemKind::Panel, "button"), why.clone())
+                && !defects.set((ProblemKind::Panel, "button"), why),
+            "told once"
+        );
         assert!(wanted.due(now + AGAIN));
         wanted.pins.clear();
         assert!(!wanted.due(now + AGAIN * 2), "all there");

@@ -6,6 +6,7 @@
 //! restarts them.
 use crate::control::{Conditions, Defects};
 use crate::supervised::{RespawnPolicy, SupervisedChild};
+use latido_api::problems::ProblemKind;
 use latido_config::{NodeConfig, Program};
 use latido_core::id::GroupId;
 use latido_core::tracking::GroupRole;
@@ -427,8 +428,8 @@ impl ProgramRunner {
             self.died.iter().map(|why| msg!(program_failfast, why, seconds = QUICK.as_secs()));
         let all: Vec<Message> = given_up.chain(handed).collect();
         match all.is_empty() {
-            true => self.defects.remove(NOTE),
-            false => _ = self.defects.add(NOTE, Message::join(all, ". ")),
+            true => self.defects.clear((ProblemKind::Program, "")),
+            false => _ = self.defects.set((ProblemKind::Program, ""), Message::join(all, ". ")),
         }
     }
 

@@ -1,6 +1,7 @@
 //! A thread that writes a state file for the engine, which must not wait for a disk.
 use crate::control::Defects;
 use latido_api::Level;
+use latido_api::problems::ProblemKind;
 use latido_messages::Message;
 use latido_node::logging::Logger;
 use latido_platform::thread;
@@ -23,12 +24,12 @@ pub(super) fn start<T: Send + 'static>(
     thread::start(name, STACK, move || {
         while let Ok(value) = values.recv() {
             while let Err(text) = write(&value) {
-                if defects.add(name, text.clone()) {
+                if defects.set((ProblemKind::StateDir, name), text.clone()) {
                     logger.say(level, text);
                 }
                 std::thread::sleep(AGAIN);
             }
-            defects.remove(name);
+            defects.clear((ProblemKind::StateDir, name));
         }
     })?;
     Ok(sender)

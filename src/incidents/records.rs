@@ -55,6 +55,8 @@ struct Progress {
     stopping: Option<(Instant, &'static str)>,
     /// The last move that a fault has caused: when, from where, to where, and why.
     fault: Option<(Instant, NodeId, NodeId, Handicap)>,
+    /// When it last began to return to a node by itself, and that node.
+    returning: Option<(Instant, NodeId)>,
     /// The id of its last period of service.
     period: PeriodId,
     /// That period and when it was reported, unless it has ended.
@@ -122,6 +124,9 @@ impl RecordBuilder {
             if let HealthChange::Moving(from, to, Some(cause)) = change {
                 self.groups[id.index()].fault = cause.is_fault().then_some((at, from, to, cause));
             }
+            if let HealthChange::Moving(_, to, None | Some(Handicap::NotWished)) = change {
+                self.groups[id.index()].returning = Some((at, to));
+            }
             let record = texts::health::record(id, change, names)?;
             return Some(Record { up_us: at.micros(), ..record });
         }
@@ -135,6 +140,10 @@ impl RecordBuilder {
             (details.cause, peer) = (Some(handicap_word(cause)), Some(names.node(from).to_owned()));
             message =
                 texts::health::changed(id, HealthChange::Moving(from, to, Some(cause)), names).1;
+        }
+        if let Event::Stopping(id, StopReason::HandOver) = event {
+            let returning = self.groups[id.index()].returning.filter(|it| it.0 == at);
+            peer = returning.map(|(_, to)| names.node(to).to_owned());
         }
         let since = |from: Option<Instant>| from.map(|from| at.since(from).micros() as f64 / 1e3);
         Some(Record {

@@ -10,6 +10,7 @@ pub(super) mod witness;
 use super::state::WebState;
 use latido_api::health::HealthState;
 use latido_api::history::{EVENTS, HEALTH_EVENT};
+use latido_api::problems::{ProblemKind, ProblemState};
 use latido_api::report::{GroupReport, NodeReport, Report};
 use latido_api::states::{SelfTest, StateWord, WatchdogKind, Worded};
 use latido_api::{Quality, SyncPeerReport, SyncRole, UplinkReport, UplinkState};
@@ -97,6 +98,7 @@ pub(super) async fn text(web: &WebState, open: bool) -> String {
     out.put("latido_engine_up", &[], flag(status.is_some()));
     if let Some((report, _)) = &status {
         own(&mut out, report);
+        problems(&mut out, report);
         nodes(&mut out, report);
         groups(&mut out, report);
         trials::trials(&mut out, report);
@@ -120,6 +122,20 @@ pub(super) async fn text(web: &WebState, open: bool) -> String {
         out.text.push_str("# EOF\n");
     }
     out.text
+}
+
+fn problems(out: &mut MetricsWriter, report: &Report) {
+    out.family("latido_problem", MetricKind::Gauge, "Number of problems with this code.");
+    let all = latido_api::problems::of_node(report);
+    for kind in ProblemKind::ALL {
+        let count = |state| all.iter().filter(|it| (it.kind, it.state) == (*kind, state)).count();
+        // An unknown count is left out.
+        if count(ProblemState::Bad) > 0 || count(ProblemState::Unknown) == 0 {
+            let labels =
+                [("code", kind.policy().code), ("severity", kind.policy().severity.word())];
+            out.put("latido_problem", &labels, count(ProblemState::Bad) as f64);
+        }
+    }
 }
 
 fn own(out: &mut MetricsWriter, report: &Report) {

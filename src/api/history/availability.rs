@@ -268,9 +268,47 @@ mod tests {
         Record { group: None, lost_ms: Some(away * 1e3), ..at(time, node, "started", "boot") }
     }
 
+    /// The outages of records without periods. They must be the same if the records have periods,
+    /// each of which is named here by its beginning.
     fn lengths(records: &[Record]) -> Vec<(String, bool, i64)> {
-        let outages = of(records, 1000.0).outages.into_iter();
-        outages.map(|it| (it.cause, it.planned, it.span.seconds().round() as i64)).collect()
+        let lengths = |records: &[Record]| {
+            let outages = of(records, 1000.0).outages.into_iter();
+            Vec::from_iter(
+                outages.map(|it| (it.cause, it.planned, it.span.seconds().round() as i64)),
+            )
+        };
+        let named = records.iter().zip(1..).map(|(record, number)| {
+            let began = record.time - T - record.took_ms.unwrap_or(0.0) / 1e3;
+            Record { number, period: Some(began.round() as u32 + 1), ..record.clone() }
+        });
+        assert_eq!(lengths(&Vec::from_iter(named)), lengths(records), "with periods");
+        lengths(records)
+    }
+
+    #[test]
+    fn an_upgrade_keeps_the_outages_from_before_and_after_it() {
+        let new = |period, number, record| Record { period: Some(period), number, ..record };
+        let records = [
+            health(0.0, "a", "serving", "a", 0.0),
+            health(100.0, "a", "check", "a", 0.0),
+            ends(110.0, "a", "a", 10.0),
+            new(7, 1, health(200.0, "a", "serving", "a", 0.0)),
+            new(7, 2, health(300.0, "a", "resource", "a", 0.0)),
+            new(9, 3, ends(320.0, "a", "a", 20.0)),
+        ];
+        let (known, outages) = crate::history::outages(&records, "web", T + 1000.0);
+        let outages =
+            Vec::from_iter(outages.iter().map(|it| (it.outage.span.seconds(), it.names.join(" "))));
+        assert_eq!(
+            (known.from, outages),
+            (T, vec![(10.0, String::new()), (20.0, "a/2 00000007".into())])
+        );
+    }
+
+    #[test]
+    fn an_end_without_a_beginning_gets_no_cause() {
+        let records = [health(0.0, "a", "serving", "a", 0.0), ends(100.0, "a", "a", 3.0)];
+        assert_eq!(lengths(&records), [("unrecorded".into(), false, 3)]);
     }
 
     #[test]

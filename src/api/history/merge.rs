@@ -8,6 +8,19 @@ const CLOSE: f64 = 3.0;
 /// Recomputes each record's time from its uptime and the latest clock reading of the same boot.
 /// This corrects records that were written before NTP set the clock.
 pub fn settle_times(records: &mut [Record]) {
+    settle(records, lengthen_downtime);
+}
+
+/// Corrects the downtime before a boot, if the clock was set `later` seconds ahead after it: a
+/// Raspberry Pi boots with the time of its shutdown.
+pub(super) fn lengthen_downtime(record: &mut Record, later: f64) {
+    if record.event == "started" && record.cause.as_deref() == Some("boot") && record.time > 0.0 {
+        record.lost_ms = record.lost_ms.map(|lost| (lost + later * 1e3).max(0.0));
+    }
+}
+
+/// Like [`settle_times`], and calls `moved` with each record and the seconds by which it moves.
+pub(super) fn settle(records: &mut [Record], moved: impl Fn(&mut Record, f64)) {
     let mut starts: BTreeMap<(String, String), (u64, f64)> = BTreeMap::new();
     for record in records.iter().filter(|record| record.time > 0.0) {
         let began = record.time - record.up_us as f64 / 1e6;
@@ -20,11 +33,7 @@ pub fn settle_times(records: &mut [Record]) {
         let key = (record.node.clone(), record.boot.clone());
         if let Some((_, began)) = starts.get(&key) {
             let time = ((began + record.up_us as f64 / 1e6) * 1e3).round() / 1e3;
-            // Correct the downtime too: a Raspberry Pi boots with the time of its shutdown.
-            if record.cause.as_deref() == Some("boot") && record.time > 0.0 {
-                let longer = (time - record.time) * 1e3;
-                record.lost_ms = record.lost_ms.map(|lost| (lost + longer).max(0.0));
-            }
+            moved(record, time - record.time);
             record.time = time;
         }
     }
@@ -89,8 +98,12 @@ mod tests {
 
         // It was off for an hour, but recorded ten seconds.
         let cause = Some("boot".to_owned());
-        let started =
-            Record { cause, lost_ms: Some(10_000.0), ..at("c", 9_000_000, 1_793_000_000.0) };
+        let started = Record {
+            event: "started".into(),
+            cause,
+            lost_ms: Some(10_000.0),
+            ..at("c", 9_000_000, 1_793_000_000.0)
+        };
         let mut records = [started, at("c", 12_000_000, 1_793_003_603.0)];
         settle_times(&mut records);
         settle_times(&mut records);

@@ -13,19 +13,23 @@ mod journal;
 mod legacy;
 mod merge;
 mod outages;
+mod peer_clock;
 mod periods;
 mod record;
 mod released;
 mod ring;
+mod story;
 
 pub use availability::{Availability, Day, Objective, Outage, Span, availability};
 pub use corrections::{complete_lengths, present_state};
 pub use journal::{BATCH, Journal};
 pub use merge::{merge, settle_times};
 pub use outages::{NamedOutage, UNRECORDED, name_after, outages};
+pub use peer_clock::{ClockReading, PeerClock, restore_peer_history};
 pub use record::{EVENTS, HEALTH_EVENT, Record, RecordTerm};
 pub use released::ReleasedRecord;
 pub use ring::Ring;
+pub use story::{StoryLine, story};
 
 use std::path::{Path, PathBuf};
 
@@ -64,9 +68,7 @@ pub fn others(place: &Path) -> Vec<Vec<Record>> {
     let name = place.file_name().unwrap_or_default().to_string_lossy();
     let Some(rest) = name.strip_prefix("history-") else { return Vec::new() };
     let read = |place: PathBuf| {
-        let mut records = Ring::new(place.join(ELSEWHERE), OTHERS_BYTES).read();
-        settle_times(&mut records);
-        records
+        restore_peer_history(Ring::new(place.join(ELSEWHERE), OTHERS_BYTES).read())
     };
     places(&place.with_file_name(format!("desk-{rest}"))).into_iter().map(read).collect()
 }

@@ -375,6 +375,8 @@ fn explain(
     let own = faults().find(|it| earlier.is_some_and(|period| period.owner == Some(&it.node)));
     let better = match first.outage.cause.as_str() {
         "node-dead" => own,
+        // The owner knows the names of its resources, also during a reload.
+        same if own.is_some_and(|it| cause(it) == same) => own,
         "by-hand" | "drill" | "maintenance" => None,
         _ => faults().next().filter(|_| first.outage.planned),
     };

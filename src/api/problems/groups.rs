@@ -1,5 +1,5 @@
 //! Problems of groups: why one is blocked, has failed, runs nowhere or could not be taken over.
-use super::votes;
+use super::{NodeProblem, ProblemKind as Kind, votes};
 use crate::placement::{describe, rank_of};
 use crate::report::{GroupReport, NodeReport, Report};
 use crate::span_message;
@@ -11,14 +11,20 @@ use latido_messages::{Message, msg};
 
 /// Describes a group's problem, if any, and its fix.
 pub fn group_problem_message(group: &GroupReport, report: &Report) -> Option<Message> {
+    problem(group, report).map(|problem| problem.message)
+}
+
+pub(super) fn problem(group: &GroupReport, report: &Report) -> Option<NodeProblem> {
     let name = &group.name;
     let is_known = |node: &&String| !report.cut_off || **node == report.node;
     let owner = Some(group.owner.as_ref().unwrap_or(&report.node)).filter(is_known);
     if let Some(node) = owner.filter(|_| group.state == Phase::Blocked) {
-        return Some(msg!(problem_group_blocked, group = name, node));
+        return Some(
+            Kind::GroupBlocked.about(name, msg!(problem_group_blocked, group = name, node)),
+        );
     }
     if let Some(node) = group.may_still_run_on.iter().find(is_known) {
-        return Some(left_problem(group, node, report));
+        return Some(Kind::GroupLeftRunning.about(name, left_problem(group, node, report)));
     }
     if group.stopped_by_hand {
         // Not a problem, and the group's status line already shows it.
@@ -31,7 +37,7 @@ pub fn group_problem_message(group: &GroupReport, report: &Report) -> Option<Mes
         let why = failed
             .max()
             .map(|(_, label, why)| msg!(labelled, label, text = report.messages.get(why)));
-        return Some(msg!(problem_group_failed, group = name, why));
+        return Some(Kind::GroupFailed.about(name, msg!(problem_group_failed, group = name, why)));
     }
     if report.cut_off {
         return None;
@@ -40,14 +46,14 @@ pub fn group_problem_message(group: &GroupReport, report: &Report) -> Option<Mes
     // A missing IPVS module is reported as an obstacle.
     let is_explained = report.balance.is_some() && !group.obstacles.is_empty();
     let unable = (mine && !group.able && report.ready && !is_explained)
-        .then(|| msg!(problem_group_unable, group = name));
+        .then(|| Kind::Unable.about(name, msg!(problem_group_unable, group = name)));
     if unable.is_some() && group.candidates.is_empty() {
         return unable;
     }
     if group.owner.is_none() && report.ready && !report.shutting_down {
-        return Some(no_owner_problem(group, report));
+        return Some(Kind::GroupUnowned.about(name, no_owner_problem(group, report)));
     }
-    no_standby_problem(group, report).or(unable)
+    no_standby_problem(group, report).map(|it| Kind::NoStandby.about(name, it)).or(unable)
 }
 
 /// Why a takeover of the group would fail on the reporting node.
@@ -58,9 +64,13 @@ pub fn takeover_obstacles(group: &GroupReport, report: &Report) -> Option<Messag
 }
 
 /// [`takeover_obstacles`] as a problem, unless a failed start is already reported.
-pub(super) fn not_ready(group: &GroupReport, report: &Report) -> Option<Message> {
-    let why = takeover_obstacles(group, report).filter(|_| !group.failed_here)?;
-    Some(msg!(problem_not_ready, node = report.node, group = group.name, why))
+pub(super) fn not_ready(group: &GroupReport, report: &Report) -> Option<NodeProblem> {
+    let (name, why) = (&group.name, takeover_obstacles(group, report)?);
+    Some(match group.failed_here {
+        true => Kind::NotReady.unknown(name),
+        false => Kind::NotReady
+            .about(name, msg!(problem_not_ready, node = report.node, group = name, why)),
+    })
 }
 
 /// Why a group has no owner.

@@ -1,14 +1,24 @@
-//! Problems that need attention: the sentences at the top of `latido status`.
+//! Problems that need attention: the sentences at the top of `latido status`. Each has a kind, and
+//! the table in `kinds` says what follows from that.
 mod groups;
+mod kinds;
 mod local_node;
+mod merge;
 mod peers;
+mod rows;
 #[cfg(test)]
 mod tests;
 
-use crate::report::{GroupReport, NodeReport, Report};
-use crate::{config_differences, own_links};
 pub use groups::{group_problem_message, takeover_obstacles};
-use latido_core::io::Phase;
+pub use kinds::{
+    ProblemEvidence, ProblemKind, ProblemNotice, ProblemPolicy, ProblemScope, ProblemSeverity,
+};
+pub use merge::{ClusterProblem, of_cluster};
+pub use rows::{NodeProblem, ProblemRow, ProblemState, complete, of_node};
+
+use crate::report::{GroupReport, NodeReport, Report};
+use crate::volumes::{VolumeState, volumes_of};
+use crate::{config_differences, own_links};
 use latido_messages::{Message, msg};
 
 /// [`problem_messages`] in English.
@@ -24,61 +34,75 @@ pub fn group_problem(group: &GroupReport, report: &Report) -> Option<String> {
 /// Returns the problems that need attention, most urgent first, each with its fix. A node that is
 /// cut off reports only its isolation and its local problems.
 pub fn problem_messages(report: &Report) -> Vec<Message> {
-    let sentence = |field: &String| full_sentence(report.messages.get(field));
-    let group_problem = |group| group_problem_message(group, report);
-    let mut problems: Vec<Message> = report.blocking.iter().map(sentence).collect();
-    problems.extend(own_links::problem(report));
-    problems.extend(super::health::problems(report));
-    problems.extend(local_node::daemon_problems(report));
-    problems.extend(super::watchdog::problems(report));
-    let unfit = report.unfit.iter().map(|why| report.messages.get(why));
-    problems.extend(unfit.map(|why| msg!(problem_unfit, node = report.node, why)));
-    let urgent = |group: &&GroupReport| {
-        group.state == Phase::Blocked || group.failed_here || !group.may_still_run_on.is_empty()
-    };
-    let (urgent, later): (Vec<_>, Vec<_>) = report.groups.iter().partition(urgent);
-    problems.extend(urgent.into_iter().filter_map(group_problem));
+    of_node(report).into_iter().filter(NodeProblem::is_listed).map(|it| it.message).collect()
+}
+
+/// The problems that follow from a report's fields, without `blocking` and `defects`.
+fn derive(report: &Report) -> Vec<NodeProblem> {
+    use ProblemKind as Kind;
+    let text = |field: &String| report.messages.get(field);
+    let sentence = |field: &String| full_sentence(text(field));
+    let mut all = local_node::problems(report);
+    all.extend(Kind::Isolated.each("", own_links::problem(report)));
+    all.extend(Kind::Watchdog.each("", super::watchdog::problems(report)));
     for group in &report.groups {
-        problems.extend(super::resources::problems(group, report));
+        all.extend(Kind::Outage.each(&group.name, super::health::problem(group, report)));
+        all.extend(groups::problem(group, report));
+        all.extend(groups::not_ready(group, report));
+        all.extend(super::resources::problems(group, report));
+        all.extend(Kind::FileCopy.each(&group.name, super::copies::problems(group, report)));
+        all.extend(
+            Kind::HeldBack.each(&group.name, super::guards::held_back_problem(group, report)),
+        );
     }
-    problems.extend(report.balance.iter().flat_map(|it| &it.problems).map(sentence));
-    problems.extend(local_node::condition_problems(report));
-    problems.extend(super::file_problems(report));
-    problems.extend(super::companions::problems(report));
+    all.extend(
+        Kind::Balance.each("", report.balance.iter().flat_map(|it| &it.problems).map(sentence)),
+    );
+    for sync in &report.syncs {
+        all.extend(Kind::Sync.each(&sync.group, sync.troubles.iter().map(text)));
+    }
+    all.extend(Kind::Uplink.each("", report.uplinks.iter().flat_map(|it| &it.troubles).map(text)));
+    all.extend(Kind::Watch.each("", report.watches.iter().flat_map(|it| it.problems())));
+    all.extend(Kind::AddressConflict.each("", super::address_conflicts::problems(report)));
+    for volume in volumes_of(report) {
+        // The reason for a missing copy comes first.
+        let mut problems = volume.problems.iter().map(sentence);
+        let missing = problems.by_ref().take(usize::from(volume.state == VolumeState::OneCopy));
+        all.extend(Kind::VolumeOneCopy.each(&volume.name, missing));
+        all.extend(Kind::Volume.each(&volume.name, problems));
+    }
     if !report.cut_off {
-        // List cluster problems early: they may explain why a group runs nowhere.
-        problems.extend(cluster_problems(report));
+        all.extend(cluster_problems(report));
+        all.extend(peers::problems(report));
+        all.extend(Kind::References.each("", super::guards::reference_problem(report)));
+        all.extend(Kind::LinkDown.each("", own_links::problems(report)));
     }
-    problems.extend(super::guards::problems(report));
-    problems.extend(super::address_conflicts::problems(report));
-    problems.extend(later.into_iter().filter_map(group_problem));
-    if !report.cut_off {
-        problems.extend(peers::problems(report));
-        problems.extend(own_links::problems(report));
-    }
-    problems.extend(crate::volumes::volumes_of(report).flat_map(|it| &it.problems).map(sentence));
-    problems.extend(report.groups.iter().filter_map(|group| groups::not_ready(group, report)));
-    problems.extend(peers::standby_problems(report));
-    problems.extend(report.defects.iter().map(sentence));
-    let rest = report.log_trouble.iter().chain(&report.realtime.warnings);
-    problems.extend(rest.map(|field| report.messages.get(field)));
-    problems
+    all.extend(peers::standby_problems(report));
+    all
 }
 
 /// Returns the problems that prevent the nodes from working together.
-fn cluster_problems(report: &Report) -> Vec<Message> {
+fn cluster_problems(report: &Report) -> Vec<NodeProblem> {
+    use ProblemKind::{ConfigDiffers, GroupNotShared, Stranger, Unsafe};
     let sentence = |field: &String| full_sentence(report.messages.get(field));
-    let mut problems: Vec<_> = report.groups.iter().filter_map(config_differences::waits).collect();
+    let mut all = Vec::new();
+    for group in &report.groups {
+        all.extend(ConfigDiffers.each(&group.name, config_differences::waits(group)));
+    }
     for node in &report.nodes {
-        problems.extend(config_differences::problems(node, report));
+        let problems = config_differences::problems(node, report);
+        if report.groups.iter().any(|group| config_differences::lacks(node, &group.name)) {
+            all.push(GroupNotShared.about("", Message::join(&problems, " ")));
+        }
+        all.extend(ConfigDiffers.each(&peers::pair(&report.node, &node.name), problems));
     }
     let missing =
         |node: &NodeReport| !node.me && (!node.is_accounted_for() || node.refused.is_some());
     if report.copied || report.nodes.iter().chain(&report.witnesses).any(missing) {
-        problems.extend(report.stranger.iter().map(sentence));
+        all.extend(Stranger.each("", report.stranger.iter().map(sentence)));
     }
-    problems.extend(report.quorum.urgent.iter().map(sentence));
-    problems
+    all.extend(Unsafe.each("", report.quorum.urgent.iter().map(sentence)));
+    all
 }
 
 fn full_sentence(text: Message) -> Message {

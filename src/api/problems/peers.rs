@@ -1,5 +1,5 @@
 //! Problems of other nodes and witnesses, and of the links to them.
-use super::votes;
+use super::{NodeProblem, ProblemKind as Kind, votes};
 use crate::guards::LifeSign;
 use crate::report::{GroupReport, NodeReport, PeerLinkReport, Report};
 use crate::states::Mismatch;
@@ -9,26 +9,32 @@ use latido_core::io::{LinkState, NodeState};
 use latido_core::time::Duration;
 use latido_messages::{Message, msg};
 
-pub(super) fn problems(report: &Report) -> Vec<Message> {
+/// The subject for two nodes, which is the same on both.
+pub(super) fn pair(one: &str, other: &str) -> String {
+    format!("{} {}", one.min(other), one.max(other))
+}
+
+pub(super) fn problems(report: &Report) -> Vec<NodeProblem> {
     let all_links_down = own_links::all_links_down(report);
     let mut problems = Vec::new();
     for node in report.nodes.iter().filter(|node| !node.me) {
-        problems.extend(fence::problems(node, report));
+        problems.extend(Kind::Fencing.each(&node.name, fence::problems(node, report)));
         if !all_links_down {
             problems.extend(node_problems(node, report));
         }
     }
     let witnesses = report.witnesses.iter().filter(|_| !all_links_down);
-    problems.extend(witnesses.filter_map(|witness| witness_problem(witness, report)));
+    problems
+        .extend(witnesses.flat_map(|it| Kind::Witness.each(&it.name, witness_problem(it, report))));
     problems
 }
 
-pub(super) fn standby_problems(report: &Report) -> impl Iterator<Item = Message> {
+pub(super) fn standby_problems(report: &Report) -> impl Iterator<Item = NodeProblem> {
     // Skip an unfit local node (its standby is automatic) and silent peers (their flag is stale).
     let counts =
         |node: &&NodeReport| if node.me { report.unfit.is_empty() } else { node.is_heard() };
     let nodes = report.nodes.iter().filter(|node| node.standby).filter(counts);
-    nodes.map(|node| msg!(problem_standby, node = node.name))
+    nodes.map(|node| Kind::Standby.about(&node.name, msg!(problem_standby, node = node.name)))
 }
 
 fn silence(node: &NodeReport) -> Message {
@@ -49,15 +55,25 @@ fn witness_problem(witness: &NodeReport, report: &Report) -> Option<Message> {
     Some(msg!(problem_witness, name = witness.name, state, silence, spare, left, voters))
 }
 
-fn node_problems(node: &NodeReport, report: &Report) -> Vec<Message> {
+fn node_problems(node: &NodeReport, report: &Report) -> Vec<NodeProblem> {
     let count = report.counters.unsealed;
     let mut problems = Vec::new();
     if let Some(why) = &node.refused {
-        problems.push(refused_problem(node, why.known(), &report.node));
+        problems.push(
+            Kind::NodeRefused.about(&node.name, refused_problem(node, why.known(), &report.node)),
+        );
     } else {
-        problems.extend(state_problem(node, report));
+        let kind = match node.state.known() {
+            Some(NodeState::Seen) => Kind::NodeDeaf,
+            Some(NodeState::Left) => Kind::NodeStopped,
+            _ => Kind::NodeSilent,
+        };
+        problems.extend(kind.each(&node.name, state_problem(node, report)));
         if count > 0 && !node.is_accounted_for() {
-            problems.push(msg!(problem_node_unsealed, count, node = node.name));
+            problems.push(
+                Kind::NodeRefused
+                    .about(&node.name, msg!(problem_node_unsealed, count, node = node.name)),
+            );
         }
     }
     if node.is_heard() {
@@ -108,8 +124,8 @@ fn state_problem(peer: &NodeReport, report: &Report) -> Option<Message> {
 
 /// The problems of links that do not work in both directions, for a peer that is otherwise
 /// reachable.
-fn link_problems(node: &NodeReport, report: &Report) -> Vec<Message> {
-    let name = &node.name;
+fn link_problems(node: &NodeReport, report: &Report) -> Vec<NodeProblem> {
+    let (name, ends) = (&node.name, pair(&report.node, &node.name));
     let one_way =
         || node.links.iter().filter(|link| link.state == LinkState::OneWay && !link.fresh);
     let mut problems = Vec::new();
@@ -118,7 +134,9 @@ fn link_problems(node: &NodeReport, report: &Report) -> Vec<Message> {
         one_way().count() > 1 && node.links.iter().all(|link| link.state != LinkState::Up);
     if crossed {
         let names: Vec<&str> = one_way().map(|link| link.name.as_str()).collect();
-        problems.push(msg!(problem_links_crossed, links = names, node = name));
+        problems.push(
+            Kind::LinkBroken.about(&ends, msg!(problem_links_crossed, links = names, node = name)),
+        );
     }
     let is_covered = |link: &PeerLinkReport| {
         link.state == LinkState::Up || crossed && link.state == LinkState::OneWay
@@ -128,7 +146,8 @@ fn link_problems(node: &NodeReport, report: &Report) -> Vec<Message> {
     let settled = node.links.iter().filter(|link| !link.fresh && !down(&link.name));
     for link in settled.filter(|link| !is_covered(link)) {
         let one_way = link.state == LinkState::OneWay;
-        problems.push(msg!(problem_link_broken, link = link.name, node = name, one_way));
+        let text = msg!(problem_link_broken, link = link.name, node = name, one_way);
+        problems.push(Kind::LinkBroken.about(&format!("{ends}/{}", link.name), text));
     }
     problems
 }

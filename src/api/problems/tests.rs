@@ -65,3 +65,50 @@ fn a_node_that_is_cut_off_still_reports_its_own_failures() {
     let all = problem_messages(&report);
     assert!(all.len() == 2 && all[1].is(ids::problem_group_failed), "{all:?}");
 }
+
+#[test]
+fn rows_have_codes_and_fill_the_lists_of_earlier_releases() {
+    let mut report = alone();
+    let before = problems(&report);
+    complete(&mut report, vec![ProblemKind::StateDir.about("history", "the disk is full".into())]);
+    assert_eq!(report.problems, [before, vec!["the disk is full.".into()]].concat());
+    assert_eq!(report.defects, ["the disk is full"]);
+    let rows = report.problem_rows.as_ref().expect("rows");
+    let state =
+        |code: &str| rows.iter().find(|it| it.code == code).map(|it| (it.state, &*it.subject));
+    assert_eq!(state("node-silent"), Some((ProblemState::Bad, "beta")));
+    assert_eq!(state("packet-loss"), Some((ProblemState::Unknown, "")), "it has just started");
+    assert_eq!(state("standby"), None);
+    assert_eq!(problems(&report), report.problems);
+}
+
+#[test]
+fn a_node_that_runs_is_not_called_dead() {
+    let alfa = alone();
+    let mut beta = Report { node: "beta".into(), ..alone() };
+    beta.nodes.iter_mut().for_each(|node| (node.me, node.state) = (!node.me, "dead".into()));
+    let all = of_cluster(&[&alfa, &beta]);
+    let of = |kind| Vec::from_iter(all.iter().filter(|it| it.problem.kind == kind));
+    assert!(matches!(of(ProblemKind::NodeSilent)[..], [it] if it.problem.subject == "beta"));
+    assert!(matches!(of(ProblemKind::Witness)[..], [it] if it.shared), "{all:?}");
+    assert!(all.iter().any(|it| it.problem.message.is(ids::problem_node_unheard)), "{all:?}");
+}
+
+#[test]
+fn the_generated_problem_codes_are_current() {
+    let mut kinds = Vec::from_iter(ProblemKind::ALL.iter().map(|kind| kind.policy()));
+    kinds.sort_by_key(|policy| policy.code);
+    assert!(kinds.windows(2).all(|two| two[0].code != two[1].code), "a code is used twice");
+    let mut text =
+        "| code | severity | notified | meaning | fix |\n|---|---|---|---|---|\n".to_owned();
+    for ProblemPolicy { code, severity, notice, meaning, fix, .. } in kinds {
+        let notice = match notice {
+            ProblemNotice::After(0) => "at once".to_owned(),
+            ProblemNotice::After(seconds) => format!("after {seconds} s"),
+            ProblemNotice::ByEvents => "by its cause".to_owned(),
+            ProblemNotice::Never => "no".to_owned(),
+        };
+        text += &format!("| `{code}` | {} | {notice} | {meaning} | {fix} |\n", severity.word());
+    }
+    latido_testing::assert_generated("docs/troubleshooting.md", "src/api/problems/kinds.rs", &text);
+}

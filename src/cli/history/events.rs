@@ -1,20 +1,25 @@
 //! `latido events`: the event history, with causes and durations.
 use super::{HistoryArgs, LoadedHistory, now};
 use crate::cli::command::{CommandError, conclude};
-use latido_api::history::{HEALTH_EVENT, Record};
+use latido_api::history::{HEALTH_EVENT, Record, Span, availability, story};
 use latido_api::{Order, span_message};
 use latido_config::parse_duration;
 use latido_messages::{Language, Message, msg};
 use latido_platform::calendar::Calendar;
+use std::collections::BTreeMap;
 use std::process::ExitCode;
 use std::time::{Duration, SystemTime};
 
 /// The number of events shown by default.
 const USUAL: usize = 40;
 
+/// The number of records that `--follow` keeps to tell which new ones are news.
+const CONTEXT: usize = 500;
+
 const AFTER: &str = "\
 The daemon always keeps a size-limited event history on disk. Nodes with [page], [metrics] or
-[[notify]] also exchange their events, which are then shown together.
+[[notify]] also exchange their events, which are then shown together. Each thing that happened gets
+one line; --all and --json show every record.
 
 Examples:
   latido events                        show the last 40 events
@@ -38,6 +43,9 @@ pub(in crate::cli) struct EventsArgs {
     /// Keep printing this node's events as they happen.
     #[arg(long, short)]
     follow: bool,
+    /// Show every node's record of each event, as it was logged.
+    #[arg(long)]
+    all: bool,
     /// Print one line of JSON per event.
     #[arg(long)]
     json: bool,
@@ -69,14 +77,10 @@ fn show(args: &EventsArgs) -> Result<bool, CommandError> {
         args.group.is_none() || record.group == args.group || record.event == "started"
     };
     let from = args.since.map(|since| now() - since.as_secs_f64());
-    let chosen: Vec<&Record> = records
-        .iter()
-        .filter(wanted)
-        .filter(|record| from.is_none_or(|from| record.time >= from))
-        .collect();
+    let is_recent = |record: &Record| from.is_none_or(|from| record.time >= from);
+    let chosen = lines(&records, args, language, &|it| wanted(&it) && is_recent(it));
     let skip = if from.is_some() { 0 } else { chosen.len().saturating_sub(USUAL) };
-    let text: String =
-        chosen[skip..].iter().map(|record| line(record, args.json, language)).collect();
+    let text = chosen[skip..].concat();
     if chosen.is_empty() && !args.follow && !args.json {
         return Ok(crate::cli::show(&(msg!(history_no_events).render(language) + "\n")));
     }
@@ -88,16 +92,48 @@ fn show(args: &EventsArgs) -> Result<bool, CommandError> {
     };
     let mut news = client.events(last, true)?;
     loop {
-        for record in &news.events {
-            // Skip events that were already printed.
-            let news = record.number > last;
-            last = last.max(record.number);
-            if news && wanted(&record) && !crate::cli::show(&line(record, args.json, language)) {
-                return Ok(false);
-            }
+        // Skip events that were already printed.
+        let printed = last;
+        records.extend(news.events.iter().filter(|it| it.number > printed).cloned());
+        last = news.events.iter().map(|it| it.number).fold(last, u64::max);
+        records.drain(..records.len().saturating_sub(CONTEXT));
+        let is_new = |it: &Record| it.number > printed && news.events.contains(it) && wanted(&it);
+        if !crate::cli::show(&lines(&records, args, language, &is_new).concat()) {
+            return Ok(false);
         }
         news = client.next_events()?;
     }
+}
+
+/// The lines for the records that are `wanted`: all of them, or their story.
+fn lines(
+    records: &[Record],
+    args: &EventsArgs,
+    language: Language,
+    wanted: &dyn Fn(&Record) -> bool,
+) -> Vec<String> {
+    if args.all || args.json {
+        return records
+            .iter()
+            .filter(|it| wanted(it))
+            .map(|it| line(it, args.json, language))
+            .collect();
+    }
+    let mut outages = BTreeMap::new();
+    let told = story(records).filter(|line| wanted(line.record)).map(|line| {
+        let group = line.record.group.as_deref().unwrap_or_default();
+        let all = || availability(records, group, Span { from: 0.0, to: now() }).outages;
+        let lost = line.downtime(outages.entry(group).or_insert_with(all));
+        let lost = lost
+            .map(|it| span_message(latido_core::time::Duration::from_micros((it * 1e6) as u64)));
+        let event = line.sentence();
+        row(
+            line.record,
+            &lost.map_or(event.clone(), |lost| msg!(history_unserved_for, event, lost)),
+            language,
+        )
+    });
+    told.collect()
 }
 
 /// Formats an event as one line.
@@ -105,8 +141,11 @@ fn line(record: &Record, json: bool, language: Language) -> String {
     if json {
         return serde_json::to_string(record).unwrap_or_default() + "\n";
     }
-    let Record { number, node, .. } = record;
-    let (time, text) = (moment_message(record.time), with_cost(record));
+    row(record, &with_cost(record), language)
+}
+
+fn row(record: &Record, text: &Message, language: Language) -> String {
+    let (Record { number, node, .. }, time) = (record, moment_message(record.time));
     format!("{number:>6}  {:<19}  {node:<10} {}\n", time.render(language), text.render(language))
 }
 

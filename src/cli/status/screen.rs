@@ -3,11 +3,12 @@ use super::{fence, wrapped};
 use crate::cli::{balance, mon, sync, uplink};
 use latido_api::health::{HealthReport, HealthState};
 use latido_api::report::{GroupReport, NodeReport, PeerLinkReport, Report};
+use latido_api::verdict::{Verdict, VerdictLevel, next_owner, standing_risk, verdict};
 use latido_api::volumes::volumes_of;
 use latido_api::{guards, placement, problem_messages, span, span_message, versions};
 use latido_core::io::{LinkState, NodeState, Phase};
 use latido_core::time::Duration;
-use latido_messages::{Language, Message, msg};
+use latido_messages::{Language, Message, ids, msg};
 use std::fmt::Write;
 
 pub(super) fn screen(report: &Report, colour: bool, language: Language) -> String {
@@ -19,7 +20,10 @@ pub(super) fn screen(report: &Report, colour: bool, language: Language) -> Strin
         text.push('\n');
     }
     let problems = problem_messages(report);
-    if !problems.is_empty() {
+    let is_well = problems.is_empty();
+    text.extend(verdict_lines(report, is_well).map(paragraph));
+    text.push('\n');
+    if !is_well {
         let (on, off) = if colour { ("\x1b[1;31m", "\x1b[0m") } else { ("", "") };
         let _ = writeln!(text, "{on}{}{off}", render(msg!(status_problems)));
         text.extend(problems.into_iter().map(|problem| wrapped("  ! ", "    ", &render(problem))));
@@ -55,8 +59,23 @@ pub(super) fn screen(report: &Report, colour: bool, language: Language) -> Strin
     text.extend(report.groups.iter().map(|group| group_lines(group, report, language)));
     text.extend(volumes_of(report).map(|it| wrapped("", "  ", &render(it.summary()))));
     text.push_str(&sync::lines(report));
-    text.push_str(&event_lines(report, language));
+    text.extend((!is_well).then(|| event_lines(report, language)));
     text
+}
+
+/// The page's verdict, who serves, and the standing risk.
+fn verdict_lines(report: &Report, is_well: bool) -> impl Iterator<Item = Message> {
+    let Verdict { level, message } =
+        verdict(report, report.groups.iter(), !report.blocking.is_empty(), is_well);
+    let serving = report.nodes.iter().filter_map(|node| {
+        let own = report.groups.iter().filter(|it| it.owner.as_ref() == Some(&node.name));
+        let own = own.filter(|it| it.health.state == HealthState::Serving);
+        let groups = Vec::from_iter(own.map(|group| group.name.as_str()));
+        (!groups.is_empty()).then(|| msg!(status_serving, groups, node = node.name))
+    });
+    let next = next_owner(report.groups.iter()).filter(|_| level == VerdictLevel::Well);
+    let line = Message::join([message].into_iter().chain(serving).chain(next), " ");
+    [line].into_iter().chain(standing_risk(report))
 }
 
 fn seconds(seconds: u64) -> Message {
@@ -87,8 +106,8 @@ fn daemon_lines(report: &Report, language: Language) -> String {
     text.extend(versions::pending_restart(report).map(paragraph));
     text.extend(versions::differences(report).map(paragraph));
     let (rule, why) = (quorum.rule.as_str(), messages.get(&quorum.why));
-    text.push_str(&paragraph(msg!(status_quorum, rule, safe = quorum.safe, why)));
-    // Skip the first warning, which is already shown as the reason.
+    text.extend(quorum.safe.then(|| paragraph(msg!(status_quorum, rule, safe = true, why))));
+    // Skip the first warning, which is the standing risk.
     for warning in quorum.warnings.iter().skip(1).filter(|it| !quorum.urgent.contains(it)) {
         let line = msg!(status_also, warning = messages.get(warning));
         text.push_str(&wrapped("  ", "    ", &line.render(language)));
@@ -100,7 +119,9 @@ fn daemon_lines(report: &Report, language: Language) -> String {
         let why = messages.get(&gate.why);
         text.push_str(&paragraph(msg!(status_gate, active = gate.active, why)));
     }
-    text.extend(report.watchdog.summaries(messages).map(paragraph));
+    text.extend(
+        report.watchdog.summaries(messages).filter(|it| it.is(ids::watchdog_line)).map(paragraph),
+    );
     text
 }
 

@@ -4,6 +4,7 @@ use latido_api::report::{
     EventReport, GateReport, GroupReport, LinkReport, NodeReport, PeerLinkReport, Quorum, Report,
     ResourceReport, TermReport,
 };
+use latido_api::trials::NodeTrial;
 use latido_api::{RivalReport, problems};
 use latido_messages::{Language, msg};
 
@@ -59,6 +60,8 @@ fn well() -> Report {
             state: "running".into(),
             local: "running".into(),
             able: true,
+            health: HealthReport { state: "serving".into(), ..HealthReport::default() },
+            trials: vec![NodeTrial { node: "debian".into(), tried: true, ..NodeTrial::default() }],
             prefer: vec!["pi".into(), "debian".into()],
             candidates: vec!["debian".into(), "pi".into()],
             term: TermReport { count: 3, node: "pi".into() },
@@ -77,9 +80,11 @@ fn well() -> Report {
 #[test]
 fn all_is_well_on_one_screen_without_colour() {
     let expected = "\
+All is well. ftp is serving on pi. If pi fails, debian takes over.
+Split brain: possible if all links fail. To prevent it:
+  `latido pair --witness USER@HOST`
+
 pi (this node), ready, up 3 h 12 min, latido 0.1.0
-quorum assume-dead: NOT safe: if all links between the nodes fail, both run all
-  groups (split brain)
 
 NODE             STATE      LINKS (round trip ± jitter, loss, last frame)
 debian           alive      eth0 broadcast 310 µs, /dev/ttyUSB0 12 ms
@@ -88,9 +93,7 @@ pi               this node
 GROUP            STATE      OWNER            TERM
 ftp              running    pi               3/pi
   192.168.0.20/24, vsftpd
-
-RECENT EVENTS
-12:00:01.123 group ftp: running here, term 3/pi
+  health: serving for 0 s
 ";
     assert_eq!(screen(&well(), true), expected);
 }
@@ -116,10 +119,12 @@ PROBLEMS
   ! link /dev/ttyUSB0 is down here: No such file or directory. Check its cable
     and its name.
 ";
-    assert!(text.starts_with(expected), "{text}");
+    assert!(text.starts_with("All services are running, but debian is offline."), "{text}");
+    assert!(text.contains(expected), "{text}");
+    assert!(text.ends_with("RECENT EVENTS\n12:00:01.123 group ftp: running here, term 3/pi\n"));
     assert!(text.contains("unauthenticated"), "{text}");
     assert!(!text.contains('\x1b'));
-    assert!(screen(&report, true).starts_with("\x1b[1;31mPROBLEMS\x1b[0m\n"));
+    assert!(screen(&report, true).contains("\n\x1b[1;31mPROBLEMS\x1b[0m\n"));
 }
 
 #[test]
@@ -141,12 +146,12 @@ fn what_stands_against_safety_is_told_once_and_what_is_urgent_first() {
     let clock = "the clock is wrong: wait".to_owned();
     report.quorum.warnings =
         vec!["tower is silent: look".into(), clock.clone(), "no key: make one".into()];
-    report.quorum.why = "tower is silent".into();
+    (report.quorum.rule, report.quorum.why) = ("majority".into(), "tower is silent".into());
     report.quorum.urgent = vec![clock];
     let text = screen(&report, false);
-    assert!(text.starts_with("PROBLEMS\n  ! the clock is wrong: wait.\n"), "{text}");
-    let line = "quorum assume-dead: NOT safe: tower is silent\n  also: no key: make one\n";
-    assert!(text.contains(line), "{text}");
+    assert!(text.contains("\nPROBLEMS\n  ! the clock is wrong: wait.\n"), "{text}");
+    assert!(text.contains("\nquorum majority: NOT safe: tower is silent: look\n"), "{text}");
+    assert!(text.contains("\n  also: no key: make one\n"), "{text}");
     report.quorum = Quorum { rule: "majority".into(), safe: true, ..Quorum::default() };
     report.quorum.why = "one owner in every partition".into();
     let text = screen(&report, false);

@@ -136,9 +136,11 @@ pub(super) fn summary(plan: &PairPlan<'_>) -> Result<String, String> {
     lines.extend(problems.map(|problem| localized(msg!(pair_problem, problem))));
     let warnings = status.groups.iter().flat_map(|group| &group.health.warnings);
     lines.extend(warnings.map(|it| localized(status.messages.get(it))));
+    lines.extend(latido_api::verdict::standing_risk(&status).map(localized));
     lines.extend(here.page_url.iter().map(|url| localized(msg!(pair_page, url))));
     if plan.adds_witness {
-        lines.push(localized(msg!(pair_witness_added, witness = here.witnesses.concat())));
+        let witness = here.witnesses.concat();
+        lines.push(localized(msg!(pair_witness_added, witness, safe = status.quorum.safe)));
     } else if here.nodes.len() > 2 {
         lines.push(localized(match here.syncs_files() {
             true => msg!(pair_next_sync),

@@ -1,4 +1,5 @@
 //! The list of local defects that an administrator can fix.
+use latido_api::problems::{NodeProblem, ProblemKind};
 use latido_core::id::LinkId;
 use latido_core::limits::LINKS_MAX;
 use latido_messages::Message;
@@ -13,27 +14,33 @@ const BRIEF_CHARACTERS: usize = 1000;
 
 /// The current defects, each with its remedy. It takes locks, so the event loop must not use it.
 #[derive(Clone, Debug, Default)]
-pub struct Defects(Arc<Mutex<BTreeMap<&'static str, Defect>>>, Arc<Mutex<BriefDefects>>);
+pub struct Defects(Arc<Mutex<BTreeMap<DefectKey, Message>>>, Arc<Mutex<BriefDefects>>);
 
 /// Defects that a companion repeats every second while they last, each with its expiry.
 type BriefDefects = Vec<(Message, Instant)>;
 
-#[derive(Debug, PartialEq, Eq)]
-struct Defect {
-    why: Message,
-    /// It leaves clients without service, even if the groups appear to run.
-    blocks: bool,
-}
+/// A defect's kind, and its subject.
+pub(crate) type DefectKey = (ProblemKind, &'static str);
 
 impl Defects {
-    /// Sets the defect named `what`. Returns whether it is new or has changed.
-    pub fn add(&self, what: &'static str, why: impl Into<Message>) -> bool {
-        self.put(what, Defect { why: why.into(), blocks: false })
+    /// Sets a defect. Returns whether it is new or has changed.
+    pub(crate) fn set(&self, key: DefectKey, why: impl Into<Message>) -> bool {
+        let why = why.into();
+        self.lock().insert(key, why.clone()) != Some(why)
     }
 
-    /// Like [`Defects::add`], for a defect that leaves clients without service. It is listed first.
-    pub fn block(&self, what: &'static str, why: impl Into<Message>) -> bool {
-        self.put(what, Defect { why: why.into(), blocks: true })
+    /// Clears a defect.
+    pub(crate) fn clear(&self, key: DefectKey) {
+        self.lock().remove(&key);
+    }
+
+    /// All defects.
+    pub(super) fn problems(&self) -> Vec<NodeProblem> {
+        let mut all = Vec::from_iter(
+            self.lock().iter().map(|((kind, subject), why)| kind.about(subject, why.clone())),
+        );
+        all.extend(ProblemKind::Check.each("", self.brief().iter().map(|(why, _)| why.clone())));
+        all
     }
 
     /// Adds a defect that expires unless it is repeated.
@@ -53,37 +60,43 @@ impl Defects {
         all
     }
 
+    fn lock(&self) -> MutexGuard<'_, BTreeMap<DefectKey, Message>> {
+        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}
+
+/// The released methods, for programs that serve a control socket themselves.
+impl Defects {
+    /// Sets the defect named `what`. Returns whether it is new or has changed.
+    pub fn add(&self, what: &'static str, why: impl Into<Message>) -> bool {
+        self.clear((ProblemKind::GateConflict, what));
+        self.set((ProblemKind::Other, what), why)
+    }
+
+    /// Like [`Defects::add`], for a defect that leaves clients without service. It is listed first.
+    pub fn block(&self, what: &'static str, why: impl Into<Message>) -> bool {
+        self.clear((ProblemKind::Other, what));
+        self.set((ProblemKind::GateConflict, what), why)
+    }
+
     /// Clears the defect named `what`.
     pub fn remove(&self, what: &'static str) {
-        self.lock().remove(what);
+        self.lock().retain(|(_, subject), _| *subject != what);
     }
 
     /// The defects that do not block service.
     pub fn list(&self) -> Vec<String> {
-        self.messages(false).into_iter().map(String::from).collect()
+        self.texts(false)
     }
 
     /// The defects that block service.
     pub fn blocking(&self) -> Vec<String> {
-        self.messages(true).into_iter().map(String::from).collect()
+        self.texts(true)
     }
 
-    /// The blocking or the non-blocking defects.
-    pub(super) fn messages(&self, blocks: bool) -> Vec<Message> {
-        let (defects, brief) = (self.lock(), self.brief());
-        let lasting = defects.values().filter(|it| it.blocks == blocks).map(|it| &it.why);
-        lasting.chain(brief.iter().filter(|_| !blocks).map(|it| &it.0)).cloned().collect()
-    }
-
-    fn put(&self, what: &'static str, defect: Defect) -> bool {
-        let mut defects = self.lock();
-        let changed = defects.get(what) != Some(&defect);
-        defects.insert(what, defect);
-        changed
-    }
-
-    fn lock(&self) -> MutexGuard<'_, BTreeMap<&'static str, Defect>> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+    fn texts(&self, blocks: bool) -> Vec<String> {
+        let all = self.problems().into_iter().filter(|it| it.kind.blocks_clients() == blocks);
+        all.map(|problem| problem.message.into()).collect()
     }
 }
 

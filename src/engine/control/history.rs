@@ -2,6 +2,7 @@
 use super::facts::Facts;
 use latido_api::events::{EXPIRING, EventsReport, UNNAMED, UNSERVED, UNTOLD};
 use latido_api::history::{BATCH, Journal, Record};
+use latido_api::problems::ProblemKind;
 use latido_api::protocol::{ControlReply, ControlRequest, Order};
 use latido_messages::printable;
 use latido_platform::user;
@@ -38,16 +39,24 @@ pub(super) fn note(
     let Record { group, peer, cause, by, .. } = event;
     let message = event.says().one_line(TEXT_MAX);
     match (event.event.as_str(), cause.as_deref()) {
-        ("notified", Some("failing")) => _ = facts.defects.add(UNTOLD, message.clone()),
-        ("notified", Some("working")) => facts.defects.remove(UNTOLD),
-        ("notified", Some("unserved")) => _ = facts.defects.add(UNSERVED, message.clone()),
-        ("notified", Some("served")) => facts.defects.remove(UNSERVED),
-        ("notified", Some("certificate" | "certificate-still")) => {
-            _ = facts.defects.add(EXPIRING, message.clone())
+        ("notified", Some("failing")) => {
+            _ = facts.defects.set((ProblemKind::Notifications, UNTOLD), message.clone())
         }
-        ("notified", Some("certificate-renewed")) => facts.defects.remove(EXPIRING),
-        ("name", Some("failing")) => _ = facts.defects.add(UNNAMED, message.clone()),
-        ("name", Some("working")) => facts.defects.remove(UNNAMED),
+        ("notified", Some("working")) => facts.defects.clear((ProblemKind::Notifications, UNTOLD)),
+        ("notified", Some("unserved")) => {
+            _ = facts.defects.set((ProblemKind::Page, UNSERVED), message.clone())
+        }
+        ("notified", Some("served")) => facts.defects.clear((ProblemKind::Page, UNSERVED)),
+        ("notified", Some("certificate" | "certificate-still")) => {
+            _ = facts.defects.set((ProblemKind::Certificate, EXPIRING), message.clone())
+        }
+        ("notified", Some("certificate-renewed")) => {
+            facts.defects.clear((ProblemKind::Certificate, EXPIRING))
+        }
+        ("name", Some("failing")) => {
+            _ = facts.defects.set((ProblemKind::DnsRecord, UNNAMED), message.clone())
+        }
+        ("name", Some("working")) => facts.defects.clear((ProblemKind::DnsRecord, UNNAMED)),
         _ => {}
     }
     if let Some(journal) = journal {

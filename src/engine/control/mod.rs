@@ -34,6 +34,7 @@ pub use crate::observations::Observations;
 pub use companions::CompanionReports;
 pub use conditions::Conditions;
 pub use config_differences::OtherFiles;
+pub(crate) use defects::DefectKey;
 pub use defects::{Defects, LinkProblem, LinkProblems};
 pub use duplicate_cluster::CopySender;
 pub(crate) use engine_channel::NOBODY;

@@ -7,6 +7,7 @@ use super::{
 use crate::observations::Observer;
 use latido_api::LinesReport;
 use latido_api::core_report::NamedStatus;
+use latido_api::problems::{NodeProblem, ProblemKind};
 use latido_api::report::{
     ConfigReport, CounterReport, EventReport, GroupReport, LinkReport, MaintenanceReport,
     NodeReport, PeerLinkReport, Realtime, Report, TrialReport, WhyReport,
@@ -91,8 +92,6 @@ pub(super) fn build(
         uplinks: facts.told.uplinks(),
         watches: facts.told.watches(),
         balance: facts.balancer.as_ref().map(|balancer| balancer.summary(&mut messages)),
-        blocking: messages.add_all(&facts.defects.messages(true)),
-        defects: messages.add_all(&defects(snapshot, facts)),
         rivals,
         realtime: realtime(facts, &mut messages),
         events: events.into_iter().skip(older).map(|it| event_report(it, &mut messages)).collect(),
@@ -102,8 +101,7 @@ pub(super) fn build(
     latido_api::own_links::explain(&mut report);
     facts.told.add_messages(&mut report.messages);
     latido_api::copies::correct(&mut report);
-    let problems = latido_api::problem_messages(&report);
-    report.problems = report.messages.add_all(&problems);
+    latido_api::problems::complete(&mut report, defects(snapshot, facts));
     report
 }
 
@@ -117,14 +115,16 @@ fn realtime(facts: &Facts, messages: &mut MessageTable) -> Realtime {
     realtime
 }
 
-/// This node's problems that do not block it.
-fn defects(snapshot: &Snapshot, facts: &Facts) -> Vec<Message> {
-    let mut defects = facts.defects.messages(false);
-    defects.extend(facts.references.problems());
+/// The problems that follow from no field of the report.
+fn defects(snapshot: &Snapshot, facts: &Facts) -> Vec<NodeProblem> {
+    let mut defects = facts.defects.problems();
+    defects.extend(ProblemKind::References.each("", facts.references.problems()));
     let waiting = snapshot.status.groups.iter().flat_map(|it| it.health.waiting_witnesses.iter());
     let waiting = waiting.fold(NodeSet::EMPTY, NodeSet::with);
-    defects
-        .extend(waiting.iter().map(|it| msg!(problem_witness_waits, name = facts.names.node(it))));
+    let waiting = waiting.iter().map(|it| facts.names.node(it));
+    defects.extend(
+        waiting.map(|name| ProblemKind::Witness.about(name, msg!(problem_witness_waits, name))),
+    );
     for group in (0..facts.names.groups.len()).filter_map(GroupId::new) {
         defects.extend(resources::problems(group, &snapshot.status.groups[group.index()], facts));
     }

@@ -4,6 +4,7 @@ use crate::observations::Observer;
 use latido_api::core_report::{NamedStatus, unready_standbys};
 use latido_api::health::HealthReport;
 use latido_api::placement::{NodeRank, handicap_word, why_not_word};
+use latido_api::problems::{NodeProblem, ProblemKind};
 use latido_api::report::{CheckReport, ResourceReport};
 use latido_api::states::ResourceState;
 use latido_core::handicap::{Handicap, Handicaps};
@@ -163,28 +164,30 @@ fn warnings(id: GroupId, known: &GroupStatus, facts: &Facts) -> Vec<Message> {
 }
 
 /// The problems derived from this node's observations of a group.
-pub(super) fn problems(id: GroupId, known: &GroupStatus, facts: &Facts) -> Vec<Message> {
-    let (index, group) = (id.index(), facts.names.group(id));
+pub(super) fn problems(id: GroupId, known: &GroupStatus, facts: &Facts) -> Vec<NodeProblem> {
+    use ProblemKind::{AddressConflict, ContainerRelease, NotifyProgram, Outside, Stray};
+    let (index, group, obstacles) = (id.index(), facts.names.group(id), &facts.obstacles);
     let is_owner = known.local == Phase::Running;
-    let mut problems = Vec::new();
-    if known.local == Phase::Stopped {
-        problems.extend(facts.obstacles.containers().strays(index));
-    }
     let nodes = facts.prefer.get(index).map_or(&[][..], Vec::as_slice);
-    problems.extend(facts.trials.known().problems(group, nodes));
-    problems.extend(facts.obstacles.of(index, Observation::AddressConflict));
-    problems.extend(facts.obstacles.containers().missed_deployments(index));
-    if known.health.reason == Some(HealthReason::Outside) {
-        problems.extend(facts.obstacles.of(index, Observation::FailsFromOutside));
-    } else if is_owner && facts.obstacles.outside().is_some_and(|it| it.has_confirmed(index)) {
-        let peers = names(known.health.unconfirmed_by, facts);
-        let node = &facts.node;
-        problems.extend(peers.iter().map(|peer| msg!(outside_differs, group, node, peer)));
-    } else if known.health.reason.is_none() && !is_owner {
-        problems.extend(facts.obstacles.by(index, Observation::Unconfirmed, Observer::Probe));
+    let mut problems = facts.trials.known().problems(group, nodes);
+    if known.local == Phase::Stopped {
+        problems.extend(Stray.each(group, obstacles.containers().strays(index)));
     }
-    problems.extend(
-        facts.obstacles.of(index, Observation::NotifyFailed).into_iter().filter(|_| is_owner),
-    );
+    problems.extend(AddressConflict.each("", obstacles.of(index, Observation::AddressConflict)));
+    problems.extend(ContainerRelease.each(group, obstacles.containers().missed_deployments(index)));
+    let outside = if known.health.reason == Some(HealthReason::Outside) {
+        obstacles.of(index, Observation::FailsFromOutside)
+    } else if is_owner && obstacles.outside().is_some_and(|it| it.has_confirmed(index)) {
+        let (peers, node) = (names(known.health.unconfirmed_by, facts), &facts.node);
+        peers.iter().map(|peer| msg!(outside_differs, group, node, peer)).collect()
+    } else if known.health.reason.is_none() && !is_owner {
+        obstacles.by(index, Observation::Unconfirmed, Observer::Probe)
+    } else {
+        Vec::new()
+    };
+    problems.extend(Outside.each(group, outside));
+    if is_owner {
+        problems.extend(NotifyProgram.each(group, obstacles.of(index, Observation::NotifyFailed)));
+    }
     problems
 }

@@ -9,6 +9,7 @@ use latido_api::Level;
 use latido_api::companions::{SyncSettings, UplinkSettings};
 use latido_api::history::{Journal, Record};
 use latido_api::orders::forecast;
+use latido_api::problems::ProblemKind;
 use latido_api::protocol::{ControlReply, ControlRequest, Order, command, parse};
 use latido_api::watched::MonitorSettings;
 use latido_api::web::DeskReport;
@@ -262,7 +263,7 @@ impl ServerLoop {
             Ok((listener, place)) => {
                 let problem = latido_messages::msg!(problem_runtime_removed, path);
                 self.logger.say(Level::Error, problem.to_string());
-                self.facts.defects.add("runtime-removed", problem);
+                self.facts.defects.set((ProblemKind::RuntimeDir, "removed"), problem);
                 (self.place, self.lost) = (place, false);
                 Some(listener)
             }

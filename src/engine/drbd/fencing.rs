@@ -15,6 +15,7 @@ use super::staleness;
 use crate::control::Defects;
 use crate::interfaces::SensorEvent;
 use latido_api::Level;
+use latido_api::problems::ProblemKind;
 use latido_config::{NodeConfig, Rule};
 use latido_core::Config;
 use latido_core::id::NodeId;
@@ -270,7 +271,7 @@ impl DrbdFencing {
                 staleness::problem(self.rule, (&data, copy.is_volume), (&node.1, state))
             }));
         }
-        super::set_problems(&self.defects, "drbd-votes", problems);
+        super::set_problems(&self.defects, (ProblemKind::DiskCopy, "votes"), problems);
     }
 
     /// DRBD's connection to a pair's node. In DRBD 8.4 the connection has no name.

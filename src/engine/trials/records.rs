@@ -6,6 +6,7 @@ use super::ports::LearntPorts;
 use crate::control::Defects;
 use latido_api::Level;
 use latido_api::event_log::log_event;
+use latido_api::problems::ProblemKind;
 use latido_config::{Durability, StateFile};
 use latido_messages::msg;
 use serde::{Deserialize, Serialize};
@@ -57,17 +58,17 @@ impl TrialsFile {
 
     /// Writes the file if something has changed. A failure is a defect until a later call succeeds.
     pub(super) fn save(&mut self, records: TrialRecords, defects: &Defects) {
-        const DEFECT: &str = "trials";
+        const DEFECT: (ProblemKind, &str) = (ProblemKind::StateDir, "trials");
         if records != self.saved
             && let Err(error) = self.file.write(&records)
         {
             let problem = msg!(trials_unsaved, path = self.file.path().display(), error);
-            if defects.add(DEFECT, problem.clone()) {
+            if defects.set(DEFECT, problem.clone()) {
                 log_event(Level::Warning, &self.node, &problem);
             }
             return;
         }
         self.saved = records;
-        defects.remove(DEFECT);
+        defects.clear(DEFECT);
     }
 }

@@ -1,8 +1,9 @@
 //! The trials of a group in the status.
 use super::KnownTrials;
+use latido_api::problems::{NodeProblem, ProblemKind};
 use latido_api::trials::{NodeTrial, PortsReport};
 use latido_config::name_hash;
-use latido_messages::{Message, MessageTable, msg};
+use latido_messages::{MessageTable, msg};
 
 impl KnownTrials {
     /// The trial of each of `nodes`.
@@ -36,8 +37,14 @@ impl KnownTrials {
     }
 
     /// A problem for each of `nodes` on which the last drill has failed.
-    pub(crate) fn problems(&self, group: &str, nodes: &[String]) -> Vec<Message> {
-        let failures = nodes.iter().filter_map(|node| self.failure(node, group));
-        failures.map(|(_, it)| msg!(problem_drill, what = it.message(group), group)).collect()
+    pub(crate) fn problems(&self, group: &str, nodes: &[String]) -> Vec<NodeProblem> {
+        let problem = |node: &String| {
+            let what = self.failure(node, group)?.1.message(group);
+            Some(
+                ProblemKind::DrillFailed
+                    .about(&format!("{group}/{node}"), msg!(problem_drill, what, group)),
+            )
+        };
+        nodes.iter().filter_map(problem).collect()
     }
 }

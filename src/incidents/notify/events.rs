@@ -3,6 +3,9 @@ use super::incident::{EventClass, EventWeight, IncidentEvent};
 use super::real_servers::{self, DOWN, UP};
 use latido_api::history::{Record, name_after};
 
+/// The beginning of the event key for an automatic return of a group.
+pub(super) const RETURN: &str = "return:";
+
 /// The effect of an event on the incidents.
 #[derive(Clone, Debug, PartialEq)]
 pub(super) enum Effect {
@@ -60,6 +63,9 @@ pub(super) fn effects(record: &Record) -> Vec<Effect> {
         "switchover" => {
             let key = format!("switchover:{}", term());
             vec![OneOff(subject(), of_group(key, Switchover, OptIn))]
+        }
+        "group-stopping" if record.peer.is_some() && cause == "hand-over" => {
+            vec![OneOff(subject(), of_group(format!("{RETURN}{}", own()), Switchover, Serious))]
         }
         // The group may still be running on that node, even if another node serves it.
         "group-failed" if cause != "start" => {

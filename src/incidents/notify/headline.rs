@@ -5,7 +5,6 @@ use super::outage::OutageFacts;
 use super::pending::IncidentUpdate;
 use super::real_servers;
 use super::snapshot::ServingSnapshot;
-use super::snapshot::{DRILL, STANDBY, UPLINK_DOWN, VOLUME};
 use latido_api::health::{HealthState, is_planned};
 use latido_messages::{Message, msg};
 
@@ -29,24 +28,15 @@ pub(super) fn of(part: &IncidentUpdate, snapshot: &ServingSnapshot) -> (Importan
             let (ends, link) = name.split_once('/').unwrap_or(("", name));
             msg!(notify_link, link, ends = Vec::from_iter(ends.split(' ')), over)
         }
-        ("condition", _) => {
-            let (name, node) = name.rsplit_once('/').unwrap_or((name, ""));
-            let drill = name.strip_prefix(DRILL).and_then(|rest| rest.split_once(" of "));
-            match (name.strip_prefix(STANDBY), name.strip_prefix(VOLUME), drill) {
-                (.., Some((node, group))) => msg!(notify_drill, node, group, over),
-                (_, Some(name), _) => msg!(volume_notify, name, node, over),
-                (Some(group), ..) => msg!(notify_not_ready, node, group, over),
-                _ if name == UPLINK_DOWN => msg!(notify_uplink, node, over),
-                _ => msg!(notify_condition, name, node, over),
-            }
-        }
-        _ => last_line(incident),
+        _ => incident
+            .problem()
+            .map_or_else(|| last_line(incident), |it| super::problems::headline(it, over)),
     };
     let is_one_off = incident.is_one_off();
     let is_up = incident.events.last().is_some_and(|event| event.key.starts_with("up:"));
     let importance = match snapshot.is_urgent(incident) {
         true => Importance::Urgent,
-        false if kind == "watch" && is_up => Importance::Info,
+        false if kind == "watch" && is_up || has(super::events::RETURN) => Importance::Info,
         false if incident.needs_attention() && (!over || is_one_off) => Importance::Warning,
         false if failed_node(incident, snapshot).is_some() => Importance::Warning,
         false => Importance::Info,
@@ -166,7 +156,9 @@ fn group(incident: &Incident, group: &str, snapshot: &ServingSnapshot) -> Messag
     let has = |prefix: &str| incident.events.iter().any(|event| event.key.starts_with(prefix));
     match snapshot.group(group).and_then(|it| it.server()) {
         node if has("two:") => msg!(notify_two_owners, group, node),
-        Some(node) if has("switchover:") => msg!(notify_runs_now, groups = vec![group], node),
+        Some(node) if has("switchover:") || has(super::events::RETURN) => {
+            msg!(notify_runs_now, groups = vec![group], node)
+        }
         // The incident was opened by an earlier release.
         Some(node) if incident.ended > Some(incident.began) => msg!(notify_served, group, node),
         _ => last_line(incident),

@@ -7,6 +7,8 @@ use std::collections::BTreeMap;
 
 /// Maximum number of log lines per incident. Those in the middle are dropped first.
 const LINES_MAX: usize = 20;
+/// Maximum number of records that name one incident.
+const NAMES_MAX: usize = 8;
 /// Maximum number of events per incident.
 const EVENTS_MAX: usize = 40;
 /// Seconds by which two nodes may disagree about the time of an event.
@@ -197,6 +199,13 @@ impl Incident {
     /// Splits the subject: `node:laptop` becomes `("node", "laptop")`.
     pub(super) fn kind(&self) -> (&str, &str) {
         self.subject.split_once(':').unwrap_or((&self.subject, ""))
+    }
+
+    /// Adds a record of it to its names.
+    pub(super) fn name_by(&mut self, record: &Record) {
+        if self.names.len() < NAMES_MAX {
+            self.names.push(format!("{}/{}", record.node, record.number));
+        }
     }
 
     /// Whether it has an event with this key.

@@ -8,14 +8,12 @@ use super::snapshot::StatusView;
 use super::{ChannelReport, NotifiedReport};
 use latido_api::history::Record;
 use latido_core::mutation::{AccountMutation, on};
-use latido_messages::{Message, msg};
+use latido_messages::Message;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 
 /// Maximum number of incidents kept.
 const INCIDENTS_MAX: usize = 100;
-/// Maximum number of records that name one incident.
-const NAMES_MAX: usize = 8;
 /// Seconds for which a closed incident is kept.
 pub(super) const RETENTION: f64 = 3600.0;
 /// Seconds for which a one-off event is kept, such as a failed test of a fence device.
@@ -110,14 +108,17 @@ impl IncidentLog {
             Effect::Open(subject, event) => {
                 let index = self.find_or_open(&subject, at);
                 let incident = &mut self.incidents[index];
-                if incident.names.len() < NAMES_MAX {
-                    incident.names.push(format!("{}/{}", record.node, record.number));
-                }
+                incident.name_by(record);
                 incident.add(IncidentEvent { at: now, happened: at, ..event });
                 incident.add_line(line);
                 Some(index)
             }
-            Effect::OneOff(subject, event) => self.add_one_off(&subject, event, line, now),
+            Effect::OneOff(subject, event) => {
+                let added = self.add_one_off(&subject, event.clone(), line, now);
+                let is_it = |it: &&mut Incident| it.subject == subject && it.has(&event.key);
+                self.incidents.iter_mut().rfind(is_it)?.name_by(record);
+                added
+            }
             Effect::End(subject) => {
                 let index =
                     self.lasting_at(&subject, at).filter(|it| self.incidents[*it].began <= at)?;
@@ -207,49 +208,6 @@ impl IncidentLog {
         })
     }
 
-    /// Whether a bad condition of a node has an open incident.
-    pub(super) fn has_condition(&self, name: &str, node: &str) -> bool {
-        self.open(&format!("condition:{name}/{node}")).is_some()
-    }
-
-    /// Whether a condition of `node` has an open incident that has been notified.
-    pub(super) fn has_notified(&self, name: &str, node: &str) -> bool {
-        let open = self.open(&format!("condition:{name}/{node}"));
-        open.is_some_and(|index| !self.incidents[index].notified.is_empty())
-    }
-
-    /// Opens and closes incidents to match the `bad` conditions (name and reason) of the node `me`.
-    pub(super) fn update_conditions(
-        &mut self,
-        me: &str,
-        bad: &[(String, Message)],
-        now: f64,
-    ) -> bool {
-        let mut changed = false;
-        let subject = |name: &str| format!("condition:{name}/{me}");
-        for (name, why) in bad {
-            if self.open(&subject(name)).is_none() {
-                let index = self.find_or_open(&subject(name), now);
-                let event = IncidentEvent::new("bad", EventClass::Condition, EventWeight::Minor);
-                self.incidents[index].add(IncidentEvent { at: now, ..event });
-                let text = msg!(labelled, label = name, text = why);
-                self.incidents[index].add_line(IncidentLine::new(me, text, now));
-                changed = true;
-            }
-        }
-        let open = self.incidents.iter_mut().filter(|one| one.ended.is_none());
-        for incident in open {
-            if let Some(name) = incident.subject.strip_prefix("condition:")
-                && let Some(name) = name.strip_suffix(&format!("/{me}"))
-                && !bad.iter().any(|(bad, _)| bad == name)
-            {
-                incident.ended = Some(now);
-                changed = true;
-            }
-        }
-        changed
-    }
-
     /// Closes incidents that the status shows to be over, or whose subject is no longer configured.
     /// An event can be lost, and a node can be removed while it is dead.
     pub(super) fn reconcile(&mut self, facts: &StatusView, now: f64) -> bool {
@@ -302,37 +260,40 @@ impl IncidentLog {
     pub(super) fn delivered(&mut self, channel: &str, sent: &Incident, at: f64) {
         let events = sent.events.iter().map(|event| event.key.clone()).collect();
         let known = Notified { events, over: sent.ended.is_some(), at };
-        if let Some(incident) = self.find(&sent.subject, &sent.names, sent.began, &known) {
+        for incident in self.find(&sent.subject, &sent.names, sent.began, &known) {
             incident.merge_notified(channel, &known);
             incident.notified.entry(channel.to_owned()).and_modify(|it| it.over &= known.over);
         }
     }
 
-    /// The incident that a notification was about.
+    /// The incidents that a notification was about: those that share a name with it, or else the
+    /// nearest one.
     fn find(
         &mut self,
         subject: &str,
         names: &[String],
         began: f64,
         sent: &Notified,
-    ) -> Option<&mut Incident> {
+    ) -> Vec<&mut Incident> {
         let of_outage = sent.events.iter().any(|key| key == super::outage::OUTAGE);
-        let distance = |one: &Incident| {
-            let shares_event = one.events.iter().any(|it| sent.events.contains(&it.key));
-            let is_alike = one.subject == subject && one.outage.is_some() == of_outage;
-            // Without a name, an all-clear is about no incident that began after it.
-            let is_named = !one.names.is_empty() && !names.is_empty();
-            let is_later = sent.over && sent.at < one.began && !is_named;
-            let distance = match one.is_one_off() {
-                // Its key names it, but the same key may come again later.
-                true => Some((one.began - began).abs())
-                    .filter(|it| shares_event && *it < 3.0 * SAME_TERM),
-                false => one.distance_to(names, began, Some(sent.at)),
-            };
-            distance.filter(|_| is_alike && !is_later)
+        let alike = self
+            .incidents
+            .iter_mut()
+            .filter(|it| it.subject == subject && it.outage.is_some() == of_outage);
+        let (named, others): (Vec<_>, Vec<_>) =
+            alike.partition(|it| it.names.iter().any(|name| names.contains(name)));
+        let distance = |one: &Incident| match one.is_one_off() {
+            // Its key names it, but the same key may come again later.
+            true => Some((one.began - began).abs())
+                .filter(|it| *it < 3.0 * SAME_TERM && sent.events.iter().any(|key| one.has(key))),
+            // An all-clear is about no incident that began after it.
+            false => one
+                .distance_to(names, began, Some(sent.at))
+                .filter(|_| !sent.over || one.began <= sent.at),
         };
-        let near = self.incidents.iter_mut().filter_map(|one| Some((distance(one)?, one)));
-        near.min_by(|a, b| a.0.total_cmp(&b.0)).map(|(_, one)| one)
+        let near = others.into_iter().filter_map(|one| Some((distance(one)?, one)));
+        let near = near.min_by(|a, b| a.0.total_cmp(&b.0)).filter(|_| named.is_empty());
+        named.into_iter().chain(near.map(|(_, one)| one)).collect()
     }
 
     /// Merges a peer's reports, received `ago` seconds before `now`. Returns whether any was new.
@@ -351,8 +312,9 @@ impl IncidentLog {
                     at: now - ago - notified.ago,
                 };
                 let began = now - ago - notified.age;
-                let found = self.find(&notified.subject, &notified.names, began, &known);
-                changed |= found.is_some_and(|it| it.merge_notified(&report.channel, &known));
+                for incident in self.find(&notified.subject, &notified.names, began, &known) {
+                    changed |= incident.merge_notified(&report.channel, &known);
+                }
             }
         }
         changed

@@ -16,6 +16,7 @@ mod message;
 mod notifier;
 mod outage;
 mod pending;
+mod problems;
 mod real_servers;
 mod sender_election;
 mod snapshot;

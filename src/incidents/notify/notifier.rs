@@ -39,8 +39,8 @@ pub struct Notifier {
     pub(super) peers: Vec<NotifyPeer>,
     /// The peers that run but have not said yet what they have sent, and since when.
     awaited: BTreeMap<String, f64>,
-    /// The number of each node's last record that the outages were derived from.
-    followed: Vec<u64>,
+    /// The number and time of each node's last record that the outages were derived from.
+    followed: Vec<Option<(u64, f64)>>,
     /// `latido notify test` is pending.
     test: bool,
     /// The ledger has unsaved changes.
@@ -161,8 +161,9 @@ impl Notifier {
         };
         let is_stale = report.groups.iter().any(|group| is_over(&group));
         let histories = || inputs.peers.iter().map(|it| it.records).chain([inputs.own]);
-        let last = histories()
-            .map(|records| records.iter().rfind(|it| it.is_of_group()).map_or(0, |it| it.number));
+        let last = histories().map(|records| {
+            records.iter().rfind(|it| it.is_of_group()).map(|it| (it.number, it.time))
+        });
         let last = Vec::from_iter(last);
         if std::mem::replace(&mut self.followed, last.clone()) == last && !is_stale {
             return false;
@@ -226,13 +227,11 @@ impl Notifier {
             status.exact_reason((group, cause), owner, of_owner)
         });
         changed |= status.note_certificates(&mut self.ledger, now);
-        changed |= status.note_conditions(&mut self.ledger, now);
+        changed |= self.ledger.follow_problems(&report.node, &super::problems::own(report), now);
         for peer in report.nodes.iter().filter(|node| !node.me && node.is_heard()) {
-            // Notify on behalf of an unreachable peer, which cannot send its own notification.
-            let is_unreachable = self.peers.iter().all(|it| it.name != peer.name || !it.reachable);
-            let mut bad = status.unready_groups(&peer.name);
-            bad.retain(|(name, _)| is_unreachable || self.ledger.has_condition(name, &peer.name));
-            changed |= self.ledger.update_conditions(&peer.name, &bad, now);
+            let is_reachable = self.peers.iter().any(|it| it.name == peer.name && it.reachable);
+            let problems = self.ledger.problems_of_peer(report, &peer.name, is_reachable);
+            changed |= self.ledger.follow_problems(&peer.name, &problems, now);
         }
         changed
     }

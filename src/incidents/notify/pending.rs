@@ -2,10 +2,11 @@
 use super::NotifyChannel;
 use super::incident::{EventWeight, Incident, IncidentEvent, Notified};
 use super::ledger::IncidentLog;
-use super::snapshot::{DRILL, GroupService, ServingSnapshot};
+use super::snapshot::{GroupService, ServingSnapshot};
 use latido_api::health::HealthState;
+use latido_api::problems::ProblemNotice;
 
-/// Seconds that a link or condition must stay bad before it is notified.
+/// Seconds that a link must stay down before it is notified.
 const HOLD_DOWN: f64 = 60.0;
 /// Extra seconds to wait for a takeover or start, so that the notification can name the new owner.
 const SETTLE_TIME: f64 = 20.0;
@@ -169,12 +170,11 @@ fn of(
     let fresh = wanted().filter(|event| !known.events.contains(&event.key));
     let is_known = wanted().any(|event| known.events.contains(&event.key));
     let gather = notify.gather.as_secs_f64();
-    let hold_down = match &incident.outage {
-        Some(facts) => facts.grace(),
-        // A drill's result does not flicker.
-        None if incident.kind().1.starts_with(DRILL) => 0.0,
-        None if ["link", "condition"].contains(&incident.kind().0) => HOLD_DOWN,
-        None => 0.0,
+    let hold_down = match (&incident.outage, incident.problem().map(|it| it.0.policy().notice)) {
+        (Some(facts), _) => facts.grace(),
+        (_, Some(ProblemNotice::After(seconds))) => seconds.into(),
+        _ if incident.kind().0 == "link" => HOLD_DOWN,
+        _ => 0.0,
     };
     // An outage may turn out to go on.
     let settling = if incident.outage.is_some() { 1.5 * super::outage::RELAPSE } else { 0.0 };

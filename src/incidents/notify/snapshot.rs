@@ -4,8 +4,7 @@ use super::ledger::IncidentLog;
 use latido_api::health::HealthState;
 use latido_api::report::{GroupReport, NodeReport, PeerLinkReport, Report};
 use latido_api::resources::expiring_certificates;
-use latido_api::volumes::VolumeState;
-use latido_api::{Quality, UplinkState, config_differences};
+use latido_api::{Quality, config_differences};
 use latido_core::io::LinkState;
 use latido_messages::{Message, ids, msg};
 
@@ -14,31 +13,6 @@ pub(super) const CUT_OFF: &str = "cut-off";
 /// The event key for a node that has been off for longer than [`REBOOT`] seconds.
 pub(super) const STAYS_OFF: &str = "off";
 const REBOOT: u32 = 180;
-/// Seconds that a new engine needs to notice a fault of the network again.
-const MEASURED_AFTER: u64 = 60;
-/// Conditions that affect the whole machine.
-const MACHINE_CONDITIONS: [&str; 2] = ["health", "failfast"];
-/// The name of the pseudo-condition that reports an unwritable state directory.
-const STATE_DIR: &str = "state-dir";
-/// The name under which a link that keeps losing heartbeats is notified.
-const PACKET_LOSS: &str = "packet-loss";
-/// The name under which another machine's use of a floating address is notified.
-const ADDRESS_CONFLICT: &str = "address-conflict";
-/// The name under which a group that a peer does not have is notified.
-const CONFIGURATION: &str = "configuration";
-/// The name under which a full or read-only disk with replicated files is notified.
-const SYNC_DISK: &str = "sync-disk";
-/// The name under which a start with an outdated container image is notified.
-const CONTAINER_RELEASE: &str = "container-release";
-/// The name under which failed uplinks are notified.
-pub(super) const UPLINK_DOWN: &str = "uplink-down";
-/// Prefix of the pseudo-condition for a standby that cannot start a group. Real conditions have no
-/// spaces in their names.
-pub(super) const STANDBY: &str = "standby for ";
-/// Prefix of the pseudo-condition for a failed drill. The node and the group follow.
-pub(super) const DRILL: &str = "drill on ";
-/// Prefix of the pseudo-condition for a volume that has a problem.
-pub(super) const VOLUME: &str = "volume ";
 
 /// The current time and the state of the groups.
 #[derive(Clone, Debug, Default, PartialEq)]
@@ -196,118 +170,6 @@ impl StatusView<'_> {
             changed |= incident.add(IncidentEvent { at: now, ..event });
         }
         changed
-    }
-
-    /// Opens and ends the incidents of this node's conditions. Returns whether any has changed.
-    pub(super) fn note_conditions(&self, ledger: &mut IncidentLog, now: f64) -> bool {
-        let (node, mut bad) = (&self.0.node, self.bad_conditions());
-        // Keeping one open that nobody has heard of would turn a brief fault into an alarm.
-        let open = self.unmeasured_conditions().iter().filter(|it| ledger.has_notified(it, node));
-        bad.extend(open.map(|name| ((*name).to_owned(), Message::default())));
-        ledger.update_conditions(node, &bad, now)
-    }
-
-    /// This node's bad conditions that warrant a notification, each with its reason.
-    fn bad_conditions(&self) -> Vec<(String, Message)> {
-        let report = self.0;
-        let bad = report.conditions.iter().filter(|one| {
-            let needs_attention =
-                !one.needed_by.is_empty() || MACHINE_CONDITIONS.contains(&&*one.name);
-            one.state == Quality::Bad && needs_attention && !report.awaits_comparison(&one.name)
-        });
-        let bad = bad.map(|one| (one.name.clone(), report.messages.get(&one.why)));
-        let unsaved = [
-            ids::history_unwritable,
-            ids::standby_unsaved,
-            ids::voters_unsaved,
-            ids::leases_unsaved,
-            ids::releases_unsaved,
-        ];
-        let defect = |name: &str, ids: &[_]| {
-            let defects = report.blocking.iter().chain(&report.defects);
-            let mut defects = defects.map(|field| report.messages.get(field));
-            Some((name.to_owned(), defects.find(|it| ids.iter().any(|id| it.is(*id)))?))
-        };
-        let conflict = latido_api::address_conflicts::problems(report).into_iter().next();
-        let warnings = report.groups.iter().flat_map(|group| &group.health.warnings);
-        let disk =
-            warnings.map(|it| report.messages.get(it)).find(|it| it.is(ids::sync_disk_warning));
-        let defects = [
-            disk.map(|why| (SYNC_DISK.to_owned(), why)),
-            defect(STATE_DIR, &unsaved),
-            defect(PACKET_LOSS, &[ids::link_lossy]),
-            defect(CONTAINER_RELEASE, &[ids::compose_missed_deployment]),
-            conflict.map(|why| (ADDRESS_CONFLICT.to_owned(), why)),
-            self.unshared_group().map(|why| (CONFIGURATION.to_owned(), why)),
-            self.failed_uplinks().map(|why| (UPLINK_DOWN.to_owned(), why)),
-        ];
-        let not_ready = report.groups.iter().filter_map(|group| {
-            let why = latido_api::takeover_obstacles(group, report)?;
-            Some((format!("{STANDBY}{}", group.name), why))
-        });
-        let volumes = latido_api::volumes::volumes_of(report).filter_map(|volume| {
-            let problems = volume.problems.iter().map(|field| report.messages.get(field));
-            // With one copy left, skip the first problem (the lost copy): it is already notified as
-            // a dead node or a condition.
-            let is_covered = volume.state == VolumeState::OneCopy;
-            let problems: Vec<Message> = problems.skip(usize::from(is_covered)).collect();
-            let name = format!("{VOLUME}{}", volume.name);
-            (!problems.is_empty()).then(|| (name, Message::join(problems, ". ")))
-        });
-        let bad = bad.chain(defects.into_iter().flatten()).chain(not_ready).chain(volumes);
-        bad.chain(self.failed_drills()).collect()
-    }
-
-    /// The failures of the drills that this node has run.
-    fn failed_drills(&self) -> impl Iterator<Item = (String, Message)> {
-        let report = self.0;
-        report.groups.iter().flat_map(move |group| {
-            let own = group.trials.iter().filter(|it| it.drilled_by.as_ref() == Some(&report.node));
-            own.filter_map(move |trial| {
-                let why = report.messages.get(trial.drill_failure.as_ref()?);
-                Some((format!("{DRILL}{} of {}", trial.node, group.name), why))
-            })
-        })
-    }
-
-    /// The pseudo-conditions whose absence proves nothing yet. Ending their incidents would send an
-    /// all-clear, and then the same alarm again.
-    fn unmeasured_conditions(&self) -> &'static [&'static str] {
-        let is_unknown = |node: &NodeReport| {
-            !node.me && (!node.is_heard() || node.config_differs && node.differences.is_empty())
-        };
-        if self.0.uptime_s < MEASURED_AFTER {
-            &[PACKET_LOSS, ADDRESS_CONFLICT, CONFIGURATION, UPLINK_DOWN, CONTAINER_RELEASE]
-        } else if self.0.nodes.iter().any(is_unknown) {
-            &[CONFIGURATION]
-        } else {
-            &[]
-        }
-    }
-
-    /// The uplinks that are down, each with its reason.
-    fn failed_uplinks(&self) -> Option<Message> {
-        let down = self.0.uplinks.as_ref()?.ways.iter().filter(|it| it.state == UplinkState::Down);
-        let down =
-            down.map(|it| msg!(uplink_down, name = it.name, why = self.0.messages.get(&it.why)));
-        Some(Vec::from_iter(down)).filter(|all| !all.is_empty()).map(|all| Message::join(all, ". "))
-    }
-
-    /// The differences from a peer that lacks one of this node's groups.
-    fn unshared_group(&self) -> Option<Message> {
-        let lacks_one = |node: &&NodeReport| {
-            self.0.groups.iter().any(|group| config_differences::lacks(node, &group.name))
-        };
-        let peer = self.0.nodes.iter().find(lacks_one)?;
-        Some(Message::join(config_differences::problems(peer, self.0), " "))
-    }
-
-    /// The groups that a peer is not ready for, as bad conditions of that peer.
-    pub(super) fn unready_groups(&self, node: &str) -> Vec<(String, Message)> {
-        let groups =
-            self.0.groups.iter().filter(|it| it.health.not_ready.iter().any(|it| it == node));
-        let why = |group: &str| msg!(warning_not_ready, group, node);
-        groups.map(|group| (format!("{STANDBY}{}", group.name), why(&group.name))).collect()
     }
 
     /// Adds events for checked certificates that expire soon. Returns whether any is new.

@@ -148,7 +148,10 @@ pair-testing = Testing a switchover
 pair-running = { $one } and { $other } are running
 pair-problem = Problem: { $problem }
 pair-page = Status page: { $url }
-pair-witness-added = The witness { $witness } prevents split brain now
+pair-witness-added = The witness { $witness } { $safe ->
+        [true] prevents split brain now
+       *[other] votes now, but split brain is possible until you have fixed the above
+    }
 pair-next-service = Next: add a service to /etc/latido/latido.toml and run `latido apply`
 pair-next-test = To test the pair when it suits you: `latido switchover`
 pair-fix-manager = set { $card } to unmanaged in the network manager

@@ -110,6 +110,8 @@ problem-node-dead = { $node } is dead: no heartbeat on any link for { $silence }
         [none] {""}
        *[other] {" "}{ $hint }
     }
+problem-node-unheard = { $node } receives no heartbeats from { $peer }, which is running. Check the links
+    between the two, and their firewalls.
 problem-node-late = { $node } is late: no heartbeat for { $silence }. Keep an eye on it.
 problem-node-left = { $node } was stopped cleanly. Start it again: until then it cannot take over.
 problem-node-deaf = { $node } is sending heartbeats, but not receiving ours. Check our outgoing traffic and

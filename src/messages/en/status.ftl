@@ -16,6 +16,17 @@ status-quorum = quorum { $rule }: { $safe ->
         [true] safe
        *[other] NOT safe
     }: { $why }
+status-serving = { $groups } { $groups ->
+        [one] is
+       *[other] are
+    } serving on { $node }.
+verdict-split-brain = Split brain: possible if { $link ->
+        [none] all links fail
+       *[other] { $link } fails
+    }. To prevent it: { $heartbeat ->
+        [true] add a witness or fencing (`latido help rules`)
+       *[other] `latido pair --witness USER@HOST`
+    }
 status-also = also: { $warning }
 status-unauthenticated = frames: unauthenticated: any host on these links can take over the groups
 status-gate = lease gate: { $active ->

@@ -159,7 +159,10 @@ pair-testing = Probando un traspaso
 pair-running = { $one } y { $other } están en marcha
 pair-problem = Problema: { $problem }
 pair-page = Página de estado: { $url }
-pair-witness-added = El testigo { $witness } impide ahora que haya dos propietarios
+pair-witness-added = El testigo { $witness } { $safe ->
+        [true] impide ahora que haya dos propietarios
+       *[other] ya vota, pero puede haber dos propietarios hasta que corrija lo anterior
+    }
 pair-next-service = A continuación: añada un servicio a /etc/latido/latido.toml y ejecute `latido
     apply`
 pair-next-test = Para probar la pareja cuando le convenga: `latido switchover`

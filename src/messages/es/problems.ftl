@@ -112,6 +112,8 @@ problem-node-dead = { $node } ha caído: sin latidos en ningún enlace desde hac
         [none] {""}
        *[other] {" "}{ $hint }
     }
+problem-node-unheard = { $node } no recibe latidos de { $peer }, que está en marcha. Revise los enlaces
+    entre los dos y sus cortafuegos.
 problem-node-late = { $node } se retrasa: sin latidos desde hace { $silence }. Vigílelo.
 problem-node-left = { $node } se detuvo limpiamente. Arránquelo de nuevo: hasta entonces no puede tomar el
     relevo.

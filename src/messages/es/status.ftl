@@ -16,6 +16,17 @@ status-quorum = quórum { $rule }: { $safe ->
         [true] seguro
        *[other] NO es seguro
     }: { $why }
+status-serving = { $groups } { $groups ->
+        [one] da
+       *[other] dan
+    } servicio en { $node }.
+verdict-split-brain = Split brain: posible si { $link ->
+        [none] fallan todos los enlaces
+       *[other] falla { $link }
+    }. Para evitarlo: { $heartbeat ->
+        [true] añada un testigo o fencing (`latido help rules`)
+       *[other] `latido pair --witness USER@HOST`
+    }
 status-also = además: { $warning }
 status-unauthenticated = tramas: sin autenticar: cualquiera en estos enlaces puede llevarse los grupos
 status-gate = compuerta: { $active ->

@@ -8,6 +8,9 @@ use crate::world::World;
 use latido_core::id::GroupSet;
 use latido_core::io::Command;
 
+/// The time from a carrier until a machine has its own address, in µs.
+const ADDRESS_DELAY: u64 = 3 * STEP - 1;
+
 /// A fault or an order. The number is a node; services and orders concern the first group.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Mishap {
@@ -60,6 +63,8 @@ pub(super) fn draw(setup: &Setup, random: &mut Random) -> Vec<Episode> {
             (Some(_), 1 | 2) => calm + time(random, 1, 25),
             _ => calm + time(random, 70, 100),
         };
+        let is_just_repaired = |it: &Episode| (it.until..=it.until + ADDRESS_DELAY).contains(&from);
+        let from = from + if all.iter().any(is_just_repaired) { SECOND } else { 0 };
         let (least, most) = [(2, 8), (8, 40), (100, 140)][random.index(3)];
         let until = from + time(random, least, most);
         calm = calm.max(until);
@@ -116,6 +121,8 @@ impl Mishap {
                     let node = (0..world.setup.nodes).find(is_up).unwrap_or(0);
                     world.apply(Fault::Command(node, order));
                 }
+                // A machine gets its own address back before it counts as connected.
+                (_, Fault::Able(..)) => world.plan(world.now + ADDRESS_DELAY, repair),
                 _ => world.apply(repair),
             }
         }
@@ -130,7 +137,9 @@ impl Mishap {
         let power = |node| either(Fault::PowerOff(node), Fault::PowerOn(node));
         let unplug = |node| {
             let groups = 0..if node < setup.nodes { setup.groups } else { 0 };
-            groups.map(move |it| Fault::Able(node, it, !on)).chain([Fault::Carrier(node, LAN, !on)])
+            [Fault::Carrier(node, LAN, !on)]
+                .into_iter()
+                .chain(groups.map(move |it| Fault::Able(node, it, !on)))
         };
         let first = GroupSet::EMPTY.with(Setup::group(0));
         match self {

@@ -1,10 +1,11 @@
 //! One node's history, wall clock and web companion.
 use super::episodes::Mishap;
 use super::phone::{self, PhoneLine};
-use super::{LAN, SECOND, STEP, SimSite};
+use super::{SECOND, STEP, SimSite};
 use crate::random::Random;
 use latido_api::core_report::NamedStatus;
-use latido_api::history::{Record, merge, settle_times};
+use latido_api::history::{ClockReading, PeerClock, Record, merge, settle_times};
+use latido_api::problems::ProblemKind;
 use latido_api::report::Report;
 use latido_core::id::Term;
 use latido_core::observations::Observation;
@@ -12,7 +13,6 @@ use latido_incidents::notify::{
     ANNOUNCE_DELAY_S, ChannelReport, DeliveryOutcome, Draft, IncidentLog, Notifier, NotifierInputs,
     NotifierTime, PeerNews,
 };
-use latido_messages::msg;
 use std::collections::BTreeMap;
 
 /// The Unix time at which a simulation begins.
@@ -55,6 +55,7 @@ struct SimPeerNews {
     records: Vec<Record>,
     channels: Vec<ChannelReport>,
     at: Option<u64>,
+    clock: PeerClock,
 }
 
 struct SimCompanion {
@@ -175,10 +176,12 @@ impl SimSite<'_> {
                 reporter.lose_tail(machine.off_since);
                 let active = machine.off_since / ACTIVITY_EVERY * ACTIVITY_EVERY;
                 since = active.max(reporter.times.last().copied().unwrap_or(0));
-                let lag = started - since + reporter.lag.map_or(0, |(lag, _)| lag);
-                let set_at = now + self.random.between(2 * SECOND, 30 * SECOND);
-                reporter.lag = (!reporter.has_battery).then_some((lag, set_at));
-                since = if reporter.has_battery { since } else { started };
+                // A boot in which the clock is never set keeps its wrong times: a known limit.
+                let set_at = now + self.random.between(2 * SECOND, 15 * SECOND);
+                let is_calm = self.episodes.iter().all(|it| it.until < now || set_at < it.from);
+                reporter.lag =
+                    (!reporter.has_battery && is_calm).then_some((started - since, set_at));
+                since = if reporter.lag.is_some() { started } else { since };
             }
             if std::mem::take(&mut reporter.is_stopped) || has_booted {
                 let cause = Some(if has_booted { "boot" } else { "daemon" }.to_owned());
@@ -191,7 +194,7 @@ impl SimSite<'_> {
             reporter
                 .peers
                 .iter_mut()
-                .for_each(|peer| (peer.at, peer.channels) = (None, Vec::new()));
+                .for_each(|peer| (peer.at, peer.channels, peer.clock) = Default::default());
             let (names, ledger) = (&self.names, reporter.saved.clone());
             let clock = reporter.wall(now).max(ledger.written);
             let me = (&*names.cluster, &*names.nodes[node]);
@@ -216,7 +219,7 @@ impl SimSite<'_> {
         reporter.known.2 = machine.events.len();
         if reporter.companion.is_some() {
             reporter.ran_until = now;
-            if reporter.lag.take_if(|(_, at)| now >= *at && machine.carrier[LAN]).is_some() {
+            if reporter.lag.take_if(|(_, at)| now >= *at).is_some() {
                 let record = Record::new("clock", "info", "the clock was set");
                 reporter.note(record, now, machine.clock.local(now).micros());
             }
@@ -239,18 +242,16 @@ impl SimSite<'_> {
             if is_held && new.is_empty() {
                 continue;
             }
-            let offset = ours.wall(now) - theirs.wall(now);
-            let new = Vec::from_iter(
-                new.iter().map(|it| Record { time: it.time + offset, ..it.clone() }),
-            );
+            let uptime = seconds(self.world.machines[node].clock.local(now).micros());
+            let reading = ClockReading {
+                offset: ours.wall(now) - theirs.wall(now),
+                booted: ours.wall(now) - uptime,
+            };
+            let (new, last) = (new.to_vec(), theirs.last_number);
             let channels = companion.notifier.peer_report(companion.now(now));
             let known = &mut self.reporters[node].peers[peer];
             (known.at, known.channels) = (Some(now), channels);
-            if !new.is_empty() {
-                known.records.extend(new);
-                settle_times(&mut known.records);
-                has_heard = true;
-            }
+            has_heard |= !known.clock.take(&mut known.records, new, last, reading).is_empty();
         }
         has_heard
     }
@@ -262,10 +263,10 @@ impl SimSite<'_> {
         report.quorum.rule = self.world.setup.rule.into();
         report.groups.iter_mut().for_each(|group| group.prefer.clone_from(&self.names.nodes));
         report.uptime_s = (self.world.now - self.world.machines[node].starts[1]) / SECOND;
-        if self.is_in(Mishap::PacketLoss(node)) && report.uptime_s > 20 {
-            let why = msg!(link_lossy, link = "l0", nodes = vec!["peers"], node = report.node);
-            report.defects.push(report.messages.add(&why));
-        }
+        let is_lossy = self.is_in(Mishap::PacketLoss(node)) && report.uptime_s > 20;
+        let lossy =
+            ProblemKind::PacketLoss.each("", is_lossy.then(|| "the LAN loses packets".into()));
+        latido_api::problems::complete(&mut report, lossy);
         Some(report)
     }
 

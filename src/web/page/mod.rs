@@ -39,10 +39,10 @@ pub(super) use watches::{WatchFilter, WatchesPage};
 
 use super::view::View;
 use html::{finish, hidden, render_message};
+use latido_api::verdict::{Verdict, VerdictLevel};
 use latido_messages::{Language, Message, msg};
 use maud::{DOCTYPE, Markup, html};
 use serving::GroupView;
-use verdict::Headline;
 
 /// The stylesheet served at `/style.css`.
 pub(super) const STYLE: &str = include_str!("page.css");
@@ -59,18 +59,18 @@ pub(super) fn choose_language(asked: Option<&str>, accepted: Option<&str>) -> La
 /// Renders the whole page.
 pub(super) fn whole(view: &View, language: Language) -> String {
     let groups = serving::all(view);
-    let verdict = Headline::of(view, &groups);
+    let verdict = verdict::of(view, &groups);
     let main = html! {
         main data-lang=(language.code()) { (content(view, language, &groups, &verdict)) }
     };
-    live_document(view, language, (&verdict.title(view, language), verdict.level), main)
+    live_document(view, language, (&verdict::title(&verdict, view, language), verdict.level), main)
 }
 
 /// Wraps `<main>` in a document with live updates.
 fn live_document(
     view: &View,
     language: Language,
-    (title, level): (&str, verdict::OverallHealth),
+    (title, level): (&str, VerdictLevel),
     main: Markup,
 ) -> String {
     let rest = html! {
@@ -84,13 +84,13 @@ fn live_document(
         } }
         (main)
     };
-    document(language, title, level.icon(), rest)
+    document(language, title, verdict::icon(level), rest)
 }
 
 /// The content of `<main>`, for live updates. Its first heading carries the window's title.
 pub(super) fn part(view: &View, language: Language) -> String {
     let groups = serving::all(view);
-    let verdict = Headline::of(view, &groups);
+    let verdict = verdict::of(view, &groups);
     finish(content(view, language, &groups, &verdict))
 }
 
@@ -116,7 +116,7 @@ pub(super) fn message(language: Language, title: &Message, text: &Message) -> St
 
 /// A simple page without live updates.
 fn single(language: Language, title: &str, content: Markup) -> String {
-    let icon = verdict::OverallHealth::Well.icon();
+    let icon = verdict::icon(VerdictLevel::Well);
     document(language, title, icon, html! { main.single { (content) } })
 }
 
@@ -140,7 +140,7 @@ fn home_link(label: &Message, language: Language) -> Markup {
     html! { a href={ "/?lang=" (language.code()) } { (label.render(language)) } }
 }
 
-fn content(view: &View, language: Language, groups: &[GroupView], verdict: &Headline) -> Markup {
+fn content(view: &View, language: Language, groups: &[GroupView], verdict: &Verdict) -> Markup {
     html! {
         (top(view, language, "/"))
         (verdict::section(view, language, groups, verdict))

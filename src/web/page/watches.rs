@@ -1,9 +1,9 @@
 //! The page of the watched services. It follows Minotaur, a web front end of mon: the same three
 //! tables, with colour only for problems.
 use super::html::{commands, finish, hidden, render_message};
-use super::verdict::OverallHealth;
 use super::{certificates, chart, times};
 use crate::view::View;
+use latido_api::verdict::VerdictLevel;
 use latido_api::watched::{Overview, PastAlert, ServiceHealth, WatchReport, WatchedService};
 use latido_messages::{Language, Message, ids, msg};
 use maud::{Markup, html};
@@ -103,9 +103,9 @@ impl WatchesPage<'_> {
         format!("{} – {}", sentence.trim_end_matches('.'), self.view.cluster)
     }
 
-    fn verdict(&self, language: Language) -> (OverallHealth, String) {
+    fn verdict(&self, language: Language) -> (VerdictLevel, String) {
         let Ok(known) = self.known else {
-            return (OverallHealth::Warning, say!(language, page_watches_silent));
+            return (VerdictLevel::Warning, say!(language, page_watches_silent));
         };
         let failing = known.watches.iter().flat_map(|watch| {
             let failing = watch.services.iter().filter(|it| is_red(watch, it));
@@ -113,11 +113,11 @@ impl WatchesPage<'_> {
         });
         match &failing.collect::<Vec<_>>()[..] {
             [] if known.troubles.is_empty() => {
-                (OverallHealth::Well, say!(language, page_nothing_fails))
+                (VerdictLevel::Well, say!(language, page_nothing_fails))
             }
-            [] => (OverallHealth::Warning, say!(language, page_watches_problem)),
-            [one] => (OverallHealth::Warning, say!(language, page_one_fails, service = one)),
-            all => (OverallHealth::Warning, say!(language, page_several_fail, count = all.len())),
+            [] => (VerdictLevel::Warning, say!(language, page_watches_problem)),
+            [one] => (VerdictLevel::Warning, say!(language, page_one_fails, service = one)),
+            all => (VerdictLevel::Warning, say!(language, page_several_fail, count = all.len())),
         }
     }
 
@@ -130,9 +130,9 @@ impl WatchesPage<'_> {
         html! {
             (super::top(self.view, language, "/watches"))
             div.verdict {
-                h1 data-title=(self.title(&sentence)) data-icon=(level.icon())
+                h1 data-title=(self.title(&sentence)) data-icon=(super::verdict::icon(level))
                     data-version=(env!("CARGO_PKG_VERSION"))
-                    class=[(level != OverallHealth::Well).then_some("bad")] { (sentence) }
+                    class=[(level != VerdictLevel::Well).then_some("bad")] { (sentence) }
                 @for trouble in &troubles { p.lead { (render_message(trouble, language)) } }
                 p.do { (super::home_link(&msg!(page_the_cluster), language)) }
             }

@@ -145,7 +145,7 @@ fn a_standby_whose_own_firewall_stops_a_check_does_not_blame_the_owner() {
         scene.nft("laptop", "delete table inet filter");
         until_confirmed_by(&scene, "laptop");
     }
-    assert!(!scene.latido_ok("pi", &["events"]).contains("does not answer"));
+    assert!(!scene.latido_ok("pi", &["events", "--all"]).contains("does not answer"));
     assert_eq!(scene.holders(VIRTUAL), ["pi"]);
 }
 

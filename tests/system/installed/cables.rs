@@ -20,7 +20,7 @@ fn a_loose_wire_is_named_and_repaired_cables_are_added_without_an_outage() {
     assert!(said.contains("/dev/serial0: nothing arrives") && said.contains("already"), "{said}");
 
     let term = || status(&laptop)["groups"][0]["term"].clone();
-    let outages = || laptop.does("latido events").matches("unavailable").count();
+    let outages = || laptop.does("latido events --all").matches("unavailable").count();
     let before = (term(), outages());
     lan.set_cable(PI, Card::Crossover, true);
     [CableEnd::First, CableEnd::Second].into_iter().for_each(|end| lan.cable.set(end, true));

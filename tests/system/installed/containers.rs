@@ -181,7 +181,7 @@ fn the_example_survives_a_power_cut_and_stays_off_on_the_old_owner() {
     until_says(&laptop, get, "hello");
 
     pi.does("cd /srv; mkdir new; echo deployed >new/index.html; mv site old; mv new site");
-    until_says(&pi, "latido events", "/srv/site was replaced, but the container");
+    until_says(&pi, "latido events --all", "/srv/site was replaced, but the container");
     until_says(&laptop, get, "deployed");
 }
 
@@ -218,7 +218,7 @@ fn are_taken_over_monitored_and_moved(engine: &str, restart: &str) {
 
     is_restarted_after(&pi, "kill -KILL $(pgrep --full '^sleep 9001')");
     is_restarted_after(&pi, "echo no rows >/srv/app/sick");
-    until_says(&pi, "latido events", "is unhealthy: no rows");
+    until_says(&pi, "latido events --all", "is unhealthy: no rows");
     is_restarted_after(&pi, restart);
 
     // A new engine leaves containers alone that were stopped in maintenance mode.

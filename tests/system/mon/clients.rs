@@ -73,7 +73,7 @@ fn moncmd_works_within_the_limits_of_auth_cf() {
         (history.contains("upalert servers http") && downtimes.ends_with(" 1 www\n")).then_some(())
     });
     has(&anybody("list dtlog"), &[" servers http "]);
-    has(&site.latido_ok("laptop", &["events"]), &["ana: monitor disable host mail"]);
+    has(&site.latido_ok("laptop", &["events", "--all"]), &["ana: monitor disable host mail"]);
 }
 
 #[test]

@@ -274,8 +274,11 @@ fn companions_reconnect_after_a_key_change_and_a_restart() {
     site.shared.write("down", "host\n");
     site.until_service("laptop", "down", |it| it["state"] == "failing" && it["node"] == "pi");
     site.latido_ok("pi", &["monitor", "ack", "host/down"]);
-    let known =
-        || site.latido_ok("laptop", &["events"]).contains("monitor ack host down").then_some(());
+    let known = || {
+        site.latido_ok("laptop", &["events", "--all"])
+            .contains("monitor ack host down")
+            .then_some(())
+    };
     site.wait("pi's history at laptop", known);
 }
 

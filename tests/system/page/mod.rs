@@ -193,7 +193,7 @@ fn the_keyboard_alone_logs_in_moves_a_group_and_logs_out() {
     let output = scene.lab.client(CLIENT).run(move || command.output().expect("node starts"));
     assert!(output.status.success(), "{}", told(&output));
     scene.settled("web", "laptop");
-    let (_, events) = scene.latido("pi", &["events"]);
+    let (_, events) = scene.latido("pi", &["events", "--all"]);
     assert!(events.contains("ana"), "it is known who did it: {events}");
 }
 

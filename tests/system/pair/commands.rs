@@ -65,7 +65,9 @@ fn status_shows_the_whole_cluster() {
     assert_eq!(web["resources"][0]["kind"], "address");
 
     let text = scene.latido_ok("pi", &["status"]);
-    for word in ["pi", "laptop", "alive", "web", "mail", "running", "NOT safe", "eth0"] {
+    for word in
+        ["pi", "laptop", "alive", "web", "mail", "running", "All is well", "Split brain", "eth0"]
+    {
         assert!(text.contains(word), "{word} is missing in {text}");
     }
     assert!(!text.contains("PROBLEMS"), "all is well: {text}");

@@ -14,7 +14,7 @@ fn a_switchover_is_shown_can_be_repeated_and_disarms_no_failover() {
     shop.served_by("web", "pi");
     let reason = "a tracked check fails on laptop";
     shop.run("pi", "switchover web", 1, &format!("no other node can take over web: {reason};"));
-    shop.run("pi", "events", 0, &format!("web: moving from laptop to pi: {reason}"));
+    shop.run("pi", "events --all", 0, &format!("web: moving from laptop to pi: {reason}"));
     let [option, dir] = shop.state_args("laptop");
     shop.wait("a flight record", || {
         let (code, text) = shop.latido("laptop", &["explain", &option, &dir]);

@@ -85,7 +85,7 @@ fn has_fridays_files(files: &Files) {
 
 fn has_event(files: &Files, node: &str, words: &str) {
     files.scene.wait(format!("an event on {node} says: {words}"), || {
-        files.scene.latido(node, &["events"]).1.contains(words).then_some(())
+        files.scene.latido(node, &["events", "--all"]).1.contains(words).then_some(())
     });
 }
 

@@ -136,6 +136,6 @@ check = {{ https = "{{host}}", verify = false, every = "1s" }}
     std::fs::remove_file(broken).expect("removed");
     when("latido_outage_seconds_total", &|total| total >= before + 3.0);
     when("latido_group_outage_seconds", &|seconds| seconds == 0.0);
-    let (_, history) = scene.latido("pi", &["events"]);
+    let (_, history) = scene.latido("pi", &["events", "--all"]);
     assert_eq!(history.matches("site/site expires on").count(), 1, "{history}");
 }

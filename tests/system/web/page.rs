@@ -39,7 +39,7 @@ fn a_user_moves_a_group_and_stays_logged_in_on_the_other_node() {
     scene.settled("web", "pi");
     assert_eq!(act(&["--data", &proof]).status, 303);
     scene.settled("web", "laptop");
-    let (_, events) = scene.latido("pi", &["events"]);
+    let (_, events) = scene.latido("pi", &["events", "--all"]);
     assert!(events.contains("ana (page): switchover web"), "{events}");
 
     // Now the other node answers at this address.
@@ -79,7 +79,11 @@ fn a_user_restarts_and_clears_a_resource_from_the_other_node() {
         assert_eq!(reply.status, 303, "{reply:?}");
     }
     scene.wait("the restart", || {
-        scene.latido("pi", &["events"]).1.contains("ana (page): resource restart").then_some(())
+        scene
+            .latido("pi", &["events", "--all"])
+            .1
+            .contains("ana (page): resource restart")
+            .then_some(())
     });
     until(&scene, &[&format!("{page}/health")], "health", |reply| reply.status == 200);
 }

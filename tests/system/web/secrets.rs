@@ -239,6 +239,6 @@ fn scripts_that_differ_only_in_hidden_arguments_can_be_restarted_by_either_name(
         let answer = scene.latido_ok("pi", &["resource", "restart", &name]);
         assert!(answer.contains("is running again"), "{answer}");
     }
-    let shown = scene.latido_ok("pi", &["events"]) + &scene.log("pi");
+    let shown = scene.latido_ok("pi", &["events", "--all"]) + &scene.log("pi");
     assert!(!shown.contains("SECRET"), "{shown}");
 }

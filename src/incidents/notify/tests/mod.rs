@@ -41,6 +41,8 @@ struct Pair {
     now: f64,
     companions: [TestCompanion; 2],
     number: u64,
+    /// The id of the last period of service, and when the present outage began.
+    period: (u32, Option<f64>),
     groups: Vec<GroupService>,
 }
 
@@ -52,6 +54,8 @@ struct TestCompanion {
     online: bool,
     /// Whether the other companion can reach this one.
     heard: bool,
+    /// The records that it has received.
+    history: Vec<Record>,
     sent: Vec<(f64, Notification)>,
     /// A notification being sent, and when it completes.
     in_flight: Option<(f64, super::Draft)>,
@@ -79,27 +83,34 @@ impl Pair {
             on: true,
             online: true,
             heard: true,
+            history: Vec::new(),
             sent: Vec::new(),
             in_flight: None,
         };
-        Pair {
-            now: 1e9,
-            companions: NAMES.map(companion),
-            number: 0,
-            groups: vec![web("laptop", Serving)],
-        }
+        let (companions, groups) = (NAMES.map(companion), vec![web("laptop", Serving)]);
+        let mut pair = Pair { now: 1e9 - 100.0, companions, number: 0, period: (0, None), groups };
+        pair.served("laptop");
+        pair.now = 1e9;
+        pair
     }
 
     /// Records an event on a node; the peer's web companion receives it if it can.
     fn note(&mut self, node: usize, record: Record) {
         self.number += 1;
-        let record = Record { node: NAMES[node].into(), number: self.number, ..record };
+        let record = Record {
+            node: NAMES[node].into(),
+            number: self.number,
+            time: self.now,
+            period: Some(self.period.0),
+            ..record
+        };
         let is_heard = self.companions[node].heard;
         for (index, companion) in self.companions.iter_mut().enumerate() {
             if companion.on && (index == node || is_heard) {
                 let channel = [companion.notifier.channels[0].id.clone()];
                 let state = &mut companion.notifier;
                 state.ledger.take(&record, (self.now, self.now), NAMES[index], &channel);
+                companion.history.push(record.clone());
             }
         }
     }
@@ -127,19 +138,26 @@ impl Pair {
         let text = msg!(health_event_outage, group = "web", why);
         self.groups[0] = GroupService { reason, why, planned, ..now };
         let record = Record::saying("health", "warning", &text);
+        self.period.1.get_or_insert(self.now - ago);
         self.health(Record { cause: Some(cause.into()), took_ms: Some(ago * 1e3), ..record });
     }
 
     fn served(&mut self, owner: &str) {
         self.groups[0] = web(owner, Serving);
         let record = Record::new("health", "notice", "served");
-        self.health(Record { cause: Some("serving".into()), lost_ms: Some(1.0), ..record });
+        let lost_ms = self.period.1.take().map(|since| (self.now - since) * 1e3);
+        self.period.0 += 1;
+        self.health(Record { cause: Some("serving".into()), lost_ms, ..record });
     }
 
     fn health(&mut self, record: Record) {
         let record =
             Record { group: Some("web".into()), peer: self.groups[0].owner.clone(), ..record };
-        (0..2).for_each(|node| self.note(node, record.clone()));
+        for node in 0..2 {
+            if self.companions[node].on {
+                self.note(node, record.clone());
+            }
+        }
     }
 
     /// `nginx` has been failing its check on `laptop` for `ago` seconds.
@@ -182,6 +200,8 @@ impl Pair {
         let (now, groups) = (self.now, self.groups.clone());
         let companion = &mut self.companions[index];
         let state = &mut companion.notifier;
+        let (_, outages) = latido_api::history::outages(&companion.history, "web", now);
+        state.ledger.follow_outages("web", &outages, NAMES[index], now);
         if reachable {
             state.ledger.merge_peer_reports(&peer.reports, 0.0, now);
             state.peers = vec![peer];
@@ -627,26 +647,78 @@ fn a_new_channel_gets_only_open_incidents() {
 }
 
 #[test]
-fn a_notified_condition_does_not_end_while_it_cannot_be_measured() {
-    for (name, uptime, peer, lasts) in [
-        ("packet-loss", 5, "alive", true),
-        ("packet-loss", 90, "alive", false),
-        ("uplink-down", 5, "alive", true),
-        ("configuration", 90, "dead", true),
-        ("configuration", 90, "alive", false),
-        ("state-dir", 5, "dead", false),
+fn a_notified_problem_does_not_end_while_it_cannot_be_measured() {
+    use latido_api::problems::ProblemKind::{GroupNotShared, PacketLoss, StateDir, UplinkDown};
+    for (kind, uptime, peer, lasts) in [
+        (PacketLoss, 5, "alive", true),
+        (PacketLoss, 90, "alive", false),
+        (UplinkDown, 5, "alive", true),
+        (GroupNotShared, 90, "dead", true),
+        (GroupNotShared, 90, "alive", false),
+        (StateDir, 20, "dead", false),
     ] {
         let nodes = serde_json::json!([{ "name": "laptop", "state": peer }]);
         let report = serde_json::json!({ "node": "pi", "nodes": nodes, "uptime_s": uptime });
         let report = serde_json::from_value(report).expect("a report");
         for is_notified in [true, false] {
             let mut ledger = IncidentLog::default();
-            ledger.update_conditions("pi", &[(name.to_owned(), "bad".into())], 0.0);
+            ledger.follow_problems("pi", &[kind.about("", "bad".into())], 0.0);
             let sent = is_notified.then(|| ("mail".to_owned(), Default::default()));
             ledger.incidents[0].notified.extend(sent);
-            crate::notify::snapshot::StatusView(&report).note_conditions(&mut ledger, 100.0);
-            let is_open = ledger.has_condition(name, "pi");
-            assert_eq!(is_open, lasts && is_notified, "{name}, {uptime} s, {peer}, {is_notified}");
+            ledger.follow_problems("pi", &super::problems::own(&report), 100.0);
+            let is_open = ledger.incidents[0].ended.is_none();
+            assert_eq!(
+                is_open,
+                lasts && is_notified,
+                "{kind:?}, {uptime} s, {peer}, {is_notified}"
+            );
         }
     }
+}
+
+#[test]
+fn problems_keep_the_subjects_under_which_earlier_releases_saved_them() {
+    use latido_api::problems::ProblemKind::{Condition, DrillFailed, NotReady, StateDir, Volume};
+    for (kind, subject, name) in [
+        (StateDir, "history", "state-dir"),
+        (Condition, "uplink", "uplink"),
+        (NotReady, "web", "standby for web"),
+        (Volume, "vault", "volume vault"),
+        (DrillFailed, "web/laptop", "drill on laptop of web"),
+    ] {
+        let saved =
+            serde_json::json!({ "incidents": [{ "subject": format!("condition:{name}/pi") }] });
+        let mut ledger: IncidentLog = serde_json::from_value(saved).expect("a ledger");
+        assert!(!ledger.follow_problems("pi", &[kind.about(subject, "bad".into())], 9.0), "{name}");
+        assert_eq!(ledger.incidents[0].problem(), Some((kind, name, "pi")));
+    }
+}
+
+#[test]
+fn a_second_fault_does_not_take_up_the_events_of_the_first() {
+    let mut pair = Pair::new(&notify());
+    let (peer, group) = (Some("laptop".to_owned()), Some("web".to_owned()));
+    pair.note(0, Record { peer: peer.clone(), ..Record::new("node-dead", "error", "silent") });
+    pair.note(0, Record { peer, group, ..Record::new("held-back", "error", "it still answers") });
+    pair.advance(2.0);
+    pair.back();
+    pair.advance(15.0);
+    pair.takeover(4);
+    pair.advance(60.0);
+    assert_eq!(pair.titles(), ["web runs on pi now: laptop is dead"]);
+    assert!(!pair.companions[0].sent[0].1.text.contains("it still answers"));
+}
+
+#[test]
+fn an_automatic_return_is_notified() {
+    let mut pair = Pair::new(&notify());
+    let (group, cause) = (Some("web".to_owned()), Some("hand-over".to_owned()));
+    let record = Record { group, cause, ..Record::new("group-stopping", "notice", "stopping") };
+    pair.note(1, record.clone());
+    pair.advance(60.0);
+    pair.note(1, Record { peer: Some("pi".into()), ..record });
+    pair.served("pi");
+    pair.advance(60.0);
+    assert_eq!(pair.titles(), ["web runs on pi now"]);
+    assert_eq!(pair.companions[0].sent[0].1.importance, Importance::Info);
 }

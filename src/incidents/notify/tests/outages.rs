@@ -83,16 +83,19 @@ fn a_new_channel_does_not_turn_earlier_switchovers_into_outages() {
 }
 
 #[test]
-fn a_relapse_before_the_all_clear_is_the_same_incident() {
-    let mut pair = Pair::new(&notify());
-    for _ in 0..2 {
-        pair.check_fails(0.0);
-        pair.advance(20.1);
-        pair.served("laptop");
-        pair.advance(2.0);
+fn a_relapse_is_the_same_outage_only_if_it_comes_at_once() {
+    for (pause, messages) in [(0.4, 2), (20.0, 4)] {
+        let mut pair = Pair::new(&notify());
+        for _ in 0..2 {
+            pair.check_fails(0.0);
+            pair.advance(20.1);
+            pair.served("laptop");
+            pair.advance(pause);
+        }
+        pair.advance(600.0);
+        let back = format!("web is back on laptop after {} s (cause: {CAUSE})", 80 / messages);
+        assert_eq!((pair.titles().len(), pair.titles().last()), (messages, Some(&&*back)));
     }
-    pair.advance(600.0);
-    assert_eq!(pair.titles()[1..], [format!("web is back on laptop after 40 s (cause: {CAUSE})")]);
 }
 
 #[test]
@@ -138,29 +141,32 @@ fn an_outage_that_was_only_presumed_is_taken_back() {
     let mut pair = Pair::new(&notify());
     pair.check_fails(0.0);
     pair.advance(20.0);
-    pair.groups[0] = web("attic", Serving);
+    pair.groups[0] = web("laptop", Serving);
     let record = Record::new("health", "notice", "served");
     pair.health(Record { cause: Some("serving".into()), ..record });
     pair.advance(600.0);
-    assert_eq!(pair.titles()[1..], ["web is served by attic"]);
+    assert_eq!(pair.titles()[1..], ["web is served by laptop"]);
 }
 
 #[test]
-fn a_peers_all_clear_does_not_cover_a_later_outage() {
-    let (channel, mut ledger) = (channel(notify()), IncidentLog::default());
-    let record = Record::new("health", "warning", "not served");
-    let record = Record { group: Some("web".into()), cause: Some("check".into()), ..record };
-    ledger.take_health(&record, 103.0, &[]);
-    let events = vec![crate::notify::outage::OUTAGE.to_owned()];
-    let all_clear = crate::notify::incident::Notified { events, over: true, at: 102.0 };
-    ledger.merge_notified(&channel.id, "group:web", 101.0, &all_clear);
-    assert!(ledger.incidents[0].notified.is_empty());
-
-    // An all-clear does not cancel a later notification either.
-    let sent = |over, at| crate::notify::incident::Notified { over, at, ..all_clear.clone() };
-    ledger.merge_notified(&channel.id, "group:web", 103.0, &sent(false, 110.0));
-    ledger.merge_notified(&channel.id, "group:web", 103.0, &sent(true, 105.0));
-    assert!(!ledger.incidents[0].notified[&channel.id].over);
+fn an_earlier_release_is_understood_by_the_times_of_its_reports() {
+    let mut pair = Pair::new(&notify());
+    pair.companions[1].on = false;
+    pair.check_fails(0.0);
+    pair.advance(1.0);
+    let (ledger, now) = (&mut pair.companions[0].notifier.ledger, pair.now);
+    let mut hear = |age: f64, ago: f64, over: bool| {
+        let said = serde_json::json!([{ "subject": "group:web", "age": age, "ago": ago, "points": ["outage"], "over": over }]);
+        let report = serde_json::json!([{ "way": "phone", "said": said }]);
+        ledger.merge_peer_reports(
+            &serde_json::from_value::<Vec<_>>(report).expect("reports"),
+            0.0,
+            now,
+        )
+    };
+    assert!(!hear(3.0, 1.5, true), "an all-clear does not cover a later outage");
+    assert!(hear(1.2, 0.1, false));
+    assert!(!hear(1.2, 0.5, true), "nor does it cancel a later notification");
 }
 
 #[test]
@@ -211,28 +217,9 @@ fn an_outage_that_was_noticed_late_has_its_whole_length() {
     pair.now += 1.0;
     pair.groups[0] = web("pi", Serving);
     let record = Record::new("health", "notice", "served");
+    pair.period.0 += 1;
     pair.health(Record { cause: Some("serving".into()), lost_ms: Some(13_000.0), ..record });
     pair.advance(60.0);
     let titles = pair.titles();
     assert!(matches!(titles[..], [title] if title.contains("an outage of 13 s")), "{titles:?}");
-}
-
-#[test]
-fn an_owner_that_returns_during_the_takeover_reports_no_blackout() {
-    use latido_api::history::{Outage, Span};
-    for (cause, corrected) in [("boot", "power"), ("node-dead", "node-dead")] {
-        let (group, peer) = (Some("web".into()), Some("laptop".into()));
-        let record = Record::new("health", "warning", "unavailable");
-        let mut ledger = IncidentLog::default();
-        ledger.take_health(
-            &Record { group, peer, cause: Some(cause.into()), ..record },
-            900.0,
-            &[],
-        );
-        // Its own history shows only that it was off.
-        let span = Span { from: 0.0, to: 901.0 };
-        let own = Outage { span, lasts: true, planned: false, cause: "power".into() };
-        ledger.date_blackouts("laptop", (901.0, 0.0), |_| vec![own.clone()]);
-        assert_eq!(ledger.incidents[0].outage.as_ref().map(|it| &*it.cause), Some(corrected));
-    }
 }

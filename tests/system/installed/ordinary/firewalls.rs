@@ -83,7 +83,7 @@ fn a_port_that_is_closed_on_purpose_raises_no_alarm() {
     let since = serving().expect("a time");
     site.node(0).until("it goes on serving", || serving() > Some(since + 15));
     site.until_served_by(0);
-    assert!(!site.node(0).does("latido events").contains("drops"));
+    assert!(!site.node(0).does("latido events --all").contains("drops"));
 }
 
 #[test]

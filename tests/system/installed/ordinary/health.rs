@@ -37,10 +37,10 @@ fn a_check_that_has_passed_from_the_standby_fails_there() {
     laptop.does(RULES_AS_INSTALLED);
     laptop.until("a takeover", || laptop.run("latido takeover").code == Some(0));
     site.until_all_is_well();
-    assert!(laptop.does("latido events").contains("does not answer from the network"));
+    assert!(laptop.does("latido events --all").contains("does not answer from the network"));
 
     // A standby that reaches nobody has no opinion about the owner.
-    let outages = || laptop.does("latido events").matches("unavailable").count();
+    let outages = || laptop.does("latido events --all").matches("unavailable").count();
     let before = outages();
     site.lan.set_port_deaf(PI, true);
     let silence = || site.status(0)["nodes"][1]["links"][0]["last_ms"].as_u64().unwrap_or(0);
@@ -59,7 +59,7 @@ fn a_service_that_is_closed_to_the_standby_alone_raises_no_alarm() {
     let said = site.apply(|file| file.replace("every = ", "outside = false, every = "));
     assert!(!said.contains("is closed"), "{said}");
     site.node(0).until("no warning", || site.health(0).get("warnings").is_none());
-    assert!(!site.node(0).does("latido events").contains("does not answer"));
+    assert!(!site.node(0).does("latido events --all").contains("does not answer"));
 }
 
 #[test]

@@ -42,7 +42,7 @@ fn keeps_its_network(manager: Manager, dhcp: bool) {
         !dhcp || laptop.own_address(&owner).as_deref() == Some("192.168.0.52")
     });
     site.until_whole();
-    assert!(!laptop.does("latido events").contains("nginx fails"), "a restart does not help");
+    assert!(!laptop.does("latido events --all").contains("nginx fails"), "a restart does not help");
 }
 
 #[test]
@@ -157,7 +157,7 @@ fn a_second_card_carries_heartbeats_and_never_answers_for_the_floating_address()
 
     site.lan.set_cable(owner, Card::Lan, false);
     site.until_served_by(1);
-    assert!(!laptop.has(ADDRESS) && !laptop.does("latido events").contains("split brain"));
+    assert!(!laptop.has(ADDRESS) && !laptop.does("latido events --all").contains("split brain"));
     let setting = "cat /proc/sys/net/ipv4/conf/wlan0/arp_ignore";
     assert_eq!(laptop.does(&format!("{setting}; systemctl stop latido; {setting}")), "1\n0\n");
 }

@@ -1,0 +1,143 @@
+//! The problems of one node, and their rows in a report.
+use super::{ProblemEvidence, ProblemKind, ProblemSeverity, derive, full_sentence};
+use crate::report::{NodeReport, Report};
+use latido_messages::Message;
+use serde::{Deserialize, Serialize};
+
+/// Seconds after the engine's start in which the peers have not said everything yet.
+const PEERS_KNOWN_AFTER: u64 = 60;
+
+/// Whether a problem is there. One that is known not to be has no row.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "lowercase")]
+pub enum ProblemState {
+    /// It is there.
+    #[default]
+    Bad,
+    /// It has not been measured, or cannot be now. That is neither an alarm nor an all-clear.
+    #[serde(other)]
+    Unknown,
+}
+
+/// A problem in `latido status --json`.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct ProblemRow {
+    /// The code of its kind: docs/troubleshooting.md.
+    pub code: String,
+    /// What it is about, such as a group or a node. Empty for the reporting node itself.
+    #[serde(skip_serializing_if = "String::is_empty")]
+    pub subject: String,
+    /// Whether it is there.
+    pub state: ProblemState,
+    /// How much it matters: critical, warning or notice.
+    pub severity: String,
+    /// The problem and its fix.
+    #[serde(skip_serializing_if = "String::is_empty")]
+    pub text: String,
+}
+
+/// A problem as one node sees it.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct NodeProblem {
+    /// Its kind.
+    pub kind: ProblemKind,
+    /// What it is about. An unknown problem without a subject stands for all of its kind.
+    pub subject: String,
+    /// Whether it is there.
+    pub state: ProblemState,
+    /// The problem and its fix.
+    pub message: Message,
+}
+
+impl ProblemKind {
+    /// A problem of this kind.
+    pub fn about(self, subject: &str, message: Message) -> NodeProblem {
+        NodeProblem { kind: self, subject: subject.to_owned(), state: ProblemState::Bad, message }
+    }
+
+    /// A problem of this kind for each message.
+    pub fn each(
+        self,
+        subject: &str,
+        messages: impl IntoIterator<Item = Message>,
+    ) -> Vec<NodeProblem> {
+        messages.into_iter().map(|message| self.about(subject, message)).collect()
+    }
+
+    /// Whether it leaves clients without service although the groups may seem to run.
+    pub fn blocks_clients(self) -> bool {
+        matches!(self, ProblemKind::AwaitingPeer | ProblemKind::GateConflict)
+    }
+
+    pub(super) fn unknown(self, subject: &str) -> NodeProblem {
+        NodeProblem { state: ProblemState::Unknown, ..self.about(subject, Message::default()) }
+    }
+
+    fn is_unknown_in(self, report: &Report) -> bool {
+        let is_unheard = |node: &NodeReport| {
+            !node.me && (!node.is_heard() || node.config_differs && node.differences.is_empty())
+        };
+        match self.policy().evidence {
+            ProblemEvidence::AtOnce => false,
+            ProblemEvidence::Measured(seconds) => report.uptime_s < seconds.into(),
+            ProblemEvidence::FromPeers => {
+                report.uptime_s < PEERS_KNOWN_AFTER || report.nodes.iter().any(is_unheard)
+            }
+        }
+    }
+}
+
+impl NodeProblem {
+    /// Whether the status lists and counts it.
+    pub fn is_listed(&self) -> bool {
+        self.state == ProblemState::Bad && self.kind.policy().severity != ProblemSeverity::Notice
+    }
+}
+
+/// All problems, by urgency. `measured` are those that only the engine knows.
+fn with(report: &Report, measured: impl Iterator<Item = NodeProblem>) -> Vec<NodeProblem> {
+    let mut all = derive(report);
+    all.extend(measured.map(|it| NodeProblem { message: full_sentence(it.message), ..it }));
+    let unknown = ProblemKind::ALL.iter().filter(|kind| kind.is_unknown_in(report));
+    all.extend(unknown.map(|kind| kind.unknown("")));
+    all.sort_by_key(|problem| problem.kind);
+    all
+}
+
+/// Fills in a report's rows, and the lists of earlier releases. `measured` are the problems that do
+/// not follow from its other fields.
+pub fn complete(report: &mut Report, measured: Vec<NodeProblem>) {
+    for problem in &measured {
+        let blocks = problem.kind.blocks_clients();
+        let list = if blocks { &mut report.blocking } else { &mut report.defects };
+        list.push(report.messages.add(&problem.message));
+    }
+    let mut rows = Vec::new();
+    for problem in with(report, measured.into_iter()) {
+        let text = report.messages.add(&problem.message);
+        report.problems.extend(problem.is_listed().then(|| text.clone()));
+        let (policy, NodeProblem { subject, state, .. }) = (problem.kind.policy(), problem);
+        let (code, severity) = (policy.code.to_owned(), policy.severity.word().to_owned());
+        rows.push(ProblemRow { code, subject, state, severity, text });
+    }
+    report.problem_rows = Some(rows);
+}
+
+/// A node's problems, most urgent first.
+pub fn of_node(report: &Report) -> Vec<NodeProblem> {
+    let Some(rows) = &report.problem_rows else {
+        // An earlier release has only the texts.
+        let other = |field: &String| ProblemKind::Other.about("", report.messages.get(field));
+        let mut all = Vec::from_iter(report.blocking.iter().map(other));
+        all.iter_mut().for_each(|it| it.message = full_sentence(std::mem::take(&mut it.message)));
+        all.extend(with(report, report.defects.iter().map(other)));
+        return all;
+    };
+    let read = |row: &ProblemRow| {
+        let problem =
+            ProblemKind::of_code(&row.code).about(&row.subject, report.messages.get(&row.text));
+        NodeProblem { state: row.state, ..problem }
+    };
+    rows.iter().map(read).collect()
+}
