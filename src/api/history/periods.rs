@@ -276,11 +276,11 @@ impl<'a> ServiceTimeline<'a> {
         all.retain(|it| ends_here(it) || it.parts.first().is_some_and(|it| it.from < end));
         // Nodes that have missed the first period, because it was short or they were off.
         let is_within = |it: &&Testimony| {
-            let is_stall = it.parts.first().is_some_and(|it| cause(it.cause) == "stalled");
-            let recorded = it.parts.last().map(|it| it.first.time).filter(|_| !is_stall);
-            it.after != before
-                && ends_here(it)
-                && recorded.is_some_and(|at| at > begin || it.source == EndSource::Witness)
+            let Some(last) = it.parts.last().filter(|it| cause(it.cause) != "stalled") else {
+                return false;
+            };
+            let has_run = it.restart.is_none() && it.measured().is_some();
+            it.after != before && ends_here(it) && (last.first.time > begin || has_run)
         };
         let others = self.testimonies.iter().filter(is_within).filter(|it| self.stands(it));
         all.extend(others.filter(|it| {
@@ -298,8 +298,14 @@ impl<'a> ServiceTimeline<'a> {
             .until
             .filter(|_| ends_here(best) && best.measured().is_some())
             .map_or(end, |it| began(it.1));
-        let mut outages =
-            Vec::from_iter(best.parts.iter().map(|part| part.outage(end, next.is_none())));
+        // A node that has missed periods has records of several gaps.
+        let is_here = |it: &&GapPart| {
+            it.from < end + SKEW
+                && (best.after == before || it.first.time > begin || best.parts.len() == 1)
+        };
+        let mut outages = Vec::from_iter(
+            best.parts.iter().filter(is_here).map(|part| part.outage(end, next.is_none())),
+        );
         if outages.is_empty() {
             let outage = Outage {
                 span: Span { from: end, to: end },
@@ -324,7 +330,7 @@ impl<'a> ServiceTimeline<'a> {
         }
         explain(&mut outages[0], earlier, best, &all);
         outages[0].outage.span.from = outages[0].outage.span.from.max(begin);
-        name(&mut outages, &all);
+        name(&mut outages, &all, Span { from: begin, to: end + f64::from(next.is_none()) });
         let is_sure = |it: &&Testimony| {
             it.after == before
                 && (it.source == EndSource::Witness
@@ -396,22 +402,17 @@ fn explain(
     }
 }
 
-/// Names a gap's first and last outage by each node's first record of them.
-fn name(outages: &mut [NamedOutage], all: &[&Testimony]) {
-    let last = outages.len() - 1;
-    for testimony in all {
-        let parts = &testimony.parts;
-        for (index, part) in parts.iter().enumerate() {
-            // A node that was away may have missed some parts.
-            let index = if parts.len() == outages.len() {
-                index
-            } else if index + 1 == parts.len() {
-                last
-            } else {
-                index.min(last)
-            };
-            outages[index].names.push(name_of(part.first));
-            outages[index].observers.push(part.first.node.clone());
+/// Names a gap's outages by each node's first record of them.
+fn name(outages: &mut [NamedOutage], all: &[&Testimony], gap: Span) {
+    let parts = all.iter().flat_map(|testimony| &testimony.parts);
+    for part in parts.filter(|it| it.first.time > gap.from - SKEW && it.from < gap.to) {
+        let is_it = |it: &&mut NamedOutage| {
+            (it.outage.cause == "by-hand") == (cause(part.cause) == "by-hand")
+                && it.outage.span.from < part.first.time + SKEW
+        };
+        if let Some(outage) = outages.iter_mut().rfind(is_it) {
+            outage.names.push(name_of(part.first));
+            outage.observers.push(part.first.node.clone());
         }
     }
 }
