@@ -2,6 +2,7 @@
 use super::disk_image::DiskImage;
 use super::folders::checksum_line;
 use super::{CardSteps, hook, refuse_faults, remarks, write};
+use latido_config::{KEYS_FILE, LATIDO_TOML};
 use latido_inspect::board::Profile;
 use latido_inspect::card::{BootFiles, CardView, FOLDER, NODE_FILE, NodeFolder, files_in, judge};
 use std::collections::BTreeMap;
@@ -79,6 +80,30 @@ fn check_parts(folder: &NodeFolder, files: &BTreeMap<PathBuf, Vec<u8>>) -> Resul
     }
 }
 
+/// Compares a folder with the other node's, if that is still beside it. Another key is an error,
+/// and another configuration gives a warning.
+fn compare_with_other(source: &Path, own: &NodeFolder) -> Result<Option<String>, String> {
+    let file = |folder: &NodeFolder, path: &str| folder.files.get(Path::new(path)).cloned();
+    let config = String::from_utf8_lossy(&file(own, LATIDO_TOML).unwrap_or_default()).into_owned();
+    let beside = fs::read_dir(source.join("../..")).into_iter().flatten().flatten();
+    let is_peer =
+        |name: &str| Some(name) != own.node.as_deref() && config.contains(&format!("\"{name}\""));
+    let beside = beside.filter(|entry| entry.file_name().to_str().is_some_and(is_peer));
+    let mut others = beside.filter_map(|entry| NodeFolder::read(&entry.path().join(FOLDER)).ok());
+    let Some(other) = others.find(NodeFolder::has_key) else { return Ok(None) };
+    let node = other.node.as_deref().unwrap_or_default();
+    if file(&other, KEYS_FILE) != file(own, KEYS_FILE) {
+        return Err(format!(
+            "the folder of {node} has another key, so the nodes would not hear each other. Remove \
+             both folders, and run `latido image new` again"
+        ));
+    }
+    let differs = file(&other, LATIDO_TOML) != file(own, LATIDO_TOML);
+    Ok(differs.then(|| {
+        format!("warning: the folder of {node} has another latido.toml; make each change in both")
+    }))
+}
+
 /// Puts a node's folder on a mounted boot partition or into an image file, and makes the first
 /// boot install it.
 ///
@@ -102,6 +127,7 @@ pub fn add_folder(place: &Path, choice: &FolderChoice<'_>) -> Result<CardSteps, 
     let findings =
         judge(&CardView { profile, boot: Some(&boot), root: None, additions, config: None });
     refuse_faults(&findings).map_err(unchanged)?;
+    let mismatch = compare_with_other(&source, &folder).map_err(unchanged)?;
     let edits = hook::edits(&boot).map_err(unchanged)?;
     let files = files_in(&source).map_err(|error| format!("{}: {error}", source.display()))?;
     check_parts(&folder, &files)
@@ -124,7 +150,7 @@ pub fn add_folder(place: &Path, choice: &FolderChoice<'_>) -> Result<CardSteps, 
     if let BootPartition::Image(image) = partition {
         image.close().map_err(describe)?;
     }
-    done.extend(remarks(&findings));
+    done.extend(remarks(&findings).into_iter().chain(mismatch));
     done.push(format!("Boot both nodes. Then {FOLDER}/result.txt there says what has happened."));
     Ok(done)
 }

@@ -22,6 +22,7 @@ const RESULT_FILE: &str = "result.txt";
 /// The pause between two attempts, while something that a person may supply is missing.
 const PAUSE: Duration = Duration::from_secs(2);
 const NEXT_BOOT: &str = "Correct that, and boot again. Until the installation, the key stays here.";
+const KEEP_RUNNING: &str = "\nOnly install.sh waits for that. If it was interrupted, run it again.";
 
 /// A folder, on the machine that it is for.
 struct FolderInstallation<'a> {
@@ -72,8 +73,9 @@ impl FolderInstallation<'_> {
             match self.attempt(&folder, &draft)? {
                 JoinOutcome::Waiting(why) if why == last => {}
                 JoinOutcome::Waiting(why) => {
-                    progress(format_args!("waiting: {why}"));
-                    self.record(&format!("WAITING: {why}\n{notes}"));
+                    let resume = if self.is_first_boot { "" } else { KEEP_RUNNING };
+                    progress(format_args!("waiting: {why}{resume}"));
+                    self.record(&format!("WAITING: {why}{resume}\n{notes}"));
                     last = why;
                 }
                 JoinOutcome::Joined(text) => {

@@ -40,7 +40,7 @@ pub fn new_folders(args: &FolderOptions) -> Result<String, String> {
     let config = config(args, here)?;
     let key = latido_config::new_key_file()?;
     let files = [(LATIDO_TOML.into(), config.into()), (KEYS_FILE.into(), key.into())].into();
-    let mut folder = NodeFolder { node: Some(args.nodes[0].clone()), programs, files };
+    let mut folder = NodeFolder { node: Some(args.nodes[0].clone()), programs, files, ..Default::default() };
     let additions = Some(&folder);
     let card = CardView { profile: None, boot: None, root: None, additions, config: None };
     refuse_faults(&judge(&card))?;
@@ -80,6 +80,9 @@ fn validate(args: &FolderOptions) -> Result<(), String> {
                  both and prepare both nodes anew"
             ));
         }
+    }
+    if args.nodes.first() == args.nodes.last() {
+        return Err("the two nodes need different names".into());
     }
     let mut named = args.interfaces.iter().chain(args.serial.iter().flatten());
     match named.find(|(node, _)| !args.nodes.contains(node)) {

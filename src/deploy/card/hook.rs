@@ -1,5 +1,5 @@
 //! The line that starts a folder's installation, and its place among Imager's settings.
-use latido_inspect::card::{BootFiles, CMDLINE, FIRSTRUN, USER_DATA};
+use latido_inspect::card::{BootFiles, CMDLINE, FIRSTRUN, USER_DATA, yaml_error};
 
 /// Unlike `runcmd`, cloud-init runs `bootcmd` again after a power cut.
 pub(super) const CLOUD_INIT: &str = "sh /boot/firmware/latido/install.sh cloud-init";
@@ -32,20 +32,27 @@ pub(super) fn edits(boot: &BootFiles) -> Result<Vec<(&'static str, String)>, Str
 /// `user-data` with the command; `None` if it has that already. All other lines stay as they are.
 fn with_command(old: &str) -> Result<Option<String>, String> {
     let by_hand =
-        |why| format!("{USER_DATA} {why}. Add this command to its `bootcmd`: {CLOUD_INIT}");
+        |why: &str| format!("{USER_DATA} {why}. Add this command to its `bootcmd`: {CLOUD_INIT}");
     let is_code = |line: &&str| !line.trim().is_empty() && !line.trim().starts_with('#');
     let mut lines = Vec::from_iter(old.lines().map(str::to_owned));
     if lines.iter().filter(|line| line.starts_with("bootcmd:")).count() > 1 {
         return Err(by_hand("has two `bootcmd` keys, of which only one counts"));
     } else if old.lines().filter(is_code).any(|line| line.contains(CLOUD_INIT)) {
         return Ok(None);
+    } else if old.starts_with('\u{feff}') {
+        return Err(format!(
+            "{USER_DATA} begins with a byte order mark: save it as UTF-8 without BOM"
+        ));
     } else if !old.trim_start().starts_with("#cloud-config") {
         return Err(by_hand("does not begin with #cloud-config"));
     } else if old.lines().find(is_code).is_some_and(|first| first.starts_with([' ', '{'])) {
         return Err(by_hand("has an unusual layout"));
     }
     match lines.iter().rposition(|line| line.starts_with("bootcmd:")) {
-        None => lines.push(format!("bootcmd: [{CLOUD_INIT}]")),
+        None => {
+            let end = lines.iter().position(|line| line.trim_end() == "...");
+            lines.insert(end.unwrap_or(lines.len()), format!("bootcmd: [{CLOUD_INIT}]"));
+        }
         Some(at) => {
             let item = old.lines().skip(at + 1).find(is_code).unwrap_or_default();
             let indent = item.split_once("- ").map(|it| it.0).filter(|it| it.trim().is_empty());
@@ -54,7 +61,9 @@ fn with_command(old: &str) -> Result<Option<String>, String> {
             lines.insert(at + 1, format!("{indent}- {CLOUD_INIT}"));
         }
     }
-    Ok(Some(lines.join("\n") + "\n"))
+    let new = lines.join("\n") + "\n";
+    yaml_error(&new)
+        .map_or(Ok(Some(new)), |why| Err(by_hand(&format!("would not be valid YAML ({why})"))))
 }
 
 #[cfg(test)]
@@ -65,6 +74,7 @@ mod tests {
     fn the_command_is_added_once_and_other_commands_stay() {
         for (old, new) in [
             ("hostname: pi1", "hostname: pi1\nbootcmd: [@]\n"),
+            ("---\nx: 1\n...\n", "---\nx: 1\nbootcmd: [@]\n...\n"),
             ("#bootcmd:\n", "#bootcmd:\nbootcmd: [@]\n"),
             ("bootcmd:\n# first\n  - date\nx: 1\n", "bootcmd:\n  - @\n# first\n  - date\nx: 1\n"),
             ("bootcmd:\r\n- date\r\n", "bootcmd:\n- @\n- date\n"),
@@ -74,7 +84,13 @@ mod tests {
             assert_eq!(with_command(&new), Ok(None));
         }
         assert!(with_command("#!/bin/sh\n").is_err());
-        for unknown in ["bootcmd: [date]", "  hostname: pi1", "bootcmd:\n- date\nbootcmd:\n- id"] {
+        for unknown in [
+            "bootcmd: [date]",
+            "x:\n\ty: 1",
+            "x: 1\n---\ny: 2",
+            "  hostname: pi1",
+            "bootcmd:\n- date\nbootcmd:\n- id",
+        ] {
             assert!(
                 with_command(&format!("#cloud-config\n{unknown}"))
                     .is_err_and(|why| why.contains(CLOUD_INIT))

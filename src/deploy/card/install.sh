@@ -50,7 +50,10 @@ for target in $targets; do
             fail "$program is damaged. Copy the folder again, and eject the card before removing it"
         # A copy also runs if the folder has lost its permissions, as on a USB stick.
         copy=/var/tmp/latido-first-boot
-        rm -f $copy && (set -C; cat "$program" >$copy) && chmod 700 $copy || fail "cannot write $copy"
+        if ! { rm -f $copy && (set -C; cat "$program" >$copy) && chmod 700 $copy; }; then
+            rm -f $copy
+            fail "cannot write $copy. Is that file system full or read-only?"
+        fi
         exec 3<$copy && rm $copy
         if /proc/self/fd/3 image install --help >/dev/null 2>&1; then
             exec /proc/self/fd/3 image install ${1:+--first-boot} "$folder"

@@ -94,8 +94,19 @@ pub(super) fn join(
         if let Err(why) = service.start() {
             return finish(&[machine], Err(why)).map(|()| JoinOutcome::Waiting(String::new()));
         }
-        if wait_until(u32::try_from(seconds).unwrap_or(0), &mut || heard()).is_err() {
-            let why = silence(&machine.report()?, &draft.node);
+        let is_heard = wait_until(u32::try_from(seconds).unwrap_or(0), &mut || heard()).is_ok();
+        // Leave a second machine with this name the time to be heard.
+        std::thread::sleep(config.timing.interval * 3);
+        let status = machine.report()?;
+        if status.namesake.is_some() {
+            machine.roll_back()?;
+            return Err(format!(
+                "another machine runs as {} too: its card has the same folder. Write one of the two \
+                 cards again, with the other node's folder",
+                draft.node
+            ));
+        } else if !is_heard {
+            let why = silence(&status, &draft.node);
             machine.roll_back()?;
             return Ok(JoinOutcome::Waiting(why + &pins.unwrap_or_default()));
         }

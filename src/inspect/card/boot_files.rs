@@ -1,6 +1,7 @@
 //! The files on a Raspberry Pi's boot partition that decide how it boots, and what Raspberry Pi
 //! Imager has put into them.
 use super::Processor;
+use saphyr_parser::{Event, Parser};
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
@@ -23,6 +24,19 @@ pub struct BootFiles {
     texts: BTreeMap<&'static str, String>,
     kernels: Vec<&'static str>,
     has_userconf: bool,
+}
+
+/// Why cloud-init could not read this `user-data`. It would then ignore all of it.
+pub fn yaml_error(text: &str) -> Option<String> {
+    let mut documents = 0;
+    for event in Parser::new_from_str(text) {
+        match event {
+            Ok((Event::DocumentStart(..), _)) => documents += 1,
+            Ok(_) => {}
+            Err(error) => return Some(error.to_string()),
+        }
+    }
+    (documents > 1).then(|| "it has more than one document".to_owned())
 }
 
 impl BootFiles {

@@ -1,5 +1,5 @@
 //! The test whether a card's first boot gets to a node's folder, and can use its files.
-use super::{CardVerdict, CardView};
+use super::{CardVerdict, CardView, FIRSTRUN, USER_DATA, yaml_error};
 use crate::doctor::FindingLevel::{Fault, Warning};
 
 const UNIT: &str = "etc/systemd/system/latido-first-boot.service";
@@ -10,7 +10,12 @@ fn has_booted(card: &CardView<'_>) -> bool {
 
 pub(super) fn check(card: &CardView<'_>, verdict: &mut CardVerdict) {
     let Some(folder) = card.additions.filter(|it| it.node.is_some()) else { return };
-    for (path, bytes) in &folder.files {
+    let boot = card.boot.filter(|_| !has_booted(card));
+    let firstrun = boot.filter(|it| it.runs_firstrun()).and_then(|it| it.text(FIRSTRUN));
+    let scripts =
+        [("install.sh", &folder.script[..]), (FIRSTRUN, firstrun.unwrap_or_default().as_bytes())];
+    let files = folder.files.iter().map(|(path, bytes)| (path.as_path(), &bytes[..]));
+    for (path, bytes) in files.chain(scripts.map(|(name, bytes)| (name.as_ref(), bytes))) {
         let first = bytes.split(|byte| *byte == b'\n').next().unwrap_or_default();
         if first.starts_with(b"#!") && first.ends_with(b"\r")
             || first.starts_with("\u{feff}#!".as_bytes())
@@ -24,6 +29,11 @@ pub(super) fn check(card: &CardView<'_>, verdict: &mut CardVerdict) {
                 "save it with Unix line ends (LF), and without a BOM",
             );
         }
+    }
+    let user_data = boot.filter(|it| !it.runs_firstrun()).and_then(|it| it.text(USER_DATA));
+    if let Some(why) = user_data.filter(|it| it.starts_with("#cloud-config")).and_then(yaml_error) {
+        let what = format!("{USER_DATA} is not valid YAML, so cloud-init ignores it: {why}");
+        verdict.add("boot", Fault, what, "correct it, and indent with spaces");
     }
     // A customised image may have a user already.
     if !has_booted(card) && card.boot.is_some_and(|boot| !boot.creates_user()) {

@@ -22,6 +22,8 @@ pub struct NodeFolder {
     pub node: Option<String>,
     /// Each program's name and contents.
     pub programs: Vec<(String, Vec<u8>)>,
+    /// The script that installs it, if that is there.
+    pub script: Vec<u8>,
     /// The other files, by their paths on the node.
     pub files: BTreeMap<PathBuf, Vec<u8>>,
 }
@@ -70,6 +72,8 @@ impl NodeFolder {
             let name = path.display().to_string();
             if let Ok(inside) = path.strip_prefix(CONFIG_DIR) {
                 folder.files.insert(directory(Path::new(LATIDO_TOML)).join(inside), bytes);
+            } else if name == "install.sh" {
+                folder.script = bytes;
             } else if name.starts_with(PROGRAM_PREFIX) {
                 folder.programs.push((name, bytes));
             }

@@ -10,7 +10,7 @@ mod serial;
 #[cfg(test)]
 mod tests;
 
-pub use boot_files::{BootFiles, CMDLINE, CONFIG_TXT, FIRSTRUN, USER_DATA};
+pub use boot_files::{BootFiles, CMDLINE, CONFIG_TXT, FIRSTRUN, USER_DATA, yaml_error};
 pub use folder::{CONFIG_DIR, FOLDER, NODE_FILE, NodeFolder, PROGRAM_PREFIX, files_in};
 pub use identity::DEFAULT_HOST_NAME;
 pub use program::Processor;

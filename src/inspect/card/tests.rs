@@ -46,7 +46,7 @@ impl TestCard {
         let key = format!("use 1\n1 {}\n", "5a".repeat(32));
         let files = [(LATIDO_TOML.into(), CONFIG.into()), (KEYS_FILE.into(), key.into())].into();
         let programs = vec![("latido-aarch64".into(), program(183))];
-        let folder = NodeFolder { node: Some("pi1".into()), programs, files };
+        let folder = NodeFolder { node: Some("pi1".into()), programs, files, script: Vec::new() };
         TestCard { board: "pi-4", boot, folder }
     }
 
@@ -87,10 +87,17 @@ fn a_card_that_will_join_has_no_findings() {
 #[test]
 fn each_mistake_is_named() {
     const FIRSTRUN_TEXT: &str = "   /usr/lib/raspberrypi-sys-mods/imager_custom set_hostname pi2\n";
-    let cases: [(&str, CardChange); 15] = [
+    let cases: [(&str, CardChange); 18] = [
         ("warning: the card creates no user", |card| _ = card.boot.remove("userconf.txt")),
         ("fault: the script /etc/latido/start was saved for Windows", |card| {
             card.folder.files.insert("/etc/latido/start".into(), "#!/bin/sh\r\n".into());
+        }),
+        ("install.sh was saved for Windows", |card| card.folder.script = "#!/bin/sh\r\n".into()),
+        ("firstrun.sh was saved for Windows", |card| {
+            card.boot.extend([(FIRSTRUN, "#!/bin/sh\r\n"), (CMDLINE, "systemd.run=/firstrun.sh")]);
+        }),
+        ("fault: user-data is not valid YAML", |card| {
+            card.boot.insert(USER_DATA, "#cloud-config\nbootcmd:\n\t- date\n");
         }),
         ("fault: latido-aarch64 is incomplete", |card| card.folder.programs[0].1.truncate(9000)),
         ("which needs aarch64", |card| card.folder.programs[0].1 = program(62)),

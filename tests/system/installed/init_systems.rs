@@ -66,6 +66,14 @@ fn is_paired_upgraded_and_uninstalled(with_openrc: bool) {
     assert!(laptop.does("journalctl -u latido").contains("node pi said goodbye"));
     until_well(&pi);
 
+    // The script finds an engine whose main process is gone.
+    let orphan = status(&pi)["pid"].clone();
+    pi.does(
+        "kill -9 $(cat /run/latido.pid); /etc/init.d/latido status && /etc/init.d/latido restart",
+    );
+    assert_ne!(status(&pi)["pid"], orphan);
+    until_well(&pi);
+
     // Another build of this version is an upgrade too. The laptop's program belongs to its package.
     let engine = status(&pi)["pid"].clone();
     laptop.succeeds("cp /usr/bin/latido ~/new; echo >>~/new; latido upgrade --program ~/new --yes");
