@@ -154,19 +154,6 @@ pub fn keep_alive() {
     let _ = io::stdout().write_all(b"\n").and_then(|()| io::stdout().flush());
 }
 
-/// Returns the hosts to try for a peer's companion, without duplicates: first the source of the
-/// peer's heartbeats, then the configured hosts. A host may belong to a different node, so the
-/// caller must authenticate the peer.
-pub fn peer_hosts<'a>(heard: Option<&'a str>, named: impl Iterator<Item = &'a str>) -> Vec<String> {
-    let mut hosts: Vec<String> = Vec::new();
-    for host in heard.into_iter().chain(named) {
-        if !hosts.iter().any(|known| known == host) {
-            hosts.push(host.to_owned());
-        }
-    }
-    hosts
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -189,10 +176,5 @@ mod tests {
         assert_eq!(exit_after(no), refused);
         assert_eq!(exit_after(&[yes, yes, no].concat()), refused);
         assert_eq!(exit_after(yes), CompanionExit::Ended);
-    }
-
-    #[test]
-    fn the_source_of_heartbeats_comes_first_and_no_host_twice() {
-        assert_eq!(peer_hosts(Some("b"), ["a", "b", "a"].into_iter()), ["b", "a"]);
     }
 }

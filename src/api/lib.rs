@@ -15,6 +15,7 @@ pub mod companions;
 pub mod conditions;
 pub mod config_differences;
 pub mod copies;
+pub mod dial;
 mod drbd;
 pub mod event_log;
 pub mod events;

@@ -188,6 +188,9 @@ pub struct NodeReport {
     /// The node's IP address, if its heartbeats arrive over UDP: on the first link that works.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub address: Option<String>,
+    /// The node's IP address on each link that has one.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub paths: Vec<crate::dial::PeerPath>,
 }
 
 impl NodeReport {

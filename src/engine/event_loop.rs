@@ -37,7 +37,6 @@ use rustix::event::epoll::{Event, EventData, EventFlags};
 use rustix::fd::{AsFd, OwnedFd};
 use rustix::time::{TimerfdClockId, TimerfdFlags, timerfd_create};
 use std::io;
-use std::net::SocketAddr;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 
@@ -82,6 +81,7 @@ pub(super) struct EngineParts {
     pub(super) files: crate::control::OtherFiles,
     /// The sender of frames from another cluster with our name.
     pub(super) copy: crate::control::CopySender,
+    pub(super) peer_addresses: crate::control::PeerAddresses,
     pub(super) troubles: LinkProblems,
     pub(super) signals: Signals,
     pub(super) guardian: Option<OwnedFd>,
@@ -131,7 +131,7 @@ pub(super) struct Engine {
     /// For each serial link, the number of damaged frames and the time of the last.
     noise: [(u64, Option<Instant>); LINKS_MAX],
     /// The source address of each node's frames, per link.
-    sources: [[Option<SocketAddr>; LINKS_MAX]; VOTERS_MAX],
+    sources: crate::control::FrameSources,
     frame: Box<FrameBuf>,
     received: Box<FrameBuf>,
     remembered: Box<[u8; MEMORY_MAX]>,
@@ -570,6 +570,7 @@ impl Engine {
             let lines = self.parts.ports.each(Port::lines);
             let quality = self.parts.recorder.look(self.now);
             let link_errno = self.link_errno;
+            self.parts.peer_addresses.show_heard(&self.sources);
             let sources = self.best_sources(&status);
             let snapshot = Snapshot { at: self.now, status, link_errno, lines, quality, sources };
             self.parts.control.publish(&snapshot);

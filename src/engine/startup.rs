@@ -137,6 +137,7 @@ impl Startup<'_> {
             control,
             files: boards.files,
             copy: boards.copy,
+            peer_addresses: boards.peer_addresses,
             troubles,
             signals,
             guardian: supervisor::guardian(),

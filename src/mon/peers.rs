@@ -7,9 +7,9 @@ use super::listen;
 use super::now::MonTime;
 use super::scheduler::{Scheduler, ServiceAction};
 use super::watcher::Watcher;
+use latido_api::dial::{DialError, PathInUse, PeerPath, candidates, dial};
 use latido_config::monitor::WATCH_PORT;
 use latido_messages::msg;
-use latido_platform::host_names;
 use latido_platform::seal::{open, random, seal};
 use latido_platform::signal::uninterrupted;
 use serde::{Deserialize, Serialize};
@@ -18,7 +18,7 @@ use std::net::{Ipv4Addr, Ipv6Addr, SocketAddr, TcpListener, TcpStream};
 use std::sync::Arc;
 use std::time::Duration;
 
-/// Timeout for connecting, reading and writing.
+/// Timeout for reading and writing.
 const TIMEOUT: Duration = Duration::from_secs(3);
 /// Interval between updates when nothing changes.
 const KEEP_ALIVE: Duration = Duration::from_secs(1);
@@ -168,7 +168,7 @@ impl SentToPeer {
 pub(super) fn send_updates(watcher: &Watcher, node: &str) {
     loop {
         let error = match connect(watcher, node) {
-            Ok((stream, context)) => write_updates(watcher, node, stream, context),
+            Ok((connection, path)) => write_updates(watcher, node, connection, path),
             Err(error) => error,
         };
         watcher.with(|scheduler, now| {
@@ -183,48 +183,48 @@ pub(super) fn send_updates(watcher: &Watcher, node: &str) {
     }
 }
 
-/// Tries the source address of the node's heartbeats, and the configured addresses.
-fn connect(watcher: &Watcher, node: &str) -> io::Result<(TcpStream, SealContext)> {
-    let hosts: Vec<String> = watcher.with(|scheduler, _| {
-        let named = scheduler.plan.settings.text("nodes").unwrap_or_default().to_owned();
-        let heard = scheduler.cluster.node(node).and_then(|node| node.address.clone());
-        latido_api::companion::peer_hosts(heard.as_deref(), named.split_whitespace())
-    });
-    let mut error = io::Error::other(msg!(watch_peer_no_address));
-    let found = hosts.iter().filter_map(|host| host_names::resolve(host, WATCH_PORT).ok());
-    for (tried, address) in found.flatten().enumerate() {
-        match handshake(watcher, node, &address) {
-            Ok(connection) => return Ok(connection),
-            // Keep only the first error or a refusal: later addresses may be other nodes'.
-            Err(why) if tried == 0 || why.kind() == ErrorKind::ConnectionRefused => error = why,
-            Err(_) => {}
-        }
-    }
-    Err(error)
+type WatcherConn = (TcpStream, SealContext);
+
+fn paths_to(watcher: &Watcher, node: &str) -> Vec<PeerPath> {
+    watcher
+        .with(|scheduler, _| Some(scheduler.cluster.node(node)?.paths.clone()))
+        .unwrap_or_default()
 }
 
+/// Tries the paths to the node, and the configured addresses.
+fn connect(watcher: &Watcher, node: &str) -> io::Result<(WatcherConn, Option<PathInUse>)> {
+    let named = watcher.with(|it, _| it.plan.settings.text("nodes").unwrap_or_default().to_owned());
+    let (paths, keys) = (paths_to(watcher, node), watcher.keys());
+    let names = format!("{} {node}", watcher.node);
+    let greet = move |stream, _: &str| handshake(stream, &keys, &names);
+    match dial(&candidates(&paths, named.split_whitespace()), WATCH_PORT, greet) {
+        Ok((host, connection)) => Ok((connection, PathInUse::of(&paths, &host))),
+        Err(DialError::Nowhere) => Err(io::Error::other(msg!(watch_peer_no_address))),
+        Err(DialError::Connect(_, error) | DialError::Handshake(error)) => Err(error),
+    }
+}
+
+/// `names`: those of the sender and the receiver.
 fn handshake(
-    watcher: &Watcher,
-    node: &str,
-    address: &SocketAddr,
-) -> io::Result<(TcpStream, SealContext)> {
-    let mut stream = TcpStream::connect_timeout(address, TIMEOUT)?;
+    mut stream: TcpStream,
+    keys: &[(u8, [u8; 32])],
+    names: &str,
+) -> io::Result<WatcherConn> {
     prepare(&stream)?;
     let mut context = SealContext { challenge: [0; 16], count: 0 };
     stream.read_exact(&mut context.challenge)?;
-    let names = format!("{} {node}", watcher.node);
-    stream.write_all(&seal(&watcher.keys(), &context.next(), names.as_bytes()))?;
+    stream.write_all(&seal(keys, &context.next(), names.as_bytes()))?;
     let refusal = |_| io::Error::other(msg!(watch_peer_refuses));
     stream.read_exact(&mut [0]).map_err(refusal)?;
     Ok((stream, context))
 }
 
-/// Sends updates until the connection fails.
+/// Sends updates until the connection or its path fails.
 fn write_updates(
     watcher: &Watcher,
     node: &str,
-    mut stream: TcpStream,
-    mut context: SealContext,
+    (mut stream, mut context): WatcherConn,
+    path: Option<PathInUse>,
 ) -> io::Error {
     watcher.with(|scheduler, _| {
         scheduler.cluster.node(node).map(|it| (it.refusing, it.connect_error) = (None, None))
@@ -232,6 +232,9 @@ fn write_updates(
     let mut progress = SentToPeer::default();
     loop {
         watcher.wait(KEEP_ALIVE, |scheduler, now| progress.is_behind(scheduler, node, now));
+        if path.as_ref().is_some_and(|path| path.has_failed(&paths_to(watcher, node))) {
+            return io::Error::from(ErrorKind::NetworkDown);
+        }
         let (update, actions) =
             watcher.with(|scheduler, now| progress.update(scheduler, node, now));
         let sealed = seal(&watcher.keys(), &context.next(), &update);

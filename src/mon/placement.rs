@@ -44,8 +44,8 @@ pub(super) struct MonNode {
     pub(super) name: String,
     /// Since when the engine has been receiving its heartbeats.
     pub(super) alive: Option<u64>,
-    /// The source address of the node's heartbeats.
-    pub(super) address: Option<String>,
+    /// The last known paths to the node.
+    pub(super) paths: Vec<latido_api::dial::PeerPath>,
     /// When the last update arrived. `None` until the first complete one.
     pub(super) heard: Option<u64>,
     /// Since when it has refused connections to the watchers' port.

@@ -154,7 +154,7 @@ fn ask_there(
     line: &[u8],
     hear: &mut dyn FnMut(&[u8]),
 ) -> Result<String, String> {
-    let words = ssh::unshared_words(settings, node, &ssh::addresses(settings, report, node))?;
+    let words = ssh::unshared_words(settings, report, node)?;
     let mut command = Command::new("ssh");
     command.args(words.iter().skip(1)).args([node, "ask"]);
     let mut last = String::new();

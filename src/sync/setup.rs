@@ -12,11 +12,11 @@
 //!                         ◄──  encrypted: Reply; nothing if it cannot decrypt the Ask
 //! ```
 use super::identity::{self, PublicKey};
-use super::programs;
-use super::ssh::{ConnectError, addresses, connect};
+use super::{programs, ssh};
+use latido_api::dial::dial;
 use latido_api::report::Report;
 use latido_api::{Client, ClientError, SyncSettings};
-use latido_config::{Durability, format_duration};
+use latido_config::{Durability, SYNC_PORT, format_duration};
 use latido_platform::clock;
 use latido_platform::seal::{from_hex, open, random, seal, to_hex};
 use serde::de::DeserializeOwned;
@@ -230,19 +230,14 @@ fn is_open(settings: &SyncSettings) -> bool {
 /// Exchanges keys with one node.
 fn introduce(settings: &SyncSettings, report: &Report, node: &str) -> Result<(), String> {
     let alive = report.nodes.iter().any(|known| known.name == node && known.is_heard());
-    let addresses = addresses(settings, report, node);
-    let mut last = ConnectError::Nowhere.message(node, alive).to_string();
-    // Several addresses may respond, but only one may be the right node.
-    for address in &addresses {
-        let outcome = connect(std::slice::from_ref(address))
-            .map_err(|why| why.message(node, alive).to_string())
-            .and_then(|stream| exchange(&stream, settings, node, address));
-        match outcome {
-            Ok(()) => return Ok(()),
-            Err(why) => last = why,
-        }
-    }
-    Err(last)
+    let (own, name, alone) = (settings.clone(), node.to_owned(), std::sync::Mutex::new(()));
+    let handshake = move |stream, host: &str| {
+        // One exchange at a time, because both nodes write the other's key.
+        let _alone = latido_platform::thread::lock(&alone);
+        Ok(exchange(&stream, &own, &name, host)?)
+    };
+    let dialled = dial(&ssh::hosts(settings, report, node), SYNC_PORT, handshake);
+    dialled.map(drop).map_err(|error| ssh::explain(error, node, alive).into())
 }
 
 fn exchange(

@@ -1,89 +1,44 @@
 //! Access to another node: its addresses, and the ssh command that connects to it.
 use super::identity;
 use latido_api::SyncSettings;
+use latido_api::dial::{DialCandidate, DialError, PathInUse, candidates, dial};
 use latido_api::report::Report;
 use latido_config::SYNC_PORT;
 use latido_messages::{Message, msg};
-use latido_platform::host_names;
+use latido_platform::thread::lock;
+use std::collections::BTreeMap;
 use std::io::ErrorKind;
 use std::net::{SocketAddr, TcpStream};
 use std::os::unix::net::UnixStream;
-use std::time::Duration;
+use std::process::Command;
+use std::sync::Mutex;
 
-/// The connection timeout for each address, which allows for one retransmission.
-const CONNECT_TIMEOUT: Duration = Duration::from_millis(2500);
+/// The path of the shared connection to each node.
+static SHARED_PATHS: Mutex<BTreeMap<String, PathInUse>> = Mutex::new(BTreeMap::new());
 
-/// A node's candidate addresses, best first: the source of its heartbeats, then the configured
-/// hosts, which include this node. Nothing is exchanged with a server that lacks the node's key.
-pub(super) fn addresses(settings: &SyncSettings, report: &Report, node: &str) -> Vec<String> {
-    let known = report.nodes.iter().find(|known| known.name == node);
+/// A node's paths, then the configured hosts, which include this node. Nothing is exchanged with a
+/// server that lacks the node's key.
+pub(super) fn hosts(settings: &SyncSettings, report: &Report, node: &str) -> Vec<DialCandidate> {
     let named = settings.syncs.iter().flat_map(|sync| &sync.hosts).map(String::as_str);
-    latido_api::companion::peer_hosts(known.and_then(|known| known.address.as_deref()), named)
+    candidates(&report.paths_to(node), named)
 }
 
-/// Why no connection was made.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub(super) enum ConnectError {
-    /// No address of the node is known.
-    Nowhere,
-    /// The connection to this address was refused.
-    Closed(String),
-    /// The connection to this address timed out or was rejected by a firewall.
-    Silent(String),
-    /// The system's error, such as a failed name lookup or a missing route.
-    Other(String),
-}
-
-impl ConnectError {
-    /// The message for the user. `alive`: the node's heartbeats are arriving.
-    pub(super) fn message(&self, node: &str, alive: bool) -> Message {
-        match self {
-            ConnectError::Nowhere => msg!(sync_no_address, node),
-            ConnectError::Closed(address) if alive => {
-                msg!(sync_port_closed, node, address, port = SYNC_PORT)
-            }
-            ConnectError::Closed(address) => {
-                msg!(sync_port_closed_stopped, address, port = SYNC_PORT, node)
-            }
-            ConnectError::Silent(address) => {
-                msg!(sync_port_filtered, address, port = SYNC_PORT, node)
-            }
-            ConnectError::Other(why) => msg!(sync_cannot_connect, node, why),
-        }
-    }
-}
-
-/// Tries the addresses in order, and returns the first connection to another machine.
-pub(super) fn connect(addresses: &[String]) -> Result<TcpStream, ConnectError> {
-    let mut last = ConnectError::Nowhere;
-    for address in addresses {
-        let found: Vec<SocketAddr> = match host_names::resolve(address, SYNC_PORT) {
-            Ok(found) => found,
-            Err(error) => {
-                last = ConnectError::Other(format!("{address}: {error}"));
-                continue;
-            }
-        };
-        for place in found {
-            match TcpStream::connect_timeout(&place, CONNECT_TIMEOUT) {
-                // The kernel connects to one of its own addresses from that same address.
-                Ok(stream) if stream.local_addr().is_ok_and(|own| own.ip() == place.ip()) => {}
-                Ok(stream) => return Ok(stream),
-                Err(error) => last = unreached(address, &error),
-            }
-        }
-    }
-    Err(last)
-}
-
-fn unreached(address: &str, error: &std::io::Error) -> ConnectError {
+/// Why there is no connection to a node, with the fix. `alive`: its heartbeats are arriving.
+pub(super) fn explain(error: DialError<Message>, node: &str, alive: bool) -> Message {
+    let (address, error) = match error {
+        DialError::Nowhere => return msg!(sync_no_address, node),
+        DialError::Handshake(why) => return why,
+        DialError::Connect(address, error) => (address, error),
+    };
+    let port = SYNC_PORT;
     match error.kind() {
-        ErrorKind::ConnectionRefused => ConnectError::Closed(address.to_owned()),
+        ErrorKind::ConnectionRefused if alive => msg!(sync_port_closed, node, address, port),
+        ErrorKind::ConnectionRefused => msg!(sync_port_closed_stopped, address, port, node),
         // A firewall that rejects packets reports the host as unreachable.
         ErrorKind::TimedOut | ErrorKind::HostUnreachable => {
-            ConnectError::Silent(address.to_owned())
+            msg!(sync_port_filtered, address, port, node)
         }
-        _ => ConnectError::Other(format!("{address}: {error}")),
+        _ => msg!(sync_cannot_connect, node, why = format!("{address}: {error}")),
     }
 }
 
@@ -106,13 +61,17 @@ pub(super) fn unknown(settings: &SyncSettings, node: &str) -> Message {
 /// Why there is none, with the fix.
 pub(super) fn words(
     settings: &SyncSettings,
+    report: &Report,
     node: &str,
-    addresses: &[String],
 ) -> Result<Vec<String>, Message> {
     let mut words = command(settings, node)?;
     let shared = identity::shared_socket(settings, node);
     if shared.is_none_or(|socket| UnixStream::connect(socket).is_err()) {
-        words.extend(host_option(node, addresses)?);
+        let (option, path) = host_option(settings, report, node)?;
+        words.extend(option);
+        let mut paths = lock(&SHARED_PATHS);
+        paths.remove(node);
+        paths.extend(path.map(|path| (node.to_owned(), path)));
     }
     Ok(words)
 }
@@ -120,11 +79,11 @@ pub(super) fn words(
 /// Like [`words`], but with a separate connection: the shared one closes when the term changes.
 pub(super) fn unshared_words(
     settings: &SyncSettings,
+    report: &Report,
     node: &str,
-    addresses: &[String],
 ) -> Result<Vec<String>, Message> {
     let mut words = command(settings, node)?;
-    words.extend(host_option(node, addresses)?);
+    words.extend(host_option(settings, report, node)?.0);
     words.extend(["-o", "ControlPath=none"].map(str::to_owned));
     Ok(words)
 }
@@ -138,11 +97,39 @@ fn command(settings: &SyncSettings, node: &str) -> Result<Vec<String>, Message> 
     Ok(vec!["ssh".to_owned(), "-F".to_owned(), file])
 }
 
-/// The option that names the first of these addresses that answers.
-fn host_option(node: &str, addresses: &[String]) -> Result<[String; 2], Message> {
-    let stream = connect(addresses).map_err(|why| why.message(node, true))?;
-    let peer = stream.peer_addr().map_err(|why| msg!(sync_peer_gone, node, why))?;
-    Ok(["-o".to_owned(), format!("HostName={}", host(peer))])
+/// Closes each shared connection whose path has failed. Its users then connect again.
+pub(super) fn leave_failed_paths(settings: &SyncSettings, report: &Report) {
+    let mut failed = Vec::new();
+    lock(&SHARED_PATHS).retain(|node, path| {
+        let is_lost = path.has_failed(&report.paths_to(node));
+        failed.extend(is_lost.then(|| node.clone()));
+        !is_lost
+    });
+    for node in failed {
+        let mut exit = Command::new("ssh");
+        exit.arg("-F").arg(settings.place.join("ssh_config")).args(["-O", "exit", &node]);
+        // If this fails, the connection has ended already, or will time out. It is not waited for,
+        // because that ssh may be busy.
+        let _ =
+            latido_platform::thread::start("ssh-exit", 128 << 10, || super::programs::ask(exit));
+    }
+}
+
+/// The option that names the first host that answers, and its path. It is ssh that authenticates
+/// the node.
+fn host_option(
+    settings: &SyncSettings,
+    report: &Report,
+    node: &str,
+) -> Result<([String; 2], Option<PathInUse>), Message> {
+    let name = node.to_owned();
+    let address_of = move |stream: TcpStream, _: &str| {
+        stream.peer_addr().map_err(|why| msg!(sync_peer_gone, node = name, why))
+    };
+    let (winner, address) = dial(&hosts(settings, report, node), SYNC_PORT, address_of)
+        .map_err(|error| explain(error, node, true))?;
+    let option = ["-o".to_owned(), format!("HostName={}", host(address))];
+    Ok((option, PathInUse::of(&report.paths_to(node), &winner)))
 }
 
 /// Formats an address for ssh's `HostName`, where `%` must be escaped.

@@ -38,7 +38,11 @@ pub(super) async fn execute(
     Ok(())
 }
 
-async fn send(web: &WebState, action: &FormAction, request: ControlRequest) -> Result<(), Message> {
+async fn send(
+    web: &Arc<WebState>,
+    action: &FormAction,
+    request: ControlRequest,
+) -> Result<(), Message> {
     let answer = match action.node.as_str() {
         "" => web.order(&request).await,
         node if node == web.node() => web.order(&request).await,

@@ -13,6 +13,7 @@ use http_body_util::{BodyExt, Full, Limited};
 use hyper::body::Bytes;
 use hyper::client::conn::http1::{SendRequest, handshake};
 use hyper_util::rt::TokioIo;
+use latido_api::dial::{DialError, PathInUse, PeerPath, candidates, dial};
 use latido_api::history::{self, Record, Ring};
 use latido_api::report::Report;
 use latido_api::{ControlReply, ControlRequest};
@@ -21,6 +22,7 @@ use latido_messages::{Message, msg};
 use latido_platform::seal::{random, seal, to_hex};
 use serde::{Deserialize, Serialize};
 use std::collections::VecDeque;
+use std::io::ErrorKind;
 use std::net::SocketAddr;
 use std::path::PathBuf;
 use std::sync::Arc;
@@ -37,6 +39,8 @@ pub(super) const SILENT_AFTER: Duration = Duration::from_secs(5);
 const HOLD: Duration = Duration::from_secs(2);
 /// Pause between attempts to reach a peer.
 const RETRY_DELAY: Duration = Duration::from_secs(1);
+/// Interval between looks at the path of a connection.
+const PATH_CHECK: Duration = Duration::from_millis(500);
 /// Maximum size of a request or reply, in bytes.
 pub(super) const MESSAGE_MAX: usize = 2 << 20;
 /// Maximum number of records in one reply.
@@ -177,9 +181,10 @@ async fn ask(web: Arc<WebState>, node: String) {
     let (writes, waiting) = mpsc::channel(16);
     tokio::spawn(save_history(ring, history_dir(&web, &node), waiting));
     loop {
-        let why = poll_connection(&web, &node, &writes).await.err();
-        web.with_peer(&node, |other| other.error = why);
-        sleep(RETRY_DELAY).await;
+        if let Err(why) = poll_connection(&web, &node, &writes).await {
+            web.with_peer(&node, |other| other.error = Some(why));
+            sleep(RETRY_DELAY).await;
+        }
     }
 }
 
@@ -211,86 +216,100 @@ async fn save_history(ring: Ring, place: PathBuf, mut waiting: mpsc::Receiver<Ve
 
 type PeerConn = SendRequest<Full<Bytes>>;
 
-async fn connect(web: &WebState, node: &str) -> Result<(PeerConn, SocketAddr), Message> {
-    let mut why = msg!(web_peer_no_address);
-    for address in addresses(web, node).await {
-        match timeout(Duration::from_secs(2), TcpStream::connect(address)).await {
-            Ok(Ok(stream)) => {
-                let _ = stream.set_nodelay(true);
-                let shaken = handshake(TokioIo::new(stream)).await;
-                let (sender, connection) = shaken.map_err(|error| error.to_string())?;
-                tokio::spawn(connection);
-                return Ok((sender, address));
-            }
-            Ok(Err(error)) => why = format!("{address}: {error}").into(),
-            Err(_) => why = msg!(web_peer_no_answer, address, port = PAGE_PORT),
-        }
-    }
-    Err(why)
+fn paths_to(web: &WebState, node: &str) -> Vec<PeerPath> {
+    web.status().map(|(report, _)| report.paths_to(node)).unwrap_or_default()
 }
 
-/// A peer's candidate addresses: the last working one, the source of its heartbeats, then the
-/// configured ones.
-async fn addresses(web: &WebState, node: &str) -> Vec<SocketAddr> {
-    let status = web.status();
-    let known = status.iter().flat_map(|(report, _)| &report.nodes).find(|one| one.name == node);
-    let named = web.settings.desk.page.iter().flat_map(|page| &page.nodes).map(String::as_str);
-    let hosts =
-        latido_api::companion::peer_hosts(known.and_then(|it| it.address.as_deref()), named);
-    let mut found = Vec::new();
-    for name in hosts {
-        let whole = match name.contains(':') && !name.contains('[') {
-            true => format!("[{name}]:{PAGE_PORT}"),
-            false => format!("{name}:{PAGE_PORT}"),
-        };
-        match whole.parse() {
-            Ok(address) => found.push(address),
-            Err(_) => {
-                found.extend(super::resolve::addresses(&name, PAGE_PORT).await.unwrap_or_default())
-            }
+/// An authenticated connection to a peer's companion.
+struct GreetedPeer {
+    connection: PeerConn,
+    address: SocketAddr,
+    /// A token that permits one command.
+    ticket: String,
+}
+
+/// Tries the paths to the node, its last working address, and the configured ones.
+async fn connect(
+    web: &Arc<WebState>,
+    node: &str,
+) -> Result<(GreetedPeer, Option<PathInUse>), Message> {
+    let paths = paths_to(web, node);
+    let known = web.with_peer(node, |it| (it.place, std::mem::take(&mut it.wrong_addresses)));
+    let (last, wrong) = known.unwrap_or_default();
+    let last = last.filter(|it| !wrong.contains(it)).map(|it| it.ip().to_string());
+    let named = web.settings.desk.page.iter().flat_map(|page| &page.nodes);
+    let hosts = candidates(&paths, last.iter().chain(named).map(String::as_str));
+    let (runtime, state, name) = (tokio::runtime::Handle::current(), web.clone(), node.to_owned());
+    let greet = move |stream, _: &str| runtime.block_on(greet(&state, &name, stream));
+    let dialled = tokio::task::spawn_blocking(move || dial(&hosts, PAGE_PORT, greet)).await;
+    match dialled.map_err(|error| error.to_string())? {
+        Ok((host, peer)) => {
+            web.with_peer(node, |other| other.place = Some(peer.address));
+            Ok((peer, PathInUse::of(&paths, &host)))
         }
+        Err(DialError::Nowhere) => Err(msg!(web_peer_no_address)),
+        Err(DialError::Connect(address, error)) if error.kind() == ErrorKind::TimedOut => {
+            Err(msg!(web_peer_no_answer, address, port = PAGE_PORT))
+        }
+        Err(DialError::Connect(host, error)) => Err(msg!(labelled, label = host, text = error)),
+        Err(DialError::Handshake(why)) => Err(why),
     }
-    web.with_peer(node, |other| {
-        found.retain(|address| Some(*address) != other.place);
-        found.splice(0..0, other.place);
-        // If every address belonged to another node, try them all again: they may have changed.
-        if found.iter().all(|address| other.wrong_addresses.contains(address)) {
-            other.wrong_addresses.clear();
-        }
-        found.retain(|address| !other.wrong_addresses.contains(address));
+}
+
+/// Makes sure that `node` is at the other end of a new connection.
+async fn greet(
+    web: &WebState,
+    node: &str,
+    stream: std::net::TcpStream,
+) -> Result<GreetedPeer, Message> {
+    let prepare = || {
+        stream.set_nodelay(true).and_then(|()| stream.set_nonblocking(true))?;
+        std::io::Result::Ok((stream.peer_addr()?, TcpStream::from_std(stream)?))
+    };
+    let (address, stream) = prepare().map_err(|error| error.to_string())?;
+    let shaken = handshake(TokioIo::new(stream)).await;
+    let (mut connection, driver) = shaken.map_err(|error| error.to_string())?;
+    tokio::spawn(driver);
+    // With an impossible count the reply comes at once, and without a name it confirms nothing.
+    let query = PeerRequest { seen: u64::MAX, node: String::new(), ..next_poll(web, node) };
+    let update = send(web, &mut connection, &query).await?;
+    if update.node != node {
+        web.with_peer(node, |other| other.wrong_addresses.push(address));
+        return Err(msg!(web_peer_other_node, address, other = update.node));
+    }
+    Ok(GreetedPeer { connection, address, ticket: update.ticket })
+}
+
+/// The request for what has changed since a peer's last update.
+fn next_poll(web: &WebState, node: &str) -> PeerRequest {
+    let known = web.with_peer(node, |other| {
+        let last = other.records.last().map_or(0, |record| record.number);
+        (last, other.last_update.as_ref().map_or(0, |(update, _)| update.changes))
     });
-    found
+    let (since, seen) = known.unwrap_or_default();
+    PeerRequest { node: web.node().to_owned(), since, seen, order: None }
 }
 
+/// Polls a peer until the connection fails. Returns `Ok` if another path should be used.
 async fn poll_connection(
     web: &Arc<WebState>,
     node: &str,
     writes: &mpsc::Sender<Vec<Record>>,
 ) -> Result<(), Message> {
-    let (mut connection, address) = connect(web, node).await?;
-    loop {
-        let (since, seen) = web
-            .with_peer(node, |other| {
-                let last_update = other.last_update.as_ref();
-                let last = other.records.last().map_or(0, |record| record.number);
-                (last, last_update.map_or(0, |(update, _)| update.changes))
-            })
-            .unwrap_or_default();
-        let node_here = web.node().to_owned();
-        let query = PeerRequest { node: node_here, since, seen, order: None };
-        let update = send(web, &mut connection, &query).await?;
-        let right = update.node == node;
-        web.with_peer(node, |other| match right {
-            true => other.place = Some(address),
-            false => {
-                other.place = None;
-                other.wrong_addresses.push(address);
-            }
-        });
-        if !right {
-            return Err(msg!(web_peer_other_node, address, other = update.node));
+    let (GreetedPeer { mut connection, .. }, path) = connect(web, node).await?;
+    let poll = async {
+        loop {
+            take(web, node, send(web, &mut connection, &next_poll(web, node)).await?, writes);
         }
-        take(web, node, update, writes);
+    };
+    let path_failure = async {
+        while !path.as_ref().is_some_and(|path| path.has_failed(&paths_to(web, node))) {
+            sleep(PATH_CHECK).await;
+        }
+    };
+    tokio::select! {
+        failed = poll => failed,
+        () = path_failure => Ok(()),
     }
 }
 
@@ -373,13 +392,12 @@ pub(super) fn take(
 ///
 /// # Errors
 /// A failure is returned as a refusal, with the reason and the remedy.
-pub(super) async fn order(web: &WebState, node: &str, order: ControlRequest) -> ControlReply {
-    let ticket = web.with_peer(node, |other| {
-        other.last_update.as_ref().map(|(update, _)| update.ticket.clone())
-    });
+pub(super) async fn order(web: &Arc<WebState>, node: &str, order: ControlRequest) -> ControlReply {
     let sent = async {
-        let ticket = ticket.flatten().ok_or_else(|| msg!(web_peer_never_answered))?;
-        let (mut connection, _) = connect(web, node).await?;
+        if web.with_peer(node, |other| other.last_update.is_some()) != Some(true) {
+            return Err(msg!(web_peer_never_answered));
+        }
+        let (GreetedPeer { mut connection, ticket, .. }, _) = connect(web, node).await?;
         let order = Some((ticket, order));
         let query = PeerRequest { node: web.node().to_owned(), order, ..PeerRequest::default() };
         send(web, &mut connection, &query).await

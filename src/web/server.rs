@@ -76,7 +76,7 @@ pub(super) async fn run(web: Arc<WebState>) {
     listen_for_peers(shared, wanted.into_iter().map(|(at, _)| at).collect()).await;
 }
 
-/// Listens for peers on each local address that faces one. Skips addresses covered by the listeners
+/// Listens for peers at this end of each path to one. Skips addresses covered by the listeners
 /// in `served`, which would then fail to bind.
 async fn listen_for_peers(shared: ServerState, served: Vec<SocketAddr>) {
     let scope = RouteScope { page: false, health: false, metrics: false, exchange: true };
@@ -84,15 +84,17 @@ async fn listen_for_peers(shared: ServerState, served: Vec<SocketAddr>) {
     loop {
         let status = shared.web.status();
         let nodes = status.iter().flat_map(|(report, _)| &report.nodes);
-        for peer in nodes.filter_map(|node| node.address.as_deref()?.parse().ok()) {
+        let paths = nodes.flat_map(|node| &node.paths);
+        for peer in paths.filter_map(|path| path.address.parse().ok()) {
             let own = resolve::source_towards(SocketAddr::new(peer, PAGE_PORT));
-            if let Some(own) = own.filter(|own| !own.is_loopback() && known.insert(*own)) {
+            if let Some(own) = own.filter(|own| !own.is_loopback() && !known.contains(own)) {
                 let address = SocketAddr::new(own, PAGE_PORT);
                 let covers =
                     |at: &SocketAddr| at.port() == PAGE_PORT && own_addresses::accepts(at, own);
                 if !served.iter().any(covers)
                     && let Ok(listener) = bind(address, true)
                 {
+                    known.insert(own);
                     tokio::spawn(serve(shared.clone(), listener, scope));
                 }
             }

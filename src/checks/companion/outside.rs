@@ -207,9 +207,13 @@ impl OutsideLoop {
         self.conflicts.explains_failure(target, OwnerIdentity { address, virtual_macs })
     }
 
+    /// The owner's own address, if possible on the group's interface.
     fn owner_address(&self) -> Option<IpAddr> {
         let (report, owner) = (self.status.get(POLL)?, &self.term.as_ref()?.node);
-        report.nodes.iter().find(|node| node.name == *owner)?.address.as_ref()?.parse().ok()
+        let paths = report.paths_to(owner).into_iter();
+        let on_lan = paths
+            .min_by_key(|it| (!self.task.lan_links.contains(&it.link), it.direct, !it.is_up()));
+        on_lan?.address.parse().ok()
     }
 
     /// Any of the group's checks can carry the verdict, so the first one does.
@@ -299,9 +303,8 @@ impl OutsideLoop {
         let references = report.references.iter().filter(|it| it.reached == Some(true) && !it.node);
         let mut hosts = netlink.gateways();
         hosts.extend(references.filter_map(|it| it.name.parse::<IpAddr>().ok()));
-        hosts.extend(
-            report.nodes.iter().filter_map(|it| it.address.as_ref()?.parse::<IpAddr>().ok()),
-        );
+        let paths = report.nodes.iter().flat_map(|node| &node.paths);
+        hosts.extend(paths.filter_map(|path| path.address.parse::<IpAddr>().ok()));
         let mut interface = |host| Some(netlink.route_to(host, None).ok()??.index);
         let lan = interface(target);
         hosts.retain(|host| interface(*host) == lan);

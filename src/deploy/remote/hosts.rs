@@ -1,12 +1,18 @@
 //! The ssh destinations of the nodes.
 use super::{AgentSession, FileContents};
+use latido_api::dial::{DialCandidate, PeerPath, candidates};
 use latido_api::report::Report;
+use latido_platform::host_names;
 use std::fmt;
 use std::num::NonZeroU16;
 
 /// `[USER@]HOST` or `ssh://[USER@]HOST:PORT`, as ssh accepts it. `ssh://` is added if necessary.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct SshTarget(String);
+pub struct SshTarget {
+    text: String,
+    /// The machine's addresses on the links that work, for when the destination does not answer.
+    paths: Vec<DialCandidate>,
+}
 
 impl SshTarget {
     /// Parses a destination. Refuses shell characters, because ssh may paste it into a
@@ -20,18 +26,22 @@ impl SshTarget {
         // An IPv6 address can have a port only if it is in brackets.
         let port = host.rsplit_once(':').filter(|(it, _)| !it.contains(':') || it.ends_with(']'));
         match (text.split('@').all(valid), port) {
-            (true, None) => Ok(SshTarget(text.to_owned())),
+            (true, None) => Ok(SshTarget { text: text.to_owned(), paths: Vec::new() }),
             (true, Some((host, port))) if valid(host) && port.parse::<NonZeroU16>().is_ok() => {
-                Ok(SshTarget(format!("ssh://{bare}")))
+                Ok(SshTarget { text: format!("ssh://{bare}"), paths: Vec::new() })
             }
             _ => Err("expected HOST, USER@HOST or USER@HOST:PORT".to_owned()),
         }
+    }
+
+    pub(super) fn paths(&self) -> &[DialCandidate] {
+        &self.paths
     }
 }
 
 impl fmt::Display for SshTarget {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(&self.0)
+        f.write_str(&self.text)
     }
 }
 
@@ -51,26 +61,28 @@ impl KnownHosts {
     }
 
     /// The saved destination of `node`; otherwise its name if that resolves; otherwise the source
-    /// address of its heartbeats.
+    /// address of its heartbeats. The result also has the node's paths.
     pub(crate) fn get_or_guess(
         &self,
         node: &str,
         status: Option<&Report>,
     ) -> Result<SshTarget, String> {
-        if let Some(known) = self.get(node) {
-            return Ok(known);
-        }
-        let mut voters = status.iter().flat_map(|it| it.nodes.iter().chain(&it.witnesses));
-        let peer = voters.find(|peer| peer.name == node);
-        let address = peer.and_then(|peer| peer.address.as_deref());
-        let address = address.filter(|_| latido_platform::host_names::resolve(node, 22).is_err());
-        SshTarget::parse(address.unwrap_or(node))
+        let mut paths = status.map(|status| status.paths_to(node)).unwrap_or_default();
+        let guess = || {
+            // The user's `known_hosts` is most likely to have the address in the LAN.
+            let address = paths.iter().min_by_key(|it| (it.direct, !it.is_up()));
+            let address = address.filter(|_| host_names::resolve(node, 22).is_err());
+            SshTarget::parse(address.map_or(node, |path| &path.address))
+        };
+        let target = self.get(node).map_or_else(guess, Ok)?;
+        paths.retain(PeerPath::is_up);
+        Ok(SshTarget { paths: candidates(&paths, []), ..target })
     }
 
     /// Saves the destination of `node`. This is only a convenience, so errors are ignored.
     pub(crate) fn remember(local: &AgentSession, node: &str, peer: &AgentSession) {
         let (Ok(known), Some(destination)) = (Self::read(local), &peer.destination) else { return };
-        if known.get(node).as_ref() != Some(destination) {
+        if known.get(node).is_none_or(|saved| saved.text != destination.text) {
             let others = known.0.lines().filter(|line| line.split(' ').next() != Some(node));
             let others: String = others.flat_map(|line| [line, "\n"]).collect();
             let file = FileContents::new(&format!("{others}{node} {destination}\n"), 0o644);
@@ -85,7 +97,7 @@ mod tests {
 
     #[test]
     fn a_port_is_given_to_ssh_in_a_url() {
-        let parsed = |text| SshTarget::parse(text).map(|it| it.0).ok();
+        let parsed = |text| SshTarget::parse(text).map(|it| it.text).ok();
         for short in ["ana@pi:2222", "pi:22", "ana@[::1]:2222"] {
             assert_eq!(parsed(short), Some(format!("ssh://{short}")));
         }

@@ -5,6 +5,7 @@
 //! An agent undoes its changes unless the command commits them, so a lost connection or Ctrl-C
 //! leaves nothing half done.
 pub(super) mod agent;
+mod detour;
 mod firewalls;
 mod hosts;
 mod inspection;

@@ -90,15 +90,16 @@ impl RemoteShell {
         let label = destination.map_or(localized(msg!(deploy_this_machine)), SshTarget::to_string);
         // `setsid` detaches a local sudo from the terminal, so it cannot consume the user's input.
         let program = if destination.is_some() { "ssh" } else { "setsid" };
-        let mut command = Command::new(program);
-        if destination.is_some() {
+        let mut command = if let Some(destination) = destination {
+            let mut command = ssh();
+            command.args(super::detour::options(destination));
             command.args(SSH_OPTIONS).args(["--", &label, LOOP]);
-            if let Some(user) = sudo_user() {
-                command.uid(user.uid).gid(user.gid).envs(user.environment());
-            }
+            command
         } else {
+            let mut command = Command::new(program);
             command.args(["sh", "-c", LOOP]);
-        }
+            command
+        };
         command.stdin(Stdio::piped()).stdout(Stdio::piped()).current_dir("/");
         let child = permissions::admit(&mut command).and_then(|()| command.spawn());
         let mut child =
@@ -241,6 +242,15 @@ impl RemoteShell {
     fn lost(&self) -> String {
         localized(msg!(deploy_lost, label = self.label))
     }
+}
+
+/// ssh, as the user whose keys and settings apply.
+pub(super) fn ssh() -> Command {
+    let mut command = Command::new("ssh");
+    if let Some(user) = sudo_user() {
+        command.uid(user.uid).gid(user.gid).envs(user.environment());
+    }
+    command
 }
 
 /// The user who ran `sudo latido …`, whose ssh keys and settings are used instead of root's.

@@ -106,6 +106,8 @@ pub struct Facts {
     pub owner_checks: std::sync::Arc<crate::owner_checks::OwnerChecks>,
     /// The queries of the routers.
     pub routers: std::sync::Arc<crate::own_network::RouterQueries>,
+    /// The peers' addresses on each link.
+    pub peer_addresses: super::PeerAddresses,
     /// The load balancer, if it is configured.
     pub balancer: Option<std::sync::Arc<latido_resource::balance::Balancer>>,
     /// The translatable messages behind the texts in `gate` and `realtime`.
@@ -249,6 +251,7 @@ impl Facts {
             trials: Default::default(),
             owner_checks: Default::default(),
             routers: Default::default(),
+            peer_addresses: Default::default(),
             balancer: None,
             messages: MessageTable::default(),
         }

@@ -28,6 +28,14 @@ impl LinkInterface {
         LinkCard::of(link).map(LinkInterface::Card).or_else(port)
     }
 
+    /// The name of the network interface.
+    pub(super) fn name(&self) -> Option<&str> {
+        match self {
+            LinkInterface::Card(card) => Some(&card.interface),
+            LinkInterface::Port(_) => None,
+        }
+    }
+
     pub(super) fn is_direct(&self) -> bool {
         matches!(self, LinkInterface::Card(card) if card.direct)
     }

@@ -225,6 +225,7 @@ fn node_report(
         fence: fence::report(node, snapshot, facts, messages),
         board: known.board.map(|health| BoardReport::of(health, messages)),
         address: snapshot.sources[node.index()].map(address),
+        paths: super::paths::report(node, snapshot, facts),
         references: if is_me { snapshot.status.references } else { known.references },
         key: known.key,
         links: links

@@ -34,8 +34,7 @@ impl Engine {
         self.drop_lost(memory);
     }
 
-    /// Each node's address on the first link that works, or else on the first that ever did. The
-    /// companions connect there.
+    /// Each node's address on the first link that works, or else on the first that ever did.
     pub(super) fn best_sources(&self, status: &Status) -> [Option<SocketAddr>; VOTERS_MAX] {
         std::array::from_fn(|node| {
             let links = self.sources[node].iter().zip(&status.nodes[node].links);

@@ -71,7 +71,7 @@ impl LocalNetwork {
     }
 
     /// The interface for a floating address: the configured one, otherwise the one in its subnet.
-    pub(super) fn home(&self, wanted: &AddressConfig) -> Option<&Interface> {
+    pub(crate) fn home(&self, wanted: &AddressConfig) -> Option<&Interface> {
         match &wanted.interface {
             Some(name) => self.find(name),
             None => self.by_index(self.neighbour(wanted.address, None)?.index),

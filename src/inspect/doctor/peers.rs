@@ -1,5 +1,6 @@
 //! Diagnosis of the peers' firewalls, by connecting to them from this machine.
 use super::{Finding, FindingLevel};
+use crate::check::LocalNetwork;
 use latido_api::Client;
 use latido_config::{GroupConfig, NodeConfig, ServicePort, Transport};
 use latido_node::run_dir::DEFAULT_DIR;
@@ -17,17 +18,21 @@ const CLOSED_MAX: usize = 8;
 /// refused connection means that the firewall allows the port and nothing listens yet.
 pub fn closed_on_peers(config: &NodeConfig) -> Vec<Finding> {
     let status = Client::connect(Path::new(DEFAULT_DIR)).and_then(|mut client| client.status());
-    let mut ports = BTreeSet::new();
-    for peer in status.iter().flat_map(|status| &status.nodes).filter(|it| !it.me && it.is_heard())
-    {
-        let Some(address) = peer.address.as_ref().and_then(|it| it.parse::<IpAddr>().ok()) else {
-            continue;
-        };
+    let Ok(status) = status else { return Vec::new() };
+    let (network, mut ports) = (LocalNetwork::read(&[]).unwrap_or_default(), BTreeSet::new());
+    for peer in status.nodes.iter().filter(|it| !it.me && it.is_heard()) {
+        let paths = status.paths_to(&peer.name);
         let may_run =
             |group: &&GroupConfig| group.prefer.iter().any(|node| config.nodes[*node] == peer.name);
         let public = config.groups.iter().filter(may_run).flat_map(GroupConfig::public_ports);
-        let tcp = public.map(|(port, _)| port).filter(|port| port.transport == Transport::Tcp);
-        ports.extend(tcp.map(|port| (&peer.name, address, port)));
+        for (port, floating) in public.filter(|(port, _)| port.transport == Transport::Tcp) {
+            // Take the clients' way: the rules for a direct cable say nothing about them.
+            let home = network.home(floating).map(|card| &card.name);
+            let usable = paths.iter().filter(|path| path.is_up() && !path.direct);
+            let path = usable.min_by_key(|path| Some(&path.interface) != home);
+            let address = path.and_then(|path| path.address.parse::<IpAddr>().ok());
+            ports.extend(address.map(|address| (&peer.name, address, port)));
+        }
     }
     let closed = |(name, address, port): (&String, IpAddr, ServicePort)| {
         let error = TcpStream::connect_timeout(&(address, port.number).into(), CONNECT).err()?;

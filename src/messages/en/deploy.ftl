@@ -67,6 +67,7 @@ deploy-dry-run = dry run, nothing was changed
 deploy-fix-or-force = fix the problems above, or add --force to ignore them
 deploy-unchanged = { $why }{"\u000A"}Nothing was changed.
 deploy-connecting = Connecting to { $destination }
+deploy-detour = { $destination } does not answer: trying the same machine at { $address }
 deploy-planned = Planned on { $node }:{"\u000A  "}{ $steps }
 deploy-not-heard = no heartbeats arrive from { $node }
 deploy-step-install = install { $program }

@@ -78,6 +78,7 @@ deploy-dry-run = simulacro: no se ha cambiado nada
 deploy-fix-or-force = corrija los problemas anteriores, o añada --force para ignorarlos
 deploy-unchanged = { $why }{"\u000A"}No se ha cambiado nada.
 deploy-connecting = Conectando con { $destination }
+deploy-detour = { $destination } no responde: se prueba la misma máquina en { $address }
 deploy-planned = Previsto en { $node }:{"\u000A  "}{ $steps }
 deploy-not-heard = no llegan latidos de { $node }
 deploy-step-install = instalar { $program }

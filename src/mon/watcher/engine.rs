@@ -68,7 +68,11 @@ fn apply_status(scheduler: &mut Scheduler, status: &Report, now: &MonTime) {
     for known in &status.nodes {
         let Some(node) = scheduler.cluster.node(&known.name) else { continue };
         node.alive = known.is_heard().then(|| node.alive.unwrap_or(now.monotonic));
-        node.address = known.address.clone().or(node.address.take());
+        // A restarted engine knows no path until it has heard the node.
+        let paths = status.paths_to(&known.name);
+        if !paths.is_empty() {
+            node.paths = paths;
+        }
     }
     let groups = status.groups.iter().map(|group| (group.name.clone(), group.owner.clone()));
     // Use the owners only once the engine is ready. After a start it waits for its peers, because a

@@ -362,6 +362,7 @@ impl SyncGroups {
 
     /// Updates each group's role from its ownership.
     pub(super) fn follow(self: &Arc<Self>, report: &Report) {
+        ssh::leave_failed_paths(&self.settings, report);
         for part in &self.parts {
             let group = report.groups.iter().find(|group| group.name == part.sync.group);
             if let Some(group) = group {
@@ -463,7 +464,7 @@ impl SyncGroups {
             let settings = &groups.settings;
             let report = Client::connect(&settings.runtime).and_then(|mut one| one.status());
             let report = report.map_err(|error| error.to_string())?;
-            ssh::words(settings, &node, &ssh::addresses(settings, &report, &node))
+            ssh::words(settings, &report, &node)
         }
     }
 }

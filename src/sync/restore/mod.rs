@@ -157,7 +157,7 @@ impl RestoreJob<'_> {
     /// Fetches files of the other node's batch into a directory that is laid out the same way.
     fn fetch(&self, batch: &Path, to: &Path, paths: &[&Path]) -> Result<(), String> {
         let (settings, report) = self.cluster;
-        let words = ssh::words(settings, self.from, &ssh::addresses(settings, report, self.from))?;
+        let words = ssh::words(settings, report, self.from)?;
         let _ = fs::remove_dir_all(to);
         let halt = fs::DirBuilder::new().mode(0o700).create(to).and_then(|()| Halt::new());
         let halt = halt.map_err(|error| not_done(to, &error))?;
