@@ -106,6 +106,9 @@ impl Startup<'_> {
         let mut facts = Facts { told, ..self.facts((&gate, &watchdog), &resources, started) };
         (facts.fences, facts.references) = (fences.board().clone(), guards.board());
         (facts.inquests, facts.gaps) = (diagnoser.board(), stats.board());
+        // Before the volumes attach.
+        super::own_network::cables::keep(config, me, facts.peer_addresses.clone())
+            .map_err(ctx("cannot give the direct cables their addresses"))?;
         let disks = self.companions(&facts, inputs.clone())?;
         self.observers(&facts, &resources, inputs.clone())?;
         facts.balancer = self.balancer(&resources, inputs.clone())?;

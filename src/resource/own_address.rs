@@ -17,6 +17,7 @@ pub fn is_own_address(address: &IfAddress) -> bool {
     address.is_the_machines()
         && address.scope == Scope::Global
         && !is_fallback
+        && !latido_config::is_cable_address(address.address)
         && !address.flags.contains(Flags::TENTATIVE)
 }
 

@@ -24,6 +24,7 @@ pub(super) async fn follow(web: Arc<WebState>, listen: Vec<SocketAddr>) {
         let all = NetlinkSocket::open().ok().and_then(|mut socket| socket.addresses().ok());
         let global = all.iter().flatten().filter(|it| it.scope == Scope::default());
         let own = global.map(|it| it.address).filter(|address| !moving.contains(address));
+        let own = own.filter(|address| !latido_config::is_cable_address(*address));
         let served = own.filter_map(|address| {
             Some(SocketAddr::new(address, listen.iter().find(|at| accepts(at, address))?.port()))
         });

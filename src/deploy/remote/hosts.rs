@@ -34,6 +34,10 @@ impl SshTarget {
         }
     }
 
+    pub(crate) fn without_paths(&self) -> SshTarget {
+        SshTarget { text: self.text.clone(), paths: Vec::new() }
+    }
+
     pub(super) fn paths(&self) -> &[DialCandidate] {
         &self.paths
     }

@@ -45,7 +45,9 @@ pub(crate) fn survey(address: &str) -> Result<Survey, String> {
         let lan = floating.and_then(in_subnet).filter(|_| link.up && link.carrier);
         let usable = |own: &&IfAddress| {
             let family = floating.is_none_or(|it| it.is_ipv4() == own.address.is_ipv4());
-            own.index == link.index && own.scope == Scope::Global && family
+            let is_own =
+                own.scope == Scope::Global && !latido_config::is_cable_address(own.address);
+            own.index == link.index && is_own && family
         };
         let own = lan.or(network.addresses.iter().find(usable));
         let routes =

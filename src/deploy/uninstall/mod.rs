@@ -37,7 +37,9 @@ pub struct UninstallOptions {
 /// It was refused or has failed; the message says what was changed.
 pub fn run(args: &UninstallOptions) -> Result<String, String> {
     let unchanged = |why: String| localized(msg!(deploy_unchanged, why));
-    let open = |at: Option<&SshTarget>| AgentSession::open(at, &[]);
+    // A session over a direct cable would end when the cable's address is removed.
+    let open =
+        |at: Option<&SshTarget>| AgentSession::open(at.map(SshTarget::without_paths).as_ref(), &[]);
     let machines = match args.all {
         true => members::connect(&args.hosts, &args.without, open).map_err(unchanged)?,
         false => vec![members::named(open(None)?)?],

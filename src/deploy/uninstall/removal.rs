@@ -6,6 +6,7 @@ use crate::pair::{LINKS_DROP_IN, LINKS_LIST, NETWORK_MANAGER_FILE, raised_cards}
 use crate::remote::{AgentSession, PROGRAM};
 use crate::upgrade::FALLBACK_DROP_IN;
 use latido_api::versions::PREVIOUS_PROGRAM;
+use latido_config::is_cable_address;
 use latido_messages::{Message, msg};
 use latido_node::run_dir::{DEFAULT_DIR, STATE_DIR};
 
@@ -36,12 +37,17 @@ const DIRECTORIES: [&str; 4] = [
     "/usr/lib/latido",
 ];
 
+/// An address with its prefix length, and its card.
+type CardAddress = (String, String);
+
 /// What is removed from one machine, and what stays.
 pub(super) struct MachineRemoval<'a> {
     member: &'a ClusterMember<'a>,
     files: Vec<String>,
     /// The cards without an address that only Latido's unit brings up.
     cards: Vec<String>,
+    /// The automatic addresses of direct cables.
+    addresses: Vec<CardAddress>,
     kept: Vec<Message>,
 }
 
@@ -55,6 +61,18 @@ fn existing(machine: &AgentSession, patterns: &str) -> Result<Vec<String>, Strin
         .collect())
 }
 
+/// Splits the output of `ip -oneline address` into the automatic addresses and the others.
+fn cable_and_own_addresses(listed: &str) -> (Vec<CardAddress>, Vec<CardAddress>) {
+    let entry = |line: &str| {
+        let mut words = line.split_whitespace().map(str::to_owned);
+        let card = words.nth(1)?;
+        Some((words.nth(1)?, card))
+    };
+    listed.lines().filter_map(entry).partition(|(address, _)| {
+        address.split('/').next().and_then(|it| it.parse().ok()).is_some_and(is_cable_address)
+    })
+}
+
 impl<'a> MachineRemoval<'a> {
     pub(super) fn plan(member: &'a ClusterMember<'a>) -> Result<Self, String> {
         let machine = member.machine;
@@ -63,13 +81,12 @@ impl<'a> MachineRemoval<'a> {
         let patterns = format!("{} {NETWORKD_FILES}*.network {fallback}", FILES.join(" "));
         let mut files = existing(machine, &patterns)?;
         files.extend((machine.installed && !machine.packaged).then(|| PROGRAM.to_owned()));
-        let mut cards = Vec::new();
-        for card in &raised_cards(machine)? {
-            let list = ["ip", "-oneline", "address", "show", "dev", card, "scope", "global"];
-            cards.extend(machine.test(&list)?.text.is_empty().then(|| card.to_owned()));
-        }
+        let listed = machine.test(&["ip", "-oneline", "address", "show", "scope", "global"])?.text;
+        let (addresses, own) = cable_and_own_addresses(&listed);
+        let mut cards = raised_cards(machine)?;
+        cards.retain(|card| own.iter().all(|(_, used)| used != card));
         let kept = kept(member, &files)?;
-        Ok(MachineRemoval { member, files, cards, kept })
+        Ok(MachineRemoval { member, files, cards, addresses, kept })
     }
 
     pub(super) fn is_local(&self) -> bool {
@@ -78,6 +95,8 @@ impl<'a> MachineRemoval<'a> {
 
     pub(super) fn show(&self) {
         let mut steps = vec![msg!(uninstall_step_stop, unit = self.member.service.title())];
+        let addresses = self.addresses.iter();
+        steps.extend(addresses.map(|(address, card)| msg!(uninstall_step_address, address, card)));
         steps.extend(self.cards.iter().map(|card| msg!(uninstall_step_card, card)));
         steps.extend(self.files.iter().map(|path| msg!(uninstall_step_remove, path)));
         steps.extend(self.kept.iter().map(|what| msg!(uninstall_step_keep, what)));
@@ -86,6 +105,10 @@ impl<'a> MachineRemoval<'a> {
 
     pub(super) fn carry_out(&self) -> Result<(), String> {
         let machine = self.member.machine;
+        for (address, card) in &self.addresses {
+            // It may have gone since the plan was made.
+            machine.test(&["ip", "address", "delete", address, "dev", card])?;
+        }
         for card in &self.cards {
             machine.run(&["ip", "link", "set", "dev", card, "down"])?;
         }

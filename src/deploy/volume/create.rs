@@ -34,7 +34,7 @@ pub fn create(args: &ApplyOptions) -> Result<String, String> {
         machine.warn_if_forgotten(Some(&draft), &[FilePurpose::Volume], &directories)?;
     }
     let unchanged = |why| format!("{why}\nNothing was changed.");
-    let plans = plan_all(&site).map_err(unchanged)?;
+    let plans = plan_all(&site, true).map_err(unchanged)?;
     let mut orphans = site.ends().filter(|end| end.copy.config.is_none());
     if let Some(end) = orphans.find(|end| end.copy.stage().is_some_and(VolumeStage::is_usable)) {
         let why = localized(msg!(guard_volume_dropped, name = end.copy.name));
@@ -90,7 +90,9 @@ pub(crate) fn fill_replaced_node(pair: &[AgentSession], file: &ConfigDraft) -> R
     }
     let fill = || {
         let site = VolumeSite::survey(pair, file)?;
-        for plan in plan_all(&site)?.iter().filter(|it| matches!(it.work, VolumeWork::Replace(_))) {
+        for plan in
+            plan_all(&site, false)?.iter().filter(|it| matches!(it.work, VolumeWork::Replace(_)))
+        {
             plan.check().and_then(|()| plan.show()).and_then(|()| plan.connect())?;
             plan.ends[0].note("syncing; `latido volume status` shows the progress");
         }
@@ -101,10 +103,14 @@ pub(crate) fn fill_replaced_node(pair: &[AgentSession], file: &ConfigDraft) -> R
     })
 }
 
-fn plan_all<'a>(site: &'a VolumeSite<'_>) -> Result<Vec<VolumeCreation<'a>>, String> {
+/// `may_move`: an existing volume may leave its network for a direct cable.
+fn plan_all<'a>(
+    site: &'a VolumeSite<'_>,
+    may_move: bool,
+) -> Result<Vec<VolumeCreation<'a>>, String> {
     let mut plans = Vec::new();
     for ends in site.configured() {
-        let plan = VolumeCreation::new(ends, &plans);
+        let plan = VolumeCreation::new(ends, &plans, may_move);
         plans.push(plan.map_err(|why| format!("volume {}: {why}", ends[0].copy.name))?);
     }
     Ok(plans)

@@ -24,6 +24,7 @@ impl<'a> VolumeCreation<'a> {
     pub(super) fn new(
         ends: [VolumeEnd<'a>; 2],
         earlier: &[VolumeCreation<'_>],
+        may_move: bool,
     ) -> Result<Self, String> {
         let (surveys, copies) = (ends.map(|end| end.survey), ends.map(|end| end.copy));
         let [Some(config), Some(theirs)] = copies.map(|copy| copy.config.as_ref()) else {
@@ -41,7 +42,7 @@ impl<'a> VolumeCreation<'a> {
         let source = copies.into_iter().min_by_key(|it| (!it.holds_data, !it.status.is_primary));
         let source = source.unwrap_or(copies[0]);
         let present = source.record.as_ref().filter(|_| source.holds_data);
-        let link = plan::link(surveys, [config, theirs], present)?;
+        let link = plan::link(surveys, [config, theirs], present, may_move)?;
         // An earlier attempt's port is kept, because the firewall may have been opened for it.
         let tried = source.record.as_ref().map(|it| (it.minor, it.own.address.port()));
         let free = surveys[0].free_slots.iter().copied().find(|slot| {
@@ -73,6 +74,7 @@ impl<'a> VolumeCreation<'a> {
             runtime_dir: ends[0].machine.runtime_dir.clone(),
             needs: source.needs.clone(),
             node_id: node_id.filter(|_| work != VolumeWork::Fill),
+            followed_interface: None,
         };
         let records = plan::records(&shared, surveys, [config, theirs], link);
         Ok(VolumeCreation { ends, config, work, link, records })
@@ -154,7 +156,7 @@ impl<'a> VolumeCreation<'a> {
             if !end.copy.holds_data {
                 line(format!("{node}: keep the present {paths} with the suffix .before-volume"));
             }
-            if link.is_leased {
+            if link.is_leased && !link.is_followed {
                 let address = link.address;
                 line(format!("warning: {address} is a DHCP lease: reserve it in the router"));
             }

@@ -1,6 +1,6 @@
 //! The decisions of `latido volume create`: which copy has the data, and how the nodes connect.
 use super::node::{CopyFacts, ReplicationAddress, VolumeSurvey};
-use latido_config::{VolumeBacking, VolumeConfig};
+use latido_config::{VolumeBacking, VolumeConfig, is_cable_address};
 use latido_platform::netlink::TableRoute;
 use latido_resource::volume::{VolumeHost, VolumeRecord, VolumeStage};
 use std::net::SocketAddr;
@@ -84,12 +84,13 @@ pub(super) fn work(copies: [&CopyFacts; 2]) -> Result<VolumeWork, String> {
     Ok(work)
 }
 
-/// The two ends of the replication link. An existing link that works is kept, unless a direct cable
-/// can replace it.
+/// The two ends of the replication link. An existing link that works is kept, unless it
+/// `may_move` and a direct cable can replace it.
 pub(super) fn link<'a>(
     surveys: [&'a VolumeSurvey; 2],
     configs: [&VolumeConfig; 2],
     present: Option<&VolumeRecord>,
+    may_move: bool,
 ) -> Result<[&'a ReplicationAddress; 2], String> {
     let [first, second] = [0, 1].map(|node| {
         let wanted = configs[node].interface.as_ref();
@@ -99,16 +100,18 @@ pub(super) fn link<'a>(
     // Skip an address that both nodes have, such as a container bridge's.
     let pairs = first.iter().flat_map(|first| second.iter().map(move |second| [*first, *second]));
     let pairs = pairs.filter(|[first, second]| {
-        first.address != second.address && first.address.is_ipv4() == second.address.is_ipv4()
+        let kind =
+            |end: &ReplicationAddress| (end.address.is_ipv4(), is_cable_address(end.address));
+        first.address != second.address && kind(first) == kind(second)
     });
+    let used = present.map(|record| [&record.own, &record.peer].map(|host| host.address.ip()));
     let best = pairs.min_by_key(|ends| {
-        let is_present = present.is_some_and(|record| {
-            let used = [&record.own, &record.peer].map(|host| host.address.ip());
-            ends.iter().all(|end| used.contains(&end.address))
-        });
+        let kept =
+            ends.iter().filter(|end| used.is_some_and(|it| it.contains(&end.address))).count();
         let [first, second] = ends.map(|end| TableRoute::new(end.address, end.prefix).to());
         let is_direct = first == second && ends.iter().all(|end| end.is_direct);
-        (!is_direct, !is_present, first != second)
+        let stays = !may_move && kept > 0 && first == second;
+        (!stays, !is_direct, kept < 2, first != second)
     });
     let fix = "check the cable, and give each node its own address on the volume's `interface`";
     best.ok_or_else(|| format!("the nodes have no addresses for replication: {fix}"))

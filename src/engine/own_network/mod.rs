@@ -4,6 +4,7 @@
 //! An interface is expected to keep any address or route that it has had. While its own address is
 //! missing, floating addresses wait for it. If the loss persists, this node reports a problem and
 //! is not ready.
+pub(super) mod cables;
 mod expectations;
 mod network_manager;
 mod other_cards;

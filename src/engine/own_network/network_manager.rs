@@ -9,6 +9,8 @@ const RUNTIME: &str = "/run/NetworkManager";
 const LIMIT: Duration = Duration::from_secs(2);
 /// `NMDeviceState`: unavailable, disconnected, deactivating and failed.
 const INACTIVE: [&str; 4] = ["20", "30", "110", "120"];
+/// `NMDeviceState`: unmanaged and activated.
+const SETTLED: [&str; 2] = ["10", "100"];
 /// Configuration that makes NetworkManager ignore our interfaces. It says so in two ways, because a
 /// setting in /etc can override either.
 const UNMANAGED: &str = "# Written by Latido: these interfaces carry its virtual MAC addresses.
@@ -27,10 +29,20 @@ pub(super) fn is_running() -> bool {
 /// Whether NetworkManager is between two attempts to configure this interface. If an address
 /// appeared now, it would show the interface as "connected (externally)" and never try again.
 pub(super) fn would_give_up(interface: &str) -> bool {
+    state(interface).is_some_and(|state| INACTIVE.contains(&state.as_str()))
+}
+
+/// Whether NetworkManager has yet to configure this interface. It would also remove a foreign
+/// address after each attempt that fails.
+pub(super) fn is_unfinished(interface: &str) -> bool {
+    state(interface).is_some_and(|state| !SETTLED.contains(&state.as_str()))
+}
+
+fn state(interface: &str) -> Option<String> {
     let mut command = Command::new("nmcli");
     command.args(["--get-values", "GENERAL.STATE", "device", "show", interface]);
-    let state = is_running().then(|| printed_by(command, LIMIT)).flatten();
-    state.is_some_and(|state| state.split(' ').next().is_some_and(|it| INACTIVE.contains(&it)))
+    let printed = is_running().then(|| printed_by(command, LIMIT))??;
+    printed.split(' ').next().map(str::to_owned)
 }
 
 /// Tells NetworkManager to ignore the interfaces of virtual MAC addresses, once after each boot.

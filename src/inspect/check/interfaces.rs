@@ -346,7 +346,8 @@ fn outside(wanted: &AddressConfig, link: &Interface, here: &LocalNetwork) -> Opt
     let address = wanted.address;
     let lasts = |own: &&netlink::IfAddress| {
         let link_local = matches!(own.address, IpAddr::V6(v6) if v6.is_unicast_link_local());
-        own.is_the_machines() && own.address != address && !link_local
+        let is_own = own.is_the_machines() && !latido_config::is_cable_address(own.address);
+        is_own && own.address != address && !link_local
     };
     let mut own = here.addresses.iter().filter(lasts).filter(|own| own.index == link.index);
     let own = own.find(|own| own.address.is_ipv4() == address.is_ipv4())?;

@@ -56,6 +56,10 @@ link-interface-missing = interface { $name } does not exist; see `ip link` for i
 link-interface-enslaved = { $name } is a port of the { $kind } { $master }, which receives its traffic; use
     { $master } instead
 link-interface-raised = { $name } has appeared and was down; brought it up for its link
+link-cable-no-address = the direct cable on { $name } carries only heartbeats, because it cannot get an
+    address: { $why }
+link-cable-no-ipv6 = IPv6 is disabled on it. Set the sysctl net/ipv6/conf/{ $name }/disable_ipv6 to 0, or give
+    both ends IPv4 addresses and use `udp` for the link
 link-interface-off = { $name } is down; run `ip link set { $name } up`
 link-interface-no-carrier = { $name } has no carrier
 link-interface-no-address = { $name } has no { $kind } address, but peers send to one; see `ip address`

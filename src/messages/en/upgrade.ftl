@@ -62,6 +62,7 @@ uninstall-not-removed = { $why }{"\u000A"}Latido is already stopped and disabled
 uninstall-not-moved = { $why }{"\u000A"}Nothing was removed. To uninstall anyway, run `latido stop`
     first.
 uninstall-step-stop = stop and disable { $unit }
+uninstall-step-address = remove the address { $address } from { $card }
 uninstall-step-card = take { $card } down
 uninstall-step-remove = remove { $path }
 uninstall-step-keep = keep { $what }

@@ -30,6 +30,8 @@ volume-file-deleted = { $path } was deleted or moved, so this copy ends with the
     the volume is in sync, reboot this node and run `latido volume create` on the other one
 volume-address-lost = it is not replicated, because this node no longer has the address { $address }. Check the
     cable, or run `latido volume create` to use another address
+volume-not-followed = it cannot move to the nodes' new addresses: { $why }. Run `latido volume create`
+volume-no-node-id = drbdadm does not say which number this node has
 volume-disk-failed = its disk on { $node } has failed, so it has one copy: see `dmesg` there. After the repair,
     run `latido volume create`
 volume-diverged = split brain: both nodes have written to it. Choose one, usually the node that serves it now, with

@@ -59,6 +59,10 @@ link-interface-missing = no hay ninguna interfaz { $name }; consulte su nombre c
 link-interface-enslaved = { $name } es un puerto de { $master } ({ $kind }), que recibe su tráfico; escriba
     { $master } en su lugar
 link-interface-raised = { $name } ha aparecido inactiva; se ha activado para su enlace
+link-cable-no-address = el cable directo de { $name } solo lleva latidos, porque no puede recibir una
+    dirección: { $why }
+link-cable-no-ipv6 = tiene IPv6 desactivado. Ponga a 0 el sysctl net/ipv6/conf/{ $name }/disable_ipv6, o dé
+    direcciones IPv4 a los dos extremos y use `udp` en el enlace
 link-interface-off = { $name } está inactiva; ejecute `ip link set { $name } up`
 link-interface-no-carrier = { $name } no tiene portadora
 link-interface-no-address = { $name } no tiene dirección { $kind }, y los demás envían a una; consulte

@@ -61,6 +61,7 @@ uninstall-not-removed = { $why }{"\u000A"}Latido ya está detenido y deshabilita
 uninstall-not-moved = { $why }{"\u000A"}No se ha borrado nada. Para desinstalar de todos modos,
     ejecute antes `latido stop`.
 uninstall-step-stop = detener y deshabilitar { $unit }
+uninstall-step-address = quitar la dirección { $address } de { $card }
 uninstall-step-card = desactivar { $card }
 uninstall-step-remove = borrar { $path }
 uninstall-step-keep = conservar { $what }

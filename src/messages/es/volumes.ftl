@@ -30,6 +30,9 @@ volume-file-deleted = { $path } se ha borrado o movido, así que esta copia se p
     sitio o, con el volumen sincronizado, reinicie este nodo y ejecute `latido volume create` en el otro
 volume-address-lost = no se replica, porque este nodo ya no tiene la dirección { $address }. Revise el cable, o
     ejecute `latido volume create` para usar otra dirección
+volume-not-followed = no puede pasar a las nuevas direcciones de los nodos: { $why }. Ejecute
+    `latido volume create`
+volume-no-node-id = drbdadm no indica qué número tiene este nodo
 volume-disk-failed = su disco en { $node } ha fallado y queda una sola copia: consulte `dmesg` allí. Tras la
     reparación, ejecute `latido volume create`
 volume-diverged = cerebro dividido: ambos nodos han escrito en él. Elija uno, normalmente el que lo sirve ahora, con

@@ -253,6 +253,15 @@ impl VolumeRecord {
         Ok(())
     }
 
+    /// Makes a DRBD that is alone connect.
+    pub(super) fn start_connecting(&self) -> Result<(), Message> {
+        if !drbd_conf::is_drbd_8() {
+            // This fails unless a change of the addresses has deleted the path.
+            let _ = self.drbdadm(&["new-path"]);
+        }
+        self.drbdadm(&["connect"]).map(drop)
+    }
+
     /// Takes DRBD down, and keeps the loop devices. Fails while the volume is mounted.
     pub fn take_down(&self) -> Result<(), Message> {
         if drbd::picture()?.of(&self.name).is_none() {

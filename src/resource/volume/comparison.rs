@@ -52,7 +52,7 @@ impl VolumeRecord {
     pub fn connect(&self) -> Result<(), Message> {
         self.set_mark(CopyMark::Held, false)?;
         match drbd::picture()?.of(&self.name) {
-            Some(data) if data.is_alone() => self.drbdadm(&["connect"]).map(drop),
+            Some(data) if data.is_alone() => self.start_connecting(),
             _ => Ok(()),
         }
     }

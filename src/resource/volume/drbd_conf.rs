@@ -142,6 +142,7 @@ mod as_root {
                 runtime_dir: "/run/latido".into(),
                 needs: DataNeeds::default(),
                 node_id: id,
+                followed_interface: None,
             };
             let global = "global { usage-count no; disable-ip-verification; }\n";
             std::fs::write(dir.join("conf"), global.to_owned() + &text(&record, &me, false))

@@ -3,6 +3,7 @@
 //! It is not a thread of the engine, which could then not exit while the disk is frozen.
 use super::backing_files::BackingFiles;
 use super::comparison::{CopyComparison, CopyMark};
+use super::following::AddressFollower;
 use super::stalls::PeerStalls;
 use super::stamp::StampWriter;
 use super::{DataNeeds, MachineTraits, VolumeLock, VolumeRecord, health};
@@ -79,6 +80,7 @@ struct VolumeKeeper {
     stalls: PeerStalls,
     files: BackingFiles,
     comparison: CopyComparison,
+    follower: AddressFollower,
     /// The engine's last message.
     verdict: Arc<Mutex<(Stamp, StampVerdict)>>,
     /// When it last had its disk or a connection.
@@ -99,6 +101,7 @@ pub fn run_keeper() -> std::io::Result<()> {
         stalls: PeerStalls::default(),
         files: BackingFiles::default(),
         comparison: CopyComparison::default(),
+        follower: AddressFollower::new(),
         verdict: Arc::default(),
         in_use_at: Instant::now(),
         file_system: Arc::default(),
@@ -145,12 +148,16 @@ impl VolumeKeeper {
         let name = self.config.name.clone();
         let mut volume = VolumeReport::named(&name);
         volume.state = VolumeState::Down;
-        let record = match VolumeRecord::usable(&name) {
+        let mut record = match VolumeRecord::usable(&name) {
             Ok(record) => record,
             Err(why) => {
                 return KeeperReport { volume, problems: vec![why], stamp: Stamp::Unavailable };
             }
         };
+        if self.data().is_some_and(|data| self.follower.advance(&record, &data)) {
+            self.wait(QUIET);
+            record = VolumeRecord::usable(&name).unwrap_or(record);
+        }
         let addresses = latido_platform::local_addresses::addresses();
         let has_address = addresses.map_or(true, |all| all.contains(&record.own.address.ip()));
         let is_paused = self.pause_after_stall(&record);
@@ -190,6 +197,7 @@ impl VolumeKeeper {
             None => self.attach_error.clone(),
         });
         problems.extend(record.stage.unfinished().filter(|_| self.started.elapsed() > FINISH));
+        problems.extend(self.follower.failure.clone());
         problems.extend(record.ignored_setting(&self.config));
         problems.extend(data.as_ref().and_then(|data| self.comparison.error(data)));
         problems.extend(data.as_ref().and_then(|_| self.files.problem(&record)));
@@ -242,7 +250,7 @@ impl VolumeKeeper {
             Some(data) => {
                 let written = record.renew_settings();
                 if self.needs_reconnect(&record, &data) {
-                    record.drbdadm(&["connect"])?;
+                    record.start_connecting()?;
                 }
                 written
             }

@@ -8,6 +8,7 @@ mod attachment;
 mod backing_files;
 mod comparison;
 mod drbd_conf;
+mod following;
 mod health;
 mod keeper;
 mod portability;

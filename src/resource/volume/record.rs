@@ -46,6 +46,9 @@ pub struct VolumeRecord {
     /// This node's number in DRBD 9's metadata, 0 or 1, once the addresses may have changed.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub node_id: Option<u8>,
+    /// The interface on which heartbeats have used the same two addresses. The volume follows them.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub followed_interface: Option<String>,
 }
 
 /// One of a volume's two nodes.

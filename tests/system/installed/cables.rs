@@ -1,5 +1,5 @@
 //! The report of `latido pair` on cables, and a cable that is added to a running pair.
-use super::lan::{LAPTOP, Lan, PAIR, PI};
+use super::lan::{FILE, LAPTOP, Lan, PAIR, PI};
 use super::network::Card;
 use super::pair::status;
 use latido_lab::cable::CableEnd;
@@ -39,4 +39,22 @@ fn a_loose_wire_is_named_and_repaired_cables_are_added_without_an_outage() {
     laptop.until_all_is_well();
     let shown = laptop.does("latido status");
     assert!(shown.contains("usb0 ethernet") && shown.contains("CP2102"), "{shown}");
+}
+
+#[test]
+fn apply_and_upgrade_take_the_cable_while_the_standby_has_no_lan() {
+    let lan = Lan::new();
+    let [laptop, pi] = [LAPTOP, PI].map(|model| lan.install(model));
+    laptop.succeeds(PAIR);
+    laptop.until_all_is_well();
+    // From here on, only the key that is known for `pi` lets ssh log in.
+    laptop.succeeds("sed -i '1i StrictHostKeyChecking yes' ~/.ssh/config || echo StrictHostKeyChecking yes >~/.ssh/config");
+    lan.set_cable(PI, Card::Lan, false);
+    laptop.until("the LAN is down", || status(&laptop)["nodes"][1]["links"][0]["state"] == "down");
+
+    laptop.write(FILE, &(laptop.config() + "# over the cable\n"));
+    let said = laptop.succeeds("latido apply");
+    assert!(said.contains("trying the same machine at fd"), "{said}");
+    assert_eq!(pi.config(), laptop.config());
+    assert!(laptop.succeeds("latido upgrade").contains("nothing to do"));
 }

@@ -11,6 +11,7 @@ mod measure;
 mod newest;
 mod on_purpose;
 mod order;
+mod paths;
 mod scene;
 mod single_files;
 mod slow;

@@ -96,6 +96,7 @@ fn answer(request: VolumeRequest) -> Result<Value, Message> {
             let mut old = VolumeRecord::read(&name)?;
             if (old.own.address, old.peer.address) != (own.address, peer.address) {
                 old.pin_node_id();
+                old.followed_interface = None;
             }
             let record = VolumeRecord { group, interface, own, peer, needs, ..old };
             record.save()?;

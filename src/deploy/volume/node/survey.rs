@@ -3,7 +3,7 @@ use super::disk;
 use super::usage::TreeUsage;
 use crate::remote::ConfigDraft;
 use latido_api::volumes::VolumeState;
-use latido_config::{NodeConfig, VolumeConfig};
+use latido_config::{Medium, NodeConfig, VolumeConfig};
 use latido_core::outdating::Stamp;
 use latido_inspect::check::LocalNetwork;
 use latido_inspect::guards::volume_objections;
@@ -42,6 +42,9 @@ pub(crate) struct ReplicationAddress {
     pub(crate) interface: String,
     pub(crate) is_direct: bool,
     pub(crate) is_leased: bool,
+    /// Heartbeats on its interface would reveal a new address.
+    #[serde(default)]
+    pub(crate) is_followed: bool,
 }
 
 /// A node's copy of a volume.
@@ -199,6 +202,11 @@ fn addresses(config: &NodeConfig) -> Result<Vec<ReplicationAddress>, Message> {
             interface: card.name.clone(),
             is_direct: links(&card.name).iter().any(|link| link.direct),
             is_leased: own.lifetime != Lifetime::FOREVER,
+            is_followed: own.address.is_ipv4()
+                && links(&card.name).iter().any(|link| match link.medium {
+                    Medium::Multicast { group, .. } => group.is_ipv4(),
+                    ref other => matches!(other, Medium::Broadcast { .. }),
+                }),
         })
     });
     let mut usable: Vec<_> = usable.collect();

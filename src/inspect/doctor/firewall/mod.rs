@@ -225,7 +225,12 @@ fn connections(
     manager: Option<FirewallManager>,
 ) -> Option<(String, String)> {
     let packet = |packet| Packet { protocol: "tcp", port, cast: PacketCast::One, ..packet };
-    let mut packets = config.links.iter().flat_map(packets).map(packet);
+    // The nodes also connect over a direct cable, as they would over an IPv6 link on its card.
+    let cables = config.addressed_cables().into_iter().flat_map(|cable| {
+        let peers = cable.addresses.iter().map(ToString::to_string).collect();
+        packets(&Link::new("", Medium::Unicast { interface: cable.interface, port, peers }))
+    });
+    let mut packets = config.links.iter().flat_map(packets).chain(cables).map(packet);
     packets.find_map(|packet| {
         let (table, chain) = dropping_chain(tables, &packet)?;
         let what = format!("{follows}: no rule allows TCP port {port} (chain {chain} of {table})");

@@ -3,6 +3,7 @@ mod commands;
 mod failures;
 mod figures;
 mod no_witness;
+mod paths;
 mod recipes;
 mod resync;
 mod scene;
