@@ -16,6 +16,7 @@ pub mod conditions;
 pub mod config_differences;
 pub mod copies;
 pub mod core_report;
+pub mod dial;
 mod drbd;
 pub mod event_log;
 pub mod events;

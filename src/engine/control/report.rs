@@ -203,6 +203,7 @@ fn node_report(
         fence: fence::report(node, snapshot, facts, messages),
         board: known.board.map(|health| BoardReport::of(health, messages)),
         address: snapshot.sources[node.index()].map(address),
+        paths: super::paths::report(node, snapshot, facts),
         links: links
             .map(|(link, base)| link_report(base, &snapshot.quality[node.index()][link.index()]))
             .collect(),
