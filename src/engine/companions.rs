@@ -15,6 +15,7 @@ use latido_messages::{Message, msg};
 use latido_platform::backoff::Backoff;
 use latido_platform::output::ScriptOutput;
 use latido_platform::process::{Child, ChildExit, Launch, spawn_connected, wait_readable};
+use latido_api::problems::ProblemKind;
 use latido_platform::role::CompanionRole;
 use latido_platform::thread;
 use latido_platform::user::User;
@@ -196,9 +197,10 @@ pub(super) fn start(
             for spec in SPECS {
                 let those = companions.iter().filter(|companion| companion.is(spec));
                 let defect: Vec<&Message> = those.filter_map(|one| one.defect.as_ref()).collect();
+                let key = (ProblemKind::Companion, spec.name);
                 match defect.is_empty() {
-                    true => defects.remove(spec.name),
-                    false => _ = defects.add(spec.name, Message::join(defect, "; ")),
+                    true => defects.clear(key),
+                    false => _ = defects.set(key, Message::join(defect, "; ")),
                 }
             }
             // After a restart, the web companion reports any defects that persist.

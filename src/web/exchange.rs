@@ -14,7 +14,7 @@ use hyper::body::Bytes;
 use hyper::client::conn::http1::{SendRequest, handshake};
 use hyper_util::rt::TokioIo;
 use latido_api::dial::{DialError, PathInUse, PeerPath, candidates, dial};
-use latido_api::history::{self, Record, Ring};
+use latido_api::history::{self, ClockReading, Record, Ring};
 use latido_api::report::Report;
 use latido_api::{ControlReply, ControlRequest};
 use latido_config::PAGE_PORT;
@@ -175,8 +175,7 @@ pub(super) async fn run(web: Arc<WebState>) {
 
 async fn ask(web: Arc<WebState>, node: String) {
     let ring = Ring::new(history_dir(&web, &node), HISTORY_FILE_BYTES);
-    let mut known = latest_history(ring.read());
-    history::settle_times(&mut known);
+    let known = history::restore_peer_history(ring.read());
     web.with_peer(&node, |other| other.records = known);
     let (writes, waiting) = mpsc::channel(16);
     tokio::spawn(save_history(ring, history_dir(&web, &node), waiting));
@@ -186,13 +185,6 @@ async fn ask(web: Arc<WebState>, node: String) {
             sleep(RETRY_DELAY).await;
         }
     }
-}
-
-/// Keeps only the records since the numbering last restarted, as it does after a reinstallation.
-/// Earlier records would appear to be new.
-fn latest_history(mut records: Vec<Record>) -> Vec<Record> {
-    let again = records.windows(2).rposition(|two| two[1].number < two[0].number);
-    records.split_off(again.map_or(0, |before| before + 1))
 }
 
 /// The directory for a peer's records, from which `latido events` reads them.
@@ -354,38 +346,31 @@ pub(super) fn take(
         // Pass the logouts on: a third node may not reach the node where they happened.
         web.changed();
     }
-    // Convert to our clock, so that the records of both nodes can be sorted together.
-    let clock_offset = now() - update.time;
+    let uptime = Duration::from_micros(latido_platform::clock::now().micros());
+    let clocks = ClockReading { offset: now() - update.time, booted: now() - uptime.as_secs_f64() };
     let mut events = std::mem::take(&mut update.events);
     events.retain(|record| record.node == node);
-    events
-        .iter_mut()
-        .filter(|record| record.time > 0.0)
-        .for_each(|record| record.time += clock_offset);
-    let fresh = web
+    let count = events.len();
+    let (stored, is_first) = web
         .with_peer(node, |other| {
-            let first = other.last_update.is_none();
             if update.last < other.records.last().map_or(0, |record| record.number) {
                 other.records.clear();
             }
-            other.records.extend(events.iter().cloned());
-            history::settle_times(&mut other.records);
+            let stored = other.clock.take(&mut other.records, events, update.last, clocks);
             let excess = other.records.len().saturating_sub(super::state::RECORDS_MAX);
             other.records.drain(..excess);
             other.error = None;
-            other.last_update = Some((Arc::new(update), Instant::now()));
-            !first
+            (stored, other.last_update.replace((Arc::new(update), Instant::now())).is_none())
         })
-        .unwrap_or(false);
-    if events.is_empty() {
-        return web.update_pages();
-    }
-    // Events from before the first contact are not announced.
-    if fresh {
-        web.broadcast(&events);
+        .unwrap_or_default();
+    // Neither corrected records nor events from before the first contact are announced.
+    if count > 0 && !is_first {
+        web.broadcast(&stored[stored.len().saturating_sub(count)..]);
     }
     web.update_pages();
-    let _ = writes.try_send(events);
+    if !stored.is_empty() {
+        let _ = writes.try_send(stored);
+    }
 }
 
 /// Runs a command through a peer's web companion.
@@ -414,17 +399,6 @@ pub(super) async fn order(web: &Arc<WebState>, node: &str, order: ControlRequest
 mod tests {
     use super::*;
     use latido_platform::seal::{self, open};
-
-    #[test]
-    fn history_from_before_a_reinstall_is_dropped() {
-        let latest = |numbers: &[u64]| {
-            let record = |number: &u64| Record { number: *number, ..Record::default() };
-            let records = latest_history(numbers.iter().map(record).collect());
-            Vec::from_iter(records.iter().map(|record| record.number))
-        };
-        assert_eq!(latest(&[700, 701, 1, 2, 3]), [1, 2, 3]);
-        assert_eq!((latest(&[1, 2, 9]), latest(&[])), (vec![1, 2, 9], vec![]));
-    }
 
     #[test]
     fn a_ticket_permits_one_order() {

@@ -105,6 +105,8 @@ pub(super) struct PeerState {
     pub(super) last_update: Option<(Arc<PeerUpdate>, Instant)>,
     /// Its history, converted to our clock, oldest first.
     pub(super) records: Vec<Record>,
+    /// Converts its records' times.
+    pub(super) clock: latido_api::history::PeerClock,
     /// The last value of our change counter that it has confirmed.
     pub(super) has_seen: u64,
     /// Why it is unreachable.
