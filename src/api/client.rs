@@ -179,6 +179,22 @@ impl Client {
         self.report(&ControlRequest::of(Order::Monitor))
     }
 
+    /// Fetches the settings of the companion `tickle`.
+    ///
+    /// # Errors
+    /// [`ClientError::Refused`] or [`ClientError::Lost`].
+    pub fn tickle_settings(&mut self) -> Result<super::tickle::TickleSettings, ClientError> {
+        self.report(&ControlRequest::of(Order::Tickle))
+    }
+
+    /// Fetches what has happened since the last call.
+    ///
+    /// # Errors
+    /// [`ClientError::Refused`] or [`ClientError::Lost`].
+    pub fn tickle_news(&mut self) -> Result<super::tickle::TickleNews, ClientError> {
+        self.report(&ControlRequest::of(Order::TickleNews))
+    }
+
     /// Waits for the next events, after `events` was called with `follow`. An empty list is a
     /// keep-alive.
     ///

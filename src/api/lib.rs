@@ -38,6 +38,7 @@ pub mod report;
 pub mod resources;
 mod span;
 pub mod states;
+pub mod tickle;
 pub mod trials;
 pub mod versions;
 pub mod volumes;

@@ -202,6 +202,10 @@ pub enum Order {
     /// Move each group to each of its standbys and back. `sure` overrides the refusals that rest on
     /// a guess. The drill ends early if a client that follows it hangs up.
     Drill,
+    /// Get the settings of the companion `tickle`.
+    Tickle,
+    /// Get what has happened since the companion `tickle` last asked.
+    TickleNews,
 }
 
 impl Order {
@@ -248,6 +252,8 @@ impl Order {
             Order::Tracked => "tracked",
             Order::Warn => "warn",
             Order::Drill => "drill",
+            Order::Tickle => "tickle",
+            Order::TickleNews => "tickle-news",
         }
     }
 }
@@ -342,6 +348,7 @@ pub fn command(request: &ControlRequest, names: &Names) -> Result<Option<Command
         Order::Sync | Order::Uplink | Order::Told | Order::UseUplink => None,
         Order::Balance | Order::Drain | Order::Enable | Order::Drill => None,
         Order::AllChecks | Order::ServerChecked | Order::Tracked | Order::Warn => None,
+        Order::Tickle | Order::TickleNews => None,
         Order::Unfit => Some(Command::Standby),
         Order::Fit => Some(Command::Failback(GroupSet::EMPTY)),
         Order::TryKey => {

@@ -10,8 +10,8 @@ macro_rules! pages {
 /// Each page's name and text. docs/commands.md is left out, because `--help` has its text.
 const PAGES: &[(&str, &str)] = pages! {
     "addresses" "adopt" "agents" "backup" "balance" "balance-recipes" "cables" "checks"
-    "configuration" "containers" "data" "ddns" "disks" "dns-dhcp" "drbd" "drills" "explain"
-    "fencing" "fleet" "from-heartbeat" "from-keepalived" "from-ldirectord" "from-mon"
+    "configuration" "connections" "containers" "data" "ddns" "disks" "dns-dhcp" "drbd" "drills"
+    "explain" "fencing" "fleet" "from-heartbeat" "from-keepalived" "from-ldirectord" "from-mon"
     "from-pacemaker" "gate" "hardware" "hardware-tests" "health" "history" "hooks" "how-it-works"
     "keys" "link-test" "links" "mail" "metrics" "mon" "nfs" "notifications" "page" "performance"
     "pi-hole" "placement" "postgresql" "proof" "protocol" "questions" "raspberry-pi" "recipes"

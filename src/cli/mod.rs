@@ -113,6 +113,9 @@ enum CliCommand {
     /// The companion that runs the checks of resources.
     #[command(hide = true)]
     Watch,
+    /// The companion that wakes waiting clients after a move.
+    #[command(hide = true)]
+    Tickle,
     /// The companion for the status page, metrics and notifications.
     #[cfg(feature = "desk")]
     #[command(hide = true)]
@@ -306,6 +309,7 @@ fn dispatch(command: CliCommand) -> ExitCode {
         CliCommand::Switchover(args) => switchover::run(&args),
         CliCommand::Run(args) => run::run(&args),
         CliCommand::Engine(args) => run::engine(&args),
+        CliCommand::Tickle => ExitCode::from(latido_tickle::run()),
         CliCommand::Watch => {
             let user = std::env::var(latido_api::companion::CHECK_USER).ok();
             ExitCode::from(latido_checks::companion::run(user))

@@ -617,7 +617,7 @@ fn make_group(group: RawGroup, nodes: &[String]) -> GroupConfig {
         .collect();
     names::number_namesakes(&mut resources);
     let needs = group.needs.into_iter().map(|condition| condition.value).collect();
-    let RawGroup { name, failback, objective, tracks, notify, ignore_ports, .. } = group;
+    let RawGroup { name, failback, objective, tracks, notify, ignore_ports, tickle, .. } = group;
     GroupConfig {
         name: name.value,
         prefer,
@@ -628,6 +628,7 @@ fn make_group(group: RawGroup, nodes: &[String]) -> GroupConfig {
         notify,
         objective,
         ignore_ports,
+        tickle,
     }
 }
 

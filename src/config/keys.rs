@@ -47,6 +47,11 @@ pub fn monitor_key(frame_key: &[u8; 32]) -> [u8; 32] {
     key_for(b"latido monitor key v1", frame_key)
 }
 
+/// The key for exchanging the lists of open connections.
+pub fn tickle_key(frame_key: &[u8; 32]) -> [u8; 32] {
+    key_for(b"latido tickle key v1", frame_key)
+}
+
 impl ClusterKeys {
     /// Derives a companion's keys with `make`, such as `sync_key`. The active key comes first.
     pub fn derived(&self, make: fn(&[u8; 32]) -> [u8; 32]) -> Vec<(u8, [u8; 32])> {

@@ -309,6 +309,7 @@ mod tests {
             notify: Vec::new(),
             objective: None,
             ignore_ports: Vec::new(),
+            tickle: None,
         }
     }
 

@@ -83,7 +83,7 @@ pub use hooks::EVENTS;
 pub use hooks::Hooks;
 pub use identity::{HA_DIR, LATIDO_TOML, position_of};
 pub use keys::{UNAUTHENTICATED_ID, UNAUTHENTICATED_KEY, derive, key_file};
-pub use keys::{desk_key, monitor_key, new_key_file, random_key, sync_key};
+pub use keys::{desk_key, monitor_key, new_key_file, random_key, sync_key, tickle_key};
 pub use latido::add_witness::add_witness;
 pub use latido::per_node::{key_file_of, per_node_value, rename_ports};
 pub use latido::witness::is_witness_file;
@@ -386,6 +386,8 @@ pub struct GroupConfig {
     pub objective: Option<f64>,
     /// The TCP ports that need not answer after a move.
     pub ignore_ports: Vec<u16>,
+    /// Whether waiting clients are woken after a move; `None` is the default, which wakes them.
+    pub tickle: Option<bool>,
 }
 
 /// Whether a group returns to its preferred node automatically.

@@ -150,6 +150,7 @@ fn group_table(config: &NodeConfig, group: &GroupConfig) -> String {
         .list("notify", &Vec::from_iter(group.notify.iter().map(super::NotifyProgram::fields)))
         .optional("objective", objective)
         .list("ignore_ports", &group.ignore_ports)
+        .optional("tickle", group.tickle)
         .put("resources", RawToml(format!("[\n{resources}]")))
         .under("[[group]]")
 }

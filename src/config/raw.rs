@@ -79,6 +79,7 @@ pub struct RawGroup {
     pub notify: Vec<super::NotifyProgram>,
     pub objective: Option<f64>,
     pub ignore_ports: Vec<u16>,
+    pub tickle: Option<bool>,
 }
 
 /// A resource as parsed, before validation.

@@ -3,8 +3,9 @@
 //!
 //! `latido watch` runs resource checks: one process for most of them, plus one for each user that
 //! check programs run as. `latido desk` serves the status page and metrics and sends notifications.
-//! `latido monitor run` monitors services on any host. Only the companions that the configuration
-//! needs are started. A separate thread supervises them, and nothing blocks on it.
+//! `latido monitor run` monitors services on any host. `latido tickle` wakes waiting clients after
+//! a move. Only the companions that the configuration needs are started. A separate thread
+//! supervises them, and nothing blocks on it.
 use super::uplinks::{UplinkRouting, uplinks_of};
 use crate::control::{CompanionReports, Defects};
 use crate::supervised::{RespawnPolicy, SupervisedChild, own_command};
@@ -146,7 +147,16 @@ const MONITOR: CompanionSpec = CompanionSpec {
         Order::Condition,
     ],
 };
-const SPECS: [&CompanionSpec; 5] = [&CHECKS, &WEB, &SYNC, &UPLINK, &MONITOR];
+const TICKLE: CompanionSpec = CompanionSpec {
+    name: "tickle",
+    command: "tickle",
+    missing: || msg!(companion_no_tickle),
+    level: Level::Info,
+    limits: &[(CORE, 0)],
+    outlives: false,
+    requests: &[Order::Status, Order::Tickle, Order::TickleNews, Order::Warn],
+};
+const SPECS: [&CompanionSpec; 6] = [&CHECKS, &WEB, &SYNC, &UPLINK, &MONITOR, &TICKLE];
 
 /// The requests allowed for the named companion. Unknown names get those of the checks companion.
 pub(super) fn allowed_requests(name: Option<&str>) -> &'static [Order] {
@@ -171,6 +181,7 @@ pub(super) fn start(
         (!config.syncs.is_empty(), &SYNC, None),
         (uplinks_of(config, node).next().is_some(), &UPLINK, None),
         (config.monitor.is_wanted(), &MONITOR, Some(monitor)),
+        (super::tickle::is_wanted(config), &TICKLE, None),
     ];
     let others = others.into_iter().filter(|(wanted, ..)| *wanted);
     let others = others.map(|(_, spec, state_dir)| Companion::new(spec, None, state_dir));

@@ -58,6 +58,7 @@ mod state_writer;
 mod supervised;
 pub mod supervisor;
 mod systemd_status;
+mod tickle;
 mod tracking;
 mod trials;
 mod uplinks;

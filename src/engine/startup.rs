@@ -473,9 +473,10 @@ fn control(
     let use_uplink = uplinks::selection_hook(known.clone(), me, runtime.share()?);
     let sync = file_sync::sync_hook(known.clone(), me, runtime.share()?);
     let monitor = super::mon::hook(known.clone(), me, runtime.share()?);
+    let tickle = super::tickle::hook(config, me, runtime.share()?);
     let desk = super::web::hook(known, me, runtime.share()?);
     let (reload, restore) = (reload.hook(), Box::new(restore));
-    let hooks = ServerHooks { reload, restore, desk, sync, uplink, monitor, use_uplink };
+    let hooks = ServerHooks { reload, restore, desk, sync, uplink, monitor, tickle, use_uplink };
     let troubles = facts.troubles.clone();
     let (server, port) = Server::start(&runtime.socket(), facts, logger.clone(), hooks)?;
     Ok((server, port, troubles))

@@ -8,7 +8,7 @@ use std::io;
 /// UIDs for roles without an account. Neither `useradd`, Debian nor systemd assigns this range, and
 /// it fits into a container's usual 16 bits.
 const SPARE_IDS: std::ops::Range<u32> = 61000..61180;
-const ROLES: u32 = 4;
+const ROLES: u32 = 5;
 
 /// The role of an unprivileged process. Each has its own user (packaging/sysusers.d), so none can
 /// read another's memory or files, or signal it.
@@ -22,6 +22,8 @@ pub enum CompanionRole {
     Monitor,
     /// Uplink selection.
     Uplink,
+    /// The waking of waiting clients after a move.
+    Tickle,
 }
 
 impl CompanionRole {
@@ -31,6 +33,7 @@ impl CompanionRole {
             CompanionRole::Checks => "latido-check",
             CompanionRole::Monitor => "latido-mon",
             CompanionRole::Uplink => "latido-uplink",
+            CompanionRole::Tickle => "latido-tickle",
         }
     }
 
@@ -38,7 +41,9 @@ impl CompanionRole {
         match self {
             CompanionRole::Web => CapabilitySet::empty(),
             CompanionRole::Checks | CompanionRole::Monitor => CapabilitySet::NET_RAW,
-            CompanionRole::Uplink => CapabilitySet::NET_RAW | CapabilitySet::NET_ADMIN,
+            CompanionRole::Uplink | CompanionRole::Tickle => {
+                CapabilitySet::NET_RAW | CapabilitySet::NET_ADMIN
+            }
         }
     }
 
@@ -84,6 +89,13 @@ impl CompanionRole {
     }
 }
 
+/// Whether this user namespace has a single user, so that no role's can be entered. Outside of the
+/// namespace, its root is an ordinary user.
+pub fn has_only_one_user() -> bool {
+    let map = std::fs::read_to_string("/proc/self/uid_map").unwrap_or_default();
+    matches!(Vec::from_iter(map.split_whitespace())[..], [_, outside, "1"] if outside != "0")
+}
+
 /// Disables core dumps, and lets only root trace this process or read its memory.
 pub fn hide_memory() {
     // This cannot fail for a valid value.
@@ -99,17 +111,17 @@ pub fn forbid_new_privileges() {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use CompanionRole::{Checks, Monitor, Uplink, Web};
+    use CompanionRole::{Checks, Monitor, Tickle, Uplink, Web};
 
-    const ALL: [CompanionRole; ROLES as usize] = [Web, Checks, Monitor, Uplink];
+    const ALL: [CompanionRole; ROLES as usize] = [Web, Checks, Monitor, Uplink, Tickle];
 
     #[test]
     fn without_accounts_each_role_has_a_number_that_nobody_else_has() {
         let ids = |is_taken: &dyn Fn(u32) -> bool| {
             ALL.map(|role| role.without_account(is_taken).expect("a number").uid)
         };
-        assert_eq!(ids(&|_| false), [61000, 61001, 61002, 61003]);
-        assert_eq!(ids(&|id| [61000, 61004].contains(&id)), [61008, 61001, 61002, 61003]);
+        assert_eq!(ids(&|_| false), [61000, 61001, 61002, 61003, 61004]);
+        assert_eq!(ids(&|id| [61000, 61005].contains(&id)), [61010, 61001, 61002, 61003, 61004]);
         assert!(Web.without_account(&|_| true).is_err());
     }
 

@@ -136,7 +136,7 @@ impl AddressKeeper {
                 |it: &HeldAddress| it.missing == Some(Missing::Suspended) && !it.plan.wanted.spare;
             shared.note_suspension(index, all.iter().any(is_suspended), added);
             drop(all);
-            end_translations(&shared.names[index], &withdrawn);
+            end_translations(&shared.names[index], &withdrawn, &shared.board);
         }
         let now = clock::now().micros();
         self.listeners.listen(wanted, now);

@@ -4,8 +4,10 @@ use latido_config::{GroupConfig, Resource};
 use latido_core::time::{Duration, Instant};
 use latido_messages::{Message, MessageTable};
 use latido_platform::clock;
+use latido_platform::netlink::TranslatedTcp;
 use latido_platform::process_tree::Family;
 use std::collections::BTreeMap;
+use std::net::IpAddr;
 use std::sync::{Arc, Mutex};
 
 /// The number of response times kept for each check.
@@ -103,6 +105,8 @@ pub struct ResourceTable {
     full_names: Arc<[Vec<String>]>,
     /// Where the processes of each resource are, by the indices of its group and itself.
     processes: Arc<Mutex<BTreeMap<(usize, usize), ProcessPlaces>>>,
+    /// The translated connections of released addresses, which conntrack no longer has.
+    ended: Arc<Mutex<Vec<TranslatedTcp>>>,
 }
 
 /// The control groups of a resource, and the ids of its processes elsewhere.
@@ -119,6 +123,18 @@ impl ResourceTable {
         .collect()
     }
 
+    /// Takes the translated connections that were ended since the last call.
+    pub fn take_ended(&self) -> Vec<TranslatedTcp> {
+        std::mem::take(&mut lock(&self.ended))
+    }
+
+    pub(super) fn note_ended(&self, addresses: &[IpAddr], connections: Vec<TranslatedTcp>) {
+        let mut ended = lock(&self.ended);
+        ended.retain(|it| !addresses.contains(&it.ends.local.ip()));
+        let room = latido_api::tickle::CONNECTIONS_MAX.saturating_sub(ended.len());
+        ended.extend(connections.into_iter().take(room));
+    }
+
     pub(super) fn note_processes(&self, place: (usize, usize), places: ProcessPlaces) {
         lock(&self.processes).insert(place, places);
     }
@@ -130,6 +146,7 @@ impl ResourceTable {
             rows: Arc::new(Mutex::new(groups.iter().map(rows).collect())),
             full_names: groups.iter().map(names).collect(),
             processes: Arc::default(),
+            ended: Arc::default(),
         }
     }
 

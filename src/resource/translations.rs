@@ -3,6 +3,7 @@
 //! A container behind a published port would go on answering them. The lease gate prevents that,
 //! but only while it is installed, and only on the interfaces that it covers.
 use super::events::log_warning;
+use super::status::ResourceTable;
 use super::worker::Worker;
 use latido_messages::msg;
 use latido_platform::netlink::forget_translations;
@@ -11,14 +12,19 @@ use latido_platform::thread::lock;
 use log::info;
 use std::net::IpAddr;
 
-/// Deletes the translated connections of `addresses` from conntrack.
-pub(super) fn end_translations(group: &str, addresses: &[IpAddr]) {
+/// Deletes the translated connections of `addresses` from conntrack. They are noted in `board`
+/// first, so that the companion `tickle` finds each of them in one of the two places.
+pub(super) fn end_translations(group: &str, addresses: &[IpAddr], board: &ResourceTable) {
     // conntrackd would repeat each deletion on the new owner, which continues these connections.
     let is_replicated = || ListedProcess::all().any(|process| process.name == "conntrackd");
     if addresses.is_empty() {
         return;
     }
-    match forget_translations(addresses, || !is_replicated()) {
+    let may = |connections| {
+        board.note_ended(addresses, connections);
+        !is_replicated()
+    };
+    match forget_translations(addresses, may) {
         Ok(0) => {}
         Ok(count) => info!(target: "resource", "{group}: ended {count} translated connections"),
         Err(error) => log_warning(group, &msg!(address_translations_left, error)),
@@ -35,6 +41,6 @@ impl Worker {
         let held = lock(&self.shared.groups[self.id.index()]);
         addresses.retain(|address| held.iter().all(|it| it.plan.address.address != *address));
         drop(held);
-        end_translations(&self.group.name, &addresses);
+        end_translations(&self.group.name, &addresses, &self.shared.board);
     }
 }

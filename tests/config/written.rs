@@ -236,6 +236,7 @@ interface = "eth0"
 name = "ip"
 objective = "99.95%"
 ignore_ports = [8080, 9090]
+tickle = false
 resources = [{ address = "10.0.0.20/24" }]
 [drill]
 days = ["saturday", "sunday"]

@@ -38,6 +38,7 @@ mod services;
 mod shipped;
 mod storage;
 mod sync;
+mod tickle;
 mod tracking;
 mod upgrade;
 mod uplink;

@@ -4,8 +4,8 @@ use latido_testing::repository;
 use std::collections::BTreeSet;
 use std::fs;
 
-const COMPANIONS: [&str; 5] =
-    ["latido-checks", "latido-mon", "latido-sync", "latido-uplink", "latido-web"];
+const COMPANIONS: [&str; 6] =
+    ["latido-checks", "latido-mon", "latido-sync", "latido-tickle", "latido-uplink", "latido-web"];
 
 /// The run-time dependencies of a workspace crate: the workspace crates that it uses directly or
 /// indirectly, and the external libraries that any of them declares.

@@ -112,6 +112,7 @@ pub(super) fn read(
             notify: tracking::notify(&table, all_nodes, report),
             objective: objective(&table, report),
             ignore_ports: ports(&table, "ignore_ports", report),
+            tickle: table.boolean("tickle", report).filter(|is_on| !is_on),
         });
     }
     (groups, volumes)

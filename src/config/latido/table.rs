@@ -56,6 +56,7 @@ pub(super) const KEYS: [(&str, &[&str]); 26] = [
             "neighbours",
             "objective",
             "ignore_ports",
+            "tickle",
         ],
     ),
     ("[resources]", &super::monitoring::KEYS),

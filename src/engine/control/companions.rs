@@ -75,6 +75,11 @@ impl CompanionReports {
         self.lock().reloads += 1;
     }
 
+    /// The number of reloads so far.
+    pub(super) fn reloads(&self) -> u64 {
+        self.lock().reloads
+    }
+
     /// Sets the callback that runs on the server thread when `sync` reports on a group.
     pub(crate) fn on_record(&self, call: impl Fn(&str) + Send + Sync + 'static) {
         self.lock().on_record = Some(OnRecord(Arc::new(call)));

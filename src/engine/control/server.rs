@@ -10,6 +10,7 @@ use latido_api::companions::{SyncSettings, UplinkSettings};
 use latido_api::history::{Journal, Record};
 use latido_api::orders::forecast;
 use latido_api::protocol::{ControlReply, ControlRequest, Order, command, parse};
+use latido_api::tickle::{TickleNews, TickleSettings};
 use latido_api::watched::MonitorSettings;
 use latido_api::web::DeskReport;
 use latido_core::io::Command;
@@ -73,6 +74,8 @@ pub struct ServerHooks {
     pub uplink: Box<dyn FnMut() -> Result<UplinkSettings, ControlReply> + Send>,
     /// Collects the settings of the companion `monitor`.
     pub monitor: Box<dyn FnMut() -> Result<MonitorSettings, ControlReply> + Send>,
+    /// Collects the settings of the companion `tickle`.
+    pub tickle: Box<dyn FnMut() -> TickleSettings + Send>,
     /// Saves the manually selected uplink. `None` selects the best working uplink.
     #[allow(clippy::type_complexity)]
     pub use_uplink: Box<dyn FnMut(Option<&str>) -> Result<(), ControlReply> + Send>,
@@ -357,6 +360,12 @@ impl ServerLoop {
             Order::Desk => return client.reply_with((self.hooks.desk)()),
             Order::Monitor => return client.reply_with((self.hooks.monitor)()),
             Order::Sync => return client.reply_with((self.hooks.sync)()),
+            Order::Tickle => return client.reply(&(self.hooks.tickle)()),
+            Order::TickleNews => {
+                let (reloads, ended) =
+                    (self.facts.told.reloads(), self.facts.resource_board.take_ended());
+                return client.reply(&TickleNews { ok: true, reloads, ended });
+            }
             Order::Uplink | Order::UseUplink => return self.uplink(index, request),
             Order::Checks | Order::AllChecks => {
                 return client.reply(&direct_requests::list(request.command, &self.facts));

@@ -104,6 +104,7 @@ mod tests {
             notify: Vec::new(),
             objective: None,
             ignore_ports: Vec::new(),
+            tickle: None,
         };
         let (definitions, mut files) =
             (latido_resource::definitions(&group, &[]), FileHashes::default());

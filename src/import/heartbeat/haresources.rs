@@ -232,6 +232,7 @@ fn read_group(
         notify: Vec::new(),
         objective: None,
         ignore_ports: Vec::new(),
+        tickle: None,
     })
 }
 

@@ -25,7 +25,8 @@ const TOOLS: [&str; 12] = [
     "systemctl",
 ];
 /// The accounts of the companions.
-const OWN_USERS: [&str; 4] = ["latido-web", "latido-check", "latido-mon", "latido-uplink"];
+const OWN_USERS: [&str; 5] =
+    ["latido-web", "latido-check", "latido-mon", "latido-uplink", "latido-tickle"];
 const FIX: &str =
     "run that command on every node; programs run as root must be writable only by root";
 

@@ -60,6 +60,7 @@ companion-no-desk = status page, metrics and notifications are unavailable
 companion-no-sync = files are not being synchronised
 companion-no-uplink = uplinks are not being monitored or switched
 companion-no-monitor = this node is not monitoring any watched service
+companion-no-tickle = clients that wait on an open connection will not be woken after a move
 companion-failed = { $missing }: { $why }; running services are not affected; restarting it within { $pause }
 adoption-awaits-peer = There is no standby: `latido adopt` has not finished. The other node may still run
     keepalived or Heartbeat, so this node takes over nothing until it hears Latido there. If the command was

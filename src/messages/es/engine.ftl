@@ -58,6 +58,7 @@ companion-no-desk = la página de estado, las métricas y las notificaciones no 
 companion-no-sync = los archivos no se copian entre los nodos
 companion-no-uplink = las conexiones a Internet no se vigilan, y se quedan como están
 companion-no-monitor = no se vigila ningún servicio desde este nodo
+companion-no-tickle = tras un traslado no se despertará a los clientes que esperan en una conexión abierta
 companion-failed = { $missing }: { $why }; los servicios en marcha no se ven afectados; se reiniciará en
     { $pause } como máximo
 adoption-awaits-peer = No hay nodo de reserva: `latido adopt` no ha terminado. Puede que el otro nodo siga

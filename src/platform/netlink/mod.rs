@@ -18,7 +18,7 @@ mod sockets;
 mod table;
 
 pub use address::{Flags, IfAddress, Lifetime, Scope};
-pub use conntrack::forget_translations;
+pub use conntrack::{TranslatedTcp, forget_translations, translated_tcp};
 pub use filter::{Hook, TcFilter};
 pub use ipvs::{IpvsSocket, SyncDaemon, TableEdit};
 pub use link::{Interface, Ipv4Setting, LinkKind, NamespaceRef, OperState};
@@ -26,7 +26,7 @@ pub use monitor::{IfName, NetChange, NetlinkMonitor};
 pub(crate) use nftables::{NftHook, NftRule, NftStep, Nftables};
 pub use route::KernelRoute;
 pub use rule::RoutingRule;
-pub use sockets::{TcpSocket, tcp_connections, tcp_listeners};
+pub use sockets::{TcpEnds, TcpSocket, tcp_connections, tcp_listeners, unfinished_tcp};
 pub use table::{DropRoute, TableRoute};
 
 use codec::{NetlinkRequest, attributes, message, text, u32_at};

@@ -2,6 +2,7 @@
 use super::NetlinkSocket;
 use super::codec::u32_at;
 use latido_messages::msg;
+use serde::{Deserialize, Serialize};
 use std::io;
 use std::net::{IpAddr, SocketAddr};
 
@@ -9,11 +10,24 @@ const SOCK_DIAG_BY_FAMILY: u16 = 20;
 /// The size of `struct inet_diag_req_v2`, and the offsets in `struct inet_diag_msg`.
 const REQUEST_LEN: usize = 56;
 const PORT_AT: usize = 4;
+const REMOTE_PORT_AT: usize = 6;
 const ADDRESS_AT: usize = 8;
+const REMOTE_ADDRESS_AT: usize = 24;
 const INODE_AT: usize = 68;
 /// Sets of TCP states.
 const LISTENING: u32 = 1 << 10;
 const ESTABLISHED_OR_TIME_WAIT: u32 = 1 << 1 | 1 << 6;
+/// ESTABLISHED, FIN-WAIT-1, CLOSE-WAIT, LAST-ACK and CLOSING.
+const END_UNCONFIRMED: u32 = 1 << 1 | 1 << 4 | 1 << 8 | 1 << 9 | 1 << 11;
+
+/// The two ends of a TCP connection. An IPv4 address is never in its IPv6 form.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, Serialize, Deserialize)]
+pub struct TcpEnds {
+    /// This machine's end, as the other one sees it.
+    pub local: SocketAddr,
+    /// The other end.
+    pub remote: SocketAddr,
+}
 
 /// This machine's end of a TCP socket.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -29,7 +43,7 @@ pub struct TcpSocket {
 /// # Errors
 /// The kernel lacks `tcp_diag`.
 pub fn tcp_listeners() -> io::Result<Vec<TcpSocket>> {
-    list(LISTENING)
+    list(LISTENING, read)
 }
 
 /// The open connections, and those that this machine has closed within a minute. The kernel takes
@@ -38,10 +52,23 @@ pub fn tcp_listeners() -> io::Result<Vec<TcpSocket>> {
 /// # Errors
 /// The kernel lacks `tcp_diag`.
 pub fn tcp_connections() -> io::Result<Vec<TcpSocket>> {
-    list(ESTABLISHED_OR_TIME_WAIT)
+    list(ESTABLISHED_OR_TIME_WAIT, read)
 }
 
-fn list(states: u32) -> io::Result<Vec<TcpSocket>> {
+/// The `wanted` connections on which the other end may be waiting: the open ones, and those whose
+/// FIN it has not acknowledged.
+///
+/// # Errors
+/// The kernel lacks `tcp_diag`.
+pub fn unfinished_tcp(wanted: impl Fn(&TcpEnds) -> bool) -> io::Result<Vec<TcpEnds>> {
+    list(END_UNCONFIRMED, |entry| {
+        let local = end(entry, ADDRESS_AT, PORT_AT)?;
+        let remote = end(entry, REMOTE_ADDRESS_AT, REMOTE_PORT_AT)?;
+        Some(TcpEnds { local, remote }).filter(&wanted)
+    })
+}
+
+fn list<T>(states: u32, read: impl Fn(&[u8]) -> Option<T>) -> io::Result<Vec<T>> {
     let mut socket = NetlinkSocket::of(Some(rustix::net::netlink::SOCK_DIAG))?;
     let mut dump = |family: i32| {
         let mut request = [0; REQUEST_LEN];
@@ -57,13 +84,17 @@ fn list(states: u32) -> io::Result<Vec<TcpSocket>> {
 }
 
 fn read(entry: &[u8]) -> Option<TcpSocket> {
-    let port = u16::from_be_bytes(*entry.get(PORT_AT..)?.first_chunk()?);
-    let bytes = entry.get(ADDRESS_AT..)?;
+    Some(TcpSocket { local: end(entry, ADDRESS_AT, PORT_AT)?, inode: u32_at(entry, INODE_AT)? })
+}
+
+fn end(entry: &[u8], address_at: usize, port_at: usize) -> Option<SocketAddr> {
+    let port = u16::from_be_bytes(*entry.get(port_at..)?.first_chunk()?);
+    let bytes = entry.get(address_at..)?;
     let address = match i32::from(*entry.first()?) {
         libc::AF_INET => IpAddr::from(*bytes.first_chunk::<4>()?),
         _ => IpAddr::from(*bytes.first_chunk::<16>()?).to_canonical(),
     };
-    Some(TcpSocket { local: SocketAddr::new(address, port), inode: u32_at(entry, INODE_AT)? })
+    Some(SocketAddr::new(address, port))
 }
 
 #[cfg(test)]
@@ -79,7 +110,10 @@ mod tests {
         assert!(tcp_listeners().expect("listed").contains(&TcpSocket { local, inode }));
         let is_used = || tcp_connections().expect("listed").iter().any(|it| it.local == local);
         assert!(!is_used());
-        let _connection = (TcpStream::connect(local).expect("connected"), listener.accept());
+        let connection = (TcpStream::connect(local).expect("connected"), listener.accept());
         assert!(is_used());
+        let remote = connection.0.local_addr().expect("its address");
+        let unfinished = unfinished_tcp(|it| it.local == local).expect("listed");
+        assert_eq!(unfinished, [TcpEnds { local, remote }]);
     }
 }

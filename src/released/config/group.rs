@@ -32,6 +32,7 @@ conversions! {
     }
     lists { resources }
     new { ignore_ports: "[[group]]" "ignore_ports" }
+    new { tickle: "[[group]]" "tickle" }
 }
 
 impl GroupConfig {

@@ -21,6 +21,7 @@ impl From<Hooks> for ServerHooks {
         let Hooks { mut reload, restore, desk, mut sync, uplink, monitor, use_uplink } = hooks;
         let reload = Box::new(move |sure| reload(sure).map(Into::into));
         let sync = Box::new(move || sync().map(Into::into));
-        ServerHooks { reload, restore, desk, sync, uplink, monitor, use_uplink }
+        let tickle = Box::new(Default::default);
+        ServerHooks { reload, restore, desk, sync, uplink, monitor, tickle, use_uplink }
     }
 }

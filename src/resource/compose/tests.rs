@@ -304,6 +304,7 @@ fn a_standby_looks_only_for_what_no_earlier_resource_may_provide() {
             notify: Vec::new(),
             objective: None,
             ignore_ports: Vec::new(),
+            tickle: None,
         }];
         let index = names.split(' ').position(|it| it == "app").expect("listed");
         let created = [network("of_an_earlier_file")].into();

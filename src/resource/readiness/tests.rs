@@ -14,6 +14,7 @@ fn found(kinds: Vec<ResourceSpec>) -> Vec<String> {
         notify: Vec::new(),
         objective: None,
         ignore_ports: Vec::new(),
+        tickle: None,
     };
     let check = |how| obstacles(&group, std::slice::from_ref(&group), how);
     let all = check(Inspection::Files).into_iter().chain(check(Inspection::Programs));

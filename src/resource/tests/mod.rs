@@ -109,6 +109,7 @@ impl Lab {
             notify: Vec::new(),
             objective: None,
             ignore_ports: Vec::new(),
+            tickle: None,
         };
         let groups: Vec<GroupConfig> = groups.into_iter().map(group).collect();
         let (sender, reports) = channel();

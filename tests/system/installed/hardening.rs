@@ -121,6 +121,7 @@ fn mail_ping_checks_watches_and_uplinks_work_with_the_packages_users() {
         "latido-watch latido-check",
         "latido-watcher latido-mon",
         "latido-uplink latido-uplink",
+        "latido-tickle latido-tickle",
         "latido-programs latido-exec",
     ] {
         assert!(processes.contains(line), "{line}: {processes}");

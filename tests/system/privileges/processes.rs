@@ -20,6 +20,8 @@ check = [
   { exec = ["{dir}/init.d/probe", "named"], user = "daemon", every = "500ms" },
   { icmp = "127.0.0.1" },
 ]
+[[group.resources]]
+address = "10.77.0.100/24"
 [page]
 [[notify]]
 exec = ["{dir}/init.d/probe", "notify"]
@@ -100,6 +102,7 @@ fn each_companion_has_its_own_user_which_external_programs_never_get() {
         ("latido-watch", NET_RAW),
         ("latido-watcher", NET_RAW),
         ("latido-uplink", NET_RAW | NET_ADMIN),
+        ("latido-tickle", NET_RAW | NET_ADMIN),
     ] {
         let pid = confined(&scene, name);
         assert!(users.insert(uid(pid).expect("one user")), "{name} shares one of {users:?}");

@@ -235,6 +235,7 @@ fn the_last_answer_is_delivered_although_the_engine_ends_at_once() {
             latido_node::logging::start(settings, Names::default()).expect("teller");
         let hooks = ServerHooks {
             monitor: Box::new(|| Ok(Default::default())),
+            tickle: Box::new(Default::default),
             reload: Box::new(|_| Err(ControlReply::no("", ""))),
             desk: Box::new(|| Err(none())),
             sync: Box::new(|| Err(none())),
