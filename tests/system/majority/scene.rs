@@ -228,7 +228,9 @@ impl Trio {
         assert!(pids.len() >= 2, "supervisor and engine of {node}: {pids:?}");
         let at = Instant::now();
         for pid in pids {
-            rustix::process::kill_process(pid, signal).unwrap();
+            // A companion dies with its engine.
+            let sent = rustix::process::kill_process(pid, signal);
+            assert!(matches!(sent, Ok(()) | Err(rustix::io::Errno::SRCH)), "{sent:?}");
         }
         at
     }
