@@ -40,6 +40,7 @@ pub mod report;
 pub mod resources;
 mod span;
 pub mod states;
+pub mod tickle;
 pub mod trials;
 pub mod verdict;
 pub mod versions;
