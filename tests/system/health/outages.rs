@@ -2,7 +2,7 @@
 use super::observer::{Observer, downtime, now};
 use super::site::{CHECK, Flaw, Site, reported_outages, wait_health};
 use crate::world::safety::Overlap;
-use crate::world::{NODES, Scene, group_of};
+use crate::world::{NODES, PAIR, Scene, group_of};
 use latido_lab::{CROSSOVER, LAN};
 use rustix::process::Signal;
 
@@ -173,4 +173,32 @@ fn a_killed_daemon_that_is_back_before_a_takeover_is_notified_as_the_cause() {
     assert!(alert.title.contains("Latido was killed"), "{alert:?}");
     let report = scene.latido_ok("laptop", &["report"]);
     assert!(report.contains("Latido was killed"), "{report}");
+}
+
+#[test]
+fn a_reload_continues_the_time_served_and_a_takeover_is_told_in_a_few_lines() {
+    let scene = Scene::pair();
+    scene.toml(&PAIR);
+    scene.start_and_settle();
+    let served =
+        |status: &serde_json::Value| group_of(status, "web")?["health"]["since_s"].as_u64();
+    let before = scene.wait_status("pi", "some time served", |it| served(it).filter(|s| *s >= 5));
+    scene.toml(&PAIR.replace("99.9%", "99.5%"));
+    for node in NODES {
+        scene.latido_ok(node, &["reload"]);
+        let after = scene.wait_status(node, "it serves", |status| {
+            served(status).filter(|_| status["groups"][0]["health"]["state"] == "serving")
+        });
+        assert!(after + 1 >= before, "{node}: {before} s before the reload, {after} s after it");
+    }
+    scene.met();
+    let lines = |words: &[&str]| scene.latido_ok("laptop", words).lines().count();
+    let (told, logged) = (lines(&["events"]), lines(&["events", "--all"]));
+    scene.cut_power("pi");
+    let story = scene.wait("the takeover's line", || {
+        Some(scene.latido_ok("laptop", &["events"])).filter(|it| it.contains("unavailable for"))
+    });
+    assert!(story.contains("laptop took over web from pi"), "{story}");
+    let (told, logged) = (story.lines().count() - told, lines(&["events", "--all"]) - logged);
+    assert!(told <= 3 && told < logged, "{told} of {logged} lines:\n{story}");
 }

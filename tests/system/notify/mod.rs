@@ -4,6 +4,7 @@ mod host_names;
 mod mail;
 mod once;
 pub(crate) mod receivers;
+mod upgrade;
 mod ways;
 mod webhooks;
 
@@ -23,7 +24,11 @@ fn pair(tables: &str) -> Scene {
 /// Starts both daemons, and waits until `pi` serves.
 fn start(scene: &Scene) {
     scene.start_and_settle();
-    // The web companions must be connected to agree on which one sends.
+    until_companions_meet(scene);
+}
+
+/// The web companions must be connected to agree on which one sends.
+fn until_companions_meet(scene: &Scene) {
     scene.wait("the desks to know each other", || {
         let known = |node: &str, other: &str| {
             let (_, events) = scene.latido(node, &["events", "--json"]);

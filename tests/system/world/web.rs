@@ -1,16 +1,17 @@
 //! A mock web server on the client's machine.
 use super::Scene;
 use latido_lab::CLIENT;
+use latido_lab::namespace::Namespace;
 use std::io::{BufRead, BufReader, Read, Write};
 use std::net::{Ipv4Addr, TcpListener, TcpStream};
 use std::sync::{Arc, Mutex};
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 /// The `Retry-After` of a response with status 429.
 pub const RETRY_AFTER: Duration = Duration::from_secs(12);
 
 /// A received request.
-#[derive(Clone, Debug, Default)]
+#[derive(Clone, Debug)]
 pub struct Request {
     /// The method and target, such as `GET /path?query`.
     pub line: String,
@@ -21,6 +22,8 @@ pub struct Request {
     pub from: String,
     /// The status of the response.
     pub status: u16,
+    /// When it arrived.
+    pub at: Instant,
 }
 
 impl Request {
@@ -45,10 +48,19 @@ impl Web {
     pub fn start(
         scene: &Scene,
         port: u16,
+        answer: impl FnMut(&Request) -> (u16, String) + Send + 'static,
+    ) -> Web {
+        Web::in_namespace(scene.lab.client(CLIENT), port, answer)
+    }
+
+    /// Like [`Web::start`], on any machine.
+    pub fn in_namespace(
+        machine: &Namespace,
+        port: u16,
         mut answer: impl FnMut(&Request) -> (u16, String) + Send + 'static,
     ) -> Web {
         let bind = move || TcpListener::bind((Ipv4Addr::UNSPECIFIED, port)).expect("a port");
-        let listener = scene.lab.client(CLIENT).run(bind);
+        let listener = machine.run(bind);
         let web = Web(Arc::default());
         let got = web.0.clone();
         std::thread::spawn(move || {
@@ -84,7 +96,8 @@ fn read(stream: &TcpStream) -> Option<Request> {
     let mut line = String::new();
     reader.read_line(&mut line).ok().filter(|_| line.ends_with('\n'))?;
     let line = line.trim_end().trim_end_matches(" HTTP/1.1").to_owned();
-    let mut got = Request { line, from, ..Request::default() };
+    let (head, body) = Default::default();
+    let mut got = Request { line, head, body, from, status: 0, at: Instant::now() };
     loop {
         let mut line = String::new();
         reader.read_line(&mut line).ok().filter(|_| line.ends_with('\n'))?;

@@ -3,6 +3,7 @@
 //! `LATIDO_DAYS` is the number of days on each of `LATIDO_DAYS_AT_ONCE` sites, and
 //! `LATIDO_DAYS_SEED` the first site's seed. Seed 0 is the tutorial's pair; the others vary the
 //! network managers and the cables.
+use super::phone::Phone;
 use super::site::WebSite;
 use crate::installed::lan::{LAPTOP, Model, PI};
 use crate::installed::network::{Card, Manager};
@@ -60,6 +61,7 @@ impl Dice {
 
 struct RandomDays {
     site: WebSite,
+    phone: Phone,
     dice: Dice,
     /// The disks of the machines that are off.
     disks: [Option<Arc<TempDir>>; 2],
@@ -190,6 +192,15 @@ impl RandomDays {
         let touches = |node| plan.iter().any(|fault| fault.node().is_none_or(|it| it == node));
         let has_spare = !touches(0) || !touches(1);
         assert!(!has_spare || outage <= bound, "{}: dark for {outage:?}", self.story);
+        self.until("every alarm has its all-clear", DHCP_RETRY, |site| {
+            let list = |it| site.node(it).run("latido notify list").text;
+            (0..2).all(|it| list(it).contains("no open incidents"))
+        });
+        let told = self.phone.check(&self.site, morning, &self.story);
+        let has_lost_owner = self.site.servers_since(morning).len() > 1
+            && plan.iter().all(|fault| matches!(fault, Fault::PowerCut(_)));
+        assert!(!has_lost_owner || !told.is_empty(), "{}: nobody was told", self.story);
+        self.story += &format!(" {told:?}");
         outage
     }
 }
@@ -212,7 +223,15 @@ fn live(seed: u64, days: u64) {
     let kinds = models.map(|it| (it.manager, it.dhcp, it.cables.is_some()));
     let (site, infrastructure_since) = (WebSite::of(models), None);
     let (disks, faults, story) = Default::default();
-    let mut week = RandomDays { site, dice, disks, faults, infrastructure_since, story };
+    let mut week = RandomDays {
+        phone: Phone::of(&site),
+        site,
+        dice,
+        disks,
+        faults,
+        infrastructure_since,
+        story,
+    };
     for day in 0..days {
         week.story = format!("seed {seed} {kinds:?}, day {day}:");
         let outage = week.live_one();

@@ -3,6 +3,7 @@ mod days;
 mod firewalls;
 mod health;
 mod managers;
+mod phone;
 mod readiness;
 mod site;
 mod uninstall;

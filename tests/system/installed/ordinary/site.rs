@@ -8,6 +8,9 @@ use std::net::{SocketAddr, TcpStream};
 use std::sync::{Arc, Mutex, Weak};
 use std::time::{Duration, Instant};
 
+/// The client's timeout.
+const PATIENCE: Duration = Duration::from_millis(500);
+
 /// The time of each answer, and the node that gave it.
 type Answers = Mutex<Vec<(Instant, String)>>;
 
@@ -16,7 +19,7 @@ pub(super) struct WebSite {
     pub(super) models: [Model; 2],
     /// `None`: switched off.
     pub(super) nodes: [Option<Machine>; 2],
-    _client: Namespace,
+    pub(super) client: Namespace,
     pub(super) lan: Lan,
 }
 
@@ -49,7 +52,7 @@ impl WebSite {
         let (client, answers) = (lan.routed_client(), Arc::<Answers>::default());
         let record = Arc::downgrade(&answers);
         client.run(move || _ = std::thread::spawn(move || keep_asking(&record)));
-        WebSite { answers, models, nodes: nodes.map(Some), _client: client, lan }
+        WebSite { answers, models, nodes: nodes.map(Some), client, lan }
     }
 
     /// Returns what `latido apply` prints.
@@ -89,11 +92,23 @@ impl WebSite {
         times.windows(2).map(|pair| pair[1] - pair[0]).max().unwrap_or_default()
     }
 
+    /// The sum of the pauses between answers that no working server leaves.
+    pub(super) fn dark_between(&self, from: Instant, to: Instant) -> Duration {
+        let (answers, to) = (self.answers.lock().expect("no panic"), to.min(Instant::now()));
+        let inside = answers.iter().map(|(at, _)| *at).filter(|at| (from..to).contains(at));
+        let times: Vec<Instant> = [from].into_iter().chain(inside).chain([to]).collect();
+        times.windows(2).map(|pair| pair[1] - pair[0]).filter(|it| *it > PATIENCE).sum()
+    }
+
     /// The nodes that have answered since then, in their order.
     pub(super) fn servers_since(&self, since: Instant) -> Vec<String> {
+        self.servers_between(since, Instant::now())
+    }
+
+    pub(super) fn servers_between(&self, from: Instant, to: Instant) -> Vec<String> {
         let answers = self.answers.lock().expect("no panic");
-        let mut nodes =
-            Vec::from_iter(answers.iter().filter(|it| it.0 > since).map(|it| it.1.clone()));
+        let inside = answers.iter().filter(|it| it.0 > from && it.0 <= to);
+        let mut nodes = Vec::from_iter(inside.map(|it| it.1.clone()));
         nodes.dedup();
         nodes
     }
@@ -142,7 +157,6 @@ impl WebSite {
 }
 
 fn keep_asking(answers: &Weak<Answers>) {
-    const PATIENCE: Duration = Duration::from_millis(500);
     let server: SocketAddr = format!("{ADDRESS}:80").parse().expect("an address");
     let ask = || {
         let mut stream = TcpStream::connect_timeout(&server, PATIENCE).ok()?;
