@@ -40,7 +40,8 @@ pub fn new_folders(args: &FolderOptions) -> Result<String, String> {
     let config = config(args, here)?;
     let key = latido_config::new_key_file()?;
     let files = [(LATIDO_TOML.into(), config.into()), (KEYS_FILE.into(), key.into())].into();
-    let mut folder = NodeFolder { node: Some(args.nodes[0].clone()), programs, files, ..Default::default() };
+    let mut folder =
+        NodeFolder { node: Some(args.nodes[0].clone()), programs, files, ..Default::default() };
     let additions = Some(&folder);
     let card = CardView { profile: None, boot: None, root: None, additions, config: None };
     refuse_faults(&judge(&card))?;
