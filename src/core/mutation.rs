@@ -245,7 +245,7 @@ impl DiskMutation {
     ];
 }
 
-/// A deliberate mistake in what users are told, one for each invariant of the simulator's `account`.
+/// A deliberate mistake in what users are told, one for each invariant of the simulator.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[repr(u8)]
 pub enum AccountMutation {

@@ -102,17 +102,10 @@ impl World {
                 self.note_heard(node, &bytes);
                 self.give(node, now, Input::Frame { link, bytes: &bytes })
             }
-            PendingInput::Link { link, up } => {
-                self.trace.push(self.now, node, TraceLine::Link(link.index(), up));
-                self.give(node, now, Input::Link { link, up })
-            }
-            PendingInput::HungUp { link } => {
-                self.trace.push(self.now, node, TraceLine::Link(link.index(), false));
-                self.give(node, now, Input::HungUp { link })
-            }
+            PendingInput::Link { link, up } => self.give_link(node, now, Input::Link { link, up }),
+            PendingInput::HungUp { link } => self.give_link(node, now, Input::HungUp { link }),
             PendingInput::CarrierLost { link } => {
-                self.trace.push(self.now, node, TraceLine::Link(link.index(), false));
-                self.give(node, now, Input::CarrierLost { link })
+                self.give_link(node, now, Input::CarrierLost { link })
             }
             PendingInput::Able { group, able } => {
                 self.trace.push(self.now, node, TraceLine::Able(group.index(), able));
@@ -175,6 +168,16 @@ impl World {
                 self.give(node, now, Input::Command { id, command })
             }
         }
+    }
+
+    fn give_link(&mut self, node: usize, now: Instant, input: Input<'_>) -> Result<(), Violation> {
+        if let Input::Link { link, .. } | Input::HungUp { link } | Input::CarrierLost { link } =
+            input
+        {
+            let is_up = matches!(input, Input::Link { up: true, .. });
+            self.trace.push(self.now, node, TraceLine::Link(link.index(), is_up));
+        }
+        self.give(node, now, input)
     }
 
     fn give_group(

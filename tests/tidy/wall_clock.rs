@@ -8,7 +8,7 @@ use std::path::PathBuf;
 /// periods and drills, which have times of day, and in the test lab.
 #[test]
 fn nothing_that_decides_reads_the_wall_clock() {
-    const STAMPS: [&str; 23] = [
+    const STAMPS: [&str; 24] = [
         "src/released/",
         "src/platform/calendar.rs",
         "src/platform/changes/unwatched.rs",
@@ -27,6 +27,7 @@ fn nothing_that_decides_reads_the_wall_clock() {
         "src/engine/downtime.rs",
         "src/engine/recorder_dumps.rs",
         "src/web/",
+        "src/incidents/notify/message.rs",
         "src/sync/",
         "src/mon/now.rs",
         "src/cli/heartbeat/",

@@ -15,7 +15,7 @@ const SKEW: f64 = 1.0;
 
 /// A period of service.
 #[derive(Debug, Default)]
-struct Period<'a> {
+struct RecordedPeriod<'a> {
     /// 0 if its owner runs a release that names none.
     id: u32,
     owner: Option<&'a str>,
@@ -67,7 +67,7 @@ struct Testimony<'a> {
 
 #[derive(Debug, Default)]
 struct ServiceTimeline<'a> {
-    periods: Vec<Period<'a>>,
+    periods: Vec<RecordedPeriod<'a>>,
     by_id: BTreeMap<u32, usize>,
     testimonies: Vec<Testimony<'a>>,
 }
@@ -211,7 +211,7 @@ impl<'a> ServiceTimeline<'a> {
             id => self.by_id.get(&id).copied(),
         };
         let index = known.unwrap_or_else(|| {
-            self.periods.push(Period { id, owner, ..Period::default() });
+            self.periods.push(RecordedPeriod { id, owner, ..RecordedPeriod::default() });
             self.by_id.insert(id, self.periods.len() - 1);
             self.periods.len() - 1
         });
@@ -229,7 +229,7 @@ impl<'a> ServiceTimeline<'a> {
     }
 
     fn is_refuted(&self, period: usize) -> bool {
-        let Period { refuted, seen, .. } = self.periods[period];
+        let RecordedPeriod { refuted, seen, .. } = self.periods[period];
         refuted.is_some_and(|at| seen < at)
     }
 
@@ -274,13 +274,15 @@ impl<'a> ServiceTimeline<'a> {
         let ends_here = |it: &Testimony| it.until.map(|it| it.0) == next;
         let mut all = all.to_vec();
         all.retain(|it| ends_here(it) || it.parts.first().is_some_and(|it| it.from < end));
+        // An outage that still lasts began after anyone saw the group serve.
+        let since = earlier.filter(|_| next.is_none()).map_or(begin, |it| it.seen + SKEW);
         // Nodes that have missed the first period, because it was short or they were off.
         let is_within = |it: &&Testimony| {
             let Some(last) = it.parts.last().filter(|it| cause(it.cause) != "stalled") else {
                 return false;
             };
             let has_run = it.restart.is_none() && it.measured().is_some();
-            it.after != before && ends_here(it) && (last.first.time > begin || has_run)
+            it.after != before && ends_here(it) && (last.first.time > since || has_run)
         };
         let others = self.testimonies.iter().filter(is_within).filter(|it| self.stands(it));
         all.extend(others.filter(|it| {
@@ -369,7 +371,7 @@ impl NamedOutage {
 /// Completes the cause and the beginning of a gap's first outage by what other nodes know.
 fn explain(
     first: &mut NamedOutage,
-    earlier: Option<&Period>,
+    earlier: Option<&RecordedPeriod>,
     best: &Testimony,
     all: &[&Testimony],
 ) {

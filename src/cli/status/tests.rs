@@ -244,8 +244,8 @@ fn frames_under_another_key_and_another_configuration_are_the_first_suspects() {
     assert!(problems(&report)[0].contains("[cluster] name"), "{:?}", problems(&report));
     report.counters.unsealed = 7;
     let found = problems(&report);
-    assert!(found[1].contains("7 so far") && found[1].contains("on debian"), "{found:?}");
-    assert!(!found[0].contains("[cluster]"), "{found:?}");
+    assert!(found[0].contains("7 so far") && found[0].contains("on debian"), "{found:?}");
+    assert!(!found[1].contains("[cluster]"), "{found:?}");
 
     let mut report = well();
     report.groups[0].owner = None;
@@ -379,7 +379,7 @@ ftp              fallando   pi               3/pi
   192.168.0.20/24, vsftpd
   salud: fallando desde hace 42 s: vsftpd no pasa su comprobación en pi
 ";
-    assert!(text.starts_with("PROBLEMAS\n") && text.contains(expected), "{text}");
+    assert!(text.starts_with("ftp está fallando.\n") && text.contains(expected), "{text}");
     assert!(text.lines().all(|line| line.chars().count() <= 80), "{text}");
 }
 

@@ -49,13 +49,11 @@ impl Cluster {
             self.peers.parse(&peer_context!(self), link, &header, text, &mut body, &mut self.fx)?;
         let (node, is_witness) = (header.node, body.flags.witness());
         let health = appendix::read(Mark::Health, rest).filter(|_| self.health.is_used());
-        let observations = appendix::read(Mark::Observations, rest);
-        let placement = appendix::read(Mark::Placement, rest);
-        let [lans, drills, periods] =
-            [Mark::Lans, Mark::Drills, Mark::Periods].map(|mark| appendix::read(mark, rest));
-        let needs_places =
-            health.or(observations).or(placement).or(lans).or(drills).or(periods).is_some()
-                || !self.replicas.replicated().is_empty();
+        let marks = [Mark::Observations, Mark::Placement, Mark::Lans, Mark::Drills, Mark::Periods];
+        let sections = marks.map(|mark| appendix::read(mark, rest));
+        let [observations, placement, lans, drills, periods] = sections;
+        let has_sections = health.is_some() || sections.iter().any(Option::is_some);
+        let needs_places = has_sections || !self.replicas.replicated().is_empty();
         let places = (needs_places && !is_witness).then(|| places_of(&self.config, &body));
         let places = places.as_ref();
         let promises = match is_witness {

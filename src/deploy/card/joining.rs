@@ -101,8 +101,8 @@ pub(super) fn join(
         if status.namesake.is_some() {
             machine.roll_back()?;
             return Err(format!(
-                "another machine runs as {} too: its card has the same folder. Write one of the two \
-                 cards again, with the other node's folder",
+                "another machine runs as {} too: its card has the same folder. Write one of the \
+                 two cards again, with the other node's folder",
                 draft.node
             ));
         } else if !is_heard {

@@ -89,21 +89,22 @@ pub(super) fn effects(record: &Record) -> Vec<Effect> {
             vec![OneOff(format!("certificate:{}", record.node), event(&own(), Node, Serious))]
         }
         "notified" if [DOWN, UP].contains(&cause) => vec![real_servers::effect(record)],
-        // The watch's alert period has already decided to notify, and also controls repeats.
-        "watch" => {
-            let subject = format!("watch:{}", record.peer.as_deref().unwrap_or_default());
-            let entry = event(&format!("{cause}:{}", own()), Watch, Serious);
-            match cause {
-                "failure" => vec![Open(subject, entry)],
-                "up" => vec![OneOff(subject.clone(), entry), End(subject)],
-                _ => vec![OneOff(subject, entry)],
-            }
-        }
+        "watch" => watch(record, event(&format!("{cause}:{}", own()), Watch, Serious)),
         "acknowledged" => {
             let by = record.by.clone().unwrap_or_default();
             vec![Acknowledged(cause.to_owned(), by)]
         }
         _ => Vec::new(),
+    }
+}
+
+/// The watch's alert period has already decided to notify, and also controls repeats.
+fn watch(record: &Record, event: IncidentEvent) -> Vec<Effect> {
+    let subject = format!("watch:{}", record.peer.as_deref().unwrap_or_default());
+    match record.cause.as_deref() {
+        Some("failure") => vec![Effect::Open(subject, event)],
+        Some("up") => vec![Effect::OneOff(subject.clone(), event), Effect::End(subject)],
+        _ => vec![Effect::OneOff(subject, event)],
     }
 }
 

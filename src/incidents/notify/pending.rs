@@ -87,8 +87,8 @@ pub(super) fn next_notification(
     DueUpdates { parts, due: Some(due) }
 }
 
-/// False for an open outage or death that the engine's status does not confirm, and for the start of
-/// a group that was removed while this node was off.
+/// False for an open outage or death that the engine's status does not confirm, and for the start
+/// of a group that was removed while this node was off.
 pub(super) fn is_confirmed(incident: &Incident, snapshot: &ServingSnapshot) -> bool {
     let Some(facts) = &incident.outage else {
         let is_running = snapshot.running.iter().any(|node| incident.kind() == ("node", node));

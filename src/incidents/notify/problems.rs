@@ -11,6 +11,10 @@ const STANDBY: &str = "standby for ";
 const DRILL: &str = "drill on ";
 const VOLUME: &str = "volume ";
 
+fn is_notified(kind: ProblemKind) -> bool {
+    matches!(kind.policy().notice, ProblemNotice::After(_))
+}
+
 /// The name under which a problem is notified and acknowledged.
 fn name(problem: &NodeProblem) -> String {
     let subject = &problem.subject;
@@ -38,10 +42,10 @@ impl Incident {
             (VOLUME, ProblemKind::Volume),
         ];
         let by_prefix = prefixes.into_iter().find(|(prefix, _)| name.starts_with(prefix));
-        let kind = match ProblemKind::of_code(if self.code.is_empty() { name } else { &self.code })
-        {
-            ProblemKind::Other => by_prefix.map_or(ProblemKind::Condition, |(_, kind)| kind),
-            kind => kind,
+        let kind = match (ProblemKind::of_code(name), self.code.as_str()) {
+            (kind, "") if kind != ProblemKind::Other && is_notified(kind) => kind,
+            (_, "") => by_prefix.map_or(ProblemKind::Condition, |(_, kind)| kind),
+            (_, code) => ProblemKind::of_code(code),
         };
         Some((kind, name, node))
     }
@@ -101,10 +105,10 @@ impl IncidentLog {
         now: f64,
     ) -> bool {
         let mut changed = false;
-        let is_notified =
-            |it: &&NodeProblem| matches!(it.kind.policy().notice, ProblemNotice::After(_));
-        let (bad, unknown): (Vec<_>, Vec<_>) =
-            problems.iter().filter(is_notified).partition(|it| it.state == ProblemState::Bad);
+        let (bad, unknown): (Vec<_>, Vec<_>) = problems
+            .iter()
+            .filter(|it| is_notified(it.kind))
+            .partition(|it| it.state == ProblemState::Bad);
         for problem in &bad {
             let subject = format!("condition:{}/{node}", name(problem));
             if self.open(&subject).is_none() {

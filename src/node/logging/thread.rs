@@ -171,8 +171,8 @@ impl Logger {
         let _ = self.shared.journal.set(journal);
     }
 
-    /// Keeps the periods of service in `file`, and continues those that it has. Call it once, before
-    /// the first event of a group.
+    /// Keeps the periods of service in `file`, and continues those that it has. Call it once,
+    /// before the first event of a group.
     pub fn keep_periods(&self, file: PeriodFile) {
         let _ = self.shared.periods.set(file);
     }

@@ -2,7 +2,7 @@
 use super::episodes::{Episode, Mishap};
 use super::node::{ACTIVITY_EVERY, seconds};
 use super::phone::PhoneLine;
-use super::{SECOND, STEP, SimClient, SimSite};
+use super::{AccountSite, SECOND, STEP, SimClient};
 use latido_api::history::{Span, availability};
 use latido_core::Rule;
 use latido_messages::{Message, ids};
@@ -22,7 +22,7 @@ struct BookedOutage {
 
 type Judged = Result<(), String>;
 
-impl SimSite<'_> {
+impl AccountSite<'_> {
     pub(super) fn judge(&self) -> Judged {
         for group in 0..self.world.setup.groups {
             for node in 0..self.reporters.len() {

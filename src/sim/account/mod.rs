@@ -59,11 +59,11 @@ pub fn setup(seed: u64) -> Setup {
 /// # Errors
 /// The first [`Violation`]. A panic counts as one.
 pub fn run(seed: u64) -> Result<Summary, Violation> {
-    swarm::run_with(setup(seed), |world| SimSite::new(world, seed).play())
+    swarm::run_with(setup(seed), |world| AccountSite::new(world, seed).play())
 }
 
 /// A cluster with its reporters, and the truth that they are judged by.
-struct SimSite<'a> {
+struct AccountSite<'a> {
     world: &'a mut World,
     random: Random,
     names: Names,
@@ -74,8 +74,8 @@ struct SimSite<'a> {
     presence: Vec<(u8, u8)>,
 }
 
-impl<'a> SimSite<'a> {
-    fn new(world: &'a mut World, seed: u64) -> SimSite<'a> {
+impl<'a> AccountSite<'a> {
+    fn new(world: &'a mut World, seed: u64) -> AccountSite<'a> {
         let mut random = Random::new(seed ^ 0x000a_cc07);
         let Setup { nodes, witnesses, links, groups, .. } = world.setup;
         let named = |prefix, count| Vec::from_iter((0..count).map(|it| format!("{prefix}{it}")));
@@ -97,7 +97,7 @@ impl<'a> SimSite<'a> {
         world.client = Some(SimClient::new(groups));
         let reporters = (0..nodes).map(|node| SimReporter::new(node, nodes, &mut random)).collect();
         let (phone, episodes, presence) = Default::default();
-        SimSite { world, random, names, reporters, phone, episodes, presence }
+        AccountSite { world, random, names, reporters, phone, episodes, presence }
     }
 
     fn play(mut self) -> Result<(), Violation> {

@@ -1,7 +1,7 @@
 //! One node's history, wall clock and web companion.
 use super::episodes::Mishap;
 use super::phone::{self, PhoneLine};
-use super::{SECOND, STEP, SimSite};
+use super::{AccountSite, SECOND, STEP};
 use crate::random::Random;
 use latido_api::core_report::NamedStatus;
 use latido_api::history::{ClockReading, PeerClock, Record, merge, settle_times};
@@ -147,7 +147,7 @@ impl SimReporter {
     }
 }
 
-impl SimSite<'_> {
+impl AccountSite<'_> {
     pub(super) fn run_reporter(&mut self, node: usize) {
         let machine = &self.world.machines[node];
         if machine.suspended.is_some() {

@@ -156,7 +156,9 @@ fn an_earlier_release_is_understood_by_the_times_of_its_reports() {
     pair.advance(1.0);
     let (ledger, now) = (&mut pair.companions[0].notifier.ledger, pair.now);
     let mut hear = |age: f64, ago: f64, over: bool| {
-        let said = serde_json::json!([{ "subject": "group:web", "age": age, "ago": ago, "points": ["outage"], "over": over }]);
+        let said = serde_json::json!([{
+            "subject": "group:web", "age": age, "ago": ago, "points": ["outage"], "over": over
+        }]);
         let report = serde_json::json!([{ "way": "phone", "said": said }]);
         ledger.merge_peer_reports(
             &serde_json::from_value::<Vec<_>>(report).expect("reports"),

@@ -42,8 +42,7 @@ fn many_failures_are_one_message_even_across_a_takeover() {
 
 #[test]
 fn a_server_that_stays_down_does_not_hide_further_failures() {
-    let sent =
-        titles(&[1, 0, 1].map(|count| (1, count, "down", if count == 0 { 1.0 } else { 3.0 })));
+    let sent = titles(&[(1, 1, "down", 3.0), (1, 0, "down", 1.0), (1, 1, "down", 9.0)]);
     assert_eq!(sent, ["web has 1 of 1000 real servers down: s0"]);
     let sent = titles(&[1, 2, 3, 1, 2, 0].map(|count| (1, count, "down", 60.0)));
     assert_eq!(sent[1..], ["web has 2 of 1000 real servers down: s0, s1", BACK]);
