@@ -286,6 +286,23 @@ mod tests {
     }
 
     #[test]
+    fn an_owner_that_is_back_before_a_takeover_is_the_cause() {
+        for (start, cause) in [("boot", "node-dead"), ("daemon", "daemon")] {
+            let records = [
+                (1, health(0.0, "a", "serving", "a", 0.0)),
+                (1, health(0.0, "b", "serving", "a", 0.0)),
+                (1, Record { cause: Some(start.into()), ..booted(120.0, "a", 20.0) }),
+                (1, health(120.0, "b", "boot", "a", 0.0)),
+                (2, ends(122.0, "b", "a", 2.0)),
+            ];
+            let named = |((id, it), number)| Record { period: Some(id), number, ..it };
+            let records = Vec::from_iter(records.into_iter().zip(1..).map(named));
+            let [only] = &of(&records, 1000.0).outages[..] else { panic!("one outage") };
+            assert_eq!((&*only.cause, only.planned, only.span.seconds()), (cause, false, 22.0));
+        }
+    }
+
+    #[test]
     fn an_upgrade_keeps_the_outages_from_before_and_after_it() {
         let new = |period, number, record| Record { period: Some(period), number, ..record };
         let records = [

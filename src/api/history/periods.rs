@@ -8,6 +8,7 @@ use super::outages::{NamedOutage, UNRECORDED, name_after};
 use super::{HEALTH_EVENT, Outage, Record, Span};
 use crate::health::is_planned;
 use latido_core::mutation::{AccountMutation, on};
+use latido_messages::msg;
 use std::collections::BTreeMap;
 
 /// Seconds by which the nodes' times may differ after they have exchanged their records.
@@ -391,7 +392,20 @@ fn explain(
     better.inspect(|record| first.set_cause(record));
     first.is_unattended =
         best.restart.is_some() && all.iter().all(|it| it.restart.is_some() || it.until.is_none());
-    let Some(earlier) = earlier.filter(|_| best.source == EndSource::Estimate) else { return };
+    let Some(earlier) = earlier else { return };
+    if best.source != EndSource::Estimate {
+        // The owner was back before anyone missed it.
+        if let Some((at, cause)) = earlier.owner_down.filter(|_| first.outage.cause == "boot") {
+            let node = earlier.owner.unwrap_or_default();
+            let (cause, why) = match cause {
+                "daemon" => (cause, None),
+                _ => ("node-dead", Some(msg!(health_owner_dead, node))),
+            };
+            first.outage.span.from = first.outage.span.from.min(at);
+            (first.outage.cause, first.outage.planned, first.why) = (cause.into(), false, why);
+        }
+        return;
+    }
     // Until the owner is back, assume that it went down together with the last other node.
     let estimates = all.iter().filter_map(|it| it.restart).filter_map(went_down);
     let estimate = estimates.map(|(at, _)| at).max_by(f64::total_cmp).map(|at| (at, "power"));

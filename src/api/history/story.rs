@@ -122,7 +122,7 @@ impl<'a> StoryLine<'a> {
                 && it.term == event.term
         })?;
         // The outage ends at the first passed check, which may be after the group has started.
-        let mut ended = outages.iter().filter(|outage| !outage.lasts);
+        let mut ended = outages.iter().filter(|outage| !outage.lasts && outage.cause != "boot");
         ended
             .rfind(|it| (it.span.from..it.span.to + 1.0).contains(&runs.time))
             .map(|it| it.span.seconds())

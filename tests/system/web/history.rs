@@ -86,7 +86,8 @@ fn status_events_and_report_use_the_language_of_the_locale() {
     });
     for (args, expected) in [
         (&["status"][..], "PROBLEMAS"),
-        (&["events"], "grupo web"),
+        (&["events"], "laptop ha asumido web de pi"),
+        (&["events", "--all"], "grupo web"),
         (&["report", "--days", "1"], "imprevistas"),
     ] {
         let text = spanish(args);
