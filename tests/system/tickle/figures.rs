@@ -40,7 +40,7 @@ const POSTGRESQL: WaitedService = WaitedService {
     server: "chown postgres . && PATH=$(echo /usr/lib/postgresql/*/bin):$PATH &&
         exec setpriv --reuid postgres --regid postgres --clear-groups sh -c '
         initdb -N -A trust data && echo host all all all trust >>data/pg_hba.conf &&
-        exec postgres -D data -h 0.0.0.0 -k \"\" -N 5100 -c dynamic_shared_memory_type=mmap'",
+        exec postgres -D data -h 0.0.0.0 -k \"\" -c dynamic_shared_memory_type=mmap'",
     client: "exec psql -h 10.77.0.100 -U postgres -c 'LISTEN news' -f -",
     // The start-up message, and a query.
     greeting: || b"\0\0\0\x17\0\x03\0\0user\0postgres\0\0Q\0\0\0\x10LISTEN news\0".to_vec(),
@@ -51,9 +51,11 @@ const NFS: WaitedService = WaitedService {
     server:
         "exec unshare --mount sh -ec 'mount -t tmpfs none /var/lib/nfs; mount -t tmpfs none /mnt
         touch /var/lib/nfs/etab; mount -t nfsd none /proc/fs/nfsd
+        echo 6000 >/proc/fs/nfsd/max_connections
         exportfs -o ro,fsid=0 10.77.0.3:/mnt; rpc.nfsd -N 3 1; exec rpc.mountd -F -N 2 -N 3'",
     client: "exec unshare --mount sh -c 'mount -t nfs4 10.77.0.100:/ /mnt && exec cat'",
-    greeting: Vec::new,
+    // A call of the procedure NULL: RFC 5531.
+    greeting: || [0x8000_0028, 1, 0, 2, 100_003, 4, 0, 0, 0, 0, 0].map(u32::to_be_bytes).concat(),
 };
 
 struct ClientProgram(Child);
@@ -149,11 +151,13 @@ fn of_mosquitto() {
 #[test]
 #[ignore = "figures, not a verdict"]
 fn of_postgresql() {
-    [1, MANY].into_iter().for_each(|count| print_row(&POSTGRESQL, count));
+    // Its default limit. Each connection is a process, and thousands overload a small machine.
+    [1, 100].into_iter().for_each(|count| print_row(&POSTGRESQL, count));
 }
 
 #[test]
 #[ignore = "figures, not a verdict"]
 fn of_nfs() {
-    uml::inside(&["nfsd", "nfsv4", "nf_tables"], || print_row(&NFS, 1));
+    let rows = || [1, MANY].into_iter().for_each(|count| print_row(&NFS, count));
+    uml::inside(&["nfsd", "nfsv4", "nf_tables"], rows);
 }

@@ -62,7 +62,7 @@ fn the_list_survives_new_keys_and_restarts_of_the_companions() {
     let site = WaitingSite::with_server();
     let older = site.connect_known(VIRTUAL, "laptop");
     site.change_keys();
-    let lists = || site.run_ok("laptop", &["nft", "list table inet lists"]);
+    let lists = || site.run_ok("laptop", &["nft", "list table ip lists"]);
     // The standby's new companion has only the new key.
     for node in ["laptop", "pi"] {
         let (before, pid) = (lists(), site.companion(node).expect("it runs"));

@@ -12,7 +12,7 @@ pub(super) const FEED: u16 = 1883;
 pub(super) const SERVER: &str =
     "/usr/bin/socat -u TCP6-LISTEN:1883,fork,reuseaddr,ipv6only=0 /dev/null";
 /// Counts the datagrams that are too long for anything but a list of connections.
-const COUNTER: &str = "table inet lists { chain input { type filter hook input priority 100;
+const COUNTER: &str = "table ip lists { chain input { type filter hook input priority 100;
     udp dport 7698 udp length > 80 counter; }; }";
 
 pub(super) struct WaitingSite {
@@ -72,7 +72,7 @@ impl WaitingSite {
 
     /// Connects to [`FEED`], and waits until `standby` has been told.
     pub(super) fn connect_known(&self, address: IpAddr, standby: &str) -> TcpStream {
-        let counted = || self.run_ok(standby, &["nft", "list table inet lists"]);
+        let counted = || self.run_ok(standby, &["nft", "list table ip lists"]);
         let (before, stream) = (counted(), self.connect(address, FEED));
         self.wait(format!("a list at {standby}"), || (counted() != before).then_some(()));
         stream

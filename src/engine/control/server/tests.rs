@@ -51,7 +51,8 @@ fn scene(decide: impl Fn(Command) -> Option<Reply> + Send + 'static) -> Scene {
     let use_uplink = Box::new(|_: Option<&str>| Err(none()));
     let reload = Box::new(reload);
     let monitor = Box::new(|| Ok(Default::default()));
-    let hooks = ServerHooks { reload, restore, desk, sync, uplink, monitor, use_uplink };
+    let tickle = Box::new(Default::default);
+    let hooks = ServerHooks { reload, restore, desk, sync, uplink, monitor, tickle, use_uplink };
     let (server, port) =
         Server::start(&latido_api::socket_path(&dir), facts, logger, hooks).expect("server");
     let end = Arc::new(std::sync::atomic::AtomicBool::new(false));
