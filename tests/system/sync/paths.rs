@@ -21,12 +21,14 @@ fn path(files: &Files, card: &str) -> String {
 fn all_use(files: &Files, address: &str, file: &str) {
     files.write("pi", file, "new");
     files.has("laptop", file, Some("new"));
-    for port in PORTS {
-        let list = format!("ss -Htn state established dst '[{address}]:{port}'");
-        files.scene.wait(format!("a connection to port {port} of {address}"), || {
-            (!files.scene.sh("laptop", &list).trim().is_empty()).then_some(())
-        });
-    }
+    PORTS.into_iter().for_each(|port| uses(files, address, port));
+}
+
+fn uses(files: &Files, address: &str, port: u16) {
+    let list = format!("ss -Htn state established dst '[{address}]:{port}'");
+    files.scene.wait(format!("a connection to port {port} of {address}"), || {
+        (!files.scene.sh("laptop", &list).trim().is_empty()).then_some(())
+    });
 }
 
 #[test]
@@ -40,6 +42,7 @@ fn the_companions_prefer_the_cable_and_go_on_over_whichever_path_works() {
     files.start();
     let (cable, lan) = (path(&files, "eth1"), path(&files, "eth0"));
     assert!(cable.starts_with("fd") && lan == "10.77.0.1", "{cable} {lan}");
+    uses(&files, &cable, latido_config::SYNC_PORT);
     let standby = files.scene.node("laptop");
 
     standby.set_cable(LAN, false).expect("pulled");
