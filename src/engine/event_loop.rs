@@ -81,7 +81,7 @@ pub(super) struct EngineParts {
     pub(super) files: crate::control::OtherFiles,
     /// The sender of frames from another cluster with our name.
     pub(super) copy: crate::control::CopySender,
-    pub(super) peer_addresses: crate::control::PeerAddresses,
+    pub(super) paths: crate::control::KnownPaths,
     pub(super) troubles: LinkProblems,
     pub(super) signals: Signals,
     pub(super) guardian: Option<OwnedFd>,
@@ -570,7 +570,7 @@ impl Engine {
             let lines = self.parts.ports.each(Port::lines);
             let quality = self.parts.recorder.look(self.now);
             let link_errno = self.link_errno;
-            self.parts.peer_addresses.show_heard(&self.sources);
+            self.parts.paths.show_heard(&self.sources);
             let sources = self.best_sources(&status);
             let snapshot = Snapshot { at: self.now, status, link_errno, lines, quality, sources };
             self.parts.control.publish(&snapshot);

@@ -104,11 +104,7 @@ impl Startup<'_> {
         let (told, copier) = self.copies(&resources, inputs.clone())?;
         let (watchdog, settings) = self.watched(in_force, &gate)?;
         let mut facts = Facts { told, ..self.facts((&gate, &watchdog), &resources, started) };
-        (facts.fences, facts.references) = (fences.board().clone(), guards.board());
-        (facts.inquests, facts.gaps) = (diagnoser.board(), stats.board());
-        // Before the volumes attach.
-        super::own_network::cables::keep(config, me, facts.peer_addresses.clone())
-            .map_err(ctx("cannot give the direct cables their addresses"))?;
+        add_boards(&mut facts, &fences, &guards, &diagnoser, &stats);
         let disks = self.companions(&facts, inputs.clone())?;
         self.observers(&facts, &resources, inputs.clone())?;
         facts.balancer = self.balancer(&resources, inputs.clone())?;
@@ -140,7 +136,7 @@ impl Startup<'_> {
             control,
             files: boards.files,
             copy: boards.copy,
-            peer_addresses: boards.peer_addresses,
+            paths: boards.paths,
             troubles,
             signals,
             guardian: supervisor::guardian(),
@@ -376,6 +372,9 @@ impl Startup<'_> {
         let Startup { config, runtime, logger, .. } = *self;
         let (found, runtime) = ((&facts.unfit, &facts.conditions), runtime.path());
         let describe = |error| format!("cannot start a thread: {error}");
+        // The cables get their addresses before the volumes attach.
+        super::own_network::cables::keep(config, self.me, facts.paths.clone())
+            .map_err(ctx("cannot give the direct cables their addresses"))?;
         let disks = self.forward_conditions(facts, senses).map_err(describe)?;
         health::start(config.health.as_ref(), runtime, found, logger)
             .and_then(|()| panel::start(&config.panel, runtime, self.defects.clone(), logger))
@@ -389,6 +388,18 @@ impl Startup<'_> {
             .map(|()| disks)
             .map_err(describe)
     }
+}
+
+/// Lets the reports read the state of these parts.
+fn add_boards(
+    facts: &mut Facts,
+    fences: &Fences,
+    guards: &Guards,
+    diagnoser: &Diagnoser,
+    stats: &StatsRecorder,
+) {
+    (facts.fences, facts.references) = (fences.board().clone(), guards.board());
+    (facts.inquests, facts.gaps) = (diagnoser.board(), stats.board());
 }
 
 /// Prefixes an error with the step that failed.

@@ -107,7 +107,7 @@ pub struct Facts {
     /// The queries of the routers.
     pub routers: std::sync::Arc<crate::own_network::RouterQueries>,
     /// The peers' addresses on each link.
-    pub peer_addresses: super::PeerAddresses,
+    pub paths: super::KnownPaths,
     /// The load balancer, if it is configured.
     pub balancer: Option<std::sync::Arc<latido_resource::balance::Balancer>>,
     /// The translatable messages behind the texts in `gate` and `realtime`.
@@ -251,7 +251,7 @@ impl Facts {
             trials: Default::default(),
             owner_checks: Default::default(),
             routers: Default::default(),
-            peer_addresses: Default::default(),
+            paths: Default::default(),
             balancer: None,
             messages: MessageTable::default(),
         }

@@ -40,5 +40,5 @@ pub use duplicate_cluster::CopySender;
 pub(crate) use engine_channel::NOBODY;
 pub use engine_channel::{EnginePort, Snapshot};
 pub(crate) use paths::FrameSources;
-pub use paths::PeerAddresses;
+pub use paths::KnownPaths;
 pub use server::{Reloaded, Server, ServerHooks};

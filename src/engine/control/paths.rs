@@ -14,13 +14,13 @@ pub(crate) type FrameSources = [[Option<SocketAddr>; LINKS_MAX]; VOTERS_MAX];
 
 /// The peers' addresses, as other threads have found them.
 #[derive(Clone, Debug, Default)]
-pub struct PeerAddresses {
+pub struct KnownPaths {
     heard: Arc<Mutex<FrameSources>>,
     /// For each cable that has its automatic address here, the addresses of all nodes on it.
     cables: Arc<Mutex<[Vec<Ipv6Addr>; LINKS_MAX]>>,
 }
 
-impl PeerAddresses {
+impl KnownPaths {
     /// Never blocks: the next snapshot repeats it.
     pub(crate) fn show_heard(&self, sources: &FrameSources) {
         if let Ok(mut heard) = self.heard.try_lock() {
@@ -46,7 +46,7 @@ pub(super) fn report(node: NodeId, snapshot: &Snapshot, facts: &Facts) -> Vec<Pe
         Some(PeerPath {
             link: facts.names.link(link).to_owned(),
             interface: card.name()?.to_owned(),
-            address: facts.peer_addresses.on(node, link)?,
+            address: facts.paths.on(node, link)?,
             state: snapshot.status.nodes[node.index()].links[link.index()].state.into(),
             direct: card.is_direct(),
         })

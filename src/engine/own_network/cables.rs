@@ -3,7 +3,7 @@
 //! They stay when the daemon stops, because a volume stays connected and `upgrade` may be using
 //! them. `latido uninstall` removes them.
 use super::network_manager;
-use crate::control::PeerAddresses;
+use crate::control::KnownPaths;
 use latido_api::Level;
 use latido_api::event_log::log_node_event;
 use latido_config::{AddressedCable, CABLE_PREFIX, NodeConfig};
@@ -27,14 +27,14 @@ struct CableKeeper {
     cables: Vec<(AddressedCable, Option<Message>)>,
     me: usize,
     netlink: NetlinkSocket,
-    peers: PeerAddresses,
+    peers: KnownPaths,
 }
 
 /// Adds the addresses before it returns, and keeps them in place.
 ///
 /// # Errors
 /// Cannot open a netlink socket or start a thread.
-pub(crate) fn keep(config: &NodeConfig, me: usize, peers: PeerAddresses) -> io::Result<()> {
+pub(crate) fn keep(config: &NodeConfig, me: usize, peers: KnownPaths) -> io::Result<()> {
     let cables = Vec::from_iter(config.addressed_cables().into_iter().map(|it| (it, None)));
     if cables.is_empty() {
         return Ok(());
