@@ -18,6 +18,8 @@ const PROPERTIES: &str = "Id,Type,RemainAfterExit,ActiveState,SubState,Result,Ex
 const CRASH_LOOP: (u32, Duration) = (3, Duration::from_secs(60));
 /// How much of a unit's journal is quoted, in characters.
 const QUOTE_MAX: usize = 400;
+/// The pause before each query of the journal. On a busy machine, journald is behind.
+const JOURNAL_PAUSES_MS: [u64; 3] = [0, 100, 200];
 
 /// systemd's state of a service that should be running.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -211,16 +213,31 @@ fn show_all(names: &[&str]) -> Option<Vec<UnitProperties>> {
 
 /// The end of what a unit has printed in its last run.
 fn last_words(unit: &UnitProperties) -> Option<String> {
-    let run = format!("_SYSTEMD_INVOCATION_ID={}", unit.values("InvocationID").next()?);
-    let read = |selection: &[&str]| {
+    let selection = format!("_SYSTEMD_UNIT={}", unit.values("Id").next()?);
+    for pause in JOURNAL_PAUSES_MS {
+        std::thread::sleep(Duration::from_millis(pause));
         let mut command = Command::new("journalctl");
-        command.args(["--quiet", "--output=cat", "--lines=4"]).args(selection);
-        let printed = printable(&printed_by(command, QUERY_TIMEOUT)?);
-        Some(printed.trim().chars().take(QUOTE_MAX).collect::<String>()).filter(|it| !it.is_empty())
-    };
-    // Lines that journald reads only after the run has ended have no invocation ID.
-    let whole = format!("_SYSTEMD_UNIT={}", unit.values("Id").next()?);
-    read(&[&run]).or_else(|| read(&[&whole, "--since=-5s"]))
+        command.args(["--quiet", "--boot", "--output=json", "--lines=4", &selection]);
+        let words = words_of_last_run(unit, &printed_by(command, QUERY_TIMEOUT)?);
+        if !words.is_empty() {
+            return Some(words);
+        }
+    }
+    None
+}
+
+/// Lines that journald reads only after the run has ended have no invocation ID, but a later time.
+fn words_of_last_run(unit: &UnitProperties, journal: &str) -> String {
+    let began = unit.value("InactiveExitTimestampMonotonic").parse::<u64>().unwrap_or(u64::MAX);
+    let lines = journal.lines().filter_map(|line| {
+        let entry: serde_json::Value = serde_json::from_str(line).ok()?;
+        let is_of_run = match entry["_SYSTEMD_INVOCATION_ID"].as_str() {
+            Some(run) => run == unit.value("InvocationID"),
+            None => entry["__MONOTONIC_TIMESTAMP"].as_str()?.parse::<u64>().ok()? >= began,
+        };
+        entry["MESSAGE"].as_str().filter(|_| is_of_run).map(printable)
+    });
+    Vec::from_iter(lines).join(" ").trim().chars().take(QUOTE_MAX).collect()
 }
 
 #[cfg(test)]
@@ -239,6 +256,16 @@ mod tests {
             units: units.split(" + ").map(unit).collect(),
             triggers: vec!["on.socket".into()],
         }
+    }
+
+    #[test]
+    fn lines_of_an_earlier_run_are_not_quoted() {
+        let unit = UnitProperties::of("InvocationID=b\nInactiveExitTimestampMonotonic=20");
+        let journal = r#"{"MESSAGE":"old","_SYSTEMD_INVOCATION_ID":"a","__MONOTONIC_TIMESTAMP":"21"}
+{"MESSAGE":"older","__MONOTONIC_TIMESTAMP":"9"}
+{"MESSAGE":"bad","_SYSTEMD_INVOCATION_ID":"b","__MONOTONIC_TIMESTAMP":"19"}
+{"MESSAGE":"option","__MONOTONIC_TIMESTAMP":"22"}"#;
+        assert_eq!(words_of_last_run(&unit, journal), "bad option");
     }
 
     #[test]
