@@ -124,7 +124,8 @@ fn cause(record: &Record) -> &str {
 fn went_down(start: &Record) -> Option<(f64, &'static str)> {
     let cause = if cause(start) == "daemon" { "daemon" } else { "power" };
     // A reinstalled node does not know.
-    start.lost_ms.filter(|lost| *lost > 0.0).map(|lost| (start.time - lost / 1e3, cause))
+    let lost = start.lost_ms.filter(|lost| *lost > 0.0 || cause == "daemon");
+    lost.map(|lost| (start.time - lost / 1e3, cause))
 }
 
 fn name_of(record: &Record) -> String {

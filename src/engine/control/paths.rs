@@ -55,7 +55,7 @@ pub(super) fn report(node: NodeId, snapshot: &Snapshot, facts: &Facts) -> Vec<Pe
 }
 
 /// `192.168.0.11`, or `fe80::1%2` for a scoped address.
-fn address(source: SocketAddr) -> String {
+pub(super) fn address(source: SocketAddr) -> String {
     match (source.ip().to_canonical(), source) {
         (IpAddr::V6(ip), SocketAddr::V6(whole)) if whole.scope_id() > 0 => {
             format!("{ip}%{}", whole.scope_id())

@@ -202,7 +202,7 @@ fn node_report(
         differences,
         fence: fence::report(node, snapshot, facts, messages),
         board: known.board.map(|health| BoardReport::of(health, messages)),
-        address: snapshot.sources[node.index()].map(address),
+        address: snapshot.sources[node.index()].map(super::paths::address),
         paths: super::paths::report(node, snapshot, facts),
         links: links
             .map(|(link, base)| link_report(base, &snapshot.quality[node.index()][link.index()]))
@@ -212,16 +212,6 @@ fn node_report(
             |found| WhyReport { cause: found.cause.into(), text: messages.add(&found.message) },
         ),
         ..base
-    }
-}
-
-/// `192.168.0.11`, or `fe80::1%2` for a scoped address.
-fn address(source: SocketAddr) -> String {
-    match (source.ip().to_canonical(), source) {
-        (IpAddr::V6(ip), SocketAddr::V6(whole)) if whole.scope_id() > 0 => {
-            format!("{ip}%{}", whole.scope_id())
-        }
-        (ip, _) => ip.to_string(),
     }
 }
 

@@ -51,10 +51,10 @@ fn the_systemd_watchdog_is_fed_between_slow_heartbeats_but_not_by_a_stopped_engi
     assert!(count >= 3 && longest < LIMIT, "{count} times, silent for up to {longest:?}");
 
     let runtime = pi.runtime_dir().display().to_string();
-    let (code, text, _) = run(&["status", "--runtime-dir", &runtime]);
+    let (code, text, _) = run(&["status", "--json", "--runtime-dir", &runtime]);
     assert_eq!(code, 0, "{text}");
-    let told = text.split_whitespace().collect::<Vec<_>>().join(" ");
-    assert!(told.contains("killed and restarted if unresponsive for 2.00 s"), "{text}");
+    let status: serde_json::Value = serde_json::from_str(&text).expect("JSON");
+    assert_eq!(status["watchdog"]["restarts_after_ms"], 2000, "{text}");
 
     let engine = pi.engine().expect("an engine");
     pi.signal(engine.pid, Signal::STOP).unwrap_or_else(|why| panic!("{why}"));
