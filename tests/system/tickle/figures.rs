@@ -159,5 +159,5 @@ fn of_postgresql() {
 #[ignore = "figures, not a verdict"]
 fn of_nfs() {
     let rows = || [1, MANY].into_iter().for_each(|count| print_row(&NFS, count));
-    uml::inside(&["nfsd", "nfsv4", "nf_tables"], rows);
+    uml::inside(&["nfsd", "nfsv4"], rows);
 }

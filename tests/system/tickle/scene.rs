@@ -1,5 +1,5 @@
 //! A pair with an IPv4 and an IPv6 address, and clients that wait on open connections.
-use crate::world::{Config, GROUP, NODES, Scene, SceneBuilder, VIRTUAL, deref_to_scene};
+use crate::world::{Config, GROUP, Scene, SceneBuilder, VIRTUAL, deref_to_scene};
 use latido_lab::CLIENT;
 use std::io::{ErrorKind, Read};
 use std::net::{IpAddr, Ipv6Addr, TcpStream};
@@ -38,7 +38,6 @@ impl WaitingSite {
              {{ address = '{VIRTUAL_V6}/64', interface = 'eth0' }}]\n",
             Config { timing: "dead=2s", ..Config::PAIR }
         ));
-        NODES.iter().for_each(|node| scene.nft(node, COUNTER));
         WaitingSite { scene }
     }
 
@@ -72,6 +71,7 @@ impl WaitingSite {
 
     /// Connects to [`FEED`], and waits until `standby` has been told.
     pub(super) fn connect_known(&self, address: IpAddr, standby: &str) -> TcpStream {
+        self.nft(standby, COUNTER);
         let counted = || self.run_ok(standby, &["nft", "list table ip lists"]);
         let (before, stream) = (counted(), self.connect(address, FEED));
         self.wait(format!("a list at {standby}"), || (counted() != before).then_some(()));
