@@ -16,7 +16,7 @@ use latido_platform::netlink::{IfAddress, NetChange, NetlinkMonitor, NetlinkSock
 use latido_platform::process::wait_readable;
 use latido_platform::seal::random;
 use rustix::time::{ClockId, clock_gettime};
-use std::collections::{BTreeMap, HashSet};
+use std::collections::{BTreeMap, BTreeSet};
 use std::io;
 use std::net::{IpAddr, SocketAddr};
 use std::time::{Duration, Instant};
@@ -60,7 +60,7 @@ struct TickledAddress {
     /// It is opened when the group serves.
     socket: Option<TickleSocket>,
     /// The connections in the peers' lists that were given to `rounds`.
-    taken: HashSet<TcpEnds>,
+    taken: BTreeSet<TcpEnds>,
     rounds: TickleRounds,
 }
 
@@ -216,7 +216,7 @@ impl TickleLoop {
                 // The address may return without having served elsewhere.
                 let mut rounds = TickleRounds::default();
                 rounds.add(self.list.all().copied().filter(|it| it.local.ip() == address), now);
-                let taken = HashSet::new();
+                let taken = BTreeSet::new();
                 TickledAddress {
                     interface,
                     since: now,
@@ -284,7 +284,8 @@ impl TickleLoop {
     fn take_lists(&mut self) {
         for (address, held) in &mut self.held {
             let listed = self.peers.iter().flat_map(|peer| peer.exchange.connections());
-            let listed = HashSet::from_iter(listed.filter(|it| it.local.ip() == *address).copied());
+            let listed =
+                BTreeSet::from_iter(listed.filter(|it| it.local.ip() == *address).copied());
             held.rounds.add(listed.difference(&held.taken).copied(), Instant::now());
             held.taken = listed;
         }

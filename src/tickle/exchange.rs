@@ -3,7 +3,7 @@ use crate::list::{ListPage, PAGE_LEN, PAGES_MAX};
 use latido_api::tickle::CONNECTIONS_MAX;
 use latido_platform::netlink::TcpEnds;
 use serde::{Deserialize, Serialize};
-use std::collections::{HashMap, VecDeque};
+use std::collections::{BTreeMap, VecDeque};
 use std::time::{Duration, Instant};
 
 /// The interval of greetings. They keep stateful firewalls open, which forget after 30 s.
@@ -54,7 +54,7 @@ pub(crate) struct ListExchange {
     copy: Vec<ListPage>,
     /// What its earlier sessions had listed, and since when. A node may restart sooner than its
     /// group serves elsewhere.
-    orphans: HashMap<TcpEnds, Instant>,
+    orphans: BTreeMap<TcpEnds, Instant>,
 }
 
 impl ListExchange {
@@ -67,7 +67,7 @@ impl ListExchange {
             greeted: None,
             progress: Vec::new(),
             copy: Vec::new(),
-            orphans: HashMap::new(),
+            orphans: BTreeMap::new(),
         }
     }
 

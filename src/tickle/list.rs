@@ -2,7 +2,7 @@
 use latido_api::tickle::CONNECTIONS_MAX;
 use latido_platform::netlink::TcpEnds;
 use serde::{Deserialize, Serialize};
-use std::collections::HashSet;
+use std::collections::BTreeSet;
 
 /// With IPv6 addresses, a datagram then stays below the smallest MTU of IPv6.
 pub(crate) const PAGE_LEN: usize = 25;
@@ -20,7 +20,7 @@ pub(crate) struct ListPage {
 #[derive(Default)]
 pub(crate) struct ConnectionList {
     pages: Vec<ListPage>,
-    members: HashSet<TcpEnds>,
+    members: BTreeSet<TcpEnds>,
 }
 
 impl ConnectionList {

@@ -5,7 +5,7 @@ use latido_platform::netlink::{
     IfAddress, Interface, NetlinkSocket, TcpEnds, TranslatedTcp, translated_tcp, unfinished_tcp,
 };
 use std::cell::Cell;
-use std::collections::{BTreeMap, HashSet};
+use std::collections::{BTreeMap, BTreeSet};
 use std::io;
 use std::net::{IpAddr, SocketAddr};
 
@@ -73,7 +73,7 @@ pub(crate) fn ends_within(connection: &TranslatedTcp, inner: &[IfAddress]) -> bo
 
 /// What one search has found.
 pub(crate) struct FoundConnections {
-    pub(crate) connections: HashSet<TcpEnds>,
+    pub(crate) connections: BTreeSet<TcpEnds>,
     /// A source that could not be read.
     pub(crate) error: Option<io::Error>,
 }
@@ -92,7 +92,7 @@ pub(crate) fn find(
     };
     let translated = translated_tcp(|it| ends_within(it, inner) && wanted(&it.ends));
     let translated = translated.map(|all| all.into_iter().map(|it| it.ends).collect());
-    let mut found = FoundConnections { connections: HashSet::new(), error: None };
+    let mut found = FoundConnections { connections: BTreeSet::new(), error: None };
     for source in [unfinished_tcp(wanted), translated] {
         match source {
             Ok(connections) => found.connections.extend(connections),

@@ -4,7 +4,7 @@ use crate::world::safety::Overlap;
 use crate::world::{NODES, SOON, VIRTUAL, ms, uml};
 use latido_platform::netlink::{TcpEnds, unfinished_tcp};
 use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
-use std::collections::HashSet;
+use std::collections::BTreeSet;
 use std::io::{Read, Write};
 use std::net::{SocketAddr, TcpStream};
 use std::process::{Child, Command, Stdio};
@@ -115,7 +115,7 @@ fn measure(service: &WaitedService, count: usize, is_latido: bool) -> String {
         };
         Vec::from_iter((1..count).map(connect))
     });
-    let open = || -> HashSet<TcpEnds> {
+    let open = || -> BTreeSet<TcpEnds> {
         let list = move || unfinished_tcp(|it| it.remote == server).expect("listed");
         site.on_client(list).into_iter().collect()
     };
