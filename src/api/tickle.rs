@@ -1,4 +1,4 @@
-//! What the engine tells the companion `tickle`, which wakes waiting clients after a move.
+//! The settings and news of the companion `tickle`, which wakes waiting clients after a move.
 use latido_platform::netlink::TranslatedTcp;
 use serde::{Deserialize, Serialize};
 use std::net::{IpAddr, SocketAddr};

@@ -3,6 +3,7 @@ use super::facts::Facts;
 use latido_api::companions::{SyncReport, UplinkState, UplinksReport};
 use latido_api::history::Journal;
 use latido_api::protocol::{ControlReply, ControlRequest};
+use latido_api::tickle::TickleNews;
 use latido_api::volumes::VolumeReport;
 use latido_api::watched::WatchesReport;
 use latido_config::{FileSync, UPLINK_CONDITION};
@@ -75,11 +76,6 @@ impl CompanionReports {
         self.lock().reloads += 1;
     }
 
-    /// The number of reloads so far.
-    pub(super) fn reloads(&self) -> u64 {
-        self.lock().reloads
-    }
-
     /// Sets the callback that runs on the server thread when `sync` reports on a group.
     pub(crate) fn on_record(&self, call: impl Fn(&str) + Send + Sync + 'static) {
         self.lock().on_record = Some(OnRecord(Arc::new(call)));
@@ -139,6 +135,12 @@ impl CompanionReports {
     fn lock(&self) -> MutexGuard<'_, ReportTable> {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
+}
+
+/// Hands the companion `tickle` what has happened since it last asked.
+pub(super) fn tickle_news(facts: &Facts) -> TickleNews {
+    let reloads = facts.told.lock().reloads;
+    TickleNews { ok: true, reloads, ended: facts.resource_board.take_ended() }
 }
 
 /// Stores a companion's report and sets the resulting condition.

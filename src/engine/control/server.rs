@@ -10,7 +10,7 @@ use latido_api::companions::{SyncSettings, UplinkSettings};
 use latido_api::history::{Journal, Record};
 use latido_api::orders::forecast;
 use latido_api::protocol::{ControlReply, ControlRequest, Order, command, parse};
-use latido_api::tickle::{TickleNews, TickleSettings};
+use latido_api::tickle::TickleSettings;
 use latido_api::watched::MonitorSettings;
 use latido_api::web::DeskReport;
 use latido_core::io::Command;
@@ -361,11 +361,7 @@ impl ServerLoop {
             Order::Monitor => return client.reply_with((self.hooks.monitor)()),
             Order::Sync => return client.reply_with((self.hooks.sync)()),
             Order::Tickle => return client.reply(&(self.hooks.tickle)()),
-            Order::TickleNews => {
-                let (reloads, ended) =
-                    (self.facts.told.reloads(), self.facts.resource_board.take_ended());
-                return client.reply(&TickleNews { ok: true, reloads, ended });
-            }
+            Order::TickleNews => return client.reply(&companions::tickle_news(&self.facts)),
             Order::Uplink | Order::UseUplink => return self.uplink(index, request),
             Order::Checks | Order::AllChecks => {
                 return client.reply(&direct_requests::list(request.command, &self.facts));

@@ -1,4 +1,4 @@
-//! How long a waiting client takes to learn of a power cut: `benches/figures waiting`.
+//! The time that a waiting client takes to learn of a power cut: `benches/figures waiting`.
 use super::scene::WaitingSite;
 use crate::world::safety::Overlap;
 use crate::world::{NODES, SOON, VIRTUAL, ms, uml};
