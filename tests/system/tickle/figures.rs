@@ -1,10 +1,10 @@
-//! How long a waiting client takes to learn of a power cut: `benches/figures waiting`.
+//! The time that a waiting client takes to learn of a power cut: `benches/figures waiting`.
 use super::scene::WaitingSite;
 use crate::world::safety::Overlap;
 use crate::world::{NODES, SOON, VIRTUAL, ms, uml};
 use latido_platform::netlink::{TcpEnds, unfinished_tcp};
 use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
-use std::collections::HashSet;
+use std::collections::BTreeSet;
 use std::io::{Read, Write};
 use std::net::{SocketAddr, TcpStream};
 use std::process::{Child, Command, Stdio};
@@ -115,7 +115,7 @@ fn measure(service: &WaitedService, count: usize, is_latido: bool) -> String {
         };
         Vec::from_iter((1..count).map(connect))
     });
-    let open = || -> HashSet<TcpEnds> {
+    let open = || -> BTreeSet<TcpEnds> {
         let list = move || unfinished_tcp(|it| it.remote == server).expect("listed");
         site.on_client(list).into_iter().collect()
     };
@@ -159,5 +159,5 @@ fn of_postgresql() {
 #[ignore = "figures, not a verdict"]
 fn of_nfs() {
     let rows = || [1, MANY].into_iter().for_each(|count| print_row(&NFS, count));
-    uml::inside(&["nfsd", "nfsv4", "nf_tables"], rows);
+    uml::inside(&["nfsd", "nfsv4"], rows);
 }
