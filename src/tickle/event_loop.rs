@@ -342,7 +342,7 @@ impl TickleLoop {
         let groups = Vec::from_iter(groups);
         for peer in &mut self.peers {
             let Some(node) = report.nodes.iter().find(|it| it.name == peer.name) else { continue };
-            let destination = port::destination(node);
+            let destination = port::destination(&report.paths_to(&node.name));
             if std::mem::replace(&mut peer.destination, destination) != destination {
                 peer.exchange.greet();
             }

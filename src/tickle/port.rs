@@ -1,6 +1,6 @@
 //! The UDP port on which the nodes exchange their lists, and the encryption of its datagrams.
 use crate::exchange::ListDatagram;
-use latido_api::report::NodeReport;
+use latido_api::dial::{PeerPath, candidates};
 use latido_platform::seal::{SealKeys, open, seal};
 use rustix::fd::{AsFd, BorrowedFd};
 use socket2::{Domain, Socket, Type};
@@ -13,9 +13,9 @@ pub(crate) const PORT: u16 = 7698;
 /// The longest datagram that is read, in bytes.
 pub(crate) const DATAGRAM_MAX: usize = 1500;
 
-/// Where a peer's companion is reached.
-pub(crate) fn destination(peer: &NodeReport) -> Option<SocketAddr> {
-    match peer.address.as_ref()? {
+/// Where a peer's companion is reached: on its best path.
+pub(crate) fn destination(paths: &[PeerPath]) -> Option<SocketAddr> {
+    match &candidates(paths, []).first()?.host {
         ipv6 if ipv6.contains(':') => format!("[{ipv6}]:{PORT}").parse().ok(),
         ipv4 => format!("{ipv4}:{PORT}").parse().ok(),
     }
@@ -94,7 +94,7 @@ mod tests {
     #[test]
     fn a_peer_is_reached_where_its_heartbeats_come_from() {
         let at = |address: Option<&str>| {
-            let peer = NodeReport { address: address.map(Into::into), ..NodeReport::default() };
+            let peer = [PeerPath { address: address.to_owned(), ..PeerPath::default() }];
             destination(&peer).map(|it| it.to_string())
         };
         assert_eq!(at(Some("10.0.0.2")).as_deref(), Some("10.0.0.2:7698"));

@@ -226,9 +226,7 @@ async fn connect(
     node: &str,
 ) -> Result<(GreetedPeer, Option<PathInUse>), Message> {
     let paths = paths_to(web, node);
-    let known = web.with_peer(node, |it| (it.place, std::mem::take(&mut it.wrong_addresses)));
-    let (last, wrong) = known.unwrap_or_default();
-    let last = last.filter(|it| !wrong.contains(it)).map(|it| it.ip().to_string());
+    let last = web.with_peer(node, |it| it.place).flatten().map(|it| it.ip().to_string());
     let named = web.settings.desk.page.iter().flat_map(|page| &page.nodes);
     let hosts = candidates(&paths, last.iter().chain(named).map(String::as_str));
     let (runtime, state, name) = (tokio::runtime::Handle::current(), web.clone(), node.to_owned());
@@ -266,7 +264,7 @@ async fn greet(
     let query = PeerRequest { seen: u64::MAX, node: String::new(), ..next_poll(web, node) };
     let update = send(web, &mut connection, &query).await?;
     if update.node != node {
-        web.with_peer(node, |other| other.wrong_addresses.push(address));
+        web.with_peer(node, |other| other.place.take_if(|place| *place == address));
         return Err(msg!(web_peer_other_node, address, other = update.node));
     }
     Ok(GreetedPeer { connection, address, ticket: update.ticket })

@@ -113,8 +113,6 @@ pub(super) struct PeerState {
     pub(super) error: Option<Message>,
     /// The last address at which it replied.
     pub(super) place: Option<SocketAddr>,
-    /// Addresses at which a different node replied.
-    pub(super) wrong_addresses: Vec<SocketAddr>,
 }
 
 impl PeerState {

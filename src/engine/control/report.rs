@@ -23,7 +23,6 @@ use latido_core::time::Duration;
 use latido_messages::{Message, MessageTable, msg};
 use latido_node::link::LinesSeen;
 use latido_node::logging::PastEvent;
-use std::net::{IpAddr, SocketAddr};
 
 /// The number of events in a report.
 const EVENTS: usize = 20;
