@@ -94,8 +94,8 @@ mod tests {
     #[test]
     fn a_peer_is_reached_where_its_heartbeats_come_from() {
         let at = |address: Option<&str>| {
-            let peer = [PeerPath { address: address.to_owned(), ..PeerPath::default() }];
-            destination(&peer).map(|it| it.to_string())
+            let path = |it: &str| PeerPath { address: it.into(), ..PeerPath::default() };
+            destination(address.map(path).as_slice()).map(|it| it.to_string())
         };
         assert_eq!(at(Some("10.0.0.2")).as_deref(), Some("10.0.0.2:7698"));
         assert_eq!(at(Some("fe80::1%2")).as_deref(), Some("[fe80::1%2]:7698"));
