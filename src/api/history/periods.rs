@@ -262,6 +262,29 @@ impl<'a> ServiceTimeline<'a> {
             && !testimony.until.is_some_and(|(next, _)| self.is_refuted(next))
     }
 
+    /// The testimonies about a gap from nodes that have missed the period before it, because it was
+    /// short or they were off.
+    fn latecomers(&self, before: Option<usize>, next: Option<usize>) -> Vec<&Testimony<'a>> {
+        let earlier = before.map(|it| &self.periods[it]);
+        // An outage that still lasts began after anyone saw the group serve.
+        let since =
+            earlier.map_or(0.0, |it| if next.is_none() { it.seen + SKEW } else { it.began.0 });
+        let is_within = |it: &&Testimony| {
+            let Some(last) = it.parts.last().filter(|it| cause(it.cause) != "stalled") else {
+                return false;
+            };
+            let has_run = it.restart.is_none() && it.measured().is_some();
+            it.after != before
+                && it.until.map(|it| it.0) == next
+                && (last.first.time > since || has_run)
+        };
+        let is_older = |it: &&Testimony| {
+            it.after.is_none_or(|it| self.periods[it].rank < earlier.map_or(0.0, |it| it.rank))
+        };
+        let within = self.testimonies.iter().filter(is_within).filter(is_older);
+        within.filter(|it| self.stands(it)).collect()
+    }
+
     /// The outages between two neighbouring periods. `all` are the testimonies after the first.
     fn gap(
         &self,
@@ -276,20 +299,7 @@ impl<'a> ServiceTimeline<'a> {
         let ends_here = |it: &Testimony| it.until.map(|it| it.0) == next;
         let mut all = all.to_vec();
         all.retain(|it| ends_here(it) || it.parts.first().is_some_and(|it| it.from < end));
-        // An outage that still lasts began after anyone saw the group serve.
-        let since = earlier.filter(|_| next.is_none()).map_or(begin, |it| it.seen + SKEW);
-        // Nodes that have missed the first period, because it was short or they were off.
-        let is_within = |it: &&Testimony| {
-            let Some(last) = it.parts.last().filter(|it| cause(it.cause) != "stalled") else {
-                return false;
-            };
-            let has_run = it.restart.is_none() && it.measured().is_some();
-            it.after != before && ends_here(it) && (last.first.time > since || has_run)
-        };
-        let others = self.testimonies.iter().filter(is_within).filter(|it| self.stands(it));
-        all.extend(others.filter(|it| {
-            it.after.is_none_or(|it| self.periods[it].rank < earlier.map_or(0.0, |it| it.rank))
-        }));
+        all.extend(self.latecomers(before, next));
         let trust = |it: &&&Testimony| {
             let is_owner = later.is_some_and(|period| period.owner == it.node());
             let is_whole = ends_here(it) && (it.measured().is_some() || next.is_none());

@@ -588,8 +588,8 @@ fn a_status_from_before_a_second_death_does_not_end_it() {
     }
     let alive = serde_json::json!({ "nodes": [{ "name": "laptop", "state": "alive" }] });
     let alive = serde_json::from_value(alive).expect("a report");
-    state.snapshot.now = 1160.0;
-    for (age, is_open) in [(39.0, true), (0.5, false)] {
+    state.snapshot.now = 1200.0;
+    for (age, is_open) in [(79.0, true), (0.5, false)] {
         state.reconcile(&super::snapshot::StatusView(&alive), age);
         assert_eq!(state.ledger.open("node:laptop").is_some(), is_open, "{age} s");
     }
