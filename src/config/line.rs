@@ -147,12 +147,15 @@ impl NodeConfig {
         let voters = self.nodes.len() + self.witnesses.len();
         let mut resources = self.groups.iter().flat_map(|group| &group.resources);
         frame_on_line(voters, self.witnesses.len(), self.groups.len())
+            + PERIOD_ON_LINE
             + RECORD_ON_LINE * self.syncs.len() as u64
             + BALANCE_ON_LINE * u64::from(self.balance.is_used())
             + IMAGE_ON_LINE * u64::from(resources.any(|it| it.compose().is_some()))
     }
 }
 
+/// The bytes that the id of a period of service adds to an owner's frame.
+pub const PERIOD_ON_LINE: u64 = 8;
 /// The most bytes that the generation record of a group's files adds to a frame.
 const RECORD_ON_LINE: u64 = 40;
 /// The bytes that the load balancer's section adds to a frame, with a few drains pending.

@@ -35,6 +35,11 @@ fn one_alarm_and_one_all_clear(old_node: &str) {
         wait::never(LATER, "another notification", || told(count + 1)).expect("it comes once");
         all[count - 1].clone()
     };
+    // The old release takes closer outages for one.
+    scene.wait_status("pi", "it has served for a while", |status| {
+        let health = &status["groups"][0]["health"];
+        (health["state"] == "serving" && health["since_s"].as_u64()? >= 5).then_some(())
+    });
     std::fs::write(&fault, "").expect("written");
     let alarm = only(1);
     assert!(alarm.starts_with("web is down: "), "{alarm}");

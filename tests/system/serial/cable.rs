@@ -2,6 +2,7 @@
 use super::scene::{Pair, Path, Setup};
 use crate::world::stalls::Stalls;
 use crate::world::{VIRTUAL, ms};
+use latido_config::line::{PERIOD_ON_LINE, frame_on_line};
 use latido_lab::cable::CableEnd;
 use latido_lab::wait;
 use std::fs;
@@ -56,10 +57,10 @@ fn holds(baud: u32, interval: u64, dead: u64) {
     let held = pair.lab.ownership().held(VIRTUAL, owned.0, Instant::now());
     assert_eq!((held.both, held.nobody, held.arrivals), (ms(0), ms(0), 0), "{held:?}");
     assert_eq!((pair.holders(), term()), (vec!["pi".to_owned()], owned.1));
-    // The frame size must match what `check` and docs/cables.md assume.
+    // The frame size must match what `check` assumes.
     let (sent, carried) = (counter(&pair, "pi", "sent"), pair.lab.cable(0).unwrap());
     let frame = carried.carried(CableEnd::First) / sent.max(1);
-    let counted = latido_config::line::frame_on_line(2, 0, 1);
+    let counted = frame_on_line(2, 0, 1) + PERIOD_ON_LINE;
     assert!((counted * 3 / 4..=counted).contains(&frame), "{frame} bytes, not {counted}");
     for ((node, mark), before) in ["pi", "laptop"].into_iter().zip(&marks).zip(before) {
         mark.never("is dead");
