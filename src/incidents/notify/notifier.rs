@@ -39,6 +39,8 @@ pub struct Notifier {
     pub(super) peers: Vec<NotifyPeer>,
     /// The peers that run but have not said yet what they have sent, and since when.
     awaited: BTreeMap<String, f64>,
+    /// When the status last said that this node is isolated.
+    isolated_at: Option<f64>,
     /// The number and time of each node's last record that the outages were derived from.
     followed: Vec<Option<(u64, f64)>>,
     /// `latido notify test` is pending.
@@ -137,9 +139,11 @@ impl Notifier {
             ago: peer.ago,
         }));
         // A peer that has just come into reach may have sent what is due here.
-        let is_awaited = |it: &&PeerNews| {
-            !it.is_reachable && (is_alive(it.name) || inputs.time.running < CONTACT_TIME)
-        };
+        let (now, is_isolated) = (inputs.time.now, status.is_some_and(|report| report.cut_off));
+        self.isolated_at = if is_isolated { Some(now) } else { self.isolated_at };
+        let has_returned = inputs.time.running < CONTACT_TIME
+            || !is_isolated && self.isolated_at.is_some_and(|at| now < at + CONTACT_TIME);
+        let is_awaited = |it: &&PeerNews| !it.is_reachable && (is_alive(it.name) || has_returned);
         let awaited = Vec::from_iter(inputs.peers.iter().filter(is_awaited).map(|it| it.name));
         self.awaited.retain(|name, _| awaited.contains(&name.as_str()));
         for name in awaited {
@@ -248,7 +252,8 @@ impl Notifier {
     /// The updates that this node should send on a channel now.
     pub(super) fn due(&self, channel: &NotifyChannel) -> Option<Vec<IncidentUpdate>> {
         let now = self.snapshot.now;
-        if self.ledger.deliveries.get(&channel.id).is_some_and(|delivery| now < delivery.next) {
+        let is_paused = self.ledger.deliveries.get(&channel.id).is_some_and(|it| now < it.next);
+        if is_paused || self.awaited.values().any(|since| now < since + CONTACT_TIME) {
             return None;
         }
         let next = pending::next_notification(&self.ledger, channel, &self.snapshot);
@@ -263,9 +268,7 @@ impl Notifier {
     /// [`compose`](Self::compose).
     pub fn begin(&mut self, channel: &NotifyChannel) -> Option<bool> {
         let is_busy = self.ledger.deliveries.get(&channel.id).is_some_and(|it| it.busy.is_some());
-        let awaits_peer =
-            self.awaited.values().any(|since| self.snapshot.now < since + CONTACT_TIME);
-        if is_busy || awaits_peer || !channel.sends_messages() {
+        if is_busy || !channel.sends_messages() {
             return None;
         }
         self.due(channel)?;
