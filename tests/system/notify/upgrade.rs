@@ -17,7 +17,7 @@ fn one_alarm_and_one_all_clear(old_node: &str) {
         r#"{{ run = ["/bin/sleep", "600"], on_failure = "report", check = [
     {{ exec = ["/bin/sh", "-c", "test ! -e {fault} || exit 2"], every = "500ms" }}] }}"#
     );
-    let notify = format!("[[notify]]\nwebhook = \"http://{RECEIVER}:8000/a\"\ngather = \"1s\"\n");
+    let notify = format!("[[notify]]\nwebhook = \"http://{RECEIVER}:8000/a\"\ngather = \"4s\"\n");
     scene.toml(&(PAIR.replace("}]", &format!("}}, {service}]")) + &notify));
     let web = Web::start(&scene, 8000, respond_ok);
     for node in NODES {
