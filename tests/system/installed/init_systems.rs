@@ -82,7 +82,9 @@ fn is_paired_upgraded_and_uninstalled(with_openrc: bool) {
 
     laptop.succeeds("latido uninstall --all --yes");
     assert!(!pi.has(ADDRESS) && !laptop.has(ADDRESS));
-    let left = "pgrep -a latido; find /etc/init.d /etc/runlevels /usr/bin -name '*latido*' 2>&-";
+    // BusyBox's init collects ended processes only once a second.
+    let left = "pgrep -a latido | grep -v defunct
+                find /etc/init.d /etc/runlevels /usr/bin -name '*latido*' 2>&-";
     assert_eq!(pi.run(left).text, "");
 }
 
