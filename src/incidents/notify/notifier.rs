@@ -233,8 +233,11 @@ impl Notifier {
         changed |= status.note_certificates(&mut self.ledger, now);
         changed |= self.ledger.follow_problems(&report.node, &super::problems::own(report), now);
         for peer in report.nodes.iter().filter(|node| !node.me && node.is_heard()) {
-            let is_reachable = self.peers.iter().any(|it| it.name == peer.name && it.reachable);
-            let problems = self.ledger.problems_of_peer(report, &peer.name, is_reachable);
+            // Over a direct cable, a peer is in reach even if it has no LAN.
+            let can_send = self.peers.iter().any(|it| {
+                it.name == peer.name && it.reachable && !it.reports.iter().any(|it| it.failing)
+            });
+            let problems = self.ledger.problems_of_peer(report, &peer.name, can_send);
             changed |= self.ledger.follow_problems(&peer.name, &problems, now);
         }
         changed

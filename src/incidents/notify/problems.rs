@@ -80,12 +80,12 @@ pub(super) fn own(report: &Report) -> Vec<NodeProblem> {
 
 impl IncidentLog {
     /// The groups that a peer is not ready for, as its problems. They are notified on its behalf if
-    /// it is out of reach.
+    /// it is out of reach or cannot deliver.
     pub(super) fn problems_of_peer(
         &self,
         report: &Report,
         node: &str,
-        is_reachable: bool,
+        can_send: bool,
     ) -> Vec<NodeProblem> {
         let groups =
             report.groups.iter().filter(|it| it.health.not_ready.iter().any(|it| it == node));
@@ -94,7 +94,7 @@ impl IncidentLog {
         });
         let is_open =
             |it: &NodeProblem| self.open(&format!("condition:{}/{node}", name(it))).is_some();
-        problems.filter(|it| !is_reachable || is_open(it)).collect()
+        problems.filter(|it| !can_send || is_open(it)).collect()
     }
 
     /// Opens and ends the incidents of `node` to match its problems. Returns whether any changed.

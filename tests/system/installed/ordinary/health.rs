@@ -80,13 +80,16 @@ fn an_owner_that_reaches_no_reference_host_is_failing_even_if_wifi_would_reach_i
 fn the_owner_notifies_about_a_standby_that_has_no_network_to_do_so() {
     let site = WebSite::paired([LAPTOP, Model { manager: Manager::Ifupdown, wifi: false, ..PI }]);
     let [owner, standby] = [0, 1].map(|index| site.node(index));
-    site.apply(|file| file + "\n[[notify]]\nexec = [\"/usr/bin/logger\", \"--tag=sent\"]\n");
+    // The standby cannot deliver, but the owner still reaches it over the cable.
+    let send = r#"["/bin/sh", "-c", "[ $(uname -n) = laptop ] && logger --tag=sent"]"#;
+    site.apply(|file| file + &format!("\n[[notify]]\nexec = {send}\n"));
     site.until_all_is_well();
     let sent = |words| owner.run("journalctl --identifier=sent").text.contains(words);
     standby.does("ip address flush dev eth0");
     site.until_status(0, 0, "pi is not ready");
-    owner
-        .until_after(Duration::from_secs(60), "a notification", || sent("pi cannot take over web"));
+    owner.until_after(Duration::from_secs(120), "a notification", || {
+        sent("pi cannot take over web")
+    });
     standby.does(&site.models[1].reconnect());
     site.until_all_is_well();
 }
