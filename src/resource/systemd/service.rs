@@ -213,11 +213,15 @@ fn show_all(names: &[&str]) -> Option<Vec<UnitProperties>> {
 
 /// The end of what a unit has printed in its last run.
 fn last_words(unit: &UnitProperties) -> Option<String> {
-    let selection = format!("_SYSTEMD_UNIT={}", unit.values("Id").next()?);
+    let name = unit.values("Id").next()?;
+    // journald cannot find the unit of a program that has logged with syslog(3) and exited at once.
+    let program = name.split(['.', '@']).next()?;
+    let selection = format!("_SYSTEMD_UNIT={name} + SYSLOG_IDENTIFIER={program} _UID=0");
     for pause in JOURNAL_PAUSES_MS {
         std::thread::sleep(Duration::from_millis(pause));
         let mut command = Command::new("journalctl");
-        command.args(["--quiet", "--boot", "--output=json", "--lines=4", &selection]);
+        command.args(["--quiet", "--boot", "--output=json", "--lines=4"]);
+        command.args(selection.split(' '));
         let words = words_of_last_run(unit, &printed_by(command, QUERY_TIMEOUT)?);
         if !words.is_empty() {
             return Some(words);
