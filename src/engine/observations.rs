@@ -12,6 +12,7 @@ use std::collections::BTreeMap;
 use std::fmt;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, OnceLock};
+use std::time::Instant;
 
 /// The source of an observation, which holds while any source has a reason for it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -34,11 +35,16 @@ pub(crate) enum Observer {
     Outside,
 }
 
+/// The observations with which a running group counts as failing.
+const FAILURES: [Observation; 2] = [Observation::FailsFromOutside, Observation::NotifyFailed];
+
 type Reasons = BTreeMap<(usize, Observation, Observer), Vec<Message>>;
 
 #[derive(Default)]
 struct ObservationsShared {
     reasons: Mutex<Reasons>,
+    /// For each group, the latest reason why clients were not served, even if it has ended.
+    last_failures: Mutex<BTreeMap<usize, (Instant, Message)>>,
     engine: OnceLock<Sender<SensorEvent>>,
     outside: OnceLock<OutsideChecks>,
     containers: Arc<ContainerFindings>,
@@ -107,6 +113,9 @@ impl Observations {
         // The core clears these when the owner's term ends, so they must be repeated. Each observer
         // repeats only its own: another's reason may still be about the last owner.
         let is_repeated = Observation::OF_OWNER.contains(&what) && !reasons.is_empty();
+        if let Some(why) = reasons.first().filter(|_| FAILURES.contains(&what)) {
+            lock(&self.0.last_failures).insert(group, (Instant::now(), why.clone()));
+        }
         let before = all.insert((group, what, by), reasons).unwrap_or_default();
         if let (Some(engine), Some(id)) = (self.0.engine.get(), GroupId::new(group))
             && (held != holds(&all) || is_repeated)
@@ -119,6 +128,13 @@ impl Observations {
     /// The reasons for an observation; none if it does not hold.
     pub(crate) fn of(&self, group: usize, what: Observation) -> Vec<Message> {
         of(&lock(&self.0.reasons), group, what).cloned().collect()
+    }
+
+    /// Why the group has failed `since` then. A failure ends with the move that it causes, which may
+    /// be before anybody has read it.
+    pub(crate) fn failure_since(&self, group: usize, since: Instant) -> Option<Message> {
+        let all = lock(&self.0.last_failures);
+        all.get(&group).filter(|(at, _)| *at >= since).map(|(_, why)| why.clone())
     }
 
     /// The reasons of one observer.
@@ -159,6 +175,16 @@ fn of(all: &Reasons, group: usize, what: Observation) -> impl Iterator<Item = &M
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_failure_is_known_after_it_has_ended() {
+        let (all, begun) = (Observations::default(), Instant::now());
+        let (what, why) = ((Observation::FailsFromOutside, Observer::Outside), Message::default());
+        all.set(0, what, vec![why.clone()]);
+        all.set(0, what, Vec::new());
+        assert_eq!([0, 1].map(|group| all.failure_since(group, begun)), [Some(why), None]);
+        assert_eq!(all.failure_since(0, Instant::now() + std::time::Duration::from_secs(1)), None);
+    }
 
     #[test]
     fn an_observer_that_sees_no_fault_does_not_repeat_that_of_another() {

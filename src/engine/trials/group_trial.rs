@@ -59,6 +59,8 @@ pub(super) struct GroupTrial {
     drilled_at: Option<Instant>,
     /// Whether a drill keeps the group here.
     is_target: bool,
+    /// Since when the group has been running here in the present drill.
+    arrived_at: Option<Instant>,
     complaint: Option<String>,
     /// The time of the last failure that was quoted, and the same before the present trial.
     quoted_at: [Option<latido_core::time::Instant>; 2],
@@ -92,6 +94,7 @@ impl GroupTrial {
             undrilled_at: clock::now(),
             drilled_at: None,
             is_target: false,
+            arrived_at: None,
             complaint: None,
             quoted_at: [None; 2],
             is_hopeless: false,
@@ -224,7 +227,7 @@ impl GroupTrial {
         let was_target = std::mem::replace(&mut self.is_target, is_target);
         self.is_hopeless = false;
         if group.health.drill.is_none() {
-            self.undrilled_at = clock::now();
+            (self.undrilled_at, self.arrived_at) = (clock::now(), None);
             if self.drilled_at.take_if(|at| at.elapsed() >= COMPLAINT_LASTS).is_some() {
                 self.complaint = None;
             }
@@ -233,6 +236,10 @@ impl GroupTrial {
         self.drilled_at = Some(Instant::now());
         if is_target && !was_target {
             (self.complaint, self.quoted_at[1]) = (None, self.quoted_at[0]);
+            self.arrived_at = None;
+        }
+        if group.local == Phase::Running {
+            self.arrived_at.get_or_insert_with(Instant::now);
         }
         let known = facts.resource_board.of(self.index);
         let resources = || self.config.resources.iter().map(|it| &it.name).zip(&known);
@@ -251,7 +258,9 @@ impl GroupTrial {
                 .map(|what| facts.obstacles.of(self.index, what));
             let warning = facts.trials.known().warnings.get(&self.index).cloned();
             let is_here = group.local == Phase::Running;
-            own.concat().into_iter().chain(warning).find(|_| is_here).map(String::from)
+            let present = own.concat().into_iter().chain(warning).find(|_| is_here);
+            let past = || facts.obstacles.failure_since(self.index, self.arrived_at?);
+            present.or_else(past).map(String::from)
         };
         if let Some(text) = failed.or_else(outside).or_else(check) {
             self.complaint = Some(shortened(&text));
