@@ -188,7 +188,7 @@ fn serve(args: &WitnessArgs) -> ExitCode {
         }
     };
     let runtime_dir = Some(args.place.runtime_dir.clone());
-    match latido_engine::witness::serve(config, Box::new(load), runtime_dir, args.verbose) {
+    match latido_witness::serve(config, Box::new(load), runtime_dir, args.verbose) {
         Ok(code) => ExitCode::from(code),
         Err(error) => {
             super::complain(error);

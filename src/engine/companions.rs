@@ -8,7 +8,6 @@
 //! supervises them, and nothing blocks on it.
 use super::uplinks::{UplinkRouting, uplinks_of};
 use crate::control::{CompanionReports, Defects};
-use crate::supervised::{RespawnPolicy, SupervisedChild, own_command};
 use latido_api::companion::CHECK_USER;
 use latido_api::problems::ProblemKind;
 use latido_api::{Client, EXPIRING, Order, UNNAMED, UNSERVED, UNTOLD, watched};
@@ -18,6 +17,7 @@ use latido_platform::backoff::Backoff;
 use latido_platform::output::ScriptOutput;
 use latido_platform::process::{Child, ChildExit, Launch, spawn_connected, wait_readable};
 use latido_platform::role::CompanionRole;
+use latido_platform::supervised::{RespawnPolicy, SupervisedChild, own_command};
 use latido_platform::thread;
 use latido_platform::user::User;
 use log::{Level, info, warn};

@@ -55,7 +55,6 @@ mod roles;
 mod standby;
 mod startup;
 mod state_writer;
-mod supervised;
 pub mod supervisor;
 mod systemd_status;
 mod tickle;
@@ -67,7 +66,6 @@ mod voters;
 mod watchdog;
 mod web;
 mod wires;
-pub mod witness;
 
 pub use inspection::REPLACEMENT_FILE;
 

@@ -5,7 +5,6 @@
 //! engine dies or restarts, the kernel signals them to exit; the next engine waits for that and
 //! restarts them.
 use crate::control::{Conditions, Defects};
-use crate::supervised::{RespawnPolicy, SupervisedChild};
 use latido_api::problems::ProblemKind;
 use latido_config::{NodeConfig, Program};
 use latido_core::id::GroupId;
@@ -18,6 +17,7 @@ use latido_platform::gate::Tag;
 use latido_platform::output::ScriptOutput;
 use latido_platform::process::{Child, ChildExit, Launch, Wake, spawn_as, wait_readable};
 use latido_platform::process_tree::Family;
+use latido_platform::supervised::{RespawnPolicy, SupervisedChild};
 use latido_platform::user::User;
 use latido_platform::{thread, user_program};
 use log::{Level, error, info, warn};

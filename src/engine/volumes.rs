@@ -3,7 +3,6 @@
 use crate::control::CompanionReports;
 use crate::drbd::{DiskRequests, disk_id};
 use crate::interfaces::SensorEvent;
-use crate::supervised::{RespawnPolicy, SupervisedChild, own_command};
 use latido_api::volumes::VolumeReport;
 use latido_config::NodeConfig;
 use latido_core::outdating::{CopyInput, Stamp, StampVerdict};
@@ -13,6 +12,7 @@ use latido_platform::backoff::Backoff;
 use latido_platform::mailbox;
 use latido_platform::output::ScriptOutput;
 use latido_platform::process::{spawn_with_input, wait_readable};
+use latido_platform::supervised::{RespawnPolicy, SupervisedChild, own_command};
 use latido_platform::thread;
 use latido_resource::volume::{KeeperReport, KeeperTask, uses_host_system};
 use std::io;

@@ -56,6 +56,7 @@ pub mod sched;
 pub mod seal;
 pub mod signal;
 pub mod slew;
+pub mod supervised;
 pub mod sysctl;
 pub mod systemd;
 pub mod tap;

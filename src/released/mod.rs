@@ -321,7 +321,7 @@ pub mod watch {
 #[cfg(feature = "std")]
 #[doc(hidden)]
 pub mod witness {
-    pub use latido_engine::witness::run;
+    pub use latido_witness::run;
 }
 
 #[cfg(feature = "std")]

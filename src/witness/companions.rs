@@ -2,11 +2,11 @@
 //! neither root's privileges nor any cluster's keys.
 use super::control::WitnessControl;
 use super::socket::answer;
-use crate::supervised::{RespawnPolicy, SupervisedChild, own_command};
 use latido_api::witness::{PING, STATUS, STOPPING, SeatOrders, SeatReport, SeatUpdate};
 use latido_platform::backoff::Backoff;
 use latido_platform::output::ScriptOutput;
 use latido_platform::process::{Launch, spawn_connected, wait_readable};
+use latido_platform::supervised::{RespawnPolicy, SupervisedChild, own_command};
 use latido_platform::thread::{self, lock};
 use log::{info, warn};
 use std::io;

@@ -113,13 +113,13 @@ fn hears_a_node(body: &Body) -> bool {
 
 impl Site {
     /// Whether an authentic frame has arrived recently.
-    pub(in crate::witness) fn is_heard(&self, now: Instant) -> bool {
+    pub(crate) fn is_heard(&self, now: Instant) -> bool {
         self.heard_at.is_some_and(|at| now.since(at) <= QUIET)
     }
 
     /// Whether the cluster and this candidate can hear each other. A standby uses the result from
     /// when it was active, so that two candidates do not keep displacing each other.
-    pub(in crate::witness) fn is_reached(&mut self, now: Instant, active: Option<Instant>) -> bool {
+    pub(crate) fn is_reached(&mut self, now: Instant, active: Option<Instant>) -> bool {
         let is_tried =
             active.is_some_and(|since| self.since >= since && now.since(self.since) > QUIET);
         if let Some(voter) = self.voter.as_ref().filter(|_| is_tried && self.is_heard(now)) {
@@ -129,7 +129,7 @@ impl Site {
         self.is_heard(now) && self.unanswered_at.is_none_or(|at| now.since(at) > UNANSWERED)
     }
 
-    pub(in crate::witness) fn report(&self, now: Instant, active: Option<Instant>) -> SiteReport {
+    pub(crate) fn report(&self, now: Instant, active: Option<Instant>) -> SiteReport {
         let mut report = SiteReport {
             name: self.name().to_owned(),
             state: SiteState::Standby,
