@@ -1,12 +1,12 @@
 //! Administrative state that must survive a reboot: whether this node is in standby, which groups
 //! must stay stopped, and where switchovers have sent them. A standby caused by poor machine health
 //! is not saved, because nothing would end it.
-use crate::control::Defects;
 use latido_api::Level;
 use latido_config::{Durability, NodeConfig, StateFile};
 use latido_core::Wishes;
 use latido_messages::msg;
 use latido_node::logging::Logger;
+use latido_state::Defects;
 use std::io;
 use std::path::{Path, PathBuf};
 use std::sync::mpsc::SyncSender;

@@ -1,6 +1,5 @@
 //! The daemon's part in `latido adopt`: it takes over running groups from keepalived or Heartbeat,
 //! and claims nothing else until its peer runs Latido too.
-use crate::control::Defects;
 use latido_api::Client;
 use latido_api::problems::ProblemKind;
 use latido_config::{Durability, NodeConfig, replace_file};
@@ -10,6 +9,7 @@ use latido_core::{Cluster, Config, Settings};
 use latido_messages::msg;
 use latido_node::hooks::NotifyCall;
 use latido_platform::{clock, thread};
+use latido_state::Defects;
 use std::path::Path;
 use std::{fs, io};
 

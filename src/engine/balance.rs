@@ -1,5 +1,4 @@
 //! The load balancer's connections to the core, the group workers and the control socket.
-use super::interfaces::SensorEvent;
 use super::startup::Startup;
 use crate::control::facts::Facts;
 use latido_api::balance::BalanceReport;
@@ -9,6 +8,7 @@ use latido_messages::{Message, msg};
 use latido_platform::mailbox::Sender;
 use latido_resource::Resources;
 use latido_resource::balance::{self, BalanceEvent, BalancePlaces, Balancer};
+use latido_state::SensorEvent;
 use std::path::Path;
 use std::sync::Arc;
 

@@ -7,7 +7,7 @@
 //! a move. Only the companions that the configuration needs are started. A separate thread
 //! supervises them, and nothing blocks on it.
 use super::uplinks::{UplinkRouting, uplinks_of};
-use crate::control::{CompanionReports, Defects};
+use crate::control::CompanionReports;
 use latido_api::companion::CHECK_USER;
 use latido_api::problems::ProblemKind;
 use latido_api::{Client, EXPIRING, Order, UNNAMED, UNSERVED, UNTOLD, watched};
@@ -20,6 +20,7 @@ use latido_platform::role::CompanionRole;
 use latido_platform::supervised::{RespawnPolicy, SupervisedChild, own_command};
 use latido_platform::thread;
 use latido_platform::user::User;
+use latido_state::Defects;
 use log::{Level, info, warn};
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};

@@ -3,18 +3,18 @@
 //!
 //! Every node saves and sends the newest notes that it knows. So one that has missed a deployment
 //! learns of it even while the group is stopped.
-use crate::control::Defects;
 use latido_api::Level;
 use latido_api::event_log::log_event;
 use latido_api::problems::ProblemKind;
 use latido_config::{Durability, StateFile};
 use latido_core::images::ImageNote;
 use latido_messages::msg;
+use latido_state::Defects;
 use serde::{Deserialize, Serialize};
 use std::path::Path;
 
 /// The newest note for each service. The entry that has changed longest ago is first.
-#[derive(Default)]
+#[derive(Debug, Default)]
 pub(super) struct LastReleases(Vec<ImageNote>);
 
 impl LastReleases {

@@ -2,8 +2,6 @@
 //! move with its group, and containers that run without their service.
 use crate::container_releases::{KnownReleases, LastReleases, LocalReleases, ReleasesFile};
 use crate::control::facts::Facts;
-use crate::interfaces::SensorEvent;
-use crate::observations::Observer;
 use crate::standby::log_changes;
 use latido_api::Level;
 use latido_api::event_log::log_event;
@@ -14,6 +12,8 @@ use latido_messages::{Message, ids, msg};
 use latido_platform::thread::{self, lock};
 use latido_resource::compose::{ComposeSurvey, ComposeSurveyor, stray_containers};
 use latido_resource::{ResourceHealth, ResourceStatus};
+use latido_state::Observer;
+use latido_state::SensorEvent;
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 use std::sync::Mutex;
@@ -28,8 +28,8 @@ pub(super) const INTERVAL: Duration = Duration::from_secs(15);
 const TURN: Duration = Duration::from_secs(1);
 
 /// The results, by the index of the group.
-#[derive(Default)]
-pub(crate) struct ContainerFindings {
+#[derive(Debug, Default)]
+pub struct ContainerFindings {
     images: Mutex<LastReleases>,
     /// Since this engine started, a peer has announced a running release or a newer one.
     must_compare: AtomicBool,
@@ -42,7 +42,7 @@ pub(crate) struct ContainerFindings {
 }
 
 /// What a start of one group's containers would be like on this node.
-#[derive(Clone, Default)]
+#[derive(Clone, Debug, Default)]
 struct ContainerStart {
     /// The key and a hash of each image.
     images: Vec<(u32, u32)>,
@@ -109,7 +109,7 @@ pub(super) fn find_strays(config: &NodeConfig, facts: &Facts) {
                 }
             }
         }
-        lock(&facts.obstacles.containers().strays).insert(index, found);
+        lock(&facts.containers.strays).insert(index, found);
     }
 }
 
@@ -156,7 +156,7 @@ pub(super) fn start(
         return Ok(());
     }
     let releases = ReleasesFile::open(state_dir, &config.cluster, &facts.node);
-    *lock(&facts.obstacles.containers().images) =
+    *lock(&facts.containers.images) =
         LastReleases::new(&releases.saved().images, IMAGES_MAX * config.nodes.len());
     let mut inspection = ContainerInspection {
         config: config.clone(),
@@ -189,13 +189,14 @@ pub(super) fn start(
 /// `failback_delay`.
 fn guard_first_survey(inspection: &ContainerInspection) -> std::io::Result<impl FnOnce() + use<>> {
     let observations = inspection.facts.obstacles.clone();
+    let findings = inspection.facts.containers.clone();
     let board = inspection.facts.resource_board.clone();
     let differing = &inspection.releases.saved().differing;
     let has_differed = |group: usize| differing.contains(&inspection.config.groups[group].name);
     let groups = inspection.resources.iter().map(|it| (it.place.0, has_differed(it.place.0)));
     let groups: Vec<(usize, bool)> = groups.collect();
     let guard = move || {
-        let must_compare = observations.containers().must_compare.load(Ordering::Relaxed);
+        let must_compare = findings.must_compare.load(Ordering::Relaxed);
         for (group, has_differed) in &groups {
             let is_up = board.of(*group).iter().any(ResourceStatus::is_up);
             let waits = (must_compare || *has_differed) && !is_up;
@@ -231,7 +232,7 @@ impl ContainerInspection {
 
     /// Records what runs here. Returns those notes, and then the last ones of the other services.
     fn update_releases(&mut self) -> Vec<ImageNote> {
-        let findings = self.facts.obstacles.containers();
+        let findings = &self.facts.containers;
         let mut last = lock(&findings.images);
         let surveys = || self.resources.iter().map(|it| &it.survey);
         let mut notes = Vec::new();
@@ -275,7 +276,7 @@ impl ContainerInspection {
     }
 
     fn save_releases(&mut self) {
-        let findings = self.facts.obstacles.containers();
+        let findings = &self.facts.containers;
         let differs = |one: &&SurveyedResource| {
             one.run.is_none() && one.survey.images.iter().any(|(note, _)| findings.differs(note))
         };
@@ -287,7 +288,7 @@ impl ContainerInspection {
     }
 
     fn publish(&self, index: usize) {
-        let (group, findings) = (&self.config.groups[index], self.facts.obstacles.containers());
+        let (group, findings) = (&self.config.groups[index], &self.facts.containers);
         let (mut obstacles, mut warnings, mut missed) = (Vec::new(), Vec::new(), Vec::new());
         let mut start = ContainerStart::default();
         for one in self.resources.iter().filter(|it| it.place.0 == index) {

@@ -17,9 +17,7 @@ mod requests;
 mod socket;
 mod staleness;
 
-use super::interfaces::SensorEvent;
 use crate::control::facts::Facts;
-use crate::control::{Conditions, Defects};
 use disk_list::SharedDisk;
 use latido_api::problems::ProblemKind;
 use latido_api::report::Report;
@@ -33,6 +31,8 @@ use latido_platform::mailbox::Sender;
 use latido_platform::process::printed_by;
 use latido_platform::thread;
 use latido_resource::drbd::{self, DrbdEvents, DrbdResource, DrbdSettings, DrbdState};
+use latido_state::SensorEvent;
+use latido_state::{Conditions, Defects};
 pub(crate) use requests::{DiskRequests, disk_id};
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
@@ -295,7 +295,7 @@ fn status(runtime: &Path) -> Option<Report> {
     Client::connect(runtime).and_then(|mut client| client.status()).ok()
 }
 
-fn set_problems(defects: &Defects, key: crate::control::DefectKey, problems: Vec<Message>) {
+fn set_problems(defects: &Defects, key: latido_state::DefectKey, problems: Vec<Message>) {
     match problems.is_empty() {
         true => defects.clear(key),
         false => _ = defects.set(key, Message::join(problems, ". ")),

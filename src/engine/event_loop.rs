@@ -8,11 +8,11 @@ mod timer;
 
 use super::gate::LeaseGate;
 use super::group_ids;
-use super::interfaces::SensorEvent;
 use super::recorder_dumps::DumpSender;
 use super::watchdog::WatchdogFeeder;
 use super::wires::Wires;
 use crate::control::{EnginePort, LinkProblems, NOBODY, Snapshot};
+use latido_state::SensorEvent;
 
 use latido_core::MEMORY_MAX;
 use latido_core::id::{GroupSet, JobId, LinkSet, NodeId};

@@ -1,11 +1,8 @@
 //! Delivery of external facts about this node to the core and the workers: carriers, conditions and
 //! maintenance. They all affect how well this node can serve a group.
 use super::drbd;
-use super::interfaces::SensorEvent;
 use super::startup::Startup;
-use crate::control::Conditions;
 use crate::control::facts::Facts;
-use crate::observations::{Observations, Observer};
 use crate::supervisor;
 use latido_config::{Durability, NodeConfig, TrackedCheck, replace_file};
 use latido_core::id::GroupId;
@@ -14,6 +11,9 @@ use latido_core::tracking::Tracking;
 use latido_platform::mailbox::Sender;
 use latido_platform::{clock, thread};
 use latido_resource::Orders;
+use latido_state::Conditions;
+use latido_state::SensorEvent;
+use latido_state::{Observations, Observer};
 use std::io;
 use std::path::Path;
 

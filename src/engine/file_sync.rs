@@ -1,8 +1,7 @@
 //! The engine's side of `[[sync]]`: the settings of the companion `sync`, the generation records
 //! that are passed to the core, and how starts, stops and switchovers wait for the companion.
-use super::interfaces::SensorEvent;
 use super::last_good;
-use crate::control::{CompanionReports, Conditions};
+use crate::control::CompanionReports;
 use latido_api::replica::{FileTime, RecordFile, ReplicaRecord, retire_removed_groups};
 use latido_api::{ControlReply, SyncSettings};
 use latido_config::{
@@ -14,6 +13,8 @@ use latido_node::run_dir::{RuntimeDir, uncopied_file};
 use latido_platform::mailbox::Sender;
 use latido_platform::thread::{self, lock};
 use latido_resource::{DataPhase, Resources};
+use latido_state::Conditions;
+use latido_state::SensorEvent;
 use std::io::{self, BufRead, BufReader, Write};
 use std::os::unix::net::UnixStream;
 use std::path::{Path, PathBuf};

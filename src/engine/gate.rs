@@ -1,5 +1,4 @@
 //! The lease gate for this engine's addresses, or the reason why it is unavailable.
-use crate::control::Defects;
 use crate::control::facts::GateFact;
 use latido_api::Level;
 use latido_api::problems::ProblemKind;
@@ -10,6 +9,7 @@ use latido_messages::{Message, MessageTable, msg};
 use latido_node::logging::Logger;
 use latido_platform::gate::{Gate, Others, Tag, look_after_others};
 use latido_platform::netlink::{Interface, NetlinkSocket};
+use latido_state::Defects;
 use std::net::IpAddr;
 use std::path::Path;
 

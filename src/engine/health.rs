@@ -1,13 +1,13 @@
 //! Machine health monitoring. A thread reports a warning when the machine is too hot, or has a weak
 //! supply or a bad disk, so that its groups move to a healthy node before it fails.
 use super::external_inputs::HEALTH;
-use crate::control::Conditions;
 use latido_api::{Client, Level, Order};
 use latido_config::{Durability, HealthLimits, StateFile};
 use latido_messages::{Message, msg};
 use latido_node::logging::Logger;
 use latido_platform::health::{HealthSample, HealthSensors, Unfit};
 use latido_platform::thread;
+use latido_state::Conditions;
 use serde::{Deserialize, Serialize};
 use std::path::Path;
 use std::time::{Duration, Instant};

@@ -3,7 +3,6 @@ use crate::config_on_disk::ConfigOnDisk;
 use crate::containers;
 use crate::control::facts::Facts;
 use crate::link_loss::LinkLoss;
-use crate::observations::{Observations, Observer};
 use crate::standby::StandbyInspection;
 use latido_api::Level;
 use latido_api::event_log::log_event;
@@ -14,6 +13,7 @@ use latido_messages::{Message, msg};
 use latido_node::hooks::NotifyCall;
 use latido_platform::thread;
 use latido_resource::ResourceStatus;
+use latido_state::{Observations, Observer};
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
@@ -99,7 +99,7 @@ impl NodeInspection {
             containers::find_strays(&self.config, &self.facts);
             self.strays_at = Instant::now() + containers::INTERVAL;
         }
-        if let Some(outside) = self.observations().outside() {
+        if let Some(outside) = &self.facts.outside {
             outside.inspect(&running, &self.runtime, self.observations());
         }
     }

@@ -4,19 +4,19 @@
 //! Monitoring runs on a separate thread, because the kernel may be slow to respond. Only changes
 //! are sent to the engine.
 use super::home_networks::HomeNetworks;
-use super::observations::{Observations, Observer};
 use latido_api::Level;
 use latido_api::event_log::log_node_event;
 use latido_config::{AddressConfig, Medium, NodeConfig, ResourceSpec};
-use latido_core::id::{GroupId, JobId, LinkId, NodeId};
+use latido_core::id::{GroupId, LinkId};
 use latido_core::observations::Observation;
-use latido_core::replica::Replica;
 use latido_core::time::{Duration, Instant};
 use latido_messages::msg;
 use latido_platform::mailbox::Sender;
 use latido_platform::netlink::{Interface, NetChange, NetlinkMonitor, NetlinkSocket};
 use latido_platform::{clock, thread};
 use latido_resource::{Orders, home_card};
+use latido_state::SensorEvent;
+use latido_state::{Observations, Observer};
 use rustix::event::{PollFd, PollFlags, Timespec, poll};
 use std::io;
 use std::path::Path;
@@ -26,54 +26,6 @@ const AGAIN: Timespec = Timespec { tv_sec: 0, tv_nsec: 200_000_000 };
 
 /// The time that udev gets to rename a new interface, which older kernels refuse once it is up.
 const NEW_CARD_WAIT: Duration = Duration::from_millis(1_000);
-
-/// A change that another thread reports to the event loop.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum SensorEvent {
-    /// Whether a link's interface has a carrier.
-    Carrier(LinkId, bool),
-    /// A direct link lost its carrier while its interface is up: the peer has no power, or the
-    /// cable is unplugged.
-    CarrierLost(LinkId),
-    /// The interface of a link was removed, renamed or changed: the link must be opened again.
-    Gone(LinkId),
-    /// A step in outdating a DRBD resource.
-    Disk(latido_core::outdating::Step),
-    /// News of this node's copy of a DRBD resource.
-    Copy(latido_core::wire::NameHash, latido_core::outdating::CopyInput),
-    /// A node's heartbeat wire toggled.
-    Beat(NodeId),
-    /// Whether a group's clients can be served through its addresses' interfaces.
-    Able(GroupId, bool),
-    /// Whether a group's interfaces have the machine's own address, or the wait for it was waived.
-    OwnAddress(GroupId, bool),
-    /// An observation about a group holds, or has ended.
-    Observed(GroupId, Observation, bool),
-    /// Truncates the list of container images that run here at this index, and appends the note.
-    Image(usize, Option<latido_core::images::ImageNote>),
-    /// Another input about a group.
-    Group(GroupId, latido_core::group_input::GroupInput),
-    /// The next piece of this node's new bulletin.
-    Bulletin(latido_core::bulletin::BulletinPiece),
-    /// Whether the kernel can run a group's virtual services.
-    Ipvs(GroupId, bool),
-    /// What the load balancer shares with its peers.
-    Balance(latido_core::balance::BalanceNote),
-    /// Whether all conditions that a group needs are good here.
-    Suits(GroupId, bool),
-    /// The result of a group's tracked checks.
-    Tracked(GroupId, latido_core::tracking::Tracking, latido_core::time::Instant),
-    /// A resource of a group fails repeatedly, or has recovered.
-    Failing(GroupId, Option<Duration>),
-    /// The health of a group's resources.
-    Health(GroupId, latido_core::health::LocalHealth),
-    /// Maintenance mode began or ended.
-    Maintained(bool),
-    /// This node's copy of a group's files.
-    Replica(GroupId, Replica),
-    /// Whether a group's files were copied for a switchover.
-    Copied(GroupId, JobId, bool),
-}
 
 /// A group's addresses, and whether they were last reported as usable. An address without a
 /// configured interface is paired with the one found for it.

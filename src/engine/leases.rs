@@ -3,7 +3,6 @@
 //! The runtime directory does not survive a power cut, and configured leases may be shortened, so
 //! only this file shows how long earlier grants may last. Short leases are not saved, because every
 //! voter waits at least that long anyway.
-use crate::control::Defects;
 use latido_api::Level;
 use latido_api::problems::ProblemKind;
 use latido_config::{Durability, NodeConfig, Rule, StateFile};
@@ -13,6 +12,7 @@ use latido_core::limits::GROUPS_MAX;
 use latido_core::time::Duration;
 use latido_messages::{Message, msg};
 use latido_node::logging::Logger;
+use latido_state::Defects;
 use std::collections::BTreeMap;
 use std::io;
 use std::path::{Path, PathBuf};

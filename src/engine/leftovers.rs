@@ -5,7 +5,6 @@
 //! groups' deadlines, so the next daemon can stop the resources that are missing from its own file.
 use super::last_good;
 use super::resource_changes::twin;
-use crate::control::Defects;
 use latido_api::problems::ProblemKind;
 use latido_config::{ClusterKeys, ConfigSource, GroupConfig, NodeConfig, Resource, ResourceSpec};
 use latido_core::id::{GroupId, JobId};
@@ -14,6 +13,7 @@ use latido_messages::msg;
 use latido_node::run_dir::{BootId, RuntimeDir};
 use latido_platform::thread;
 use latido_resource::{JobResult, Leftovers, NodeContext, Resources, is_same};
+use latido_state::Defects;
 use std::io;
 use std::path::Path;
 use std::sync::Arc;

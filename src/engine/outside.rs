@@ -8,9 +8,7 @@
 //! may still have the old check of a configuration that is being replaced.
 //!
 #![cfg_attr(doc, doc = include_str!("outside.md"))]
-use crate::control::Conditions;
 use crate::control::facts::Facts;
-use crate::observations::{Observations, Observer};
 use latido_api::checks::OutsideTask;
 use latido_api::event_log::log_event;
 use latido_api::health::{HealthReport, HealthState};
@@ -21,6 +19,8 @@ use latido_core::observations::Observation;
 use latido_messages::{Message, msg};
 use latido_platform::process::printed_by;
 use latido_platform::thread::lock;
+use latido_state::Conditions;
+use latido_state::{Observations, Observer};
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 use std::process::Command;
@@ -79,7 +79,7 @@ struct OutsideResults {
 }
 
 /// The repeated checks of all groups.
-pub(crate) struct OutsideChecks {
+pub struct OutsideChecks {
     checks: Vec<RepeatedCheck>,
     groups: Vec<GroupConfig>,
     tasks: Vec<OutsideTask>,
@@ -87,6 +87,13 @@ pub(crate) struct OutsideChecks {
     conditions: Conditions,
     file: StateFile<String>,
     results: Mutex<OutsideResults>,
+}
+
+impl std::fmt::Debug for OutsideChecks {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        // A check's URL may contain a password.
+        f.debug_struct("OutsideChecks").finish_non_exhaustive()
+    }
 }
 
 impl OutsideChecks {

@@ -2,7 +2,6 @@
 //!
 //! The panel runs on a separate thread that uses the control socket, outside the event loop.
 
-use crate::control::Defects;
 use latido_api::problems::ProblemKind;
 use latido_api::report::Report;
 use latido_api::{Client, Level, Order};
@@ -10,6 +9,7 @@ use latido_messages::{Message, msg};
 use latido_node::logging::Logger;
 use latido_platform::gpio::{self, GpioInput, GpioOutput, Pin, Rest};
 use latido_platform::thread;
+use latido_state::Defects;
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 

@@ -4,7 +4,6 @@
 //! One thread starts them, restarts them when they exit, and stops them with the daemon. When the
 //! engine dies or restarts, the kernel signals them to exit; the next engine waits for that and
 //! restarts them.
-use crate::control::{Conditions, Defects};
 use latido_api::problems::ProblemKind;
 use latido_config::{NodeConfig, Program};
 use latido_core::id::GroupId;
@@ -20,6 +19,7 @@ use latido_platform::process_tree::Family;
 use latido_platform::supervised::{RespawnPolicy, SupervisedChild};
 use latido_platform::user::User;
 use latido_platform::{thread, user_program};
+use latido_state::{Conditions, Defects};
 use log::{Level, error, info, warn};
 use rustix::fd::AsFd;
 use std::ffi::OsString;

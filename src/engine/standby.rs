@@ -1,6 +1,5 @@
 //! The readiness of this node for each group that does not run here, and whether it can write
 //! the replicated files of any group.
-use crate::observations::{Observations, Observer};
 use latido_api::Level;
 use latido_api::event_log::log_event;
 use latido_config::{GroupConfig, NodeConfig};
@@ -8,6 +7,7 @@ use latido_core::observations::Observation;
 use latido_messages::{Message, msg};
 use latido_platform::mount_table::{is_full, is_read_only};
 use latido_resource::{Inspection, Obstacle, obstacles, prepare_units};
+use latido_state::{Observations, Observer};
 use std::path::PathBuf;
 use std::time::{Duration, Instant};
 

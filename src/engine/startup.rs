@@ -3,7 +3,7 @@ use super::admin_state::AdminStopWriter;
 use super::adoption::{self, Adoption};
 use super::event_loop::{Engine, EngineParts};
 use super::gate::LeaseGate;
-use super::interfaces::{self, SensorEvent};
+use super::interfaces;
 use super::notes::{OwnedResources, note};
 use super::outside::OutsideChecks;
 use super::programs::{self, who};
@@ -14,8 +14,7 @@ use super::{
     panel, recorder_dumps, reload, systemd_status, watchdog, wires,
 };
 use crate::control::facts::{Facts, takeovers};
-use crate::control::{CompanionReports, Conditions, Defects, LinkProblems, Server, ServerHooks};
-use crate::observations::Observations;
+use crate::control::{CompanionReports, LinkProblems, Server, ServerHooks};
 use crate::supervisor;
 use latido_api::Level;
 use latido_api::report::Realtime;
@@ -37,6 +36,9 @@ use latido_platform::signal::Signals;
 use latido_platform::{clock, sched};
 use latido_recorder::RecordedCluster;
 use latido_resource::{AddressConflict, JobResult, Resources};
+use latido_state::Observations;
+use latido_state::SensorEvent;
+use latido_state::{Conditions, Defects};
 use std::io;
 use std::sync::Arc;
 use std::sync::atomic::AtomicU64;
@@ -158,7 +160,7 @@ impl Startup<'_> {
             copier,
             disks,
             balancer: boards.balancer,
-            containers: seen.containers().clone(),
+            containers: boards.containers,
             roles: programs::notified_groups(config, me),
         };
         Ok((parts, server))
@@ -239,6 +241,8 @@ impl Startup<'_> {
                 .iter()
                 .for_each(|(group, _)| facts.needs[*group].1.push(check.condition.clone()));
         }
+        let outside = OutsideChecks::new(self.config, &facts, &self.options.state_dir);
+        facts.outside = Some(Arc::new(outside));
         facts.watchdog = watchdog.board();
         facts.files.reserve(self.config.nodes.len());
         facts
@@ -358,7 +362,8 @@ impl Startup<'_> {
     ) -> Result<(), String> {
         let Startup { config, me, .. } = *self;
         let places = (self.runtime.path(), self.options.state_dir.as_path());
-        facts.obstacles.connect(senses.clone(), OutsideChecks::new(config, facts, places.1));
+        facts.obstacles.connect(senses.clone());
+        facts.outside.iter().for_each(|outside| outside.announce(&facts.obstacles));
         let first = !supervisor::is_started_again() && self.adoption.is_none();
         let waits = resources.expected_addresses();
         super::own_network::watch((config, me, first), places, (facts, waits), senses.clone())

@@ -1,10 +1,10 @@
 //! A thread that writes a state file for the engine, which must not wait for a disk.
-use crate::control::Defects;
 use latido_api::Level;
 use latido_api::problems::ProblemKind;
 use latido_messages::Message;
 use latido_node::logging::Logger;
 use latido_platform::thread;
+use latido_state::Defects;
 use std::sync::mpsc::{SyncSender, sync_channel};
 
 /// Retry interval after a failed write.

@@ -1,7 +1,5 @@
 //! The results of tracked checks. Each is a condition, which the checks companion sets.
-use crate::control::Conditions;
 use crate::control::facts::Facts;
-use crate::interfaces::SensorEvent;
 use latido_api::Level;
 use latido_api::checks::TrackingTask;
 use latido_api::event_log::log_event;
@@ -14,6 +12,8 @@ use latido_core::tracking::Tracking;
 use latido_messages::{Message, msg};
 use latido_platform::mailbox::Sender;
 use latido_platform::{clock, thread};
+use latido_state::Conditions;
+use latido_state::SensorEvent;
 use std::time::{Duration, Instant};
 
 /// How long the companion may take to start.
@@ -104,7 +104,7 @@ pub(super) fn tasks(facts: &Facts) -> Vec<TrackingTask> {
 
 /// Takes a result from the companion.
 pub(super) fn take_result(request: &ControlRequest, facts: &Facts) -> ControlReply {
-    if let Some(reply) = facts.obstacles.outside().and_then(|it| it.take(request, &facts.obstacles))
+    if let Some(reply) = facts.outside.as_deref().and_then(|it| it.take(request, &facts.obstacles))
     {
         return reply;
     }

@@ -2,7 +2,6 @@
 //! its stamp for the core's verdict.
 use crate::control::CompanionReports;
 use crate::drbd::{DiskRequests, disk_id};
-use crate::interfaces::SensorEvent;
 use latido_api::volumes::VolumeReport;
 use latido_config::NodeConfig;
 use latido_core::outdating::{CopyInput, Stamp, StampVerdict};
@@ -15,6 +14,7 @@ use latido_platform::process::{spawn_with_input, wait_readable};
 use latido_platform::supervised::{RespawnPolicy, SupervisedChild, own_command};
 use latido_platform::thread;
 use latido_resource::volume::{KeeperReport, KeeperTask, uses_host_system};
+use latido_state::SensorEvent;
 use std::io;
 use std::os::fd::OwnedFd;
 use std::sync::Arc;

@@ -1,7 +1,6 @@
 //! The active voter list, saved on disk. Two lists that differ by more than one voter could both
 //! have a majority, so a list is used only after every node has announced it, and may change by one
 //! voter at a time.
-use crate::control::Defects;
 use crate::supervisor;
 use latido_api::Level;
 use latido_config::lease::Silencer;
@@ -11,6 +10,7 @@ use latido_core::{MEMORY_MAX, change_voters};
 use latido_messages::{Message, msg};
 use latido_node::logging::Logger;
 use latido_platform::clock;
+use latido_state::Defects;
 use std::collections::BTreeSet;
 use std::io;
 use std::path::{Path, PathBuf};

@@ -2,7 +2,6 @@
 //!
 //! A wire carries no frames, so it grants and proves nothing. It only shows that the peer's event
 //! loop is running.
-use super::interfaces::SensorEvent;
 use latido_api::Level;
 use latido_config::NodeConfig;
 use latido_core::id::NodeId;
@@ -10,6 +9,7 @@ use latido_node::logging::Logger;
 use latido_platform::gpio::{self, GpioInput, GpioOutput, Pin, Rest};
 use latido_platform::mailbox::Sender;
 use latido_platform::thread;
+use latido_state::SensorEvent;
 use std::time::{Duration, Instant};
 
 const STACK: usize = 64 << 10;

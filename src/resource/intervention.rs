@@ -2,7 +2,6 @@
 //! to finish instead of starting the service concurrently.
 use super::script::unit_of;
 use super::serving::ServingState;
-use super::status::ResourceHealth;
 use super::status_query::StatusResult;
 use super::systemd::SystemdService;
 use super::worker::Worker;
@@ -12,6 +11,7 @@ use latido_core::time::Instant;
 use latido_messages::msg;
 use latido_platform::clock;
 use latido_platform::process_list::ListedProcess;
+use latido_state::ResourceHealth;
 use std::ffi::OsString;
 use std::path::Path;
 use std::time::Duration;

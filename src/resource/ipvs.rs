@@ -4,12 +4,12 @@
 use super::Resources;
 use super::script::ScriptStatus;
 use super::serving::ResourceFailure;
-use super::status::ResourceHealth;
 use super::worker::Worker;
 use crate::balance::{Balancer, DirectorRole};
 use latido_api::Level;
 use latido_config::{IpvsPart, Resource, ResourceSpec};
 use latido_platform::clock;
+use latido_state::ResourceHealth;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 

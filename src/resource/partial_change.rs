@@ -4,13 +4,13 @@
 //! The engine that owns the group makes the change and can roll it back: a new resource that fails
 //! to start must not take down the running service.
 use super::leftover::is_same;
-use super::status::ResourceHealth;
 use super::watch::WatchedResource;
 use super::worker::{ScriptAbort, Worker};
 use super::{Resources, WorkerSlots};
 use latido_config::GroupConfig;
 use latido_messages::{Message, msg};
 use latido_platform::thread::lock;
+use latido_state::ResourceHealth;
 use std::sync::mpsc::{Receiver, SyncSender, sync_channel};
 use std::sync::{Arc, Mutex};
 

@@ -1,7 +1,6 @@
 //! Recovery of a failed resource: it is restarted in place with its dependents. If checks still
 //! fail, or restarts are too frequent, its group moves to another node, or stays and is retried.
 use super::serving::{ResourceFailure, ServingState};
-use super::status::ResourceHealth;
 use super::watch::WatchedResource;
 use super::worker::{ScriptAbort, Worker};
 use latido_api::Level;
@@ -10,6 +9,7 @@ use latido_core::id::GroupId;
 use latido_messages::{Message, msg};
 use latido_platform::backoff::Backoff;
 use latido_platform::clock;
+use latido_state::ResourceHealth;
 use log::info;
 use std::collections::VecDeque;
 use std::time::{Duration, Instant};

@@ -1,7 +1,6 @@
 //! The record of whether each resource serves its clients. Only a passing check or status proves
 //! that; a start or a restart does not.
 use super::recover::RepeatedFailure;
-use super::status::ResourceHealth;
 use super::worker::Worker;
 use latido_api::Level;
 use latido_config::Resource;
@@ -9,6 +8,7 @@ use latido_core::health::{HealthReason, LocalHealth};
 use latido_core::time::{Duration, Instant};
 use latido_messages::{Message, msg};
 use latido_platform::clock;
+use latido_state::ResourceHealth;
 
 /// The default grace period for the first passing check after a start. With detection and the move,
 /// recovery stays within a minute.

@@ -4,7 +4,6 @@ use super::outside_daemon::signalled_by;
 use super::script::{
     ScriptKind, ScriptStatus, controls_daemon, reports_on_daemon, requires_daemon,
 };
-use super::status::ResourceHealth;
 use super::systemd::{SystemdService, UnitState};
 use super::worker::Worker;
 use latido_api::Level;
@@ -14,6 +13,7 @@ use latido_platform::clock;
 use latido_platform::output::ScriptOutput;
 use latido_platform::process::{Child, ChildExit};
 use latido_platform::process_tree::WatchedProcess;
+use latido_state::ResourceHealth;
 use std::time::{Duration, Instant};
 
 /// The longest query interval for a resource that has failed, and that nothing restarts.

@@ -3,12 +3,12 @@
 //! A container behind a published port would go on answering them. The lease gate prevents that,
 //! but only while it is installed, and only on the interfaces that it covers.
 use super::events::log_warning;
-use super::status::ResourceTable;
 use super::worker::Worker;
 use latido_messages::msg;
 use latido_platform::netlink::forget_translations;
 use latido_platform::process_list::ListedProcess;
 use latido_platform::thread::lock;
+use latido_state::ResourceTable;
 use log::info;
 use std::net::IpAddr;
 

@@ -47,7 +47,7 @@ pub(super) fn obey(order: ClusterOrder, facts: &Facts) {
         ClusterOrder::ClearFailures(groups) => {
             clear_restarts(groups, facts);
             facts.obstacles.clear_notify_failures();
-            groups.iter().for_each(|id| facts.obstacles.containers().accept_release(id.index()));
+            groups.iter().for_each(|id| facts.containers.accept_release(id.index()));
         }
         ClusterOrder::Maintenance(lasts) => {
             let is_limited = |lasts: &Duration| lasts.millis() < LONGEST;
@@ -77,7 +77,7 @@ pub(super) fn list(order: Order, facts: &Facts) -> CompanionChecks {
         tracked: if order == Order::AllChecks { crate::tracking::tasks(facts) } else { Vec::new() },
         checks: checks::current(&facts.checks, &facts.resource_board),
     };
-    let outside = facts.obstacles.outside().filter(|_| order == Order::AllChecks);
+    let outside = facts.outside.as_deref().filter(|_| order == Order::AllChecks);
     CompanionChecks { local, outside: outside.map(|it| it.tasks()).unwrap_or_default() }
 }
 

@@ -2,7 +2,6 @@
 use super::facts::Facts;
 use super::orders::OrderAction;
 use crate::drills::{DrillAction, DrillRun, DrillView};
-use crate::interfaces::SensorEvent;
 use latido_api::Level;
 use latido_api::protocol::{ControlReply, ControlRequest};
 use latido_api::report::Report;
@@ -11,6 +10,7 @@ use latido_core::id::{GroupId, NodeId};
 use latido_core::time::Instant;
 use latido_messages::msg;
 use latido_platform::clock;
+use latido_state::SensorEvent;
 
 /// A drill, and the id under which a client may wait for it.
 pub(super) struct OpenDrill {

@@ -1,9 +1,7 @@
 //! The inputs for reports besides the engine's snapshots: the configuration, and state shared with
 //! other threads.
 use super::safety::{Basis, GateCoverage};
-use super::{
-    CompanionReports, Conditions, CopySender, Defects, LinkProblems, OtherFiles, checks, own_links,
-};
+use super::{CompanionReports, CopySender, LinkProblems, OtherFiles, checks, own_links};
 use latido_api::Names;
 use latido_api::checks::PlacedCheck;
 use latido_api::report::{GateReport, Realtime, ResourceReport};
@@ -19,6 +17,7 @@ use latido_node::{fence as devices, reachability};
 use latido_platform::gate::Ungated;
 use latido_platform::health::Unfit;
 use latido_platform::watchdog;
+use latido_state::{Conditions, Defects};
 
 /// Settings that are fixed until a reload, and handles to shared state.
 #[derive(Clone, Debug, Default)]
@@ -85,7 +84,11 @@ pub struct Facts {
     /// The local state of each resource.
     pub resource_board: latido_resource::ResourceTable,
     /// What would make a takeover fail here, and the other observations about the groups.
-    pub obstacles: crate::observations::Observations,
+    pub obstacles: latido_state::Observations,
+    /// The checks that this node repeats against an owner.
+    pub outside: Option<std::sync::Arc<crate::outside::OutsideChecks>>,
+    /// What is known about containers.
+    pub containers: std::sync::Arc<crate::containers::ContainerFindings>,
     /// The channel for commands to the resource workers.
     pub orders: Option<latido_resource::Orders>,
     /// The health checks of the resources.
@@ -241,6 +244,8 @@ impl Facts {
             needs: config.groups.iter().map(|it| (it.name.clone(), it.conditions())).collect(),
             resource_board: latido_resource::ResourceTable::default(),
             obstacles: Default::default(),
+            outside: None,
+            containers: Default::default(),
             orders: None,
             checks: checks::placed(config),
             defects: Defects::default(),

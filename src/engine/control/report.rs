@@ -4,7 +4,6 @@ use super::{
     Snapshot, address_conflicts, config_differences, direct_requests, duplicate_cluster, fence,
     guards, own_links, quorum, resources,
 };
-use crate::observations::Observer;
 use latido_api::LinesReport;
 use latido_api::core_report::NamedStatus;
 use latido_api::problems::{NodeProblem, ProblemKind};
@@ -23,6 +22,7 @@ use latido_core::time::Duration;
 use latido_messages::{Message, MessageTable, msg};
 use latido_node::link::LinesSeen;
 use latido_node::logging::PastEvent;
+use latido_state::Observer;
 
 /// The number of events in a report.
 const EVENTS: usize = 20;

@@ -1,6 +1,5 @@
 //! Builder of the reports on single resources, and on whether they serve.
 use super::facts::Facts;
-use crate::observations::Observer;
 use latido_api::core_report::{NamedStatus, unready_standbys};
 use latido_api::health::HealthReport;
 use latido_api::placement::{NodeRank, handicap_word, why_not_word};
@@ -16,6 +15,7 @@ use latido_messages::{Message, MessageTable, msg};
 use latido_node::logging::stamp_at;
 use latido_platform::clock;
 use latido_resource::{CheckStatus, ResourceHealth, ResourceStatus};
+use latido_state::Observer;
 
 /// Reports a group's resources and their state on this node.
 pub(super) fn report(
@@ -157,7 +157,7 @@ fn warnings(id: GroupId, known: &GroupStatus, facts: &Facts) -> Vec<Message> {
     warnings.extend(facts.trials.known().warnings.get(&id.index()).cloned());
     warnings
         .extend(others(unready_standbys(known)).map(|node| msg!(warning_not_ready, group, node)));
-    warnings.extend(facts.obstacles.containers().warnings(id.index()));
+    warnings.extend(facts.containers.warnings(id.index()));
     let replacements = names(replacements, facts);
     warnings.extend(replacements.iter().map(|node| msg!(warning_replacement, group, node)));
     warnings
@@ -171,13 +171,13 @@ pub(super) fn problems(id: GroupId, known: &GroupStatus, facts: &Facts) -> Vec<N
     let nodes = facts.prefer.get(index).map_or(&[][..], Vec::as_slice);
     let mut problems = facts.trials.known().problems(group, nodes);
     if known.local == Phase::Stopped {
-        problems.extend(Stray.each(group, obstacles.containers().strays(index)));
+        problems.extend(Stray.each(group, facts.containers.strays(index)));
     }
     problems.extend(AddressConflict.each("", obstacles.of(index, Observation::AddressConflict)));
-    problems.extend(ContainerRelease.each(group, obstacles.containers().missed_deployments(index)));
+    problems.extend(ContainerRelease.each(group, facts.containers.missed_deployments(index)));
     let outside = if known.health.reason == Some(HealthReason::Outside) {
         obstacles.of(index, Observation::FailsFromOutside)
-    } else if is_owner && obstacles.outside().is_some_and(|it| it.has_confirmed(index)) {
+    } else if is_owner && facts.outside.as_ref().is_some_and(|it| it.has_confirmed(index)) {
         let (peers, node) = (names(known.health.unconfirmed_by, facts), &facts.node);
         peers.iter().map(|peer| msg!(outside_differs, group, node, peer)).collect()
     } else if known.health.reason.is_none() && !is_owner {

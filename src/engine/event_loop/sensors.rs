@@ -1,8 +1,8 @@
 //! Delivery of other threads' observations to the core.
 use super::Engine;
-use crate::interfaces::SensorEvent;
 use latido_core::id::GroupId;
 use latido_core::io::Input;
+use latido_state::SensorEvent;
 
 impl Engine {
     pub(super) fn senses(&mut self) {

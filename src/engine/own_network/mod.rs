@@ -14,8 +14,6 @@ pub(super) use other_cards::restore as restore_arp_settings;
 pub(crate) use routers::RouterQueries;
 
 use crate::control::facts::Facts;
-use crate::interfaces::SensorEvent;
-use crate::observations::Observer;
 use expectations::{Expectations, Learning, NetworkPart};
 use latido_config::{AddressConfig, NodeConfig, Resource};
 use latido_core::id::GroupId;
@@ -27,6 +25,8 @@ use latido_platform::netlink::{IfAddress, Interface, NetlinkMonitor, NetlinkSock
 use latido_platform::process::wait_readable;
 use latido_platform::{clock, thread};
 use latido_resource::{ExpectedAddress, ExpectedAddresses, ResourceHealth};
+use latido_state::Observer;
+use latido_state::SensorEvent;
 use other_cards::OtherCards;
 use std::collections::BTreeMap;
 use std::io;

@@ -2,7 +2,6 @@
 //! lost the LAN when the two no longer hear each other there. The core says when they are needed.
 use super::{FloatingAddress, NetworkState};
 use crate::doorbell::Doorbell;
-use crate::interfaces::SensorEvent;
 use latido_config::NodeConfig;
 use latido_core::group_input::{GroupInput, LanReach};
 use latido_core::id::{GroupId, GroupSet, LinkId, LinkSet};
@@ -10,6 +9,7 @@ use latido_platform::mailbox::Sender;
 use latido_platform::neighbour;
 use latido_platform::neighbour_query::holders;
 use latido_platform::thread::{self, lock};
+use latido_state::SensorEvent;
 use std::collections::BTreeMap;
 use std::net::IpAddr;
 use std::sync::atomic::{AtomicU32, Ordering};

@@ -7,7 +7,6 @@ use super::listeners::PortRules;
 use super::port_watch::{PortContext, PortWatch};
 use super::records::GroupRecord;
 use crate::control::facts::Facts;
-use crate::observations::Observer;
 use latido_api::Level;
 use latido_api::event_log::log_event;
 use latido_api::health::HealthState;
@@ -17,6 +16,7 @@ use latido_core::io::Phase;
 use latido_core::observations::Observation;
 use latido_platform::clock;
 use latido_resource::ResourceDefinition;
+use latido_state::Observer;
 use std::time::{Duration, Instant, SystemTime};
 
 /// How long a reason is announced after its drill.
@@ -118,7 +118,7 @@ impl GroupTrial {
     }
 
     pub(super) fn inspect(&mut self, files: &mut FileHashes, facts: &Facts) {
-        let images = facts.obstacles.containers().own_images(self.index);
+        let images = facts.containers.own_images(self.index);
         self.now = files.fingerprint(self.configuration, &self.definitions, &images);
     }
 
@@ -198,7 +198,7 @@ impl GroupTrial {
         let health = &group.health;
         let is_failing = health.state == HealthState::Failing
             && !NOT_ITS_FAULT.contains(&health.reason.as_str());
-        let outside = facts.obstacles.outside();
+        let outside = facts.outside.as_deref();
         let is_locked = outside.is_some_and(|it| it.is_contradicted(self.index, health));
         if is_here && (is_failing || is_locked) || group.failed_here && !is_here {
             (self.record.served_at, self.recorded_runs) = (None, None);
@@ -289,7 +289,7 @@ impl GroupTrial {
             is_tried: served_at.is_some() && self.now.matches(served_with),
             cannot_restart: self.recorded_runs.is_some()
                 && (self.now.has_lost_files(served_with)
-                    || facts.obstacles.containers().would_not_start(self.index)),
+                    || facts.containers.would_not_start(self.index)),
             learnt: learnt.clone(),
             open: self.ports.open().cloned(),
             packages: self.packages.clone(),

@@ -18,7 +18,6 @@ pub(crate) use board::{KnownTrials, TrialBoard};
 pub(crate) use bulletin::{DrillFailure, DrillFault, GroupBulletin};
 
 use crate::control::facts::Facts;
-use crate::interfaces::SensorEvent;
 use bulletin::BulletinInbox;
 use fingerprint::FileHashes;
 use group_trial::{GroupTrial, TrialPace};
@@ -29,6 +28,7 @@ use latido_core::bulletin::BulletinPiece;
 use latido_core::id::{GroupId, GroupSet};
 use latido_platform::mailbox::Sender;
 use latido_platform::thread::{self, lock};
+use latido_state::SensorEvent;
 use notify_waits::NotifyWaits;
 use records::{TrialRecords, TrialsFile};
 use std::path::{Path, PathBuf};

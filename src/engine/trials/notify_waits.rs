@@ -1,11 +1,11 @@
 //! The wait for the notify programs that run when this node has given up a group. Until they have
 //! ended, a planned move does not bring the group back: they would stop what it starts.
-use crate::interfaces::SensorEvent;
 use latido_config::NodeConfig;
 use latido_core::group_input::GroupInput;
 use latido_core::id::{GroupId, GroupSet};
 use latido_node::hooks::NotifyCall;
 use latido_platform::mailbox::Sender;
+use latido_state::SensorEvent;
 use std::collections::BTreeMap;
 use std::path::Path;
 use std::time::{Duration, Instant};

@@ -3,12 +3,12 @@
 use super::bulletin::DrillFailure;
 use super::fingerprint::GroupFingerprint;
 use super::ports::LearntPorts;
-use crate::control::Defects;
 use latido_api::Level;
 use latido_api::event_log::log_event;
 use latido_api::problems::ProblemKind;
 use latido_config::{Durability, StateFile};
 use latido_messages::msg;
+use latido_state::Defects;
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;

@@ -1,11 +1,11 @@
 //! The reported status of each resource of this node.
-use super::lock;
 use latido_config::{GroupConfig, Resource};
 use latido_core::time::{Duration, Instant};
 use latido_messages::{Message, MessageTable};
 use latido_platform::clock;
 use latido_platform::netlink::TranslatedTcp;
 use latido_platform::process_tree::Family;
+use latido_platform::thread::lock;
 use std::collections::BTreeMap;
 use std::net::IpAddr;
 use std::sync::{Arc, Mutex};
@@ -75,12 +75,17 @@ pub struct CheckStatus {
 }
 
 /// A worker's update of a resource's status.
-pub(super) struct ResourceNote {
-    pub(super) health: ResourceHealth,
-    pub(super) run: u64,
-    pub(super) restarts: u32,
-    pub(super) means: Message,
-    pub(super) checks_patience: Option<Duration>,
+pub struct ResourceNote {
+    /// The resource's state.
+    pub health: ResourceHealth,
+    /// Changes at each start.
+    pub run: u64,
+    /// The number of recent restarts.
+    pub restarts: u32,
+    /// How a failure would be detected.
+    pub means: Message,
+    /// See [`ResourceStatus::checks_patience`].
+    pub checks_patience: Option<Duration>,
 }
 
 impl ResourceStatus {
@@ -110,7 +115,7 @@ pub struct ResourceTable {
 }
 
 /// The control groups of a resource, and the ids of its processes elsewhere.
-type ProcessPlaces = (Vec<Family>, Vec<i32>);
+pub type ProcessPlaces = (Vec<Family>, Vec<i32>);
 
 impl ResourceTable {
     /// The ids of the processes of a group's resources, as far as they are known.
@@ -128,18 +133,21 @@ impl ResourceTable {
         std::mem::take(&mut lock(&self.ended))
     }
 
-    pub(super) fn note_ended(&self, addresses: &[IpAddr], connections: Vec<TranslatedTcp>) {
+    /// Keeps the connections that were ended when these addresses were released.
+    pub fn note_ended(&self, addresses: &[IpAddr], connections: Vec<TranslatedTcp>) {
         let mut ended = lock(&self.ended);
         ended.retain(|it| !addresses.contains(&it.ends.local.ip()));
         let room = latido_api::tickle::CONNECTIONS_MAX.saturating_sub(ended.len());
         ended.extend(connections.into_iter().take(room));
     }
 
-    pub(super) fn note_processes(&self, place: (usize, usize), places: ProcessPlaces) {
+    /// Records where the processes of a resource are.
+    pub fn note_processes(&self, place: (usize, usize), places: ProcessPlaces) {
         lock(&self.processes).insert(place, places);
     }
 
-    pub(super) fn new(groups: &[GroupConfig]) -> ResourceTable {
+    /// A table in which no resource has been queried yet.
+    pub fn new(groups: &[GroupConfig]) -> ResourceTable {
         let rows = |group: &GroupConfig| vec![ResourceStatus::default(); group.resources.len()];
         let names = |group: &GroupConfig| group.resources.iter().map(Resource::full_name).collect();
         ResourceTable {
@@ -172,7 +180,8 @@ impl ResourceTable {
         lock(&self.rows).get_mut(group).and_then(|group| group.get_mut(resource)).map(change);
     }
 
-    pub(super) fn note(&self, place: (usize, usize), note: ResourceNote) {
+    /// Records what a worker knows about a resource.
+    pub fn note(&self, place: (usize, usize), note: ResourceNote) {
         self.change(place, |known| {
             if std::mem::discriminant(&known.health) != std::mem::discriminant(&note.health) {
                 known.since = clock::now();
@@ -188,7 +197,7 @@ impl ResourceTable {
 
     /// Records why a resource has failed or cannot be monitored. Returns the text for its
     /// [`ResourceHealth`].
-    pub(super) fn explain(&self, place: (usize, usize), why: &Message, failed: bool) -> String {
+    pub fn explain(&self, place: (usize, usize), why: &Message, failed: bool) -> String {
         self.change(place, |known| {
             if failed {
                 known.last = Some((clock::now(), why.to_string()));
@@ -203,12 +212,12 @@ impl ResourceTable {
     }
 
     /// Records a new run, so that the results of checks already under way are discarded.
-    pub(super) fn note_run(&self, place: (usize, usize), run: u64) {
+    pub fn note_run(&self, place: (usize, usize), run: u64) {
         self.change(place, |known| known.run = run);
     }
 
     /// Clears the failure history.
-    pub(super) fn clear(&self, place: (usize, usize)) {
+    pub fn clear(&self, place: (usize, usize)) {
         self.change(place, |known| (known.last, known.restarts) = (None, 0));
     }
 
@@ -235,7 +244,7 @@ impl ResourceTable {
     }
 
     /// Resets a group's entries for a new list of resources.
-    pub(super) fn resize(&self, group: usize, resources: usize) {
+    pub fn resize(&self, group: usize, resources: usize) {
         if let Some(known) = lock(&self.rows).get_mut(group) {
             known.clear();
             known.resize(resources, ResourceStatus::default());

@@ -1,8 +1,6 @@
 //! Observations about this node's groups. The status shows their reasons; the core learns only
 //! whether they hold.
-use crate::containers::ContainerFindings;
-use crate::interfaces::SensorEvent;
-use crate::outside::OutsideChecks;
+use crate::SensorEvent;
 use latido_core::id::GroupId;
 use latido_core::observations::Observation;
 use latido_messages::Message;
@@ -16,7 +14,7 @@ use std::time::Instant;
 
 /// The source of an observation, which holds while any source has a reason for it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) enum Observer {
+pub enum Observer {
     /// The inspection of the group's resources and programs.
     Resources,
     /// The inspection of Compose files and their images.
@@ -46,8 +44,6 @@ struct ObservationsShared {
     /// For each group, the latest reason why clients were not served, even if it has ended.
     last_failures: Mutex<BTreeMap<usize, (Instant, Message)>>,
     engine: OnceLock<Sender<SensorEvent>>,
-    outside: OnceLock<OutsideChecks>,
-    containers: Arc<ContainerFindings>,
     /// An administrator has said that a failed notify program is fixed.
     notify_cleared: AtomicBool,
     /// An administrator has said that the lost addresses and routes are intended.
@@ -68,7 +64,7 @@ impl fmt::Debug for Observations {
 
 impl Observations {
     /// Sends what has been observed so far to the engine, and from now on each change.
-    pub(crate) fn connect(&self, engine: Sender<SensorEvent>, outside: OutsideChecks) {
+    pub fn connect(&self, engine: Sender<SensorEvent>) {
         let all = lock(&self.0.reasons);
         for ((group, what, _), reasons) in &*all {
             if let Some(id) = GroupId::new(*group).filter(|_| !reasons.is_empty()) {
@@ -76,32 +72,20 @@ impl Observations {
             }
         }
         let _ = self.0.engine.set(engine);
-        drop(all);
-        self.0.outside.get_or_init(|| outside).announce(self);
-    }
-
-    /// The state of the checks from outside.
-    pub(crate) fn outside(&self) -> Option<&OutsideChecks> {
-        self.0.outside.get()
-    }
-
-    /// What is known about containers.
-    pub(crate) fn containers(&self) -> &Arc<ContainerFindings> {
-        &self.0.containers
     }
 
     /// The mailbox of the engine, once it is connected.
-    pub(crate) fn engine(&self) -> Option<&Sender<SensorEvent>> {
+    pub fn engine(&self) -> Option<&Sender<SensorEvent>> {
         self.0.engine.get()
     }
 
     /// Sets or ends an observation that needs no reason.
-    pub(crate) fn set_bare(&self, group: usize, what: (Observation, Observer), holds: bool) {
+    pub fn set_bare(&self, group: usize, what: (Observation, Observer), holds: bool) {
         self.set(group, what, Vec::from_iter(holds.then(Message::default)));
     }
 
     /// Replaces an observer's reasons, and returns the previous ones.
-    pub(crate) fn set(
+    pub fn set(
         &self,
         group: usize,
         (what, by): (Observation, Observer),
@@ -126,43 +110,49 @@ impl Observations {
     }
 
     /// The reasons for an observation; none if it does not hold.
-    pub(crate) fn of(&self, group: usize, what: Observation) -> Vec<Message> {
+    pub fn of(&self, group: usize, what: Observation) -> Vec<Message> {
         of(&lock(&self.0.reasons), group, what).cloned().collect()
     }
 
     /// Why the group has failed `since` then. A failure ends with the move that it causes, which may
     /// be before anybody has read it.
-    pub(crate) fn failure_since(&self, group: usize, since: Instant) -> Option<Message> {
+    pub fn failure_since(&self, group: usize, since: Instant) -> Option<Message> {
         let all = lock(&self.0.last_failures);
         all.get(&group).filter(|(at, _)| *at >= since).map(|(_, why)| why.clone())
     }
 
     /// The reasons of one observer.
-    pub(crate) fn by(&self, group: usize, what: Observation, by: Observer) -> Vec<Message> {
+    pub fn by(&self, group: usize, what: Observation, by: Observer) -> Vec<Message> {
         lock(&self.0.reasons).get(&(group, what, by)).cloned().unwrap_or_default()
     }
 
-    pub(crate) fn clear_notify_failures(&self) {
+    /// Notes that a failed notify program is fixed.
+    pub fn clear_notify_failures(&self) {
         self.0.notify_cleared.store(true, Ordering::Relaxed);
     }
 
-    pub(crate) fn take_notify_cleared(&self) -> bool {
+    /// Whether that was noted since the last call.
+    pub fn take_notify_cleared(&self) -> bool {
         self.0.notify_cleared.swap(false, Ordering::Relaxed)
     }
 
-    pub(crate) fn force_reload(&self, is_forced: bool) {
+    /// Notes whether the next reload is forced.
+    pub fn force_reload(&self, is_forced: bool) {
         self.0.reload_forced.store(is_forced, Ordering::Relaxed);
     }
 
-    pub(crate) fn take_reload_forced(&self) -> bool {
+    /// Whether this reload is forced.
+    pub fn take_reload_forced(&self) -> bool {
         self.0.reload_forced.swap(false, Ordering::Relaxed)
     }
 
-    pub(crate) fn accept_losses(&self) {
+    /// Notes that the lost addresses and routes are intended.
+    pub fn accept_losses(&self) {
         self.0.losses_accepted.store(true, Ordering::Relaxed);
     }
 
-    pub(crate) fn take_losses_accepted(&self) -> bool {
+    /// Whether that was noted since the last call.
+    pub fn take_losses_accepted(&self) -> bool {
         self.0.losses_accepted.swap(false, Ordering::Relaxed)
     }
 }

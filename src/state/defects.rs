@@ -1,7 +1,5 @@
 //! The list of local defects that an administrator can fix.
 use latido_api::problems::{NodeProblem, ProblemKind};
-use latido_core::id::LinkId;
-use latido_core::limits::LINKS_MAX;
 use latido_messages::Message;
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
@@ -20,22 +18,22 @@ pub struct Defects(Arc<Mutex<BTreeMap<DefectKey, Message>>>, Arc<Mutex<BriefDefe
 type BriefDefects = Vec<(Message, Instant)>;
 
 /// A defect's kind, and its subject.
-pub(crate) type DefectKey = (ProblemKind, &'static str);
+pub type DefectKey = (ProblemKind, &'static str);
 
 impl Defects {
     /// Sets a defect. Returns whether it is new or has changed.
-    pub(crate) fn set(&self, key: DefectKey, why: impl Into<Message>) -> bool {
+    pub fn set(&self, key: DefectKey, why: impl Into<Message>) -> bool {
         let why = why.into();
         self.lock().insert(key, why.clone()) != Some(why)
     }
 
     /// Clears a defect.
-    pub(crate) fn clear(&self, key: DefectKey) {
+    pub fn clear(&self, key: DefectKey) {
         self.lock().remove(&key);
     }
 
     /// All defects.
-    pub(super) fn problems(&self) -> Vec<NodeProblem> {
+    pub fn problems(&self) -> Vec<NodeProblem> {
         let mut all = Vec::from_iter(
             self.lock().iter().map(|((kind, subject), why)| kind.about(subject, why.clone())),
         );
@@ -44,7 +42,7 @@ impl Defects {
     }
 
     /// Adds a defect that expires unless it is repeated.
-    pub(super) fn add_briefly(&self, why: Message) {
+    pub fn add_briefly(&self, why: Message) {
         let (why, expires, mut all) =
             (why.one_line(BRIEF_CHARACTERS), Instant::now() + BRIEF, self.brief());
         if let Some(known) = all.iter_mut().find(|known| known.0 == why) {
@@ -97,35 +95,5 @@ impl Defects {
     fn texts(&self, blocks: bool) -> Vec<String> {
         let all = self.problems().into_iter().filter(|it| it.kind.blocks_clients() == blocks);
         all.map(|problem| problem.message.into()).collect()
-    }
-}
-
-/// Why links could not be opened. The event loop only uses `try_lock` and moves in texts that the
-/// opener has built, so it neither blocks nor allocates.
-#[derive(Clone, Debug, Default)]
-pub struct LinkProblems(Arc<Mutex<[Option<LinkProblem>; LINKS_MAX]>>);
-
-/// Why a link cannot be opened.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct LinkProblem {
-    /// The cause.
-    pub why: String,
-    /// The remedy.
-    pub cure: String,
-    /// The cause and the remedy in one message.
-    pub message: Message,
-}
-
-impl LinkProblems {
-    /// Sets or clears a link's problem. Does nothing if the lock is busy; the log still has it.
-    pub fn note(&self, link: LinkId, problem: Option<LinkProblem>) {
-        if let Ok(mut problems) = self.0.try_lock() {
-            problems[link.index()] = problem;
-        }
-    }
-
-    /// The current problem of a link.
-    pub fn of(&self, link: LinkId) -> Option<LinkProblem> {
-        self.0.lock().ok()?[link.index()].clone()
     }
 }

@@ -70,7 +70,7 @@ impl Conditions {
     }
 
     /// Like `set`, for a state that began earlier.
-    pub(crate) fn set_since(
+    pub fn set_since(
         &self,
         name: &str,
         (bad, began): (bool, Instant),
@@ -120,7 +120,7 @@ impl Conditions {
 
     /// Sets the tracked checks. Discards the results of checks that have changed, or every result
     /// if `all` is set.
-    pub(crate) fn track(&self, tracked: Vec<(String, String)>, all: bool) {
+    pub fn track(&self, tracked: Vec<(String, String)>, all: bool) {
         let mut table = self.lock();
         for old in std::mem::replace(&mut table.tracked, tracked) {
             if all || !table.tracked.contains(&old) {
@@ -130,7 +130,8 @@ impl Conditions {
         }
     }
 
-    pub(crate) fn bad_since(&self, name: &str) -> Option<Instant> {
+    /// Since when the condition has been bad, if it is.
+    pub fn bad_since(&self, name: &str) -> Option<Instant> {
         self.lock()
             .conditions
             .get(name)
@@ -139,7 +140,7 @@ impl Conditions {
     }
 
     /// Whether the condition is bad; `None` if it was never set.
-    pub(crate) fn is_bad(&self, name: &str) -> Option<bool> {
+    pub fn is_bad(&self, name: &str) -> Option<bool> {
         self.lock().conditions.get(name).map(|entry| entry.bad)
     }
 
@@ -156,7 +157,7 @@ impl Conditions {
     }
 
     /// Like `report`, but also adds the reasons to `messages`.
-    pub(super) fn report_with(
+    pub fn report_with(
         &self,
         needs: &[(String, Vec<String>)],
         now: Instant,
