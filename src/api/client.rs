@@ -26,7 +26,7 @@ const SETTLING_PAUSE: Duration = Duration::from_millis(20);
 
 /// Timeout of a key trial. It takes one heartbeat if all peers have the key, and otherwise 24
 /// heartbeats (at least two seconds) plus the dead time.
-const TRIAL_TIMEOUT: Duration = Duration::from_secs(120);
+pub const TRIAL_TIMEOUT: Duration = Duration::from_secs(120);
 /// The polling interval during a key trial.
 const TRIAL_PAUSE: Duration = Duration::from_millis(10);
 /// Every node has reported its current state after this many heartbeats, even if one was lost and

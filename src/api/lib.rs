@@ -54,7 +54,7 @@ pub mod witness_board;
 pub use address_conflicts::RivalReport;
 pub use cause::SilenceCause;
 pub use checks::ChecksReport;
-pub use client::{Client, ClientError, HEARD, socket_path};
+pub use client::{Client, ClientError, HEARD, TRIAL_TIMEOUT, socket_path};
 pub use companions::{
     SyncPeerReport, SyncReport, SyncRole, SyncSettings, UplinkReport, UplinkSettings, UplinkState,
     UplinksReport,

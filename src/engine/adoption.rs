@@ -1,6 +1,5 @@
 //! The daemon's part in `latido adopt`: it takes over running groups from keepalived or Heartbeat,
 //! and claims nothing else until its peer runs Latido too.
-use latido_api::Client;
 use latido_api::problems::ProblemKind;
 use latido_config::{Durability, NodeConfig, replace_file};
 use latido_core::id::{GroupId, GroupSet};
@@ -10,6 +9,7 @@ use latido_messages::msg;
 use latido_node::hooks::NotifyCall;
 use latido_platform::{clock, thread};
 use latido_state::Defects;
+use latido_state::EngineHandle;
 use std::path::Path;
 use std::{fs, io};
 
@@ -102,18 +102,16 @@ pub(super) fn awaits_peer(state_dir: &Path) -> bool {
 /// Returns settings that wait indefinitely for the peer, and reports a defect until it is heard.
 pub(super) fn await_peer(
     settings: &Config,
-    (state_dir, runtime): (&Path, &Path),
+    (state_dir, engine): (&Path, EngineHandle),
     defects: &Defects,
 ) -> Result<Config, String> {
-    let (file, runtime, defects) =
-        (state_dir.join(AWAITING_PEER), runtime.to_owned(), defects.clone());
+    let (file, defects) = (state_dir.join(AWAITING_PEER), defects.clone());
     defects.set(
         (ProblemKind::AwaitingPeer, ""),
         msg!(adoption_awaits_peer, file = file.display().to_string()),
     );
     let watch = move || {
-        let is_ready =
-            || Client::connect(&runtime).and_then(|mut it| it.status()).is_ok_and(|it| it.ready);
+        let is_ready = || engine.status().is_some_and(|it| it.ready);
         while !is_ready() || fs::remove_file(&file).is_err() && file.exists() {
             std::thread::sleep(POLL);
         }

@@ -21,7 +21,7 @@ use crate::control::facts::Facts;
 use disk_list::SharedDisk;
 use latido_api::problems::ProblemKind;
 use latido_api::report::Report;
-use latido_api::{Client, Level, groups_with};
+use latido_api::{Level, groups_with};
 use latido_config::{NodeConfig, ResourceSpec, Rule, drbd_condition};
 use latido_core::io::Phase;
 use latido_messages::{Message, msg};
@@ -31,11 +31,12 @@ use latido_platform::mailbox::Sender;
 use latido_platform::process::printed_by;
 use latido_platform::thread;
 use latido_resource::drbd::{self, DrbdEvents, DrbdResource, DrbdSettings, DrbdState};
+use latido_state::EngineHandle;
 use latido_state::SensorEvent;
 use latido_state::{Conditions, Defects};
 pub(crate) use requests::{DiskRequests, disk_id};
 use std::collections::BTreeMap;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use std::process::Command;
 use std::sync::Arc;
 use std::sync::mpsc::{SyncSender, sync_channel};
@@ -96,13 +97,13 @@ pub(super) fn start(
     super::volumes::start((config, me), &facts.told, (&board, sender), first)?;
     let (asked, requests) = sync_channel(1);
     let (disks, place) = ((disks, board.clone()), (runtime, state_dir, first));
-    fencing::start((config, me), disks, place, (sender, logger, defects), asked)?;
+    fencing::start((config, me), disks, place, (sender, &facts.engine, logger, defects), asked)?;
     let (ready, wait) = sync_channel(1);
     let mut watch = DrbdWatcher {
         board: board.clone(),
         names,
         rule: config.rule,
-        runtime: runtime.to_owned(),
+        engine: facts.engine.clone(),
         conditions: facts.conditions.clone(),
         logger: logger.clone(),
         defects: defects.clone(),
@@ -136,7 +137,7 @@ struct DrbdWatcher {
     board: Arc<DiskRequests>,
     names: BTreeMap<String, DrbdFacts>,
     rule: Rule,
-    runtime: PathBuf,
+    engine: EngineHandle,
     conditions: Conditions,
     logger: Logger,
     defects: Defects,
@@ -268,7 +269,7 @@ impl DrbdWatcher {
                 continue;
             };
             let Some(data) = state.of(name).filter(is_cut_off) else { continue };
-            let Some(owner) = status(&self.runtime).and_then(|report| writer(&report, name, since))
+            let Some(owner) = self.engine.status().and_then(|report| writer(&report, name, since))
             else {
                 continue;
             };
@@ -289,10 +290,6 @@ impl DrbdWatcher {
             known.apart = None;
         }
     }
-}
-
-fn status(runtime: &Path) -> Option<Report> {
-    Client::connect(runtime).and_then(|mut client| client.status()).ok()
 }
 
 fn set_problems(defects: &Defects, key: latido_state::DefectKey, problems: Vec<Message>) {

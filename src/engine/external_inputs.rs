@@ -60,7 +60,7 @@ fn start(
     orders: Orders,
     sender: Sender<SensorEvent>,
 ) -> io::Result<()> {
-    super::roles::watch(config, runtime, orders.clone())?;
+    super::roles::watch(config, runtime, facts.engine.clone(), orders.clone())?;
     let file = runtime.join(FILE);
     let needs = |group: &latido_config::GroupConfig| {
         let always = [super::programs::FAILFAST.to_owned()];

@@ -1,13 +1,14 @@
 //! Machine health monitoring. A thread reports a warning when the machine is too hot, or has a weak
 //! supply or a bad disk, so that its groups move to a healthy node before it fails.
 use super::external_inputs::HEALTH;
-use latido_api::{Client, Level, Order};
+use latido_api::{Level, Order};
 use latido_config::{Durability, HealthLimits, StateFile};
 use latido_messages::{Message, msg};
 use latido_node::logging::Logger;
 use latido_platform::health::{HealthSample, HealthSensors, Unfit};
 use latido_platform::thread;
 use latido_state::Conditions;
+use latido_state::EngineHandle;
 use serde::{Deserialize, Serialize};
 use std::path::Path;
 use std::time::{Duration, Instant};
@@ -136,10 +137,9 @@ impl HealthWatcher {
 }
 
 /// Ends a health standby left by an earlier version, if the engine is responding.
-fn end_standby(runtime: &Path) {
+fn end_standby(runtime: &Path, engine: &EngineHandle) {
     let note = runtime.join(NOTE);
-    let ended = |mut client: Client| client.order(Order::Fit, &[]).is_ok();
-    if note.exists() && Client::connect(runtime).is_ok_and(ended) {
+    if note.exists() && engine.order(Order::Fit, &[]).is_ok() {
         // If removal fails, the standby is only ended once more.
         let _ = std::fs::remove_file(&note);
     }
@@ -151,7 +151,7 @@ fn end_standby(runtime: &Path) {
 /// Cannot start a thread.
 pub(super) fn start(
     settings: Option<&HealthLimits>,
-    runtime: &Path,
+    (runtime, engine): (&Path, EngineHandle),
     (unfit, conditions): (&Unfit, &Conditions),
     logger: &Logger,
 ) -> std::io::Result<()> {
@@ -165,7 +165,7 @@ pub(super) fn start(
         if runtime.join(NOTE).exists() {
             let end = move || {
                 while runtime.join(NOTE).exists() {
-                    end_standby(&runtime);
+                    end_standby(&runtime, &engine);
                     std::thread::sleep(POLL_INTERVAL);
                 }
             };
@@ -203,7 +203,7 @@ pub(super) fn start(
             }
             unfit.note(reasons);
             lines.into_iter().for_each(|(level, text)| logger.say(level, text));
-            end_standby(&runtime);
+            end_standby(&runtime, &engine);
             std::thread::sleep(POLL_INTERVAL);
         }
     })?;

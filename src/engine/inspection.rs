@@ -90,7 +90,7 @@ impl NodeInspection {
         self.follow_notify_programs();
         self.check_runtime_space();
         self.on_disk.check(&self.config.source, &self.facts);
-        self.loss.check(&self.runtime, &self.facts);
+        self.loss.check(&self.facts);
         let running: Vec<bool> =
             (0..self.config.groups.len()).map(|it| self.runs_here(it)).collect();
         let may_act = self.facts.conditions.maintained(latido_platform::clock::now()).is_none();
@@ -100,7 +100,7 @@ impl NodeInspection {
             self.strays_at = Instant::now() + containers::INTERVAL;
         }
         if let Some(outside) = &self.facts.outside {
-            outside.inspect(&running, &self.runtime, self.observations());
+            outside.inspect(&running, &self.facts.engine, self.observations());
         }
     }
 

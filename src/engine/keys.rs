@@ -1,14 +1,17 @@
 //! The channel that passes key changes to the event loop. Other threads read the files and wait for
 //! peers, because the event loop must not block.
 use super::last_good;
-use latido_api::{Client, ControlReply, HEARD};
+use latido_api::{ControlReply, HEARD};
+use latido_api::{ControlRequest, Order, TRIAL_TIMEOUT};
 use latido_config::{ClusterKeys, NodeConfig};
 use latido_core::Cluster;
 use latido_core::id::NodeId;
 use latido_core::limits::VOTERS_MAX;
 use latido_core::seal::Keys;
+use latido_messages::Message;
 use latido_node::run_dir::RuntimeDir;
 use latido_platform::mailbox::{Mailbox, Sender, mailbox};
+use latido_state::EngineHandle;
 use rustix::fd::{AsFd, BorrowedFd};
 use std::io;
 use std::sync::atomic::{AtomicU32, Ordering};
@@ -113,6 +116,7 @@ impl KeyHandle {
 pub(super) struct KeyChange {
     pub(super) key_handle: KeyHandle,
     pub(super) place: Arc<RuntimeDir>,
+    pub(super) engine: EngineHandle,
     /// The other nodes and the witnesses.
     pub(super) peers: Vec<(NodeId, String)>,
     /// This node's active key.
@@ -164,11 +168,28 @@ impl KeyChange {
         Ok(())
     }
 
+    /// Sends frames with this key until the peers have had the time to answer.
+    fn try_key(&self, key: u8) -> Result<(), Message> {
+        let request = ControlRequest { key: Some(key), ..ControlRequest::of(Order::TryKey) };
+        self.engine.send(request.clone())?;
+        let started = Instant::now();
+        while started.elapsed() < TRIAL_TIMEOUT {
+            let status = self.engine.status().ok_or_else(EngineHandle::silence)?;
+            match status.trial.as_ref().filter(|trial| trial.key == key) {
+                Some(trial) if trial.over => break,
+                Some(_) => {}
+                // Another command has tried a different key.
+                None => self.engine.send(request.clone())?,
+            }
+            std::thread::sleep(POLL_INTERVAL);
+        }
+        Ok(())
+    }
+
     /// Like `peers_have`, after a key trial. Takes a few heartbeats.
     pub(super) fn ask(&self, new: &ClusterKeys) -> Result<(), ControlReply> {
         if new.active != self.used
-            && let Ok(mut client) = Client::connect(self.place.path())
-            && let Err(error) = client.who_accepts(new.active)
+            && let Err(error) = self.try_key(new.active)
         {
             log::warn!("cannot test key {} with the peers: {error}", new.active);
         }

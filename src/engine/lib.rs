@@ -308,6 +308,7 @@ fn serve(
         logger: &logger,
         defects,
         conditions,
+        handle: Default::default(),
         routing,
         adoption,
     };
@@ -316,7 +317,8 @@ fn serve(
         startup.engine(in_force, remembered, noted, signals, notices, started)?;
     if supervisor::is_started_again() {
         last_good::compare(config, me, runtime.path()).map_err(ctx("cannot start a thread"))?;
-        removed_groups::watch(config, runtime.path()).map_err(ctx("cannot start a thread"))?;
+        removed_groups::watch(config, runtime.path(), startup.handle.clone())
+            .map_err(ctx("cannot start a thread"))?;
     }
     programs.start(config).map_err(ctx("cannot start a thread"))?;
     sched::finish_start_up();

@@ -3,14 +3,13 @@
 //! The loss rate in the status also counts a past outage. So loss is a problem only if it occurs in
 //! several samples in a row.
 use crate::control::facts::Facts;
+use latido_api::Level;
 use latido_api::event_log::log_event;
 use latido_api::problems::ProblemKind;
 use latido_api::report::{PeerLinkReport, Report};
-use latido_api::{Client, Level};
 use latido_core::io::LinkState;
 use latido_messages::{Message, msg};
 use std::collections::BTreeMap;
-use std::path::Path;
 use std::time::{Duration, Instant};
 
 const DEFECT: (ProblemKind, &str) = (ProblemKind::PacketLoss, "");
@@ -52,12 +51,12 @@ pub(super) struct LinkLoss {
 
 impl LinkLoss {
     /// Takes a sample if one is due, and sets or clears the defect.
-    pub(super) fn check(&mut self, runtime: &Path, facts: &Facts) {
+    pub(super) fn check(&mut self, facts: &Facts) {
         if self.sampled_at.get_or_insert_with(Instant::now).elapsed() < INTERVAL {
             return;
         }
         self.sampled_at = Some(Instant::now());
-        let Ok(status) = Client::connect(runtime).and_then(|mut it| it.status()) else { return };
+        let Some(status) = facts.engine.status() else { return };
         match self.problem(&status) {
             Some(problem) if facts.defects.set(DEFECT, problem.clone()) => {
                 log_event(Level::Warning, &facts.node, &problem);

@@ -9,17 +9,19 @@
 //!
 #![cfg_attr(doc, doc = include_str!("outside.md"))]
 use crate::control::facts::Facts;
+use crate::tracking::TrackedResult;
+use latido_api::Level;
 use latido_api::checks::OutsideTask;
 use latido_api::event_log::log_event;
 use latido_api::health::{HealthReport, HealthState};
-use latido_api::protocol::{ControlReply, ControlRequest};
-use latido_api::{Client, Level};
+use latido_api::protocol::ControlReply;
 use latido_config::{Durability, GroupConfig, NodeConfig, OutsideCheck, Resource, StateFile};
 use latido_core::observations::Observation;
 use latido_messages::{Message, msg};
 use latido_platform::process::printed_by;
 use latido_platform::thread::lock;
 use latido_state::Conditions;
+use latido_state::EngineHandle;
 use latido_state::{Observations, Observer};
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
@@ -146,25 +148,29 @@ impl OutsideChecks {
     /// Takes a result from the companion: `good`, `bad`, `closed` if a new owner's port does not
     /// answer, or `unknown` if there is no verdict. `conflict` and `no-conflict` are about the
     /// group's addresses. `None`: it is not about a repeated check.
-    pub(crate) fn take(&self, request: &ControlRequest, to: &Observations) -> Option<ControlReply> {
-        let name = request.name.as_ref()?;
-        let index = self.checks.iter().position(|it| it.name == *name)?;
+    pub(crate) fn take(
+        &self,
+        result: &TrackedResult<'_>,
+        to: &Observations,
+    ) -> Option<ControlReply> {
+        let name = result.name;
+        let index = self.checks.iter().position(|it| it.name == name)?;
         let RepeatedCheck { group, outside, condition, .. } = &self.checks[index];
-        let answer = request.messages.get(request.why.as_deref().unwrap_or_default());
+        let answer = result.answer.clone();
         let mut results = lock(&self.results);
-        if let Some(state @ ("conflict" | "no-conflict")) = request.state.as_deref() {
+        if let Some(state @ ("conflict" | "no-conflict")) = result.state {
             self.set_conflict(*group, (state == "conflict").then_some(answer), &mut results, to);
             return Some(ControlReply::done(None));
         }
         results.failing.retain(|it| it.check != index);
         results.passing.remove(&index);
         results.passing_here.remove(&index);
-        let is_own = request.node.as_ref() == Some(&self.node);
+        let is_own = result.node == Some(&self.node);
         let passing = if is_own { &mut results.passing_here } else { &mut results.passing };
-        passing.extend((request.state.as_deref() == Some("good")).then_some(index));
-        match request.state.as_deref() {
+        passing.extend((result.state == Some("good")).then_some(index));
+        match result.state {
             Some("good") if is_own => {}
-            Some("good") if results.confirmed.insert(name.clone()) => {
+            Some("good") if results.confirmed.insert(name.to_owned()) => {
                 // Without the file, the next engine waits for the check to pass once more.
                 let _ = self
                     .file
@@ -269,7 +275,7 @@ impl OutsideChecks {
 
     /// Discards outdated failures. For each group that is `running` here and that no peer
     /// confirms, looks for a closed port in this node's firewall.
-    pub(crate) fn inspect(&self, running: &[bool], runtime: &Path, to: &Observations) {
+    pub(crate) fn inspect(&self, running: &[bool], engine: &EngineHandle, to: &Observations) {
         let (now, mut results) = (Instant::now(), lock(&self.results));
         let is_outdated = |it: &mut OutsideFailure| {
             let is_own = it.blame == OutsideBlame::Own;
@@ -293,7 +299,7 @@ impl OutsideChecks {
         if !is_due || !self.checks.iter().any(|it| running[it.group]) {
             return;
         }
-        let Ok(status) = Client::connect(runtime).and_then(|mut it| it.status()) else { return };
+        let Some(status) = engine.status() else { return };
         for (index, group) in status.groups.iter().enumerate().take(running.len()) {
             let is_doubted = running[index] && is_in_doubt(&group.health);
             let reasons = if is_doubted { self.closed_ports(index) } else { Vec::new() };

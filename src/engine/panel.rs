@@ -2,15 +2,16 @@
 //!
 //! The panel runs on a separate thread that uses the control socket, outside the event loop.
 
+use latido_api::ControlRequest;
 use latido_api::problems::ProblemKind;
 use latido_api::report::Report;
-use latido_api::{Client, Level, Order};
+use latido_api::{Level, Order};
 use latido_messages::{Message, msg};
 use latido_node::logging::Logger;
 use latido_platform::gpio::{self, GpioInput, GpioOutput, Pin, Rest};
 use latido_platform::thread;
 use latido_state::Defects;
-use std::path::{Path, PathBuf};
+use latido_state::EngineHandle;
 use std::time::{Duration, Instant};
 
 /// Polling interval of the button: shorter than a press, longer than contact bounce.
@@ -55,42 +56,24 @@ trait PanelBackend {
     fn switch_over(&mut self) -> Result<String, String>;
 }
 
-/// A backend that uses the daemon's control socket.
-struct DaemonBackend {
-    runtime: PathBuf,
-    client: Option<Client>,
-}
-
-impl DaemonBackend {
-    fn report(&mut self) -> Option<Report> {
-        if self.client.is_none() {
-            self.client = Client::connect(&self.runtime).ok();
-        }
-        let report = self.client.as_mut()?.status().ok();
-        if report.is_none() {
-            self.client = None;
-        }
-        report
-    }
-}
-
-impl PanelBackend for DaemonBackend {
+impl PanelBackend for EngineHandle {
     fn shown(&mut self) -> LampState {
-        self.report().as_ref().map_or(LampState::UNKNOWN, LampState::of)
+        self.status().as_deref().map_or(LampState::UNKNOWN, LampState::of)
     }
 
     fn switch_over(&mut self) -> Result<String, String> {
-        let report = self.report().ok_or("the engine is not responding")?;
+        let report = self.status().ok_or("the engine is not responding")?;
         let mine = |owner: &Option<String>| owner.as_deref() == Some(report.node.as_str());
         let owned = report.groups.iter().filter(|group| mine(&group.owner));
         let owned: Vec<String> = owned.map(|group| group.name.clone()).collect();
-        let client = self.client.as_mut().ok_or("the engine is not responding")?;
         let (order, word) = if owned.is_empty() {
             (Order::Takeover, "taking over all groups")
         } else {
             (Order::Standby, "releasing all groups")
         };
-        client.order(order, &owned).map(|_| word.to_owned()).map_err(|error| error.to_string())
+        let by = Some("[panel]".to_owned());
+        self.send(ControlRequest { groups: owned, by, ..ControlRequest::of(order) })?;
+        Ok(word.to_owned())
     }
 }
 
@@ -212,7 +195,7 @@ impl PendingPins {
 /// Cannot start a thread.
 pub(super) fn start(
     settings: &latido_config::Panel,
-    runtime: &Path,
+    engine: EngineHandle,
     defects: Defects,
     logger: &Logger,
 ) -> std::io::Result<()> {
@@ -222,8 +205,7 @@ pub(super) fn start(
     let pins = settings.pins().into_iter();
     let pins = pins.filter_map(|(key, pin)| Some((key, pin.clone()?))).collect();
     let mut wanted = PendingPins { pins, tried: None };
-    let station = DaemonBackend { runtime: runtime.to_owned(), client: None };
-    let mut panel = PanelDriver::bare(station);
+    let mut panel = PanelDriver::bare(engine);
     let logger = logger.clone();
     thread::start("panel", STACK, move || {
         loop {
@@ -391,9 +373,6 @@ mod tests {
         report.groups = vec![GroupReport { able: false, ..group("laptop") }];
         report.problems = vec!["no carrier".into()];
         assert_eq!(LampState::of(&report), LampState { alarm: true, ..LampState::default() });
-        assert_eq!(
-            DaemonBackend { runtime: "/nowhere".into(), client: None }.shown(),
-            LampState::UNKNOWN
-        );
+        assert_eq!(EngineHandle::default().shown(), LampState::UNKNOWN);
     }
 }

@@ -165,6 +165,7 @@ impl Reload {
             new,
             old: self.config.clone(),
             place: self.place.clone(),
+            engine: self.facts.engine.clone(),
             parts: self.parts.clone(),
             leftovers: self.leftovers.clone(),
         })
@@ -228,6 +229,7 @@ impl Reload {
         KeyChange {
             key_handle: self.key_handle.clone(),
             place: self.place.clone(),
+            engine: self.facts.engine.clone(),
             peers: self.peers().collect(),
             used: self.config.keys.active,
             interval: self.config.timing.interval,

@@ -2,12 +2,13 @@
 //! because a node with the old file would start them. No administrator requested that stop, so a
 //! group is restarted if it is added again or its reload was aborted.
 use super::last_good::text_file;
+use latido_api::Order;
 use latido_api::report::Report;
-use latido_api::{Client, ClientError, Order};
 use latido_config::{NodeConfig, StateFile};
 use latido_core::io::NodeState;
 use latido_platform::backoff::Backoff;
 use latido_platform::thread;
+use latido_state::EngineHandle;
 use std::io;
 use std::path::Path;
 use std::time::{Duration, Instant};
@@ -43,14 +44,15 @@ pub(super) fn forget(names: &[String], place: &Path) {
 }
 
 /// Restarts the recorded groups that are in the active configuration.
-pub(super) fn watch(config: &NodeConfig, place: &Path) -> io::Result<()> {
+pub(super) fn watch(config: &NodeConfig, place: &Path, engine: EngineHandle) -> io::Result<()> {
     let in_force = |name: &String| config.groups.iter().any(|group| group.name == *name);
     let back: Vec<String> = noted(place).into_iter().filter(in_force).collect();
     if back.is_empty() {
         return Ok(());
     }
     let place = place.to_owned();
-    let undo = move || DismissedGroups { left: back, ..DismissedGroups::default() }.run(&place);
+    let undo =
+        move || DismissedGroups { left: back, engine, ..DismissedGroups::default() }.run(&place);
     thread::start("dismissed", 256 << 10, undo).map(drop)
 }
 
@@ -58,6 +60,7 @@ pub(super) fn watch(config: &NodeConfig, place: &Path) -> io::Result<()> {
 #[derive(Default)]
 struct DismissedGroups {
     left: Vec<String>,
+    engine: EngineHandle,
     /// An earlier poll found that the remaining groups were not stopped.
     free: bool,
     /// Since when all nodes have been alive.
@@ -72,9 +75,8 @@ impl DismissedGroups {
             // Poll ever more slowly: a node may return much later and report the groups as stopped.
             pause = PAUSES.after(pause);
             // The engine may still be starting, so retry on error.
-            let ask = || -> Result<Report, ClientError> { Client::connect(place)?.status() };
-            let Ok(status) = ask() else { continue };
-            let done = self.update(&status, place);
+            let Some(status) = self.engine.status() else { continue };
+            let done = self.update(&status);
             self.left.retain(|name| !done.contains(name));
             forget(&done, place);
         }
@@ -82,7 +84,7 @@ impl DismissedGroups {
 
     /// Restarts the groups that a reload left stopped. Returns the groups that need no further
     /// action.
-    fn update(&mut self, status: &Report, place: &Path) -> Vec<String> {
+    fn update(&mut self, status: &Report) -> Vec<String> {
         let there = status.nodes.iter().all(|node| node.me || node.state == NodeState::Alive);
         let returned = there && self.whole.is_none();
         self.whole = there.then(|| self.whole.unwrap_or_else(Instant::now));
@@ -98,9 +100,8 @@ impl DismissedGroups {
         if stopped.is_empty() || known && !returned {
             return stopped;
         }
-        let start = |mut client: Client| client.order(Order::StartGroup, &stopped);
-        match Client::connect(place).and_then(start) {
-            Ok(_) => stopped,
+        match self.engine.order(Order::StartGroup, &stopped) {
+            Ok(()) => stopped,
             Err(_) => {
                 self.free = known;
                 Vec::new()

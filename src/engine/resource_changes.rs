@@ -7,12 +7,13 @@
 //! differences, such as an address whose interface has changed.
 use super::{last_good, reload_conflicts, removed_groups};
 use latido_api::report::{GroupReport, Report};
-use latido_api::{Client, ClientError, ControlReply, Order};
+use latido_api::{ControlReply, Order};
 use latido_config::{GroupConfig, NodeConfig, Resource, Rule, shown_identity};
 use latido_core::io::Phase;
 use latido_messages::msg;
 use latido_node::run_dir::RuntimeDir;
 use latido_resource::{GroupChange, GroupChanger, Leftovers, is_same};
+use latido_state::EngineHandle;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
@@ -33,6 +34,7 @@ pub(super) struct ConfigChange {
     pub(super) old: NodeConfig,
     pub(super) new: NodeConfig,
     pub(super) place: Arc<RuntimeDir>,
+    pub(super) engine: EngineHandle,
     pub(super) parts: GroupChanger,
     /// Records the resources started before their configuration is active.
     pub(super) leftovers: Arc<Leftovers>,
@@ -106,9 +108,8 @@ impl ConfigChange {
             twin(old, &self.old, &self.new).is_some_and(|new| stop_time(new) > stop_time(old))
         };
         let runs_here = |name: &&String| {
-            let status = Client::connect(self.place.path()).and_then(|mut it| it.status());
-            let groups = status.map(|it| it.groups).unwrap_or_default();
-            groups.iter().any(|it| it.name == **name && it.local == Phase::Running)
+            let status = self.engine.status().unwrap_or_default();
+            status.groups.iter().any(|it| it.name == **name && it.local == Phase::Running)
         };
         let leased = self.old.groups.iter().filter(|_| self.old.rule == Rule::Majority);
         leased.filter(has_grown).map(|group| &group.name).filter(runs_here).collect()
@@ -127,8 +128,7 @@ impl ConfigChange {
         let asked = Instant::now();
         loop {
             // An unresponsive engine is exiting; the next steps detect that too.
-            let status =
-                Client::connect(self.place.path()).and_then(|mut one| one.status()).ok()?;
+            let status = self.engine.status()?;
             let group = status.groups.iter().find(|group| group.local == Phase::Unknown)?;
             if asked.elapsed() > PROBE_TIMEOUT {
                 let name = &group.name;
@@ -169,8 +169,7 @@ impl ConfigChange {
         let asked = Instant::now();
         loop {
             // An unresponsive engine is exiting; the next steps detect that too.
-            let status =
-                Client::connect(self.place.path()).and_then(|mut one| one.status()).ok()?;
+            let status = self.engine.status()?;
             let refusal = self.old.groups.iter().find_map(|group| self.taken_of(group, &status))?;
             // A peer that has also just reloaded may not have reported the release yet.
             let differs = status.nodes.iter().any(|node| node.config_differs);
@@ -217,9 +216,7 @@ impl ConfigChange {
     /// Stops removed groups as `latido stop --group` does, because a node with the old file would
     /// start them once they are released. Returns their names.
     fn dismiss(&self) -> Result<Vec<String>, String> {
-        let describe = |error: ClientError| error.to_string();
-        let mut client = Client::connect(self.place.path()).map_err(describe)?;
-        let status = client.status().map_err(describe)?;
+        let status = self.engine.status().ok_or_else(EngineHandle::silence)?;
         let is_removed = |group: &&GroupConfig| {
             let here = status.groups.iter().find(|known| known.name == group.name);
             let runs =
@@ -234,18 +231,18 @@ impl ConfigChange {
         removed_groups::note(&gone, self.place.path()).map_err(|error| error.to_string())?;
         // The order is refused if a peer runs an earlier version. That is harmless, because such a
         // peer never takes over a group that this node does not know.
-        if client.order(Order::StopGroup, &gone).is_err() {
+        if self.engine.order(Order::StopGroup, &gone).is_err() {
             return Ok(Vec::new());
         }
         loop {
-            let status = client.status().map_err(describe)?;
+            let status = self.engine.status().ok_or_else(EngineHandle::silence)?;
             let known = || status.groups.iter().filter(|group| gone.contains(&group.name));
             let stuck = |group: &&GroupReport| {
                 group.local == Phase::Blocked || group.may_still_run_on.contains(&status.node)
             };
             if let Some(group) = known().find(stuck) {
                 let why = format!("group {} could not be stopped; see the log", group.name);
-                if client.order(Order::StartGroup, &gone).is_ok() {
+                if self.engine.order(Order::StartGroup, &gone).is_ok() {
                     removed_groups::forget(&gone, self.place.path());
                 }
                 return Err(why);
@@ -263,9 +260,8 @@ impl ConfigChange {
     /// Rolls the change back. The reply names anything that could not be restored.
     fn take_back(&self, dismissed: &[String], why: &str, fix: &str) -> ControlReply {
         if !dismissed.is_empty() {
-            let client = Client::connect(self.place.path());
             // An unresponsive engine is exiting, and the next engine will restart the groups.
-            if client.and_then(|mut it| it.order(Order::StartGroup, dismissed)).is_ok() {
+            if self.engine.order(Order::StartGroup, dismissed).is_ok() {
                 removed_groups::forget(dismissed, self.place.path());
             }
         }

@@ -1,14 +1,14 @@
 //! Delivery of group locations to promotable agents, so that replicas follow the promoted node.
 //!
-//! A thread polls the status over the control socket, outside the event loop. The thread runs only
+//! A thread polls the status, outside the event loop. The thread runs only
 //! if a promotable agent is configured.
-use latido_api::Client;
 use latido_api::report::{GroupReport, Report};
 use latido_config::{GroupConfig, NodeConfig, ResourceSpec};
 use latido_core::id::GroupId;
 use latido_core::io::{NodeState, Phase};
 use latido_platform::thread;
 use latido_resource::{CrmView, Orders, Roles};
+use latido_state::EngineHandle;
 use std::io;
 use std::path::Path;
 use std::time::{Duration, Instant};
@@ -24,7 +24,12 @@ const STACK: usize = 256 << 10;
 ///
 /// # Errors
 /// Cannot start a thread.
-pub(super) fn watch(config: &NodeConfig, runtime: &Path, orders: Orders) -> io::Result<()> {
+pub(super) fn watch(
+    config: &NodeConfig,
+    runtime: &Path,
+    engine: EngineHandle,
+    orders: Orders,
+) -> io::Result<()> {
     let promotable = |group: &GroupConfig| {
         let is = |kind: &ResourceSpec| matches!(kind, ResourceSpec::Ocf(ocf) if ocf.promotable);
         group.resources.iter().any(|resource| is(&resource.kind))
@@ -42,8 +47,7 @@ pub(super) fn watch(config: &NodeConfig, runtime: &Path, orders: Orders) -> io::
         loop {
             std::thread::sleep(POLL_INTERVAL);
             // The engine may still be starting, so retry on error.
-            let status = Client::connect(&runtime).and_then(|mut client| client.status());
-            let Ok(status) = status else { continue };
+            let Some(status) = engine.status() else { continue };
             let seen = seen(&status);
             if written.as_ref() != Some(&seen) {
                 match seen.write(&runtime) {

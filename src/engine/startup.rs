@@ -36,6 +36,7 @@ use latido_platform::signal::Signals;
 use latido_platform::{clock, sched};
 use latido_recorder::RecordedCluster;
 use latido_resource::{AddressConflict, JobResult, Resources};
+use latido_state::EngineHandle;
 use latido_state::Observations;
 use latido_state::SensorEvent;
 use latido_state::{Conditions, Defects};
@@ -58,6 +59,7 @@ pub(super) struct Startup<'a> {
     pub(super) logger: &'a Logger,
     pub(super) defects: Defects,
     pub(super) conditions: Conditions,
+    pub(super) handle: EngineHandle,
     pub(super) routing: Arc<UplinkRouting>,
     pub(super) adoption: Option<Adoption>,
 }
@@ -230,6 +232,7 @@ impl Startup<'_> {
         started: Instant,
     ) -> Facts {
         let mut facts = facts(self.config, self.logger, gate, started);
+        facts.engine = self.handle.clone();
         facts.node = self.config.nodes[self.me].clone();
         (facts.defects, facts.conditions) = (self.defects.clone(), self.conditions.clone());
         (facts.resource_board, facts.orders) = (resources.board(), Some(resources.orders()));
@@ -261,7 +264,8 @@ impl Startup<'_> {
         let counted = watchdog.counted(config);
         let mut settings = latido_config::settings(&counted, me, in_force, gate.silencer())?;
         if adoption::awaits_peer(places.1) {
-            settings = adoption::await_peer(&settings, (places.1, places.0), &self.defects)?;
+            settings =
+                adoption::await_peer(&settings, (places.1, self.handle.clone()), &self.defects)?;
         }
         Ok((watchdog, settings))
     }
@@ -372,7 +376,7 @@ impl Startup<'_> {
             .map_err(ctx("cannot inspect this node"))
     }
 
-    /// Starts the threads that forward external inputs, and those that use the control socket.
+    /// Starts the threads that forward external inputs, and those that read the status.
     fn companions(
         &self,
         facts: &Facts,
@@ -385,9 +389,11 @@ impl Startup<'_> {
         super::own_network::cables::keep(config, self.me, facts.paths.clone())
             .map_err(ctx("cannot give the direct cables their addresses"))?;
         let disks = self.forward_conditions(facts, senses).map_err(describe)?;
-        health::start(config.health.as_ref(), runtime, found, logger)
-            .and_then(|()| panel::start(&config.panel, runtime, self.defects.clone(), logger))
-            .and_then(|()| systemd_status::start(runtime))
+        health::start(config.health.as_ref(), (runtime, self.handle.clone()), found, logger)
+            .and_then(|()| {
+                panel::start(&config.panel, self.handle.clone(), self.defects.clone(), logger)
+            })
+            .and_then(|()| systemd_status::start(self.handle.clone()))
             .and_then(|()| {
                 let desk = super::web::place(&self.options.state_dir, config, self.me);
                 let node = &config.nodes[self.me];

@@ -1,12 +1,11 @@
 //! The status line for `systemctl status`: this node's state and its most urgent problem.
 //!
 //! A separate thread polls the control socket and sends only changes.
-use latido_api::Client;
 use latido_api::report::Report;
 use latido_messages::Message;
 use latido_node::logging::systemd::SdNotify;
 use latido_platform::thread;
-use std::path::{Path, PathBuf};
+use latido_state::EngineHandle;
 use std::time::{Duration, Instant};
 
 /// Polling interval.
@@ -19,18 +18,15 @@ const STACK: usize = 256 << 10;
 ///
 /// # Errors
 /// Cannot start a thread.
-pub(super) fn start(runtime: &Path) -> std::io::Result<()> {
+pub(super) fn start(engine: EngineHandle) -> std::io::Result<()> {
     let notify = SdNotify::from_env();
     if !notify.is_heard() {
         return Ok(());
     }
-    let runtime: PathBuf = runtime.to_owned();
     thread::start("status", STACK, move || {
         let mut last_sent = (StatusLine::default(), Instant::now());
         loop {
-            // Reconnect each time: the server sleeps longer without clients.
-            let report = Client::connect(&runtime).and_then(|mut client| client.status());
-            if let Ok(line) = report.map(|report| StatusLine::of(&report))
+            if let Some(line) = engine.status().map(|report| StatusLine::of(&report))
                 && line.replaces(&last_sent.0, last_sent.1.elapsed())
             {
                 notify.status(&line.text());

@@ -3,7 +3,7 @@ use crate::control::facts::Facts;
 use latido_api::Level;
 use latido_api::checks::TrackingTask;
 use latido_api::event_log::log_event;
-use latido_api::protocol::{ControlReply, ControlRequest};
+use latido_api::protocol::ControlReply;
 use latido_config::TrackedCheck;
 use latido_core::group_input::GroupInput;
 use latido_core::id::GroupId;
@@ -102,17 +102,26 @@ pub(super) fn tasks(facts: &Facts) -> Vec<TrackingTask> {
     facts.tracked.iter().map(task).collect()
 }
 
+/// The companion's result of a tracked check, or of one that is repeated against an owner.
+pub(crate) struct TrackedResult<'a> {
+    pub(crate) name: &'a str,
+    /// For a repeated check: its verdict, and the owner that was asked.
+    pub(crate) state: Option<&'a str>,
+    pub(crate) node: Option<&'a str>,
+    /// For a tracked check: how long it has been failing.
+    pub(crate) bad_for_ms: Option<u64>,
+    pub(crate) answer: Message,
+}
+
 /// Takes a result from the companion.
-pub(super) fn take_result(request: &ControlRequest, facts: &Facts) -> ControlReply {
-    if let Some(reply) = facts.outside.as_deref().and_then(|it| it.take(request, &facts.obstacles))
-    {
+pub(super) fn take_result(result: TrackedResult<'_>, facts: &Facts) -> ControlReply {
+    if let Some(reply) = facts.outside.as_ref().and_then(|it| it.take(&result, &facts.obstacles)) {
         return reply;
     }
-    let Some(check) = facts.tracked_as(request.name.as_deref().unwrap_or_default()) else {
+    let Some(check) = facts.tracked_as(result.name) else {
         return ControlReply::no("no such check", "request the list again");
     };
-    let answer = request.messages.get(request.why.as_deref().unwrap_or_default());
-    facts.owner_checks.take(check, (request.for_ms, answer), facts);
+    facts.owner_checks.take(check, (result.bad_for_ms, result.answer), facts);
     ControlReply::done(None)
 }
 

@@ -6,12 +6,14 @@
 //! [`SensorEvent`]s.
 mod conditions;
 mod defects;
+mod engine_handle;
 mod observations;
 mod resource_table;
 mod sensor_event;
 
 pub use conditions::Conditions;
 pub use defects::{DefectKey, Defects};
+pub use engine_handle::{EngineCall, EngineHandle};
 pub use observations::{Observations, Observer};
 pub use resource_table::{
     CheckStatus, ProcessPlaces, ResourceHealth, ResourceNote, ResourceStatus, ResourceTable,

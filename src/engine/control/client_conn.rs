@@ -1,7 +1,7 @@
 //! One connection to the control socket. Nothing here blocks.
 use super::history;
 use latido_api::history::Journal;
-use latido_api::protocol::{ControlReply, ControlRequest, Order, REQUEST_MAX};
+use latido_api::protocol::{ControlReply, Order, REQUEST_MAX};
 use rustix::event::PollFlags;
 use serde::Serialize;
 use std::io::{self, Read, Write};
@@ -61,15 +61,14 @@ impl ClientConn {
 
     pub(super) fn reply_events(
         &mut self,
-        request: &ControlRequest,
+        (since, follow): (u64, bool),
         journal: Option<&Journal>,
         now: Instant,
     ) {
-        let since = request.since.unwrap_or(0);
         let report = history::events(journal, since);
         let last = report.events.last().map_or(since, |event| event.number);
         self.reply(&report);
-        self.follows = request.follow.then_some((last, now));
+        self.follows = follow.then_some((last, now));
     }
 
     /// Sends a line without changing what the client waits for.

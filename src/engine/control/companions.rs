@@ -2,7 +2,7 @@
 use super::facts::Facts;
 use latido_api::companions::{SyncReport, UplinkState, UplinksReport};
 use latido_api::history::Journal;
-use latido_api::protocol::{ControlReply, ControlRequest};
+use latido_api::protocol::ControlReply;
 use latido_api::tickle::TickleNews;
 use latido_api::volumes::VolumeReport;
 use latido_api::watched::WatchesReport;
@@ -143,13 +143,24 @@ pub(super) fn tickle_news(facts: &Facts) -> TickleNews {
     TickleNews { ok: true, reloads, ended: facts.resource_board.take_ended() }
 }
 
+/// The report of the companion `sync`, `uplink` or `monitor`.
+pub(crate) struct CompanionNews<'a> {
+    pub(crate) watches: Option<&'a WatchesReport>,
+    pub(crate) sync: Option<&'a SyncReport>,
+    /// The group whose generation record may have changed.
+    pub(crate) group: Option<&'a String>,
+    /// With the reason why no uplink works.
+    pub(crate) uplinks: Option<(&'a UplinksReport, Option<&'a String>)>,
+    pub(crate) messages: &'a MessageTable,
+}
+
 /// Stores a companion's report and sets the resulting condition.
 pub(super) fn store_report(
-    request: &ControlRequest,
+    news: CompanionNews<'_>,
     journal: Option<&Journal>,
     facts: &Facts,
 ) -> ControlReply {
-    if let Some(watches) = &request.watches {
+    if let Some(watches) = news.watches {
         let mut reports = facts.told.lock();
         reports.watches = Some((watches.clone(), Instant::now()));
         // Reply with counters that show the companion when to fetch the status and reread its
@@ -160,14 +171,13 @@ pub(super) fn store_report(
             reports.reloads
         )));
     }
-    let group = request.sync.as_ref().map(|sync| &sync.group).or(request.name.as_ref());
     let on_record = facts.told.lock().on_record.clone();
-    if let Some((group, OnRecord(call))) = group.zip(on_record) {
+    if let Some((group, OnRecord(call))) = news.group.zip(on_record) {
         call(group);
     }
     let lasts = Some(Duration::from_millis(HOLDS.as_millis() as u64));
     let mut conditions = Vec::new();
-    if let Some(sync) = &request.sync {
+    if let Some(sync) = news.sync {
         if !facts.names.groups.contains(&sync.group) {
             return ControlReply::no(
                 format!("there is no group {}", sync.group),
@@ -175,23 +185,23 @@ pub(super) fn store_report(
             );
         }
         conditions.push((FileSync::condition(&sync.group), sync.behind.clone()));
-        let reports = (sync.clone(), request.messages.clone(), Instant::now());
+        let reports = (sync.clone(), news.messages.clone(), Instant::now());
         facts.told.lock().syncs.insert(sync.group.clone(), reports);
     }
     let mut wanted = None;
-    if let Some(uplinks) = &request.uplinks {
+    if let Some((uplinks, why)) = news.uplinks {
         // The condition is unknown until an uplink has responded or timed out.
         if uplinks.ways.iter().any(|way| way.state != UplinkState::Unknown) {
             // The failure reason follows `none` with some delay.
-            conditions.push((UPLINK_CONDITION.to_owned(), request.why.clone()));
+            conditions.push((UPLINK_CONDITION.to_owned(), why.cloned()));
         }
         let mut reports = facts.told.lock();
-        reports.uplinks = Some((uplinks.clone(), request.messages.clone(), Instant::now()));
+        reports.uplinks = Some((uplinks.clone(), news.messages.clone(), Instant::now()));
         reports.uplinks_ended = false;
         wanted = reports.wanted.clone();
     }
     for (name, bad) in conditions {
-        let why = request.messages.get(bad.as_deref().unwrap_or_default());
+        let why = news.messages.get(bad.as_deref().unwrap_or_default());
         if let Err(why) = facts.conditions.set(&name, bad.is_some(), &why, lasts) {
             return ControlReply::no(why, "see `latido status`");
         }

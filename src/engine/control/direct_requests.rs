@@ -1,44 +1,74 @@
 //! Requests that are answered without the core: conditions, maintenance, single resources, checks.
-use super::checks;
+use super::command::{CONDITION_SAMPLE, DirectCommand, LONGEST};
 use super::facts::Facts;
+use super::{checks, companions, history, link_stats, watchdog};
 use latido_api::checks::{CheckFinding, CompanionChecks};
-use latido_api::protocol::{ControlReply, ControlRequest, Order};
-use latido_api::states::{ResourceKind, StateWord};
+use latido_api::history::Journal;
+use latido_api::protocol::ControlReply;
+use latido_api::states::ResourceKind;
+use latido_api::tickle::TickleNews;
 use latido_api::{ChecksReport, ConditionReport, Quality, span_message};
 use latido_core::cluster_orders::ClusterOrder;
 use latido_core::id::{GroupId, GroupSet};
 use latido_core::io::Command;
 use latido_core::time::Duration;
-use latido_messages::msg;
+use latido_messages::{Message, msg};
 use latido_platform::clock;
 use latido_resource::{CheckAnswer, CheckStatus};
+use serde::Serialize;
 
-/// The exclusive upper limit for a duration in a request, in milliseconds.
-const LONGEST: u64 = 366 * 86_400_000;
+/// The reply to a [`DirectCommand`].
+#[derive(Serialize)]
+#[serde(untagged)]
+pub(super) enum DirectReply {
+    Plain(ControlReply),
+    Advice(Box<latido_api::MeasuredReport>),
+    Checks(CompanionChecks),
+    Tickle(TickleNews),
+}
 
-/// A reply, and an optional order for all nodes.
-type DirectAnswer = Result<(ControlReply, Option<ClusterOrder>), ControlReply>;
-
-/// Answers a request directly. Returns `None` if the request needs the engine.
-pub(super) fn answer(request: &ControlRequest, facts: &Facts) -> Option<DirectAnswer> {
-    Some(match request.command {
-        Order::Condition => condition(request, facts).map(|reply| (reply, None)),
-        Order::Maintenance => maintenance(request, facts),
-        Order::RestartResource => restart(request, facts).map(|reply| (reply, None)),
-        Order::ClearResource => clear(request, facts),
-        Order::Checked => checked(request, facts).map(|reply| (reply, None)),
-        Order::Drain | Order::Enable | Order::ServerChecked => {
-            crate::balance::command(request, facts).map(|reply| (reply, None))
+/// Returns the reply, and an optional order for all nodes.
+pub(super) fn answer(
+    command: DirectCommand<'_>,
+    journal: Option<&Journal>,
+    facts: &Facts,
+) -> (DirectReply, Option<ClusterOrder>) {
+    let mut order = None;
+    let reply = match command {
+        DirectCommand::Advise => {
+            return (DirectReply::Advice(Box::new(link_stats::report(facts, clock::now()))), None);
         }
-        Order::Tracked => Ok((crate::tracking::take_result(request, facts), None)),
-        Order::Warn => {
-            facts
-                .defects
-                .add_briefly(request.messages.get(request.why.as_deref().unwrap_or_default()));
-            Ok((ControlReply::done(None), None))
+        DirectCommand::Checks { all } => return (DirectReply::Checks(list(all, facts)), None),
+        DirectCommand::TickleNews => {
+            return (DirectReply::Tickle(companions::tickle_news(facts)), None);
         }
-        _ => return None,
-    })
+        DirectCommand::Note(event) => Ok(history::note(event, journal, facts)),
+        DirectCommand::Told(news) => Ok(companions::store_report(news, journal, facts)),
+        DirectCommand::Watchdog { begins, is_sure } => {
+            Ok(watchdog::test(&facts.watchdog, begins, is_sure))
+        }
+        DirectCommand::Condition { name, state, why, lasts } => {
+            condition(name, state, (&why, lasts), facts)
+        }
+        DirectCommand::Maintenance { lasts, everywhere } => {
+            let unlimited = Duration::from_micros(u64::MAX);
+            let span = lasts.map(|lasts| lasts.unwrap_or(unlimited));
+            order = everywhere.then_some(ClusterOrder::Maintenance(span));
+            Ok(maintenance(lasts, everywhere, facts))
+        }
+        DirectCommand::RestartResource(name) => restart(name, facts),
+        DirectCommand::ClearResource(name) => clear(name, facts).map(|(reply, groups)| {
+            order = groups.map(ClusterOrder::ClearFailures);
+            reply
+        }),
+        DirectCommand::Checked(finding, answer) => checked(finding, &answer, facts),
+        DirectCommand::Tracked(result) => Ok(crate::tracking::take_result(result, facts)),
+        DirectCommand::Warn(why) => {
+            facts.defects.add_briefly(why);
+            Ok(ControlReply::done(None))
+        }
+    };
+    (DirectReply::Plain(reply.unwrap_or_else(|refusal| refusal)), order)
 }
 
 /// Applies a cluster-wide order to this node's resources.
@@ -68,52 +98,37 @@ fn clear_restarts(groups: GroupSet, facts: &Facts) {
 }
 
 /// Lists the checks that the companion must run.
-pub(super) fn list(order: Order, facts: &Facts) -> CompanionChecks {
-    let balancer = facts.balancer.as_ref().filter(|_| order == Order::AllChecks);
+fn list(all: bool, facts: &Facts) -> CompanionChecks {
+    let balancer = facts.balancer.as_ref().filter(|_| all);
     let balance = balancer.map(|balancer| balancer.config().tables()).unwrap_or_default();
     let local = ChecksReport {
         ok: true,
         balance,
-        tracked: if order == Order::AllChecks { crate::tracking::tasks(facts) } else { Vec::new() },
+        tracked: if all { crate::tracking::tasks(facts) } else { Vec::new() },
         checks: checks::current(&facts.checks, &facts.resource_board),
     };
-    let outside = facts.outside.as_deref().filter(|_| order == Order::AllChecks);
+    let outside = facts.outside.as_deref().filter(|_| all);
     CompanionChecks { local, outside: outside.map(|it| it.tasks()).unwrap_or_default() }
 }
 
-fn lasts(request: &ControlRequest) -> Result<Option<Duration>, ControlReply> {
-    match request.for_ms {
-        Some(0 | LONGEST..) => {
-            Err(ControlReply::no("duration out of range", "use 1 ms to one year"))
-        }
-        span => Ok(span.map(Duration::from_millis)),
-    }
-}
-
-fn condition(request: &ControlRequest, facts: &Facts) -> Result<ControlReply, ControlReply> {
-    const SAMPLE: &str = r#"send {"command":"condition","name":"uplink","state":"bad"}"#;
-    let name =
-        request.name.as_deref().ok_or_else(|| ControlReply::no("a name is required", SAMPLE))?;
+fn condition(
+    name: &str,
+    state: Quality,
+    (why, lasts): (&Message, Option<Duration>),
+    facts: &Facts,
+) -> Result<ControlReply, ControlReply> {
     let own = ["health", "failfast", crate::own_network::CONDITION].contains(&name)
         || name.starts_with("drbd:");
     if own || facts.told.has(name) || facts.tracked_as(name).is_some() {
         let why = format!("{name} is set by Latido itself");
         return Err(ControlReply::no(why, "choose another name and add it to the groups' `needs`"));
     }
-    let bad = match request.state.as_deref().map(|state| StateWord::from(state).known()) {
-        Some(Some(Quality::Good)) => false,
-        Some(Some(Quality::Bad)) => true,
-        Some(Some(Quality::Unknown)) => {
-            facts.conditions.forget(name);
-            return Ok(ControlReply::done(Some(format!("{name} is now unknown"))));
-        }
-        _ => return Err(ControlReply::no("a condition must be good, bad or unknown", SAMPLE)),
-    };
-    let why = request.messages.get(request.why.as_deref().unwrap_or_default());
-    facts
-        .conditions
-        .set(name, bad, &why, lasts(request)?)
-        .map_err(|why| ControlReply::no(why, SAMPLE))?;
+    if state == Quality::Unknown {
+        facts.conditions.forget(name);
+        return Ok(ControlReply::done(Some(format!("{name} is now unknown"))));
+    }
+    let set = facts.conditions.set(name, state == Quality::Bad, why, lasts);
+    set.map_err(|why| ControlReply::no(why, CONDITION_SAMPLE))?;
     let by: Vec<&str> = facts
         .needs
         .iter()
@@ -127,23 +142,12 @@ fn condition(request: &ControlRequest, facts: &Facts) -> Result<ControlReply, Co
     Ok(ControlReply::done(Some(note)))
 }
 
-fn maintenance(request: &ControlRequest, facts: &Facts) -> DirectAnswer {
-    let everywhere = request.everywhere;
-    let (lasts, note) = match request.state.as_deref() {
-        Some("on") => {
-            let lasts = lasts(request)?;
-            (Some(lasts), msg!(maintenance_begun, everywhere, lasts = lasts.map(span_message)))
-        }
-        Some("off") => (None, msg!(maintenance_ended, everywhere)),
-        _ => {
-            let sample = r#"send {"command":"maintenance","state":"on","for_ms":3600000}"#;
-            return Err(ControlReply::no("maintenance must be on or off", sample));
-        }
-    };
+fn maintenance(lasts: Option<Option<Duration>>, everywhere: bool, facts: &Facts) -> ControlReply {
     facts.conditions.maintain(lasts);
-    let unlimited = Duration::from_micros(u64::MAX);
-    let order = ClusterOrder::Maintenance(lasts.map(|lasts| lasts.unwrap_or(unlimited)));
-    Ok((ControlReply::noted(&note), everywhere.then_some(order)))
+    ControlReply::noted(&match lasts {
+        Some(lasts) => msg!(maintenance_begun, everywhere, lasts = lasts.map(span_message)),
+        None => msg!(maintenance_ended, everywhere),
+    })
 }
 
 /// Finds a resource by name or `GROUP/NAME`. Returns its group, index and full name.
@@ -165,8 +169,8 @@ fn find(name: &str, facts: &Facts) -> Result<(GroupId, usize, String), ControlRe
     })
 }
 
-fn clear(request: &ControlRequest, facts: &Facts) -> DirectAnswer {
-    let name = request.name.as_deref().unwrap_or_default();
+/// Also returns the group whose failures all nodes must forget.
+fn clear(name: &str, facts: &Facts) -> Result<(ControlReply, Option<GroupSet>), ControlReply> {
     if name == crate::own_network::CONDITION {
         facts.obstacles.accept_losses();
         return Ok((ControlReply::noted(&msg!(network_accepted)), None));
@@ -176,11 +180,11 @@ fn clear(request: &ControlRequest, facts: &Facts) -> DirectAnswer {
     let groups = GroupSet::EMPTY.with(id);
     clear_restarts(groups, facts);
     let note = msg!(resource_cleared, group = facts.names.group(id));
-    Ok((ControlReply::noted(&note), Some(ClusterOrder::ClearFailures(groups))))
+    Ok((ControlReply::noted(&note), Some(groups)))
 }
 
-fn restart(request: &ControlRequest, facts: &Facts) -> Result<ControlReply, ControlReply> {
-    let (id, place, resource) = find(request.name.as_deref().unwrap_or_default(), facts)?;
+fn restart(name: &str, facts: &Facts) -> Result<ControlReply, ControlReply> {
+    let (id, place, resource) = find(name, facts)?;
     let runs = facts.resource_board.of(id.index()).get(place).is_some_and(|known| known.is_up());
     let Some(orders) = facts.orders.as_ref().filter(|_| runs) else {
         let why = msg!(resource_not_here, resource);
@@ -190,8 +194,11 @@ fn restart(request: &ControlRequest, facts: &Facts) -> Result<ControlReply, Cont
     Ok(ControlReply::noted(&msg!(resource_restart_begun, resource)))
 }
 
-fn checked(request: &ControlRequest, facts: &Facts) -> Result<ControlReply, ControlReply> {
-    let finding = request.finding.clone().unwrap_or_default();
+fn checked(
+    finding: CheckFinding,
+    answer: &Message,
+    facts: &Facts,
+) -> Result<ControlReply, ControlReply> {
     let CheckFinding { place, run, well, times_us, certificate_expires, .. } = finding;
     let known = facts.checks.iter().find(|check| check.place == place);
     let (Some(known), Some(group), Some(orders)) = (known, checks::group_of(place), &facts.orders)
@@ -205,7 +212,7 @@ fn checked(request: &ControlRequest, facts: &Facts) -> Result<ControlReply, Cont
             "request the list again",
         ));
     }
-    let (question, answer) = (known.check.question.text(), request.messages.get(&finding.text));
+    let question = known.check.question.text();
     let message = msg!(labelled, label = question, text = answer);
     let answer = match finding.bad_for_ms {
         _ if finding.failed && well => CheckAnswer::Bad,

@@ -82,6 +82,13 @@ pub(super) struct ServerPort {
     pub(super) wakeups: Arc<Wakeups>,
 }
 
+impl ServerPort {
+    pub(super) fn request_snapshot(&self) {
+        self.wakeups.wanted.store(true, Ordering::Release);
+        ring(&self.wakeups.engine);
+    }
+}
+
 pub(super) fn connect() -> io::Result<(EnginePort, ServerPort)> {
     let flags = EventfdFlags::NONBLOCK | EventfdFlags::CLOEXEC;
     let wakeups = Arc::new(Wakeups {

@@ -89,6 +89,8 @@ pub struct Facts {
     pub outside: Option<std::sync::Arc<crate::outside::OutsideChecks>>,
     /// What is known about containers.
     pub containers: std::sync::Arc<crate::containers::ContainerFindings>,
+    /// The way to the status and to the core, for the engine's own threads.
+    pub engine: latido_state::EngineHandle,
     /// The channel for commands to the resource workers.
     pub orders: Option<latido_resource::Orders>,
     /// The health checks of the resources.
@@ -246,6 +248,7 @@ impl Facts {
             obstacles: Default::default(),
             outside: None,
             containers: Default::default(),
+            engine: Default::default(),
             orders: None,
             checks: checks::placed(config),
             defects: Defects::default(),

@@ -5,8 +5,6 @@ use latido_api::history::{BATCH, Journal, Record};
 use latido_api::problems::ProblemKind;
 use latido_api::protocol::{ControlReply, ControlRequest, Order};
 use latido_messages::printable;
-use latido_platform::user;
-use rustix::fd::AsFd;
 
 /// Maximum length of a user name, and of a text recorded by a companion.
 const TEXT_MAX: usize = 600;
@@ -23,14 +21,7 @@ pub(super) fn events(journal: Option<&Journal>, since: u64) -> EventsReport {
 }
 
 /// Records a companion's event. Failing notifications are listed as a defect until they work again.
-pub(super) fn note(
-    request: &ControlRequest,
-    journal: Option<&Journal>,
-    facts: &Facts,
-) -> ControlReply {
-    let Some(event) = &request.event else {
-        return ControlReply::no("an event is required", r#"send {"command":"note","event":{…}}"#);
-    };
+pub(super) fn note(event: &Record, journal: Option<&Journal>, facts: &Facts) -> ControlReply {
     if !NOTED.contains(&event.event.as_str()) {
         let others = format!("use one of {}", NOTED.join(", "));
         return ControlReply::no(format!("cannot record event `{}`", event.event), others);
@@ -87,9 +78,13 @@ fn belongs_in_history(order: Order) -> bool {
 
 /// Records a command and its user: the status page login, or the original login on this machine,
 /// even after a change of user.
-pub(super) fn command(request: &ControlRequest, client: &impl AsFd, journal: Option<&Journal>) {
+pub(super) fn command(
+    request: &ControlRequest,
+    user: impl FnOnce() -> Option<String>,
+    journal: Option<&Journal>,
+) {
     let Some(journal) = journal.filter(|_| belongs_in_history(request.command)) else { return };
-    let by = request.by.clone().or_else(|| user::behind(client));
+    let by = request.by.clone().or_else(user);
     let mut what = match (request.command, &request.name) {
         (Order::UseUplink, None) => "uplink auto".to_owned(),
         // With a list of groups, `standby` only moves them and does not put the node in standby.

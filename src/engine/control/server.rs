@@ -1,24 +1,23 @@
 //! The control socket's server, on a thread of its own.
 use super::client_conn::{ClientConn, ClientWait};
+use super::command::{ControlCommand, CoreOrder};
 use super::engine_channel::{EnginePort, ServerPort, Snapshot, Wakeups, connect, hush, ring};
 use super::facts::Facts;
+use super::hooks::{Reloaded, ServerHooks};
 use super::orders::{OpenOrders, OrderAction};
+use super::own_calls::OwnCalls;
 use super::report;
-use super::{companions, direct_requests, fence, history, link_stats, watchdog};
+use super::{direct_requests, history};
 use latido_api::Level;
-use latido_api::companions::{SyncSettings, UplinkSettings};
 use latido_api::history::{Journal, Record};
 use latido_api::orders::forecast;
 use latido_api::problems::ProblemKind;
-use latido_api::protocol::{ControlReply, ControlRequest, Order, command, parse};
-use latido_api::tickle::TickleSettings;
-use latido_api::watched::MonitorSettings;
-use latido_api::web::DeskReport;
+use latido_api::protocol::{ControlReply, ControlRequest, Order, parse};
 use latido_core::io::Command;
 use latido_messages::msg;
 use latido_node::logging::Logger;
 use latido_platform::process::Wake;
-use latido_platform::{clock, thread};
+use latido_platform::{thread, user};
 use rustix::event::{PollFd, PollFlags, Timespec, poll};
 use rustix::fd::AsFd;
 use std::io;
@@ -47,41 +46,6 @@ const STACK: usize = 512 << 10;
 /// Number of recent events examined for a report.
 const HISTORY: usize = 64;
 
-/// The result of the first stage of a reload.
-pub enum Reloaded {
-    /// The new configuration is active, or nothing has changed. Contains the current facts and the
-    /// reply.
-    Done(Box<Facts>, ControlReply),
-    /// Resources must be stopped or started first, so the server calls this on a separate thread.
-    /// The engine restarts afterwards if the reply requests it.
-    Rest(Box<dyn FnOnce() -> ControlReply + Send>),
-}
-
-/// Callbacks from the server into the engine.
-pub struct ServerHooks {
-    /// Rereads the configuration and passes it to the engine. The argument is true if the caller
-    /// has verified that the peers accept a key change. Runs on the server thread, so it may read
-    /// files but must not block otherwise. On error nothing has changed.
-    #[allow(clippy::type_complexity)]
-    pub reload: Box<dyn FnMut(bool) -> Result<Reloaded, ControlReply> + Send>,
-    /// Recreates a deleted runtime directory before the socket is recreated in it. Runs on the
-    /// server thread.
-    pub restore: Box<dyn FnMut() -> Result<(), String> + Send>,
-    /// Collects the web companion's settings. Also runs on the server thread.
-    pub desk: Box<dyn FnMut() -> Result<DeskReport, ControlReply> + Send>,
-    /// Collects the settings of the companion `sync`.
-    pub sync: Box<dyn FnMut() -> Result<SyncSettings, ControlReply> + Send>,
-    /// Collects the settings of the companion `uplink`.
-    pub uplink: Box<dyn FnMut() -> Result<UplinkSettings, ControlReply> + Send>,
-    /// Collects the settings of the companion `monitor`.
-    pub monitor: Box<dyn FnMut() -> Result<MonitorSettings, ControlReply> + Send>,
-    /// Collects the settings of the companion `tickle`.
-    pub tickle: Box<dyn FnMut() -> TickleSettings + Send>,
-    /// Saves the manually selected uplink. `None` selects the best working uplink.
-    #[allow(clippy::type_complexity)]
-    pub use_uplink: Box<dyn FnMut(Option<&str>) -> Result<(), ControlReply> + Send>,
-}
-
 /// The running server. Its socket is removed when it is dropped.
 pub struct Server {
     thread: Option<std::thread::JoinHandle<()>>,
@@ -109,9 +73,11 @@ impl Server {
         let (port, peer) = connect()?;
         let wakeups = peer.wakeups.clone();
         let news = logger.journal().map(Journal::listen).transpose()?;
+        let facts: Facts = facts.into();
         let service = ServerLoop {
             peer,
-            facts: facts.into(),
+            own_calls: OwnCalls::of(&facts.engine, wakeups.clone()),
+            facts,
             logger,
             hooks: hooks.into(),
             news,
@@ -171,6 +137,7 @@ struct ServerLoop {
     /// Set when there is a new event.
     news: Option<Arc<Wake>>,
     clients: Vec<ClientConn>,
+    own_calls: OwnCalls,
     next: u32,
     path: PathBuf,
     place: SocketInode,
@@ -195,10 +162,11 @@ impl ServerLoop {
             }
             self.admit(&listener);
             if self.peer.wakeups.reload.swap(false, Ordering::AcqRel) {
-                self.reload(false, None);
+                self.reload(false, false);
             }
             self.changed();
             self.answers();
+            self.serve_own_calls();
             for index in 0..self.clients.len() {
                 self.serve_client(index);
             }
@@ -208,7 +176,7 @@ impl ServerLoop {
                 }
             }
             if self.orders.take_poll() {
-                self.request_snapshot();
+                self.peer.request_snapshot();
             }
         }
         // Deliver the engine's final replies, such as the reply to `stop`.
@@ -230,7 +198,7 @@ impl ServerLoop {
             fds.push(PollFd::from_borrowed_fd(client.stream.as_fd(), client.events()));
         }
         // Without clients, wake up only to check that the socket file still exists.
-        let timeout = match self.clients.is_empty() {
+        let timeout = match self.clients.is_empty() && self.own_calls.is_empty() {
             true => SOCKET_CHECK_INTERVAL,
             // More events are pending than fit into one reply.
             false if self.clients.iter().any(|client| self.is_behind(client)) => Duration::ZERO,
@@ -340,94 +308,104 @@ impl ServerLoop {
     }
 
     fn request(&mut self, index: usize, request: &ControlRequest, now: Instant) {
-        let client = &mut self.clients[index];
+        let (client, journal) = (&mut self.clients[index], self.logger.journal());
         if client.may.is_some_and(|may| !may.contains(&request.command)) {
             let fix = msg!(refusal_restricted_fix);
             return client.reply(&ControlReply::refused(msg!(refusal_restricted), fix));
         }
-        if matches!(request.command, Order::WatchdogTest | Order::WatchdogResume) {
-            let begin = request.command == Order::WatchdogTest;
-            let answer = watchdog::test(&self.facts.watchdog, begin, request.sure);
-            return client.reply(&answer);
+        history::command(request, || user::behind(&client.stream), journal);
+        match ControlCommand::parse(request, &self.facts) {
+            Ok(command) => self.carry_out(index, command, now),
+            Err(refusal) => client.reply(&refusal),
         }
-        if request.command == Order::Restrict {
-            client.may = Some(crate::companions::allowed_requests(request.name.as_deref()));
-            return client.reply(&ControlReply::done(None));
-        }
-        let journal = self.logger.journal();
-        match request.command {
-            Order::Events => return client.reply_events(request, journal, now),
-            Order::Note => return client.reply(&history::note(request, journal, &self.facts)),
-            Order::Desk => return client.reply_with((self.hooks.desk)()),
-            Order::Monitor => return client.reply_with((self.hooks.monitor)()),
-            Order::Sync => return client.reply_with((self.hooks.sync)()),
-            Order::Tickle => return client.reply(&(self.hooks.tickle)()),
-            Order::TickleNews => return client.reply(&companions::tickle_news(&self.facts)),
-            Order::Uplink | Order::UseUplink => return self.uplink(index, request),
-            Order::Checks | Order::AllChecks => {
-                return client.reply(&direct_requests::list(request.command, &self.facts));
+    }
+
+    fn carry_out(&mut self, index: usize, command: ControlCommand<'_>, now: Instant) {
+        let (client, journal) = (&mut self.clients[index], self.logger.journal());
+        match command {
+            ControlCommand::Status => {
+                client.waiting = ClientWait::Snapshot(now);
+                self.peer.request_snapshot();
             }
-            Order::Balance => return client.reply_with(crate::balance::report(&self.facts)),
-            Order::Told => {
-                return client.reply(&companions::store_report(request, journal, &self.facts));
-            }
-            _ => history::command(request, &client.stream, journal),
-        }
-        if let Some(answer) = direct_requests::answer(request, &self.facts) {
-            let (answer, order) = answer.unwrap_or_else(|refusal| (refusal, None));
-            if let Some(order) = order {
-                let _ = self.peer.commands.enqueue((super::NOBODY, Command::Everywhere(order)));
-                ring(&self.peer.wakeups.engine);
-            }
-            return client.reply(&answer);
-        }
-        let command = match request.command {
-            Order::Fence | Order::ConfirmDead => fence::command(request, &self.facts).map(Some),
-            _ => command(request, &self.facts.names),
-        };
-        let command = match command {
-            Ok(command) => command,
-            Err(answer) => return self.clients[index].reply(&answer),
-        };
-        match (request.command, command) {
-            (_, Some(command)) => {
-                let id = self.await_reply(index, now);
-                if !self.orders.begin(id, request, command) {
-                    self.act(OrderAction::Send(id, command));
+            ControlCommand::Reload { is_verified, is_forced } => {
+                match self.reload(is_verified, is_forced) {
+                    Some(answer) => self.clients[index].reply(&answer),
+                    None => self.clients[index].waiting = ClientWait::Change,
                 }
             }
-            (Order::Drill, None) => {
-                let id = self.await_reply(index, now);
-                if let Some(reply) = self.orders.begin_drill(id, request) {
-                    self.clients[index].reply(&reply);
+            ControlCommand::Restrict(companion) => {
+                client.may = Some(crate::companions::allowed_requests(companion));
+                client.reply(&ControlReply::done(None));
+            }
+            ControlCommand::Events { since, follow } => {
+                client.reply_events((since, follow), journal, now);
+            }
+            ControlCommand::Settings(companion) => {
+                self.hooks.send_settings(companion, client, &self.facts);
+            }
+            ControlCommand::UseUplink(name) => {
+                client.reply_with((self.hooks.use_uplink)(name).map(|()| {
+                    self.facts.told.want_uplink(name.map(str::to_owned));
+                    ControlReply::done(None)
+                }));
+            }
+            ControlCommand::Balance(request) if request.command == Order::Balance => {
+                client.reply_with(crate::balance::report(&self.facts));
+            }
+            ControlCommand::Balance(request) => {
+                client.reply_with(crate::balance::command(request, &self.facts));
+            }
+            ControlCommand::Direct(command) => {
+                let (answer, order) = direct_requests::answer(command, journal, &self.facts);
+                if let Some(order) = order {
+                    let _ = self.peer.commands.enqueue((super::NOBODY, Command::Everywhere(order)));
+                    ring(&self.peer.wakeups.engine);
                 }
+                client.reply(&answer);
             }
-            (Order::Reload, None) => match self.reload(request.sure, request.state.as_deref()) {
-                Some(answer) => self.clients[index].reply(&answer),
-                None => self.clients[index].waiting = ClientWait::Change,
-            },
-            (Order::Advise, None) => {
-                let measured = link_stats::report(&self.facts, clock::now());
-                self.clients[index].reply(&measured);
-            }
-            (_, None) => {
-                self.clients[index].waiting = ClientWait::Snapshot(now);
-                self.request_snapshot();
+            ControlCommand::Order(order) => {
+                let id = self.next_id();
+                self.clients[index].waiting = ClientWait::Reply(id, now);
+                self.begin(id, order);
             }
         }
     }
 
-    /// Makes a client wait for the reply with the returned id.
-    fn await_reply(&mut self, index: usize, now: Instant) -> u32 {
+    /// Serves the engine's own threads. They give only orders for the core, and drills.
+    fn serve_own_calls(&mut self) {
+        for (request, answer) in self.own_calls.admit(|| self.peer.request_snapshot()) {
+            history::command(&request, || None, self.logger.journal());
+            match ControlCommand::parse(&request, &self.facts) {
+                Ok(ControlCommand::Order(order)) => {
+                    let id = self.next_id();
+                    self.own_calls.await_reply(id, answer);
+                    self.begin(id, order);
+                }
+                Ok(_) => {}
+                Err(refusal) => _ = answer.try_send(refusal),
+            }
+        }
+        self.own_calls.expire(ENGINE).into_iter().for_each(|id| self.orders.withdraw(id));
+    }
+
+    fn next_id(&mut self) -> u32 {
         let id = self.next;
         self.next = self.next.wrapping_add(1) % super::NOBODY;
-        self.clients[index].waiting = ClientWait::Reply(id, now);
         id
     }
 
-    fn request_snapshot(&self) {
-        self.peer.wakeups.wanted.store(true, Ordering::Release);
-        ring(&self.peer.wakeups.engine);
+    /// Begins an order, whose reply goes to the caller that waits for `id`.
+    fn begin(&mut self, id: u32, order: CoreOrder<'_>) {
+        let action = match order {
+            CoreOrder::Command(command, request) => {
+                let is_followed = self.orders.begin(id, request, command);
+                (!is_followed).then_some(OrderAction::Send(id, command))
+            }
+            CoreOrder::Drill(request) => {
+                self.orders.begin_drill(id, request).map(|reply| OrderAction::Answer(id, reply))
+            }
+        };
+        action.into_iter().for_each(|action| self.act(action));
     }
 
     fn act(&mut self, action: OrderAction) {
@@ -447,6 +425,7 @@ impl ServerLoop {
                     _ => false,
                 };
                 self.clients.iter_mut().filter(waits).for_each(|client| client.reply(&reply));
+                self.own_calls.send_reply(id, &reply);
             }
             OrderAction::Log(level, text) => {
                 if let Some(journal) = self.logger.journal() {
@@ -456,24 +435,6 @@ impl ServerLoop {
                 self.logger.say(level, text);
             }
         }
-    }
-
-    /// Sends the companion `uplink` its settings, or saves a manual uplink selection.
-    fn uplink(&mut self, index: usize, request: &ControlRequest) {
-        let (client, reports) = (&mut self.clients[index], &self.facts.told);
-        if request.command == Order::Uplink {
-            let settings = (self.hooks.uplink)();
-            if let Ok(settings) = &settings {
-                reports.want_uplink(settings.by_hand.clone());
-            }
-            return client.reply_with(settings);
-        }
-        let noted = (self.hooks.use_uplink)(request.name.as_deref());
-        client.reply_with(noted.map(|()| {
-            history::command(request, &client.stream, self.logger.journal());
-            reports.want_uplink(request.name.clone());
-            ControlReply::done(None)
-        }));
     }
 
     /// Whether a client that follows events has events pending and can receive them now.
@@ -500,14 +461,14 @@ impl ServerLoop {
 
     /// Reloads the configuration. Returns `None` if [`ServerLoop::changed`] will send the reply
     /// later.
-    fn reload(&mut self, sure: bool, mode: Option<&str>) -> Option<ControlReply> {
+    fn reload(&mut self, sure: bool, is_forced: bool) -> Option<ControlReply> {
         if self.changing.is_some() {
             return Some(self.report_reload(ControlReply::no(
                 "an earlier reload is still stopping removed resources or waiting for a start",
                 "see `latido status`; reload again when that is done",
             )));
         }
-        self.facts.obstacles.force_reload(mode == Some("force"));
+        self.facts.obstacles.force_reload(is_forced);
         let answer = match (self.hooks.reload)(sure) {
             Ok(Reloaded::Done(facts, answer)) => {
                 self.logger.rename(facts.names.clone());
@@ -597,14 +558,17 @@ impl ServerLoop {
         let waits = |client: &ClientConn| matches!(client.waiting, ClientWait::Snapshot(_));
         let begins_to_end =
             snapshot.status.shutting_down && !std::mem::replace(&mut self.is_ending, true);
-        if !self.clients.iter().any(waits) && self.orders.is_empty() && !begins_to_end {
+        let is_wanted = self.clients.iter().any(waits) || !self.own_calls.is_empty();
+        if !is_wanted && self.orders.is_empty() && !begins_to_end {
             return;
         }
         let events = self.logger.history().last(HISTORY);
         let reply = report::build(&snapshot, &self.facts, events, self.logger.file_problem());
+        let reply = Arc::new(reply);
+        self.own_calls.send_status(&reply);
         for client in &mut self.clients {
             match client.waiting {
-                ClientWait::Snapshot(_) => client.reply(&reply),
+                ClientWait::Snapshot(_) => client.reply(&*reply),
                 // The engine is responding, so do not time out the client's order.
                 ClientWait::Reply(id, _) if self.orders.has(id) => {
                     client.active = Instant::now();

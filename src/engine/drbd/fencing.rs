@@ -25,6 +25,7 @@ use latido_platform::process::wait_readable;
 use latido_platform::thread;
 use latido_resource::drbd::{self, DrbdPeer, DrbdResource, DrbdState, UNFENCED};
 use latido_state::Defects;
+use latido_state::EngineHandle;
 use latido_state::SensorEvent;
 use rustix::fd::AsFd;
 use std::io;
@@ -68,6 +69,7 @@ struct DrbdFencing {
     board: Arc<DiskRequests>,
     socket: HandlerSocket,
     runtime: PathBuf,
+    engine: EngineHandle,
     sender: Sender<SensorEvent>,
     logger: Logger,
     defects: Defects,
@@ -82,7 +84,7 @@ pub(super) fn start(
     (config, me): (&NodeConfig, usize),
     (disks, board): (Vec<SharedDisk>, Arc<DiskRequests>),
     (runtime, state_dir, first): (&Path, &Path, bool),
-    (sender, logger, defects): (&Sender<SensorEvent>, &Logger, &Defects),
+    (sender, engine, logger, defects): (&Sender<SensorEvent>, &EngineHandle, &Logger, &Defects),
     ready: SyncSender<()>,
 ) -> io::Result<()> {
     let pair = |disk: &SharedDisk, node: &(NodeId, String)| DrbdPair {
@@ -111,6 +113,7 @@ pub(super) fn start(
         board,
         socket: HandlerSocket::new(runtime),
         runtime: runtime.to_owned(),
+        engine: engine.clone(),
         sender: sender.clone(),
         logger: logger.clone(),
     };
@@ -229,7 +232,7 @@ impl DrbdFencing {
         let has_all_writes = data.is_frozen() && data.peers.len() == 1 && *in_sync;
         has_all_writes
             && request.is_none()
-            && super::status(&self.runtime).is_some_and(|it| is_leaving_for(peer, &data.name, &it))
+            && self.engine.status().is_some_and(|it| is_leaving_for(peer, &data.name, &it))
     }
 
     fn release_if_due(&mut self, index: usize, data: &DrbdResource) {
@@ -240,7 +243,7 @@ impl DrbdFencing {
         if stays || self.pairs.iter().any(is_asking) {
             return;
         }
-        self.pairs[index].freeze.advance(data, &self.runtime, &self.logger);
+        self.pairs[index].freeze.advance(data, (&self.runtime, &self.engine), &self.logger);
     }
 
     /// Passes on what `inputs` returns for each copy, given its resource and the other node.
@@ -354,7 +357,7 @@ impl DrbdFencing {
             return;
         }
         // Read the report first: if it calls the peer dead, the doubt that follows is published.
-        let report = super::status(&self.runtime);
+        let report = self.engine.status();
         let PairState { exchange, votes, standing } = self.board.states()[index];
         for (mut call, conn) in calls {
             let (Some(data), Some(request)) = (data, self.pairs[index].request) else {
@@ -367,9 +370,12 @@ impl DrbdFencing {
             let reply = if present { (exchange.reply, votes) } else { Default::default() };
             let verdict = match standing.doubt {
                 Some(doubt) => Some(HandlerResult::doubted(doubt, &self.pairs[index].node.1)),
-                None => {
-                    call.evaluate(data, reply, report.as_ref().filter(|_| present), Instant::now())
-                }
+                None => call.evaluate(
+                    data,
+                    reply,
+                    report.as_deref().filter(|_| present),
+                    Instant::now(),
+                ),
             };
             let Some(verdict) = verdict else {
                 self.pairs[index].calls.push((call, conn));

@@ -6,6 +6,7 @@ use latido_core::handicap::Handicaps;
 use latido_core::io::Phase;
 use latido_node::logging::Logger;
 use latido_resource::drbd::{self, DrbdResource};
+use latido_state::EngineHandle;
 use std::fs;
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
@@ -62,7 +63,12 @@ impl FreezeState {
     }
 
     /// Takes the next step. Call it only while no handler is waiting.
-    pub(super) fn advance(&mut self, data: &DrbdResource, runtime: &Path, logger: &Logger) {
+    pub(super) fn advance(
+        &mut self,
+        data: &DrbdResource,
+        (runtime, engine): (&Path, &EngineHandle),
+        logger: &Logger,
+    ) {
         let name = &data.name;
         let log = |level, text: &str| logger.say(level, format!("DRBD resource {name}: {text}"));
         if *self == FreezeState::Normal && data.is_frozen() {
@@ -82,7 +88,7 @@ impl FreezeState {
                 FreezeState::Normal
             }
             (_, false) => FreezeState::Normal,
-            (_, true) if !self.is_due(runtime, name) => return,
+            (_, true) if !self.is_due(engine, name) => return,
             (_, true) => {
                 // If this fails, an administrator is needed only if the engine restarts right now.
                 let _ = fs::write(marker(runtime, name), "");
@@ -96,8 +102,8 @@ impl FreezeState {
     }
 
     /// Whether to release the disk now. One used by hand stays frozen until its peer returns.
-    fn is_due(self, runtime: &Path, name: &str) -> bool {
-        let Some(report) = super::status(runtime) else { return false };
+    fn is_due(self, engine: &EngineHandle, name: &str) -> bool {
+        let Some(report) = engine.status() else { return false };
         let is_in = |phases: [Phase; 2]| {
             groups_with(&report, name).any(|group| phases.iter().any(|it| group.local == *it))
         };

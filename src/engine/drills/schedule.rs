@@ -1,9 +1,9 @@
 //! The drills of `[drill]`. Each node tries the groups that it owns at that time.
 use latido_api::report::Report;
-use latido_api::{Client, ControlRequest, Order};
+use latido_api::{ControlRequest, Order};
 use latido_config::DrillSchedule;
 use latido_platform::calendar::weekday_and_minute;
-use std::path::Path;
+use latido_state::EngineHandle;
 use std::time::SystemTime;
 
 /// Orders a drill if one is due in this minute, and was not ordered yet. `last` is in minutes since
@@ -12,7 +12,7 @@ pub(crate) fn start_if_due(
     schedule: Option<&DrillSchedule>,
     last: &mut u64,
     status: &Report,
-    runtime: &Path,
+    engine: &EngineHandle,
 ) {
     let now = SystemTime::UNIX_EPOCH.elapsed().unwrap_or_default().as_secs();
     let is_due =
@@ -33,7 +33,7 @@ pub(crate) fn start_if_due(
     }
     let by = Some("[drill]".to_owned());
     let request = ControlRequest { groups, by, ..ControlRequest::of(Order::Drill) };
-    if let Err(error) = Client::connect(runtime).and_then(|mut client| client.send(&request)) {
+    if let Err(error) = engine.send(request) {
         log::warn!("cannot begin the scheduled drill: {error}");
     }
 }

@@ -21,7 +21,6 @@ use crate::control::facts::Facts;
 use bulletin::BulletinInbox;
 use fingerprint::FileHashes;
 use group_trial::{GroupTrial, TrialPace};
-use latido_api::Client;
 use latido_api::report::Report;
 use latido_config::NodeConfig;
 use latido_core::bulletin::BulletinPiece;
@@ -56,7 +55,7 @@ struct TrialThread {
     groups: Vec<GroupTrial>,
     file: TrialsFile,
     files: FileHashes,
-    status: Option<Report>,
+    status: Option<std::sync::Arc<Report>>,
     inspect_at: Instant,
     search_at: Instant,
     packages_changed: Option<SystemTime>,
@@ -119,7 +118,7 @@ impl TrialThread {
         loop {
             let is_due = self.inspect();
             if is_woken || is_due || pace != TrialPace::Settled {
-                self.status = Client::connect(&self.runtime).and_then(|mut it| it.status()).ok();
+                self.status = self.facts.engine.status();
             }
             pace = self.turn();
             std::thread::sleep(PAUSE);
@@ -153,7 +152,7 @@ impl TrialThread {
     fn turn(&mut self) -> TrialPace {
         let (released, place) = (self.facts.trials.take_releases(), (&self.config, &*self.runtime));
         let is_busy = self.notify_waits.turn(released, place, &self.engine);
-        // The control socket opens after this thread has started.
+        // The engine answers only after this thread has started.
         let Some(status) = self.status.take() else { return TrialPace::Arriving };
         let delay = self.read_bulletins(&status);
         let known = self.facts.trials.known().clone();
@@ -173,7 +172,7 @@ impl TrialThread {
         }
         self.announce(&status);
         let schedule = self.config.drill.as_ref();
-        crate::drills::start_if_due(schedule, &mut self.last_drill, &status, &self.runtime);
+        crate::drills::start_if_due(schedule, &mut self.last_drill, &status, &self.facts.engine);
         self.save();
         self.status = Some(status);
         pace
