@@ -5,7 +5,7 @@ pub(super) mod serve;
 use super::DaemonArgs;
 use latido_api::{Client, groups_with};
 use latido_node::run_dir::DEFAULT_DIR;
-use latido_resource::drbd::{self, DrbdPeer, DrbdResource};
+use latido_storage::drbd::{self, DrbdPeer, DrbdResource};
 use std::fmt::Write as _;
 use std::path::PathBuf;
 use std::process::ExitCode;

@@ -8,6 +8,7 @@ use latido_core::{Cluster, Config, Settings};
 use latido_messages::msg;
 use latido_node::hooks::NotifyCall;
 use latido_platform::{clock, thread};
+use latido_resource::kinds::KINDS;
 use latido_state::Defects;
 use latido_state::EngineHandle;
 use std::path::Path;
@@ -90,7 +91,7 @@ pub(super) fn begin(config: &NodeConfig, runtime: &Path) -> io::Result<Option<Ad
         }
     }
     if adoption.is_some() {
-        latido_resource::balance::record_kernel(&config.balance, runtime)?;
+        KINDS.iter().try_for_each(|kind| kind.adopt(config, runtime))?;
     }
     Ok(adoption)
 }

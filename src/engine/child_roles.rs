@@ -3,6 +3,7 @@
 //! The helpers are recognised before the command line is parsed: some depend on the name by which
 //! the program was called, and a takeover should not wait for the parser to be built.
 use latido_node::hooks;
+use latido_resource::kinds::KINDS;
 use std::ffi::OsString;
 use std::path::Path;
 
@@ -26,10 +27,7 @@ pub fn run_child_role() -> Option<u8> {
         ("hooks", []) => hooks::call(),
         // Starts a companion's programs.
         ("programs", []) => latido_platform::launcher::serve(),
-        ("volume-keeper", []) => {
-            let outcome = latido_resource::volume::run_keeper();
-            return Some(u8::from(outcome.map_err(|error| println!("{error}")).is_err()));
-        }
+        (role, []) => return KINDS.iter().find_map(|kind| kind.run_helper(role)),
         _ => return None,
     }
     Some(0)

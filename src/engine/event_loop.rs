@@ -106,10 +106,7 @@ pub(super) struct EngineParts {
     pub(super) wires: Wires,
     /// Requests the file copy before a switchover.
     pub(super) copier: std::sync::mpsc::SyncSender<super::file_sync::CopyOrder>,
-    /// Requests about DRBD disks, shared with the DRBD fencing thread.
-    pub(super) disks: super::drbd::SharedDisks,
-    pub(super) balancer: Option<Arc<latido_resource::balance::Balancer>>,
-    pub(super) containers: Arc<crate::containers::ContainerFindings>,
+    pub(super) kinds: latido_kind::KindSensors,
     pub(super) trials: Arc<crate::trials::TrialBoard>,
     pub(super) routers: Arc<crate::own_network::RouterQueries>,
     pub(super) roles: super::programs::NotifiedGroups,
@@ -121,10 +118,11 @@ pub(super) struct Engine {
     timer: OwnedFd,
     /// The links whose interface has a carrier. Serial links are always included.
     carrier: LinkSet,
-    /// Groups that this node cannot run, for lack of an interface, of its own address or of IPVS.
+    /// Groups that this node cannot run, for lack of an interface, of its own address or of support
+    /// in the kernel.
     no_interface: GroupSet,
     no_own_address: GroupSet,
-    no_ipvs: GroupSet,
+    unsupported: GroupSet,
     link_errno: [i32; LINKS_MAX],
     /// The serial links whose modem lines indicate that the other end is down.
     lines_down: LinkSet,
@@ -162,7 +160,7 @@ impl Engine {
             carrier: LinkSet(u8::MAX),
             no_interface: GroupSet::EMPTY,
             no_own_address: GroupSet::EMPTY,
-            no_ipvs: GroupSet::EMPTY,
+            unsupported: GroupSet::EMPTY,
             link_errno: [0; LINKS_MAX],
             lines_down: LinkSet::EMPTY,
             noise: [(0, None); LINKS_MAX],
@@ -209,7 +207,7 @@ impl Engine {
             self.parts.fences.finish();
             self.parts.watchdog.finish(self.parts.cluster.not_stopped().1);
             self.parts.flight.finish();
-            self.parts.balancer.iter().for_each(|balancer| balancer.end());
+            self.parts.kinds.iter().for_each(|kind| kind.end());
         }
         self.parts.gate
     }
@@ -562,8 +560,7 @@ impl Engine {
     fn publish(&mut self) {
         self.parts.ring.note(&self.parts.cluster);
         self.parts.routers.want(self.parts.cluster.lan_queries());
-        self.parts.disks.iter().for_each(|disks| disks.show(&self.parts.cluster));
-        self.parts.balancer.iter().for_each(|balancer| balancer.observe(&self.parts.cluster));
+        self.parts.kinds.iter().for_each(|kind| kind.observe(&self.parts.cluster));
         if self.parts.wishes.waits {
             self.parts.wishes.note(self.parts.cluster.wishes());
         }

@@ -1,6 +1,5 @@
 //! Delivery of external facts about this node to the core and the workers: carriers, conditions and
 //! maintenance. They all affect how well this node can serve a group.
-use super::drbd;
 use super::startup::Startup;
 use crate::control::facts::Facts;
 use crate::supervisor;
@@ -8,14 +7,17 @@ use latido_config::{Durability, NodeConfig, TrackedCheck, replace_file};
 use latido_core::id::GroupId;
 use latido_core::observations::Observation;
 use latido_core::tracking::Tracking;
+use latido_kind::{KindSensors, NodeLog, SensorContext};
 use latido_platform::mailbox::Sender;
 use latido_platform::{clock, thread};
 use latido_resource::Orders;
+use latido_resource::kinds::KINDS;
 use latido_state::Conditions;
 use latido_state::SensorEvent;
 use latido_state::{Observations, Observer};
 use std::io;
 use std::path::Path;
+use std::sync::Arc;
 
 /// The file in the runtime directory that preserves conditions for the next engine.
 const FILE: &str = "conditions";
@@ -33,7 +35,7 @@ impl Startup<'_> {
         &self,
         facts: &Facts,
         sender: Sender<SensorEvent>,
-    ) -> io::Result<drbd::SharedDisks> {
+    ) -> io::Result<KindSensors> {
         let (config, runtime, conditions) = (self.config, self.runtime.path(), &facts.conditions);
         if self.adoption.is_some() {
             // Discard an earlier daemon's file, including its maintenance mode.
@@ -43,13 +45,43 @@ impl Startup<'_> {
         }
         let first = !supervisor::is_started_again();
         super::tracking::start(facts, first)?;
-        let (places, people) = ((runtime, &*self.options.state_dir), (self.logger, &self.defects));
-        let disks = drbd::start((config, self.me), places, (facts, &sender), people, first)?;
+        let orders = facts.orders.clone().ok_or(io::ErrorKind::NotConnected)?;
+        let kinds = self.kinds(facts, &sender, orders.clone())?;
         if first {
             super::file_sync::recall(config, (&self.options.state_dir, self.me), conditions);
         }
-        let orders = facts.orders.clone().ok_or(io::ErrorKind::NotConnected)?;
-        start(config, runtime, facts, orders, sender).map(|()| disks)
+        start(config, runtime, facts, orders, sender).map(|()| kinds)
+    }
+
+    /// Starts the sensors of the kinds of resource.
+    fn kinds(
+        &self,
+        facts: &Facts,
+        events: &Sender<SensorEvent>,
+        orders: Orders,
+    ) -> io::Result<KindSensors> {
+        let logger = self.logger.clone();
+        let cx = SensorContext {
+            config: self.config,
+            me: self.me,
+            runtime: self.runtime.path(),
+            state_dir: &self.options.state_dir,
+            is_first: !supervisor::is_started_again(),
+            events,
+            engine: &facts.engine,
+            conditions: &facts.conditions,
+            defects: &facts.defects,
+            observations: &facts.obstacles,
+            resources: &facts.resource_board,
+            log: NodeLog(Arc::new(move |level, text| logger.say(level, text))),
+            wake_worker: Arc::new(move |group| orders.wake(group)),
+            commands_of: latido_resource::commands_of,
+        };
+        let describe =
+            |word, error: io::Error| io::Error::new(error.kind(), format!("{word}: {error}"));
+        let started =
+            KINDS.iter().map(|it| it.start_sensor(&cx).map_err(|why| describe(it.word(), why)));
+        started.filter_map(Result::transpose).collect()
     }
 }
 

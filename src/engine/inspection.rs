@@ -1,6 +1,5 @@
 //! The thread that polls this node every few seconds for changes that cause no event.
 use crate::config_on_disk::ConfigOnDisk;
-use crate::containers;
 use crate::control::facts::Facts;
 use crate::link_loss::LinkLoss;
 use crate::standby::StandbyInspection;
@@ -15,7 +14,7 @@ use latido_platform::thread;
 use latido_resource::ResourceStatus;
 use latido_state::{Observations, Observer};
 use std::path::{Path, PathBuf};
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 /// Enough for reading a whole configuration.
 const STACK: usize = 512 << 10;
@@ -37,8 +36,6 @@ struct NodeInspection {
     replacement: StateFile<String>,
     /// The groups listed in `REPLACEMENT_FILE`.
     untried: Vec<String>,
-    /// When to look for stray containers again.
-    strays_at: Instant,
 }
 
 /// Starts the thread. A replacement node is reported as such before its first heartbeat.
@@ -62,9 +59,7 @@ pub(super) fn start(
         me,
         runtime: runtime.to_owned(),
         facts: facts.clone(),
-        strays_at: Instant::now(),
     };
-    containers::start((config, me), state_dir, facts)?;
     inspection.follow_replacement();
     let run = move || {
         loop {
@@ -95,10 +90,7 @@ impl NodeInspection {
             (0..self.config.groups.len()).map(|it| self.runs_here(it)).collect();
         let may_act = self.facts.conditions.maintained(latido_platform::clock::now()).is_none();
         self.standby.turn(&self.config.groups, (&running, may_act), &self.facts.obstacles);
-        if Instant::now() >= self.strays_at {
-            containers::find_strays(&self.config, &self.facts);
-            self.strays_at = Instant::now() + containers::INTERVAL;
-        }
+        self.facts.kinds.iter().for_each(|kind| kind.inspect());
         if let Some(outside) = &self.facts.outside {
             outside.inspect(&running, &self.facts.engine, self.observations());
         }

@@ -11,17 +11,13 @@
 #![cfg_attr(doc, doc = include_str!("code-paths.md"))]
 mod admin_state;
 mod adoption;
-mod balance;
 mod child_roles;
 mod companion_dirs;
 mod companions;
 mod config_on_disk;
-mod container_releases;
-mod containers;
 pub mod control;
 mod doorbell;
 mod downtime;
-mod drbd;
 mod drills;
 mod event_loop;
 mod external_inputs;
@@ -60,7 +56,6 @@ mod tickle;
 mod tracking;
 mod trials;
 mod uplinks;
-mod volumes;
 mod voters;
 mod watchdog;
 mod web;
@@ -90,6 +85,7 @@ use latido_node::logging::systemd::SdNotify;
 use latido_node::run_dir::{self, RuntimeDir};
 use latido_platform::signal::Signals;
 use latido_platform::{clock, sched, signal};
+use latido_resource::kinds::KINDS;
 use latido_state::Defects;
 use notes::{OwnedResources, note, record_not_stopped};
 use programs::Programs;
@@ -184,7 +180,7 @@ pub fn run(options: &EngineOptions) -> u8 {
         Ok(code) => {
             if code == 0 {
                 last_good::forget(&runtime);
-                latido_resource::volume::detach_at_shutdown(&config.volumes);
+                KINDS.iter().for_each(|kind| kind.shut_down(&config));
             }
             code
         }
@@ -335,7 +331,7 @@ fn serve(
     drop(server);
     if code == 0 {
         startup.routing.end();
-        balance::remove(runtime.path());
+        KINDS.iter().for_each(|kind| kind.release(runtime.path()));
         own_network::restore_arp_settings(runtime.path());
     }
     logger.finish();

@@ -156,11 +156,12 @@ impl Reload {
     fn change(&self, new: NodeConfig) -> Result<ConfigChange, ControlReply> {
         latido_config::settings(&new, self.me, false, Silencer::Lifetime)
             .and_then(|_| latido_resource::refuse_own(&new))
-            .and_then(|()| super::balance::refuse_obstacles(&self.config, &new, self.me))
             .map_err(|error| {
                 ControlReply::no(format!("nothing was changed: {error}"), "fix the file")
             })?;
-        super::balance::refuse_script(&self.facts, &new)?;
+        for kind in latido_resource::kinds::KINDS {
+            kind.check_reload((&self.config, &new, self.me), &self.facts.kinds)?;
+        }
         Ok(ConfigChange {
             new,
             old: self.config.clone(),

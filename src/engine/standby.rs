@@ -1,12 +1,11 @@
 //! The readiness of this node for each group that does not run here, and whether it can write
 //! the replicated files of any group.
-use latido_api::Level;
-use latido_api::event_log::log_event;
 use latido_config::{GroupConfig, NodeConfig};
 use latido_core::observations::Observation;
 use latido_messages::{Message, msg};
 use latido_platform::mount_table::{is_full, is_read_only};
 use latido_resource::{Inspection, Obstacle, obstacles, prepare_units};
+use latido_state::log_readiness;
 use latido_state::{Observations, Observer};
 use std::path::PathBuf;
 use std::time::{Duration, Instant};
@@ -69,7 +68,7 @@ impl StandbyInspection {
             let now = one.inspect(all, running[one.index], may_act);
             let what = (Observation::NotReady, Observer::Resources);
             let before = observations.set(one.index, what, now.clone());
-            log_changes(&all[one.index].name, &before, &now);
+            log_readiness(&all[one.index].name, &before, &now);
         }
     }
 }
@@ -110,14 +109,5 @@ impl StandbyGroup {
         let read_only = self.replicated.iter().find(|path| is_read_only(path));
         let read_only = read_only.map(|place| msg!(sync_read_only, place));
         found.chain(own.map(|own| own.message())).chain(read_only).collect()
-    }
-}
-
-pub(super) fn log_changes(group: &str, before: &[Message], now: &[Message]) {
-    for why in now.iter().filter(|why| !before.contains(why)) {
-        log_event(Level::Warning, group, &msg!(standby_obstacle, why));
-    }
-    if now.is_empty() && !before.is_empty() {
-        log_event(Level::Notice, group, &msg!(standby_ready));
     }
 }

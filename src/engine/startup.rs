@@ -10,8 +10,8 @@ use super::programs::{self, who};
 use super::recorder_dumps::DumpSender;
 use super::uplinks::{self, UplinkRouting};
 use super::{
-    EngineOptions, admin_state, companions, drbd, file_sync, health, keys, leases, leftovers,
-    panel, recorder_dumps, reload, systemd_status, watchdog, wires,
+    EngineOptions, admin_state, companions, file_sync, health, keys, leases, leftovers, panel,
+    recorder_dumps, reload, systemd_status, watchdog, wires,
 };
 use crate::control::facts::{Facts, takeovers};
 use crate::control::{CompanionReports, LinkProblems, Server, ServerHooks};
@@ -109,9 +109,9 @@ impl Startup<'_> {
         let (watchdog, settings) = self.watched(in_force, &gate)?;
         let mut facts = Facts { told, ..self.facts((&gate, &watchdog), &resources, started) };
         add_boards(&mut facts, &fences, &guards, &diagnoser, &stats);
-        let disks = self.companions(&facts, inputs.clone())?;
+        facts.kinds = self.companions(&facts, inputs.clone())?;
+        resources.connect(&facts.kinds);
         self.observers(&facts, &resources, inputs.clone())?;
-        facts.balancer = self.balancer(&resources, inputs.clone())?;
         let (boards, seen) = (facts.clone(), facts.obstacles.clone());
         let (ring, clerk) = keys::connect().map_err(ctx("cannot create a queue"))?;
         let control = control((options, config, me), runtime, logger, facts, clerk, running);
@@ -160,9 +160,7 @@ impl Startup<'_> {
             flight,
             wires: self.wires(inputs)?,
             copier,
-            disks,
-            balancer: boards.balancer,
-            containers: boards.containers,
+            kinds: boards.kinds,
             roles: programs::notified_groups(config, me),
         };
         Ok((parts, server))
@@ -381,14 +379,14 @@ impl Startup<'_> {
         &self,
         facts: &Facts,
         senses: Sender<SensorEvent>,
-    ) -> Result<drbd::SharedDisks, String> {
+    ) -> Result<latido_kind::KindSensors, String> {
         let Startup { config, runtime, logger, .. } = *self;
         let (found, runtime) = ((&facts.unfit, &facts.conditions), runtime.path());
         let describe = |error| format!("cannot start a thread: {error}");
         // The cables get their addresses before the volumes attach.
         super::own_network::cables::keep(config, self.me, facts.paths.clone())
             .map_err(ctx("cannot give the direct cables their addresses"))?;
-        let disks = self.forward_conditions(facts, senses).map_err(describe)?;
+        let kinds = self.forward_conditions(facts, senses).map_err(describe)?;
         health::start(config.health.as_ref(), (runtime, self.handle.clone()), found, logger)
             .and_then(|()| {
                 panel::start(&config.panel, self.handle.clone(), self.defects.clone(), logger)
@@ -400,7 +398,7 @@ impl Startup<'_> {
                 let said = (self.defects.clone(), facts.told.clone());
                 companions::start(config, (runtime, desk), node, said, self.routing.clone())
             })
-            .map(|()| disks)
+            .map(|()| kinds)
             .map_err(describe)
     }
 }

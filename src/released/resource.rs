@@ -1,10 +1,10 @@
 //! The released names of `latido::resource`, with wrappers for those that take a group.
 use super::config::{GroupConfig, NodeConfig, Resource};
+use latido_balance::Balancer;
 use latido_core::health::LocalHealth;
 use latido_core::id::{GroupId, JobId};
 use latido_core::time::Instant;
 use latido_platform::gate::{Cover, Ungated};
-use latido_resource::balance::Balancer;
 use std::io;
 use std::path::Path;
 use std::sync::Arc;

@@ -1,7 +1,7 @@
 //! Execution of one action of a resource's program: with its environment, its time limit, and its
 //! output in the log.
-use super::compose;
 use super::events::log_warning;
+use super::kinds;
 use super::output_reader::OutputReader;
 use super::prerequisites::{QUEUED_START, end_waits};
 use super::script::{ScriptKind, ScriptStatus, knows_status, omits_status};
@@ -80,7 +80,7 @@ impl Worker {
         resource: &Resource,
     ) -> Result<(), Message> {
         let program = self.program(resource)?;
-        let ordered = program.unit().or_else(|| compose::daemon_unit(resource));
+        let ordered = program.unit().or_else(|| kinds::required_unit(&resource.kind));
         if let Some(name) = ordered.filter(|name| !hold_at_shutdown(name)) {
             log_warning(label, &msg!(script_unit_unordered, name));
         }
@@ -272,9 +272,9 @@ impl Worker {
         Err(why)
     }
 
-    /// Why the containers of a `compose` resource would not start again.
+    /// Why a resource with a unit of its own kind would not start again.
     pub(super) fn restart_obstacle(&mut self, resource: &Resource) -> Option<Message> {
-        let program = resource.compose().and_then(|_| self.program(resource).ok())?;
+        let program = kinds::unit(&resource.kind).and_then(|_| self.program(resource).ok())?;
         let (label, end) = (self.label(resource), Instant::now() + resource.start_timeout);
         match self.act(&label, None, &program, "validate", end, ScriptAbort::OnStop) {
             Ok(ran) => (ran.end != ChildExit::Exited(0)).then_some(ran.last),
@@ -386,7 +386,7 @@ impl Worker {
         let (slots, starts) = (self.slots.clone(), matches!(action, "start" | "promote"));
         // Whether the action may wait for a systemd job. Scripts and agents may start units too.
         let may_queue = action == "start"
-            && (program.compose().is_some() || !matches!(program, ScriptKind::Native(_)));
+            && (program.has_own_unit() || !matches!(program, ScriptKind::Native(_)));
         let mut check_at = may_queue.then(|| Instant::now() + QUEUED_START);
         let end = child.supervise(&mut output, Some(slots.wake.as_fd()), |_, now| {
             slots.wake.clear();
@@ -450,8 +450,8 @@ impl Worker {
         family.iter().for_each(|family| family.enter());
         let launch = Launch { family, ..Launch::default() };
         let mut command = self.prepare(program.command(action), action, limit);
-        if let Some(dir) = program.compose().and(self.runtime_dir()) {
-            command.env(compose::RUNTIME_DIR, std::path::absolute(dir)?);
+        if let Some(dir) = self.runtime_dir().filter(|_| program.has_own_unit()) {
+            command.env(latido_kind::ACTION_RUNTIME_DIR, std::path::absolute(dir)?);
         }
         // Tell agents that this status is a recurring monitor, not an initial probe.
         let watched = index.filter(|_| action == "status");

@@ -1,7 +1,7 @@
 //! The files that say how a group's resources start on this node: units, scripts and Compose files.
-use crate::readiness::group_provides;
 use crate::script::{ScriptKind, unit_of};
 use latido_config::{GroupConfig, ResourceSpec};
+use latido_kind::group_provides;
 use latido_platform::process::printed_by;
 use std::path::{Path, PathBuf};
 use std::process::Command;
@@ -35,7 +35,6 @@ pub fn definitions(group: &GroupConfig, all: &[GroupConfig]) -> Vec<ResourceDefi
     let mut found = Vec::new();
     for resource in &group.resources {
         let mut files = match &resource.kind {
-            ResourceSpec::Compose(it) => vec![it.file.clone(), it.file.with_file_name(".env")],
             ResourceSpec::Run(run) => {
                 let is_script = |path: &PathBuf| {
                     path.extension().is_some_and(|it| SCRIPTS.iter().any(|known| it == *known))
@@ -48,7 +47,9 @@ pub fn definitions(group: &GroupConfig, all: &[GroupConfig]) -> Vec<ResourceDefi
             ResourceSpec::Script { script, .. } if script.is_absolute() => vec![script.clone()],
             kind => {
                 let program = ScriptKind::locate(kind).ok();
-                Vec::from_iter(program.as_ref().and_then(ScriptKind::file).map(Path::to_owned))
+                let script = program.as_ref().and_then(ScriptKind::file).map(Path::to_owned);
+                let own = crate::kinds::of(kind).map(|driver| driver.files(kind));
+                own.unwrap_or_else(|| Vec::from_iter(script))
             }
         };
         files.retain(|file| file.is_absolute() && !group_provides(&[], all, file));

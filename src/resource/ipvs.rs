@@ -5,8 +5,8 @@ use super::Resources;
 use super::script::ScriptStatus;
 use super::serving::ResourceFailure;
 use super::worker::Worker;
-use crate::balance::{Balancer, DirectorRole};
 use latido_api::Level;
+use latido_balance::{Balancer, DirectorRole};
 use latido_config::{IpvsPart, Resource, ResourceSpec};
 use latido_platform::clock;
 use latido_state::ResourceHealth;
@@ -20,6 +20,11 @@ const STOP_WAIT: Duration = Duration::from_millis(500);
 const POLL_INTERVAL: Duration = Duration::from_millis(10);
 
 impl Resources {
+    /// Connects the workers to the sensors that they must ask. Call this before the first job.
+    pub fn connect(&self, sensors: &latido_kind::KindSensors) {
+        sensors.get().into_iter().for_each(|balancer| self.balance_with(balancer));
+    }
+
     /// Connects the workers to the load balancer. Call this before the first job.
     pub fn balance_with(&self, balancer: Arc<Balancer>) {
         let _ = self.shared.balancer.set(balancer);

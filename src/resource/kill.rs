@@ -65,7 +65,7 @@ impl Worker {
         self.killed = true;
         self.watched.iter_mut().for_each(WatchedResource::kill);
         for index in 0..self.watched.len() {
-            if self.find_containers(index) {
+            if self.find_own_unit(index) {
                 self.watched[index].kill();
                 // Mark it as killed even if no container ran, so that the rest of the lease is not
                 // spent waiting for the container engine.
@@ -102,7 +102,7 @@ impl Worker {
         }
         for (watched, resource) in self.watched.iter_mut().zip(&self.group.resources) {
             // Query the status again: the container engine may still complete an aborted start.
-            if resource.compose().is_some() && resource.monitoring.every.is_some() {
+            if crate::kinds::unit(&resource.kind).is_some() && resource.monitoring.every.is_some() {
                 watched.query_within(Duration::ZERO);
             }
         }
@@ -124,7 +124,7 @@ impl Worker {
     /// Whether a script reports its resource as running although its processes were killed. The
     /// resource may run in unrelated processes, as a virtual machine does.
     pub(super) fn runs_elsewhere(&mut self, label: &str, program: &ScriptKind) -> bool {
-        if program.unit().is_some() || program.compose().is_some() {
+        if program.unit().is_some() || program.has_own_unit() {
             return false;
         }
         let runs = matches!(

@@ -8,9 +8,10 @@ mod options;
 mod removal;
 mod share;
 
-use super::native::{ActionDeadline, MountContext, NativeResult, NativeState};
+use crate::native::MountContext;
 use disk::MountSource;
 use latido_config::Mount;
+use latido_kind::{ActionDeadline, NativeResult, NativeState};
 use latido_messages::{Message, msg};
 use latido_platform::mount_table::{ABORTED, MountTable, Mounted};
 use rustix::io::Errno;

@@ -1,23 +1,22 @@
-//! Built-in resources that need no script: disks, DRBD, containers, routes and source addresses.
+//! Built-in resources that need no script: disks, routes, source addresses and the [`kinds`].
 //!
 //! Each action runs in a separate process, because it may block in the kernel: a hung disk must not
 //! block the worker, which enforces the timeout. The worker treats that process like any other
 //! program and logs its output.
-use super::{compose, drbd, mount, route, source};
-use latido_config::{Compose, Mount, ResourceSpec, Route};
+use super::{kinds, mount, route, source};
+use latido_config::{Mount, ResourceSpec, Route};
+use latido_kind::{ActionDeadline, NativeAction, NativeState, RECORDS, print_reason};
 use latido_messages::Message;
-use latido_platform::output::{RECORD_MARK, ScriptOutput};
+use latido_platform::output::ScriptOutput;
 use serde::{Deserialize, Serialize};
 use std::net::IpAddr;
 use std::path::PathBuf;
 use std::process::Command;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 /// The environment variable that passes the resource to the process. An argument would be visible
 /// to all users.
 const VARIABLE: &str = "LATIDO_RESOURCE";
-/// The variable by which the worker asks for a failure's reason as a JSON record too.
-const RECORDS: &str = "LATIDO_RECORDS";
 /// Exit codes, as defined by LSB for `status`.
 const DONE: u8 = 0;
 const FAILED: u8 = 1;
@@ -27,10 +26,14 @@ const STOPPED: u8 = 3;
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) enum Native {
     Mount(Mount, MountContext),
-    Drbd(String),
     Route(Route),
     Source(IpAddr),
-    Compose(Compose),
+    /// A resource of the kind with this word. `has_unit`: it has processes.
+    Kind {
+        word: String,
+        settings: serde_json::Value,
+        has_unit: bool,
+    },
 }
 
 /// The state that a mount needs besides its configuration.
@@ -42,40 +45,18 @@ pub(super) struct MountContext {
     pub(super) ran: bool,
 }
 
-/// Whether the resource is active.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum NativeState {
-    Running,
-    Stopped,
-}
-
-/// The result of an action; an error gives the cause and the fix.
-pub(super) type NativeResult = Result<(), Message>;
-
-/// The time by which an action must finish.
-#[derive(Clone, Copy, Debug)]
-pub(super) struct ActionDeadline(Instant);
-
-impl ActionDeadline {
-    pub(super) fn within(span: Duration) -> ActionDeadline {
-        ActionDeadline(Instant::now() + span)
-    }
-
-    pub(super) fn left(self) -> Duration {
-        self.0.saturating_duration_since(Instant::now())
-    }
-}
-
 impl Native {
     /// `None` if this kind of resource is not built in.
     pub(super) fn of(kind: &ResourceSpec) -> Option<Native> {
         Some(match kind {
             ResourceSpec::Mount(mount) => Native::Mount(mount.clone(), MountContext::default()),
-            ResourceSpec::Drbd(name) => Native::Drbd(name.clone()),
             ResourceSpec::Route(route) => Native::Route(route.clone()),
             ResourceSpec::Source(address) => Native::Source(*address),
-            ResourceSpec::Compose(compose) => Native::Compose(compose.clone()),
-            _ => return None,
+            _ => {
+                let driver = kinds::of(kind)?;
+                let (word, has_unit) = (driver.word().to_owned(), driver.unit(kind).is_some());
+                Native::Kind { word, settings: driver.settings(kind)?, has_unit }
+            }
         })
     }
 
@@ -88,32 +69,34 @@ impl Native {
         command
     }
 
-    fn act(&self, action: &str, limit: ActionDeadline) -> Result<u8, Message> {
-        let done = |done: NativeResult| done.map(|()| DONE);
-        match (action, self) {
-            ("start", Native::Mount(it, setting)) => done(mount::start(it, setting, limit)),
-            ("start", Native::Drbd(name)) => done(drbd::start(name, limit)),
-            ("start", Native::Route(route)) => done(route::start(route)),
-            ("start", Native::Source(address)) => done(source::start(*address)),
-            ("start", Native::Compose(it)) => done(compose::start(it, limit)),
-            ("stop", Native::Mount(it, setting)) => done(mount::stop(it, setting, limit)),
-            ("stop", Native::Drbd(name)) => done(drbd::stop(name, limit)),
-            ("stop", Native::Route(route)) => done(route::stop(route)),
-            ("stop", Native::Source(address)) => done(source::stop(*address)),
-            ("stop", Native::Compose(it)) => done(compose::stop(it, limit)),
-            ("validate", Native::Compose(it)) => done(compose::validate(it, limit)),
-            ("status", native) => {
-                let found = match native {
-                    Native::Mount(it, setting) => mount::status(it, setting, limit),
-                    Native::Drbd(name) => drbd::status(name, limit),
-                    Native::Route(route) => route::status(route),
-                    Native::Source(address) => source::status(*address),
-                    Native::Compose(it) => compose::status(it, limit),
-                };
-                found.map(|found| if found == NativeState::Running { DONE } else { STOPPED })
+    /// Returns the exit code.
+    fn act(self, action: &str, limit: ActionDeadline) -> Result<u8, Message> {
+        use NativeAction::{Start, Status, Stop, Validate};
+        let action = match action {
+            "start" => Start,
+            "stop" => Stop,
+            "status" => Status,
+            "validate" => Validate,
+            other => return Err(format!("unknown action {other}").into()),
+        };
+        let done = |()| NativeState::Running;
+        let state = match (action, self) {
+            (_, Native::Kind { word, settings, .. }) => {
+                let driver = kinds::KINDS.iter().find(|kind| kind.word() == word);
+                driver.ok_or("unknown kind of resource")?.act(action, settings, limit)
             }
-            (other, _) => Err(format!("unknown action {other}").into()),
-        }
+            (Start, Native::Mount(it, setting)) => mount::start(&it, &setting, limit).map(done),
+            (Start, Native::Route(route)) => route::start(&route).map(done),
+            (Start, Native::Source(address)) => source::start(address).map(done),
+            (Stop, Native::Mount(it, setting)) => mount::stop(&it, &setting, limit).map(done),
+            (Stop, Native::Route(route)) => route::stop(&route).map(done),
+            (Stop, Native::Source(address)) => source::stop(address).map(done),
+            (Status, Native::Mount(it, setting)) => mount::status(&it, &setting, limit),
+            (Status, Native::Route(route)) => route::status(&route),
+            (Status, Native::Source(address)) => source::status(address),
+            (Validate, _) => Err("unknown action validate".into()),
+        }?;
+        Ok(if action == Status && state == NativeState::Stopped { STOPPED } else { DONE })
     }
 }
 
@@ -134,18 +117,6 @@ pub fn act(action: &str) -> u8 {
     }
 }
 
-/// Passes the reason for the exit code to the worker.
-pub(super) fn print_reason(why: &Message) {
-    println!("{why}");
-    if std::env::var_os(RECORDS).is_some() {
-        println!("{}", record(why));
-    }
-}
-
-fn record(why: &Message) -> String {
-    format!("{}{}", char::from(RECORD_MARK), serde_json::to_string(why).unwrap_or_default())
-}
-
 /// Returns why the process failed: its JSON record if there is one, otherwise its last output.
 pub(super) fn reason(output: &ScriptOutput) -> Message {
     let reason = serde_json::from_slice(output.record()).unwrap_or_else(|_| output.last().into());
@@ -161,7 +132,7 @@ mod tests {
     fn a_long_reason_reaches_the_worker_as_a_message() {
         let why = msg!(mount_no_device, name = "x".repeat(500));
         let (reader, writer) = rustix::pipe::pipe().expect("a pipe");
-        let printed = format!("in English\n{}\n", record(&why));
+        let printed = format!("in English\n{}\n", latido_kind::reason_record(&why));
         rustix::io::write(writer, printed.as_bytes()).expect("written");
         let mut output =
             ScriptOutput::new(reader, "test", "test".into(), log::Level::Debug).with_records();

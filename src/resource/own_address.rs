@@ -5,21 +5,12 @@
 //! packets. So a floating address is added only after the machine's own, and is reordered if
 //! necessary.
 use latido_core::time::Instant;
+use latido_kind::machine::is_own_address;
 use latido_platform::netlink::{Flags, IfAddress, Interface, NetlinkSocket, Scope};
 use latido_platform::thread::lock;
 use std::collections::BTreeMap;
 use std::net::IpAddr;
 use std::sync::{Arc, Mutex};
-
-/// Whether the machine's network configuration has assigned this address, and it can be used.
-pub fn is_own_address(address: &IfAddress) -> bool {
-    let is_fallback = matches!(address.address, IpAddr::V4(ip) if ip.is_link_local());
-    address.is_the_machines()
-        && address.scope == Scope::Global
-        && !is_fallback
-        && !latido_config::is_cable_address(address.address)
-        && !address.flags.contains(Flags::TENTATIVE)
-}
 
 /// The machine's own address that an interface is expected to have.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -1,9 +1,10 @@
 //! Checks of a configuration against this machine before any resource is started: which scripts are
 //! missing, and which addresses are the machine's own.
 use super::address::{OwnAddress, among, machines};
-use super::readiness::{Inspection, obstacles};
+use super::readiness::obstacles;
 use super::script::ScriptKind;
 use latido_config::{GroupConfig, NodeConfig, Resource, ResourceSpec, name_hash, subject};
+use latido_kind::Inspection;
 use latido_platform::netlink::NetlinkSocket;
 use std::path::Path;
 
@@ -79,7 +80,7 @@ pub fn processes_of(resource: &Resource) -> Option<(String, Option<String>)> {
     if !resource.ends_by_kill() || resource.is_address() {
         return None;
     }
-    let slice = resource.compose().map(super::compose::slice_name);
+    let slice = super::kinds::unit(&resource.kind);
     Some((family_name(resource), slice.or_else(|| super::script::unit_of(&resource.kind))))
 }
 

@@ -2,9 +2,10 @@
 //!
 //! The dependencies of a disabled service are not started at boot, so its first start would have to
 //! wait for the network, mounts and a container engine. A standby starts them in advance.
-use super::readiness::{Obstacle, group_provides};
+use super::readiness::Obstacle;
 use super::script::unit_of;
 use latido_config::GroupConfig;
+use latido_kind::group_provides;
 use latido_messages::{Message, msg};
 use latido_platform::systemd::{self, QUERY_TIMEOUT, UnitProperties, show};
 use std::path::Path;
@@ -109,7 +110,7 @@ pub fn prepare_units(group: &GroupConfig, all: &[GroupConfig], request: bool) ->
         resources.filter_map(|it| unit_of(&it.kind)).map(full_name).collect();
     let mut obstacles = Vec::new();
     for (index, resource) in group.resources.iter().enumerate() {
-        let daemon = super::compose::daemon_unit(resource);
+        let daemon = super::kinds::required_unit(&resource.kind);
         let Some(unit) = daemon.map(|_| resource.name.clone()).or_else(|| unit_of(&resource.kind))
         else {
             continue;

@@ -3,6 +3,7 @@ use super::native::Native;
 use super::ocf::Agent;
 use super::systemd::{SystemdService, UnitState, start_command, stop_command, unit_of_script};
 use latido_config::ResourceSpec;
+pub(super) use latido_kind::machine::{code_lines, text_of};
 use latido_messages::{Message, msg};
 use latido_platform::output::ScriptOutput;
 use latido_platform::permissions::{
@@ -83,17 +84,7 @@ impl ScriptKind {
         init_d: &Path,
     ) -> Result<ScriptKind, Message> {
         match kind {
-            ResourceSpec::Address(_) | ResourceSpec::Run(_) | ResourceSpec::Ipvs(_) => {
-                Err(msg!(script_none))
-            }
             ResourceSpec::Ocf(ocf) => Agent::locate(ocf).map(ScriptKind::Agent),
-            ResourceSpec::Mount(_)
-            | ResourceSpec::Compose(_)
-            | ResourceSpec::Drbd(_)
-            | ResourceSpec::Route(_)
-            | ResourceSpec::Source(_) => {
-                Native::of(kind).map(ScriptKind::Native).ok_or_else(|| msg!(script_none))
-            }
             ResourceSpec::Service { name, script_dirs } => {
                 if let Some(path) = search(Path::new(name), script_dirs)? {
                     return Ok(ScriptKind::script(path, &[]));
@@ -122,6 +113,7 @@ impl ScriptKind {
                     None => Err(msg!(script_not_found, script, dirs = list(script_dirs))),
                 }
             }
+            _ => Native::of(kind).map(ScriptKind::Native).ok_or_else(|| msg!(script_none)),
         }
     }
 
@@ -202,12 +194,9 @@ impl ScriptKind {
         matches!(self, ScriptKind::Agent(agent) if agent.is_promotable())
     }
 
-    /// Its settings, if it runs containers.
-    pub(super) fn compose(&self) -> Option<&latido_config::Compose> {
-        match self {
-            ScriptKind::Native(Native::Compose(compose)) => Some(compose),
-            _ => None,
-        }
+    /// Whether it is of a kind that keeps its processes in a unit of its own.
+    pub(super) fn has_own_unit(&self) -> bool {
+        matches!(self, ScriptKind::Native(Native::Kind { has_unit: true, .. }))
     }
 
     /// Creates the reader for an action's output.
@@ -340,17 +329,6 @@ pub(super) fn reports_daemons_end(path: &Path) -> bool {
 fn mentions(script: &Path, words: &[&str]) -> bool {
     let text = text_of(script).unwrap_or_default().to_ascii_lowercase();
     code_lines(&text).any(|line| words.iter().any(|word| line.contains(word)))
-}
-
-pub(super) fn code_lines(script: &str) -> impl Iterator<Item = &str> {
-    let is_comment = |line: &&str| line.starts_with('#') && !line.starts_with("#!");
-    script.lines().map(str::trim_start).filter(move |line| !is_comment(line))
-}
-
-/// The beginning of a script, if it is text.
-pub(super) fn text_of(path: &Path) -> Option<String> {
-    const READ: u64 = 256 << 10;
-    std::io::read_to_string(std::fs::File::open(path).ok()?.take(READ)).ok()
 }
 
 /// Whether the status action itself has failed. In LSB, 1 to 3 mean "not running" and 4 "unknown";

@@ -83,7 +83,7 @@ pub(super) struct ResourcesShared {
     pub(super) leftovers: OnceLock<Arc<Leftovers>>,
     /// The hook for file sync.
     pub(super) carrier: OnceLock<DataHook>,
-    pub(super) balancer: OnceLock<Arc<crate::balance::Balancer>>,
+    pub(super) balancer: OnceLock<Arc<latido_balance::Balancer>>,
     /// Sends announcements and probes; `None` without permission.
     pub(super) packets: Option<packet::PacketSocket>,
     /// The interfaces on which floating addresses wait for the machine's own.

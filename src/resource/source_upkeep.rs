@@ -3,10 +3,10 @@
 //!
 //! If the copy were updated only at the next status query, it could point to a router that DHCP has
 //! replaced.
-use super::native::NativeState;
 use super::source;
 use super::worker::Worker;
 use latido_config::ResourceSpec;
+use latido_kind::NativeState;
 use latido_platform::netlink::NetlinkMonitor;
 use log::{debug, info};
 use rustix::fd::BorrowedFd;

@@ -48,7 +48,8 @@ pub(super) enum StatusResult {
 /// The source of the status for this kind of resource.
 pub(super) fn status_source(kind: &ResourceSpec) -> StatusSource {
     match kind {
-        ResourceSpec::Run(_) | ResourceSpec::Compose(_) => StatusSource::Program,
+        ResourceSpec::Run(_) => StatusSource::Program,
+        _ if crate::kinds::unit(kind).is_some() => StatusSource::Program,
         ResourceSpec::Ocf(_) => StatusSource::Agent,
         _ => match ScriptKind::locate(kind) {
             Ok(program) if program.unit().is_some() => StatusSource::Systemd,
@@ -72,8 +73,8 @@ impl Worker {
     pub(super) fn poll_status(&mut self, index: usize) -> Option<StatusResult> {
         let monitoring = &self.group.resources[index].monitoring;
         let (every, limit) = (monitoring.every?, monitoring.timeout);
-        let is_compose = self.group.resources[index].compose().is_some();
-        let every = if self.up || is_compose || self.unpromoted.runs_here(index) {
+        let has_own_unit = crate::kinds::unit(&self.group.resources[index].kind).is_some();
+        let every = if self.up || has_own_unit || self.unpromoted.runs_here(index) {
             every
         } else {
             every.max(STANDBY_INTERVAL)
@@ -233,7 +234,7 @@ impl Worker {
         Some(match pending_query.program.state(end, pending_query.output.head()) {
             ScriptStatus::Running => StatusResult::Runs,
             ScriptStatus::Unpromoted => StatusResult::Unpromoted,
-            ScriptStatus::Stopped if pending_query.program.compose().is_some() => {
+            ScriptStatus::Stopped if pending_query.program.has_own_unit() => {
                 StatusResult::Stopped(output.unwrap_or_default())
             }
             ScriptStatus::Stopped => StatusResult::Stopped(msg!(script_status_stopped)),

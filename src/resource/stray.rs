@@ -77,10 +77,12 @@ impl Worker {
         }
         let daemons = signalled_by(program, says_running, &self.disks());
         let age = daemons.iter().map(|it| clock::now().since(it.started).micros()).max();
+        let is_certain = program.has_own_unit();
         match (age, &self.group.resources[index].kind) {
             (Some(micros), _) => PriorRun::For(Duration::from_micros(micros)),
-            (None, ResourceSpec::Service { .. } | ResourceSpec::Compose(_)) if says_running => {
-                let is_certain = program.compose().is_some();
+            (None, kind)
+                if says_running && (is_certain || matches!(kind, ResourceSpec::Service { .. })) =>
+            {
                 PriorRun::ByStatus { was_stopped: is_certain || self.watched[index].was_stopped() }
             }
             (None, _) => PriorRun::None,

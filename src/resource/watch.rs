@@ -3,7 +3,7 @@
 //!
 //! Nothing here blocks. The worker sleeps until a process exits, a query finishes or a timer
 //! expires, and the engine's jobs always come first.
-use super::compose::ContainerSlice;
+use super::kinds;
 use super::liveness::{
     CONFIRM, LastStatus, Liveness, SeenRunning, StatusRecord, StatusSource, evaluate,
 };
@@ -450,7 +450,7 @@ impl Worker {
         if !self.watched[index].heads.is_empty() {
             return;
         }
-        if !self.find_containers(index) && self.watched[index].source != StatusSource::Systemd {
+        if !self.find_own_unit(index) && self.watched[index].source != StatusSource::Systemd {
             self.find_units(index);
         }
         let watched = &mut self.watched[index];
@@ -465,11 +465,11 @@ impl Worker {
         }
     }
 
-    /// Finds the processes of a resource's containers. Returns false for other kinds of resource.
-    pub(super) fn find_containers(&mut self, index: usize) -> bool {
-        let compose = self.group.resources.get(index).and_then(Resource::compose);
-        let Some((compose, runtime)) = compose.zip(self.runtime_dir()) else { return false };
-        self.watched[index].units = ContainerSlice::of(compose, runtime).families();
+    /// Finds the processes of a kind that has a unit of its own. Returns false for other resources.
+    pub(super) fn find_own_unit(&mut self, index: usize) -> bool {
+        let unit = self.group.resources.get(index).and_then(|it| kinds::unit(&it.kind));
+        let Some((unit, runtime)) = unit.zip(self.runtime_dir()) else { return false };
+        self.watched[index].units = kinds::processes(&unit, runtime).unwrap_or_default();
         true
     }
 
@@ -488,10 +488,10 @@ impl Worker {
         if self.is_promotable(index) {
             return self.watch_unpromoted(index);
         }
-        let is_compose = self.group.resources[index].compose().is_some();
+        let has_own_unit = crate::kinds::unit(&self.group.resources[index].kind).is_some();
         match self.poll_status(index) {
             // For `compose`, a failed status means that some of its containers run.
-            Some(StatusResult::Runs | StatusResult::Failed(_)) if is_compose => {
+            Some(StatusResult::Runs | StatusResult::Failed(_)) if has_own_unit => {
                 self.found_stray(index)
             }
             // A failed status does not show whether it is running.
@@ -514,7 +514,8 @@ impl Worker {
     fn found_stray(&mut self, index: usize) {
         let resource = self.group.resources[index].clone();
         let label = self.label(&resource);
-        let stops = resource.monitoring.stray == Stray::Stop || resource.compose().is_some();
+        let stops = resource.monitoring.stray == Stray::Stop
+            || crate::kinds::unit(&resource.kind).is_some();
         if stops && !self.shared.is_maintained() {
             self.log(Level::Warning, index, &msg!(resource_stray_stopped));
             let stopped =

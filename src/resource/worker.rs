@@ -423,7 +423,7 @@ impl Worker {
 
     /// Whether a service has no known process left.
     fn has_ended(&mut self, index: usize) -> bool {
-        self.find_containers(index);
+        self.find_own_unit(index);
         is_monitored_service(&self.group.resources[index]) && !self.watched[index].has_processes()
     }
 

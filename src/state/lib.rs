@@ -14,7 +14,7 @@ mod sensor_event;
 pub use conditions::Conditions;
 pub use defects::{DefectKey, Defects};
 pub use engine_handle::{EngineCall, EngineHandle};
-pub use observations::{Observations, Observer};
+pub use observations::{Observations, Observer, log_readiness};
 pub use resource_table::{
     CheckStatus, ProcessPlaces, ResourceHealth, ResourceNote, ResourceStatus, ResourceTable,
 };

@@ -1,9 +1,11 @@
 //! Observations about this node's groups. The status shows their reasons; the core learns only
 //! whether they hold.
 use crate::SensorEvent;
+use latido_api::Level;
+use latido_api::event_log::log_event;
 use latido_core::id::GroupId;
 use latido_core::observations::Observation;
-use latido_messages::Message;
+use latido_messages::{Message, msg};
 use latido_platform::mailbox::Sender;
 use latido_platform::thread::lock;
 use std::collections::BTreeMap;
@@ -17,8 +19,8 @@ use std::time::Instant;
 pub enum Observer {
     /// The inspection of the group's resources and programs.
     Resources,
-    /// The inspection of Compose files and their images.
-    Containers,
+    /// The sensor of the kind of resource with this name.
+    Kind(&'static str),
     /// The monitoring of this machine's own addresses and routes.
     Network,
     /// The comparison of the route to a floating address with its network.
@@ -121,6 +123,13 @@ impl Observations {
         all.get(&group).filter(|(at, _)| *at >= since).map(|(_, why)| why.clone())
     }
 
+    /// The reasons of all observers but one.
+    pub fn except(&self, group: usize, what: Observation, but: Observer) -> Vec<Message> {
+        let all = lock(&self.0.reasons);
+        let others = all.iter().filter(|(key, _)| (key.0, key.1) == (group, what) && key.2 != but);
+        others.flat_map(|(_, reasons)| reasons.clone()).collect()
+    }
+
     /// The reasons of one observer.
     pub fn by(&self, group: usize, what: Observation, by: Observer) -> Vec<Message> {
         lock(&self.0.reasons).get(&(group, what, by)).cloned().unwrap_or_default()
@@ -154,6 +163,16 @@ impl Observations {
     /// Whether that was noted since the last call.
     pub fn take_losses_accepted(&self) -> bool {
         self.0.losses_accepted.swap(false, Ordering::Relaxed)
+    }
+}
+
+/// Logs how the reasons why this node is not ready for a group have changed.
+pub fn log_readiness(group: &str, before: &[Message], now: &[Message]) {
+    for why in now.iter().filter(|why| !before.contains(why)) {
+        log_event(Level::Warning, group, &msg!(standby_obstacle, why));
+    }
+    if now.is_empty() && !before.is_empty() {
+        log_event(Level::Notice, group, &msg!(standby_ready));
     }
 }
 

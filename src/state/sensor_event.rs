@@ -32,8 +32,8 @@ pub enum SensorEvent {
     Group(GroupId, latido_core::group_input::GroupInput),
     /// The next piece of this node's new bulletin.
     Bulletin(latido_core::bulletin::BulletinPiece),
-    /// Whether the kernel can run a group's virtual services.
-    Ipvs(GroupId, bool),
+    /// Whether the kernel has what a group's kinds of resource need.
+    Supported(GroupId, bool),
     /// What the load balancer shares with its peers.
     Balance(latido_core::balance::BalanceNote),
     /// Whether all conditions that a group needs are good here.

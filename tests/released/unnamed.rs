@@ -19,6 +19,7 @@ pub(crate) use latido_api::balance::{
 pub(crate) use latido_api::checks::TrackingTask;
 pub(crate) use latido_api::guards::{HeldBack, LifeSign, ReferenceReport};
 pub(crate) use latido_api::health::{HealthReport, HealthState};
+pub(crate) use latido_balance::Balancer;
 pub(crate) use latido_config::{
     BalanceConfig, CheckOptions, ClusterLabels, ConnectionSync, EtcdConfig, IpvsPart,
     NotifyProgram, OnFailure, RealServer, RefusedCluster, Track, TrackedCheck, VirtualService,
@@ -43,7 +44,6 @@ pub(crate) use latido_platform::ipvs::{
     Forwarding, IpvsServer, IpvsService, Persistence, SchedulerFlags, ServiceKey,
 };
 pub(crate) use latido_platform::netlink::DropRoute;
-pub(crate) use latido_resource::balance::Balancer;
 pub(crate) use latido_resource::{CheckAnswer, CheckStatus};
 
 default!(Answer);

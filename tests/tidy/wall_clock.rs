@@ -18,7 +18,7 @@ fn nothing_that_decides_reads_the_wall_clock() {
         "src/engine/trials/",
         "src/resource/outside_daemon.rs",
         // Only as the first value of a counter.
-        "src/resource/volume/stamp.rs",
+        "src/storage/volume/stamp.rs",
         "src/node/hooks/mod.rs",
         "src/node/logging/",
         "src/api/history/",

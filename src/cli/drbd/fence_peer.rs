@@ -1,7 +1,7 @@
 //! `latido drbd fence-peer`: DRBD's handler. It forwards DRBD's request to the daemon, and exits
 //! with the code that the daemon returns.
 use crate::cli::durations;
-use latido_resource::drbd::{HANDLER_SOCKET, OUTDATED, UNFENCED};
+use latido_storage::drbd::{HANDLER_SOCKET, OUTDATED, UNFENCED};
 use std::io::{self, BufRead, BufReader, Read, Write};
 use std::os::unix::net::UnixStream;
 use std::path::Path;

@@ -3,7 +3,7 @@ use latido_api::report::GroupReport;
 use latido_api::{Client, ControlRequest, Order, groups_with};
 use latido_config::Rule;
 use latido_core::io::Phase;
-use latido_resource::drbd::{self, ACCEPT, DrbdResource, DrbdSettings, HANDLER_SOCKET};
+use latido_storage::drbd::{self, ACCEPT, DrbdResource, DrbdSettings, HANDLER_SOCKET};
 use std::fs::{File, TryLockError};
 use std::io::Write;
 use std::os::unix::fs::OpenOptionsExt;

@@ -8,7 +8,7 @@ use crate::console::localized;
 use crate::remote::{AgentSession, ConfigDraft, FileContents, progress};
 use latido_inspect::forgotten::FilePurpose;
 use latido_messages::msg;
-use latido_resource::volume::VolumeStage;
+use latido_storage::volume::VolumeStage;
 
 /// Creates or repairs all volumes, applies the configuration, and returns the closing message.
 ///

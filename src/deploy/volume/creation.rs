@@ -9,7 +9,7 @@ use latido_config::{
     ServicePort, Transport, VolumeBacking, VolumeConfig, VolumeFlush, drbd_condition,
 };
 use latido_messages::{Message, msg};
-use latido_resource::volume::{VolumeRecord, VolumeStage};
+use latido_storage::volume::{VolumeRecord, VolumeStage};
 
 /// The plan for one volume.
 pub(super) struct VolumeCreation<'a> {

@@ -2,7 +2,7 @@
 use super::node::{CopyFacts, ReplicationAddress, VolumeSurvey};
 use latido_config::{VolumeBacking, VolumeConfig, is_cable_address};
 use latido_platform::netlink::TableRoute;
-use latido_resource::volume::{VolumeHost, VolumeRecord, VolumeStage};
+use latido_storage::volume::{VolumeHost, VolumeRecord, VolumeStage};
 use std::net::SocketAddr;
 
 /// What is left to do for a volume. Node 0 is the one on which the command runs, if it has a copy.

@@ -4,7 +4,7 @@ use super::site::{DRY_RUN, VolumeEnd, VolumeSite, proceeds};
 use crate::apply::{self, ApplyOptions};
 use latido_api::volumes::{VolumeState, volumes_of};
 use latido_config::remove_volume;
-use latido_resource::volume::VolumeStage;
+use latido_storage::volume::VolumeStage;
 use std::path::PathBuf;
 
 /// Where the directories come from.

@@ -39,8 +39,8 @@ pub(super) enum ControlCommand<'a> {
     UseUplink(Option<&'a str>),
     Direct(DirectCommand<'a>),
     Order(CoreOrder<'a>),
-    /// A request for the load balancer.
-    Balance(&'a ControlRequest),
+    /// A request that a kind of resource answers.
+    Kind(&'a ControlRequest),
 }
 
 /// A companion that asks for its settings.
@@ -132,7 +132,7 @@ impl<'a> ControlCommand<'a> {
             Order::Uplink => Settings(SettingsOf::Uplink),
             Order::UseUplink => ControlCommand::UseUplink(name),
             Order::Balance | Order::Drain | Order::Enable | Order::ServerChecked => {
-                ControlCommand::Balance(request)
+                ControlCommand::Kind(request)
             }
             Order::Checks => Direct(DirectCommand::Checks { all: false }),
             Order::AllChecks => Direct(DirectCommand::Checks { all: true }),

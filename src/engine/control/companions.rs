@@ -4,12 +4,10 @@ use latido_api::companions::{SyncReport, UplinkState, UplinksReport};
 use latido_api::history::Journal;
 use latido_api::protocol::ControlReply;
 use latido_api::tickle::TickleNews;
-use latido_api::volumes::VolumeReport;
 use latido_api::watched::WatchesReport;
 use latido_config::{FileSync, UPLINK_CONDITION};
 use latido_core::time::Duration;
-use latido_messages::{MessageTable, msg};
-use latido_resource::volume::KeeperReport;
+use latido_messages::MessageTable;
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Instant;
@@ -30,8 +28,6 @@ struct ReportTable {
     /// The manually selected uplink.
     wanted: Option<String>,
     watches: Option<(WatchesReport, Instant)>,
-    /// By the names of the group and the volume.
-    volumes: BTreeMap<(String, String), KeeperReport>,
     /// The number of reloads so far.
     reloads: u64,
     on_record: Option<OnRecord>,
@@ -53,22 +49,6 @@ impl CompanionReports {
         let table = self.lock();
         let fresh = table.watches.as_ref().filter(|(_, at)| at.elapsed() < HOLDS);
         fresh.map(|(report, _)| report.clone())
-    }
-
-    pub(crate) fn set_volume(&self, group: &str, report: KeeperReport) {
-        self.lock().volumes.insert((group.to_owned(), report.volume.name.clone()), report);
-    }
-
-    pub(super) fn volumes(&self, group: &str, messages: &mut MessageTable) -> Vec<VolumeReport> {
-        let table = self.lock();
-        let reports = table.volumes.iter().filter(|((of, _), _)| of == group);
-        let volumes = reports.map(|((_, name), KeeperReport { volume, problems, .. })| {
-            let mut volume = volume.clone();
-            let problems = problems.iter().map(|text| msg!(volume_labelled, name, text));
-            volume.problems = problems.map(|problem| messages.add(&problem)).collect();
-            volume
-        });
-        volumes.collect()
     }
 
     /// Counts a reload, which makes the companion `monitor` reread its files and keys.

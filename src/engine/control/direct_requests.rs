@@ -77,7 +77,9 @@ pub(super) fn obey(order: ClusterOrder, facts: &Facts) {
         ClusterOrder::ClearFailures(groups) => {
             clear_restarts(groups, facts);
             facts.obstacles.clear_notify_failures();
-            groups.iter().for_each(|id| facts.containers.accept_release(id.index()));
+            for kind in facts.kinds.iter() {
+                groups.iter().for_each(|id| kind.clear(id.index()));
+            }
         }
         ClusterOrder::Maintenance(lasts) => {
             let is_limited = |lasts: &Duration| lasts.millis() < LONGEST;
@@ -99,14 +101,13 @@ fn clear_restarts(groups: GroupSet, facts: &Facts) {
 
 /// Lists the checks that the companion must run.
 fn list(all: bool, facts: &Facts) -> CompanionChecks {
-    let balancer = facts.balancer.as_ref().filter(|_| all);
-    let balance = balancer.map(|balancer| balancer.config().tables()).unwrap_or_default();
-    let local = ChecksReport {
+    let mut local = ChecksReport {
         ok: true,
-        balance,
         tracked: if all { crate::tracking::tasks(facts) } else { Vec::new() },
         checks: checks::current(&facts.checks, &facts.resource_board),
+        ..ChecksReport::default()
     };
+    facts.kinds.iter().filter(|_| all).for_each(|kind| kind.add_checks(&mut local));
     let outside = facts.outside.as_deref().filter(|_| all);
     CompanionChecks { local, outside: outside.map(|it| it.tasks()).unwrap_or_default() }
 }
@@ -118,7 +119,7 @@ fn condition(
     facts: &Facts,
 ) -> Result<ControlReply, ControlReply> {
     let own = ["health", "failfast", crate::own_network::CONDITION].contains(&name)
-        || name.starts_with("drbd:");
+        || latido_resource::kinds::KINDS.iter().any(|kind| kind.sets_condition(name));
     if own || facts.told.has(name) || facts.tracked_as(name).is_some() {
         let why = format!("{name} is set by Latido itself");
         return Err(ControlReply::no(why, "choose another name and add it to the groups' `needs`"));

@@ -87,8 +87,6 @@ pub struct Facts {
     pub obstacles: latido_state::Observations,
     /// The checks that this node repeats against an owner.
     pub outside: Option<std::sync::Arc<crate::outside::OutsideChecks>>,
-    /// What is known about containers.
-    pub containers: std::sync::Arc<crate::containers::ContainerFindings>,
     /// The way to the status and to the core, for the engine's own threads.
     pub engine: latido_state::EngineHandle,
     /// The channel for commands to the resource workers.
@@ -113,8 +111,8 @@ pub struct Facts {
     pub routers: std::sync::Arc<crate::own_network::RouterQueries>,
     /// The peers' addresses on each link.
     pub paths: super::KnownPaths,
-    /// The load balancer, if it is configured.
-    pub balancer: Option<std::sync::Arc<latido_resource::balance::Balancer>>,
+    /// The sensors of the kinds of resource.
+    pub kinds: latido_kind::KindSensors,
     /// The translatable messages behind the texts in `gate` and `realtime`.
     pub messages: MessageTable,
 }
@@ -247,7 +245,6 @@ impl Facts {
             resource_board: latido_resource::ResourceTable::default(),
             obstacles: Default::default(),
             outside: None,
-            containers: Default::default(),
             engine: Default::default(),
             orders: None,
             checks: checks::placed(config),
@@ -260,7 +257,7 @@ impl Facts {
             owner_checks: Default::default(),
             routers: Default::default(),
             paths: Default::default(),
-            balancer: None,
+            kinds: Default::default(),
             messages: MessageTable::default(),
         }
     }
@@ -286,10 +283,8 @@ fn kind_of(spec: &ResourceSpec) -> StateWord<ResourceKind> {
         ResourceSpec::Run(_) => ResourceKind::Program,
         ResourceSpec::Ocf(_) => ResourceKind::Ocf,
         ResourceSpec::Mount(_) => ResourceKind::Mount,
-        ResourceSpec::Drbd(_) => ResourceKind::Drbd,
         ResourceSpec::Route(_) => ResourceKind::Route,
         ResourceSpec::Source(_) => ResourceKind::Source,
-        ResourceSpec::Ipvs(_) => ResourceKind::Ipvs,
-        ResourceSpec::Compose(_) => return "compose".into(),
+        _ => return latido_resource::kinds::of(spec).map_or("", |kind| kind.word()).into(),
     })
 }

@@ -197,10 +197,13 @@ impl OpenOrders {
         self.open.retain_mut(|OpenOrder { id, request, stage }| match stage {
             OrderStage::Unchecked(command) => {
                 let is_forced = forced.take().is_some_and(|it| it.0 == request.groups && at < it.1);
-                let balancer = facts.balancer.as_ref().filter(|_| !is_forced);
-                let services = balancer.map(|it| it.report().services).unwrap_or_default();
                 let order = (request.command, &request.groups[..]);
-                if let Some(refusal) = forecast::refuse_without_servers(order, report, &services) {
+                if let Some(refusal) = facts
+                    .kinds
+                    .iter()
+                    .filter(|_| !is_forced)
+                    .find_map(|kind| kind.refuse_order(order, report))
+                {
                     actions.push(OrderAction::Answer(*id, refusal));
                     return false;
                 }

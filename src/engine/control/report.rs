@@ -90,13 +90,13 @@ pub(super) fn build(
         syncs: facts.told.syncs(),
         uplinks: facts.told.uplinks(),
         watches: facts.told.watches(),
-        balance: facts.balancer.as_ref().map(|balancer| balancer.summary(&mut messages)),
         rivals,
         realtime: realtime(facts, &mut messages),
         events: events.into_iter().skip(older).map(|it| event_report(it, &mut messages)).collect(),
         messages,
         ..base
     };
+    facts.kinds.iter().for_each(|kind| kind.report(&mut report));
     latido_api::own_links::explain(&mut report);
     facts.told.add_messages(&mut report.messages);
     latido_api::copies::correct(&mut report);
@@ -253,11 +253,11 @@ fn group_report(
         trials,
         ports,
         obstacles: messages.add_all(
-            [Observer::Resources, Observer::Containers, Observer::Route]
-                .map(|by| facts.obstacles.by(group.index(), Observation::NotReady, by))
-                .concat()
+            facts
+                .obstacles
+                .except(group.index(), Observation::NotReady, Observer::Network)
                 .iter()
-                .chain(&facts.balancer.as_ref().and_then(|it| it.obstacle_of(group))),
+                .chain(&facts.kinds.findings(group.index()).obstacles),
         ),
         copies: super::copies::report(&known.copies, names),
         ..base

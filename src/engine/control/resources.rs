@@ -71,7 +71,6 @@ pub(super) fn health(
         checked_by: names(checkers(known), facts),
         ranking: ranking(group, known, facts),
         warnings: messages.add_all(&warnings(group, known, facts)),
-        volumes: facts.told.volumes(facts.names.group(group), messages),
         ..base
     }
 }
@@ -157,7 +156,7 @@ fn warnings(id: GroupId, known: &GroupStatus, facts: &Facts) -> Vec<Message> {
     warnings.extend(facts.trials.known().warnings.get(&id.index()).cloned());
     warnings
         .extend(others(unready_standbys(known)).map(|node| msg!(warning_not_ready, group, node)));
-    warnings.extend(facts.containers.warnings(id.index()));
+    warnings.extend(facts.kinds.findings(id.index()).warnings);
     let replacements = names(replacements, facts);
     warnings.extend(replacements.iter().map(|node| msg!(warning_replacement, group, node)));
     warnings
@@ -165,16 +164,17 @@ fn warnings(id: GroupId, known: &GroupStatus, facts: &Facts) -> Vec<Message> {
 
 /// The problems derived from this node's observations of a group.
 pub(super) fn problems(id: GroupId, known: &GroupStatus, facts: &Facts) -> Vec<NodeProblem> {
-    use ProblemKind::{AddressConflict, ContainerRelease, NotifyProgram, Outside, Stray};
+    use ProblemKind::{AddressConflict, NotifyProgram, Outside, Stray};
     let (index, group, obstacles) = (id.index(), facts.names.group(id), &facts.obstacles);
     let is_owner = known.local == Phase::Running;
     let nodes = facts.prefer.get(index).map_or(&[][..], Vec::as_slice);
+    let findings = facts.kinds.findings(index);
     let mut problems = facts.trials.known().problems(group, nodes);
     if known.local == Phase::Stopped {
-        problems.extend(Stray.each(group, facts.containers.strays(index)));
+        problems.extend(Stray.each(group, findings.strays));
     }
     problems.extend(AddressConflict.each("", obstacles.of(index, Observation::AddressConflict)));
-    problems.extend(ContainerRelease.each(group, facts.containers.missed_deployments(index)));
+    problems.extend(findings.problems);
     let outside = if known.health.reason == Some(HealthReason::Outside) {
         obstacles.of(index, Observation::FailsFromOutside)
     } else if is_owner && facts.outside.as_ref().is_some_and(|it| it.has_confirmed(index)) {

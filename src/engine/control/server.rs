@@ -12,12 +12,13 @@ use latido_api::Level;
 use latido_api::history::{Journal, Record};
 use latido_api::orders::forecast;
 use latido_api::problems::ProblemKind;
-use latido_api::protocol::{ControlReply, ControlRequest, Order, parse};
+use latido_api::protocol::{ControlReply, ControlRequest, parse};
 use latido_core::io::Command;
 use latido_messages::msg;
 use latido_node::logging::Logger;
 use latido_platform::process::Wake;
 use latido_platform::{thread, user};
+use latido_resource::kinds::KINDS;
 use rustix::event::{PollFd, PollFlags, Timespec, poll};
 use rustix::fd::AsFd;
 use std::io;
@@ -349,11 +350,12 @@ impl ServerLoop {
                     ControlReply::done(None)
                 }));
             }
-            ControlCommand::Balance(request) if request.command == Order::Balance => {
-                client.reply_with(crate::balance::report(&self.facts));
-            }
-            ControlCommand::Balance(request) => {
-                client.reply_with(crate::balance::command(request, &self.facts));
+            ControlCommand::Kind(request) => {
+                let answer = KINDS.iter().find_map(|kind| kind.answer(request, &self.facts.kinds));
+                client.reply_with(
+                    answer
+                        .ok_or_else(|| ControlReply::no("unknown request", "see `latido --help`")),
+                );
             }
             ControlCommand::Direct(command) => {
                 let (answer, order) = direct_requests::answer(command, journal, &self.facts);

@@ -69,9 +69,7 @@ impl Engine {
             self.parts.copy.note(origin);
             self.parts.notices.tell(self.now, Notice::CopyFrom(link, origin));
         }
-        if let Some(note) = self.parts.cluster.heard_image() {
-            self.parts.containers.note_image(note);
-        }
+        self.parts.kinds.iter().for_each(|kind| kind.observe_frame(&self.parts.cluster));
         if let Some((node, piece)) = self.parts.cluster.heard_bulletin() {
             self.parts.trials.put_piece(node, &piece);
         }

@@ -37,8 +37,8 @@ impl Engine {
                     self.parts.cluster.report_copy(self.now, disk, input);
                     continue;
                 }
-                SensorEvent::Ipvs(group, able) => {
-                    self.no_ipvs.set(group, !able);
+                SensorEvent::Supported(group, able) => {
+                    self.unsupported.set(group, !able);
                     self.ability(group)
                 }
                 SensorEvent::Balance(note) => Input::Balance { note },
@@ -71,7 +71,7 @@ impl Engine {
     }
 
     fn ability(&self, group: GroupId) -> Input<'static> {
-        let lacking = [self.no_interface, self.no_own_address, self.no_ipvs];
+        let lacking = [self.no_interface, self.no_own_address, self.unsupported];
         let able = !lacking.iter().any(|groups| groups.contains(group));
         Input::Able { group, able }
     }

@@ -227,7 +227,7 @@ impl NetworkWatcher {
                 Vec::from_iter(detour.map(|interface| msg!(network_detour, address, interface)));
             let what = (Observation::NotReady, Observer::Route);
             let before = self.facts.obstacles.set(index, what, now.clone());
-            crate::standby::log_changes(self.facts.names.group(first.group), &before, &now);
+            latido_state::log_readiness(self.facts.names.group(first.group), &before, &now);
         }
     }
 

@@ -11,7 +11,7 @@ use latido_node::run_dir::{NotedService, ProcessOwner, SharedDeadlines, noted_se
 use latido_platform::clock;
 use latido_platform::gate::Tag;
 use latido_platform::process_tree::Family;
-use latido_resource::compose::ContainerSlice;
+use latido_resource::kinds;
 use std::path::PathBuf;
 use std::process::{Child, Command, Stdio};
 use std::time::Duration;
@@ -53,8 +53,8 @@ impl LeaseGuard {
                 family.leave();
             }
             ProcessOwner::Unit(name) => {
-                if let Some(slice) = ContainerSlice::named(name, &self.release.runtime_dir) {
-                    return slice.families().iter().for_each(Family::kill);
+                if let Some(families) = kinds::processes(name, &self.release.runtime_dir) {
+                    return families.iter().for_each(Family::kill);
                 }
                 // Stop the unit first, or systemd would restart it. Also kill the units that are
                 // part of it: the server may run in one of them, as with PostgreSQL.

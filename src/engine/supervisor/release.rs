@@ -37,7 +37,7 @@ pub fn release_noted(runtime_dir: &Path) -> Result<Vec<String>, String> {
     let theirs: Vec<_> = others(runtime_dir).into_iter().flat_map(|(_, theirs)| theirs).collect();
     noted.retain(|ours| !theirs.iter().any(|it| it.address == ours.address));
     let removed = remove(&noted)?;
-    crate::balance::remove(runtime_dir);
+    latido_resource::kinds::KINDS.iter().for_each(|kind| kind.release(runtime_dir));
     // Keep the gate if one of our addresses remains on any interface, so that its traffic stays
     // blocked.
     let present = NetlinkSocket::open().and_then(|mut socket| Ok(socket.addresses()?));

@@ -75,8 +75,10 @@ impl GroupTrial {
         if std::mem::replace(&mut record.learnt_with, configuration) != configuration {
             record.learnt.ports.clear();
         }
-        let is_storage =
-            |kind: &ResourceSpec| matches!(kind, ResourceSpec::Mount(_) | ResourceSpec::Drbd(_));
+        let is_storage = |kind: &ResourceSpec| {
+            matches!(kind, ResourceSpec::Mount(_))
+                || latido_resource::kinds::of(kind).is_some_and(|it| it.holds_data())
+        };
         GroupTrial {
             index,
             has_data: config.syncs.iter().any(|sync| sync.group == group.name)
@@ -118,7 +120,7 @@ impl GroupTrial {
     }
 
     pub(super) fn inspect(&mut self, files: &mut FileHashes, facts: &Facts) {
-        let images = facts.containers.own_images(self.index);
+        let images = facts.kinds.findings(self.index).parts;
         self.now = files.fingerprint(self.configuration, &self.definitions, &images);
     }
 
@@ -289,7 +291,7 @@ impl GroupTrial {
             is_tried: served_at.is_some() && self.now.matches(served_with),
             cannot_restart: self.recorded_runs.is_some()
                 && (self.now.has_lost_files(served_with)
-                    || facts.containers.would_not_start(self.index)),
+                    || facts.kinds.findings(self.index).would_not_start),
             learnt: learnt.clone(),
             open: self.ports.open().cloned(),
             packages: self.packages.clone(),

@@ -128,7 +128,7 @@ impl PortWatch {
         }
         // A service that has failed has closed its ports, which the next owner must still open.
         if is_serving && Instant::now() >= self.sample_at {
-            let published = cx.facts.containers.published_ports(cx.index);
+            let published = cx.facts.kinds.findings(cx.index).ports;
             let processes = || cx.facts.resource_board.processes(cx.index);
             self.search.sample(cx.rules, (&learnt.ports, &published), processes);
             self.sample_at = Instant::now() + SAMPLES[usize::from(self.open().is_some())];

@@ -1,8 +1,8 @@
 //! Checks of this machine's prerequisites for load balancing.
 use super::local_machine::HostFinding;
+use latido_balance::{forwarding_problem, obstacle, real_server_problem};
 use latido_config::NodeConfig;
 use latido_platform::netlink::NetlinkSocket;
-use latido_resource::balance::{forwarding_problem, obstacle, real_server_problem};
 
 pub(super) fn check(config: &NodeConfig, node: usize) -> Vec<HostFinding> {
     let (balance, name, mut found) = (&config.balance, &config.nodes[node], Vec::new());

@@ -1,7 +1,7 @@
 //! The container section of `latido check`.
 use super::local_machine::{HostFinding, written};
 use latido_config::{GroupConfig, NodeConfig, Resource};
-use latido_resource::compose::{ComposeSurveyor, starts_containers};
+use latido_containers::compose::{ComposeSurveyor, starts_containers};
 use rustix::process::geteuid;
 
 /// What would keep a `compose` resource from starting on this node.
@@ -24,7 +24,7 @@ pub(super) fn advice(config: &NodeConfig) -> Vec<HostFinding> {
     for (place, group, resource) in resources(config) {
         let mut warn = |text: &str, fix: &str| found.push(warning(group, resource, text, fix));
         let name = &resource.name;
-        if starts_containers(resource) {
+        if starts_containers(&latido_resource::commands_of(resource)) {
             let text = format!(
                 "{name} starts containers that Latido cannot kill; with a restart policy, they \
                  also run on a standby after its boot"

@@ -1,7 +1,7 @@
 //! The checks of this machine's DRBD resources.
 use super::local_machine::HostFinding;
 use latido_config::{NodeConfig, ResourceSpec};
-use latido_resource::drbd::DrbdSettings;
+use latido_storage::drbd::DrbdSettings;
 
 /// A warning for each DRBD resource of this machine whose settings can lose writes.
 pub(super) fn check(config: &NodeConfig) -> Vec<HostFinding> {

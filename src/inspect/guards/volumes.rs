@@ -3,7 +3,7 @@
 use super::{Objection, ObjectionWeight, ProposedChange};
 use latido_config::NodeConfig;
 use latido_messages::msg;
-use latido_resource::volume::VolumeRecord;
+use latido_storage::volume::VolumeRecord;
 
 pub(super) fn guard(change: &ProposedChange<'_>) -> Vec<Objection> {
     // Only root can read the records.

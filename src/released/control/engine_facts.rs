@@ -62,7 +62,7 @@ pub struct Facts {
     pub files: OtherFiles,
     pub copy: CopySender,
     pub told: CompanionReports,
-    pub balancer: Option<std::sync::Arc<latido_resource::balance::Balancer>>,
+    pub balancer: Option<std::sync::Arc<latido_balance::Balancer>>,
     pub messages: MessageTable,
 }
 
@@ -71,13 +71,14 @@ macro_rules! shared_fields {
     ($($field:ident),+) => {
         impl From<Facts> for EngineFacts {
             fn from(facts: Facts) -> Self {
-                Self { $($field: facts.$field,)+ ..Self::default() }
+                let kinds = facts.balancer.into_iter().map(|it| it as _).collect();
+                Self { $($field: facts.$field,)+ kinds, ..Self::default() }
             }
         }
 
         impl From<EngineFacts> for Facts {
             fn from(facts: EngineFacts) -> Self {
-                Self { $($field: facts.$field,)+ }
+                Self { $($field: facts.$field,)+ balancer: facts.kinds.get() }
             }
         }
     };
@@ -87,7 +88,7 @@ shared_fields! {
     names, cards, link_witnesses, source, digest, authenticated, rule, basis, resources, prefer,
     objectives, takeovers, realtime, started, supervisor, gate, troubles, node, fences, references,
     heartbeat, times, gaps, inquests, watchdog, unfit, conditions, needs, tracked, resource_board,
-    obstacles, orders, checks, defects, file, files, copy, told, balancer, messages
+    obstacles, orders, checks, defects, file, files, copy, told, messages
 }
 
 impl Facts {

@@ -1,8 +1,8 @@
 //! Unmounting of a file system and its submounts, and termination of the processes that use them.
 use super::holders::{self, MountHolder};
 use super::{MountTarget, RESERVE, share};
-use crate::native::{ActionDeadline, NativeResult};
 use latido_config::VOLUMES_RUN_DIR;
+use latido_kind::{ActionDeadline, NativeResult};
 use latido_messages::{Message, msg};
 use latido_platform::backoff::Backoff;
 use latido_platform::fs_freeze;

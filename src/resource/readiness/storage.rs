@@ -1,20 +1,13 @@
-//! Readiness of mounts and DRBD resources.
+//! Readiness of mounts.
 use super::{EarlierResources, Inspection, Readiness};
-use crate::drbd;
 use crate::mount::{self, disk};
 use disk::MountSource;
 use latido_config::Mount;
+use latido_kind::machine::{is_installed, module};
 use latido_messages::msg;
 use latido_platform::mount_table::MountTable;
-use latido_platform::process::printed_by;
-use latido_platform::user_program;
 use std::path::Path;
-use std::process::Command;
-use std::time::Duration;
 
-/// Command directories that are not in an ordinary user's `PATH`.
-pub(super) const SYSTEM_DIRS: [&str; 3] = ["/usr/local/sbin", "/usr/sbin", "/sbin"];
-const LOOKUP_TIMEOUT: Duration = Duration::from_secs(5);
 /// Network file systems that need a `mount.TYPE` helper, each with its Debian package.
 const HELPERS: [(&str, &str); 7] = [
     ("nfs", "nfs-common"),
@@ -91,31 +84,6 @@ fn device(it: &Mount, earlier: &EarlierResources) -> Readiness {
     }
 }
 
-pub(super) fn drbd(name: &str, how: Inspection) -> Readiness {
-    if !is_installed("drbdadm") {
-        let missing = msg!(drbd_no_program, program = "drbdadm");
-        return if how == Inspection::Files { Err(missing) } else { Ok(()) };
-    }
-    // Check only a resource that is down; the condition `drbd:NAME` covers one that is up.
-    let is_down = || drbd::picture().is_ok_and(|state| state.of(name).is_none());
-    if how == Inspection::Files || !rustix::process::geteuid().is_root() || !is_down() {
-        return Ok(());
-    }
-    if !drbd::is_loaded() {
-        module("drbd", "")?;
-    }
-    let disks = drbd::run("drbdadm", &["sh-ll-dev", name]);
-    let disks = disks.map_err(|why| msg!(standby_drbd_undefined, name, why))?;
-    match disks.lines().find(|disk| disk.starts_with('/') && !Path::new(disk).exists()) {
-        Some(name) => Err(msg!(mount_no_device, name)),
-        None => Ok(()),
-    }
-}
-
-pub(crate) fn is_installed(command: &str) -> bool {
-    user_program::find(command.as_ref(), &SYSTEM_DIRS).is_some()
-}
-
 pub(super) fn installed(command: &str) -> Readiness {
     if is_installed(command) { Ok(()) } else { Err(msg!(standby_no_command, command)) }
 }
@@ -124,20 +92,4 @@ pub(super) fn installed(command: &str) -> Readiness {
 fn is_known(fs: &str) -> bool {
     let list = std::fs::read_to_string("/proc/filesystems");
     list.map_or(true, |list| list.split_whitespace().any(|known| known == fs))
-}
-
-/// Whether a module can be loaded.
-pub(crate) fn has_module(name: &str) -> bool {
-    module(name, "").is_ok()
-}
-
-/// Checks that a module can be loaded, without loading it.
-fn module(name: &str, prefix: &str) -> Readiness {
-    // Without modprobe, as in a container, assume that the host can load the module.
-    let Some(program) = user_program::find("modprobe".as_ref(), &SYSTEM_DIRS) else {
-        return Ok(());
-    };
-    let mut command = Command::new(program);
-    command.args(["--dry-run", "--quiet", "--", &format!("{prefix}{name}")]);
-    printed_by(command, LOOKUP_TIMEOUT).map(drop).ok_or_else(|| msg!(standby_no_module, name))
 }

@@ -1,8 +1,8 @@
 //! The moves of data between plain directories and a volume. Each can be repeated from any point.
 use latido_config::{VOLUMES_RUN_DIR, within_volume};
 use latido_messages::Message;
-use latido_resource::drbd::{self, run};
-use latido_resource::volume::{VolumeRecord, VolumeStage, about};
+use latido_storage::drbd::{self, run};
+use latido_storage::volume::{VolumeRecord, VolumeStage, about};
 use rustix::fs::IFlags;
 use rustix::mount::{MountFlags, UnmountFlags};
 use std::fs::{self, File};

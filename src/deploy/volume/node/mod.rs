@@ -8,7 +8,7 @@ mod usage;
 use crate::remote::ConfigDraft;
 use latido_config::VolumeSize;
 use latido_messages::Message;
-use latido_resource::volume::{VolumeLock, VolumeRecord, VolumeStage};
+use latido_storage::volume::{VolumeLock, VolumeRecord, VolumeStage};
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 use std::path::PathBuf;

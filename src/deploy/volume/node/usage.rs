@@ -2,7 +2,7 @@
 use latido_api::volumes::byte_size;
 use latido_messages::{Message, printable};
 use latido_platform::mount_table::MountTable;
-use latido_resource::volume::about;
+use latido_storage::volume::about;
 use std::collections::BTreeSet;
 use std::fs;
 use std::io::ErrorKind;

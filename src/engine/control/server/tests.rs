@@ -1,5 +1,6 @@
 //! Tests of the control socket's server, with its client.
 use super::*;
+use latido_api::Order;
 use latido_api::protocol::REQUEST_MAX;
 use latido_api::{Client, ClientError, Names};
 use latido_core::id::{GroupId, NodeId};

@@ -1,0 +1,10 @@
+//! The containers of a Compose file, and those that services start by themselves.
+//!
+//! Internal to `latido`, with no stable interface: depend on `latido` instead.
+pub mod compose;
+mod driver;
+mod releases;
+mod sensor;
+mod strays;
+
+pub use driver::ContainerDriver;

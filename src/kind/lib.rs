@@ -1,0 +1,20 @@
+//! The interface between a node and a kind of resource that lives in a crate of its own.
+//!
+//! Internal to `latido`, with no stable interface: depend on `latido` instead.
+//!
+//! Such a crate exports one [`KindDriver`], which `src/resource/kinds.rs` lists. Workers and the
+//! engine know the kind only through it, and through the [`KindSensor`] that it may start. Every
+//! method that a kind can do without has a default.
+mod action;
+mod driver;
+pub mod machine;
+mod readiness;
+mod sensor;
+
+pub use action::{
+    ACTION_RUNTIME_DIR, ActionDeadline, NativeAction, NativeResult, NativeState, RECORDS,
+    print_reason, reason_record,
+};
+pub use driver::KindDriver;
+pub use readiness::{EarlierResources, Inspection, Readiness, group_provides, resolved};
+pub use sensor::{KindFindings, KindSensor, KindSensors, NodeLog, SensorContext};

@@ -1,0 +1,9 @@
+//! DRBD resources, and the volumes that Latido builds on them.
+//!
+//! Internal to `latido`, with no stable interface: depend on `latido` instead.
+pub mod drbd;
+mod driver;
+mod sensor;
+pub mod volume;
+
+pub use driver::StorageDriver;

@@ -1,0 +1,179 @@
+//! The supervision of the process that keeps each volume, its latest report, and the exchange of
+//! its stamp for the core's verdict.
+use super::requests::{DiskRequests, disk_id};
+use crate::volume::{KeeperReport, KeeperTask, uses_host_system};
+use latido_api::volumes::VolumeReport;
+use latido_core::outdating::{CopyInput, Stamp, StampVerdict};
+use latido_core::wire::NameHash;
+use latido_kind::SensorContext;
+use latido_messages::{Message, MessageTable, msg};
+use latido_platform::backoff::Backoff;
+use latido_platform::mailbox;
+use latido_platform::output::ScriptOutput;
+use latido_platform::process::{spawn_with_input, wait_readable};
+use latido_platform::supervised::{RespawnPolicy, SupervisedChild, own_command};
+use latido_platform::thread::{self, lock};
+use latido_state::SensorEvent;
+use std::collections::BTreeMap;
+use std::io;
+use std::os::fd::OwnedFd;
+use std::sync::mpsc::{Sender, channel};
+use std::sync::{Arc, Mutex};
+use std::time::{Duration, Instant};
+
+const STACK: usize = 256 << 10;
+const PAUSES: Backoff = Backoff::millis(1_000, 30_000);
+const RESTART: RespawnPolicy =
+    RespawnPolicy { pause: |step| PAUSES.nth(step), first_step: 0, stable_after: SILENCE };
+/// A keeper that has reported nothing for this long is killed.
+const SILENCE: Duration = Duration::from_secs(60);
+/// Shorter than the keeper's own interval, so that it has a verdict by its next turn.
+const POLL_INTERVAL: Duration = Duration::from_millis(700);
+/// How long the daemon's start waits for its volumes, so that their state is known before a claim.
+const FIRST_ATTACH: Duration = Duration::from_secs(3);
+
+/// The keepers' latest reports, by the names of the group and the volume.
+#[derive(Clone, Default)]
+pub(super) struct VolumeReports(Arc<Mutex<BTreeMap<(String, String), KeeperReport>>>);
+
+impl VolumeReports {
+    fn set(&self, group: &str, report: KeeperReport) {
+        lock(&self.0).insert((group.to_owned(), report.volume.name.clone()), report);
+    }
+
+    pub(super) fn of(&self, group: &str, messages: &mut MessageTable) -> Vec<VolumeReport> {
+        let table = lock(&self.0);
+        let reports = table.iter().filter(|((of, _), _)| of == group);
+        let volumes = reports.map(|((_, name), KeeperReport { volume, problems, .. })| {
+            let mut volume = volume.clone();
+            let problems = problems.iter().map(|text| msg!(volume_labelled, name, text));
+            volume.problems = problems.map(|problem| messages.add(&problem)).collect();
+            volume
+        });
+        volumes.collect()
+    }
+}
+
+/// Starts a keeper for each volume of which this node has a copy.
+///
+/// # Errors
+/// Cannot start a thread.
+pub(super) fn start(
+    cx: &SensorContext<'_>,
+    board: &Arc<DiskRequests>,
+) -> io::Result<VolumeReports> {
+    let reports = VolumeReports::default();
+    let (waiting, all_reported) = channel();
+    for (volume, group) in cx.config.volumes_on(cx.me) {
+        let task = KeeperTask { volume: volume.clone(), uses_host_system: uses_host_system(group) };
+        let (reports, waiting) = (reports.clone(), waiting.clone());
+        reports.set(&group.name, unknown(&task, None));
+        let stamps = StampRelay {
+            disk: disk_id(&volume.name),
+            board: board.clone(),
+            senses: cx.events.clone(),
+            stamp: None,
+            keeper: None,
+        };
+        thread::start("volume", STACK, move || supervise(&task, &reports, stamps, Some(waiting)))?;
+    }
+    drop(waiting);
+    if cx.is_first {
+        let _ = all_reported.recv_timeout(FIRST_ATTACH);
+    }
+    Ok(reports)
+}
+
+fn unknown(task: &KeeperTask, why: Option<Message>) -> KeeperReport {
+    let problems = why.into_iter().map(|why| msg!(volume_keeper_ended, why)).collect();
+    KeeperReport { volume: VolumeReport::named(&task.volume.name), problems, stamp: Stamp::Pending }
+}
+
+/// Passes the keeper's stamp to the core, and the core's verdict back.
+struct StampRelay {
+    disk: NameHash,
+    board: Arc<DiskRequests>,
+    senses: mailbox::Sender<SensorEvent>,
+    /// What the core was last given.
+    stamp: Option<Stamp>,
+    /// The keeper's standard input, and what it was last given.
+    keeper: Option<(OwnedFd, (Stamp, StampVerdict))>,
+}
+
+impl StampRelay {
+    fn give_stamp(&mut self, stamp: Stamp) {
+        if self.stamp.replace(stamp) != Some(stamp) {
+            self.senses.put(SensorEvent::Copy(self.disk, CopyInput::Stamp(stamp)));
+        }
+    }
+
+    /// If the pipe is full, the next call tries again. Such a short write is never split.
+    fn give_verdict(&mut self) {
+        let standing = self.board.standing(self.disk);
+        let verdict = (standing.stamp, standing.verdict);
+        if let Some((input, given)) = self.keeper.as_mut().filter(|(_, given)| *given != verdict)
+            && let Ok(bytes) = serde_json::to_vec(&verdict)
+            && rustix::io::write(input, &bytes).is_ok()
+        {
+            *given = verdict;
+        }
+    }
+}
+
+/// Returns the keeper's standard input.
+fn spawn(task: &KeeperTask, keeper: &mut SupervisedChild) -> io::Result<OwnedFd> {
+    let command = own_command("volume-keeper");
+    let (child, pipe, input) = spawn_with_input(command, &serde_json::to_vec(task)?)?;
+    let label = format!("volume {}", task.volume.name);
+    let output = ScriptOutput::new(pipe, module_path!(), label, log::Level::Warn);
+    keeper.started(child, output.with_records());
+    Ok(input)
+}
+
+/// Runs and restarts a volume's keeper. `waiting` is dropped at its first report.
+fn supervise(
+    task: &KeeperTask,
+    reports: &VolumeReports,
+    mut stamps: StampRelay,
+    mut waiting: Option<Sender<()>>,
+) {
+    let (mut keeper, mut last_heard) = (SupervisedChild::new(RESTART), Instant::now());
+    let mut logged = Vec::new();
+    let mut publish = |report: KeeperReport, stamps: &mut StampRelay| {
+        let stamp = report.stamp;
+        for problem in report.problems.iter().filter(|it| !logged.contains(*it)) {
+            log::warn!("volume {}: {problem}", task.volume.name);
+        }
+        logged.clone_from(&report.problems);
+        reports.set(&task.volume.group, report);
+        waiting.take();
+        stamps.give_stamp(stamp);
+    };
+    loop {
+        if keeper.is_due() {
+            last_heard = Instant::now();
+            match spawn(task, &mut keeper) {
+                Ok(input) => stamps.keeper = Some((input, Default::default())),
+                Err(error) => {
+                    publish(unknown(task, Some(Message::from(&error))), &mut stamps);
+                    keeper.back_off();
+                }
+            }
+        }
+        wait_readable(&[keeper.output_fd(), keeper.exit_fd()], Some(POLL_INTERVAL));
+        stamps.give_verdict();
+        if keeper.read_output()
+            && let Ok(report) = serde_json::from_slice(keeper.record())
+        {
+            last_heard = Instant::now();
+            publish(report, &mut stamps);
+        }
+        let hung = (last_heard.elapsed() > SILENCE).then(|| keeper.kill()).flatten();
+        if let Some(run) = hung.or_else(|| Some(keeper.reap()?.1)) {
+            publish(unknown(task, Some(run.explain("latido volume-keeper".into()))), &mut stamps);
+            stamps.keeper = None;
+            keeper.reset_if_stable(run.uptime);
+            keeper.back_off();
+        }
+    }
+}
