@@ -2,11 +2,11 @@
 //!
 //! Each complaint has the form `file:line: problem and fix`. The rules themselves are tested on
 //! small good and bad samples.
-mod core_parts;
 mod layers;
 mod links;
 mod messages;
 mod names;
+mod parts;
 mod permissions;
 mod protocol;
 mod samples;

@@ -1,6 +1,6 @@
 //! Builder of the reports on other machines that have one of our addresses.
-use super::Snapshot;
-use super::facts::Facts;
+use crate::state::engine_channel::Snapshot;
+use crate::state::facts::Facts;
 use latido_api::address_conflicts::RivalReport;
 use latido_api::report::NodeReport;
 use latido_core::health::HealthState;

@@ -2,10 +2,10 @@
 //!
 //! [`ControlRequest`] is the format on the socket, and has the fields of all commands. Those that a
 //! command does not use are ignored.
-use super::companions::CompanionNews;
-use super::facts::Facts;
 use super::fence;
-use crate::tracking::TrackedResult;
+use crate::state::companion_reports::CompanionNews;
+use crate::state::facts::Facts;
+use crate::state::tracking::TrackedResult;
 use latido_api::Quality;
 use latido_api::checks::CheckFinding;
 use latido_api::history::Record;

@@ -1,7 +1,8 @@
 //! Requests that are answered without the core: conditions, maintenance, single resources, checks.
 use super::command::{CONDITION_SAMPLE, DirectCommand, LONGEST};
-use super::facts::Facts;
-use super::{checks, companions, history, link_stats, watchdog};
+use super::{history, link_stats, watchdog};
+use crate::state::facts::Facts;
+use crate::state::{checks, companion_reports};
 use latido_api::checks::{CheckFinding, CompanionChecks};
 use latido_api::history::Journal;
 use latido_api::protocol::ControlReply;
@@ -40,10 +41,10 @@ pub(super) fn answer(
         }
         DirectCommand::Checks { all } => return (DirectReply::Checks(list(all, facts)), None),
         DirectCommand::TickleNews => {
-            return (DirectReply::Tickle(companions::tickle_news(facts)), None);
+            return (DirectReply::Tickle(companion_reports::tickle_news(facts)), None);
         }
         DirectCommand::Note(event) => Ok(history::note(event, journal, facts)),
-        DirectCommand::Told(news) => Ok(companions::store_report(news, journal, facts)),
+        DirectCommand::Told(news) => Ok(companion_reports::store_report(news, journal, facts)),
         DirectCommand::Watchdog { begins, is_sure } => {
             Ok(watchdog::test(&facts.watchdog, begins, is_sure))
         }
@@ -62,7 +63,7 @@ pub(super) fn answer(
             reply
         }),
         DirectCommand::Checked(finding, answer) => checked(finding, &answer, facts),
-        DirectCommand::Tracked(result) => Ok(crate::tracking::take_result(result, facts)),
+        DirectCommand::Tracked(result) => Ok(crate::state::tracking::take_result(result, facts)),
         DirectCommand::Warn(why) => {
             facts.defects.add_briefly(why);
             Ok(ControlReply::done(None))
@@ -103,7 +104,7 @@ fn clear_restarts(groups: GroupSet, facts: &Facts) {
 fn list(all: bool, facts: &Facts) -> CompanionChecks {
     let mut local = ChecksReport {
         ok: true,
-        tracked: if all { crate::tracking::tasks(facts) } else { Vec::new() },
+        tracked: if all { crate::state::tracking::tasks(facts) } else { Vec::new() },
         checks: checks::current(&facts.checks, &facts.resource_board),
         ..ChecksReport::default()
     };
@@ -118,7 +119,7 @@ fn condition(
     (why, lasts): (&Message, Option<Duration>),
     facts: &Facts,
 ) -> Result<ControlReply, ControlReply> {
-    let own = ["health", "failfast", crate::own_network::CONDITION].contains(&name)
+    let own = ["health", "failfast", crate::sensors::own_network::CONDITION].contains(&name)
         || latido_resource::kinds::KINDS.iter().any(|kind| kind.sets_condition(name));
     if own || facts.told.has(name) || facts.tracked_as(name).is_some() {
         let why = format!("{name} is set by Latido itself");
@@ -172,7 +173,7 @@ fn find(name: &str, facts: &Facts) -> Result<(GroupId, usize, String), ControlRe
 
 /// Also returns the group whose failures all nodes must forget.
 fn clear(name: &str, facts: &Facts) -> Result<(ControlReply, Option<GroupSet>), ControlReply> {
-    if name == crate::own_network::CONDITION {
+    if name == crate::sensors::own_network::CONDITION {
         facts.obstacles.accept_losses();
         return Ok((ControlReply::noted(&msg!(network_accepted)), None));
     }
@@ -239,9 +240,9 @@ pub(super) fn conditions(
     let mut all = facts.conditions.report_with(&facts.needs, clock::now(), messages);
     // Omit `health`, which is already reported as `unfit`.
     all.retain(|condition| condition.name != "health");
-    all.retain(|it| it.name != crate::own_network::CONDITION || it.state == Quality::Bad);
+    all.retain(|it| it.name != crate::sensors::own_network::CONDITION || it.state == Quality::Bad);
     for condition in &mut all {
-        if condition.name == crate::own_network::CONDITION {
+        if condition.name == crate::sensors::own_network::CONDITION {
             let groups = facts.names.groups.iter().zip(&facts.resources);
             let with_address =
                 groups.filter(|it| it.1.iter().any(|it| it.kind == ResourceKind::Address));

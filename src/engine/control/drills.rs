@@ -1,7 +1,7 @@
 //! The drill in progress on this node, and its effects.
-use super::facts::Facts;
 use super::orders::OrderAction;
 use crate::drills::{DrillAction, DrillRun, DrillView};
+use crate::state::facts::Facts;
 use latido_api::Level;
 use latido_api::protocol::{ControlReply, ControlRequest};
 use latido_api::report::Report;

@@ -1,6 +1,6 @@
 //! Builder of the fencing report, and the fencing commands of the control socket.
-use super::Snapshot;
-use super::facts::Facts;
+use crate::state::engine_channel::Snapshot;
+use crate::state::facts::Facts;
 use latido_api::fence::{DeviceReport, FenceReport, LastReport};
 use latido_api::protocol::{ControlReply, ControlRequest, Order};
 use latido_api::states::{PowerState, SelfTest, StateWord};

@@ -1,5 +1,5 @@
 //! Requests that read the event history or add to it.
-use super::facts::Facts;
+use crate::state::facts::Facts;
 use latido_api::events::{EXPIRING, EventsReport, UNNAMED, UNSERVED, UNTOLD};
 use latido_api::history::{BATCH, Journal, Record};
 use latido_api::problems::ProblemKind;

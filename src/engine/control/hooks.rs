@@ -1,22 +1,13 @@
 //! The server's callbacks into the rest of the engine.
 use super::client_conn::ClientConn;
 use super::command::SettingsOf;
-use super::facts::Facts;
+use crate::reload::Reloaded;
+use crate::state::facts::Facts;
 use latido_api::companions::{SyncSettings, UplinkSettings};
 use latido_api::protocol::ControlReply;
 use latido_api::tickle::TickleSettings;
 use latido_api::watched::MonitorSettings;
 use latido_api::web::DeskReport;
-
-/// The result of the first stage of a reload.
-pub enum Reloaded {
-    /// The new configuration is active, or nothing has changed. Contains the current facts and the
-    /// reply.
-    Done(Box<Facts>, ControlReply),
-    /// Resources must be stopped or started first, so the server calls this on a separate thread.
-    /// The engine restarts afterwards if the reply requests it.
-    Rest(Box<dyn FnOnce() -> ControlReply + Send>),
-}
 
 /// Callbacks from the server into the engine.
 pub struct ServerHooks {

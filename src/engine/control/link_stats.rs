@@ -1,5 +1,5 @@
 //! Builder of the answer to `advise`.
-use super::facts::Facts;
+use crate::state::facts::Facts;
 use latido_api::measured::MeasuredReport;
 use latido_api::report::SCHEMA;
 use latido_core::time::Instant;

@@ -1,7 +1,8 @@
 //! The group commands in progress. Each is validated against a fresh report, passed to the core,
 //! and tracked until its groups are served, whichever client sent it.
-use super::drills::{self, OpenDrill};
-use super::facts::Facts;
+use super::drills;
+use super::drills::OpenDrill;
+use crate::state::facts::Facts;
 use latido_api::Level;
 use latido_api::orders::{OrderState, PendingOrder, forecast};
 use latido_api::protocol::{self, ControlReply, ControlRequest, Order};
@@ -237,7 +238,11 @@ fn conclude(
         OrderState::Overdue(why) => to.push(OrderAction::Answer(id, failed(why))),
         OrderState::Failed(why, undo) => {
             let commands = undo.iter().filter_map(|it| protocol::command(it, &facts.names).ok()?);
-            to.extend(commands.map(|command| OrderAction::Send(super::NOBODY, command)));
+            to.extend(
+                commands.map(|command| {
+                    OrderAction::Send(crate::state::engine_channel::NOBODY, command)
+                }),
+            );
             let event = msg!(order_failed, order = order.word(), why = Message::join(&why, ". "));
             to.push(OrderAction::Log(Level::Warning, event));
             to.push(OrderAction::Answer(id, failed(Message::join(why, "\n").into())));

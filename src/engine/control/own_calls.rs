@@ -1,5 +1,5 @@
 //! The calls of the engine's own threads that wait for an answer.
-use super::engine_channel::{Wakeups, ring};
+use crate::state::engine_channel::{Wakeups, ring};
 use latido_api::protocol::{ControlReply, ControlRequest};
 use latido_api::report::Report;
 use latido_state::{EngineCall, EngineHandle};

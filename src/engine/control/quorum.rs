@@ -1,7 +1,7 @@
 //! Builder of the quorum report.
-use super::Snapshot;
-use super::facts::Facts;
-use super::safety::{Basis, Doubts, Evidence, Judgement, Power, VoterFacts, judge};
+use crate::state::engine_channel::Snapshot;
+use crate::state::facts::Facts;
+use crate::state::safety::{Basis, Doubts, Evidence, Judgement, Power, VoterFacts, judge};
 use latido_api::quorum::Quorum;
 use latido_core::Config;
 use latido_core::id::NodeId;

@@ -1,9 +1,8 @@
 //! Builder of the status report, from a snapshot of the core and the node's facts.
-use super::facts::Facts;
-use super::{
-    Snapshot, address_conflicts, config_differences, direct_requests, duplicate_cluster, fence,
-    guards, own_links, quorum, resources,
-};
+use super::{address_conflicts, direct_requests, fence, guards, quorum, resources};
+use crate::state::engine_channel::Snapshot;
+use crate::state::facts::Facts;
+use crate::state::{config_differences, duplicate_cluster, own_links};
 use latido_api::LinesReport;
 use latido_api::core_report::NamedStatus;
 use latido_api::problems::{NodeProblem, ProblemKind};
@@ -201,8 +200,8 @@ fn node_report(
         differences,
         fence: fence::report(node, snapshot, facts, messages),
         board: known.board.map(|health| BoardReport::of(health, messages)),
-        address: snapshot.sources[node.index()].map(super::paths::address),
-        paths: super::paths::report(node, snapshot, facts),
+        address: snapshot.sources[node.index()].map(crate::state::paths::address),
+        paths: crate::state::paths::report(node, snapshot, facts),
         links: links
             .map(|(link, base)| link_report(base, &snapshot.quality[node.index()][link.index()]))
             .collect(),

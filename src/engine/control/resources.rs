@@ -1,5 +1,5 @@
 //! Builder of the reports on single resources, and on whether they serve.
-use super::facts::Facts;
+use crate::state::facts::Facts;
 use latido_api::core_report::{NamedStatus, unready_standbys};
 use latido_api::health::HealthReport;
 use latido_api::placement::{NodeRank, handicap_word, why_not_word};

@@ -1,13 +1,15 @@
 //! The control socket's server, on a thread of its own.
 use super::client_conn::{ClientConn, ClientWait};
 use super::command::{ControlCommand, CoreOrder};
-use super::engine_channel::{EnginePort, ServerPort, Snapshot, Wakeups, connect, hush, ring};
-use super::facts::Facts;
-use super::hooks::{Reloaded, ServerHooks};
+use super::hooks::ServerHooks;
 use super::orders::{OpenOrders, OrderAction};
 use super::own_calls::OwnCalls;
-use super::report;
-use super::{direct_requests, history};
+use super::{direct_requests, history, report};
+use crate::reload::Reloaded;
+use crate::state::engine_channel::{
+    EnginePort, ServerPort, Snapshot, Wakeups, connect, hush, ring,
+};
+use crate::state::facts::Facts;
 use latido_api::Level;
 use latido_api::history::{Journal, Record};
 use latido_api::orders::forecast;
@@ -335,7 +337,7 @@ impl ServerLoop {
                 }
             }
             ControlCommand::Restrict(companion) => {
-                client.may = Some(crate::companions::allowed_requests(companion));
+                client.may = Some(crate::children::companions::allowed_requests(companion));
                 client.reply(&ControlReply::done(None));
             }
             ControlCommand::Events { since, follow } => {
@@ -360,7 +362,10 @@ impl ServerLoop {
             ControlCommand::Direct(command) => {
                 let (answer, order) = direct_requests::answer(command, journal, &self.facts);
                 if let Some(order) = order {
-                    let _ = self.peer.commands.enqueue((super::NOBODY, Command::Everywhere(order)));
+                    let _ = self.peer.commands.enqueue((
+                        crate::state::engine_channel::NOBODY,
+                        Command::Everywhere(order),
+                    ));
                     ring(&self.peer.wakeups.engine);
                 }
                 client.reply(&answer);
@@ -392,7 +397,7 @@ impl ServerLoop {
 
     fn next_id(&mut self) -> u32 {
         let id = self.next;
-        self.next = self.next.wrapping_add(1) % super::NOBODY;
+        self.next = self.next.wrapping_add(1) % crate::state::engine_channel::NOBODY;
         id
     }
 

@@ -11,7 +11,8 @@ mod tests;
 
 pub(crate) use schedule::start_if_due;
 
-use crate::trials::{DrillFailure, KnownTrials};
+use crate::state::trials::board::KnownTrials;
+use crate::state::trials::bulletin::DrillFailure;
 use latido_api::orders::DEFAULT_WAIT;
 use latido_api::report::Report;
 use latido_api::{ControlReply, ControlRequest};

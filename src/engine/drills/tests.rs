@@ -1,6 +1,6 @@
 //! Tables of cases for drills. `laptop` owns `web`, and runs the drill.
 use super::*;
-use crate::trials::{DrillFault, GroupBulletin};
+use crate::state::trials::bulletin::{DrillFault, GroupBulletin};
 use latido_api::Order;
 use latido_api::placement::NodeRank;
 use latido_api::report::GroupReport;

@@ -1,7 +1,7 @@
 //! One group's trip to one standby and back.
 use super::refusals::refusal;
 use super::{DrillAction, DrillView};
-use crate::trials::{DrillFailure, DrillFault};
+use crate::state::trials::bulletin::{DrillFailure, DrillFault};
 use latido_api::health::HealthState;
 use latido_api::orders::is_copying;
 use latido_api::placement::{describe, rank_of};

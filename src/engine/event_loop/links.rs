@@ -1,6 +1,6 @@
 //! The loop's link handling: receiving and sending frames, and opening and closing ports.
 use super::Engine;
-use crate::control::LinkProblem;
+use crate::state::link_problems::LinkProblem;
 use latido_core::id::{LinkId, LinkSet};
 use latido_core::io::{Input, LinkState, Status};
 use latido_core::limits::{FRAME_MAX, VOTERS_MAX};

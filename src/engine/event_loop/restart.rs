@@ -1,6 +1,6 @@
 //! The timing of an engine restart for a reload, during which the peers get no heartbeats.
 use super::Engine;
-use crate::EXIT_AGAIN;
+use crate::state::options::EXIT_AGAIN;
 use latido_core::time::{Duration, Instant};
 
 /// Maximum wait for the next heartbeat before exiting.

@@ -1,4 +1,4 @@
-### Tried standbys, learnt ports and drills: src/engine/trials and src/engine/drills.
+### Tried standbys, learnt ports and drills: src/engine/sensors/trials and src/engine/drills.
 
 trial-status = { $tried ->
         [true] { $node } takes over: it has served { $group } as it is now

@@ -1,4 +1,4 @@
-### Reservas probadas, puertos aprendidos y simulacros: src/engine/trials y src/engine/drills.
+### Reservas probadas, puertos aprendidos y simulacros: src/engine/sensors/trials y src/engine/drills.
 
 trial-status = { $tried ->
         [true] { $node } toma el relevo: ya ha servido { $group } tal como es ahora

@@ -2,6 +2,7 @@
 use super::*;
 use latido_config::{Failback, Mount, RunSpec};
 use latido_testing::{TempDir, write_script};
+use std::path::Path;
 
 fn found(kinds: Vec<ResourceSpec>) -> Vec<String> {
     let group = GroupConfig {

@@ -1,8 +1,9 @@
 //! Tests of mounts, routes and source addresses. Each runs in its own namespaces.
 use super::*;
+use crate::native::MountContext;
 use crate::{mount, route, source};
 use latido_config::{Mount, Route};
-use latido_kind::{ActionDeadline, MountContext, NativeState};
+use latido_kind::{ActionDeadline, NativeState};
 use latido_platform::namespace::new_machine;
 use latido_testing::{TempDir, write_script};
 use rustix::mount::{MountFlags, MountPropagationFlags, mount_change, mount_remount};

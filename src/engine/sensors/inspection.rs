@@ -1,0 +1,149 @@
+//! The thread that polls this node every few seconds for changes that cause no event.
+use super::config_on_disk::ConfigOnDisk;
+use super::link_loss::LinkLoss;
+use super::standby::StandbyInspection;
+use crate::state::facts::Facts;
+use latido_api::Level;
+use latido_api::event_log::log_event;
+use latido_api::problems::ProblemKind;
+use latido_config::{Durability, NodeConfig, StateFile};
+use latido_core::observations::Observation;
+use latido_messages::{Message, msg};
+use latido_node::hooks::NotifyCall;
+use latido_platform::thread;
+use latido_resource::ResourceStatus;
+use latido_state::{Observations, Observer};
+use std::path::{Path, PathBuf};
+use std::time::Duration;
+
+/// Enough for reading a whole configuration.
+const STACK: usize = 512 << 10;
+const INTERVAL: Duration = Duration::from_secs(3);
+/// In the state directory: the groups that a replacement node has not run yet, one on each line.
+/// `latido pair` writes it.
+pub const REPLACEMENT_FILE: &str = "replacement";
+/// The free bytes and inodes that a new engine needs in the runtime directory.
+const RUNTIME_SPACE: (u64, u64) = (256 << 10, 16);
+
+struct NodeInspection {
+    config: NodeConfig,
+    me: usize,
+    runtime: PathBuf,
+    facts: Facts,
+    standby: StandbyInspection,
+    on_disk: ConfigOnDisk,
+    loss: LinkLoss,
+    replacement: StateFile<String>,
+    /// The groups listed in `REPLACEMENT_FILE`.
+    untried: Vec<String>,
+}
+
+/// Starts the thread. A replacement node is reported as such before its first heartbeat.
+///
+/// # Errors
+/// The thread cannot be started.
+pub(crate) fn start(
+    (config, me): (&NodeConfig, usize),
+    (runtime, state_dir): (&Path, &Path),
+    facts: &Facts,
+) -> std::io::Result<()> {
+    let replacement =
+        StateFile::text(state_dir.join(REPLACEMENT_FILE), 0o644, Durability::PowerCut);
+    let mut inspection = NodeInspection {
+        untried: replacement.load().unwrap_or_default().lines().map(str::to_owned).collect(),
+        replacement,
+        standby: StandbyInspection::new(config, me),
+        on_disk: ConfigOnDisk::new(runtime),
+        loss: LinkLoss::default(),
+        config: config.clone(),
+        me,
+        runtime: runtime.to_owned(),
+        facts: facts.clone(),
+    };
+    inspection.follow_replacement();
+    let run = move || {
+        loop {
+            inspection.turn();
+            std::thread::sleep(INTERVAL);
+        }
+    };
+    thread::start("inspection", STACK, run).map(drop)
+}
+
+impl NodeInspection {
+    fn observations(&self) -> &Observations {
+        &self.facts.obstacles
+    }
+
+    fn runs_here(&self, group: usize) -> bool {
+        let known = self.facts.resource_board.of(group);
+        !known.is_empty() && known.iter().all(ResourceStatus::is_up)
+    }
+
+    fn turn(&mut self) {
+        self.follow_replacement();
+        self.follow_notify_programs();
+        self.check_runtime_space();
+        self.on_disk.check(&self.config.source, &self.facts);
+        self.loss.check(&self.facts);
+        let running: Vec<bool> =
+            (0..self.config.groups.len()).map(|it| self.runs_here(it)).collect();
+        let may_act = self.facts.conditions.maintained(latido_platform::clock::now()).is_none();
+        self.standby.turn(&self.config.groups, (&running, may_act), &self.facts.obstacles);
+        self.facts.kinds.iter().for_each(|kind| kind.inspect());
+        if let Some(outside) = &self.facts.outside {
+            outside.inspect(&running, &self.facts.engine, self.observations());
+        }
+    }
+
+    fn follow_replacement(&mut self) {
+        for (index, group) in self.config.groups.iter().enumerate() {
+            if self.runs_here(index) && self.untried.contains(&group.name) {
+                self.untried.retain(|name| *name != group.name);
+                // If this fails, the group again needs a manual failback after the next start.
+                let _ = self.replacement.write(&self.untried.join("\n"));
+            }
+            let matters = group.prefer.last() != Some(&self.me) && group.prefer.contains(&self.me);
+            let holds = matters && self.untried.contains(&group.name);
+            let reasons = holds.then(Message::default).into_iter().collect();
+            self.observations().set(
+                index,
+                (Observation::Replacement, Observer::Resources),
+                reasons,
+            );
+        }
+    }
+
+    /// Reports failed notify programs, but only for groups without checks, which are better
+    /// evidence.
+    fn follow_notify_programs(&mut self) {
+        let was_cleared = self.facts.obstacles.take_notify_cleared();
+        for (index, group) in self.config.groups.iter().enumerate() {
+            if group.notify.is_empty() || group.resources.iter().any(|it| !it.checks.is_empty()) {
+                continue;
+            }
+            if was_cleared {
+                NotifyCall::clear_failure(&self.runtime, &group.name);
+            }
+            let failure = NotifyCall::master_failure(&self.runtime, &group.name);
+            let problem = failure.map(|why| msg!(problem_notify_failed, group = group.name, why));
+            let what = (Observation::NotifyFailed, Observer::Resources);
+            self.observations().set(index, what, problem.into_iter().collect());
+        }
+    }
+
+    fn check_runtime_space(&self) {
+        const DEFECT: (ProblemKind, &str) = (ProblemKind::RuntimeDir, "");
+        let Ok(disk) = rustix::fs::statvfs(&self.runtime) else { return };
+        // Zero totals mean that there is no limit.
+        let lacks_bytes = disk.f_blocks > 0 && disk.f_bfree * disk.f_frsize < RUNTIME_SPACE.0;
+        let lacks_files = disk.f_files > 0 && disk.f_ffree < RUNTIME_SPACE.1;
+        if !lacks_bytes && !lacks_files {
+            return self.facts.defects.clear(DEFECT);
+        }
+        let problem = msg!(problem_runtime_full, directory = self.runtime);
+        if self.facts.defects.set(DEFECT, problem.clone()) {
+            log_event(Level::Warning, &self.facts.node, &problem);
+        }
+    }
+}

@@ -1,0 +1,116 @@
+//! Delivery of group locations to promotable agents, so that replicas follow the promoted node.
+//!
+//! A thread polls the status, outside the event loop. The thread runs only
+//! if a promotable agent is configured.
+use latido_api::report::{GroupReport, Report};
+use latido_config::{GroupConfig, NodeConfig, ResourceSpec};
+use latido_core::id::GroupId;
+use latido_core::io::{NodeState, Phase};
+use latido_platform::thread;
+use latido_resource::{CrmView, Orders, Roles};
+use latido_state::EngineHandle;
+use std::io;
+use std::path::Path;
+use std::time::{Duration, Instant};
+
+/// Polling interval.
+const POLL_INTERVAL: Duration = Duration::from_secs(1);
+/// If a group has no owner for this long, its agents start anyway. With a shorter wait, the node
+/// that claims the group would find them half started.
+const OWNER_WAIT: Duration = Duration::from_secs(5);
+const STACK: usize = 256 << 10;
+
+/// Polls for as long as the engine runs.
+///
+/// # Errors
+/// Cannot start a thread.
+pub(crate) fn watch(
+    config: &NodeConfig,
+    runtime: &Path,
+    engine: EngineHandle,
+    orders: Orders,
+) -> io::Result<()> {
+    let promotable = |group: &GroupConfig| {
+        let is = |kind: &ResourceSpec| matches!(kind, ResourceSpec::Ocf(ocf) if ocf.promotable);
+        group.resources.iter().any(|resource| is(&resource.kind))
+    };
+    let groups = GroupId::all().zip(&config.groups).filter(|(_, group)| promotable(group));
+    let mut all: Vec<GroupRoles> = groups
+        .map(|(id, group)| GroupRoles { id, name: group.name.clone(), ..GroupRoles::default() })
+        .collect();
+    if all.is_empty() {
+        return Ok(());
+    }
+    let runtime = runtime.to_owned();
+    let poll = move || {
+        let mut written = None;
+        loop {
+            std::thread::sleep(POLL_INTERVAL);
+            // The engine may still be starting, so retry on error.
+            let Some(status) = engine.status() else { continue };
+            let seen = seen(&status);
+            if written.as_ref() != Some(&seen) {
+                match seen.write(&runtime) {
+                    Ok(()) => written = Some(seen),
+                    Err(error) => {
+                        log::warn!("cannot write the group locations for agents: {error}")
+                    }
+                }
+            }
+            for told in &mut all {
+                if let Some(roles) = told.news(&status) {
+                    orders.tell_roles(told.id, roles);
+                }
+            }
+        }
+    };
+    thread::start("roles", STACK, poll).map(drop)
+}
+
+fn seen(status: &Report) -> CrmView {
+    let running =
+        status.groups.iter().filter_map(|group| Some((group.name.clone(), owner(group)?)));
+    let there = |state| state == NodeState::Alive || state == NodeState::Late;
+    let nodes = status.nodes.iter().map(|node| {
+        let alive = node.me || node.state.known().is_some_and(there);
+        (node.name.clone(), alive)
+    });
+    CrmView { nodes: nodes.collect(), groups: running.collect() }
+}
+
+/// The node on which a group is running, if any.
+fn owner(group: &GroupReport) -> Option<String> {
+    group.owner.clone().filter(|_| group.state.known() == Some(Phase::Running))
+}
+
+/// A group, and the roles last sent to its worker.
+#[derive(Default)]
+struct GroupRoles {
+    id: GroupId,
+    name: String,
+    /// The time since which the group has had no owner.
+    alone: Option<Instant>,
+    last: Option<Roles>,
+}
+
+impl GroupRoles {
+    /// The roles, if they have changed.
+    fn news(&mut self, status: &Report) -> Option<Roles> {
+        let group = status.groups.iter().find(|group| group.name == self.name)?;
+        let waits = group.owner.is_none() && !group.stopped_by_hand;
+        self.alone = waits.then(|| self.alone.unwrap_or_else(Instant::now));
+        let promoted = owner(group);
+        let there = seen(status).nodes.into_iter().filter(|(_, there)| *there);
+        let others = there.map(|(name, _)| name).filter(|name| Some(name) != promoted.as_ref());
+        let others = others.filter(|name| group.prefer.contains(name)).collect();
+        let wanted = !group.stopped_by_hand && group.prefer.contains(&status.node);
+        let fresh = wanted && self.last.as_ref().is_none_or(|last| !last.wanted);
+        if fresh && self.alone.is_some_and(|since| since.elapsed() < OWNER_WAIT) {
+            return None;
+        }
+        let roles = Roles { wanted, promoted, others };
+        let news = self.last.as_ref() != Some(&roles);
+        self.last = Some(roles.clone());
+        news.then_some(roles)
+    }
+}

@@ -1,0 +1,104 @@
+//! The trials of all nodes, shared by their thread, the event loop and the control socket's server.
+use super::bulletin::{BulletinInbox, DrillFailure, GroupBulletin};
+use crate::state::doorbell::Doorbell;
+use latido_config::name_hash;
+use latido_core::bulletin::BulletinPiece;
+use latido_core::id::{GroupId, GroupSet, NodeId};
+use latido_core::limits::VOTERS_MAX;
+use latido_platform::thread::lock;
+use std::collections::BTreeMap;
+use std::net::IpAddr;
+use std::sync::atomic::{AtomicU32, Ordering};
+use std::sync::{Mutex, MutexGuard};
+
+/// The bulletins that are known, and what belongs to them.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct KnownTrials {
+    /// This node's name.
+    pub(crate) me: String,
+    /// The bulletin of each node that is heard, and this node's own.
+    pub(crate) bulletins: BTreeMap<String, Vec<GroupBulletin>>,
+    /// The floating addresses of each group, to which ports refer.
+    pub(crate) addresses: Vec<Vec<IpAddr>>,
+    /// For each group that runs here: its ports that no standby reaches any more.
+    pub(crate) warnings: BTreeMap<usize, latido_messages::Message>,
+    /// The groups that have notify programs.
+    pub(crate) notifying: GroupSet,
+}
+
+impl KnownTrials {
+    pub(crate) fn of(&self, node: &str, group: &str) -> Option<&GroupBulletin> {
+        self.bulletins.get(node)?.iter().find(|entry| entry.name == name_hash(group))
+    }
+
+    /// This node's entry, which is created if the node is not listed for the group.
+    pub(crate) fn own(&mut self, group: &str) -> &mut GroupBulletin {
+        let (own, name) = (self.bulletins.entry(self.me.clone()).or_default(), name_hash(group));
+        let place = own.iter().position(|entry| entry.name == name).unwrap_or_else(|| {
+            own.push(GroupBulletin { name, ..GroupBulletin::default() });
+            own.len() - 1
+        });
+        &mut own[place]
+    }
+
+    /// Whether the node of a failure has served the group since.
+    pub(crate) fn is_over(&self, failure: &DrillFailure, group: &str) -> bool {
+        let served_at = self.of(&failure.node, group).and_then(|entry| entry.served_at);
+        served_at.is_some() && served_at != failure.served_at
+    }
+
+    /// The failure of the last drill on `node`, with the node that ran it.
+    pub(crate) fn failure(&self, node: &str, group: &str) -> Option<(&String, &DrillFailure)> {
+        let by = |driver| Some((driver, &self.of(String::as_str(driver), group)?.failures));
+        let all = self.bulletins.keys().filter_map(by);
+        let mut all = all.flat_map(|(driver, all)| all.iter().map(move |it| (driver, it)));
+        all.find(|(_, failure)| failure.node == node && !self.is_over(failure, group))
+    }
+}
+
+/// A handle to the trials.
+#[derive(Debug, Default)]
+pub struct TrialBoard {
+    known: Mutex<KnownTrials>,
+    pub(crate) inboxes: Mutex<[BulletinInbox; VOTERS_MAX]>,
+    /// The groups that this node has just given up, and whose notify programs must now run.
+    released: AtomicU32,
+    pub(crate) bell: Doorbell,
+}
+
+impl TrialBoard {
+    pub(crate) fn known(&self) -> MutexGuard<'_, KnownTrials> {
+        lock(&self.known)
+    }
+
+    /// Makes the thread read the status again. Never blocks or allocates.
+    pub(crate) fn wake(&self) {
+        self.bell.ring();
+    }
+
+    /// Stores a piece of a peer's bulletin. Never blocks or allocates: a piece is sent again.
+    pub(crate) fn put_piece(&self, node: NodeId, piece: &BulletinPiece) {
+        if self.inboxes.try_lock().is_ok_and(|mut all| all[node.index()].put(piece)) {
+            self.wake();
+        }
+    }
+
+    /// Never blocks or allocates.
+    pub(crate) fn note_release(&self, group: GroupId) {
+        self.released.fetch_or(GroupSet::EMPTY.with(group).0, Ordering::AcqRel);
+        self.wake();
+    }
+
+    pub(crate) fn take_releases(&self) -> GroupSet {
+        GroupSet(self.released.swap(0, Ordering::AcqRel))
+    }
+
+    /// Records the verdict of a drill that this node has run.
+    pub(crate) fn note_failure(&self, group: &str, failure: DrillFailure) {
+        let mut known = self.known();
+        let failures = &mut known.own(group).failures;
+        failures.retain(|old| old.node != failure.node);
+        failures.push(failure);
+        self.wake();
+    }
+}

@@ -1,0 +1,193 @@
+//! The bulletin in which a node tells its peers about its trials, and the reassembly of theirs.
+use super::ports::{ClientPort, LearntPorts};
+use latido_config::name_hash;
+use latido_core::bulletin::{BulletinPiece, PIECE_LEN, PIECES_MAX};
+use serde::{Deserialize, Serialize};
+use std::collections::BTreeSet;
+
+const LEN_MAX: usize = PIECE_LEN * PIECES_MAX;
+/// The longest text, in bytes. It takes a heartbeat for each piece.
+const TEXT_MAX: usize = 320;
+
+/// One node's entry for one group. A later release may append fields.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+pub(crate) struct GroupBulletin {
+    /// The hash of the group's name.
+    pub(crate) name: u32,
+    /// When the node last began to serve it, in seconds since 1970.
+    pub(crate) served_at: Option<u64>,
+    /// Nothing has changed there since.
+    pub(crate) is_tried: bool,
+    /// It runs there, but something that a new start needs is gone.
+    pub(crate) cannot_restart: bool,
+    pub(crate) learnt: LearntPorts,
+    /// On the owner: the listening ports that belong to the group, once they are known.
+    pub(crate) open: Option<BTreeSet<ClientPort>>,
+    /// For a group with data: the packages of its services, each with its version.
+    pub(crate) packages: Vec<(String, String)>,
+    /// Why it has just failed there in a drill, with the count of its term.
+    pub(crate) complaint: Option<(u32, String)>,
+    /// The failures of the drills that this node has run.
+    pub(crate) failures: Vec<DrillFailure>,
+}
+
+/// A drill's verdict on a node.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct DrillFailure {
+    pub(crate) node: String,
+    /// That node's `served_at` after the drill. Another one ends the failure.
+    pub(crate) served_at: Option<u64>,
+    pub(crate) kind: DrillFault,
+    /// The service's own reason, or nothing.
+    pub(crate) detail: String,
+}
+
+/// How a drill has failed. Bulletins number these by their order.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub(crate) enum DrillFault {
+    Start,
+    Failing,
+    Unconfirmed,
+    Slow,
+}
+
+impl DrillFailure {
+    pub(crate) fn message(&self, group: &str) -> latido_messages::Message {
+        let fault = match self.kind {
+            DrillFault::Start => "start",
+            DrillFault::Failing => "failing",
+            DrillFault::Unconfirmed => "unconfirmed",
+            DrillFault::Slow => "slow",
+        };
+        let detail = Some(self.detail.as_str()).filter(|detail| !detail.is_empty());
+        latido_messages::msg!(drill_failure, group, node = self.node, fault, detail)
+    }
+}
+
+/// One line of at most [`TEXT_MAX`] bytes. A program's last words say most, so the middle goes.
+pub(crate) fn shortened(text: &str) -> String {
+    let text = Vec::from_iter(text.split_whitespace()).join(" ");
+    if text.len() <= TEXT_MAX {
+        return text;
+    }
+    let boundary = |from: usize| (from..).find(|at| text.is_char_boundary(*at)).unwrap_or(from);
+    let (head, tail) = (boundary(TEXT_MAX / 4), boundary(text.len() - TEXT_MAX * 2 / 3));
+    format!("{} … {}", &text[..head], &text[tail..])
+}
+
+/// Cuts a bulletin into pieces. If it is too long, its texts go first, and then its last groups.
+pub(crate) fn encode(groups: &[GroupBulletin]) -> Vec<BulletinPiece> {
+    let pack = |groups: &[GroupBulletin]| {
+        let entries = groups.iter().filter_map(|it| postcard::to_extend(it, Vec::new()).ok());
+        postcard::to_extend(&Vec::<Vec<u8>>::from_iter(entries), Vec::new()).unwrap_or_default()
+    };
+    let (mut groups, mut bytes) = (groups.to_vec(), pack(groups));
+    while bytes.len() > LEN_MAX {
+        let mut failures = groups.iter_mut().flat_map(|it| &mut it.failures);
+        match failures.find(|it| !it.detail.is_empty()) {
+            Some(failure) => failure.detail.clear(),
+            None => drop(groups.pop()),
+        }
+        bytes = pack(&groups);
+    }
+    bytes.resize(bytes.len().next_multiple_of(PIECE_LEN), 0);
+    let (sum, count) = (checksum(&bytes), (bytes.len() / PIECE_LEN) as u8); // at most PIECES_MAX
+    let piece = |(index, bytes): (u8, &[u8])| {
+        Some(BulletinPiece { sum, index, count, bytes: bytes.try_into().ok()? })
+    };
+    (0..count).zip(bytes.chunks(PIECE_LEN)).filter_map(piece).collect()
+}
+
+fn checksum(bytes: &[u8]) -> u16 {
+    let text: String = bytes.iter().map(|byte| char::from(*byte)).collect();
+    name_hash(&text) as u16 // its lower half
+}
+
+/// The pieces of one peer's newest bulletin.
+#[derive(Clone, Debug)]
+pub(crate) struct BulletinInbox {
+    bytes: [[u8; PIECE_LEN]; PIECES_MAX],
+    /// The checksum and the number of pieces.
+    identity: (u16, u8),
+    /// A bit for each piece that has arrived.
+    arrived: u64,
+}
+
+impl Default for BulletinInbox {
+    fn default() -> Self {
+        BulletinInbox { bytes: [[0; PIECE_LEN]; PIECES_MAX], identity: (0, 0), arrived: 0 }
+    }
+}
+
+impl BulletinInbox {
+    /// Stores a piece, and returns whether it has completed a new bulletin. Never allocates.
+    pub(crate) fn put(&mut self, piece: &BulletinPiece) -> bool {
+        let BulletinPiece { sum, index, count, bytes } = *piece;
+        let Some(place) = self.bytes.get_mut(usize::from(index)).filter(|_| index < count) else {
+            return false;
+        };
+        if std::mem::replace(&mut self.identity, (sum, count)) != (sum, count) {
+            self.arrived = 0;
+        }
+        // The content counts too: two bulletins may have one checksum.
+        let is_new = std::mem::replace(place, bytes) != bytes || self.arrived & 1 << index == 0;
+        self.arrived |= 1 << index;
+        is_new && self.is_complete()
+    }
+
+    fn is_complete(&self) -> bool {
+        self.arrived != 0 && self.arrived.count_ones() == u32::from(self.identity.1)
+    }
+
+    /// The number of pieces.
+    pub(crate) fn count(&self) -> u32 {
+        self.identity.1.into()
+    }
+
+    /// The bulletin, if it is whole.
+    pub(crate) fn decode(&self) -> Option<Vec<GroupBulletin>> {
+        let bytes = self.bytes.get(..self.identity.1.into())?.as_flattened();
+        (self.is_complete() && checksum(bytes) == self.identity.0).then_some(())?;
+        let entries: Vec<&[u8]> = postcard::from_bytes(bytes).ok()?;
+        Some(entries.into_iter().filter_map(|entry| postcard::from_bytes(entry).ok()).collect())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn failed(name: u32, detail: &str) -> GroupBulletin {
+        let (node, detail) = ("pi".to_owned(), shortened(detail));
+        let failure = DrillFailure { node, served_at: None, kind: DrillFault::Start, detail };
+        GroupBulletin { name, failures: vec![failure], ..GroupBulletin::default() }
+    }
+
+    #[test]
+    fn a_bulletin_arrives_in_any_order_and_is_never_mixed_with_an_earlier_one() {
+        let [old, new] = ["a", "b"].map(|text| vec![failed(7, &text.repeat(100))]);
+        let mut inbox = BulletinInbox::default();
+        encode(&old).iter().for_each(|piece| _ = inbox.put(piece));
+        assert_eq!(inbox.decode(), Some(old));
+        let pieces = encode(&new);
+        for piece in pieces[1..].iter().rev() {
+            assert!(!inbox.put(piece) && inbox.decode().is_none());
+        }
+        assert!(inbox.put(&pieces[0]) && !inbox.put(&pieces[0]));
+        assert_eq!(inbox.decode(), Some(new));
+        assert!(!inbox.put(&BulletinPiece { index: 200, count: 201, ..pieces[0] }));
+    }
+
+    #[test]
+    fn a_long_bulletin_loses_texts_before_groups() {
+        let text = format!("the start failed: {} no such file", "é".repeat(500));
+        let groups = Vec::from_iter((0..32).map(|name| failed(name, &text)));
+        let mut inbox = BulletinInbox::default();
+        encode(&groups).iter().for_each(|piece| _ = inbox.put(piece));
+        let heard = inbox.decode().expect("whole");
+        assert_eq!(heard.len(), 32);
+        let kept = &heard[31].failures[0].detail;
+        assert!(kept.starts_with("the start failed") && kept.ends_with("no such file"), "{kept}");
+    }
+}
