@@ -10,7 +10,8 @@ use latido_config::ConnectionSync;
 use latido_messages::{Message, msg};
 use latido_platform::ipvs::{ConnectionSender, IpvsConnection, ServiceKey};
 use latido_platform::netlink::{IpvsSocket, NetlinkSocket, SyncDaemon};
-use latido_platform::thread::{self, lock};
+use latido_platform::thread::lock;
+use latido_platform::threads;
 use std::io;
 use std::net::SocketAddr;
 use std::sync::Arc;
@@ -93,7 +94,7 @@ pub(super) fn resend(balancer: &Arc<Balancer>, group: usize, purpose: ResendFor)
             send(&balancer, group, &purpose).unwrap_or_else(failed);
         }
     };
-    thread::start("ipvs-sync", 128 << 10, work).map_or_else(failed, drop);
+    threads::IPVS_SYNC.start(work).map_or_else(failed, drop);
     Resending(finished)
 }
 

@@ -19,14 +19,14 @@ use latido_messages::{Message, msg};
 use latido_platform::ipvs::IpvsService;
 use latido_platform::netlink::{IpvsSocket, NetlinkResult, TableEdit};
 use latido_platform::process::wait_readable;
-use latido_platform::thread::{self, lock};
+use latido_platform::thread::lock;
+use latido_platform::threads;
 use rustix::fd::AsFd;
 use std::io;
 use std::path::Path;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-const STACK: usize = 128 << 10;
 /// Interval between comparisons with the kernel's table; IPVS sends no notifications.
 const COMPARE: Duration = Duration::from_secs(1);
 /// Interval between inspections of the kernel's modules, settings and sync daemons.
@@ -209,7 +209,7 @@ pub(super) fn start(
             wait_readable(&[Some(shared.wake.as_fd())], Some(due));
         }
     };
-    thread::start("director", STACK, work).map(drop)
+    threads::DIRECTOR.start(work).map(drop)
 }
 
 /// Restores the previous engine's state.

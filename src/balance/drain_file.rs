@@ -5,7 +5,7 @@ use latido_api::Level;
 use latido_api::event_log::log_node_event;
 use latido_config::StateFile;
 use latido_messages::{Message, msg};
-use latido_platform::thread;
+use latido_platform::threads;
 use std::io;
 use std::thread::JoinHandle;
 
@@ -39,7 +39,7 @@ impl DrainSaver {
         if self.writing.is_none() && drains != self.saved {
             let file = self.file.clone();
             let write = move || file.write(&drains).map(|()| drains);
-            self.writing = thread::start("drains", 128 << 10, write).ok();
+            self.writing = threads::DRAINS.start(write).ok();
         }
     }
 }

@@ -13,7 +13,8 @@ use latido_core::observations::Observation;
 use latido_kind::{KindFindings, KindSensor, SensorContext};
 use latido_messages::{Message, ids, msg};
 use latido_platform::mailbox::Sender;
-use latido_platform::thread::{self, lock};
+use latido_platform::thread::lock;
+use latido_platform::threads;
 use latido_state::Observer;
 use latido_state::SensorEvent;
 use latido_state::log_readiness;
@@ -24,7 +25,6 @@ use std::sync::mpsc::{RecvTimeoutError, channel};
 use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
 
-const STACK: usize = 256 << 10;
 /// Interval between queries of the container runtime, such as Docker.
 pub(crate) const INTERVAL: Duration = Duration::from_secs(15);
 /// Interval between comparisons with the owner's notes.
@@ -175,7 +175,7 @@ pub(crate) fn start(cx: &SensorContext<'_>) -> std::io::Result<ContainerSensor> 
             std::thread::sleep(TURN);
         }
     };
-    thread::start("containers", STACK, run).map(|_| sensor)
+    threads::CONTAINERS.start(run).map(|_| sensor)
 }
 
 /// Keeps this node from getting a running group, or one whose images were different, until the
@@ -200,7 +200,7 @@ fn guard_first_survey(inspection: &ContainerInspection) -> std::io::Result<impl 
     };
     guard();
     let (done, wait) = channel::<()>();
-    let thread = thread::start("first-survey", STACK, move || {
+    let thread = threads::FIRST_SURVEY.start(move || {
         while wait.recv_timeout(TURN / 10) == Err(RecvTimeoutError::Timeout) {
             guard();
         }

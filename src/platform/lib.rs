@@ -62,6 +62,7 @@ pub mod systemd;
 pub mod tap;
 pub mod terminal;
 pub mod thread;
+pub mod threads;
 pub mod tty;
 pub mod udp_server;
 pub mod uplink_replies;

@@ -23,6 +23,7 @@ const PRINTED_MAX: usize = 1 << 20;
 pub(super) const TICK: Duration = Duration::from_millis(20);
 
 /// An eventfd(2) that wakes a thread waiting in `poll`. It stays readable until it is cleared.
+#[derive(Debug)]
 pub struct Wake(OwnedFd);
 
 impl Wake {

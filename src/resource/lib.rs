@@ -105,14 +105,13 @@ use latido_platform::gate::{Cover, Tag};
 use latido_platform::process::Wake;
 use latido_platform::sched;
 use latido_platform::thread::lock;
+use latido_platform::threads;
 use std::io;
 use std::path::Path;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::thread::JoinHandle;
 
-/// The stack size in bytes. Small, because stacks are locked into memory.
-const STACK: usize = 128 * 1024;
 /// Marks a slot that holds a job.
 const TAKEN: u64 = 1 << 63;
 const KIND_SHIFT: u32 = 32;
@@ -249,7 +248,7 @@ impl Resources {
         let mut all =
             Resources { slots: Vec::new(), shared: Arc::clone(&shared), threads: Vec::new() };
         let mut keeper = address_upkeep::AddressKeeper::new(shared)?;
-        all.spawn("keeper".into(), priority, move || keeper.run())?;
+        all.spawn((threads::KEEPER, ""), priority, move || keeper.run())?;
         for (group, id) in groups.iter().zip(GroupId::all()) {
             let slots = Arc::new(WorkerSlots::new()?);
             let mut worker = worker::Worker::new(
@@ -261,7 +260,7 @@ impl Resources {
                 Box::new(report.clone()),
             )?;
             all.slots.push(slots);
-            all.spawn(format!("group-{}", group.name), priority, move || worker.run())?;
+            all.spawn((threads::GROUP, &group.name), priority, move || worker.run())?;
         }
         let _ = all.shared.workers.set(all.slots.clone());
         Ok(all)
@@ -269,12 +268,11 @@ impl Resources {
 
     fn spawn(
         &mut self,
-        name: String,
+        (role, subject): (threads::ThreadRole, &str),
         priority: Option<u8>,
         run: impl FnOnce() + Send + 'static,
     ) -> io::Result<()> {
-        let name = name.replace('\0', "");
-        let thread = latido_platform::thread::start(name, STACK, move || {
+        let thread = role.start_for(subject, move || {
             if let Some(Err(error)) = priority.map(sched::realtime) {
                 latido_api::event_log::log_node_event(
                     latido_api::Level::Warning,

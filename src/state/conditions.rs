@@ -4,6 +4,7 @@ use latido_config::is_condition;
 use latido_core::time::{Duration, Instant};
 use latido_messages::{Message, MessageSource, MessageTable, msg};
 use latido_platform::clock;
+use latido_platform::process::Wake;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use std::sync::{Arc, Condvar, Mutex, MutexGuard, PoisonError};
@@ -52,6 +53,16 @@ struct ConditionTable {
     tracked: Vec<(String, String)>,
     #[serde(skip)]
     changes: u64,
+    #[serde(skip)]
+    on_change: Option<Arc<Wake>>,
+}
+
+impl ConditionTable {
+    fn next_expiry(&self) -> Option<std::time::Duration> {
+        let (now, ends) = (clock::now().micros(), self.conditions.values().map(|it| it.until));
+        let next = ends.chain([self.maintained]).flatten().filter(|at| *at > now).min()?;
+        (next < u64::MAX).then(|| std::time::Duration::from_micros(next - now))
+    }
 }
 
 impl Conditions {
@@ -201,18 +212,24 @@ impl Conditions {
         (now.micros() < until).then(|| Duration::from_micros(until.saturating_sub(now.micros())))
     }
 
+    /// Sets `wake` at each change from now on. Call this after [`recall`](Self::recall).
+    pub fn wake_on_change(&self, wake: Arc<Wake>) {
+        self.lock().on_change = Some(wake);
+    }
+
+    /// The time until a condition or the maintenance expires.
+    pub fn next_expiry(&self) -> Option<std::time::Duration> {
+        self.lock().next_expiry()
+    }
+
     /// Waits until the change counter differs from `seen` or an entry expires. Returns the counter.
     pub fn wait(&self, seen: u64) -> u64 {
         let mut table = self.lock();
         while table.changes == seen {
-            let now = clock::now().micros();
-            let ends = table.conditions.values().filter_map(|entry| entry.until);
-            let next = ends.chain(table.maintained).filter(|at| *at > now).min();
-            let Some(next) = next.filter(|next| *next < u64::MAX) else {
+            let Some(left) = table.next_expiry() else {
                 table = self.0.1.wait(table).unwrap_or_else(PoisonError::into_inner);
                 continue;
             };
-            let left = std::time::Duration::from_micros(next - now);
             let waited = self.0.1.wait_timeout(table, left);
             let (back, over) = waited.unwrap_or_else(PoisonError::into_inner);
             table = back;
@@ -237,6 +254,7 @@ impl Conditions {
 
     fn changed(&self, mut table: MutexGuard<'_, ConditionTable>) {
         table.changes += 1;
+        table.on_change.iter().for_each(|wake| wake.set());
         self.0.1.notify_all();
     }
 

@@ -11,6 +11,7 @@ mod permissions;
 mod protocol;
 mod samples;
 mod source;
+mod threads;
 mod wall_clock;
 
 use latido_testing::repository;

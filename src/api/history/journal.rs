@@ -2,8 +2,9 @@
 use super::clock_steps::ClockSteps;
 use super::{Record, Ring, rings};
 use latido_messages::{Message, msg};
+use latido_platform::clock;
 use latido_platform::process::{Wake, wait_readable};
-use latido_platform::{clock, thread};
+use latido_platform::threads;
 use std::collections::VecDeque;
 use std::io;
 use std::os::fd::AsFd;
@@ -25,7 +26,6 @@ const GROUP_DELAY: Duration = Duration::from_millis(200);
 const OTHER_DELAY: Duration = Duration::from_secs(10);
 /// The time between a failed write and the next attempt.
 const RETRY: Duration = Duration::from_secs(10);
-const STACK: usize = 128 << 10;
 
 /// The running daemon's handle to this node's event history.
 #[derive(Clone)]
@@ -223,7 +223,7 @@ impl JournalWriter {
 
     fn start(self) -> io::Result<Journal> {
         let journal = self.journal.clone();
-        thread::start("history", STACK, move || self.run())?;
+        threads::HISTORY.start(move || self.run())?;
         Ok(journal)
     }
 

@@ -4,10 +4,11 @@
 //! `latido watch` runs resource checks: one process for most of them, plus one for each user that
 //! check programs run as. `latido desk` serves the status page and metrics and sends notifications.
 //! `latido monitor run` monitors services on any host. `latido tickle` wakes waiting clients after
-//! a move. Only the companions that the configuration needs are started. A separate thread
-//! supervises them, and nothing blocks on it.
+//! a move. Only the companions that the configuration needs are started. Nothing waits for
+//! their supervision.
 use super::uplinks::{UplinkRouting, uplinks_of};
 use crate::state::companion_reports::CompanionReports;
+use crate::state::shared_threads::{Sensor, SharedThreads};
 use latido_api::companion::CHECK_USER;
 use latido_api::problems::ProblemKind;
 use latido_api::{Client, EXPIRING, Order, UNNAMED, UNSERVED, UNTOLD, watched};
@@ -15,10 +16,10 @@ use latido_config::{NodeConfig, Question, format_duration};
 use latido_messages::{Message, msg};
 use latido_platform::backoff::Backoff;
 use latido_platform::output::ScriptOutput;
-use latido_platform::process::{Child, ChildExit, Launch, spawn_connected, wait_readable};
+use latido_platform::process::{Child, ChildExit, Launch, spawn_connected};
 use latido_platform::role::CompanionRole;
 use latido_platform::supervised::{RespawnPolicy, SupervisedChild, own_command};
-use latido_platform::thread;
+use latido_platform::threads;
 use latido_platform::user::User;
 use latido_state::Defects;
 use log::{Level, info, warn};
@@ -27,7 +28,6 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-const STACK: usize = 256 << 10;
 /// A companion sends a keepalive every second; after this much silence it counts as hung.
 const KEEPALIVE_TIMEOUT: Duration = Duration::from_secs(10);
 const PAUSES: Backoff = Backoff::millis(1_000, 60_000);
@@ -46,7 +46,7 @@ const SETTLED: Duration = Duration::from_secs(60);
 /// Number of consecutive short runs with exit code 0 that do not yet count as a failure. The
 /// monitor exits this way on a reset, and every companion does when its connection closes.
 const CLEAN_EXITS: u32 = 3;
-/// Retry interval for connecting to the control socket, which opens after this thread starts.
+/// Retry interval for connecting to the control socket.
 const RECONNECT: Duration = Duration::from_millis(50);
 /// How long the socket may be unreachable before that is reported.
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(5);
@@ -166,16 +166,14 @@ pub(crate) fn allowed_requests(name: Option<&str>) -> &'static [Order] {
 }
 
 /// Starts the companions that the configuration needs.
-///
-/// # Errors
-/// The thread cannot be started.
 pub(crate) fn start(
     config: &NodeConfig,
     (runtime, desk): (&Path, PathBuf),
     node: &str,
     (defects, reports): (Defects, CompanionReports),
     routing: Arc<UplinkRouting>,
-) -> std::io::Result<()> {
+    shared: &SharedThreads,
+) {
     let checks = users(config, node).into_iter().map(|user| Companion::new(&CHECKS, user, None));
     let monitor = watched::place(&desk);
     let others = [
@@ -187,46 +185,55 @@ pub(crate) fn start(
     ];
     let others = others.into_iter().filter(|(wanted, ..)| *wanted);
     let others = others.map(|(_, spec, state_dir)| Companion::new(spec, None, state_dir));
-    let mut companions: Vec<Companion> = checks.chain(others).collect();
-    if companions.is_empty() {
-        return Ok(());
+    let companions: Vec<Companion> = checks.chain(others).collect();
+    if !companions.is_empty() {
+        let runtime = runtime.to_owned();
+        shared
+            .add(threads::UPKEEP, CompanionSet { companions, runtime, defects, reports, routing });
     }
-    let runtime: PathBuf = runtime.to_owned();
-    thread::start("companions", STACK, move || {
-        loop {
-            companions.iter_mut().for_each(|companion| companion.supervise(&runtime, &routing));
-            let has_ended =
-                |spec| companions.iter().any(|one| one.is(spec) && !one.child.is_running());
-            if has_ended(&SYNC) {
-                reports.forget_sync_peers();
-            }
-            if has_ended(&UPLINK) {
-                reports.forget_uplinks();
-            }
-            if has_ended(&MONITOR) {
-                reports.forget_watches();
-            }
-            for spec in SPECS {
-                let those = companions.iter().filter(|companion| companion.is(spec));
-                let defect: Vec<&Message> = those.filter_map(|one| one.defect.as_ref()).collect();
-                let key = (ProblemKind::Companion, spec.name);
-                match defect.is_empty() {
-                    true => defects.clear(key),
-                    false => _ = defects.set(key, Message::join(defect, "; ")),
-                }
-            }
-            // After a restart, the web companion reports any defects that persist.
-            if !companions.iter().any(|one| one.is(&WEB) && one.child.is_running()) {
-                [UNTOLD, UNSERVED, UNNAMED, EXPIRING]
-                    .iter()
-                    .for_each(|defect| defects.remove(defect));
-            }
-            let due = companions.iter().map(Companion::due).min().unwrap_or(PAUSES.longest);
-            let fds: Vec<_> = companions.iter().flat_map(Companion::fds).collect();
-            wait_readable(&fds, Some(due));
+}
+
+struct CompanionSet {
+    companions: Vec<Companion>,
+    runtime: PathBuf,
+    defects: Defects,
+    reports: CompanionReports,
+    routing: Arc<UplinkRouting>,
+}
+
+impl Sensor for CompanionSet {
+    fn descriptors(&self) -> Vec<rustix::fd::BorrowedFd<'_>> {
+        self.companions.iter().flat_map(Companion::fds).flatten().collect()
+    }
+
+    fn poll(&mut self) -> Option<Duration> {
+        let CompanionSet { companions, runtime, defects, reports, routing } = self;
+        companions.iter_mut().for_each(|companion| companion.supervise(runtime, routing));
+        let has_ended = |spec| companions.iter().any(|one| one.is(spec) && !one.child.is_running());
+        if has_ended(&SYNC) {
+            reports.forget_sync_peers();
         }
-    })?;
-    Ok(())
+        if has_ended(&UPLINK) {
+            reports.forget_uplinks();
+        }
+        if has_ended(&MONITOR) {
+            reports.forget_watches();
+        }
+        for spec in SPECS {
+            let those = companions.iter().filter(|companion| companion.is(spec));
+            let defect: Vec<&Message> = those.filter_map(|one| one.defect.as_ref()).collect();
+            let key = (ProblemKind::Companion, spec.name);
+            match defect.is_empty() {
+                true => defects.clear(key),
+                false => _ = defects.set(key, Message::join(defect, "; ")),
+            }
+        }
+        // After a restart, the web companion reports any defects that persist.
+        if !companions.iter().any(|one| one.is(&WEB) && one.child.is_running()) {
+            [UNTOLD, UNSERVED, UNNAMED, EXPIRING].iter().for_each(|defect| defects.remove(defect));
+        }
+        companions.iter().map(Companion::due).min()
+    }
 }
 
 /// One entry per checks companion: the user its programs run as, or `None` for all other checks.

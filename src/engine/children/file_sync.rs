@@ -11,7 +11,8 @@ use latido_core::id::{GroupId, JobId, NodeId};
 use latido_messages::msg;
 use latido_node::run_dir::{RuntimeDir, uncopied_file};
 use latido_platform::mailbox::Sender;
-use latido_platform::thread::{self, lock};
+use latido_platform::thread::lock;
+use latido_platform::threads;
 use latido_resource::{DataPhase, Resources};
 use latido_state::Conditions;
 use latido_state::SensorEvent;
@@ -28,7 +29,6 @@ const POLL_INTERVAL: Duration = Duration::from_millis(20);
 const DISK: Duration = Duration::from_secs(2);
 /// Upper limit for a switchover copy that keeps making progress.
 const COPYING: Duration = Duration::from_secs(86_400);
-const STACK: usize = 256 << 10;
 
 /// The core's request to copy files before a switchover: the group, the next owner, and the job's
 /// number.
@@ -208,10 +208,10 @@ impl LocalCopies {
         let copies = self.clone();
         reports.on_record(move |group| copies.tell(group));
         let copies = self.clone();
-        thread::start("switchover", STACK, move || {
+        threads::SWITCHOVER.start(move || {
             for order @ (group, _, job) in waiting {
                 let own = copies.clone();
-                if thread::start("copy-first", STACK, move || own.copy_first(order)).is_err() {
+                if threads::COPY_FIRST.start(move || own.copy_first(order)).is_err() {
                     lock(&copies.senses).put(SensorEvent::Copied(group, job, false));
                 }
             }
@@ -291,7 +291,7 @@ impl LocalCopies {
 /// Runs work that may block on a disk, and waits for it up to `limit`.
 fn within(limit: Duration, work: impl FnOnce() + Send + 'static) {
     let (done, ended) = sync_channel(1);
-    let started = thread::start("record", STACK, move || {
+    let started = threads::RECORD.start(move || {
         work();
         let _ = done.send(());
     });

@@ -17,8 +17,9 @@ use latido_platform::output::ScriptOutput;
 use latido_platform::process::{Child, ChildExit, Launch, Wake, spawn_as, wait_readable};
 use latido_platform::process_tree::Family;
 use latido_platform::supervised::{RespawnPolicy, SupervisedChild};
+use latido_platform::threads;
 use latido_platform::user::User;
-use latido_platform::{thread, user_program};
+use latido_platform::user_program;
 use latido_state::{Conditions, Defects};
 use log::{Level, error, info, warn};
 use rustix::fd::AsFd;
@@ -54,7 +55,6 @@ const GRACE: Duration = Duration::from_secs(5);
 const FILE_POLL: Duration = Duration::from_secs(2);
 /// Polling interval for exits on kernels without pidfd (before 5.3).
 const TICK: Duration = Duration::from_millis(100);
-const STACK: usize = 256 << 10;
 /// The file in the runtime directory with the number of programs, so that the next engine can find
 /// their leftover processes.
 const NOTE: &str = "programs";
@@ -166,7 +166,7 @@ impl Programs {
             died: None,
             end: self.end.clone(),
         };
-        self.thread = Some(thread::start("programs", STACK, move || runner.run())?);
+        self.thread = Some(threads::PROGRAMS.start(move || runner.run())?);
         Ok(())
     }
 

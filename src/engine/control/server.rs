@@ -19,7 +19,8 @@ use latido_core::io::Command;
 use latido_messages::msg;
 use latido_node::logging::Logger;
 use latido_platform::process::Wake;
-use latido_platform::{thread, user};
+use latido_platform::threads;
+use latido_platform::user;
 use latido_resource::kinds::KINDS;
 use rustix::event::{PollFd, PollFlags, Timespec, poll};
 use rustix::fd::AsFd;
@@ -44,8 +45,6 @@ const NOTED: Duration = Duration::from_secs(5);
 const SOCKET_CHECK_INTERVAL: Duration = Duration::from_secs(3);
 /// Keep-alive interval for clients that follow events.
 const ALIVE: Duration = Duration::from_secs(10);
-/// The stack size in bytes: enough for reading a whole configuration.
-const STACK: usize = 512 << 10;
 /// Number of recent events examined for a report.
 const HISTORY: usize = 64;
 
@@ -94,7 +93,7 @@ impl Server {
             orders: OpenOrders::default(),
             is_ending: false,
         };
-        let thread = thread::start("control", STACK, move || service.serve(listener))?;
+        let thread = threads::CONTROL.start(move || service.serve(listener))?;
         Ok((Server { thread: Some(thread), wakeups, path: path.to_owned() }, port))
     }
 }
@@ -508,7 +507,7 @@ impl ServerLoop {
             let _ = done.send(answer);
             ring(&wakeups.server);
         };
-        thread::start("change", STACK, work)?;
+        threads::CHANGE.start(work)?;
         self.changing = Some(outcome);
         Ok(())
     }

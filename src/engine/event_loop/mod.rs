@@ -86,7 +86,7 @@ pub(crate) struct EngineParts {
     pub(crate) signals: Signals,
     pub(crate) guardian: Option<OwnedFd>,
     /// Requests saving the active voter list.
-    pub(crate) voters: std::sync::mpsc::SyncSender<()>,
+    pub(crate) voters: crate::store::state_writer::WriteQueue<()>,
     /// Saves the longest leases.
     pub(crate) leases: crate::store::leases::LeaseWriter,
     /// Saves the administrative state.
@@ -441,12 +441,12 @@ impl Engine {
                 }
                 Output::Transmit { links, len } => self.transmit(links, usize::from(len)),
                 // A full queue means that a write is already pending.
-                Output::InForce => drop(self.parts.voters.try_send(())),
+                Output::InForce => _ = self.parts.voters.put(()),
                 Output::Note { number } => {
                     self.noting = Some(number);
                     let order = crate::store::leases::LeaseWrite::of(&self.parts.cluster, number);
                     // Cannot overflow: the core requests one write at a time.
-                    let _ = self.parts.leases.0.try_send(order);
+                    self.parts.leases.0.put(order);
                 }
                 Output::Fence { node, request } => {
                     if !self.parts.fences.fence(node, request) {

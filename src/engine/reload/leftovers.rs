@@ -11,7 +11,7 @@ use latido_core::id::{GroupId, JobId};
 use latido_core::io::Outcome;
 use latido_messages::msg;
 use latido_node::run_dir::{BootId, RuntimeDir};
-use latido_platform::thread;
+use latido_platform::threads;
 use latido_resource::{JobResult, Leftovers, NodeContext, Resources, is_same};
 use latido_state::Defects;
 use std::io;
@@ -24,8 +24,6 @@ use std::time::Duration;
 const FILE: &str = "leftover.toml";
 /// Interval between attempts to stop a group that is no longer configured.
 const AGAIN: Duration = Duration::from_secs(30);
-/// The stack size in bytes: enough for starting the threads of some groups.
-const STACK: usize = 256 << 10;
 
 /// Records the resources that a killed daemon left running and that `new` lacks. Called before the
 /// first engine saves its own configuration.
@@ -68,7 +66,7 @@ pub(crate) fn clear_up(
     orphans.resources.keep_output(&runtime.path().join("output"));
     let defects = defects.clone();
     let insist = move || orphans.insist(&defects);
-    thread::start("leftover", STACK, insist)?;
+    threads::LEFTOVER.start(insist)?;
     Ok(leftovers)
 }
 

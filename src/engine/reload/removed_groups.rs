@@ -7,7 +7,7 @@ use latido_api::report::Report;
 use latido_config::{NodeConfig, StateFile};
 use latido_core::io::NodeState;
 use latido_platform::backoff::Backoff;
-use latido_platform::thread;
+use latido_platform::threads;
 use latido_state::EngineHandle;
 use std::io;
 use std::path::Path;
@@ -53,7 +53,7 @@ pub(crate) fn watch(config: &NodeConfig, place: &Path, engine: EngineHandle) -> 
     let place = place.to_owned();
     let undo =
         move || DismissedGroups { left: back, engine, ..DismissedGroups::default() }.run(&place);
-    thread::start("dismissed", 256 << 10, undo).map(drop)
+    threads::DISMISSED.start(undo).map(drop)
 }
 
 /// Groups that were stopped because an earlier configuration omitted them, and may need restarting.

@@ -7,7 +7,7 @@ use latido_config::{Durability, HealthLimits, StateFile};
 use latido_messages::{Message, msg};
 use latido_node::logging::Logger;
 use latido_platform::health::{HealthSample, HealthSensors, Unfit};
-use latido_platform::thread;
+use latido_platform::threads;
 use latido_state::Conditions;
 use latido_state::EngineHandle;
 use serde::{Deserialize, Serialize};
@@ -21,7 +21,6 @@ const COOL: i64 = 5;
 /// The file in the runtime directory that keeps the alarms across reloads. It has the supervisor's
 /// PID too, because a restart of the daemon clears them.
 const ALARMS: &str = "health-alarms";
-const STACK: usize = 128 << 10;
 
 /// One alarm: raised when a fault persists, and cleared when it has been absent for long enough.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
@@ -167,7 +166,7 @@ pub(crate) fn start(
                     std::thread::sleep(POLL_INTERVAL);
                 }
             };
-            thread::start("health", STACK, end)?;
+            threads::HEALTH.start(end)?;
         }
         return Ok(());
     };
@@ -187,7 +186,7 @@ pub(crate) fn start(
     let alarms = saved.map(|(_, alarms)| alarms).unwrap_or_default();
     let mut watch = HealthWatcher { settings, alarms, reported: Vec::new() };
     let logger = logger.clone();
-    thread::start("health", STACK, move || {
+    threads::HEALTH.start(move || {
         let mut reported = None;
         loop {
             let (reasons, lines) = watch.turn(&senses.feel(&writable), Instant::now());

@@ -10,14 +10,12 @@ use latido_config::{Durability, NodeConfig, StateFile};
 use latido_core::observations::Observation;
 use latido_messages::{Message, msg};
 use latido_node::hooks::NotifyCall;
-use latido_platform::thread;
+use latido_platform::threads;
 use latido_resource::ResourceStatus;
 use latido_state::{Observations, Observer};
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
-/// Enough for reading a whole configuration.
-const STACK: usize = 512 << 10;
 const INTERVAL: Duration = Duration::from_secs(3);
 /// In the state directory: the groups that a replacement node has not run yet, one on each line.
 /// `latido pair` writes it.
@@ -67,7 +65,7 @@ pub(crate) fn start(
             std::thread::sleep(INTERVAL);
         }
     };
-    thread::start("inspection", STACK, run).map(drop)
+    threads::INSPECTION.start(run).map(drop)
 }
 
 impl NodeInspection {

@@ -1,9 +1,10 @@
 //! Monitoring of the interfaces: which links have a carrier, and which groups this node could
 //! serve.
 //!
-//! Monitoring runs on a separate thread, because the kernel may be slow to respond. Only changes
+//! Monitoring runs outside the event loop, because the kernel may be slow to respond. Only changes
 //! are sent to the engine.
 use super::home_networks::HomeNetworks;
+use crate::state::shared_threads::{Sensor, SharedThreads};
 use latido_api::Level;
 use latido_api::event_log::log_node_event;
 use latido_config::{AddressConfig, Medium, NodeConfig, ResourceSpec};
@@ -11,18 +12,19 @@ use latido_core::id::{GroupId, LinkId};
 use latido_core::observations::Observation;
 use latido_core::time::{Duration, Instant};
 use latido_messages::msg;
+use latido_platform::clock;
 use latido_platform::mailbox::Sender;
 use latido_platform::netlink::{Interface, NetChange, NetlinkMonitor, NetlinkSocket};
-use latido_platform::{clock, thread};
+use latido_platform::threads;
 use latido_resource::{Orders, home_card};
 use latido_state::SensorEvent;
 use latido_state::{Observations, Observer};
-use rustix::event::{PollFd, PollFlags, Timespec, poll};
+use rustix::fd::BorrowedFd;
 use std::io;
 use std::path::Path;
 
 /// How long to wait before the interfaces are listed again, while something is wrong.
-const AGAIN: Timespec = Timespec { tv_sec: 0, tv_nsec: 200_000_000 };
+const AGAIN: std::time::Duration = std::time::Duration::from_millis(200);
 
 /// The time that udev gets to rename a new interface, which older kernels refuse once it is up.
 const NEW_CARD_WAIT: Duration = Duration::from_millis(1_000);
@@ -86,12 +88,13 @@ struct CarrierWatcher {
 /// sent before this function returns.
 ///
 /// # Errors
-/// Cannot open a netlink socket or start a thread.
+/// Cannot open a netlink socket.
 pub(crate) fn watch(
     config: &NodeConfig,
     state_dir: &Path,
     orders: Orders,
     (sender, observations): (Sender<SensorEvent>, Observations),
+    shared: &SharedThreads,
 ) -> io::Result<()> {
     let watched = |link: &latido_config::Link| {
         let interface = link.medium.interface()?.to_owned();
@@ -109,40 +112,44 @@ pub(crate) fn watch(
         sender,
         observations,
     };
-    // Subscribe to address changes only if an interface is selected by route. Our addresses'
-    // lifetimes are renewed several times a second, which would wake this thread each time.
-    let mut monitor =
-        if watch.needs_routes() { NetlinkMonitor::open()? } else { NetlinkMonitor::links_only()? };
+    // Follow the routing only if an interface is selected by route. It also changes with each new
+    // address, but not with the renewals of ours, several times a second.
+    let monitor = if watch.needs_routes() {
+        NetlinkMonitor::routing()?
+    } else {
+        NetlinkMonitor::links_only()?
+    };
     watch.update();
     // These interfaces are not new: they may have been set down before a reload.
     watch.links.iter_mut().flatten().for_each(|link| link.raise_at = None);
-    thread::start("senses", 128 << 10, move || {
-        loop {
-            let mut fds = [PollFd::from_borrowed_fd(monitor.fd(), PollFlags::IN)];
-            let is_raising = watch.links.iter().flatten().any(|link| link.raise_at.is_some());
-            let again = (watch.failed || is_raising || watch.lacks_route()).then_some(&AGAIN);
-            if poll(&mut fds, again).is_err_and(|error| error != rustix::io::Errno::INTR) {
-                log::error!("interface monitoring stopped: poll failed");
-                return;
-            }
-            let mut changed = again.is_some();
-            while let Some(change) = monitor.next() {
-                match change {
-                    NetChange::Link { name, gone: true, .. } => {
-                        watch.gone(name.as_str());
-                        changed = true;
-                    }
-                    NetChange::Link { .. } | NetChange::Overrun => changed = true,
-                    // A new address may add the route that determines an interface.
-                    NetChange::Address { .. } => changed = true,
-                }
-            }
-            if changed && !watch.update() {
-                return;
-            }
-        }
-    })?;
+    shared.add(threads::SENSES, CarrierSensor { monitor, watch });
     Ok(())
+}
+
+struct CarrierSensor {
+    monitor: NetlinkMonitor,
+    watch: CarrierWatcher,
+}
+
+impl Sensor for CarrierSensor {
+    fn descriptors(&self) -> Vec<BorrowedFd<'_>> {
+        vec![self.monitor.fd()]
+    }
+
+    fn poll(&mut self) -> Option<std::time::Duration> {
+        let watch = &mut self.watch;
+        let mut is_due = watch.is_unsettled();
+        while let Some(change) = self.monitor.next() {
+            if let NetChange::Link { name, gone: true, .. } = change {
+                watch.gone(name.as_str());
+            }
+            is_due = true;
+        }
+        if is_due {
+            watch.update();
+        }
+        watch.is_unsettled().then_some(AGAIN)
+    }
 }
 
 fn addresses(group: &latido_config::GroupConfig) -> Vec<(AddressConfig, Option<u32>)> {
@@ -154,6 +161,12 @@ fn addresses(group: &latido_config::GroupConfig) -> Vec<(AddressConfig, Option<u
 }
 
 impl CarrierWatcher {
+    /// Whether the interfaces must be listed again, even without an event.
+    fn is_unsettled(&self) -> bool {
+        let is_raising = self.links.iter().flatten().any(|link| link.raise_at.is_some());
+        self.failed || is_raising || self.lacks_route()
+    }
+
     /// Reports that the interface `name` was removed.
     fn gone(&mut self, name: &str) {
         for (index, link) in self.links.iter_mut().enumerate() {
@@ -172,21 +185,21 @@ impl CarrierWatcher {
         addresses.any(|(address, _)| address.interface.is_none())
     }
 
-    /// Whether a route could make a group usable. Routes are not monitored, and may come after
-    /// their address.
+    /// Whether a route could make a group usable. Routes to subnets are not monitored, and may
+    /// come after their address.
     fn lacks_route(&self) -> bool {
         let mut unusable = self.groups.iter().filter(|group| !group.1).flat_map(|group| &group.0);
         unusable.any(|(address, _)| address.interface.is_none())
     }
 
-    /// Lists the interfaces and reports changes. Returns `false` if the engine has exited.
-    fn update(&mut self) -> bool {
+    /// Lists the interfaces and reports changes.
+    fn update(&mut self) {
         let known = match self.netlink.links() {
             Ok(known) => known,
             Err(error) => {
                 log::warn!("cannot list the interfaces: {error}; trying again");
                 self.failed = true;
-                return true;
+                return;
             }
         };
         self.failed = false;
@@ -208,9 +221,7 @@ impl CarrierWatcher {
             let lost = !now && link.direct && card.is_some_and(|card| card.up);
             let sense =
                 if lost { SensorEvent::CarrierLost(id) } else { SensorEvent::Carrier(id, now) };
-            if !self.sender.put(sense) {
-                return false;
-            }
+            self.sender.put(sense);
         }
         for (index, (addresses, told)) in self.groups.iter_mut().enumerate() {
             let Some(id) = GroupId::new(index) else { continue };
@@ -246,11 +257,10 @@ impl CarrierWatcher {
             let what = (Observation::Warning, Observer::Network);
             self.observations.set(index, what, guessed.take(1).collect());
             let now = all && any;
-            if std::mem::replace(told, now) != now && !self.sender.put(SensorEvent::Able(id, now)) {
-                return false;
+            if std::mem::replace(told, now) != now {
+                self.sender.put(SensorEvent::Able(id, now));
             }
         }
-        true
     }
 }
 

@@ -9,7 +9,7 @@ use latido_api::{Level, Order};
 use latido_messages::{Message, msg};
 use latido_node::logging::Logger;
 use latido_platform::gpio::{self, GpioInput, GpioOutput, Pin, Rest};
-use latido_platform::thread;
+use latido_platform::threads;
 use latido_state::Defects;
 use latido_state::EngineHandle;
 use std::time::{Duration, Instant};
@@ -24,7 +24,6 @@ const AGAIN: Duration = Duration::from_secs(10);
 const HOLD: Duration = Duration::from_secs(2);
 /// Consecutive equal samples needed to accept a level.
 const STEADY: u32 = 3;
-const STACK: usize = 256 << 10;
 
 /// What the LEDs show.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -207,7 +206,7 @@ pub(crate) fn start(
     let mut wanted = PendingPins { pins, tried: None };
     let mut panel = PanelDriver::bare(engine);
     let logger = logger.clone();
-    thread::start("panel", STACK, move || {
+    threads::PANEL.start(move || {
         loop {
             let now = Instant::now();
             if wanted.due(now) {

@@ -1,15 +1,14 @@
 //! Delivery of group locations to promotable agents, so that replicas follow the promoted node.
 //!
-//! A thread polls the status, outside the event loop. The thread runs only
-//! if a promotable agent is configured.
+//! The status is polled for this, if a promotable agent is configured.
+use crate::state::shared_threads::SharedThreads;
 use latido_api::report::{GroupReport, Report};
 use latido_config::{GroupConfig, NodeConfig, ResourceSpec};
 use latido_core::id::GroupId;
 use latido_core::io::{NodeState, Phase};
-use latido_platform::thread;
+use latido_platform::threads;
 use latido_resource::{CrmView, Orders, Roles};
 use latido_state::EngineHandle;
-use std::io;
 use std::path::Path;
 use std::time::{Duration, Instant};
 
@@ -18,18 +17,14 @@ const POLL_INTERVAL: Duration = Duration::from_secs(1);
 /// If a group has no owner for this long, its agents start anyway. With a shorter wait, the node
 /// that claims the group would find them half started.
 const OWNER_WAIT: Duration = Duration::from_secs(5);
-const STACK: usize = 256 << 10;
 
 /// Polls for as long as the engine runs.
-///
-/// # Errors
-/// Cannot start a thread.
 pub(crate) fn watch(
     config: &NodeConfig,
     runtime: &Path,
-    engine: EngineHandle,
-    orders: Orders,
-) -> io::Result<()> {
+    (engine, orders): (&EngineHandle, Orders),
+    shared: &SharedThreads,
+) {
     let promotable = |group: &GroupConfig| {
         let is = |kind: &ResourceSpec| matches!(kind, ResourceSpec::Ocf(ocf) if ocf.promotable);
         group.resources.iter().any(|resource| is(&resource.kind))
@@ -39,32 +34,26 @@ pub(crate) fn watch(
         .map(|(id, group)| GroupRoles { id, name: group.name.clone(), ..GroupRoles::default() })
         .collect();
     if all.is_empty() {
-        return Ok(());
+        return;
     }
-    let runtime = runtime.to_owned();
-    let poll = move || {
-        let mut written = None;
-        loop {
-            std::thread::sleep(POLL_INTERVAL);
-            // The engine may still be starting, so retry on error.
-            let Some(status) = engine.status() else { continue };
-            let seen = seen(&status);
-            if written.as_ref() != Some(&seen) {
-                match seen.write(&runtime) {
-                    Ok(()) => written = Some(seen),
-                    Err(error) => {
-                        log::warn!("cannot write the group locations for agents: {error}")
-                    }
-                }
-            }
-            for told in &mut all {
-                if let Some(roles) = told.news(&status) {
-                    orders.tell_roles(told.id, roles);
-                }
+    let (runtime, engine, mut written) = (runtime.to_owned(), engine.clone(), None);
+    shared.add(threads::UPKEEP, move || {
+        // The engine may still be starting.
+        let Some(status) = engine.status() else { return Some(POLL_INTERVAL) };
+        let seen = seen(&status);
+        if written.as_ref() != Some(&seen) {
+            match seen.write(&runtime) {
+                Ok(()) => written = Some(seen),
+                Err(error) => log::warn!("cannot write the group locations for agents: {error}"),
             }
         }
-    };
-    thread::start("roles", STACK, poll).map(drop)
+        for told in &mut all {
+            if let Some(roles) = told.news(&status) {
+                orders.tell_roles(told.id, roles);
+            }
+        }
+        Some(POLL_INTERVAL)
+    });
 }
 
 fn seen(status: &Report) -> CrmView {

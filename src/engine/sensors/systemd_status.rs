@@ -1,10 +1,11 @@
 //! The status line for `systemctl status`: this node's state and its most urgent problem.
 //!
-//! A separate thread polls the control socket and sends only changes.
+//! The status is polled, and only changes are sent.
+use crate::state::shared_threads::SharedThreads;
 use latido_api::report::Report;
 use latido_messages::Message;
 use latido_node::logging::systemd::SdNotify;
-use latido_platform::thread;
+use latido_platform::threads;
 use latido_state::EngineHandle;
 use std::time::{Duration, Instant};
 
@@ -12,30 +13,23 @@ use std::time::{Duration, Instant};
 const ASK: Duration = Duration::from_secs(2);
 /// The details of a problem, such as how long it has lasted, are sent no more often than this.
 const REFRESH: Duration = Duration::from_secs(60);
-const STACK: usize = 256 << 10;
 
 /// Starts reporting, if there is a service manager.
-///
-/// # Errors
-/// Cannot start a thread.
-pub(crate) fn start(engine: EngineHandle) -> std::io::Result<()> {
+pub(crate) fn start(engine: EngineHandle, shared: &SharedThreads) {
     let notify = SdNotify::from_env();
     if !notify.is_heard() {
-        return Ok(());
+        return;
     }
-    thread::start("status", STACK, move || {
-        let mut last_sent = (StatusLine::default(), Instant::now());
-        loop {
-            if let Some(line) = engine.status().map(|report| StatusLine::of(&report))
-                && line.replaces(&last_sent.0, last_sent.1.elapsed())
-            {
-                notify.status(&line.text());
-                last_sent = (line, Instant::now());
-            }
-            std::thread::sleep(ASK);
+    let mut last_sent = (StatusLine::default(), Instant::now());
+    shared.add(threads::UPKEEP, move || {
+        if let Some(line) = engine.status().map(|report| StatusLine::of(&report))
+            && line.replaces(&last_sent.0, last_sent.1.elapsed())
+        {
+            notify.status(&line.text());
+            last_sent = (line, Instant::now());
         }
-    })?;
-    Ok(())
+        Some(ASK)
+    });
 }
 
 #[derive(Debug, Default, PartialEq)]

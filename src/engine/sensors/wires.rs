@@ -8,11 +8,10 @@ use latido_core::id::NodeId;
 use latido_node::logging::Logger;
 use latido_platform::gpio::{self, GpioInput, GpioOutput, Pin, Rest};
 use latido_platform::mailbox::Sender;
-use latido_platform::thread;
+use latido_platform::threads;
 use latido_state::SensorEvent;
 use std::time::{Duration, Instant};
 
-const STACK: usize = 64 << 10;
 /// Minimum and maximum polling interval.
 const POLL_INTERVALS: [Duration; 2] = [Duration::from_millis(1), Duration::from_millis(20)];
 
@@ -87,7 +86,7 @@ pub(crate) fn start(
     }
     let (dead, logger) = (config.timing.dead, logger.clone());
     let pause = (config.timing.interval / 4).clamp(POLL_INTERVALS[0], POLL_INTERVALS[1]);
-    thread::start("wires", STACK, move || {
+    threads::WIRES.start(move || {
         loop {
             for wire in &mut watched {
                 let (changed, told) = wire.update(dead, Instant::now());

@@ -1,11 +1,12 @@
 //! The start of everything that sets conditions before the first claim, the kinds of resource
 //! among it.
 use super::Startup;
-use crate::sensors::external_inputs::{FILE, start};
+use crate::sensors::external_inputs::{ConditionRelay, FILE};
 use crate::state::facts::Facts;
 use crate::supervisor;
 use latido_kind::{KindSensors, NodeLog, SensorContext};
 use latido_platform::mailbox::Sender;
+use latido_platform::threads;
 use latido_resource::Orders;
 use latido_resource::kinds::KINDS;
 use latido_state::SensorEvent;
@@ -31,7 +32,7 @@ impl Startup<'_> {
             conditions.recall(&saved);
         }
         let first = !supervisor::is_started_again();
-        crate::state::tracking::start(facts, first)?;
+        crate::state::tracking::start(facts, first, self.threads);
         let orders = facts.orders.clone().ok_or(io::ErrorKind::NotConnected)?;
         let kinds = self.kinds(facts, &sender, orders.clone())?;
         if first {
@@ -41,7 +42,15 @@ impl Startup<'_> {
                 conditions,
             );
         }
-        start(config, runtime, facts, orders, sender).map(|()| kinds)
+        crate::sensors::roles::watch(
+            config,
+            runtime,
+            (&facts.engine, orders.clone()),
+            self.threads,
+        );
+        self.threads
+            .add(threads::SENSES, ConditionRelay::new(config, runtime, facts, (orders, sender))?);
+        Ok(kinds)
     }
 
     /// Starts the sensors of the kinds of resource.

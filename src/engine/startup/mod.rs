@@ -17,10 +17,12 @@ use crate::state::facts::{Facts, takeovers};
 use crate::state::link_problems::LinkProblems;
 use crate::state::options::EngineOptions;
 use crate::state::outside::OutsideChecks;
+use crate::state::shared_threads::SharedThreads;
 use crate::store::admin_state::AdminStopWriter;
 use crate::store::adoption::Adoption;
 use crate::store::notes::{OwnedResources, note};
 use crate::store::recorder_dumps::DumpSender;
+use crate::store::state_writer::{StateWriters, WriteQueue};
 use crate::store::{admin_state, adoption, leases, recorder_dumps};
 use crate::supervisor;
 use latido_api::Level;
@@ -64,6 +66,7 @@ pub(crate) struct Startup<'a> {
     pub(crate) me: usize,
     pub(crate) runtime: &'a RuntimeDir,
     pub(crate) logger: &'a Logger,
+    pub(crate) threads: &'a SharedThreads,
     pub(crate) defects: Defects,
     pub(crate) conditions: Conditions,
     pub(crate) handle: EngineHandle,
@@ -79,7 +82,7 @@ impl Startup<'_> {
         &self,
         in_force: bool,
         remembered: Option<Vec<u8>>,
-        noted: (std::sync::mpsc::SyncSender<()>, leases::LeaseNote),
+        noted: (WriteQueue<()>, leases::LeaseNote),
         signals: Signals,
         notices: logging::NoticeSender,
         started: Instant,
@@ -87,6 +90,7 @@ impl Startup<'_> {
         self.config.secrets().register();
         let (parts, server) =
             self.parts((in_force, remembered), noted, (signals, notices), started)?;
+        self.threads.start().map_err(ctx("cannot start a thread"))?;
         let engine = Engine::new(parts);
         let engine = engine.map_err(|error| format!("cannot start the event loop: {error}"))?;
         Ok((Box::new(engine), server))
@@ -97,7 +101,7 @@ impl Startup<'_> {
     fn parts(
         &self,
         (in_force, remembered): (bool, Option<Vec<u8>>),
-        (voters, leases): (std::sync::mpsc::SyncSender<()>, leases::LeaseNote),
+        (voters, leases): (WriteQueue<()>, leases::LeaseNote),
         (signals, notices): (Signals, logging::NoticeSender),
         started: Instant,
     ) -> Result<(EngineParts, Server), String> {
@@ -275,6 +279,10 @@ impl Startup<'_> {
         Ok((watchdog, settings))
     }
 
+    fn writers(&self) -> StateWriters<'_> {
+        StateWriters { threads: self.threads, logger: self.logger, defects: &self.defects }
+    }
+
     /// Creates the core from its saved state, and starts the lease writer.
     fn born(
         &self,
@@ -298,7 +306,7 @@ impl Startup<'_> {
         if supervisor::is_started_again() {
             cluster.goes_on(memory.unwrap_or_default());
         }
-        let writer = leases.begin(&mut cluster, waited, self.logger, self.defects.clone());
+        let writer = leases.begin(&mut cluster, waited, self.writers());
         let writer = writer.map_err(|error| format!("cannot start a thread: {error}"))?;
         Ok((cluster, writer))
     }
@@ -310,7 +318,7 @@ impl Startup<'_> {
             admin_state::AdminStopFile::new(config, (&options.state_dir, runtime.path()), me);
         let noted = note.read(logger);
         cluster.recall_wishes(&noted);
-        note.start_writer(noted, logger.clone(), self.defects.clone())
+        note.start_writer(noted, self.writers())
     }
 
     /// Takes over the administrative state and an old daemon's groups. Returns the core with its
@@ -329,8 +337,14 @@ impl Startup<'_> {
         }
         let senses = (sender.clone(), observations.clone());
         // Not earlier: until they are adopted, the addresses look like the machine's own.
-        interfaces::watch(self.config, &self.options.state_dir, resources.orders(), senses)
-            .map_err(|error| format!("cannot monitor interfaces: {error}"))?;
+        interfaces::watch(
+            self.config,
+            &self.options.state_dir,
+            resources.orders(),
+            senses,
+            self.threads,
+        )
+        .map_err(|error| format!("cannot monitor interfaces: {error}"))?;
         let cluster = RecordedCluster::new(cluster);
         let place = (self.me, self.options.state_dir.as_path());
         let flight =
@@ -393,22 +407,24 @@ impl Startup<'_> {
         let (found, runtime) = ((&facts.unfit, &facts.conditions), runtime.path());
         let describe = |error| format!("cannot start a thread: {error}");
         // The cables get their addresses before the volumes attach.
-        crate::sensors::own_network::cables::keep(config, self.me, facts.paths.clone())
-            .map_err(ctx("cannot give the direct cables their addresses"))?;
+        crate::sensors::own_network::cables::keep(
+            config,
+            self.me,
+            facts.paths.clone(),
+            self.threads,
+        )
+        .map_err(ctx("cannot give the direct cables their addresses"))?;
         let kinds = self.forward_conditions(facts, senses).map_err(describe)?;
         health::start(config.health.as_ref(), (runtime, self.handle.clone()), found, logger)
             .and_then(|()| {
                 panel::start(&config.panel, self.handle.clone(), self.defects.clone(), logger)
             })
-            .and_then(|()| systemd_status::start(self.handle.clone()))
-            .and_then(|()| {
-                let desk = crate::children::web::place(&self.options.state_dir, config, self.me);
-                let node = &config.nodes[self.me];
-                let said = (self.defects.clone(), facts.told.clone());
-                companions::start(config, (runtime, desk), node, said, self.routing.clone())
-            })
-            .map(|()| kinds)
-            .map_err(describe)
+            .map_err(describe)?;
+        let desk = crate::children::web::place(&self.options.state_dir, config, self.me);
+        let (node, said) = (&config.nodes[self.me], (self.defects.clone(), facts.told.clone()));
+        companions::start(config, (runtime, desk), node, said, self.routing.clone(), self.threads);
+        systemd_status::start(self.handle.clone(), self.threads);
+        Ok(kinds)
     }
 }
 

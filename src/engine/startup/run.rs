@@ -5,8 +5,10 @@ use crate::children::uplinks::UplinkRouting;
 use crate::reload::{leftovers, removed_groups};
 use crate::sensors::own_network;
 use crate::state::options::{EXIT_AGAIN, EngineOptions};
+use crate::state::shared_threads::SharedThreads;
 use crate::store::adoption::Adoption;
 use crate::store::notes::{OwnedResources, note, record_not_stopped};
+use crate::store::state_writer::StateWriters;
 use crate::store::{adoption, downtime, last_good, leases, voters};
 use crate::supervisor;
 use latido_api::history::{self, Journal};
@@ -200,9 +202,9 @@ fn serve(
     introduce(config, me, &logger);
     let defects = Defects::default();
     keep_history(options, config, me, &logger, &defects).map_err(ctx("cannot open the history"))?;
-    let voters = voters
-        .start_writer(logger.clone(), defects.clone())
-        .map_err(ctx("cannot start a thread"))?;
+    let threads = SharedThreads::default();
+    let writers = StateWriters { threads: &threads, logger: &logger, defects: &defects };
+    let voters = voters.start_writer(writers).map_err(ctx("cannot create a queue"))?;
     warnings.into_iter().for_each(|warning| logger.say(Level::Warning, warning));
 
     let place = (runtime.path(), &logger);
@@ -216,6 +218,7 @@ fn serve(
         me,
         runtime,
         logger: &logger,
+        threads: &threads,
         defects,
         conditions,
         handle: Default::default(),

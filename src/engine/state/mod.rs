@@ -17,5 +17,6 @@ pub(crate) mod owner_checks;
 pub(crate) mod paths;
 pub(crate) mod port_users;
 pub mod safety;
+pub(crate) mod shared_threads;
 pub(crate) mod tracking;
 pub(crate) mod trials;

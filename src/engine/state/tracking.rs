@@ -1,5 +1,6 @@
 //! The results of tracked checks. Each is a condition, which the checks companion sets.
 use super::facts::Facts;
+use super::shared_threads::SharedThreads;
 use latido_api::Level;
 use latido_api::checks::TrackingTask;
 use latido_api::event_log::log_event;
@@ -10,8 +11,9 @@ use latido_core::id::GroupId;
 use latido_core::time;
 use latido_core::tracking::Tracking;
 use latido_messages::{Message, msg};
+use latido_platform::clock;
 use latido_platform::mailbox::Sender;
-use latido_platform::{clock, thread};
+use latido_platform::threads;
 use latido_state::Conditions;
 use latido_state::SensorEvent;
 use std::time::{Duration, Instant};
@@ -20,32 +22,28 @@ use std::time::{Duration, Instant};
 const COMPANION_START: Duration = Duration::from_secs(10);
 /// How long a notify program may take to start a tracked service.
 const SERVICE_START: Duration = Duration::from_secs(10);
-const STACK: usize = 64 << 10;
 
 /// Discards results that no longer apply, or all results if this is the daemon's `first` engine.
-/// Starts a thread that times out checks with no first result.
-pub(crate) fn start(facts: &Facts, first: bool) -> std::io::Result<()> {
+/// Times out the checks with no first result.
+pub(crate) fn start(facts: &Facts, first: bool, shared: &SharedThreads) {
     let (mut checks, conditions) = (facts.tracked.clone(), facts.conditions.clone());
     let subject = |it: &TrackedCheck| (it.condition.clone(), it.track.subject());
     conditions.track(checks.iter().map(subject).collect(), first);
     if checks.is_empty() {
-        return Ok(());
+        return;
     }
     // `latido apply` waits until the checks have passed again: the reload may have broken them.
     for check in checks.iter().filter(|it| conditions.is_bad(&it.condition) == Some(false)) {
         record(check, None, &msg!(tracking_inherited), &conditions);
     }
     let begun = Instant::now();
-    let give_up = move || {
-        while !checks.is_empty() {
-            std::thread::sleep(Duration::from_secs(1));
-            checks.retain(|it| conditions.is_bad(&it.condition).is_none());
-            for check in checks.iter().filter(|it| begun.elapsed() > first_result_timeout(it)) {
-                record(check, Some(0), &msg!(tracking_no_result), &conditions);
-            }
+    shared.add(threads::SENSES, move || {
+        checks.retain(|it| conditions.is_bad(&it.condition).is_none());
+        for check in checks.iter().filter(|it| begun.elapsed() > first_result_timeout(it)) {
+            record(check, Some(0), &msg!(tracking_no_result), &conditions);
         }
-    };
-    thread::start("tracking", STACK, give_up).map(drop)
+        (!checks.is_empty()).then_some(Duration::from_secs(1))
+    });
 }
 
 /// How long a group waits for a check's first result.

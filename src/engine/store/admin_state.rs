@@ -1,15 +1,14 @@
 //! Administrative state that must survive a reboot: whether this node is in standby, which groups
 //! must stay stopped, and where switchovers have sent them. A standby caused by poor machine health
 //! is not saved, because nothing would end it.
+use super::state_writer::{StateWriters, WriteQueue};
 use latido_api::Level;
 use latido_config::{Durability, NodeConfig, StateFile};
 use latido_core::Wishes;
 use latido_messages::msg;
 use latido_node::logging::Logger;
-use latido_state::Defects;
 use std::io;
 use std::path::{Path, PathBuf};
-use std::sync::mpsc::SyncSender;
 
 /// A file that an earlier version kept in the runtime directory during a health standby. If it
 /// exists, that standby is ended.
@@ -29,7 +28,7 @@ pub(crate) struct AdminStopFile {
 
 /// The engine's handle to the writer thread.
 pub(crate) struct AdminStopWriter {
-    orders: SyncSender<Wishes>,
+    orders: WriteQueue<Wishes>,
     /// The state that was queued last.
     noted: Wishes,
     /// The queue was full at the last attempt.
@@ -65,15 +64,13 @@ impl AdminStopFile {
     pub(crate) fn start_writer(
         self,
         noted: Wishes,
-        logger: Logger,
-        defects: Defects,
+        writers: StateWriters<'_>,
     ) -> io::Result<AdminStopWriter> {
         let write = move |wishes: &Wishes| {
             self.write(wishes)
                 .map_err(|error| msg!(standby_unsaved, path = self.file.path().display(), error))
         };
-        let orders =
-            super::state_writer::start(("wishes", Level::Warning), logger, defects, write)?;
+        let orders = writers.add(("wishes", Level::Warning), write)?;
         Ok(AdminStopWriter { orders, noted, waits: false })
     }
 
@@ -98,7 +95,7 @@ impl AdminStopWriter {
     /// Queues the state if it has changed. Never blocks: if the queue is full, `waits` is set and
     /// the next loop iteration retries.
     pub(crate) fn note(&mut self, wishes: Wishes) {
-        self.waits = self.noted != wishes && self.orders.try_send(wishes.clone()).is_err();
+        self.waits = self.noted != wishes && !self.orders.put(wishes.clone());
         if !self.waits {
             self.noted = wishes;
         }

@@ -7,7 +7,8 @@ use latido_core::time::{Duration, Instant};
 use latido_core::{Cluster, Config, Settings};
 use latido_messages::msg;
 use latido_node::hooks::NotifyCall;
-use latido_platform::{clock, thread};
+use latido_platform::clock;
+use latido_platform::threads;
 use latido_resource::kinds::KINDS;
 use latido_state::Defects;
 use latido_state::EngineHandle;
@@ -22,7 +23,6 @@ const OFFER_LASTS: Duration = Duration::from_millis(120_000);
 /// An effectively unlimited `initial_dead`: ten years.
 const UNLIMITED: Duration = Duration::from_millis(3650 * 86_400_000);
 const POLL: std::time::Duration = std::time::Duration::from_millis(250);
-const STACK: usize = 256 << 10;
 
 /// The groups that the old daemon has left running, offered to the next engine for adoption.
 #[derive(Clone, Copy, Debug, Default, serde::Serialize, serde::Deserialize)]
@@ -121,8 +121,7 @@ pub(crate) fn await_peer(
         let _ = fs::File::open(latido_config::directory(&file)).and_then(|dir| dir.sync_all());
         defects.clear((ProblemKind::AwaitingPeer, ""));
     };
-    thread::start("adoption", STACK, watch)
-        .map_err(|error| format!("cannot start a thread: {error}"))?;
+    threads::ADOPTION.start(watch).map_err(|error| format!("cannot start a thread: {error}"))?;
     let waiting = Config::new(Settings { initial_dead: UNLIMITED, ..(**settings).clone() });
     Ok(waiting.map_err(|_| "invalid timing")?.with_outline(settings.outline().clone()))
 }

@@ -4,7 +4,7 @@ use latido_config::{ConfigSource, Durability, NodeConfig, StateFile};
 use latido_core::wire::NameHash;
 use latido_core::{MEMORY_MAX, rename_groups};
 use latido_node::run_dir::RuntimeDir;
-use latido_platform::thread;
+use latido_platform::threads;
 use std::io;
 use std::path::{Path, PathBuf};
 
@@ -16,8 +16,6 @@ pub const LOADED_FILE: &str = "loaded.toml";
 /// copy, which has only this node's values.
 const DIGEST_LINE: &str = "# shared digest: ";
 const KEYS: &str = "last-good.keys";
-/// The stack size in bytes: enough for reading a whole configuration.
-const STACK: usize = 512 << 10;
 
 fn paths(runtime: &RuntimeDir) -> (PathBuf, PathBuf) {
     (runtime.path().join(FILE), runtime.path().join(KEYS))
@@ -157,7 +155,7 @@ pub(crate) fn compare(config: &NodeConfig, me: usize, runtime_dir: &Path) -> io:
             Some(_) => keep_file(&config.source, &runtime_dir),
         }
     };
-    thread::start("file", STACK, poll).map(drop)
+    threads::FILE.start(poll).map(drop)
 }
 
 /// A file of the runtime directory that only root may read.

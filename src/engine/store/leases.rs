@@ -3,6 +3,7 @@
 //! The runtime directory does not survive a power cut, and configured leases may be shortened, so
 //! only this file shows how long earlier grants may last. Short leases are not saved, because every
 //! voter waits at least that long anyway.
+use super::state_writer::{StateWriters, WriteQueue};
 use latido_api::Level;
 use latido_api::problems::ProblemKind;
 use latido_config::{Durability, NodeConfig, Rule, StateFile};
@@ -11,14 +12,11 @@ use latido_core::id::{GroupId, JobId};
 use latido_core::limits::GROUPS_MAX;
 use latido_core::time::Duration;
 use latido_messages::{Message, msg};
-use latido_node::logging::Logger;
-use latido_state::Defects;
 use std::collections::BTreeMap;
 use std::io;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU32, Ordering};
-use std::sync::mpsc::SyncSender;
 
 /// The contents of the file.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -40,7 +38,7 @@ pub(crate) struct LeaseNote {
 }
 
 /// The channel to the writer thread, and the number of the last completed write.
-pub(crate) type LeaseWriter = (SyncSender<LeaseWrite>, Arc<AtomicU32>);
+pub(crate) type LeaseWriter = (WriteQueue<LeaseWrite>, Arc<AtomicU32>);
 
 /// A write request from the engine.
 #[derive(Clone, Copy, Debug)]
@@ -103,14 +101,13 @@ impl LeaseNote {
         mut self,
         cluster: &mut Cluster,
         waited: Duration,
-        logger: &Logger,
-        defects: Defects,
+        writers: StateWriters<'_>,
     ) -> io::Result<LeaseWriter> {
         if let Err(trouble) = self.recall(cluster, waited) {
-            logger.say(Level::Warning, trouble.clone());
-            defects.set((ProblemKind::StateDir, "leases"), trouble);
+            writers.logger.say(Level::Warning, trouble.clone());
+            writers.defects.set((ProblemKind::StateDir, "leases"), trouble);
         }
-        self.start_writer(logger.clone(), defects)
+        self.start_writer(writers)
     }
 
     /// Passes the saved leases to the core, and saves longer ones before anything is granted.
@@ -148,14 +145,14 @@ impl LeaseNote {
     }
 
     /// Starts the writer thread, which publishes the number of the last completed write.
-    fn start_writer(mut self, logger: Logger, defects: Defects) -> io::Result<LeaseWriter> {
+    fn start_writer(mut self, writers: StateWriters<'_>) -> io::Result<LeaseWriter> {
         let done: Arc<AtomicU32> = Arc::default();
         let tell = done.clone();
         let write = move |order: &LeaseWrite| {
             self.take(order);
             self.write().map(|()| tell.store(order.number.0, Ordering::Release))
         };
-        let sender = super::state_writer::start(("leases", Level::Error), logger, defects, write)?;
+        let sender = writers.add(("leases", Level::Error), write)?;
         Ok((sender, done))
     }
 

@@ -8,7 +8,8 @@ use latido_core::health::HealthChange;
 use latido_core::io::{Event, Reason as ClaimReason, StopReason, Subject};
 use latido_core::time::{Duration, Instant};
 use latido_node::logging::{self, Logger};
-use latido_platform::{clock, thread};
+use latido_platform::clock;
+use latido_platform::threads;
 use latido_recorder::{Dump, DumpHeader, DumpReason, RecordedCluster, Tape, records};
 use std::io;
 use std::mem::{Discriminant, discriminant};
@@ -17,8 +18,6 @@ use std::path::{Path, PathBuf};
 use std::sync::mpsc::{Receiver, SyncSender, sync_channel};
 use std::time::SystemTime;
 
-/// The stack size in bytes: enough to decode frames. All of it is locked into memory.
-const STACK: usize = 256 << 10;
 /// Queue length: enough for the events of all groups at once.
 const WAITING: usize = 128;
 /// Seconds between an event and the write. The delay grows with each rewrite, to limit flash wear.
@@ -127,7 +126,7 @@ pub(crate) fn start(
         open: None,
         repeated: Vec::new(),
     };
-    thread::start("flight", STACK, move || {
+    threads::FLIGHT.start(move || {
         clerk.work(&orders);
         let _ = end.try_send(());
     })?;

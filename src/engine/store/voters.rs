@@ -1,6 +1,7 @@
 //! The active voter list, saved on disk. Two lists that differ by more than one voter could both
 //! have a majority, so a list is used only after every node has announced it, and may change by one
 //! voter at a time.
+use super::state_writer::{StateWriters, WriteQueue};
 use crate::supervisor;
 use latido_api::Level;
 use latido_config::lease::Silencer;
@@ -8,13 +9,10 @@ use latido_config::{Durability, NodeConfig, Rule, StateFile};
 use latido_core::time::Instant;
 use latido_core::{MEMORY_MAX, change_voters};
 use latido_messages::{Message, msg};
-use latido_node::logging::Logger;
 use latido_platform::clock;
-use latido_state::Defects;
 use std::collections::BTreeSet;
 use std::io;
 use std::path::{Path, PathBuf};
-use std::sync::mpsc::SyncSender;
 
 /// How the configured list relates to the saved one.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -77,13 +75,9 @@ impl VoterListFile {
     }
 
     /// Starts a writer thread, so that the engine never waits for the disk.
-    pub(crate) fn start_writer(
-        self,
-        logger: Logger,
-        defects: Defects,
-    ) -> io::Result<SyncSender<()>> {
+    pub(crate) fn start_writer(self, writers: StateWriters<'_>) -> io::Result<WriteQueue<()>> {
         let write = move |(): &()| self.note().map_err(|error| self.trouble(&error));
-        super::state_writer::start(("voters", Level::Warning), logger, defects, write)
+        writers.add(("voters", Level::Warning), write)
     }
 
     fn trouble(&self, error: &io::Error) -> Message {
@@ -137,6 +131,7 @@ fn list(voters: &BTreeSet<String>) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use latido_state::Defects;
     use latido_testing::TempDir;
     use std::fs;
 
@@ -154,8 +149,11 @@ mod tests {
         let (logger, _) = latido_node::logging::start(settings, Default::default()).expect("a log");
         let defects = Defects::default();
         let list = list_of(&dir, &["a", "b"]);
-        let orders = list.clone().start_writer(logger, defects.clone()).expect("a thread");
-        orders.send(()).expect("it lives");
+        let threads = crate::state::shared_threads::SharedThreads::default();
+        let writers = StateWriters { threads: &threads, logger: &logger, defects: &defects };
+        let orders = list.clone().start_writer(writers).expect("a queue");
+        threads.start().expect("a thread");
+        assert!(orders.put(()));
         let wait = |wanted: &dyn Fn(&[String]) -> bool| {
             let begun = std::time::Instant::now();
             while !wanted(&defects.list()) {

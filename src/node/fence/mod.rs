@@ -24,6 +24,7 @@ use latido_core::id::{JobId, NodeId};
 use latido_core::limits::VOTERS_MAX;
 use latido_messages::Message;
 use latido_platform::process::Wake;
+use latido_platform::threads;
 use std::io;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
@@ -50,8 +51,6 @@ fn programs(fencing: &Fencing) -> impl Iterator<Item = &str> {
     fencing.devices.iter().filter_map(|device| program::name(&device.kind))
 }
 
-/// The stack size in bytes. Small, because stacks are locked into memory.
-const STACK: usize = 128 * 1024;
 /// The bit that marks a slot as holding a request.
 const ASKED: u64 = 1 << 63;
 
@@ -131,7 +130,7 @@ impl Fences {
             let known = (fences.board.clone(), fences.post.clone());
             let mut shooter =
                 worker::FenceWorker::new(config, me, node, slot, known, report.clone());
-            let thread = latido_platform::thread::start("fence", STACK, move || shooter.run())?;
+            let thread = threads::FENCE.start(move || shooter.run())?;
             fences.threads.push(thread);
         }
         Ok(fences)

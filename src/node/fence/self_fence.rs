@@ -5,7 +5,8 @@ use latido_config::SelfFence;
 use latido_messages::msg;
 use latido_platform::prepared_command::Prepared;
 use latido_platform::process::{ChildExit, Wake, wait_readable};
-use latido_platform::{reset, thread};
+use latido_platform::reset;
+use latido_platform::threads;
 
 use rustix::fd::AsFd;
 use std::io;
@@ -49,7 +50,7 @@ impl SelfFencer {
         let ready = own.filter(|own| is_permitted(own)).map(prepare).transpose()?;
         let trigger = Arc::new(Trigger { pulled: AtomicBool::new(false), wake: Wake::new()? });
         let shared = trigger.clone();
-        thread::start("self-fence", super::STACK, move || {
+        threads::SELF_FENCE.start(move || {
             // The thread must run even under heavy load. If real-time priority is denied, it runs
             // at normal priority.
             let _ = latido_platform::sched::realtime(PRIORITY);

@@ -6,7 +6,8 @@ use super::{HookSettings, await_exit};
 use latido_config::{NodeConfig, Redacted, name_hash};
 use latido_core::tracking::GroupRole;
 use latido_platform::process::{Child, Launch, spawn_as};
-use latido_platform::thread::{self, lock};
+use latido_platform::thread::lock;
+use latido_platform::threads;
 use latido_platform::user::User;
 use latido_platform::{permissions, user_program};
 use latido_resource::{OutputReader, QUEUED_START, end_waits};
@@ -18,7 +19,6 @@ use std::time::Duration;
 
 /// Maximum number of queued role changes. Beyond it the oldest is dropped: the latest matters most.
 const WAITING_MAX: usize = 8;
-const STACK: usize = 256 << 10;
 /// A placeholder role: the previous daemon has called the programs for BACKUP or FAULT.
 const NOT_MASTER: &str = "not MASTER";
 
@@ -145,7 +145,7 @@ pub(super) fn serve(settings: HookSettings, lines: &mut dyn Iterator<Item = Stri
         if queues.iter().all(|(known, _)| known != group) {
             let (queue, name, settings) = (Arc::default(), group.clone(), settings.clone());
             queues.push((group, Arc::clone(&queue)));
-            match thread::start("notify", STACK, move || follow(&name, &queue, &settings)) {
+            match threads::NOTIFY.start(move || follow(&name, &queue, &settings)) {
                 Ok(thread) => threads.push(thread),
                 Err(error) => warn(group, format_args!("cannot start a thread: {error}")),
             }
@@ -202,7 +202,7 @@ fn end_waits_meanwhile(group: &str) -> mpsc::Sender<()> {
         }
     };
     // Without the thread, the units wait for systemd's own timeout.
-    let _ = thread::start("waits", STACK, watch);
+    let _ = threads::WAITS.start(watch);
     running
 }
 

@@ -5,13 +5,12 @@
 //! An ordinary request would correct that too, but its replies could spoil our entry for the peer.
 use latido_platform::netlink::NetlinkSocket;
 use latido_platform::packet::PacketSocket;
-use latido_platform::thread;
+use latido_platform::threads;
 use latido_resource::{announce, is_own_address};
 use std::error::Error;
 use std::net::IpAddr;
 use std::time::Duration;
 
-const STACK: usize = 128 << 10;
 /// The number of announcements. Each only updates existing ARP entries, and a peer may open its
 /// link a moment later.
 const ANNOUNCEMENTS: usize = 8;
@@ -23,7 +22,7 @@ pub(super) fn start(index: u32, peers: Vec<IpAddr>) {
     // Only log a failure: the kernel's own requests do the same, if perhaps a minute later.
     let failed = |error: &dyn Error| log::debug!("cannot announce a link's address: {error}");
     let work = move || repeat(index, &peers).unwrap_or_else(|error| failed(&*error));
-    if let Err(error) = thread::start("arp-refresh", STACK, work) {
+    if let Err(error) = threads::ARP_REFRESH.start(work) {
         failed(&error);
     }
 }

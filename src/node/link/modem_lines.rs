@@ -3,7 +3,7 @@
 //! A line counts only after it was seen up, since it may not be wired. A change needs several equal
 //! samples in a row. A flapping line is ignored until the port is reopened.
 use latido_platform::modem::{Lines, ModemLines};
-use latido_platform::thread;
+use latido_platform::threads;
 use rustix::event::{EventfdFlags, eventfd};
 use rustix::fd::{AsFd, BorrowedFd, OwnedFd};
 use std::io;
@@ -19,7 +19,6 @@ const STEADY: u8 = 3;
 const DROPS_MAX: u8 = 5;
 /// One minute, in samples.
 const WINDOW: u32 = 6000;
-const STACK: usize = 64 * 1024;
 const ALL: [Lines; 3] = [Lines::DSR, Lines::DCD, Lines::CTS];
 
 /// The state of a port's modem lines.
@@ -114,7 +113,7 @@ impl LineWatcher {
         let wakeup = eventfd(0, EventfdFlags::CLOEXEC | EventfdFlags::NONBLOCK)?;
         let shared = Arc::new(LinesShared { wakeup, seen: AtomicU32::new(0) });
         let weak = Arc::downgrade(&shared);
-        thread::start("modem-lines", STACK, move || watch(read, &weak))?;
+        threads::MODEM_LINES.start(move || watch(read, &weak))?;
         Ok(LineWatcher { shared, reported_up: true })
     }
 

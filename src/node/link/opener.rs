@@ -10,7 +10,8 @@ use latido_core::id::LinkId;
 use latido_core::limits::LINKS_MAX;
 use latido_platform::backoff::Backoff;
 use latido_platform::filter::HeaderFilter;
-use latido_platform::{sched, thread};
+use latido_platform::sched;
+use latido_platform::threads;
 use rustix::event::{EventfdFlags, eventfd};
 use rustix::fd::{AsFd, BorrowedFd, OwnedFd};
 use std::io;
@@ -25,9 +26,6 @@ const RETRY: Backoff = Backoff::millis(200, 2000);
 const PROVEN: Duration = Duration::from_secs(2);
 /// The interval at which an open link's host names are resolved again.
 const LOOKUP: Duration = Duration::from_secs(60);
-/// Stack size: enough for `getaddrinfo`. The default of 2 MiB would count against the memory lock
-/// limit.
-const STACK: usize = 256 * 1024;
 
 /// An opened port, or the error.
 type OpenResult = (LinkId, Result<Port, OpenError>);
@@ -62,11 +60,11 @@ impl Opener {
         // full.
         let (send, opened) = mpsc::sync_channel(2 * LINKS_MAX);
         let links: Vec<_> = (0..).map_while(LinkId::new).zip(links).collect();
-        let mut threads: [Option<SyncSender<LostPort>>; 2] = [None, None];
+        let mut senders: [Option<SyncSender<LostPort>>; 2] = [None, None];
         let mut lost = Vec::new();
         for (_, link) in &links {
             let slow = has_names(link);
-            let thread = &mut threads[usize::from(slow)];
+            let thread = &mut senders[usize::from(slow)];
             if let Some(sender) = thread {
                 lost.push(sender.clone());
                 continue;
@@ -77,8 +75,8 @@ impl Opener {
             let (sender, receiver) = mpsc::sync_channel(2 * LINKS_MAX);
             let work =
                 OpenWorker { jobs, filter, priority, send: send.clone(), ready: ready.clone() };
-            let name = if slow { "open-names" } else { "open-links" };
-            let start = || thread::start(name, STACK, move || work.run(&receiver));
+            let role = if slow { threads::OPEN_NAMES } else { threads::OPEN_LINKS };
+            let start = || role.start(move || work.run(&receiver));
             // Keep the real-time priority: no heartbeat is sent until the links are open.
             if slow { start() } else { sched::inherited(start) }?;
             *thread = Some(sender.clone());

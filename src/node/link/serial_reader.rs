@@ -5,6 +5,7 @@
 //! priority and can take 350 ms on a busy machine, which would delay the heartbeats on all links.
 //! So this thread copies the input into a pipe for the engine.
 use super::serial_settings::{CHECK_SECONDS, SerialSettings, release};
+use latido_platform::threads;
 use latido_platform::{sched, tty};
 use rustix::event::{EventfdFlags, PollFd, PollFlags, Timespec, eventfd, poll};
 use rustix::fd::{AsFd, BorrowedFd, OwnedFd};
@@ -21,7 +22,6 @@ const BUFFER: usize = 512;
 /// A UART delivers 16 bytes at a time. The engine is woken only at the end of a frame, or after
 /// this many bytes.
 const GATHERED: usize = 64;
-const STACK: usize = 64 * 1024;
 /// The pause after a spurious wake-up.
 const PAUSE: Duration = Duration::from_millis(10);
 
@@ -59,7 +59,7 @@ impl SerialReader {
             let Err(errno) = ended else { return };
             failed.store(errno.raw_os_error(), Ordering::Release);
         };
-        let thread = Some(latido_platform::thread::start("serial", STACK, work)?);
+        let thread = Some(threads::SERIAL.start(work)?);
         Ok(SerialReader { bytes, stop, error, thread })
     }
 

@@ -12,7 +12,7 @@ use latido_core::io::Event;
 use latido_core::time::{Duration, Instant};
 use latido_incidents::{RecordBuilder, level_word, record_of_line};
 use latido_messages::{Message, MessageSource};
-use latido_platform::thread;
+use latido_platform::threads;
 use rustix::event::{EventfdFlags, PollFd, PollFlags, Timespec, eventfd, poll};
 use rustix::fd::{AsFd, OwnedFd};
 use std::collections::VecDeque;
@@ -306,9 +306,6 @@ impl LoggerShared {
     }
 }
 
-/// The stack size in bytes. Small, because stacks are locked into memory.
-const STACK: usize = 192 << 10;
-
 /// Starts the logging thread.
 ///
 /// # Errors
@@ -350,7 +347,7 @@ pub fn start(settings: LogSettings, names: Names) -> std::io::Result<(Logger, No
         recorder,
         has_resumed: false,
     };
-    thread::start("tell", STACK, move || writer.run())?;
+    threads::TELL.start(move || writer.run())?;
     let log_handle = Logger { records: sender, shared: shared.clone() };
     for complaint in complaints {
         log_handle.say(Level::Warning, complaint);

@@ -14,7 +14,8 @@ use latido_messages::{Message, msg};
 use latido_platform::echo::{self, EchoId, EchoReply, MESSAGE_MAX};
 use latido_platform::icmp::IcmpSocket;
 use latido_platform::process::wait_readable;
-use latido_platform::{clock, local_addresses, netlink, packet, thread};
+use latido_platform::threads;
+use latido_platform::{clock, local_addresses, netlink, packet};
 use latido_platform::{neighbour, neighbour_query};
 use std::io;
 use std::net::{IpAddr, SocketAddr};
@@ -116,7 +117,7 @@ impl Diagnoser {
             moving: config.addresses().map(|it| (it.address, it.interface.clone())).collect(),
             references,
         };
-        thread::start("inquest", super::STACK, move || examiner.run(notify))?;
+        threads::INQUEST.start(move || examiner.run(notify))?;
         Ok(Diagnoser { cases, board, back })
     }
 

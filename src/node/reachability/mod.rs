@@ -34,6 +34,7 @@ use latido_core::id::{GroupId, GroupSet, LinkId};
 use latido_core::limits::{GROUPS_MAX, LINKS_MAX};
 use latido_core::time::{Duration, Instant};
 use latido_platform::process::Wake;
+use latido_platform::threads;
 use latido_platform::{local_addresses, sched};
 use peer_identity::PeerAddresses;
 use pinger::Pinger;
@@ -46,9 +47,6 @@ use std::path::PathBuf;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU32, AtomicU64, Ordering};
 use std::thread::JoinHandle;
-
-/// The stack size in bytes. Small, because stacks are locked into memory.
-const STACK: usize = 128 * 1024;
 
 /// Minimum probe interval, in microseconds.
 const EVERY_MIN: u64 = 1_000;
@@ -190,22 +188,22 @@ impl Guards {
             if config.rule == Rule::AssumeDead {
                 pinger.router = lan_router::LanRouter::of(config);
             }
-            guards.spawn("references", config.realtime, move || pinger.run())?;
+            guards.spawn(threads::REFERENCES, config.realtime, move || pinger.run())?;
         }
         if config.probe && config.addresses().next().is_some() {
             let mut prober = Prober::new(ProbeSettings::of(config), shared, board, notify)?;
-            guards.spawn("probes", config.realtime, move || prober.run())?;
+            guards.spawn(threads::PROBES, config.realtime, move || prober.run())?;
         }
         Ok(guards)
     }
 
     fn spawn(
         &mut self,
-        name: &str,
+        role: threads::ThreadRole,
         priority: Option<u8>,
         run: impl FnOnce() + Send + 'static,
     ) -> io::Result<()> {
-        self.threads.push(latido_platform::thread::start(name, STACK, move || {
+        self.threads.push(role.start(move || {
             if let Some(Err(error)) = priority.map(sched::realtime) {
                 log::warn!(target: "reference", "reference host threads: {error}");
             }

@@ -2,7 +2,7 @@
 //! connection in doubt, and a lookup can take many seconds to time out.
 use latido_platform::host_names;
 use latido_platform::process::{Wake, wait_readable};
-use latido_platform::thread;
+use latido_platform::threads;
 use std::io;
 use std::net::IpAddr;
 use std::os::fd::AsFd;
@@ -13,8 +13,6 @@ use std::time::Duration;
 /// The lookup intervals after a success and after a failure.
 const AGAIN: Duration = Duration::from_secs(60);
 const RETRY: Duration = Duration::from_secs(2);
-/// The stack size in bytes; `getaddrinfo` needs much of it.
-const STACK: usize = 256 * 1024;
 
 pub(super) type LookupResult = Result<IpAddr, String>;
 
@@ -42,7 +40,7 @@ impl NameResolver {
         let shared =
             Arc::new(ResolverShared { found, end: Wake::new()?, ended: AtomicBool::new(false) });
         let mine = Arc::clone(&shared);
-        thread::start("reference-names", STACK, move || {
+        threads::REFERENCE_NAMES.start(move || {
             while !mine.ended.load(Ordering::Acquire) {
                 let complete = mine.round(&names, &changed);
                 let pause = if complete { AGAIN } else { RETRY };

@@ -30,6 +30,7 @@ use super::bpf::{BpfDirection, BpfProgram, Map, SharedWords};
 use super::clock;
 use super::netlink::{self, NetlinkMonitor, NetlinkSocket};
 use super::process::{Wake, wait_readable};
+use crate::threads;
 use attach::{AttachMethod, Attacher};
 use latido_core::id::GroupSet;
 use latido_core::limits::GROUPS_MAX;
@@ -55,8 +56,6 @@ const GROUPS_MAP: &str = "latido_groups";
 const DEADLINES_MAP: &str = "latido_due";
 /// Interval for auditing the interfaces even without events: a program may have been detached.
 const AUDIT: Duration = Duration::from_secs(10);
-/// The thread stack size. It is small because the whole stack is locked into memory.
-const STACK: usize = 128 * 1024;
 
 /// A user-facing explanation of why the gate is unavailable.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -240,12 +239,13 @@ impl Gate {
         let wake = Wake::new().map_err(failed(msg!(gate_cannot_make_event)))?;
         let quit = Arc::new(Quit { wanted: AtomicBool::new(false), wake });
         let cover = Cover::new(Arc::clone(&quit));
-        let thread = crate::thread::start("gate", STACK, {
-            let (cover, ungated) = (cover.clone(), ungated.clone());
-            let others = Arc::clone(&others);
-            move || watch((attacher, monitor), exempt, &cover, &ungated, &others)
-        })
-        .map_err(failed(msg!(gate_cannot_start_thread)))?;
+        let thread = threads::GATE
+            .start({
+                let (cover, ungated) = (cover.clone(), ungated.clone());
+                let others = Arc::clone(&others);
+                move || watch((attacher, monitor), exempt, &cover, &ungated, &others)
+            })
+            .map_err(failed(msg!(gate_cannot_start_thread)))?;
         let addresses = groups.iter().flatten().copied().collect();
         let thread = Some(thread);
         Ok(Gate { deadlines, addresses, tag, quit, cover, thread, ungated, others, clock_ahead })

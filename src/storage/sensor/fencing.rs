@@ -23,7 +23,7 @@ use latido_kind::{NodeLog, SensorContext};
 use latido_messages::msg;
 use latido_platform::mailbox::Sender;
 use latido_platform::process::wait_readable;
-use latido_platform::thread;
+use latido_platform::threads;
 use latido_state::Defects;
 use latido_state::EngineHandle;
 use latido_state::SensorEvent;
@@ -118,7 +118,7 @@ pub(super) fn start(
         sender: sender.clone(),
         logger: logger.clone(),
     };
-    thread::start("drbd-fencing", super::STACK, move || {
+    threads::DRBD_FENCING.start(move || {
         for SharedDisk { name, groups, .. } in disks {
             fencing.report_step(Step::Disk(disk_id(&name), groups));
             fencing.send_promise(&name);

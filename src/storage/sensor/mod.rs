@@ -31,7 +31,7 @@ use latido_kind::{KindSensor, SensorContext};
 use latido_messages::{Message, msg};
 use latido_platform::backoff::Backoff;
 use latido_platform::process::printed_by;
-use latido_platform::thread;
+use latido_platform::threads;
 use latido_state::EngineHandle;
 use latido_state::{Conditions, Defects};
 use requests::{DiskRequests, disk_id};
@@ -41,7 +41,6 @@ use std::sync::Arc;
 use std::sync::mpsc::{SyncSender, sync_channel};
 use std::time::{Duration, Instant};
 
-const STACK: usize = 192 << 10;
 /// How long start-up waits for the first state, so that no group is claimed before it is known.
 const FIRST: Duration = Duration::from_secs(1);
 /// Debounce time: DRBD passes through many states when it connects.
@@ -117,7 +116,7 @@ pub(crate) fn start(cx: &SensorContext<'_>) -> std::io::Result<Option<StorageSen
         defects: defects.clone(),
         ready,
     };
-    thread::start("drbd", STACK, move || watch.run())?;
+    threads::DRBD.start(move || watch.run())?;
     if first {
         let end = Instant::now() + FIRST;
         for word in [wait, requests] {

@@ -12,7 +12,8 @@ use latido_platform::mailbox;
 use latido_platform::output::ScriptOutput;
 use latido_platform::process::{spawn_with_input, wait_readable};
 use latido_platform::supervised::{RespawnPolicy, SupervisedChild, own_command};
-use latido_platform::thread::{self, lock};
+use latido_platform::thread::lock;
+use latido_platform::threads;
 use latido_state::SensorEvent;
 use std::collections::BTreeMap;
 use std::io;
@@ -21,7 +22,6 @@ use std::sync::mpsc::{Sender, channel};
 use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
 
-const STACK: usize = 256 << 10;
 const PAUSES: Backoff = Backoff::millis(1_000, 30_000);
 const RESTART: RespawnPolicy =
     RespawnPolicy { pause: |step| PAUSES.nth(step), first_step: 0, stable_after: SILENCE };
@@ -75,7 +75,7 @@ pub(super) fn start(
             stamp: None,
             keeper: None,
         };
-        thread::start("volume", STACK, move || supervise(&task, &reports, stamps, Some(waiting)))?;
+        threads::VOLUME.start(move || supervise(&task, &reports, stamps, Some(waiting)))?;
     }
     drop(waiting);
     if cx.is_first {

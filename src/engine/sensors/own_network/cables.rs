@@ -4,18 +4,19 @@
 //! them. `latido uninstall` removes them.
 use super::network_manager;
 use crate::state::paths::KnownPaths;
+use crate::state::shared_threads::{Sensor, SharedThreads};
 use latido_api::Level;
 use latido_api::event_log::log_node_event;
 use latido_config::{AddressedCable, CABLE_PREFIX, NodeConfig};
 use latido_messages::{Message, msg};
 use latido_platform::netlink::{Flags, IfAddress, NetlinkMonitor, NetlinkSocket};
-use latido_platform::process::wait_readable;
-use latido_platform::{sysctl, thread};
+use latido_platform::sysctl;
+use latido_platform::threads;
 use latido_resource::is_own_address;
+use rustix::fd::BorrowedFd;
 use std::io;
 use std::time::Duration;
 
-const STACK: usize = 128 << 10;
 /// How soon an address returns that somebody has removed. Changes of addresses are not monitored,
 /// because floating ones are renewed several times a second.
 const POLL: Duration = Duration::from_secs(5);
@@ -26,6 +27,7 @@ struct CableKeeper {
     /// Each cable, and the last warning about it.
     cables: Vec<(AddressedCable, Option<Message>)>,
     me: usize,
+    monitor: NetlinkMonitor,
     netlink: NetlinkSocket,
     peers: KnownPaths,
 }
@@ -33,23 +35,33 @@ struct CableKeeper {
 /// Adds the addresses before it returns, and keeps them in place.
 ///
 /// # Errors
-/// Cannot open a netlink socket or start a thread.
-pub(crate) fn keep(config: &NodeConfig, me: usize, peers: KnownPaths) -> io::Result<()> {
+/// Cannot open a netlink socket.
+pub(crate) fn keep(
+    config: &NodeConfig,
+    me: usize,
+    peers: KnownPaths,
+    shared: &SharedThreads,
+) -> io::Result<()> {
     let cables = Vec::from_iter(config.addressed_cables().into_iter().map(|it| (it, None)));
     if cables.is_empty() {
         return Ok(());
     }
-    let mut monitor = NetlinkMonitor::links_only()?;
-    let mut keeper = CableKeeper { cables, me, netlink: NetlinkSocket::open()?, peers };
-    let mut is_used = keeper.update();
-    let run = move || {
-        loop {
-            wait_readable(&[Some(monitor.fd())], Some(if is_used { POLL } else { SLOW_POLL }));
-            while monitor.next().is_some() {}
-            is_used = keeper.update();
-        }
-    };
-    thread::start("cables", STACK, run).map(drop)
+    let (monitor, netlink) = (NetlinkMonitor::links_only()?, NetlinkSocket::open()?);
+    let mut keeper = CableKeeper { cables, me, monitor, netlink, peers };
+    keeper.update();
+    shared.add(threads::UPKEEP, keeper);
+    Ok(())
+}
+
+impl Sensor for CableKeeper {
+    fn descriptors(&self) -> Vec<BorrowedFd<'_>> {
+        vec![self.monitor.fd()]
+    }
+
+    fn poll(&mut self) -> Option<Duration> {
+        while self.monitor.next().is_some() {}
+        Some(if self.update() { POLL } else { SLOW_POLL })
+    }
 }
 
 impl CableKeeper {

@@ -20,10 +20,11 @@ use latido_core::id::GroupId;
 use latido_core::observations::Observation;
 use latido_core::time::{Duration, Instant};
 use latido_messages::{Message, msg};
+use latido_platform::clock;
 use latido_platform::mailbox::Sender;
 use latido_platform::netlink::{IfAddress, Interface, NetlinkMonitor, NetlinkSocket, TableRoute};
 use latido_platform::process::wait_readable;
-use latido_platform::{clock, thread};
+use latido_platform::threads;
 use latido_resource::{ExpectedAddress, ExpectedAddresses, ResourceHealth};
 use latido_state::Observer;
 use latido_state::SensorEvent;
@@ -48,7 +49,6 @@ const OWNER_WAIT: Duration = Duration::from_millis(1_000);
 /// Polling intervals: while something is missing, and otherwise.
 const POLL: [std::time::Duration; 2] =
     [std::time::Duration::from_secs(1), std::time::Duration::from_secs(10)];
-const STACK: usize = 128 << 10;
 
 /// The machine's network at one moment.
 struct NetworkState {
@@ -169,7 +169,7 @@ pub(crate) fn watch(
             watcher.update(false);
         }
     };
-    thread::start("network", STACK, run).map(drop)
+    threads::NETWORK.start(run).map(drop)
 }
 
 impl NetworkWatcher {

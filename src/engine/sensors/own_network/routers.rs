@@ -8,7 +8,8 @@ use latido_core::id::{GroupId, GroupSet, LinkId, LinkSet};
 use latido_platform::mailbox::Sender;
 use latido_platform::neighbour;
 use latido_platform::neighbour_query::holders;
-use latido_platform::thread::{self, lock};
+use latido_platform::thread::lock;
+use latido_platform::threads;
 use latido_state::SensorEvent;
 use std::collections::BTreeMap;
 use std::net::IpAddr;
@@ -16,7 +17,6 @@ use std::sync::atomic::{AtomicU32, Ordering};
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
-const STACK: usize = 128 << 10;
 /// The requests in one query. Some may get lost, and a router may be slow.
 const ATTEMPTS: u32 = 3;
 /// The pause between queries while the router answers, and while it does not.
@@ -146,7 +146,7 @@ pub(super) fn start(
     shared: Arc<RouterQueries>,
     engine: Sender<SensorEvent>,
 ) -> std::io::Result<()> {
-    thread::start("routers", STACK, move || shared.run(&engine)).map(drop)
+    threads::ROUTERS.start(move || shared.run(&engine)).map(drop)
 }
 
 /// The query for the router on the interface `home`. A floating address is no control.

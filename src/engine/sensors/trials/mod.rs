@@ -20,15 +20,14 @@ use latido_config::NodeConfig;
 use latido_core::bulletin::BulletinPiece;
 use latido_core::id::{GroupId, GroupSet};
 use latido_platform::mailbox::Sender;
-use latido_platform::thread::{self, lock};
+use latido_platform::thread::lock;
+use latido_platform::threads;
 use latido_state::SensorEvent;
 use notify_waits::NotifyWaits;
 use records::{TrialRecords, TrialsFile};
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant, SystemTime};
 
-/// Enough for reading a status.
-const STACK: usize = 256 << 10;
 /// The interval between turns while nothing happens. Each compares the files with the record.
 const INTERVAL: Duration = Duration::from_secs(3);
 /// The intervals while a group waits for a confirmation: at first, and later.
@@ -102,7 +101,7 @@ pub(crate) fn start(
         announced: Vec::new(),
         notify_waits: NotifyWaits::default(),
     };
-    thread::start("trials", STACK, move || trials.run()).map(drop)
+    threads::TRIALS.start(move || trials.run()).map(drop)
 }
 
 impl TrialThread {

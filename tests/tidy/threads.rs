@@ -1,0 +1,32 @@
+//! The table of threads: the crates that run in the engine's process start none that it lacks.
+use crate::source::{rest, words};
+use crate::{Complaints, read_sources};
+use latido_testing::repository;
+
+const CRATES: [&str; 8] =
+    ["balance", "containers", "engine", "kind", "node", "resource", "state", "storage"];
+/// These run in processes of their own.
+const OTHER_PROCESSES: [&str; 4] = [
+    "src/engine/supervisor/",
+    "src/resource/mount.rs",
+    "src/storage/drbd/release.rs",
+    "src/storage/volume/keeper.rs",
+];
+
+#[test]
+fn every_thread_of_the_engine_is_in_the_table() {
+    let (mut complaints, mut listed) = (Complaints::new(), 0);
+    for source in read_sources(&repository("")) {
+        let is_engine = CRATES.iter().any(|it| source.path.starts_with(&format!("src/{it}/")))
+            && !OTHER_PROCESSES.iter().any(|it| source.path.starts_with(it));
+        let words = words(&source.code).into_iter().filter(|(_, word)| word.starts_with("thread"));
+        for (at, _) in words.filter(|(at, _)| is_engine && !source.is_test(*at)) {
+            let starts = |text: &str| rest(&source.code, at, text.len()) == text;
+            listed += usize::from(starts("threads::"));
+            if ["thread::start", "thread::spawn", "thread::Builder"].into_iter().any(starts) {
+                source.complain(&mut complaints, at, "add a row to src/platform/threads.rs");
+            }
+        }
+    }
+    assert!(listed > 0 && complaints.is_empty(), "{complaints:#?}");
+}
