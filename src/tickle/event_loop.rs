@@ -44,7 +44,7 @@ const DATAGRAMS_PER_TURN: usize = 128;
 
 struct TicklePeer {
     name: String,
-    destination: Option<SocketAddr>,
+    destinations: Vec<SocketAddr>,
     exchange: ListExchange,
     /// It is a standby for an address of this node, and runs this version.
     should_answer: bool,
@@ -98,7 +98,7 @@ impl TickleLoop {
         let (session, now) = (u64::from_ne_bytes(random()), Instant::now());
         let peer = |name: &String| TicklePeer {
             name: name.clone(),
-            destination: None,
+            destinations: Vec::new(),
             exchange: ListExchange::new(session),
             should_answer: false,
             unreached_since: None,
@@ -257,8 +257,8 @@ impl TickleLoop {
                 has_heard = true;
                 let answer = peer.exchange.receive(datagram, Instant::now());
                 // The source is not authenticated, so the answer does not go there.
-                if let Some((answer, to)) = answer.zip(peer.destination) {
-                    port.send(&port::encode(keys, node, &peer.name, &answer), to);
+                if let Some(answer) = answer {
+                    port.send(&port::encode(keys, node, &peer.name, &answer), &peer.destinations);
                 }
             }
         }
@@ -270,7 +270,7 @@ impl TickleLoop {
         let port = self.port.as_ref().ok()?;
         let TickleSettings { keys, node, .. } = &self.settings;
         let send = |peer: &mut TicklePeer| {
-            let to = peer.destination?;
+            let to = Some(&peer.destinations).filter(|it| !it.is_empty())?;
             let (datagrams, next) = peer.exchange.due(self.list.pages(), Instant::now());
             datagrams
                 .iter()
@@ -309,7 +309,7 @@ impl TickleLoop {
     fn status_at(&self) -> Instant {
         let Some(asked) = self.asked else { return self.started };
         let awaited = self.held.values().filter(|it| it.is_awaited());
-        let lacks_address = self.peers.iter().any(|peer| peer.destination.is_none());
+        let lacks_address = self.peers.iter().any(|peer| peer.destinations.is_empty());
         asked
             + match awaited.map(|it| asked.saturating_duration_since(it.since) / 10).min() {
                 Some(pause) => pause.clamp(STATUS_AWAITING.0, STATUS_AWAITING.1),
@@ -342,13 +342,13 @@ impl TickleLoop {
         let groups = Vec::from_iter(groups);
         for peer in &mut self.peers {
             let Some(node) = report.nodes.iter().find(|it| it.name == peer.name) else { continue };
-            let destination = port::destination(&report.paths_to(&node.name));
-            if std::mem::replace(&mut peer.destination, destination) != destination {
+            let destinations = port::destinations(&report.paths_to(&node.name));
+            if std::mem::replace(&mut peer.destinations, destinations) != peer.destinations {
                 peer.exchange.greet();
             }
             let mut ranks = groups.iter().filter_map(|group| rank_of(group, &peer.name));
             peer.should_answer = node.is_heard()
-                && destination.is_some()
+                && !peer.destinations.is_empty()
                 && ranks.any(|rank| rank.other_version.is_none());
         }
     }

@@ -1,9 +1,10 @@
 //! The UDP port on which the nodes exchange their lists, and the encryption of its datagrams.
 use crate::exchange::ListDatagram;
-use latido_api::dial::{PeerPath, candidates};
+use latido_api::dial::PeerPath;
 use latido_platform::seal::{SealKeys, open, seal};
 use rustix::fd::{AsFd, BorrowedFd};
 use socket2::{Domain, Socket, Type};
+use std::collections::BTreeSet;
 use std::io;
 use std::net::{Ipv4Addr, Ipv6Addr, SocketAddr, UdpSocket};
 
@@ -13,12 +14,16 @@ pub(crate) const PORT: u16 = 7698;
 /// The longest datagram that is read, in bytes.
 pub(crate) const DATAGRAM_MAX: usize = 1500;
 
-/// Where a peer's companion is reached: on its best path.
-pub(crate) fn destination(paths: &[PeerPath]) -> Option<SocketAddr> {
-    match &candidates(paths, []).first()?.host {
+/// Where a peer's companion is reached: on all paths that are up, or else on all. That heartbeats
+/// pass does not show that this port does, and a second copy of a datagram changes nothing.
+pub(crate) fn destinations(paths: &[PeerPath]) -> Vec<SocketAddr> {
+    let is_any_up = paths.iter().any(PeerPath::is_up);
+    let address = |path: &PeerPath| match &path.address {
         ipv6 if ipv6.contains(':') => format!("[{ipv6}]:{PORT}").parse().ok(),
         ipv4 => format!("{ipv4}:{PORT}").parse().ok(),
-    }
+    };
+    let usable = paths.iter().filter(|path| path.is_up() || !is_any_up);
+    Vec::from_iter(BTreeSet::from_iter(usable.filter_map(address)))
 }
 
 /// A non-blocking socket for both families, or only for IPv4 if the kernel has no IPv6.
@@ -43,8 +48,8 @@ impl ListPort {
     }
 
     /// An error counts as a lost datagram. Linux takes an IPv4 destination on either socket.
-    pub(crate) fn send(&self, bytes: &[u8], to: SocketAddr) {
-        let _ = self.0.send_to(bytes, to);
+    pub(crate) fn send(&self, bytes: &[u8], to: &[SocketAddr]) {
+        to.iter().for_each(|to| _ = self.0.send_to(bytes, to));
     }
 
     pub(crate) fn receive<'a>(&self, buffer: &'a mut [u8]) -> Option<&'a [u8]> {
@@ -95,7 +100,7 @@ mod tests {
     fn a_peer_is_reached_where_its_heartbeats_come_from() {
         let at = |address: Option<&str>| {
             let path = |it: &str| PeerPath { address: it.into(), ..PeerPath::default() };
-            destination(address.map(path).as_slice()).map(|it| it.to_string())
+            destinations(address.map(path).as_slice()).first().map(|it| it.to_string())
         };
         assert_eq!(at(Some("10.0.0.2")).as_deref(), Some("10.0.0.2:7698"));
         assert_eq!(at(Some("fe80::1%2")).as_deref(), Some("[fe80::1%2]:7698"));

@@ -166,6 +166,23 @@ fn past_the_limit_the_oldest_clients_are_woken_and_status_says_so() {
 }
 
 #[test]
+fn the_list_takes_another_link_if_one_passes_only_heartbeats() {
+    for card in ["eth0", "eth1"] {
+        let site = WaitingSite::new("", "");
+        let wall = format!(
+            "table inet wall {{ chain in {{ type filter hook input priority 0;
+             iifname {card} udp dport 7698 drop; }}; }}"
+        );
+        NODES.into_iter().for_each(|node| site.nft(node, &wall));
+        site.node("pi").spawn("server", SERVER.split(' ')).expect("socat");
+        site.start_and_settle();
+        let waiting = site.connect_known(VIRTUAL, "laptop");
+        site.cut_power("pi");
+        site.wait_reset(&[waiting]);
+    }
+}
+
+#[test]
 fn a_standby_that_gets_no_list_is_a_problem_until_it_does() {
     let site = WaitingSite::new("", "");
     let wall =
