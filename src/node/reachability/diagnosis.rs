@@ -29,7 +29,7 @@ use std::time::Duration;
 const REPLY_TIMEOUT: u64 = 600_000;
 /// Probe interval, in microseconds.
 const AGAIN: u64 = 150_000;
-/// A peer whose machine responds is probed again after this time.
+/// A diagnosis that can become wrong without an event is repeated after this time.
 const LATER: Duration = Duration::from_secs(10);
 /// The queue capacity, which exceeds the number of peers.
 const CASES: usize = 2 * VOTERS_MAX;
@@ -152,19 +152,19 @@ struct DiagnosisWorker {
 
 impl DiagnosisWorker {
     fn run(self, notify: impl Fn(&PeerDiagnosis)) {
-        // Peers whose machines responded. They are probed again, because they may stop responding.
-        let mut hung: Vec<SilentPeer> = Vec::new();
+        // Peers that are probed again: a machine may stop responding, and a cable may be plugged in.
+        let mut unsettled: Vec<SilentPeer> = Vec::new();
         loop {
-            let next = match hung.is_empty() {
+            let next = match unsettled.is_empty() {
                 true => self.cases.recv().map_err(|_| RecvTimeoutError::Disconnected),
                 false => self.cases.recv_timeout(LATER),
             };
             let case = match next {
                 Ok(case) => case,
                 Err(RecvTimeoutError::Disconnected) => return,
-                Err(RecvTimeoutError::Timeout) => SilentPeer { again: true, ..hung.remove(0) },
+                Err(RecvTimeoutError::Timeout) => SilentPeer { again: true, ..unsettled.remove(0) },
             };
-            hung.retain(|other| other.node != case.node);
+            unsettled.retain(|other| other.node != case.node);
             let before = if case.again { self.board.of(case.node) } else { None };
             self.board.note(case.node, before.clone());
             let found = self.diagnose(&case);
@@ -172,8 +172,8 @@ impl DiagnosisWorker {
             if back {
                 continue;
             }
-            if found.cause == SilenceCause::Hung {
-                hung.push(case);
+            if matches!(found.cause, SilenceCause::Hung | SilenceCause::Us) {
+                unsettled.push(SilentPeer { no_carrier: LinkSet::EMPTY, ..case });
             }
             if before.is_none_or(|before| before.cause != found.cause) {
                 self.board.note(case.node, Some(found.clone()));

@@ -118,4 +118,10 @@ fn an_isolated_node_diagnoses_its_own_isolation() {
         "us",
         &["0 of 1", "no carrier here on eth0 broadcast", "the fault is local"],
     );
+    // The cables return, but the peer is gone meanwhile.
+    scene.cut_power("pi");
+    laptop.set_cable(LAN, true).unwrap();
+    scene.wait_status("laptop", "another diagnosis", |status| {
+        node_of(status, "pi")?["why"]["cause"].as_str().filter(|cause| *cause != "us").map(drop)
+    });
 }
