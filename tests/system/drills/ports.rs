@@ -43,6 +43,17 @@ fn a_port_that_the_service_gives_up_is_forgotten_and_the_machines_own_are_never_
 }
 
 #[test]
+fn a_standby_without_a_lan_raises_no_doubt_about_the_new_owners_firewall() {
+    let scene = site("", "");
+    until_learnt(&scene, "10.77.0.100:80");
+    scene.node("pi").set_cable(latido_lab::LAN, false).expect("unplugged");
+    until_served_by(&scene, "laptop");
+    // With that doubt, the new owner would never count as tried.
+    super::until_laptop_is(&scene, true);
+    assert!(!scene.log("laptop").contains("no standby gets an answer"));
+}
+
+#[test]
 fn a_lone_owner_repeats_a_check_of_localhost_on_the_floating_address() {
     let scene = site(r#", check = { http = "http://localhost/", every = "1s" }"#, "");
     until_group(&scene, "confirmed", |group| group["health"]["confirmed_by"][0] == "laptop");

@@ -10,8 +10,10 @@ use crate::state::trials::bulletin::{GroupBulletin, shortened};
 use latido_api::Level;
 use latido_api::event_log::log_event;
 use latido_api::health::HealthState;
+use latido_api::placement::rank_of;
 use latido_api::report::GroupReport;
 use latido_config::{GroupConfig, NodeConfig, ResourceSpec, name_hash};
+use latido_core::handicap::{Handicap, Handicaps};
 use latido_core::io::Phase;
 use latido_core::observations::Observation;
 use latido_platform::clock;
@@ -25,6 +27,7 @@ const COMPLAINT_LASTS: Duration = Duration::from_secs(20);
 const ARRIVAL: Duration = Duration::from_secs(12);
 /// The reasons for a `failing` group that say nothing against this node's services.
 const NOT_ITS_FAULT: [&str; 2] = ["address-conflict", "unreachable"];
+const OFFLINE: Handicaps = Handicaps::of(&[Handicap::NoNetwork, Handicap::Isolated]);
 /// Servers that never change the format of the files that they serve.
 const STATELESS: [&str; 8] =
     ["apache2", "caddy", "haproxy", "lighttpd", "nginx", "openvpn", "vsftpd", "wireguard"];
@@ -147,7 +150,11 @@ impl GroupTrial {
                 self.ports = PortWatch::new();
             }
             Some(_) if is_here => {
-                let others = group.prefer.iter().filter(|node| **node != facts.node);
+                // That a standby without a LAN gets no answer says nothing about this node.
+                let is_offline = |node: &str| {
+                    rank_of(group, node).is_some_and(|it| it.heaviest_of(OFFLINE).is_some())
+                };
+                let others = group.prefer.iter().filter(|it| **it != facts.node && !is_offline(it));
                 let standbys = others.filter_map(|node| Some(&known.of(node, &group.name)?.learnt));
                 let is_serving = group.health.state == HealthState::Serving;
                 self.ports.as_owner(cx, learnt, (&Vec::from_iter(standbys), delay), is_serving);
