@@ -18,7 +18,7 @@ impl Engine {
     /// Passes a link's pending input to the core.
     pub(super) fn read_link(&mut self, link: LinkId, memory: &mut MemoryFile) {
         for _ in 0..FRAMES_PER_TURN {
-            match self.parts.ports.receive(link, &mut self.received) {
+            match self.parts.links.ports.receive(link, &mut self.received) {
                 Received::Frame(len) => self.take_frame(link, len, memory),
                 Received::Lines(up) => {
                     self.lines_down.set(link, !up);
@@ -44,15 +44,15 @@ impl Engine {
     }
 
     fn take_frame(&mut self, link: LinkId, len: usize, memory: &mut MemoryFile) {
-        let len = match self.parts.link_witnesses[link.index()] {
+        let len = match self.parts.links.link_witnesses[link.index()] {
             Some(from) => self.parts.cluster.admit_from_witness(from, &mut self.received, len),
             None => Some(len),
         };
         let Some(bytes) = len.and_then(|len| self.received.get(..len)) else { return };
-        let port = self.parts.ports.get(link);
+        let port = self.parts.links.ports.get(link);
         let is_own = |source: &std::net::SocketAddr| {
             let address = source.ip().to_canonical();
-            !address.is_unspecified() && !self.parts.floating.contains(&address)
+            !address.is_unspecified() && !self.parts.links.floating.contains(&address)
         };
         let address = port.and_then(|port| port.source()).filter(is_own);
         let origin = Origin { address, mac: port.and_then(|port| port.source_mac()) };
@@ -60,37 +60,37 @@ impl Engine {
         if let Some(heard) = self.parts.cluster.received() {
             let known = &mut self.sources[heard.node.index()][link.index()];
             *known = address.or(*known);
-            self.parts.recorder.heard(self.now, &heard);
-            self.parts.guards.heard(self.now, link, origin, true);
+            self.parts.links.recorder.heard(self.now, &heard);
+            self.parts.sensors.guards.heard(self.now, link, origin, true);
         } else if self.parts.cluster.is_worthless(link) {
-            self.parts.guards.heard(self.now, link, origin, false);
+            self.parts.sensors.guards.heard(self.now, link, origin, false);
         }
         if self.parts.cluster.is_copy() {
-            self.parts.copy.note(origin);
-            self.parts.notices.tell(self.now, Notice::CopyFrom(link, origin));
+            self.parts.links.copy.note(origin);
+            self.parts.writers.notices.tell(self.now, Notice::CopyFrom(link, origin));
         }
-        self.parts.kinds.iter().for_each(|kind| kind.observe_frame(&self.parts.cluster));
+        self.parts.sensors.kinds.iter().for_each(|kind| kind.observe_frame(&self.parts.cluster));
         if let Some((node, piece)) = self.parts.cluster.heard_bulletin() {
-            self.parts.trials.put_piece(node, &piece);
+            self.parts.sensors.trials.put_piece(node, &piece);
         }
         if let Some((node, piece)) = self.parts.cluster.piece() {
-            self.parts.files.put(node, piece);
+            self.parts.links.files.put(node, piece);
         }
         self.act(memory);
     }
 
     pub(super) fn take_opened(&mut self, memory: &mut MemoryFile) {
-        while let Some((link, opened)) = self.parts.ports.take_opened() {
+        while let Some((link, opened)) = self.parts.links.ports.take_opened() {
             match opened {
                 Ok(()) => {
                     self.link_errno[link.index()] = 0;
-                    self.parts.troubles.note(link, None);
+                    self.parts.links.troubles.note(link, None);
                     let up = self.carrier.contains(link);
                     self.feed(Input::Link { link, up }, memory);
                 }
                 Err(OpenError { why, cure: fix, message, .. }) => {
                     let trouble = LinkProblem { why, cure: fix, message };
-                    self.parts.troubles.note(link, Some(trouble));
+                    self.parts.links.troubles.note(link, Some(trouble));
                 }
             }
         }
@@ -98,28 +98,28 @@ impl Engine {
 
     /// Sends the frame that the core has just built.
     pub(super) fn transmit(&mut self, links: LinkSet, len: usize) {
-        self.parts.wires.beat();
+        self.parts.sensors.wires.beat();
         self.leave.sent = self.now;
         let Some(frame) = self.frame.get(..len) else { return };
         for link in links.iter() {
             let only = LinkSet::EMPTY.with(link);
-            let Some(to) = self.parts.link_witnesses[link.index()] else {
-                self.parts.ports.send(only, frame);
+            let Some(to) = self.parts.links.link_witnesses[link.index()] else {
+                self.parts.links.ports.send(only, frame);
                 continue;
             };
             if let Some(frame) = self.parts.cluster.seal_for_witness(to, frame, &mut [0; FRAME_MAX])
             {
-                self.parts.ports.send(only, frame);
+                self.parts.links.ports.send(only, frame);
             }
         }
     }
 
     /// Closes lost links and schedules them for reopening.
     pub(super) fn drop_lost(&mut self, memory: &mut MemoryFile) {
-        while let Some((link, loss)) = self.parts.ports.drop_lost() {
+        while let Some((link, loss)) = self.parts.links.ports.drop_lost() {
             if let Some(loss) = loss {
                 self.link_errno[link.index()] = errno(loss);
-                self.parts.notices.tell(self.now, Notice::LinkTrouble(link, errno(loss)));
+                self.parts.writers.notices.tell(self.now, Notice::LinkTrouble(link, errno(loss)));
             }
             self.feed(Input::Link { link, up: false }, memory);
         }

@@ -8,7 +8,7 @@ use latido_node::reachability::SilentPeer;
 
 impl Engine {
     pub(super) fn note_noise(&mut self, link: LinkId) {
-        let serial = self.parts.ports.get(link).filter(|port| port.is_serial());
+        let serial = self.parts.links.ports.get(link).filter(|port| port.is_serial());
         let Some(damaged) = serial.map(|port| port.tally().damaged) else { return };
         let (before, at) = &mut self.noise[link.index()];
         // Count only an increase as noise: the counter restarts when the port is reopened.
@@ -38,7 +38,7 @@ impl Engine {
             };
             let links = || (0..LINKS_MAX).filter_map(LinkId::new);
             let dark = links().filter(|link| !self.carrier.contains(*link));
-            self.parts.diagnoser.open(SilentPeer {
+            self.parts.sensors.diagnoser.open(SilentPeer {
                 node,
                 sources: self.sources[node.index()],
                 no_carrier: dark.fold(LinkSet::EMPTY, LinkSet::with),

@@ -31,6 +31,6 @@ impl ExitTimer {
 impl Engine {
     /// Aborts resource actions that would outlive this engine.
     pub(crate) fn cut_off(&self) {
-        self.parts.resources.cut_off();
+        self.parts.workers.resources.cut_off();
     }
 }

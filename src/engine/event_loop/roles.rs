@@ -8,13 +8,13 @@ impl Engine {
     /// Queues each role that has changed. If the queue is full, the next call tries again. A
     /// node that has been MASTER is busy until its programs have run.
     pub(super) fn report_roles(&mut self) {
-        for (group, reported) in &mut self.parts.roles {
+        for (group, reported) in &mut self.parts.workers.roles {
             if let Some(role) = self.parts.cluster.role(*group).filter(|it| Some(*it) != *reported)
-                && self.parts.notices.offer(self.now, Notice::Role(*group, role))
+                && self.parts.writers.notices.offer(self.now, Notice::Role(*group, role))
                 && reported.replace(role) == Some(GroupRole::Master)
             {
                 self.parts.cluster.report_group(self.now, *group, GroupInput::Busy(true));
-                self.parts.trials.note_release(*group);
+                self.parts.sensors.trials.note_release(*group);
             }
         }
     }

@@ -6,8 +6,8 @@ use latido_state::SensorEvent;
 
 impl Engine {
     pub(super) fn senses(&mut self) {
-        self.parts.senses.hush();
-        while let Some(sense) = self.parts.senses.take() {
+        self.parts.sensors.senses.hush();
+        while let Some(sense) = self.parts.sensors.senses.take() {
             let input = match sense {
                 SensorEvent::Able(group, able) => {
                     self.no_interface.set(group, !able);
@@ -51,7 +51,7 @@ impl Engine {
                 SensorEvent::Maintained(on) => Input::Maintained { on },
                 SensorEvent::Carrier(link, carrier) => {
                     self.carrier.set(link, carrier);
-                    Input::Link { link, up: carrier && self.parts.ports.get(link).is_some() }
+                    Input::Link { link, up: carrier && self.parts.links.ports.get(link).is_some() }
                 }
                 SensorEvent::CarrierLost(link) => {
                     self.carrier.set(link, false);
@@ -62,7 +62,7 @@ impl Engine {
                 SensorEvent::Beat(node) => Input::Beat { node },
                 SensorEvent::Disk(step) => Input::Disk { step },
                 SensorEvent::Gone(link) => {
-                    self.parts.ports.lose(link, None);
+                    self.parts.links.ports.lose(link, None);
                     continue;
                 }
             };

@@ -9,14 +9,16 @@ impl Engine {
     pub(super) fn note_lateness(&mut self) {
         let late = self.now.since(self.armed);
         if late > Duration::from_millis(10) && late > self.parts.interval {
-            self.parts.notices.tell(self.now, Notice::Overslept(late));
+            self.parts.writers.notices.tell(self.now, Notice::Overslept(late));
         }
     }
 
     /// Arms the timer for the earliest deadline.
     pub(super) fn arm(&mut self) {
         let mut at = self.parts.cluster.deadline().at;
-        if self.parts.notify.watchdog_interval().is_some() && !self.parts.watchdog.is_manager() {
+        if self.parts.control.notify.watchdog_interval().is_some()
+            && !self.parts.protection.watchdog.is_manager()
+        {
             // Feed the service manager's watchdog even if heartbeats are infrequent.
             at = at.min(self.next_pet);
         }

@@ -6,7 +6,10 @@ use crate::children::programs::who;
 use crate::children::uplinks::UplinkRouting;
 use crate::children::{companions, file_sync, programs, uplinks};
 use crate::control::{Server, ServerHooks};
-use crate::event_loop::{Engine, EngineParts};
+use crate::event_loop::Engine;
+use crate::event_loop::parts::{
+    ControlParts, EngineParts, LinkParts, ProtectionParts, SensorParts, WorkerParts, WriterParts,
+};
 use crate::protection::gate::LeaseGate;
 use crate::protection::watchdog;
 use crate::reload;
@@ -136,43 +139,49 @@ impl Startup<'_> {
             leased: config.rule == latido_config::Rule::Majority,
             interval: latido_config::span(config.timing.interval),
             dead: latido_config::span(config.timing.dead),
-            resources,
-            ports,
-            floating: config.addresses().map(|it| it.address).collect(),
-            link_witnesses: boards.link_witnesses,
-            trials: boards.trials,
-            routers,
-            reports,
-            senses,
-            guards,
-            diagnoser,
-            recorder: stats,
-            findings,
-            control,
-            files: boards.files,
-            copy: boards.copy,
-            paths: boards.paths,
-            troubles,
-            signals,
-            guardian: supervisor::guardian(),
-            voters,
-            leases,
-            wishes,
-            notify: SdNotify::from_env(),
-            notices,
-            deadlines,
-            shared,
-            gate,
-            fences,
-            fenced,
-            own: own(config, me).map_err(ctx("cannot prepare self_fence"))?,
-            ring,
-            watchdog,
-            flight,
-            wires: self.wires(inputs)?,
-            copier,
-            kinds: boards.kinds,
-            roles: programs::notified_groups(config, me),
+            workers: WorkerParts {
+                resources,
+                reports,
+                shared,
+                deadlines,
+                copier,
+                roles: programs::notified_groups(config, me),
+            },
+            links: LinkParts {
+                ports,
+                floating: config.addresses().map(|it| it.address).collect(),
+                link_witnesses: boards.link_witnesses,
+                recorder: stats,
+                files: boards.files,
+                copy: boards.copy,
+                paths: boards.paths,
+                troubles,
+            },
+            sensors: SensorParts {
+                senses,
+                findings,
+                guards,
+                diagnoser,
+                wires: self.wires(inputs)?,
+                kinds: boards.kinds,
+                trials: boards.trials,
+                routers,
+            },
+            control: ControlParts {
+                port: control,
+                signals,
+                guardian: supervisor::guardian(),
+                notify: SdNotify::from_env(),
+                ring,
+            },
+            writers: WriterParts { voters, leases, wishes, notices, flight },
+            protection: ProtectionParts {
+                gate,
+                fences,
+                fenced,
+                own: own(config, me).map_err(ctx("cannot prepare self_fence"))?,
+                watchdog,
+            },
         };
         Ok((parts, server))
     }

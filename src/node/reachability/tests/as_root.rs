@@ -138,9 +138,9 @@ fn start(
             notify.clone(),
         );
         let mut pinger = pinger.unwrap();
-        guards.spawn("references", None, move || pinger.run()).unwrap();
+        guards.spawn(threads::REFERENCES, None, move || pinger.run()).unwrap();
         let mut prober = Prober::new(settings, shared, board, notify).unwrap();
-        guards.spawn("probes", None, move || prober.run()).unwrap();
+        guards.spawn(threads::PROBES, None, move || prober.run()).unwrap();
         (guards, receiver)
     })
 }
