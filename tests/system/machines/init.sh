@@ -1,4 +1,5 @@
 #!/bin/busybox sh
+# shellcheck shell=dash
 # The first process of an emulated machine: drivers, then the test's script, then what a test says
 # on the console.
 B=/bin/busybox

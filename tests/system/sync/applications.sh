@@ -19,7 +19,7 @@ round() {
     ((n != repack_at)) || git -C ftp/git gc -q --force
     head -c "$2" /dev/urandom | redis -x set "$n" >/dev/null
     ((n != rewrite_at)) || redis bgrewriteaof >/dev/null
-    for mail in ftp/mail/cur/*,; do mv "$mail" "${mail}S"; done
+    for mail in ftp/mail/cur/*","; do mv "$mail" "${mail}S"; done
     for mail in ftp/mail/new/*; do mv "$mail" "${mail/new/cur}:2,"; done
     echo "$n" >"ftp/mail/tmp/$n"
     mv "ftp/mail/tmp/$n" ftp/mail/new/

@@ -1,4 +1,5 @@
 #!/bin/sh
+# shellcheck disable=SC2046,SC2154 # The kernel's command line sets the variables.
 # The first process of a user-mode Linux (uml.rs). $home is the kernel's directory on this machine.
 export PATH=/usr/sbin:/usr/bin:/sbin:/bin HOME=/root LANG=C.UTF-8
 off() { echo o >/proc/sysrq-trigger; sleep 60; }

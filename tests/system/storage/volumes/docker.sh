@@ -1,3 +1,4 @@
+# shellcheck shell=sh disable=SC2046
 # Starts Docker with an image that stands in for Vaultwarden: a web server and an SQLite database.
 set -e
 mount -t cgroup2 cgroup2 /sys/fs/cgroup
