@@ -68,6 +68,7 @@ const ALIVE: Duration = Duration::from_secs(2);
 
 /// Sample status pages for every situation, for visual review in a browser.
 #[doc(hidden)]
+#[cfg(feature = "samples")]
 pub fn sample_pages() -> Vec<(String, String)> {
     page::sample_pages()
 }

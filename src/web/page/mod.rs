@@ -25,6 +25,7 @@ mod groups;
 mod html;
 mod network;
 mod problems;
+#[cfg(any(test, feature = "samples"))]
 mod samples;
 mod serving;
 mod times;
@@ -32,6 +33,7 @@ mod verdict;
 mod watches;
 
 pub(super) use forms::FormAction;
+#[cfg(feature = "samples")]
 pub(super) use samples::pages as sample_pages;
 pub(super) use verdict::health_problems;
 
