@@ -95,8 +95,11 @@ pub(super) fn join(
             return finish(&[machine], Err(why)).map(|()| JoinOutcome::Waiting(String::new()));
         }
         let is_heard = wait_until(u32::try_from(seconds).unwrap_or(0), &mut || heard()).is_ok();
-        // Leave a second machine with this name the time to be heard.
-        std::thread::sleep(config.timing.interval * 3);
+        // Leave a second machine with this name the time to be heard. After a silence it has had
+        // that time, and the daemon must stop before `initial_dead`.
+        if is_heard {
+            std::thread::sleep(config.timing.interval * 3);
+        }
         let status = machine.report()?;
         if status.namesake.is_some() {
             machine.roll_back()?;

@@ -307,3 +307,20 @@ fn a_laptop_installs_its_folder_and_wrong_folders_are_explained() {
     until_result(&pi, "latido", "web is serving on laptop");
     laptop.does("systemctl is-enabled latido && test ! -e ~ana/laptop/latido/config");
 }
+
+#[test]
+fn a_node_with_slow_heartbeats_does_not_serve_before_it_has_met_its_peer() {
+    let lan = Lan::new();
+    let laptop = lan.install(LAPTOP);
+    laptop.does(
+        r#"cd ~ana; latido image new laptop pi --address 192.168.0.20/24 --no-serial \
+               --program /usr/bin/latido
+           sed -i -E 's/^(interval *=).*/\1 "3s"/; s/^(warn *=).*/\1 "6s"/
+                      s/^((initial_)?dead *=).*/\1 "15s"/' laptop/latido/config/latido.toml
+           systemd-run -u trial sh $PWD/laptop/latido/install.sh"#,
+    );
+    laptop.until_after(LONG / 3, "its peer to be missed", || {
+        assert!(!laptop.has(ADDRESS), "it has never met its peer");
+        laptop.run("cat ~ana/laptop/latido/result.txt").text.contains("once it has heard pi")
+    });
+}
