@@ -163,3 +163,14 @@ fn names_that_cloud_init_will_forget_are_reported() {
     pi.file("etc/cloud/templates/hosts.debian.tmpl", line);
     assert!(!pi.findings_on("pi-4", "name").1.contains("cloud-init"));
 }
+
+#[test]
+fn a_console_on_the_built_in_port_of_a_pc_does_not_disturb_its_adapter() {
+    let pc = Machine::new();
+    pc.file("dev/ttyUSB0", "");
+    for (console, disturbs) in [("ttyS0", false), ("ttyUSB0", true)] {
+        pc.file("proc/cmdline", &format!("console={console},115200\n"));
+        let (_, text) = pc.findings_on("x86-laptop", "serial");
+        assert_eq!(text.contains("kernel's console"), disturbs, "{text}");
+    }
+}
