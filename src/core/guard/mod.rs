@@ -221,6 +221,11 @@ impl Guard {
         (cx.now < since + self.window(cx) + self.tie_break_delay(cx)).then_some(Doubt::Answers)
     }
 
+    /// Whether one of the group's addresses has answered since probing began.
+    pub(crate) fn has_answer(&self, id: GroupId) -> bool {
+        self.probes[id.index()].answered.is_some()
+    }
+
     /// Whether the heartbeat wire shows that a silent node's engine still runs. This only delays a
     /// takeover, because a node without any link serves no clients.
     fn beats(&self, cx: &GroupContext<'_>, node: NodeId) -> bool {
@@ -298,7 +303,7 @@ impl Guard {
         let mut others = cx.config.others().filter(doubted);
         let held = others.find_map(|node| Some((node, self.doubt(cx, id, node)?)));
         // If no probe was answered, the window is merely still running: do not report that.
-        let answered = self.probes[id.index()].answered.is_some();
+        let answered = self.has_answer(id);
         let held = held.filter(|(_, doubt)| *doubt != Doubt::Answers || answered);
         let before = core::mem::replace(&mut self.probes[id.index()].held_back, held);
         if let Some((node, doubt)) = held

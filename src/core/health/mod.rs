@@ -20,7 +20,7 @@ use crate::health::lan::LanTable;
 use crate::health::observations::ObservationTable;
 use crate::health::periods::PeriodTable;
 use crate::id::{GroupId, GroupSet, NodeId, NodeSet};
-use crate::io::Phase;
+use crate::io::{Doubt, Phase};
 
 pub use crate::io::health::{
     GroupHealth, HealthChange, HealthReason, HealthState, LocalHealth, NodePlacement, PeriodId,
@@ -329,7 +329,10 @@ impl HealthMonitor {
             |voter: NodeId| cx.peers.get(voter).body().grant(id).is_some_and(|(to, ..)| to == node);
         let leased = cx.config.rule.counts_majority()
             && (heard.iter().count() < cx.config.others_needed() || heard.iter().any(granted));
-        leased || !cx.peers.counts_as_gone(node) || guard.doubt(cx, id, node).is_some()
+        // A known outage goes on while the addresses are merely not probed, as between two starts.
+        let is_known = self.table.groups[id.index()].outage().is_some() && !guard.has_answer(id);
+        let doubt = guard.doubt(cx, id, node).filter(|it| *it != Doubt::Answers || !is_known);
+        leased || !cx.peers.counts_as_gone(node) || doubt.is_some()
     }
 
     /// Writes the snapshot section `mark`, if it is one of this part's and in use.

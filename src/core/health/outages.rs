@@ -126,8 +126,11 @@ impl HealthMonitor {
             return Downtime { since: Beginning::at(cx.now), cause, ended: None };
         }
         let is_maintained = match entry.outage() {
-            Some(known) => known.cause == HealthReason::Maintenance,
-            None => owner.is_some_and(|owner| self.is_in_maintenance(cx, owner)),
+            // A stop by hand first looks like the beginning of a restart.
+            Some(known) if !matches!(known.cause, HealthReason::Restart(_)) => {
+                known.cause == HealthReason::Maintenance
+            }
+            _ => owner.is_some_and(|owner| self.is_in_maintenance(cx, owner)),
         };
         if let Some(heard) = heard.filter(|heard| (heard.cause == HealthReason::ByHand) == by_hand)
         {

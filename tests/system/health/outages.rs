@@ -57,6 +57,34 @@ fn a_dead_service_on_the_last_node_is_notified_and_counted() {
 }
 
 #[test]
+fn a_standby_that_cannot_start_after_a_power_cut_reports_an_outage_throughout() {
+    let (scene, site) = Site::pair("", "");
+    site.set(&scene, "laptop", Flaw::Broken, true);
+    scene.cut_power("pi");
+    scene.logged("laptop", 0, &["start failed: "]);
+    // That includes the pause before the next start, and the probes at its beginning.
+    scene.wait_status("laptop", "eight seconds of it", |status| {
+        let health = &group_of(status, "web")?["health"];
+        assert_ne!(health["state"], "unknown", "{health}");
+        (health["since_s"].as_u64()? >= 8).then_some(())
+    });
+    let is_alarm = |it: &super::site::Alert| it.is_urgent && it.title.contains("web is down");
+    scene.wait("the alarm", || site.alerts().iter().any(is_alarm).then_some(()));
+}
+
+#[test]
+fn a_service_that_is_stopped_by_hand_during_maintenance_is_a_planned_outage() {
+    let (scene, site) = Site::pair("", "");
+    scene.latido_ok("pi", &["maintenance", "on"]);
+    // The script's restart takes a second, and then the service stays down.
+    site.set(&scene, "pi", Flaw::Broken, true);
+    assert!(!site.by_hand(&scene, "pi", "restart"));
+    for group in wait_health(&scene, "failing", Some("pi")) {
+        assert_eq!(group["health"]["planned"], true, "{group}");
+    }
+}
+
+#[test]
 fn a_group_that_starts_nowhere_is_retried_in_turn_and_its_recovery_is_notified() {
     let (scene, site) = Site::pair("", "");
     NODES.iter().for_each(|node| site.set(&scene, node, Flaw::Broken, true));
