@@ -60,6 +60,16 @@ impl<'a> StoryLine<'a> {
         (says(event, ids::standby_obstacle) || is_ready(event)) && self.around.iter().any(is_ready)
     }
 
+    /// Whether this node's next attempt to start the group has failed.
+    fn has_failed(self) -> bool {
+        let event = self.record;
+        let is_later = |it: &&Record| {
+            (&it.node, &it.group) == (&event.node, &event.group) && it.number > event.number
+        };
+        let mut results = self.around.iter().filter(is_later).map(|it| it.event.as_str());
+        results.find(|it| ["group-running", "group-failed"].contains(it)) == Some("group-failed")
+    }
+
     fn is_told(self) -> bool {
         let event = self.record;
         let is_claim = |it: &&Record| ["takeover", "switchover"].contains(&it.event.as_str());
@@ -69,6 +79,8 @@ impl<'a> StoryLine<'a> {
         match (event.event.as_str(), event.cause.as_deref()) {
             // `group-stopped` follows.
             ("group-stopping", _) | ("group-stopped", Some("hand-over")) => false,
+            // `group-failed` follows, and nothing has moved.
+            ("takeover", _) if event.peer.is_none() && self.has_failed() => false,
             // Implied by a takeover or switchover.
             ("group-running", _) => !self.around.iter().filter(is_claim).any(|claim| {
                 claim.node == event.node && claim.group == event.group && claim.term == event.term
@@ -98,7 +110,15 @@ impl<'a> StoryLine<'a> {
         let rank = |it: &'a Record| (it.peer.as_ref() != Some(&it.node), &it.node);
         let is_first =
             !of_group(HEALTH_EVENT).any(|it| it.cause == event.cause && rank(it) < rank(event));
+        // A node that was frozen has not seen what happened. The new owner's records say it.
+        let was_frozen = self.near("stalled").any(|it| it.node == event.node)
+            && self.around.iter().any(|it| {
+                it.event == "takeover"
+                    && it.group == event.group
+                    && it.peer.as_ref() == Some(&event.node)
+            });
         is_first
+            && !was_frozen
             && match event.cause.as_deref().unwrap_or_default() {
                 "serving" => event.lost_ms.is_some() && of_group("group-running").next().is_none(),
                 // Other events say these.
@@ -115,7 +135,8 @@ impl<'a> StoryLine<'a> {
         if !["takeover", "switchover", "group-running"].contains(&event.event.as_str()) {
             return None;
         }
-        let runs = self.around.iter().find(|it| {
+        // A restarted daemon goes on in the same term.
+        let runs = std::iter::once(event).chain(self.around).find(|it| {
             it.event == "group-running"
                 && it.node == event.node
                 && it.group == event.group
@@ -169,5 +190,67 @@ impl<'a> StoryLine<'a> {
             ("clock", _) => msg!(page_event_clock_set, node),
             _ => event.says(),
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::history::outages;
+
+    /// Each line is "SECONDS NODE EVENT CAUSE PEER", with `-` for no value.
+    fn records(lines: &[&str]) -> Vec<Record> {
+        let record = |(number, line): (u64, &&str)| {
+            let words = Vec::from_iter(line.split(' '));
+            let word = |at: usize| Some(words[at].to_owned()).filter(|it| it != "-");
+            Record {
+                number,
+                time: 1e9 + words[0].parse::<f64>().expect("seconds"),
+                node: words[1].to_owned(),
+                group: Some("web".into()),
+                cause: word(3),
+                peer: word(4),
+                ..Record::new(words[2], "info", "")
+            }
+        };
+        (1..).zip(lines).map(record).collect()
+    }
+
+    fn told(lines: &[&str]) -> Vec<u64> {
+        story(&records(lines)).map(|line| line.record.number).collect()
+    }
+
+    #[test]
+    fn a_retry_that_fails_is_no_move() {
+        let retries = [
+            "0 pi takeover node-dead laptop",
+            "1 pi group-failed start -",
+            "5 pi takeover - -",
+            "6 pi group-failed start -",
+            "15 pi takeover - -",
+            "16 pi group-running - -",
+        ];
+        assert_eq!(told(&retries), [1, 2, 4, 5]);
+    }
+
+    #[test]
+    fn a_thawed_owner_adds_no_outage_to_its_peers_takeover() {
+        let thawed = ["18 laptop stalled - -", "18 laptop health lease-over laptop"];
+        assert_eq!(told(&thawed), [1, 2]);
+        assert_eq!(told(&["1 pi takeover node-dead laptop", thawed[0], thawed[1]]), [1, 2]);
+    }
+
+    #[test]
+    fn a_restarted_daemon_does_not_repeat_the_last_outage() {
+        let records = records(&[
+            "0 pi health serving pi",
+            "10 pi health resource pi",
+            "26 pi group-running - -",
+            "26 pi health serving pi",
+            "40 pi group-running adopted -",
+        ]);
+        let (_, outages) = outages(&records, "web", 1e9 + 50.0);
+        let runs = story(&records).filter(|line| line.record.event == "group-running");
+        assert_eq!(Vec::from_iter(runs.map(|line| line.downtime(&outages))), [Some(16.0), None]);
     }
 }
