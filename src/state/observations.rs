@@ -116,8 +116,8 @@ impl Observations {
         of(&lock(&self.0.reasons), group, what).cloned().collect()
     }
 
-    /// Why the group has failed `since` then. A failure ends with the move that it causes, which may
-    /// be before anybody has read it.
+    /// Why the group has failed `since` then. A failure ends with the move that it causes, which
+    /// may be before anybody has read it.
     pub fn failure_since(&self, group: usize, since: Instant) -> Option<Message> {
         let all = lock(&self.0.last_failures);
         all.get(&group).filter(|(at, _)| *at >= since).map(|(_, why)| why.clone())

@@ -17,7 +17,6 @@ use crate::reload::{keys, leftovers};
 use crate::sensors::{health, interfaces, panel, systemd_status, wires};
 use crate::state::companion_reports::CompanionReports;
 use crate::state::facts::{Facts, takeovers};
-use crate::state::link_problems::LinkProblems;
 use crate::state::options::EngineOptions;
 use crate::state::outside::OutsideChecks;
 use crate::state::shared_threads::SharedThreads;
@@ -129,10 +128,11 @@ impl Startup<'_> {
         let (boards, seen) = (facts.clone(), facts.obstacles.clone());
         let (ring, clerk) = keys::connect().map_err(ctx("cannot create a queue"))?;
         let control = control((options, config, me), runtime, logger, facts, clerk, running);
-        let (server, control, troubles) = control.map_err(ctx("cannot open the control socket"))?;
+        let (server, control) = control.map_err(ctx("cannot open the control socket"))?;
         let deadlines = runtime.vouch().map_err(|error| error.to_string())?;
         let (cluster, leases) = self.born(settings, remembered.as_deref(), &deadlines, leases)?;
         let (cluster, wishes, flight) = self.take_charge(cluster, &resources, &inputs, &seen)?;
+        let links = link_parts(config, ports, stats, &boards);
         let parts = EngineParts {
             cluster,
             groups: config.groups.len(),
@@ -147,16 +147,7 @@ impl Startup<'_> {
                 copier,
                 roles: programs::notified_groups(config, me),
             },
-            links: LinkParts {
-                ports,
-                floating: config.addresses().map(|it| it.address).collect(),
-                link_witnesses: boards.link_witnesses,
-                recorder: stats,
-                files: boards.files,
-                copy: boards.copy,
-                paths: boards.paths,
-                troubles,
-            },
+            links,
             sensors: SensorParts {
                 senses,
                 findings,
@@ -437,6 +428,24 @@ impl Startup<'_> {
     }
 }
 
+fn link_parts(
+    config: &NodeConfig,
+    ports: Ports,
+    recorder: StatsRecorder,
+    facts: &Facts,
+) -> LinkParts {
+    LinkParts {
+        ports,
+        floating: config.addresses().map(|it| it.address).collect(),
+        link_witnesses: facts.link_witnesses,
+        recorder,
+        files: facts.files.clone(),
+        copy: facts.copy.clone(),
+        paths: facts.paths.clone(),
+        troubles: facts.troubles.clone(),
+    }
+}
+
 /// Lets the reports read the state of these parts.
 fn add_boards(
     facts: &mut Facts,
@@ -517,7 +526,7 @@ fn control(
     facts: Facts,
     clerk: keys::KeyHandle,
     running: RunningParts,
-) -> io::Result<(Server, crate::state::engine_channel::EnginePort, LinkProblems)> {
+) -> io::Result<(Server, crate::state::engine_channel::EnginePort)> {
     let (_, config, _) = started_with;
     let owned = OwnedResources::of(config);
     let place = runtime.share()?;
@@ -539,9 +548,8 @@ fn control(
     let desk = crate::children::web::hook(known, me, runtime.share()?);
     let (reload, restore) = (reload.hook(), Box::new(restore));
     let hooks = ServerHooks { reload, restore, desk, sync, uplink, monitor, tickle, use_uplink };
-    let troubles = facts.troubles.clone();
     let (server, port) = Server::start(&runtime.socket(), facts, logger.clone(), hooks)?;
-    Ok((server, port, troubles))
+    Ok((server, port))
 }
 
 fn facts(config: &NodeConfig, logger: &Logger, gate: &LeaseGate, started: Instant) -> Facts {

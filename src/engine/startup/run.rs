@@ -229,9 +229,7 @@ fn serve(
     let (mut engine, server) =
         startup.engine(in_force, remembered, noted, signals, notices, started)?;
     if supervisor::is_started_again() {
-        last_good::compare(config, me, runtime.path()).map_err(ctx("cannot start a thread"))?;
-        removed_groups::watch(config, runtime.path(), startup.handle.clone())
-            .map_err(ctx("cannot start a thread"))?;
+        resume(&startup).map_err(ctx("cannot start a thread"))?;
     }
     programs.start(config).map_err(ctx("cannot start a thread"))?;
     sched::finish_start_up();
@@ -247,12 +245,25 @@ fn serve(
     programs.end(code == 0, &logger);
     drop(server);
     if code == 0 {
-        startup.routing.end();
-        KINDS.iter().for_each(|kind| kind.release(runtime.path()));
-        own_network::restore_arp_settings(runtime.path());
+        restore_machine(&startup);
     }
     logger.finish();
     Ok(code)
+}
+
+/// Undoes what the daemon has changed in the kernel, at an orderly shutdown.
+fn restore_machine(startup: &Startup<'_>) {
+    let runtime = startup.runtime.path();
+    startup.routing.end();
+    KINDS.iter().for_each(|kind| kind.release(runtime));
+    own_network::restore_arp_settings(runtime);
+}
+
+/// The further work of an engine that follows a reload or a crash.
+fn resume(startup: &Startup<'_>) -> std::io::Result<()> {
+    let Startup { config, me, runtime, .. } = *startup;
+    last_good::compare(config, me, runtime.path())?;
+    removed_groups::watch(config, runtime.path(), startup.handle.clone())
 }
 
 /// Starts recording events on disk.

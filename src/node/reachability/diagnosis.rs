@@ -152,7 +152,7 @@ struct DiagnosisWorker {
 
 impl DiagnosisWorker {
     fn run(self, notify: impl Fn(&PeerDiagnosis)) {
-        // Peers that are probed again: a machine may stop responding, and a cable may be plugged in.
+        // Peers to probe again: a machine may stop responding, and a cable may be plugged in.
         let mut unsettled: Vec<SilentPeer> = Vec::new();
         loop {
             let next = match unsettled.is_empty() {
