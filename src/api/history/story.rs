@@ -249,7 +249,8 @@ mod tests {
             "26 pi health serving pi",
             "40 pi group-running adopted -",
         ]);
-        let (_, outages) = outages(&records, "web", 1e9 + 50.0);
+        let (_, named) = outages(&records, "web", 1e9 + 50.0);
+        let outages = Vec::from_iter(named.into_iter().map(|it| it.outage));
         let runs = story(&records).filter(|line| line.record.event == "group-running");
         assert_eq!(Vec::from_iter(runs.map(|line| line.downtime(&outages))), [Some(16.0), None]);
     }
