@@ -1,6 +1,7 @@
 //! Tests that a takeover needs only the locked memory of the shipped program.
 use crate::world::memory::{assert_all_locked, mappings};
 use crate::world::{Config, Link, NODES, Scene};
+use latido_lab::process::descendants;
 use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::Command;
@@ -79,8 +80,12 @@ fn figures_of_memory() {
     scene.toml(&crate::world::PAIR);
     start(&scene);
     for (node, role) in NODES.into_iter().zip(["owner", "standby"]) {
-        let [supervisor, engine] = daemons(&scene, node).map(|pid| pss(pid) as f64 / 1024.0);
-        println!("| {role} | {supervisor:.1} | {engine:.1} | {:.1} |", supervisor + engine);
+        let [supervisor, engine] = daemons(&scene, node);
+        let companions = descendants(engine).into_iter().map(|it| pss(it.pid)).sum();
+        let parts = [pss(supervisor), pss(engine), companions].map(|kib| kib as f64 / 1024.0);
+        let [supervisor, engine, companions] = parts;
+        let all: f64 = parts.iter().sum();
+        println!("| {role} | {supervisor:.1} | {engine:.1} | {companions:.1} | {all:.1} |");
     }
 }
 

@@ -38,10 +38,8 @@ fn threads(pid: i32) -> BTreeMap<String, (u64, u64)> {
     tasks.flatten().map(|task| look(task.path())).collect()
 }
 
-/// Like [`threads`], including the process's descendants.
-fn family(root: i32) -> BTreeMap<String, (u64, u64)> {
-    let children = descendants(root).into_iter().map(|one| one.pid);
-    std::iter::once(root).chain(children).flat_map(threads).collect()
+fn children(parent: i32) -> Vec<i32> {
+    descendants(parent).into_iter().map(|one| one.pid).collect()
 }
 
 /// Converts nanoseconds per [`PERIOD`] to milliseconds per minute.
@@ -49,25 +47,29 @@ fn minute(ns: u64) -> f64 {
     ns as f64 / 1e6 * 60.0 / PERIOD.as_secs_f64()
 }
 
-/// Prints the CPU use of these process trees over a [`PERIOD`]. `each` adds a line per thread.
-fn measure(what: &str, roots: [(&str, i32); 2], each: bool) {
-    let before = roots.map(|(_, root)| family(root));
+/// A row of the table: its title, and its processes on each node.
+type Row = (String, [Vec<i32>; 2]);
+
+/// Prints the CPU use of these rows over one [`PERIOD`], after an indented line for each thread.
+fn measure(rows: &[Row]) {
+    let look = |pids: &[i32]| BTreeMap::from_iter(pids.iter().copied().flat_map(threads));
+    let before = look(&Vec::from_iter(rows.iter().flat_map(|(_, nodes)| nodes.concat())));
     std::thread::sleep(PERIOD);
-    let mut row = format!("| {what} |");
-    for ((node, root), before) in roots.into_iter().zip(before) {
-        let mut all = 0;
-        for (name, (cpu, slept)) in family(root) {
-            let (cpu_before, slept_before) = before.get(&name).copied().unwrap_or_default();
-            all += cpu - cpu_before;
-            let slept = (slept - slept_before) as f64 / PERIOD.as_secs_f64();
-            if each && slept > 0.0 {
+    for (title, nodes) in rows {
+        let mut row = format!("| {title} |");
+        for pids in nodes {
+            let mut all = 0;
+            for (name, (cpu, slept)) in look(pids) {
+                let (cpu_before, slept_before) = before.get(&name).copied().unwrap_or_default();
+                all += cpu - cpu_before;
+                let slept = (slept - slept_before) as f64 / PERIOD.as_secs_f64();
                 let cpu = minute(cpu - cpu_before);
-                println!("  {node}: {name:24} {cpu:6.1} ms a minute, {slept:5.1} wakes a second");
+                println!("  {name:24} {cpu:6.1} ms a minute, {slept:5.1} wakes a second");
             }
+            row += &format!(" {:.0} |", minute(all));
         }
-        row += &format!(" {:.0} |", minute(all));
+        println!("{row}");
     }
-    println!("{row}");
 }
 
 fn latido(program: &str, (interval, dead): (u64, u64)) {
@@ -83,9 +85,14 @@ fn latido(program: &str, (interval, dead): (u64, u64)) {
     // Let the startup work finish.
     std::thread::sleep(Duration::from_secs(6));
     let other = pair.peer_of(&owner);
-    let root = |node: &str| pair.lab.node(node).daemon().expect("a daemon").pid;
-    let roots = [(owner.as_str(), root(&owner)), (other.as_str(), root(&other))];
-    measure(&format!("{interval} ms | Latido, 2 links"), roots, true);
+    let nodes = [&owner, &other].map(|node| pair.lab.node(node));
+    let supervisors = nodes.map(|node| node.daemon().expect("a supervisor").pid);
+    let engines = nodes.map(|node| node.engine().expect("an engine").pid);
+    let daemons = [0, 1].map(|node| vec![supervisors[node], engines[node]]);
+    measure(&[
+        (format!("{interval} ms | Latido's supervisor and engine, 2 links"), daemons),
+        (format!("{interval} ms | its companion `latido tickle`"), engines.map(children)),
+    ]);
 }
 
 fn machines() -> Lab {
@@ -110,10 +117,11 @@ fn keepalived(interval: u64) {
         std::fs::write(path("conf"), file).expect("a file");
         let [file, pid, vrrp] = ["conf", "pid", "vrrp"].map(path);
         let words = ["keepalived", "-n", "-P", "-l", "-f", &file, "-p", &pid, "-r", &vrrp];
-        (name, lab.node(name).spawn("keepalived", words).expect("keepalived is installed"))
+        lab.node(name).spawn("keepalived", words).expect("keepalived is installed")
     });
     std::thread::sleep(Duration::from_secs(6));
-    measure(&format!("{interval} ms | keepalived, 1 link"), roots, false);
+    let processes = roots.map(|root| [vec![root], children(root)].concat());
+    measure(&[(format!("{interval} ms | keepalived, 1 link"), processes)]);
 }
 
 /// Receives on both links, and sends every `interval`, or else in reply. Returns the CPU time in ns
