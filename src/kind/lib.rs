@@ -5,6 +5,20 @@
 //! Such a crate exports one [`KindDriver`], which `src/resource/kinds.rs` lists. Workers and the
 //! engine know the kind only through it, and through the [`KindSensor`] that it may start. Every
 //! method that a kind can do without has a default.
+//!
+//! # Adding a kind
+//!
+//! 1. Create the crate. List it in the root `Cargo.toml`, `src/resource/Cargo.toml` and
+//!    `ARCHITECTURE.md`, and in `tests/tidy/threads.rs` if it starts threads.
+//! 2. Implement `word`, `has`, `settings` and `act` of [`KindDriver`], and add the driver to
+//!    `src/resource/kinds.rs`. Monitoring is the action [`NativeAction::Status`].
+//! 3. Put its settings into `src/config/resource_kinds.rs`, as a variant of `ResourceSpec`. Read
+//!    them in `src/config/latido`: `KINDS` and `read_resource` in `group.rs`, and `keys.toml`.
+//!    If an OCF agent may have a parameter of that name, `read_resource` must exempt it.
+//! 4. Follow the compiler's errors. The released `ResourceSpec` gains no variant: return `NewKey`.
+//! 5. Check the places that have a default: `check_unique`, `default_timeout`, `kill_timeout` and
+//!    `PUBLIC_KINDS` in `src/config`, [`EarlierResources`], and `features` in
+//!    `src/inspect/check/hardening.rs`.
 mod action;
 mod driver;
 pub mod machine;
