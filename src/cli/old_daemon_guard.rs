@@ -5,13 +5,15 @@ use latido_engine::{Adoption, supervisor};
 use latido_import::load_without_keys;
 use latido_inspect::old_daemons::{OldDaemon, OldProgram, conflict};
 use latido_messages::{Message, msg};
-use latido_platform::thread;
+use latido_platform::threads;
 use std::path::Path;
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
-/// Seconds between searches for a conflicting daemon while Latido runs.
-const SEARCH_SECONDS: u32 = 10;
-const STACK: usize = 512 << 10;
+/// Seconds between looks at the other daemons' traces while Latido runs.
+const LOOK_SECONDS: u32 = 10;
+/// A search reads all processes and whole configurations. One that has found no conflict is
+/// repeated after this time, or when a trace or Latido's configuration changes.
+const SEARCH_AGAIN: Duration = Duration::from_secs(120);
 
 fn find(source: &ConfigSource, daemons: Vec<OldDaemon>) -> Option<Message> {
     let daemons = Some(daemons).filter(|all| !all.is_empty())?;
@@ -34,23 +36,35 @@ pub(super) fn start(source: &ConfigSource, runtime: &Path) -> Result<(), Message
     if OldProgram::ALL.into_iter().any(OldProgram::is_installed) {
         let (source, runtime) = (source.clone(), runtime.to_owned());
         // Ignore the error: the engine itself reports when threads cannot start.
-        let _ = thread::start("old daemons", STACK, move || watch(&source, &runtime));
+        let _ = threads::OLD_DAEMONS.start(move || watch(&source, &runtime));
     }
     Ok(())
 }
 
 fn watch(source: &ConfigSource, runtime: &Path) {
-    std::thread::sleep(Duration::from_secs(SEARCH_SECONDS.into()));
+    let mut problem = None;
+    let mut harmless = None;
     loop {
-        let is_suspected = OldProgram::ALL.into_iter().any(OldProgram::may_be_active);
-        let Some(problem) = is_suspected.then(|| find(source, OldDaemon::all())).flatten() else {
-            std::thread::sleep(Duration::from_secs(SEARCH_SECONDS.into()));
-            continue;
-        };
-        for _ in 0..SEARCH_SECONDS {
-            // Ignore the error: the engine may be shutting down.
-            let _ = Client::connect(runtime).and_then(|mut client| client.warn(&problem));
-            std::thread::sleep(Duration::from_secs(1));
+        match &problem {
+            Some(problem) => warn(problem, runtime),
+            None => std::thread::sleep(Duration::from_secs(LOOK_SECONDS.into())),
         }
+        let traces = OldProgram::ALL.map(OldProgram::traces);
+        let state = (traces, source.path().metadata().and_then(|it| it.modified()).ok());
+        if harmless.is_some_and(|(seen, until)| seen == state && Instant::now() < until) {
+            continue;
+        }
+        let is_suspected = traces.iter().any(Option::is_some);
+        problem = is_suspected.then(|| find(source, OldDaemon::all())).flatten();
+        harmless = problem.is_none().then(|| (state, Instant::now() + SEARCH_AGAIN));
+    }
+}
+
+/// Shows the problem in the status until the next look.
+fn warn(problem: &Message, runtime: &Path) {
+    for _ in 0..LOOK_SECONDS {
+        // Ignore the error: the engine may be shutting down.
+        let _ = Client::connect(runtime).and_then(|mut client| client.warn(problem));
+        std::thread::sleep(Duration::from_secs(1));
     }
 }

@@ -10,13 +10,17 @@ use latido_platform::process::printed_by;
 use latido_platform::process_list::ListedProcess;
 use latido_platform::systemd;
 use serde::{Deserialize, Serialize};
-use std::io::{BufRead, BufReader};
+use std::fs::File;
+use std::io::Read;
 use std::net::IpAddr;
 use std::path::{Path, PathBuf};
 use std::process::Command;
-use std::time::Duration;
+use std::time::{Duration, SystemTime};
 
 const KEEPALIVED_CONF: &str = "/etc/keepalived/keepalived.conf";
+const INTERFACES: &str = "/etc/network/interfaces";
+/// How much of an executable is searched. keepalived has less than 1 MiB.
+const EXECUTABLE_BYTES: u64 = 8 << 20;
 const COMMAND_LIMIT: Duration = Duration::from_secs(5);
 const PROGRAM_DIRS: [&str; 5] = [
     "/usr/local/sbin",
@@ -74,11 +78,18 @@ impl OldProgram {
         format!("/etc/systemd/system/{}.service.d/latido.conf", self.name()).into()
     }
 
-    /// A cheap test for a running or enabled service.
-    pub fn may_be_active(self) -> bool {
-        let has =
-            |dir, extension| Path::new(dir).join(self.name()).with_extension(extension).exists();
-        has("/run", "pid") || has(ENABLED_UNITS, "service")
+    /// A cheap test for a running or enabled service: when its PID file, its unit's link and its
+    /// usual configuration were written. `None` if it has neither of the first two.
+    pub fn traces(self) -> Option<[Option<SystemTime>; 3]> {
+        let file = |dir, extension| Path::new(dir).join(self.name()).with_extension(extension);
+        let configuration = match self {
+            Self::Keepalived => KEEPALIVED_CONF.into(),
+            Self::Heartbeat => Path::new(HA_DIR).join("haresources"),
+            Self::Ucarp => INTERFACES.into(),
+        };
+        let written = [file("/run", "pid"), file(ENABLED_UNITS, "service"), configuration]
+            .map(|path| path.symlink_metadata().and_then(|it| it.modified()).ok());
+        written[0].or(written[1]).map(|_| written)
     }
 
     /// Whether this program's service starts at boot.
@@ -177,13 +188,16 @@ pub fn installed_keepalived() -> Option<KeepalivedVersion> {
 /// The file that keepalived reads without `-f`: the one chosen at its build, or else the usual one.
 /// The executable is searched and not run, because it may belong to a container.
 fn default_keepalived_conf(executable: &Path, files: &dyn HostFiles) -> String {
-    let file = std::fs::File::open(executable).into_iter();
-    let strings = file.flat_map(|file| BufReader::new(file).split(0).map_while(Result::ok));
-    strings
-        .filter(|it| it.starts_with(b"/") && it.ends_with(b"/keepalived.conf"))
-        .filter_map(|it| String::from_utf8(it).ok())
-        .find(|path| path != KEEPALIVED_CONF && files.read(Path::new(path)).is_ok())
-        .unwrap_or(KEEPALIVED_CONF.into())
+    let mut bytes = Vec::new();
+    // An unreadable one names no file.
+    let _ = File::open(executable).and_then(|it| it.take(EXECUTABLE_BYTES).read_to_end(&mut bytes));
+    bytes
+        .split(|byte| *byte == 0)
+        .filter(|it| it.first() == Some(&b'/') && it.ends_with(b"/keepalived.conf"))
+        .filter_map(|it| str::from_utf8(it).ok())
+        .find(|path| *path != KEEPALIVED_CONF && files.read(Path::new(path)).is_ok())
+        .unwrap_or(KEEPALIVED_CONF)
+        .to_owned()
 }
 
 impl OldDaemon {
@@ -289,7 +303,7 @@ fn enabled_ucarps() -> Vec<OldDaemon> {
     if !OldProgram::Ucarp.is_installed() {
         return Vec::new();
     }
-    let mut files = vec!["/etc/network/interfaces".to_owned()];
+    let mut files = vec![INTERFACES.to_owned()];
     let parts = LocalFiles.list(Path::new("/etc/network/interfaces.d"));
     files.extend(parts.iter().map(|name| format!("/etc/network/interfaces.d/{name}")));
     for unit in LocalFiles.list(Path::new(ENABLED_UNITS)) {

@@ -118,6 +118,9 @@ pub const DRBD_FENCING: ThreadRole = role("drbd-fencing", 192);
 pub const VOLUME: ThreadRole = role("volume", 256);
 /// Queries the container engine, which may take a minute after a boot.
 pub const CONTAINERS: ThreadRole = role("containers", 256);
+/// Looks for a keepalived, ucarp or Heartbeat with our addresses, if one is installed. It reads
+/// whole configurations.
+pub const OLD_DAEMONS: ThreadRole = role("old-daemons", 512);
 /// Applies the load balancer's table.
 pub const DIRECTOR: ThreadRole = role("director", 128);
 
