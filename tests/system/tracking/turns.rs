@@ -6,12 +6,14 @@ use crate::world::Scene;
 fn a_standby_gets_its_turn_and_is_then_not_judged_by_the_check() {
     let scene = Scene::pair();
     let notify = r#"notify = [
-  { on = "master", exec = ["/bin/rm", "-f", "{dir}/broken"] },
+  { on = "master", exec = ["/bin/sh", "-c", "rm -f {dir}/broken; touch {dir}/started"] },
   { on = "backup", exec = ["/bin/sh", "-c", "sleep 2; touch {dir}/broken"] },
 ]"#;
     configure(&scene, &format!("failback = \"manual\"\ntrack = {{ {SCRIPT} }}\n{notify}"));
     scene.start_and_settle();
     until_status_shows(&scene, "pi", "a tracked check fails on laptop", true);
+    // pi may have been a backup first, and its program would then undo the next step.
+    scene.wait("pi's start", || scene.node("pi").dir().join("started").exists().then_some(()));
     set_broken(&scene, "pi", true);
     scene.settled("web", "laptop");
     until_status_shows(&scene, "laptop", "serving for", true);
