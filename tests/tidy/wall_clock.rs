@@ -8,7 +8,7 @@ use std::path::PathBuf;
 /// periods and drills, which have times of day, and in the test lab.
 #[test]
 fn nothing_that_decides_reads_the_wall_clock() {
-    const STAMPS: [&str; 24] = [
+    const STAMPS: [&str; 25] = [
         "src/released/",
         "src/platform/calendar.rs",
         "src/platform/changes/unwatched.rs",
@@ -17,6 +17,8 @@ fn nothing_that_decides_reads_the_wall_clock() {
         "src/engine/drills/schedule.rs",
         "src/engine/sensors/trials/",
         "src/resource/outside_daemon.rs",
+        // Only to see whether a file has changed.
+        "src/inspect/old_daemons.rs",
         // Only as the first value of a counter.
         "src/storage/volume/stamp.rs",
         "src/node/hooks/mod.rs",
