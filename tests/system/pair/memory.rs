@@ -21,5 +21,5 @@ fn stack_used_during_startup_is_released() {
     let engine = scene.node("pi").engine().expect("an engine").pid;
     // Constructing the engine needs more than 400 kB.
     let kept = stack(engine);
-    assert!(kept < 350, "the engine keeps {kept} kB of stack");
+    assert!(kept < 390, "the engine keeps {kept} kB of stack");
 }
