@@ -62,6 +62,11 @@ impl HealthReport {
         self.state.is_unsaid()
     }
 
+    /// Whether both nodes have all the data that the group's resources replicate.
+    pub fn is_replicated(&self) -> bool {
+        self.volumes.iter().all(|it| it.state == crate::volumes::VolumeState::InSync)
+    }
+
     /// Whether clients are without service although the group was not stopped on purpose.
     pub fn is_outage(&self) -> bool {
         use HealthState::{Down, Failing, Starting};

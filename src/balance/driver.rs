@@ -9,9 +9,11 @@ use latido_core::Cluster;
 use latido_core::id::GroupId;
 use latido_kind::{KindDriver, KindFindings, KindSensor, KindSensors, SensorContext};
 use latido_messages::{Message, msg};
+use latido_platform::ipvs::ServiceKey;
 use latido_state::SensorEvent;
 use serde_json::value::{RawValue, to_raw_value};
 use std::io;
+use std::net::SocketAddr;
 use std::path::Path;
 use std::sync::Arc;
 
@@ -25,6 +27,12 @@ impl KindDriver for BalanceDriver {
 
     fn has(&self, spec: &ResourceSpec) -> bool {
         matches!(spec, ResourceSpec::Ipvs(_))
+    }
+
+    fn surviving_ports(&self, config: &NodeConfig) -> Vec<SocketAddr> {
+        let synced = config.balance.services.iter().filter(|_| config.balance.sync.is_some());
+        let tcp = synced.map(|it| it.rule.key).filter(|key| matches!(key, ServiceKey::Tcp(_)));
+        tcp.filter_map(ServiceKey::listen).collect()
     }
 
     fn adopt(&self, config: &NodeConfig, runtime: &Path) -> io::Result<()> {

@@ -219,6 +219,28 @@ impl NodeConfig {
     pub fn addresses(&self) -> impl Iterator<Item = &AddressConfig> {
         self.groups.iter().flat_map(|group| &group.resources).filter_map(Resource::address)
     }
+
+    /// Every check that the node with the index `me` may run.
+    pub fn checks(&self, me: usize) -> Vec<Check> {
+        let resources = self.groups.iter().flat_map(|group| &group.resources);
+        let own = resources.flat_map(|it| &it.checks).chain(self.balance.checks()).cloned();
+        own.chain(self.tracked_checks(me).into_iter().map(|it| it.track.check)).collect()
+    }
+
+    /// This configuration with other groups, and without the tables that may refer to its own.
+    #[must_use]
+    pub fn with_only(&self, groups: Vec<GroupConfig>) -> NodeConfig {
+        NodeConfig {
+            groups,
+            balance: BalanceConfig::default(),
+            syncs: Vec::new(),
+            volumes: Vec::new(),
+            uplinks: Vec::new(),
+            desk: WebConfig::default(),
+            monitor: monitor::MonPlan::default(),
+            ..self.clone()
+        }
+    }
 }
 
 /// The files a configuration came from.
@@ -489,7 +511,12 @@ impl Resource {
         self.address().is_some()
     }
 
-    /// Whether it is a load-balancing resource. Two groups that each have one do not conflict.
+    /// Whether two groups that both list it mean the same thing, which only one of them can have.
+    pub fn is_exclusive(&self) -> bool {
+        !self.is_ipvs()
+    }
+
+    /// Whether it is a load-balancing resource. Each group has its own.
     pub fn is_ipvs(&self) -> bool {
         matches!(self.kind, ResourceSpec::Ipvs(_))
     }

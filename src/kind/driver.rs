@@ -8,6 +8,7 @@ use latido_platform::process_tree::Family;
 use serde_json::Value;
 use serde_json::value::RawValue;
 use std::io;
+use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
@@ -53,6 +54,11 @@ pub trait KindDriver: Sync {
     /// Whether its resources hold data, which a new release of an application could migrate.
     fn holds_data(&self) -> bool {
         false
+    }
+
+    /// The TCP ports whose connections survive a takeover, so that their clients are not woken.
+    fn surviving_ports(&self, _config: &NodeConfig) -> Vec<SocketAddr> {
+        Vec::new()
     }
 
     /// The systemd service without which a resource does not run.

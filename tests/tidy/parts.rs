@@ -93,6 +93,34 @@ fn the_parts_of_the_core_and_of_the_engine_import_each_other_in_one_direction() 
     assert!(complaints.is_empty(), "{complaints:#?}");
 }
 
+/// Words that only the kinds of resource in crates of their own may use.
+const KINDS: [&str; 7] = ["drbd", "volume", "docker", "container", "compose", "ipvs", "balanc"];
+
+fn names_of_kinds(source: &Source) -> Complaints {
+    let mut complaints = Complaints::new();
+    let words = words(&source.code);
+    for (before, (at, word)) in words.iter().zip(words.iter().skip(1)) {
+        // The engine only passes on the requests of the socket and the inputs of the core.
+        let is_passed_on = ["Order", "Input", "SensorEvent"].contains(&before.1.as_str());
+        let is_kind = KINDS.iter().any(|kind| word.to_lowercase().contains(kind));
+        if is_kind && !is_passed_on && !source.is_test(*at) {
+            let what = format!("`{word}` names a kind of resource: ask its `KindDriver`");
+            source.complain(&mut complaints, *at, &what);
+        }
+    }
+    complaints
+}
+
+#[test]
+fn the_engine_names_no_kind_of_resource() {
+    let sources = read_sources(&repository(""));
+    let engine = sources.iter().filter(|source| source.path.starts_with("src/engine/"));
+    let complaints: Complaints = engine.flat_map(names_of_kinds).collect();
+    assert!(complaints.is_empty(), "{complaints:#?}");
+    let found = |text| names_of_kinds(&Source::new("src/engine/a.rs", text)).len();
+    assert_eq!(["a.is_ipvs()", "a::VolumeState", "Order::Balance"].map(found), [1, 1, 0]);
+}
+
 #[test]
 fn upward_and_sideways_imports_are_found() {
     let found = |path: &str, text| check(&Source::new(&format!("src/core/{path}"), text)).len();

@@ -102,7 +102,7 @@ const WEB: CompanionSpec = CompanionSpec {
             Status,
             Events,
             Desk,
-            Balance,
+            Order::Balance,
             Note,
             Standby,
             Takeover,
@@ -239,17 +239,11 @@ impl Sensor for CompanionSet {
 /// One entry per checks companion: the user its programs run as, or `None` for all other checks.
 fn users(config: &NodeConfig, node: &str) -> BTreeSet<Option<String>> {
     let me = latido_config::position_of(&config.nodes, node).unwrap_or_default();
-    let resources = config.groups.iter().flat_map(|group| &group.resources);
     let user = |question: &Question| match question {
         Question::Exec { user, .. } => user.clone(),
         _ => None,
     };
-    resources
-        .flat_map(|resource| &resource.checks)
-        .chain(config.balance.checks())
-        .chain(config.tracked_checks(me).iter().map(|it| &it.track.check))
-        .map(|check| user(&check.question))
-        .collect()
+    config.checks(me).iter().map(|check| user(&check.question)).collect()
 }
 
 struct Companion {

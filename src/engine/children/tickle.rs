@@ -3,7 +3,7 @@ use crate::store::last_good;
 use latido_api::tickle::TickleSettings;
 use latido_config::{NodeConfig, tickle_key};
 use latido_node::run_dir::RuntimeDir;
-use latido_platform::ipvs::ServiceKey;
+use latido_resource::kinds::KINDS;
 use std::net::IpAddr;
 
 /// Whether there are clients to wake, and a network over which the nodes can send their lists.
@@ -28,15 +28,13 @@ pub(crate) fn hook(
     runtime: RuntimeDir,
 ) -> Box<dyn FnMut() -> TickleSettings + Send> {
     let node = config.nodes.get(me).cloned().unwrap_or_default();
-    let synced = config.balance.services.iter().filter(|_| config.balance.sync.is_some());
-    let tcp = synced.map(|it| it.rule.key).filter(|key| matches!(key, ServiceKey::Tcp(_)));
     let mut settings = TickleSettings {
         ok: true,
         peers: config.nodes.iter().filter(|it| **it != node).cloned().collect(),
         node,
         addresses: addresses(config),
         floating: config.addresses().map(|it| it.address).collect(),
-        surviving: tcp.filter_map(ServiceKey::listen).collect(),
+        surviving: KINDS.iter().flat_map(|kind| kind.surviving_ports(config)).collect(),
         keys: config.keys.derived(tickle_key),
     };
     let source = config.source.clone();

@@ -3,7 +3,6 @@ use super::DrillView;
 use latido_api::health::{HealthState, health_line};
 use latido_api::placement::{advise, describe, rank_of};
 use latido_api::report::GroupReport;
-use latido_api::volumes::VolumeState;
 use latido_core::generation::Relation;
 use latido_core::handicap::{Handicap, Handicaps};
 use latido_core::id::GroupId;
@@ -101,7 +100,6 @@ fn other_release(view: DrillView<'_>, group: &GroupReport, nodes: [&str; 2]) -> 
 /// Whether the target has the group's data. The move itself copies the latest changes.
 fn is_in_sync(view: DrillView<'_>, group: &GroupReport, [owner, target]: [&str; 2]) -> bool {
     let me = view.status.node.as_str();
-    let has_volumes = group.health.volumes.iter().all(|it| it.state == VolumeState::InSync);
     let has_files = group.copy_on(target).is_none_or(|copy| {
         let is_whole = !matches!(copy.state.known(), Some(Integrity::Partial | Integrity::Damaged));
         let is_related = !matches!(copy.relation.known(), Some(Relation::Diverged));
@@ -109,5 +107,5 @@ fn is_in_sync(view: DrillView<'_>, group: &GroupReport, [owner, target]: [&str; 
     });
     let syncs = view.status.syncs.iter().filter(|sync| sync.group == group.name && me == owner);
     let mut peers = syncs.flat_map(|sync| &sync.peers).filter(|peer| peer.node == target);
-    has_volumes && has_files && peers.all(|peer| peer.connected && peer.complete)
+    group.health.is_replicated() && has_files && peers.all(|peer| peer.connected && peer.complete)
 }

@@ -164,17 +164,10 @@ fn write(base: &NodeConfig, groups: &[GroupConfig], place: &Path) -> io::Result<
     }
     let everybody: Vec<usize> = (0..base.nodes.len()).collect();
     let group = |group: GroupConfig| GroupConfig { prefer: everybody.clone(), ..group };
+    let groups = once(groups.to_vec(), Vec::new()).into_iter().map(group).collect();
     let config = NodeConfig {
-        groups: once(groups.to_vec(), Vec::new()).into_iter().map(group).collect(),
         keys: ClusterKeys { authenticated: false, active: 0, keys: Vec::new() },
-        // Leave these out: they may refer to groups that are not among the leftovers.
-        balance: Default::default(),
-        syncs: Vec::new(),
-        volumes: Vec::new(),
-        uplinks: Vec::new(),
-        desk: Default::default(),
-        monitor: Default::default(),
-        ..base.clone()
+        ..base.with_only(groups)
     };
     file.write(&format!("{}{}", boot(), latido_config::migrate(&config)))?;
     // Check that the file can be read back, or the leftovers would be lost.

@@ -186,7 +186,7 @@ impl ConfigChange {
         let known = status.groups.iter().find(|known| known.name == group.name)?;
         let twin = twin(group, &self.old, &self.new).filter(|_| known.local != Phase::Stopped)?;
         let added = twin.resources.iter().zip(missing(&twin.resources, &group.resources));
-        added.filter(|(it, new)| *new && !it.is_ipvs()).find_map(|(resource, _)| {
+        added.filter(|(it, new)| *new && it.is_exclusive()).find_map(|(resource, _)| {
             let (node, other) = conflicts::holder(resource, group, &self.old, status)?;
             let (what, name) = (shown_identity(resource), &twin.name);
             let together = format!("run `latido takeover --group {other}`, then reload again");
@@ -211,7 +211,9 @@ impl ConfigChange {
             one.name != group.name && here.is_some_and(|known| known.local != Phase::Stopped)
         };
         let mut ours = self.old.groups.iter().filter(runs_here).flat_map(|one| &one.resources);
-        ours.any(|ours| !ours.is_ipvs() && twin.resources.iter().any(|gets| is_same(ours, gets)))
+        ours.any(|ours| {
+            ours.is_exclusive() && twin.resources.iter().any(|gets| is_same(ours, gets))
+        })
     }
 
     /// Stops removed groups as `latido stop --group` does, because a node with the old file would
@@ -327,7 +329,7 @@ fn closest<'a>(
 ) -> Option<&'a GroupConfig> {
     let shared = |one: &GroupConfig| {
         let missing = missing(&group.resources, &one.resources);
-        group.resources.iter().zip(missing).filter(|(it, gone)| !gone && !it.is_ipvs()).count()
+        group.resources.iter().zip(missing).filter(|(it, gone)| !gone && it.is_exclusive()).count()
     };
     let free = |one: &&GroupConfig| others.iter().all(|other| other.name != one.name);
     let alike = groups.iter().filter(free).filter(|one| shared(one) > 0);
