@@ -410,18 +410,20 @@ impl AddressKeeper {
 }
 
 /// Gives the addresses a longer lifetime that ends before their deadline, because on a busy machine
-/// the next engine can need more than a second to start. If this fails, they keep their usual one.
+/// the next engine can need more than a second to start. If the deadline is too near for that, they
+/// get an ordinary renewal.
 pub(super) fn prolong(shared: &ResourcesShared) {
     const SECOND: u64 = 1_000_000;
     let Ok(mut socket) = NetlinkSocket::open() else { return };
     for (index, group) in shared.groups.iter().enumerate() {
         for held in lock(group).iter_mut().filter(|it| it.missing.is_none() && !it.moved) {
             let now = clock::now().micros();
-            let left = shared.vouched_until(index).saturating_sub(now) / SECOND;
-            let seconds = u32::try_from(left).unwrap_or(u32::MAX).min(IfAddress::RENEWED);
-            if seconds <= 1 || shared.is_stopping(index) {
+            let left = shared.vouched_until(index).saturating_sub(now);
+            if left == 0 || shared.is_stopping(index) {
                 break;
             }
+            let seconds =
+                u32::try_from(left / SECOND).unwrap_or(u32::MAX).clamp(1, IfAddress::RENEWED);
             let mut plan = held.plan.clone();
             plan.address.lifetime.valid = seconds;
             plan.address.lifetime.preferred *= seconds;
