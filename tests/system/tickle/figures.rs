@@ -40,7 +40,7 @@ const POSTGRESQL: WaitedService = WaitedService {
     server: "chown postgres . && PATH=$(echo /usr/lib/postgresql/*/bin):$PATH &&
         exec setpriv --reuid postgres --regid postgres --clear-groups sh -c '
         initdb -N -A trust data && echo host all all all trust >>data/pg_hba.conf &&
-        exec postgres -D data -h 0.0.0.0 -k \"\" -c dynamic_shared_memory_type=mmap'",
+        exec postgres -D data -h 0.0.0.0 -k \"\" -c dynamic_shared_memory_type=mmap -N 5100'",
     client: "exec psql -h 10.77.0.100 -U postgres -c 'LISTEN news' -f -",
     // The start-up message, and a query.
     greeting: || b"\0\0\0\x17\0\x03\0\0user\0postgres\0\0Q\0\0\0\x10LISTEN news\0".to_vec(),
@@ -151,8 +151,7 @@ fn of_mosquitto() {
 #[test]
 #[ignore = "figures, not a verdict"]
 fn of_postgresql() {
-    // Its default limit. Each connection is a process, and thousands overload a small machine.
-    [1, 100].into_iter().for_each(|count| print_row(&POSTGRESQL, count));
+    [1, MANY].into_iter().for_each(|count| print_row(&POSTGRESQL, count));
 }
 
 #[test]

@@ -27,6 +27,7 @@ fn a_container_keeps_its_sqlite_database() {
     };
     add(&site, "one");
     site.until(0, "a ready standby", &|it| it["groups"][0]["health"]["not_ready"].is_null());
+    site.does(0, "latido drill --moves-only --wait 2m");
     site.does(0, "latido switchover --wait 2m && [ -z \"$(docker ps -q)\" ]");
     add(&site, "two");
     site.cut_power(1);
