@@ -28,12 +28,27 @@ struct CheckHistory {
     role_lasted: Duration,
     /// It was failing when the group arrived.
     failed_on_arrival: bool,
+    /// The group has just arrived, and has not cured it yet. It may still pass from the last time.
+    is_starting: bool,
 }
 
 impl CheckHistory {
+    /// Takes whether one of its groups runs here. Returns whether that has changed.
+    fn set_role(&mut self, is_owner: bool) -> bool {
+        let has_changed = std::mem::replace(&mut self.is_owner, is_owner) != is_owner;
+        if has_changed {
+            self.failed_on_arrival = is_owner && self.fails == Some(true);
+            self.is_starting = is_owner && self.fails.is_some();
+        }
+        has_changed
+    }
+
     fn learn(&mut self, grace: Duration) {
+        self.failed_on_arrival |=
+            self.fails == Some(true) && self.is_owner && self.is_excused(grace);
         if self.fails == Some(false) && self.is_owner {
             let is_soon = self.role_lasted <= 2 * grace;
+            self.is_starting &= !self.failed_on_arrival;
             self.is_owner_only |= std::mem::take(&mut self.failed_on_arrival) && is_soon;
         } else if self.fails == Some(false) && self.role_lasted >= STANDBY_PROOF {
             self.is_owner_only = false;
@@ -47,7 +62,7 @@ impl CheckHistory {
 
     /// Whether a failure does not count now.
     fn is_excused(&self, grace: Duration) -> bool {
-        self.is_owner_only && (!self.is_owner || self.failed_on_arrival && self.role_lasted < grace)
+        self.is_owner_only && (!self.is_owner || self.is_starting && self.role_lasted < grace)
     }
 }
 
@@ -106,8 +121,7 @@ impl OwnerChecks {
             let known = all.entry(check.condition.clone()).or_default();
             let mut groups = check.groups.iter().filter_map(|(index, _)| GroupId::new(*index));
             let is_owner = groups.any(|id| running.contains(id));
-            if std::mem::replace(&mut known.history.is_owner, is_owner) != is_owner {
-                known.history.failed_on_arrival = is_owner && known.history.fails == Some(true);
+            if known.history.set_role(is_owner) {
                 known.role_since = Some(Instant::now());
             }
             let was_excused = known.is_excused;
@@ -151,9 +165,7 @@ mod tests {
     fn is_excused_after(steps: &[(bool, u64, bool)]) -> bool {
         let (mut history, grace) = (CheckHistory::default(), Duration::from_secs(10));
         for &(is_owner, seconds, fails) in steps.iter().chain(&[(false, 0, true)]) {
-            if std::mem::replace(&mut history.is_owner, is_owner) != is_owner {
-                history.failed_on_arrival = is_owner && history.fails == Some(true);
-            }
+            history.set_role(is_owner);
             (history.role_lasted, history.fails) = (Duration::from_secs(seconds), Some(fails));
             history.learn(grace);
             history.doubt(grace);
@@ -167,6 +179,9 @@ mod tests {
         assert!(is_excused_after(&[standby, cured]));
         assert!(is_excused_after(&[standby, cured, (false, 5, false)]), "a slow stop");
         assert!(is_excused_after(&[standby, cured, standby, (true, 4, true)]), "a slow start");
+        let returns = [standby, cured, (false, 2, false), (true, 0, true)];
+        assert!(is_excused_after(&returns), "its stop ends just as the group returns");
+        assert!(!is_excused_after(&[standby, cured, (true, 5, true)]), "broken after its start");
         assert!(!is_excused_after(&[standby, cured, (true, 300, true)]), "broken as the owner");
         assert!(!is_excused_after(&[standby, cured, standby, (true, 11, true)]), "no start");
         assert!(!is_excused_after(&[standby]), "never tried");
