@@ -209,6 +209,9 @@ fn play(kind: &Kind, from: &str, to: &str) {
     scene.wait("each group at its preferred node", both);
     // One node at a time; a refused reload changes nothing.
     let since = Instant::now();
+    // On a busy machine, one node may have started too late for the other.
+    let deaths = |node| scene.log(node).matches("is dead").count();
+    let at_start = ["pi", "laptop"].map(deaths);
     for node in ["laptop", "pi"] {
         kind.write(&scene, node, Some((from, to)));
         let _ = scene.latido(node, &["reload"]);
@@ -220,8 +223,8 @@ fn play(kind: &Kind, from: &str, to: &str) {
             undisturbed(&scene, since, &what);
         }
     }
-    for node in ["pi", "laptop"] {
-        assert!(!scene.log(node).contains("is dead"), "{what}\n{}", scene.log(node));
+    for (node, at_start) in ["pi", "laptop"].into_iter().zip(at_start) {
+        assert_eq!(deaths(node), at_start, "{what}\n{}", scene.log(node));
     }
     // Cut the power of both nodes, and boot them with different configurations.
     for node in ["pi", "laptop"] {

@@ -104,7 +104,8 @@ const BIND: Recipe = Recipe {
         edit(
             "the list of clients",
             r#"echo 'options { directory "/var/cache/bind"; allow-query { none; }; };' >$file"#,
-            "REFUSED",
+            // The answer is REFUSED, or SERVFAIL while it loads its zones.
+            "dns localhost",
         ),
     ],
 };
