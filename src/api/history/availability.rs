@@ -318,7 +318,7 @@ mod tests {
             Vec::from_iter(outages.iter().map(|it| (it.outage.span.seconds(), it.names.join(" "))));
         assert_eq!(
             (known.from, outages),
-            (T, vec![(10.0, String::new()), (20.0, "a/2 00000007".into())])
+            (T, vec![(10.0, String::new()), (20.0, "a/2 00000007 -00000009".into())])
         );
     }
 

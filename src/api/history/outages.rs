@@ -14,7 +14,7 @@ pub const UNRECORDED: &str = "unrecorded";
 pub struct NamedOutage {
     /// Its times and its cause.
     pub outage: Outage,
-    /// The period that it has ended, and the nodes' first records of it. Two nodes mean the same
+    /// The periods before and after it, and the nodes' first records of it. Two nodes mean the same
     /// outage if they share a name. An outage without periods has none.
     pub names: Vec<String>,
     /// Its cause in words, if a record has them.
@@ -36,6 +36,11 @@ pub fn name_after(id: u32) -> String {
     format!("{id:08x}")
 }
 
+/// The name that an outage has once the period `id` has ended it.
+pub(super) fn name_before(id: u32) -> String {
+    format!("-{id:08x}")
+}
+
 /// The time that the [merged](super::merge()) records cover up to `to`, and a group's outages,
 /// oldest first. Records without a time are ignored.
 pub fn outages(records: &[Record], group: &str, to: f64) -> (Span, Vec<NamedOutage>) {
@@ -46,7 +51,9 @@ pub fn outages(records: &[Record], group: &str, to: f64) -> (Span, Vec<NamedOuta
         it.period.is_none()
             && [HEALTH_EVENT, "group-running", "group-stopping"].contains(&&*it.event)
     };
-    let (known, new) = periods::gaps(all.iter().copied().filter(|it| !is_old(it)), to);
+    let stalls = records.iter().filter(|it| it.time > 0.0 && it.event == "stalled");
+    let new = all.iter().copied().filter(|it| !is_old(it));
+    let (known, new) = periods::gaps(new.chain(stalls), to);
     let Some(last_old) = all.iter().rposition(is_old) else { return (known, new) };
     // The first period after the last old record ends what the old records have begun.
     let is_period =

@@ -4,7 +4,7 @@
 //! give a chain of periods, with that node's testimony about the time between each two. Of several
 //! testimonies about one gap, the most trusted one counts. Wall clocks are compared only to order
 //! periods that no node has seen both of, and across a blackout.
-use super::outages::{NamedOutage, UNRECORDED, name_after};
+use super::outages::{NamedOutage, UNRECORDED, name_after, name_before};
 use super::{HEALTH_EVENT, Outage, Record, Span};
 use crate::health::is_planned;
 use latido_core::mutation::{AccountMutation, on};
@@ -26,10 +26,14 @@ struct RecordedPeriod<'a> {
     rank: f64,
     /// When any node last recorded that it serves.
     seen: f64,
+    /// The same for its owner. A peer that returns may name a period that is over.
+    seen_by_owner: f64,
     /// When it turned out to lie within another period: its owner was the one that was cut off.
     refuted: Option<f64>,
     /// When its owner went down, by that node's estimate, and whether by `power` or `daemon`.
     owner_down: Option<(f64, &'static str)>,
+    /// When it ended, if its owner has recorded that.
+    owner_ended: Option<f64>,
 }
 
 /// How a node knows of an outage, in ascending trust.
@@ -44,11 +48,21 @@ enum EndSource {
     Witness,
 }
 
+/// A reason why a running node has not seen what happened.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Absence {
+    /// It heard no peer, and dates the outage from the owner's last frame: perhaps too early.
+    Isolated,
+    /// It stood still, and dates the outage from its return: perhaps too late.
+    Stalled,
+}
+
 /// A part of a gap. There are several if a person has stopped the group in between.
 #[derive(Clone, Copy, Debug)]
 struct GapPart<'a> {
     from: f64,
     first: &'a Record,
+    last: &'a Record,
     /// The record with its cause: the first unplanned one, or else the first.
     cause: &'a Record,
 }
@@ -62,6 +76,8 @@ struct Testimony<'a> {
     source: EndSource,
     /// The node's first start in this time.
     restart: Option<&'a Record>,
+    /// Why the node could not see the outage begin or end.
+    absence: Option<Absence>,
     /// The next period that it has seen, and its record of that.
     until: Option<(usize, &'a Record)>,
 }
@@ -79,7 +95,7 @@ pub(super) fn gaps<'a>(
     to: f64,
 ) -> (Span, Vec<NamedOutage>) {
     let mut by_node: BTreeMap<&str, Vec<&Record>> = BTreeMap::new();
-    for record in records.filter(|it| [HEALTH_EVENT, "started"].contains(&&*it.event)) {
+    for record in records.filter(|it| [HEALTH_EVENT, "started", "stalled"].contains(&&*it.event)) {
         by_node.entry(&record.node).or_default().push(record);
     }
     let mut timeline = ServiceTimeline::default();
@@ -135,7 +151,7 @@ fn name_of(record: &Record) -> String {
 impl<'a> Testimony<'a> {
     fn note_outage(&mut self, record: &'a Record) {
         let (from, is_stop) = (began(record), cause(record) == "by-hand");
-        let new = GapPart { from, first: record, cause: record };
+        let new = GapPart { from, first: record, last: record, cause: record };
         let Some(last) = self.parts.last_mut() else {
             self.source = match (self.restart, cause(record)) {
                 (None, _) => EndSource::Witness,
@@ -148,7 +164,7 @@ impl<'a> Testimony<'a> {
         if (cause(last.cause) == "by-hand") != is_stop && from > last.from {
             return self.parts.push(new);
         }
-        last.from = last.from.min(from);
+        (last.from, last.last) = (last.from.min(from), record);
         if is_planned(cause(last.cause)) && !is_planned(cause(record)) || is_stop {
             last.cause = record;
         }
@@ -167,16 +183,26 @@ impl<'a> Testimony<'a> {
 impl<'a> ServiceTimeline<'a> {
     fn read_node(&mut self, records: &[&'a Record]) {
         let (mut chain, mut open) = (Vec::<Testimony>::new(), Testimony::default());
+        let mut stalled_at = None;
         for &record in records {
+            let own = open.after.map(|it| &mut self.periods[it]);
+            let own = own.filter(|it| it.owner == Some(&record.node) && open.restart.is_none());
             match (record.event.as_str(), cause(record)) {
-                ("started", _) if open.restart.is_none() => {
-                    open.restart = Some(record);
-                    let own = open.after.map(|it| &mut self.periods[it]);
-                    if let Some(own) = own.filter(|it| it.owner == Some(&record.node)) {
+                ("started", _) => {
+                    open.restart.get_or_insert(record);
+                    if let Some(own) = own {
                         own.owner_down = went_down(record);
                     }
                 }
-                ("started", _) | (_, "unknown") => {}
+                ("stalled", _) if open.parts.is_empty() => stalled_at = Some(record.time),
+                ("stalled", _) => open.absence = Some(Absence::Stalled),
+                (_, "unknown") if open.parts.is_empty() => {
+                    open.absence = Some(Absence::Isolated);
+                    if let Some(own) = own {
+                        own.owner_ended.get_or_insert(record.time);
+                    }
+                }
+                (_, "unknown") => {}
                 // The status may be older than the last record.
                 (_, "serving")
                     if open
@@ -185,6 +211,7 @@ impl<'a> ServiceTimeline<'a> {
                         .is_some_and(|it| record.number == 0 && record.time < it.cause.time) => {}
                 (_, "serving") => {
                     let period = self.sight(record, &open);
+                    stalled_at.take_if(|_| !open.parts.is_empty());
                     let next = Testimony { after: Some(period), ..Testimony::default() };
                     let ended = std::mem::replace(&mut open, next);
                     match chain.iter().rposition(|it| it.until.is_some_and(|it| it.0 == period)) {
@@ -197,7 +224,16 @@ impl<'a> ServiceTimeline<'a> {
                         None => chain.push(Testimony { until: Some((period, record)), ..ended }),
                     }
                 }
-                _ => open.note_outage(record),
+                _ => {
+                    if open.parts.is_empty() {
+                        if let Some(own) = own {
+                            own.owner_ended = Some(began(record));
+                        }
+                        let stall = stalled_at.filter(|at| began(record) < at + SKEW);
+                        open.absence = stall.map(|_| Absence::Stalled).or(open.absence);
+                    }
+                    open.note_outage(record);
+                }
             }
         }
         self.testimonies.extend(chain.into_iter().chain([open]));
@@ -225,7 +261,8 @@ impl<'a> ServiceTimeline<'a> {
         }
         period.seen = period.seen.max(record.time);
         if owner == Some(&record.node) {
-            period.owner_down = None;
+            (period.owner_down, period.owner_ended) = (None, None);
+            period.seen_by_owner = record.time;
         }
         index
     }
@@ -252,7 +289,11 @@ impl<'a> ServiceTimeline<'a> {
     /// Whether a testimony says that there was an outage, and nothing speaks against it.
     fn stands(&self, testimony: &Testimony) -> bool {
         let Some(first) = testimony.parts.first() else { return testimony.measured().is_some() };
-        let goes_on = |it: usize| self.periods[it].seen > first.first.time + SKEW;
+        let goes_on = |it: usize| {
+            let RecordedPeriod { owner, seen, seen_by_owner, .. } = self.periods[it];
+            let seen = if owner == testimony.node() { seen_by_owner } else { seen };
+            seen > first.first.time + SKEW
+        };
         // The node has not seen the end, so it may have been the one that was cut off.
         let is_presumed = testimony.until.is_some()
             && testimony.measured().is_none()
@@ -276,7 +317,7 @@ impl<'a> ServiceTimeline<'a> {
             let has_run = it.restart.is_none() && it.measured().is_some();
             it.after != before
                 && it.until.map(|it| it.0) == next
-                && (last.first.time > since || has_run)
+                && (last.last.time > since || has_run)
         };
         let is_older = |it: &&Testimony| {
             it.after.is_none_or(|it| self.periods[it].rank < earlier.map_or(0.0, |it| it.rank))
@@ -305,17 +346,19 @@ impl<'a> ServiceTimeline<'a> {
             let is_whole = ends_here(it) && (it.measured().is_some() || next.is_none());
             let source =
                 if it.after == before { it.source } else { it.source.min(EndSource::Estimate) };
-            (!it.parts.is_empty(), source, it.after == before, is_whole, it.parts.len(), is_owner)
+            let has_seen =
+                it.absence.is_none() || earlier.is_some_and(|period| period.owner == it.node());
+            let nearness = (it.after == before, has_seen, is_whole);
+            (!it.parts.is_empty(), source, nearness, it.parts.len(), is_owner)
         };
         let Some(best) = all.iter().rev().max_by_key(trust) else { return Vec::new() };
-        let end = best
-            .until
-            .filter(|_| ends_here(best) && best.measured().is_some())
-            .map_or(end, |it| began(it.1));
+        // A node that was away learns of the end only when it returns.
+        let measured = best.measured().filter(|_| ends_here(best) && best.absence.is_none());
+        let end = best.until.filter(|_| measured.is_some()).map_or(end, |it| began(it.1));
         // A node that has missed periods has records of several gaps.
         let is_here = |it: &&GapPart| {
             it.from < end + SKEW
-                && (best.after == before || it.first.time > begin || best.parts.len() == 1)
+                && (best.after == before || it.last.time > begin || best.parts.len() == 1)
         };
         let mut outages = Vec::from_iter(
             best.parts.iter().filter(is_here).map(|part| part.outage(end, next.is_none())),
@@ -337,12 +380,13 @@ impl<'a> ServiceTimeline<'a> {
             let from = outages[index].outage.span.from.min(end);
             (outages[index - 1].outage.span.to, outages[index - 1].outage.lasts) = (from, false);
         }
-        if let ([only], Some(measured)) =
-            (&mut outages[..], best.measured().filter(|_| ends_here(best)))
-        {
+        if let ([only], Some(measured)) = (&mut outages[..], measured) {
             only.outage.span.from = only.outage.span.from.min(end - measured);
         }
         explain(&mut outages[0], earlier, best, &all);
+        if let Some(period) = before.zip(earlier) {
+            correct_guess(&mut outages[0], period, &all);
+        }
         outages[0].outage.span.from = outages[0].outage.span.from.max(begin);
         name(&mut outages, &all, Span { from: begin, to: end + f64::from(next.is_none()) });
         let is_sure = |it: &&Testimony| {
@@ -352,6 +396,10 @@ impl<'a> ServiceTimeline<'a> {
         };
         let id = earlier.map(|it| it.id).filter(|id| *id != 0 && all.iter().any(is_sure));
         outages[0].names.extend(id.map(name_after));
+        // A node that has missed periods misplaces the beginning, but not the end.
+        if let Some((last, period)) = outages.last_mut().zip(later.filter(|it| it.id != 0)) {
+            last.names.push(name_before(period.id));
+        }
         outages
     }
 }
@@ -364,7 +412,8 @@ impl GapPart<'_> {
             recorded: self.first.time,
             ..NamedOutage::default()
         };
-        outage.set_cause(self.cause);
+        // A node that has missed a period adds the next outage's records to this one.
+        outage.set_cause(if began(self.cause) < to { self.cause } else { self.first });
         outage
     }
 }
@@ -378,6 +427,16 @@ impl NamedOutage {
         );
         (self.why, self.owner) = (record.says().part("why"), record.peer.clone());
     }
+
+    /// Sets the cause for a period whose owner went down.
+    fn blame_owner(&mut self, period: &RecordedPeriod) {
+        let node = period.owner.unwrap_or_default();
+        let (cause, why) = match period.owner_down {
+            Some((_, "daemon")) => ("daemon", None),
+            _ => ("node-dead", Some(msg!(health_owner_dead, node))),
+        };
+        (self.outage.cause, self.outage.planned, self.why) = (cause.into(), false, why);
+    }
 }
 
 /// Completes the cause and the beginning of a gap's first outage by what other nodes know.
@@ -390,7 +449,8 @@ fn explain(
     let witnesses =
         || all.iter().filter(|it| it.source == EndSource::Witness && it.after == best.after);
     let causes = || witnesses().filter_map(|it| it.parts.first()).map(|part| part.cause);
-    let faults = || causes().filter(|it| !is_planned(cause(it)));
+    let end = first.outage.span.to;
+    let faults = || causes().filter(|it| !is_planned(cause(it)) && began(it) < end);
     // The owner knows why it fell silent.
     let own = faults().find(|it| earlier.is_some_and(|period| period.owner == Some(&it.node)));
     let better = match first.outage.cause.as_str() {
@@ -406,14 +466,9 @@ fn explain(
     let Some(earlier) = earlier else { return };
     if best.source != EndSource::Estimate {
         // The owner was back before anyone missed it.
-        if let Some((at, cause)) = earlier.owner_down.filter(|_| first.outage.cause == "boot") {
-            let node = earlier.owner.unwrap_or_default();
-            let (cause, why) = match cause {
-                "daemon" => (cause, None),
-                _ => ("node-dead", Some(msg!(health_owner_dead, node))),
-            };
+        if let Some((at, _)) = earlier.owner_down.filter(|_| first.outage.cause == "boot") {
             first.outage.span.from = first.outage.span.from.min(at);
-            (first.outage.cause, first.outage.planned, first.why) = (cause.into(), false, why);
+            first.blame_owner(earlier);
         }
         return;
     }
@@ -429,6 +484,37 @@ fn explain(
     }
 }
 
+/// A node that was cut off or stood still guesses when an outage began, and its peers repeat that.
+/// So ask those who saw it begin, or else take the owner's estimate.
+fn correct_guess(
+    first: &mut NamedOutage,
+    (index, earlier): (usize, &RecordedPeriod),
+    all: &[&Testimony],
+) {
+    let Span { from, to } = first.outage.span;
+    let has_seen = |it: &&&Testimony| it.after == Some(index) && it.absence.is_none();
+    let witnesses = all.iter().filter(has_seen).filter(|it| it.source == EndSource::Witness);
+    let only_owner_knows = earlier.owner_ended.is_some() && witnesses.clone().next().is_none();
+    if from > earlier.began.0 - SKEW && all.iter().all(|it| has_seen(&it)) && !only_owner_knows {
+        return;
+    }
+    let is_possible = |at: &f64| *at > earlier.began.0 - SKEW;
+    let dated = |record: &Record| Some(began(record)).filter(is_possible).unwrap_or(record.time);
+    let seen = witnesses.filter_map(|it| Some(dated(it.parts.first()?.first)));
+    let seen = seen.chain(earlier.owner_ended.filter(is_possible)).min_by(f64::total_cmp);
+    // The owner has run at least until its estimate, and until its last frame.
+    let isolated = all.iter().filter(|it| it.absence == Some(Absence::Isolated));
+    let heard = isolated.filter_map(|it| Some(it.parts.first()?.first));
+    let heard = heard.filter(|it| began(it) < it.time - SKEW / 2.0).map(began);
+    let ended = seen.or(earlier.owner_down.map(|(at, _)| heard.fold(at, f64::max)));
+    if let Some(ended) = ended.filter(|at| *at < to && (at - from).abs() > SKEW) {
+        (first.outage.span.from, first.noticed) = (ended, first.noticed.max(ended));
+        if seen.is_none() {
+            first.blame_owner(earlier);
+        }
+    }
+}
+
 /// Names a gap's outages by each node's first record of them.
 fn name(outages: &mut [NamedOutage], all: &[&Testimony], gap: Span) {
     let parts = all.iter().flat_map(|testimony| &testimony.parts);
@@ -438,7 +524,8 @@ fn name(outages: &mut [NamedOutage], all: &[&Testimony], gap: Span) {
                 && it.outage.span.from < part.first.time + SKEW
         };
         if let Some(outage) = outages.iter_mut().rfind(is_it) {
-            outage.names.push(name_of(part.first));
+            // A later record may span other outages too.
+            outage.names.extend((part.first.time < gap.to + SKEW).then(|| name_of(part.first)));
             outage.observers.push(part.first.node.clone());
         }
     }
