@@ -1,4 +1,4 @@
-//! The clock's slew rate: `adjtimex(2)`.
+//! The clock's slew rate and synchronisation: `adjtimex(2)`.
 //!
 //! `CLOCK_BOOTTIME` cannot be set, but time daemons (chrony, ntpd, timesyncd) change its rate.
 //! chrony slews by up to 8 % to correct a large offset.
@@ -21,6 +21,20 @@ pub struct Slew {
 /// # Errors
 /// `adjtimex(2)` fails; a container may forbid it.
 pub fn look() -> io::Result<Slew> {
+    let timex = read()?;
+    let unit = if timex.status & STA_NANO != 0 { 1 } else { 1000 };
+    // A c_long has 32 bits on some machines.
+    #[allow(clippy::useless_conversion)]
+    let [tick, freq, offset] = [timex.tick, timex.freq, timex.offset].map(i64::from);
+    Ok(Slew { ppm: slew_ppm(tick, freq, offset * unit) })
+}
+
+/// Whether the kernel says that no time daemon has synchronised the wall clock.
+pub fn is_unsynchronised() -> bool {
+    read().is_ok_and(|timex| timex.status & libc::STA_UNSYNC != 0)
+}
+
+fn read() -> io::Result<libc::timex> {
     // SAFETY: all fields are integers or arrays of integers, for which zero is valid.
     #[allow(unsafe_code)]
     let mut timex: libc::timex = unsafe { std::mem::zeroed() };
@@ -28,14 +42,7 @@ pub fn look() -> io::Result<Slew> {
     // kernel only fills it in and changes no settings.
     #[allow(unsafe_code)]
     let state = unsafe { libc::adjtimex(&raw mut timex) };
-    if state < 0 {
-        return Err(io::Error::last_os_error());
-    }
-    let unit = if timex.status & STA_NANO != 0 { 1 } else { 1000 };
-    // A c_long has 32 bits on some machines.
-    #[allow(clippy::useless_conversion)]
-    let [tick, freq, offset] = [timex.tick, timex.freq, timex.offset].map(i64::from);
-    Ok(Slew { ppm: slew_ppm(tick, freq, offset * unit) })
+    if state < 0 { Err(io::Error::last_os_error()) } else { Ok(timex) }
 }
 
 /// Computes the slew in ppm. `tick` is the microseconds added per 1/100 s, `freq` a further

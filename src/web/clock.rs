@@ -1,11 +1,13 @@
 //! The clock for the timestamps in this companion's state files.
 use super::view;
 use latido_platform::clock;
+use latido_platform::thread::lock;
+use std::sync::Mutex;
 
 /// Approximate Unix time in seconds. It never goes back, even if the system clock was reset. It
 /// keeps running during suspend, because ages computed from it are sent to the peers.
 pub(super) struct LedgerClock {
-    start: f64,
+    start: Mutex<f64>,
     booted: latido_core::time::Instant,
 }
 
@@ -16,11 +18,17 @@ impl LedgerClock {
     }
 
     pub(super) fn at(start: f64) -> LedgerClock {
-        LedgerClock { start, booted: clock::now() }
+        LedgerClock { start: Mutex::new(start), booted: clock::now() }
     }
 
     pub(super) fn now(&self) -> f64 {
-        self.start + self.elapsed()
+        *lock(&self.start) + self.elapsed()
+    }
+
+    /// Jumps to the system's time, if that is ahead.
+    pub(super) fn catch_up(&self) {
+        let mut start = lock(&self.start);
+        *start = start.max(view::now() - self.elapsed());
     }
 
     /// Seconds since the clock was created.

@@ -8,7 +8,7 @@
 use super::ddns;
 use super::logouts::EndedSessions;
 use super::notify::ChannelReport;
-use super::state::WebState;
+use super::state::{PeerState, WebState};
 use http_body_util::{BodyExt, Full, Limited};
 use hyper::body::Bytes;
 use hyper::client::conn::http1::{SendRequest, handshake};
@@ -166,6 +166,11 @@ fn now() -> f64 {
     since.as_secs_f64()
 }
 
+/// When this machine booted, by its present clock.
+fn booted() -> f64 {
+    now() - Duration::from_micros(latido_platform::clock::now().micros()).as_secs_f64()
+}
+
 /// Polls every peer until the process exits.
 pub(super) async fn run(web: Arc<WebState>) {
     for node in web.others().into_keys() {
@@ -176,11 +181,11 @@ pub(super) async fn run(web: Arc<WebState>) {
 async fn ask(web: Arc<WebState>, node: String) {
     let ring = Ring::new(history_dir(&web, &node), HISTORY_FILE_BYTES);
     let known = history::restore_peer_history(ring.read());
-    web.with_peer(&node, |other| other.records = known);
     let (writes, waiting) = mpsc::channel(16);
+    web.with_peer(&node, |other| (other.records, other.writes) = (known, Some(writes)));
     tokio::spawn(save_history(ring, history_dir(&web, &node), waiting));
     loop {
-        if let Err(why) = poll_connection(&web, &node, &writes).await {
+        if let Err(why) = poll_connection(&web, &node).await {
             web.with_peer(&node, |other| other.error = Some(why));
             sleep(RETRY_DELAY).await;
         }
@@ -281,15 +286,11 @@ fn next_poll(web: &WebState, node: &str) -> PeerRequest {
 }
 
 /// Polls a peer until the connection fails. Returns `Ok` if another path should be used.
-async fn poll_connection(
-    web: &Arc<WebState>,
-    node: &str,
-    writes: &mpsc::Sender<Vec<Record>>,
-) -> Result<(), Message> {
+async fn poll_connection(web: &Arc<WebState>, node: &str) -> Result<(), Message> {
     let (GreetedPeer { mut connection, .. }, path) = connect(web, node).await?;
     let poll = async {
         loop {
-            take(web, node, send(web, &mut connection, &next_poll(web, node)).await?, writes);
+            take(web, node, send(web, &mut connection, &next_poll(web, node)).await?);
         }
     };
     let path_failure = async {
@@ -333,19 +334,13 @@ async fn send(
 }
 
 /// Stores a peer's update.
-pub(super) fn take(
-    web: &Arc<WebState>,
-    node: &str,
-    mut update: PeerUpdate,
-    writes: &mpsc::Sender<Vec<Record>>,
-) {
+pub(super) fn take(web: &Arc<WebState>, node: &str, mut update: PeerUpdate) {
     if web.logouts.merge(std::mem::take(&mut update.logouts)) {
         tokio::spawn(web.logouts.save());
         // Pass the logouts on: a third node may not reach the node where they happened.
         web.changed();
     }
-    let uptime = Duration::from_micros(latido_platform::clock::now().micros());
-    let clocks = ClockReading { offset: now() - update.time, booted: now() - uptime.as_secs_f64() };
+    let clocks = ClockReading { offset: now() - update.time, booted: booted() };
     let mut events = std::mem::take(&mut update.events);
     events.retain(|record| record.node == node);
     let count = events.len();
@@ -366,8 +361,22 @@ pub(super) fn take(
         web.broadcast(&stored[stored.len().saturating_sub(count)..]);
     }
     web.update_pages();
-    if !stored.is_empty() {
-        let _ = writes.try_send(stored);
+    web.with_peer(node, |other| store(other, stored));
+}
+
+fn store(peer: &PeerState, records: Vec<Record>) {
+    if let Some(writes) = peer.writes.as_ref().filter(|_| !records.is_empty()) {
+        let _ = writes.try_send(records);
+    }
+}
+
+/// Corrects the times of the peers' records, if this node's clock has been set.
+pub(super) fn follow_own_clock(web: &WebState) {
+    for node in &web.settings.nodes {
+        web.with_peer(node, |other| {
+            let corrected = other.clock.follow_own(&mut other.records, booted());
+            store(other, corrected);
+        });
     }
 }
 

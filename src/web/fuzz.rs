@@ -29,10 +29,9 @@ pub fn exchange(data: &[u8]) {
     let (node, nodes) = ("pi".to_owned(), vec!["pi".to_owned(), "laptop".to_owned()]);
     let known = DeskReport { node, nodes, place: "/nonexistent".into(), ..DeskReport::default() };
     let web = Arc::new(WebState::new(known, engine));
-    let (writes, _written) = tokio::sync::mpsc::channel(1);
     let status = update.status.clone().map(Arc::new);
-    exchange::take(&web, "laptop", update.clone(), &writes);
-    exchange::take(&web, "laptop", update, &writes);
+    exchange::take(&web, "laptop", update.clone());
+    exchange::take(&web, "laptop", update);
     let view = View { status, ..View::of(&web) };
     for language in [Language::English, Language::Spanish] {
         let text = page::part(&view, language).to_ascii_lowercase();

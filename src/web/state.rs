@@ -107,6 +107,8 @@ pub(super) struct PeerState {
     pub(super) records: Vec<Record>,
     /// Converts its records' times.
     pub(super) clock: latido_api::history::PeerClock,
+    /// The way to the file of its history.
+    pub(super) writes: Option<tokio::sync::mpsc::Sender<Vec<Record>>>,
     /// The last value of our change counter that it has confirmed.
     pub(super) has_seen: u64,
     /// Why it is unreachable.

@@ -28,6 +28,16 @@ pub struct PeerClock {
 }
 
 impl PeerClock {
+    /// Corrects the `known` records if our own clock has been set since the last exchange. Returns
+    /// the records to store. `booted` is as in [`ClockReading`].
+    pub fn follow_own(&mut self, known: &mut Vec<Record>, booted: f64) -> Vec<Record> {
+        let Some(last) = self.last.filter(|it| (booted - it.booted).abs() >= STEP_MIN) else {
+            return Vec::new();
+        };
+        let offset = last.offset + booted - last.booted;
+        self.take(known, Vec::new(), 0, ClockReading { offset, booted })
+    }
+
     /// Adds the peer's `new` records to those that are `known`. `last` is the number of its last
     /// event. Returns the records to store: the new ones, and before them copies of those that
     /// a step of either clock has corrected.

@@ -30,6 +30,14 @@ impl DeliveryOutcome {
 }
 
 impl Notifier {
+    /// Shortens the pauses after temporary failures, because a link of this node has come up.
+    pub(super) fn note_new_link(&mut self, now: f64) {
+        for delivery in self.ledger.deliveries.values_mut().filter(|it| it.is_temporary) {
+            let soon = delivery.paused_until.max(now + RETRY_DELAYS[0]);
+            (delivery.failures, delivery.next) = (0, delivery.next.min(soon));
+        }
+    }
+
     /// Updates the retry state. Returns the cause and text of an event to record, if the channel
     /// starts or stops failing.
     pub fn note_outcome(
@@ -44,6 +52,7 @@ impl Notifier {
         if outcome.is_sent() {
             (delivery.failures, delivery.failing, delivery.next) = (0, None, 0.0);
         }
+        delivery.is_temporary = matches!(outcome, DeliveryOutcome::Later(..));
         let mut fail = |why: Message, pauses: &[f64], asked: f64| {
             let at = (delivery.failures as usize).min(pauses.len() - 1);
             delivery.failures = delivery.failures.saturating_add(1);

@@ -98,7 +98,9 @@ fn outage(part: &IncidentUpdate, facts: &OutageFacts, snapshot: &ServingSnapshot
 fn node(part: &IncidentUpdate, node: &str, snapshot: &ServingSnapshot) -> Message {
     let incident = &part.incident;
     let has = |key: &str| incident.events.iter().any(|event| event.key == key);
-    let why = match incident.ended {
+    // Its end may only be presumed, or the node may be gone again.
+    let ended = incident.ended.filter(|_| snapshot.running.iter().any(|it| it == node));
+    let why = match ended {
         None if snapshot.no_quorum => {
             let groups = Vec::from_iter(snapshot.groups.iter().map(|group| &*group.name));
             return msg!(notify_no_quorum, node = snapshot.node, groups);
@@ -120,7 +122,7 @@ fn node(part: &IncidentUpdate, node: &str, snapshot: &ServingSnapshot) -> Messag
         None => msg!(health_owner_dead, node),
     };
     let all = snapshot.affected_groups(incident);
-    let idle = all.iter().filter(|one| one.is_unserved() && incident.ended.is_none());
+    let idle = all.iter().filter(|one| one.is_unserved() && ended.is_none());
     let groups: Vec<&str> = idle.map(|one| &*one.name).collect();
     if !groups.is_empty() {
         let is_held = groups.iter().all(|group| has(&format!("held:{group}")));
@@ -140,7 +142,7 @@ fn node(part: &IncidentUpdate, node: &str, snapshot: &ServingSnapshot) -> Messag
     let moved: Vec<_> = all.iter().filter(|one| taken(&one.name)).collect();
     let mut owners: Vec<&str> = moved.iter().filter_map(|one| one.server()).collect();
     // Skip the dead node: it served these groups between an earlier failure and this one.
-    owners.retain(|owner| *owner != node || incident.ended.is_some());
+    owners.retain(|owner| *owner != node || ended.is_some());
     owners.sort();
     owners.dedup();
     let runs = owners.iter().map(|node| {

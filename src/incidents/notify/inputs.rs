@@ -10,6 +10,8 @@ pub struct NotifierTime {
     pub now: f64,
     /// Unix time in seconds, or `None` if the system clock has not been set.
     pub unix: Option<f64>,
+    /// The machine has just booted, and a time server may still set its clock forward.
+    pub is_provisional: bool,
     /// The local time in minutes after midnight.
     pub minute: Option<u16>,
     /// This machine's boot id.

@@ -4,6 +4,7 @@ use super::events::{Effect, effects};
 use super::incident::{
     EventClass, EventWeight, Incident, IncidentEvent, IncidentLine, Notified, SIMULTANEOUS,
 };
+use super::outage::OUTAGE;
 use super::snapshot::StatusView;
 use super::{ChannelReport, NotifiedReport};
 use latido_api::history::Record;
@@ -65,6 +66,9 @@ pub(super) struct DeliveryState {
     /// The end of the server's `Retry-After`, which the peers also respect.
     #[serde(skip)]
     pub(super) paused_until: f64,
+    /// The last failure was a temporary one, such as a missing network.
+    #[serde(skip)]
+    pub(super) is_temporary: bool,
     /// The failure has been reported in the history and the status.
     #[serde(rename = "complained")]
     pub(super) reported: bool,
@@ -275,7 +279,7 @@ impl IncidentLog {
         began: f64,
         sent: &Notified,
     ) -> Vec<&mut Incident> {
-        let of_outage = sent.events.iter().any(|key| key == super::outage::OUTAGE);
+        let of_outage = sent.events.iter().any(|key| key == OUTAGE);
         let alike = self
             .incidents
             .iter_mut()

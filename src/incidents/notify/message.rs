@@ -186,7 +186,7 @@ fn paragraphs(
     let mut facts = vec![msg!(notify_began, time = snapshot.clock(began), lasted)];
     let is_blackout = incident.outage.as_ref().is_some_and(|it| it.cause == "power");
     facts.extend(is_blackout.then(|| msg!(notify_began_estimated)));
-    let lost = incident.lost.iter().filter(|_| !part.known);
+    let lost = incident.lost.iter();
     facts.extend(
         lost.map(|(group, ms)| msg!(notify_without_service, group, span = seconds(ms / 1e3))),
     );

@@ -4,13 +4,13 @@ use super::message::{self, MessageOrigin, Notification};
 use super::pending::{self, IncidentUpdate};
 use super::sender_election::{self, NotifyPeer};
 use super::snapshot::{ServingSnapshot, StatusView};
-use super::{ChannelReport, IncidentLog, NotifierInputs, NotifierTime, NotifyChannel, PeerNews};
+use super::{ChannelReport, IncidentLog, NotifierInputs, NotifierTime, NotifyChannel};
 use latido_api::balance::BalanceReport;
 use latido_api::health::HealthState;
 use latido_api::history::{self, Record};
 use latido_api::report::{GroupReport, Report};
 use latido_messages::Message;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 /// Seconds for the peers to learn that this node is about to send a notification.
 pub const ANNOUNCE_DELAY_S: f64 = 1.5;
@@ -26,6 +26,8 @@ const BATCH: usize = 500;
 const OWN_HISTORY_TIME: f64 = 15.0;
 /// Seconds to wait for a peer to say what it has sent.
 const CONTACT_TIME: f64 = 5.0;
+/// More seconds than this between two readings mean that the machine has stood still.
+const PAUSE_MAX: f64 = 3.0;
 
 /// The channels, the incidents and their delivery state.
 #[derive(Clone, Debug, Default)]
@@ -37,10 +39,15 @@ pub struct Notifier {
     pub(super) ledger: IncidentLog,
     pub(super) snapshot: ServingSnapshot,
     pub(super) peers: Vec<NotifyPeer>,
-    /// The peers that run but have not said yet what they have sent, and since when.
+    /// The peers that may be back in reach but have not said what they have sent, and since when.
     awaited: BTreeMap<String, f64>,
-    /// When the status last said that this node is isolated.
-    isolated_at: Option<f64>,
+    /// The peers whose engines are heard, but not their companions.
+    missed: BTreeSet<String>,
+    is_isolated: bool,
+    /// It waits for the clock to be set, and leaves the sending to the peers.
+    is_waiting: bool,
+    /// When it last read its inputs.
+    read_at: Option<f64>,
     /// The number and time of each node's last record that the outages were derived from.
     followed: Vec<Option<(u64, f64)>>,
     /// `latido notify test` is pending.
@@ -97,6 +104,12 @@ impl Notifier {
 
     /// Processes what is new. Returns whether the peers should learn of a change.
     pub fn read(&mut self, inputs: &NotifierInputs<'_>) -> bool {
+        // A machine without a battery boots with the time of its shutdown. Until that is corrected,
+        // neither the length of a blackout nor the order of the nodes' records is known.
+        self.is_waiting = inputs.time.is_provisional;
+        if self.is_waiting {
+            return false;
+        }
         self.read_peers(inputs);
         let mut changed = false;
         for node in self.nodes.clone() {
@@ -119,7 +132,7 @@ impl Notifier {
             self.is_unsaved |=
                 self.ledger.merge_peer_reports(&peer.reports, peer.ago, self.snapshot.now);
         }
-        self.is_unsaved |= changed;
+        self.is_unsaved |= changed | self.ledger.note_told_takeovers();
         changed
     }
 
@@ -138,16 +151,23 @@ impl Notifier {
             reports: peer.channels.to_vec(),
             ago: peer.ago,
         }));
-        // A peer that has just come into reach may have sent what is due here.
+        // A peer that was out of reach may have sent what is due here.
         let (now, is_isolated) = (inputs.time.now, status.is_some_and(|report| report.cut_off));
-        self.isolated_at = if is_isolated { Some(now) } else { self.isolated_at };
-        let has_returned = inputs.time.running < CONTACT_TIME
-            || !is_isolated && self.isolated_at.is_some_and(|at| now < at + CONTACT_TIME);
-        let is_awaited = |it: &&PeerNews| !it.is_reachable && (is_alive(it.name) || has_returned);
-        let awaited = Vec::from_iter(inputs.peers.iter().filter(is_awaited).map(|it| it.name));
-        self.awaited.retain(|name, _| awaited.contains(&name.as_str()));
-        for name in awaited {
-            self.awaited.entry(name.to_owned()).or_insert(inputs.time.now);
+        let has_paused = self.read_at.replace(now).is_none_or(|at| now > at + PAUSE_MAX);
+        if std::mem::replace(&mut self.is_isolated, is_isolated) && !is_isolated || has_paused {
+            self.awaited = inputs.peers.iter().map(|it| (it.name.to_owned(), now)).collect();
+        }
+        for peer in &inputs.peers {
+            let is_missed = !peer.is_reachable && is_alive(peer.name);
+            if is_missed && self.missed.insert(peer.name.to_owned()) {
+                self.awaited.insert(peer.name.to_owned(), now);
+            } else if !is_missed {
+                self.missed.remove(peer.name);
+            }
+            let has_told = |since: &f64| peer.is_reachable && now - peer.ago >= *since;
+            if self.awaited.get(peer.name).is_some_and(has_told) {
+                self.awaited.remove(peer.name);
+            }
         }
     }
 
@@ -174,7 +194,8 @@ impl Notifier {
         }
         // On the ledger's clock, records have times even if the system clock was never set.
         let retimed = |record: &Record| {
-            let age = time.age(record, &self.node).filter(|_| record.is_of_group())?;
+            let counts = record.is_of_group() || record.event == "stalled";
+            let age = time.age(record, &self.node).filter(|_| counts)?;
             Some(Record { time: time.now - age, ..record.clone() })
         };
         let mut records =
@@ -206,6 +227,9 @@ impl Notifier {
                 && self.ledger.take(record, (at, now), &self.node, &channels)
             {
                 (changed, self.last_news) = (true, self.last_news.max(at));
+            }
+            if record.event == "link-up" && record.node == self.node {
+                self.note_new_link(now);
             }
             self.ledger.seen.insert(node.to_owned(), record.number);
         }
@@ -256,7 +280,8 @@ impl Notifier {
     pub(super) fn due(&self, channel: &NotifyChannel) -> Option<Vec<IncidentUpdate>> {
         let now = self.snapshot.now;
         let is_paused = self.ledger.deliveries.get(&channel.id).is_some_and(|it| now < it.next);
-        if is_paused || self.awaited.values().any(|since| now < since + CONTACT_TIME) {
+        let is_awaiting = self.awaited.values().any(|since| now < since + CONTACT_TIME);
+        if is_paused || is_awaiting || self.is_waiting {
             return None;
         }
         let next = pending::next_notification(&self.ledger, channel, &self.snapshot);
@@ -299,7 +324,7 @@ impl Notifier {
                 began: outage.as_ref().map_or(*began, |it| it.since.min(*began)),
                 ended: *ended,
                 is_outage: outage.is_some(),
-                taken_over: lost.keys().filter(|_| !update.known).cloned().collect(),
+                taken_over: lost.keys().cloned().collect(),
                 headline: super::headline::of(update, &self.snapshot).1,
             }
         };
@@ -311,7 +336,7 @@ impl Notifier {
         for update in draft.updates.iter().filter(|_| is_sent) {
             self.ledger.delivered(&channel.id, &update.incident, now);
         }
-        self.is_unsaved |= is_sent;
+        self.is_unsaved |= is_sent | self.ledger.note_told_takeovers();
         self.ledger.deliveries.entry(channel.id.clone()).or_default().busy = None;
     }
 
@@ -322,7 +347,8 @@ impl Notifier {
 
     /// The state to share with the peers.
     pub fn peer_report(&self, now: f64) -> Vec<ChannelReport> {
-        self.channels.iter().map(|channel| self.ledger.peer_report(&channel.id, now)).collect()
+        let reports = self.channels.iter().map(|channel| self.ledger.peer_report(&channel.id, now));
+        reports.map(|it| ChannelReport { failing: it.failing || self.is_waiting, ..it }).collect()
     }
 
     /// The subject and headline of each open, unacknowledged incident.

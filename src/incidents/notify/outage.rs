@@ -1,6 +1,8 @@
 //! Outages as incidents. They are not followed event by event: the incidents are made to agree with
 //! the outages that the history gives, which `latido report` shows too.
-use super::incident::{EventClass, EventWeight, Incident, IncidentEvent, IncidentLine};
+use super::incident::{
+    EventClass, EventWeight, Incident, IncidentEvent, IncidentLine, SIMULTANEOUS,
+};
 use super::ledger::{IncidentLog, PEER_EVENT_AGE_MAX, REMOVED, RETENTION};
 use latido_api::health::{PLANNED_GRACE_S, is_planned};
 use latido_api::history::NamedOutage;
@@ -85,11 +87,29 @@ impl Incident {
             .find_map(|line| line.says().part("text")?.part("why")?.part("answer"))
     }
 
-    /// Whether this incident is about the takeover that has ended `outage`.
-    pub(super) fn has_taken_over(&self, outage: &Incident) -> bool {
-        let Some((facts, ended)) = outage.outage.as_ref().zip(outage.ended) else { return false };
-        self.events.iter().filter(|it| it.taken() == Some(outage.kind().1)).any(|it| {
+    /// Whether the takeover that ended `outage` was notified on a channel when it was complete.
+    fn has_told(&self, outage: &Incident, channel: &str) -> bool {
+        self.takeover_of(outage).zip(self.notified.get(channel)).is_some_and(|(takeover, sent)| {
+            sent.events.contains(&takeover.key) && Some(sent.at + SIMULTANEOUS) > outage.ended
+        })
+    }
+
+    /// Whether the next notification will tell that takeover. An all-clear does not.
+    pub(super) fn will_tell(&self, outage: &Incident, channel: &str) -> bool {
+        let is_news = |takeover: &IncidentEvent| {
+            let sent = self.notified.get(channel);
+            sent.is_none_or(|it| self.ended.is_none() && !it.events.contains(&takeover.key))
+        };
+        self.takeover_of(outage).is_some_and(is_news)
+    }
+
+    /// Its event for the takeover that has ended `outage`.
+    pub(super) fn takeover_of(&self, outage: &Incident) -> Option<&IncidentEvent> {
+        let (facts, ended) = outage.outage.as_ref().zip(outage.ended)?;
+        self.events.iter().filter(|it| it.taken() == Some(outage.kind().1)).find(|it| {
             match &it.outage {
+                // After a stop by hand, the period's name belongs to that.
+                Some(_) if facts.follows_stop => (facts.since..ended).contains(&it.happened),
                 Some(name) if !outage.names.is_empty() => outage.names.contains(name),
                 // An earlier release names no periods.
                 _ => {
@@ -167,7 +187,9 @@ impl IncidentLog {
         let mut left =
             Vec::from_iter((0..self.incidents.len()).filter(|it| is_ours(&self.incidents[*it])));
         let (mut changed, mut new) = (false, Vec::new());
-        for (true_one, observers) in as_incidents(group, outages).into_iter().rev() {
+        let told = left.iter().map(|it| &self.incidents[*it]).filter(|it| !it.notified.is_empty());
+        let told = Vec::from_iter(told.map(|it| (it.names.clone(), it.notified.clone())));
+        for (mut true_one, observers) in as_incidents(group, outages).into_iter().rev() {
             let distance = |it: &usize| {
                 self.incidents[*it].distance_to(&true_one.names, true_one.began, true_one.ended)
             };
@@ -176,6 +198,11 @@ impl IncidentLog {
             if let Some((place, _)) = near.min_by(|a, b| a.1.total_cmp(&b.1)) {
                 changed |= self.incidents[left.remove(place)].correct(&true_one);
                 continue;
+            }
+            // What was notified as one outage has turned out to be several.
+            let is_part = |names: &[String]| names.iter().any(|it| true_one.names.contains(it));
+            if let Some((_, notified)) = told.iter().find(|(names, _)| is_part(names)) {
+                true_one.notified.clone_from(notified);
             }
             // What only others have seen long ago, they have notified or never will.
             let age_max =
@@ -204,6 +231,21 @@ impl IncidentLog {
         self.explain_outages(group);
         self.prune(now);
         changed
+    }
+
+    /// Marks the outages as notified that a takeover's message has told. Returns whether any has.
+    pub(super) fn note_told_takeovers(&mut self) -> bool {
+        let mut told = Vec::new();
+        for (index, outage) in self.incidents.iter().enumerate().filter(|it| it.1.outage.is_some())
+        {
+            for channel in self.deliveries.keys().filter(|it| !outage.notified.contains_key(*it)) {
+                let node = self.incidents.iter().find(|it| it.has_told(outage, channel));
+                told.extend(node.map(|it| (index, channel.clone(), it.notified[channel].at)));
+            }
+        }
+        told.iter()
+            .for_each(|(index, channel, at)| self.incidents[*index].mark_notified(channel, *at));
+        !told.is_empty()
     }
 
     /// Adds the lines about a group's resources to the outages that they fall into.

@@ -61,9 +61,11 @@ pub(super) fn next_notification(
         let taken = ledger
             .incidents
             .iter()
-            .filter(|it| one.has_taken_over(it) && ledger.is_covered(it, channel));
+            .filter(|it| one.will_tell(it, &channel.id) && ledger.is_covered(it, channel));
         let lost =
             taken.filter_map(|it| Some((it.kind().1.to_owned(), it.outage.as_ref()?.lost * 1e3)));
+        // An earlier release has saved them with the incident.
+        update.incident.lost.retain(|_, _| !update.known);
         update.incident.lost.extend(lost);
         Some((due, update))
     });
@@ -133,15 +135,24 @@ impl IncidentLog {
         let Some(ended) = incident.ended.filter(|_| !incident.is_one_off()) else { return false };
         let sent = incident.notified.get(&channel.id);
         if incident.outage.is_some() {
-            return sent.is_none() && self.incidents.iter().any(|it| it.has_taken_over(incident));
+            let tells = |node: &Incident| node.will_tell(incident, &channel.id);
+            return sent.is_none() && self.incidents.iter().any(tells);
+        }
+        let mut serious = incident.events.iter().filter(|it| it.weight == EventWeight::Serious);
+        if sent.is_none() {
+            // A takeover that became known late is no news after its outage's all-clear.
+            let is_cleared =
+                |it: &&Incident| it.notified.get(&channel.id).is_some_and(|it| it.over);
+            let cleared = self.incidents.iter().filter(is_cleared);
+            let told = Vec::from_iter(cleared.filter_map(|it| incident.takeover_of(it)));
+            return !told.is_empty() && serious.all(|event| told.contains(&event));
         }
         let is_relapse = |it: &Incident| {
             let is_told = it.ended.is_none() || it.notified.contains_key(&channel.id);
             it.subject == incident.subject && it.began >= ended && !it.is_one_off() && is_told
         };
         let is_sent = |event: &IncidentEvent| sent.is_some_and(|it| it.events.contains(&event.key));
-        let mut serious = incident.events.iter().filter(|it| it.weight == EventWeight::Serious);
-        sent.is_some() && serious.all(is_sent) && self.incidents.iter().any(is_relapse)
+        serious.all(is_sent) && self.incidents.iter().any(is_relapse)
     }
 
     /// The earliest time to notify a subject that keeps failing.

@@ -160,6 +160,10 @@ impl StatusView<'_> {
             };
             let incident = &mut ledger.incidents[index];
             let (key, weight) = match self.0.cut_off {
+                // A peer that was stopped on purpose has taken the quorum with it.
+                true if self.0.quorum.counts_majority() && !incident.needs_attention() => {
+                    (CUT_OFF, EventWeight::Minor)
+                }
                 true => (CUT_OFF, EventWeight::OptIn),
                 false if !incident.needs_attention() && now - incident.began >= REBOOT.into() => {
                     (STAYS_OFF, EventWeight::Minor)

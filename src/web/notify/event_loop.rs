@@ -166,6 +166,7 @@ impl SharedNotifier {
 
     /// Processes new events. Returns whether the notification state has changed.
     fn read(&self, web: &WebState) -> bool {
+        crate::exchange::follow_own_clock(web);
         let (status, last_own) = (web.status(), web.last_event());
         web.with_histories(|own, others| {
             let peers = others.iter().map(|(name, other)| {

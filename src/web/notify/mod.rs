@@ -27,9 +27,10 @@ use latido_incidents::notify::{
 };
 use latido_messages::Message;
 use latido_platform::calendar::{self, Calendar};
-use latido_platform::clock;
 use latido_platform::thread::lock;
+use latido_platform::{clock, slew};
 use std::path::{Path, PathBuf};
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Mutex, MutexGuard};
 use std::time::{Duration, SystemTime};
 
@@ -37,12 +38,16 @@ use std::time::{Duration, SystemTime};
 const RELOAD_TIMEOUT: Duration = Duration::from_secs(2);
 /// Upper limit for a server's `Retry-After`.
 const RETRY_AFTER_MAX: Duration = Duration::from_secs(3600);
+/// How long after the machine's boot the notifier waits for a time server to set the clock.
+const TIME_SERVER_WAIT: Duration = Duration::from_secs(90);
 
 /// The notifier, with its clock and its directory.
 pub(super) struct SharedNotifier {
     channels: Vec<NotifyChannel>,
     directory: PathBuf,
     clock: LedgerClock,
+    /// No incident has a time of this clock yet, so it may still follow the system's.
+    is_clock_provisional: AtomicBool,
     boot: String,
     notifier: Mutex<Notifier>,
 }
@@ -60,6 +65,7 @@ impl SharedNotifier {
         SharedNotifier {
             directory: place.clone(),
             clock: LedgerClock::after(ledger.written),
+            is_clock_provisional: AtomicBool::new(true),
             boot: clock::boot().unwrap_or_default(),
             notifier: Mutex::new(Notifier::new((cluster, node), nodes, channels.clone(), ledger)),
             channels,
@@ -83,7 +89,15 @@ impl SharedNotifier {
     fn time(&self) -> NotifierTime {
         let unix = SystemTime::now().duration_since(SystemTime::UNIX_EPOCH).unwrap_or_default();
         let local = Calendar::local(SystemTime::now());
+        let up = Duration::from_micros(clock::now().micros());
+        let was_provisional = self.is_clock_provisional.load(Ordering::Relaxed);
+        let is_provisional = was_provisional && up < TIME_SERVER_WAIT && slew::is_unsynchronised();
+        self.is_clock_provisional.store(is_provisional, Ordering::Relaxed);
+        if was_provisional {
+            self.clock.catch_up();
+        }
         NotifierTime {
+            is_provisional,
             now: self.clock.now(),
             unix: calendar::is_set(unix).then_some(unix.as_secs_f64()),
             minute: local.and_then(|at| u16::try_from(at.hour * 60 + at.minute).ok()),

@@ -208,7 +208,9 @@ impl Pair {
         } else {
             state.peers.iter_mut().for_each(|peer| peer.reachable = false);
         }
-        state.snapshot = ServingSnapshot { now, groups, ..ServingSnapshot::default() };
+        let is_heard = |node: &&str| state.ledger.open(&format!("node:{node}")).is_none();
+        let running = NAMES.into_iter().filter(is_heard).map(str::to_owned).collect();
+        state.snapshot = ServingSnapshot { now, groups, running, ..ServingSnapshot::default() };
         if let Some((end, draft)) = companion.in_flight.take_if(|(end, _)| *end <= now) {
             let outcome = match companion.online {
                 true => DeliveryOutcome::Sent,
@@ -295,7 +297,7 @@ fn nothing_is_lost_while_delivery_fails_for_an_hour() {
     assert!(pair.titles().is_empty());
     pair.companions[0].online = true;
     pair.advance(61.0);
-    assert_eq!(pair.titles(), ["web runs on pi now: laptop is dead (and 1 more)"]);
+    assert_eq!(pair.titles(), ["web runs on pi now: laptop is dead"]);
     let text = &pair.companions[0].sent[0].1.text;
     assert!(text.contains("takeover 4") && text.contains("takeover 6"), "{text}");
     pair.advance(3600.0);
