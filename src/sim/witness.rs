@@ -40,9 +40,10 @@ impl World {
         let now = machine.clock.local(self.now);
         let key = Key { tag: super::setup::TAG, number: 1, key: super::setup::KEY };
         let mut witness = Witness::new(name, &[key], incarnation, now).expect("one key");
-        for (index, up) in machine.carrier.iter().enumerate() {
+        // The daemon does not watch its carrier.
+        for index in 0..machine.carrier.len() {
             let link = LinkId::new(index).expect("few links");
-            witness.handle(now, WitnessInput::Link { link, up: *up });
+            witness.handle(now, WitnessInput::Link { link, up: true });
         }
         machine.voter = Some(SimWitness { witness, inbox: VecDeque::new(), wakes_at: None });
         self.wake_witness_at(node, self.now + 1);

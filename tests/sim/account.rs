@@ -8,6 +8,31 @@ fn users_are_told_what_happened() {
     }
 }
 
+/// Seeds that once failed, by their causes.
+const FAILED_ONCE: &[(&str, &[u64])] = &[
+    (
+        "a node that was away dated an outage",
+        &[1163, 1293, 2000, 2466, 3427, 3650, 7771, 8078, 9311],
+    ),
+    ("an outage between two periods was lost", &[2086, 2559, 3299, 9088]),
+    ("an outage took the cause of the next one", &[7869]),
+    ("the clock had not been set yet", &[1022, 1239, 2836, 5760, 6818, 6890]),
+    ("a node sent before it had heard its peers", &[2032, 2504]),
+    ("two nodes had different names for an outage", &[1318, 1332, 2248, 2701, 3311]),
+    ("a takeover was told too early or too late", &[2944, 4564, 7990]),
+    ("a retry waited although the network was back", &[1173]),
+    ("a shutdown that cost the quorum raised no alarm", &[8255]),
+];
+
+#[test]
+fn accounts_that_were_once_wrong() {
+    for (cause, seeds) in FAILED_ONCE {
+        for seed in *seeds {
+            account::run(*seed).unwrap_or_else(|why| panic!("{why}\nseed {seed}: {cause}"));
+        }
+    }
+}
+
 /// Lists the seeds that fail. `LATIDO_SIM_SEEDS=…` sets their number (default 200).
 #[test]
 #[ignore = "for comparing two versions"]

@@ -116,8 +116,10 @@ impl Mishap {
                 _ if fault == repair || kept.contains(&fault) => {}
                 // The node that took the order may be off by now.
                 (_, Fault::Command(_, order)) => {
-                    let is_up =
-                        |it: &usize| world.machines[*it].runs() && world.status(*it).is_some();
+                    let is_up = |it: &usize| {
+                        let machine = &world.machines[*it];
+                        machine.runs() && machine.carrier[LAN] && world.status(*it).is_some()
+                    };
                     let node = (0..world.setup.nodes).find(is_up).unwrap_or(0);
                     world.apply(Fault::Command(node, order));
                 }

@@ -67,13 +67,37 @@ impl AccountSite<'_> {
             let is_down = self.client().answers(group, at, at).all(|nodes| nodes == 0);
             let outage = booked.iter().find(|it| (it.from..it.to).contains(&at));
             differs = if is_down == outage.is_some() { 0 } else { differs + STEP };
-            let is_estimate = outage.is_some_and(|it| it.cause == "power");
+            let is_estimate =
+                outage.is_some_and(|it| it.cause == "power" || self.precedes_unseen_cut(it.from));
             if differs > self.detection() + if is_estimate { ACTIVITY_EVERY } else { 0 } {
                 let (what, at) = (if is_down { "missing" } else { "invented" }, seconds(at));
                 return Err(format!("1: downtime before {at} s is {what}"));
             }
         }
         Ok(())
+    }
+
+    /// Whether a node lost its power soon after `at`, and no peer was left to record that.
+    fn precedes_unseen_cut(&self, at: u64) -> bool {
+        self.episodes.iter().filter(|it| (at..=at + ACTIVITY_EVERY).contains(&it.from)).any(|it| {
+            let is_seen = |node| {
+                let mut peers = (0..self.reporters.len()).filter(|peer| *peer != node);
+                let soon = it.from..it.from + self.detection();
+                let interrupts = |other: &Episode| {
+                    soon.contains(if other.mishap == it.mishap {
+                        &other.until
+                    } else {
+                        &other.from
+                    })
+                };
+                peers.any(|peer| self.have_a_path([node, peer], it.from, SECOND))
+                    && !self.episodes.iter().any(interrupts)
+            };
+            match it.mishap {
+                Mishap::PowerCut(node) => !is_seen(node),
+                mishap => mishap == Mishap::Blackout,
+            }
+        })
     }
 
     /// The second half of invariant 3. A fault is remembered for a while.
@@ -108,7 +132,7 @@ impl AccountSite<'_> {
             let is_about = |it: &&PhoneLine| match it.is_outage {
                 true => it.subject == format!("group:{name}") && is_near(it.ended.unwrap_or(it.at)),
                 false => {
-                    it.taken_over.contains(name) && (is_near(it.began) || is_near(it.began + LAG))
+                    it.tells_takeover_of(name) && (is_near(it.began) || is_near(it.began + LAG))
                 }
             };
             let lines = self.phone.iter().filter(is_about);
@@ -119,10 +143,29 @@ impl AccountSite<'_> {
             let is_due = all.iter().any(|it| !it.is_planned || it.to - it.from > grace(it) + LAG);
             let span =
                 format!("the outage of {name} from {} s to {} s", seconds(from), seconds(to));
-            if ends.is_empty() && (is_due || !alarms.is_empty()) {
+            // A node that has missed the service between two outages reports them as one.
+            let includes_it = |it: &PhoneLine| {
+                (it.is_outage && it.subject == format!("group:{name}")
+                    || it.tells_takeover_of(name))
+                    && it.began < from + LAG
+                    && it.ended.unwrap_or(it.at) > to
+            };
+            let is_told = !ends.is_empty() || self.phone.iter().any(includes_it);
+            if !is_told && (is_due || !alarms.is_empty()) {
                 return Err(format!("2: nobody is told that {span} is over"));
             }
-            if self.count(&alarms) > all.len() || self.count(&ends) > all.len() {
+            // After a power cut, a moment of service may be missing in the history.
+            let real = self
+                .client()
+                .outages(group)
+                .filter(|it| it.0 < to && from < it.1 + 2 * LAG)
+                .count();
+            let most = all.len().max(real);
+            let says_so =
+                |it: &&PhoneLine| it.is_outage || !it.claims(&[ids::notify_runs_now]).is_empty();
+            let mut ends = Vec::from_iter(ends.into_iter().filter(says_so));
+            ends.dedup_by_key(|it| (it.sender, it.at));
+            if self.count(&alarms) > most || self.count(&ends) > most {
                 return Err(format!("2: {span} is notified twice"));
             }
             let is_online = |node| self.is_online(node, to, (to - from).min(100 * SECOND));
@@ -245,7 +288,8 @@ impl AccountSite<'_> {
 
     /// Everything that has happened and was said, for a failure's report.
     pub(super) fn story(&self) -> String {
-        let mut lines: Vec<(u64, String)> = Vec::new();
+        let setup = &self.world.setup;
+        let mut lines = vec![(0, format!("{:?}, {} links", setup.rule, setup.links))];
         for Episode { mishap, from, until } in &self.episodes {
             lines.extend([
                 (*from, format!("** {mishap:?}")),
@@ -259,8 +303,11 @@ impl AccountSite<'_> {
                     format!("client: no answer from {name} until {:.1}", seconds(to)),
                 ));
             }
-            for BookedOutage { from, to, cause, .. } in self.booked(0, group) {
-                lines.push((from, format!("report: {name} {cause} until {:.1}", seconds(to))));
+            for node in 0..self.reporters.len() {
+                for BookedOutage { from, to, cause, .. } in self.booked(node, group) {
+                    let to = seconds(to);
+                    lines.push((from, format!("report of n{node}: {name} {cause} until {to:.1}")));
+                }
             }
         }
         for reporter in &self.reporters {
@@ -270,9 +317,10 @@ impl AccountSite<'_> {
                 lines.push((reporter.true_time(it.time), text));
             }
         }
-        let sent = self.phone.iter();
-        lines
-            .extend(sent.map(|it| (it.at, format!("phone, from n{}: {}", it.sender, it.headline))));
+        for PhoneLine { at, sender, headline, began, .. } in &self.phone {
+            let began = seconds(*began);
+            lines.push((*at, format!("phone, from n{sender}: {headline} [since {began:.1}]")));
+        }
         lines.sort_by_key(|(at, _)| *at);
         lines.iter().fold(String::new(), |mut text, (at, line)| {
             let _ = writeln!(text, "{:7.1}  {line}", seconds(*at));

@@ -169,6 +169,16 @@ impl<'a> AccountSite<'a> {
         steps.all(|(down, unplugged)| (down | unplugged) >> node & 1 == 0)
     }
 
+    /// Like [`Self::is_online`], for the LAN or the direct cable between two nodes.
+    fn have_a_path(&self, nodes: [usize; 2], at: u64, span: u64) -> bool {
+        let from = at.saturating_sub(span);
+        let is_cut =
+            |it: &Episode| it.mishap == Mishap::CutCable && it.from <= at && from < it.until;
+        let has_cable = self.world.setup.links > 1 && !self.episodes.iter().any(is_cut);
+        nodes.iter().all(|node| self.is_online(*node, at, span))
+            || has_cable && self.steps(from, at).all(|(down, _)| down == 0)
+    }
+
     /// The presence in the steps that end between two times.
     fn steps(&self, from: u64, to: u64) -> impl Iterator<Item = (u8, u8)> {
         let index = |at: u64| usize::try_from(at / STEP).unwrap_or(usize::MAX);

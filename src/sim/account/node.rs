@@ -174,11 +174,12 @@ impl AccountSite<'_> {
             let mut since = reporter.ran_until;
             if has_booted && machine.boot > 1 {
                 reporter.lose_tail(machine.off_since);
-                let active = machine.off_since / ACTIVITY_EVERY * ACTIVITY_EVERY;
+                let active = machine.off_since.min(since) / ACTIVITY_EVERY * ACTIVITY_EVERY;
                 since = active.max(reporter.times.last().copied().unwrap_or(0));
                 // A boot in which the clock is never set keeps its wrong times: a known limit.
                 let set_at = now + self.random.between(2 * SECOND, 15 * SECOND);
-                let is_calm = self.episodes.iter().all(|it| it.until < now || set_at < it.from);
+                let is_calm =
+                    self.episodes.iter().all(|it| it.until < now || set_at + SECOND < it.from);
                 reporter.lag =
                     (!reporter.has_battery && is_calm).then_some((started - since, set_at));
                 since = if reporter.lag.is_some() { started } else { since };
@@ -220,6 +221,11 @@ impl AccountSite<'_> {
         if reporter.companion.is_some() {
             reporter.ran_until = now;
             if reporter.lag.take_if(|(_, at)| now >= *at).is_some() {
+                let wall = reporter.wall(now);
+                reporter
+                    .companion
+                    .iter_mut()
+                    .for_each(|it| it.clock += (wall - it.now(now)).max(0.0));
                 let record = Record::new("clock", "info", "the clock was set");
                 reporter.note(record, now, machine.clock.local(now).micros());
             }
@@ -231,9 +237,13 @@ impl AccountSite<'_> {
     fn fetch_from_peers(&mut self, node: usize) -> bool {
         let (now, mut has_heard) = (self.world.now, false);
         for peer in (0..self.reporters.len()).filter(|peer| *peer != node) {
-            let is_online = [node, peer].iter().all(|it| self.is_online(*it, now, CONNECTS_IN));
+            let uptime = seconds(self.world.machines[node].clock.local(now).micros());
+            let booted = self.reporters[node].wall(now) - uptime;
+            let known = &mut self.reporters[node].peers[peer];
+            has_heard |= !known.clock.follow_own(&mut known.records, booted).is_empty();
+            let in_reach = self.have_a_path([node, peer], now, CONNECTS_IN);
             let (ours, theirs) = (&self.reporters[node], &self.reporters[peer]);
-            let Some(companion) = theirs.companion.as_ref().filter(|_| is_online) else { continue };
+            let Some(companion) = theirs.companion.as_ref().filter(|_| in_reach) else { continue };
             let known = &ours.peers[peer];
             let last = known.records.last().map_or(0, |record| record.number);
             let new = &theirs.own[theirs.own.partition_point(|it| it.number <= last)..];
@@ -242,11 +252,7 @@ impl AccountSite<'_> {
             if is_held && new.is_empty() {
                 continue;
             }
-            let uptime = seconds(self.world.machines[node].clock.local(now).micros());
-            let reading = ClockReading {
-                offset: ours.wall(now) - theirs.wall(now),
-                booted: ours.wall(now) - uptime,
-            };
+            let reading = ClockReading { offset: ours.wall(now) - theirs.wall(now), booted };
             let (new, last) = (new.to_vec(), theirs.last_number);
             let channels = companion.notifier.peer_report(companion.now(now));
             let known = &mut self.reporters[node].peers[peer];
@@ -327,6 +333,7 @@ impl AccountSite<'_> {
         let time = NotifierTime {
             now: companion.now(now),
             unix: Some(reporter.wall(now)),
+            is_provisional: reporter.lag.is_some(),
             minute: None,
             boot: format!("{:08}", reporter.known.0),
             up_us: self.world.machines[node].clock.local(now).micros(),

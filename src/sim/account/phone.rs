@@ -1,7 +1,7 @@
 //! The administrator's phone.
 use latido_config::{Notify, NotifyMethod};
 use latido_incidents::notify::NotifyChannel;
-use latido_messages::{Argument, Message, Template};
+use latido_messages::{Argument, Message, Template, ids};
 use std::time::Duration;
 
 /// What a notification has said about one incident. Times are true ones, in µs.
@@ -37,6 +37,12 @@ pub(super) fn channel() -> NotifyChannel {
 }
 
 impl PhoneLine {
+    /// Whether it is about a node, and says that another one has taken this group.
+    pub(super) fn tells_takeover_of(&self, group: &String) -> bool {
+        let has_moved = || self.claims(&[ids::notify_runs_now]).iter().any(|it| it.mentions(group));
+        self.taken_over.contains(group) || self.subject.starts_with("node:") && has_moved()
+    }
+
     /// The parts of the headline that have one of these ids.
     pub(super) fn claims(&self, ids: &[Template]) -> Vec<Message> {
         let (mut found, mut rest) =
