@@ -136,8 +136,8 @@ fn measure(service: &WaitedService, count: usize, is_latido: bool) -> String {
 }
 
 fn print_row(service: &WaitedService, count: usize) {
-    let files = getrlimit(Resource::Nofile);
-    setrlimit(Resource::Nofile, Rlimit { current: files.maximum, ..files }).expect("raised");
+    let files = getrlimit(Resource::Nofile).maximum.max(Some(16_384));
+    setrlimit(Resource::Nofile, Rlimit { current: files, maximum: files }).expect("raised");
     let [latido, keepalived] = [true, false].map(|is_latido| measure(service, count, is_latido));
     println!("| {} | {count} | {latido} | {keepalived} |", service.name);
 }
