@@ -395,6 +395,7 @@ impl World {
         if self.client.is_some() {
             let resumed = machine.periods.periods(now);
             cluster.name_periods(identity.seed, resumed);
+            cluster.recall_wishes(&machine.wishes);
         }
         if self.now - machine.ended < SUPERVISOR_RESTART_WITHIN {
             cluster.goes_on(machine.memory.as_deref().unwrap_or_default());

@@ -265,7 +265,9 @@ impl World {
         }
         self.restart_bound();
         let machine = &mut self.machines[node];
-        machine.engine = None;
+        if let Some(engine) = machine.engine.take() {
+            machine.wishes = engine.cluster.wishes();
+        }
         machine.ended = self.now;
         machine.voter = None;
         machine.process += 1;

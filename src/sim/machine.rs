@@ -240,6 +240,8 @@ pub struct SimMachine {
     pub(super) closed: bool,
     /// The version of its configuration.
     pub(super) version: u32,
+    /// On disk: the orders that survive a reboot. Only a site with a client restores them.
+    pub(super) wishes: latido_core::Wishes,
     /// On disk: whether the voter list in force is the shorter one.
     pub(super) in_force: bool,
     /// On disk: the longest leases, and the digest of the configuration that saved them.

@@ -194,6 +194,7 @@ impl World {
             excused_until: 0,
             awake_since: 0,
             off_since: 0,
+            wishes: Default::default(),
             heard: vec![(0, 0); setup.machines()],
             postponed: Vec::new(),
             watchdog_expiry: None,

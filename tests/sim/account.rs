@@ -22,6 +22,23 @@ const FAILED_ONCE: &[(&str, &[u64])] = &[
     ("a takeover was told too early or too late", &[2944, 4564, 7990]),
     ("a retry waited although the network was back", &[1173]),
     ("a shutdown that cost the quorum raised no alarm", &[8255]),
+    ("a peer's date replaced the owner's", &[11465, 13128, 14427, 1_052_876, 1_493_353, 1_861_651]),
+    ("the owner's last frame was ignored", &[12575, 1_194_126, 1_235_742]),
+    ("a node that was cut off counted as a witness", &[1_130_897]),
+    (
+        "a stop by hand hid or moved an outage",
+        &[1_102_601, 1_253_843, 1_291_845, 1_787_330, 2_167_103],
+    ),
+    ("a node sent at once after a short absence", &[11983, 12054, 1_029_320, 1_614_417]),
+    ("a takeover and its outage were sent apart", &[10573, 10890, 15585, 1_057_485, 1_075_902]),
+    (
+        "a takeover was told again",
+        &[1_134_151, 1_152_650, 1_206_747, 1_857_031, 2_046_905, 200_002_675],
+    ),
+    ("an unfinished takeover counted as told", &[1_003_598, 1_008_037, 1_049_429, 1_166_985]),
+    ("an earlier all-clear counted for an outage", &[1_123_813, 1_195_624, 2_071_451, 2_242_794]),
+    ("an outage was mistaken for a relapse", &[1_054_425, 2_078_138]),
+    ("a clock step repeated an all-clear", &[1_325_462]),
 ];
 
 #[test]

@@ -26,6 +26,7 @@ pub use journal::{BATCH, Journal};
 pub use merge::{merge, settle_times};
 pub use outages::{NamedOutage, UNRECORDED, name_after, outages};
 pub use peer_clock::{ClockReading, PeerClock, restore_peer_history};
+pub use periods::is_absence;
 pub use record::{EVENTS, HEALTH_EVENT, Record, RecordTerm};
 pub use released::ReleasedRecord;
 pub use ring::Ring;

@@ -29,6 +29,8 @@ pub struct NamedOutage {
     pub observers: Vec<String>,
     /// No daemon ran during a part of it.
     pub is_unattended: bool,
+    /// Its end is known only from a node that stood still, and may have been much earlier.
+    pub is_end_guessed: bool,
 }
 
 /// The name that an outage has after the period `id`.
@@ -51,9 +53,9 @@ pub fn outages(records: &[Record], group: &str, to: f64) -> (Span, Vec<NamedOuta
         it.period.is_none()
             && [HEALTH_EVENT, "group-running", "group-stopping"].contains(&&*it.event)
     };
-    let stalls = records.iter().filter(|it| it.time > 0.0 && it.event == "stalled");
+    let absences = records.iter().filter(|it| it.time > 0.0 && periods::is_absence(it));
     let new = all.iter().copied().filter(|it| !is_old(it));
-    let (known, new) = periods::gaps(new.chain(stalls), to);
+    let (known, new) = periods::gaps(new.chain(absences), to);
     let Some(last_old) = all.iter().rposition(is_old) else { return (known, new) };
     // The first period after the last old record ends what the old records have begun.
     let is_period =

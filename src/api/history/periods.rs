@@ -32,6 +32,8 @@ struct RecordedPeriod<'a> {
     refuted: Option<f64>,
     /// When its owner went down, by that node's estimate, and whether by `power` or `daemon`.
     owner_down: Option<(f64, &'static str)>,
+    /// The last frame that a peer has had from its owner, before that fell silent.
+    heard: f64,
     /// When it ended, if its owner has recorded that.
     owner_ended: Option<f64>,
 }
@@ -95,7 +97,8 @@ pub(super) fn gaps<'a>(
     to: f64,
 ) -> (Span, Vec<NamedOutage>) {
     let mut by_node: BTreeMap<&str, Vec<&Record>> = BTreeMap::new();
-    for record in records.filter(|it| [HEALTH_EVENT, "started", "stalled"].contains(&&*it.event)) {
+    let counts = |it: &&Record| [HEALTH_EVENT, "started"].contains(&&*it.event) || is_absence(it);
+    for record in records.filter(counts) {
         by_node.entry(&record.node).or_default().push(record);
     }
     let mut timeline = ServiceTimeline::default();
@@ -127,9 +130,19 @@ pub(super) fn gaps<'a>(
     (Span { from, to }, outages)
 }
 
+/// Whether a record says that a node has stood still or fallen silent.
+pub fn is_absence(record: &Record) -> bool {
+    ["stalled", "node-dead"].contains(&&*record.event)
+}
+
 /// When the state began that a `health` record reports.
 fn began(record: &Record) -> f64 {
     record.time - record.took_ms.unwrap_or(0.0) / 1e3
+}
+
+/// When an outage after `period` began. A node may repeat the date of a peer that has missed it.
+fn began_after(record: &Record, period: &RecordedPeriod) -> f64 {
+    Some(began(record)).filter(|at| period.may_end_at(*at)).unwrap_or(record.time)
 }
 
 fn cause(record: &Record) -> &str {
@@ -146,6 +159,22 @@ fn went_down(start: &Record) -> Option<(f64, &'static str)> {
 
 fn name_of(record: &Record) -> String {
     format!("{}/{}", record.node, record.number)
+}
+
+impl RecordedPeriod<'_> {
+    /// When its owner went down: no earlier than its estimate, or than its last frame.
+    fn went_down(&self) -> Option<(f64, &'static str)> {
+        self.owner_down.map(|(at, cause)| (at.max(self.heard), cause))
+    }
+
+    /// False for a time that is clearly before its beginning.
+    fn may_end_at(&self, at: f64) -> bool {
+        at > self.began.0 - SKEW / 10.0
+    }
+
+    fn end_by_owner(&mut self, at: f64) {
+        self.owner_ended = Some(self.owner_ended.map_or(at, |known| known.min(at)));
+    }
 }
 
 impl<'a> Testimony<'a> {
@@ -170,6 +199,13 @@ impl<'a> Testimony<'a> {
         }
     }
 
+    /// When this node saw the stop by hand begin or end with which `outage` begins. A node that was
+    /// away learns of such an order late.
+    fn date_of(&self, outage: &Outage) -> Option<f64> {
+        let part = self.parts.iter().rfind(|it| it.from < outage.span.from + SKEW / 10.0)?;
+        ((cause(part.cause) == "by-hand") == (outage.cause == "by-hand")).then_some(part.from)
+    }
+
     /// The length of the outage that this node has measured at its end.
     fn measured(&self) -> Option<f64> {
         self.until?.1.lost_ms.map(|lost| lost / 1e3)
@@ -183,8 +219,10 @@ impl<'a> Testimony<'a> {
 impl<'a> ServiceTimeline<'a> {
     fn read_node(&mut self, records: &[&'a Record]) {
         let (mut chain, mut open) = (Vec::<Testimony>::new(), Testimony::default());
-        let mut stalled_at = None;
+        let mut stalled: Option<&Record> = None;
         for &record in records {
+            // The stall from which this node has just returned.
+            let stall = |record| stalled.filter(|it| began(record) < it.time + SKEW);
             let own = open.after.map(|it| &mut self.periods[it]);
             let own = own.filter(|it| it.owner == Some(&record.node) && open.restart.is_none());
             match (record.event.as_str(), cause(record)) {
@@ -194,15 +232,31 @@ impl<'a> ServiceTimeline<'a> {
                         own.owner_down = went_down(record);
                     }
                 }
-                ("stalled", _) if open.parts.is_empty() => stalled_at = Some(record.time),
+                ("node-dead", _) => {
+                    let is_awake = open.restart.is_none() && stall(record).is_none();
+                    let is_first = open.absence.is_none() && open.parts.is_empty();
+                    let period = open.after.filter(|_| is_awake && is_first);
+                    if let Some(period) = period.map(|it| &mut self.periods[it])
+                        && period.owner == record.peer.as_deref()
+                    {
+                        period.heard = period.heard.max(began(record));
+                    }
+                }
+                ("stalled", _) if open.parts.is_empty() => stalled = Some(record),
                 ("stalled", _) => open.absence = Some(Absence::Stalled),
                 (_, "unknown") if open.parts.is_empty() => {
                     open.absence = Some(Absence::Isolated);
                     if let Some(own) = own {
-                        own.owner_ended.get_or_insert(record.time);
+                        own.end_by_owner(record.time);
                     }
                 }
-                (_, "unknown") => {}
+                // A node that is cut off loses its peers one by one, and blames the first.
+                (_, "unknown") => {
+                    let first = open.parts[0].first;
+                    if cause(first) == "node-dead" && record.time < first.time + SKEW / 2.0 {
+                        open.absence.get_or_insert(Absence::Isolated);
+                    }
+                }
                 // The status may be older than the last record.
                 (_, "serving")
                     if open
@@ -211,7 +265,7 @@ impl<'a> ServiceTimeline<'a> {
                         .is_some_and(|it| record.number == 0 && record.time < it.cause.time) => {}
                 (_, "serving") => {
                     let period = self.sight(record, &open);
-                    stalled_at.take_if(|_| !open.parts.is_empty());
+                    stalled.take_if(|_| !open.parts.is_empty());
                     let next = Testimony { after: Some(period), ..Testimony::default() };
                     let ended = std::mem::replace(&mut open, next);
                     match chain.iter().rposition(|it| it.until.is_some_and(|it| it.0 == period)) {
@@ -227,10 +281,10 @@ impl<'a> ServiceTimeline<'a> {
                 _ => {
                     if open.parts.is_empty() {
                         if let Some(own) = own {
-                            own.owner_ended = Some(began(record));
+                            own.end_by_owner(began_after(record, own));
+                            stall(record).inspect(|it| own.end_by_owner(began_after(it, own)));
                         }
-                        let stall = stalled_at.filter(|at| began(record) < at + SKEW);
-                        open.absence = stall.map(|_| Absence::Stalled).or(open.absence);
+                        open.absence = stall(record).map(|_| Absence::Stalled).or(open.absence);
                     }
                     open.note_outage(record);
                 }
@@ -364,20 +418,13 @@ impl<'a> ServiceTimeline<'a> {
             best.parts.iter().filter(is_here).map(|part| part.outage(end, next.is_none())),
         );
         if outages.is_empty() {
-            let outage = Outage {
-                span: Span { from: end, to: end },
-                cause: UNRECORDED.into(),
-                ..Outage::default()
-            };
-            outages.push(NamedOutage {
-                outage,
-                noticed: end,
-                recorded: end,
-                ..NamedOutage::default()
-            });
+            outages.push(unrecorded(end));
         }
         for index in 1..outages.len() {
-            let from = outages[index].outage.span.from.min(end);
+            let (since, outage) = (outages[index - 1].outage.span.from, &mut outages[index].outage);
+            let seen = all.iter().filter_map(|it| it.date_of(outage)).filter(|at| *at > since);
+            outage.span.from = seen.fold(outage.span.from, f64::min);
+            let from = outage.span.from.min(end);
             (outages[index - 1].outage.span.to, outages[index - 1].outage.lasts) = (from, false);
         }
         if let ([only], Some(measured)) = (&mut outages[..], measured) {
@@ -385,7 +432,7 @@ impl<'a> ServiceTimeline<'a> {
         }
         explain(&mut outages[0], earlier, best, &all);
         if let Some(period) = before.zip(earlier) {
-            correct_guess(&mut outages[0], period, &all);
+            correct_guess(&mut outages, period, &all);
         }
         outages[0].outage.span.from = outages[0].outage.span.from.max(begin);
         name(&mut outages, &all, Span { from: begin, to: end + f64::from(next.is_none()) });
@@ -399,9 +446,17 @@ impl<'a> ServiceTimeline<'a> {
         // A node that has missed periods misplaces the beginning, but not the end.
         if let Some((last, period)) = outages.last_mut().zip(later.filter(|it| it.id != 0)) {
             last.names.push(name_before(period.id));
+            last.is_end_guessed = best.absence == Some(Absence::Stalled) && period.began.1 < 3;
         }
         outages
     }
+}
+
+/// An outage of which only the end is known.
+fn unrecorded(end: f64) -> NamedOutage {
+    let span = Span { from: end, to: end };
+    let outage = Outage { span, cause: UNRECORDED.into(), ..Outage::default() };
+    NamedOutage { outage, noticed: end, recorded: end, ..NamedOutage::default() }
 }
 
 impl GapPart<'_> {
@@ -446,8 +501,12 @@ fn explain(
     best: &Testimony,
     all: &[&Testimony],
 ) {
-    let witnesses =
-        || all.iter().filter(|it| it.source == EndSource::Witness && it.after == best.after);
+    let is_owner = |it: &Testimony| earlier.is_some_and(|period| period.owner == it.node());
+    let has_seen = |it: &&&Testimony| it.absence.is_none() || is_owner(it);
+    let witnesses = || {
+        let all = all.iter().filter(has_seen);
+        all.filter(|it| it.source == EndSource::Witness && it.after == best.after)
+    };
     let causes = || witnesses().filter_map(|it| it.parts.first()).map(|part| part.cause);
     let end = first.outage.span.to;
     let faults = || causes().filter(|it| !is_planned(cause(it)) && began(it) < end);
@@ -466,7 +525,7 @@ fn explain(
     let Some(earlier) = earlier else { return };
     if best.source != EndSource::Estimate {
         // The owner was back before anyone missed it.
-        if let Some((at, _)) = earlier.owner_down.filter(|_| first.outage.cause == "boot") {
+        if let Some((at, _)) = earlier.went_down().filter(|_| first.outage.cause == "boot") {
             first.outage.span.from = first.outage.span.from.min(at);
             first.blame_owner(earlier);
         }
@@ -476,7 +535,7 @@ fn explain(
     let estimates = all.iter().filter_map(|it| it.restart).filter_map(went_down);
     let estimate = estimates.map(|(at, _)| at).max_by(f64::total_cmp).map(|at| (at, "power"));
     if let Some((at, cause)) =
-        earlier.owner_down.or(estimate).filter(|_| !on(AccountMutation::ForgetsBlackouts))
+        earlier.went_down().or(estimate).filter(|_| !on(AccountMutation::ForgetsBlackouts))
     {
         first.outage.span.from = first.outage.span.from.min(at);
         (first.outage.cause, first.outage.planned) = (cause.to_owned(), false);
@@ -487,27 +546,26 @@ fn explain(
 /// A node that was cut off or stood still guesses when an outage began, and its peers repeat that.
 /// So ask those who saw it begin, or else take the owner's estimate.
 fn correct_guess(
-    first: &mut NamedOutage,
+    outages: &mut Vec<NamedOutage>,
     (index, earlier): (usize, &RecordedPeriod),
     all: &[&Testimony],
 ) {
-    let Span { from, to } = first.outage.span;
+    let Span { from, to } = outages[0].outage.span;
     let has_seen = |it: &&&Testimony| it.after == Some(index) && it.absence.is_none();
     let witnesses = all.iter().filter(has_seen).filter(|it| it.source == EndSource::Witness);
-    let only_owner_knows = earlier.owner_ended.is_some() && witnesses.clone().next().is_none();
-    if from > earlier.began.0 - SKEW && all.iter().all(|it| has_seen(&it)) && !only_owner_knows {
+    let only_owner_knows = witnesses.clone().next().is_none();
+    if earlier.may_end_at(from) && all.iter().all(|it| has_seen(&it)) && !only_owner_knows {
         return;
     }
-    let is_possible = |at: &f64| *at > earlier.began.0 - SKEW;
-    let dated = |record: &Record| Some(began(record)).filter(is_possible).unwrap_or(record.time);
-    let seen = witnesses.filter_map(|it| Some(dated(it.parts.first()?.first)));
-    let seen = seen.chain(earlier.owner_ended.filter(is_possible)).min_by(f64::total_cmp);
-    // The owner has run at least until its estimate, and until its last frame.
-    let isolated = all.iter().filter(|it| it.absence == Some(Absence::Isolated));
-    let heard = isolated.filter_map(|it| Some(it.parts.first()?.first));
-    let heard = heard.filter(|it| began(it) < it.time - SKEW / 2.0).map(began);
-    let ended = seen.or(earlier.owner_down.map(|(at, _)| heard.fold(at, f64::max)));
-    if let Some(ended) = ended.filter(|at| *at < to && (at - from).abs() > SKEW) {
+    let seen = witnesses.filter_map(|it| Some(began_after(it.parts.first()?.first, earlier)));
+    let seen = seen.chain(earlier.owner_ended).min_by(f64::total_cmp);
+    let estimate = earlier.went_down().map(|(at, _)| at).filter(|at| *at < to);
+    let ended = seen.map(|at| at.min(to)).or(estimate);
+    if let Some(ended) = ended.filter(|at| (at - from).abs() > SKEW) {
+        if outages[0].outage.cause == "by-hand" && ended < from {
+            outages.insert(0, unrecorded(from));
+        }
+        let first = &mut outages[0];
         (first.outage.span.from, first.noticed) = (ended, first.noticed.max(ended));
         if seen.is_none() {
             first.blame_owner(earlier);

@@ -138,7 +138,8 @@ fn node(part: &IncidentUpdate, node: &str, snapshot: &ServingSnapshot) -> Messag
         };
     }
     // Usually all groups move to the same node.
-    let taken = |group: &str| incident.events.iter().any(|event| event.taken() == Some(group));
+    let news = || incident.events.iter().filter(|event| !part.old_news.contains(&event.key));
+    let taken = |group: &str| news().any(|event| event.taken() == Some(group));
     let moved: Vec<_> = all.iter().filter(|one| taken(&one.name)).collect();
     let mut owners: Vec<&str> = moved.iter().filter_map(|one| one.server()).collect();
     // Skip the dead node: it served these groups between an earlier failure and this one.

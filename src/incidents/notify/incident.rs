@@ -54,7 +54,7 @@ pub(super) struct Incident {
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
 pub(super) struct Notified {
-    /// The keys of the notified events.
+    /// The keys of the notified events, and the name of an outage's end.
     #[serde(rename = "points")]
     pub(super) events: Vec<String>,
     /// The all-clear has been sent.
@@ -282,8 +282,17 @@ impl Incident {
 
     /// Marks the whole incident as notified on a channel.
     pub(super) fn mark_notified(&mut self, channel: &str, at: f64) {
-        let events = self.events.iter().map(|event| event.key.clone()).collect();
-        self.notified
-            .insert(channel.to_owned(), Notified { events, over: self.ended.is_some(), at });
+        self.notified.insert(channel.to_owned(), self.as_notified(at));
+    }
+
+    /// What a notification of its present state tells.
+    pub(super) fn as_notified(&self, at: f64) -> Notified {
+        let keys = self.events.iter().map(|event| &event.key).chain(self.name_of_end());
+        Notified { events: keys.cloned().collect(), over: self.ended.is_some(), at }
+    }
+
+    /// The last name of an outage that has ended, which is that of the next period.
+    pub(super) fn name_of_end(&self) -> Option<&String> {
+        self.names.last().filter(|_| self.outage.is_some() && self.ended.is_some())
     }
 }

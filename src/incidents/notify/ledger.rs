@@ -242,7 +242,7 @@ impl IncidentLog {
                 // A harmless interruption that counts as notified is sent on the other channels.
                 let is_over = |one: &&mut Incident| one.ended.is_some() && !one.is_harmless();
                 let over = self.incidents.iter_mut().filter(is_over);
-                over.for_each(|incident| incident.mark_notified(channel, incident.began));
+                over.for_each(|it| it.mark_notified(channel, it.ended.unwrap_or(it.began)));
                 self.deliveries.insert(channel.clone(), DeliveryState::default());
             }
         }
@@ -262,30 +262,22 @@ impl IncidentLog {
     /// Records that this node has notified an incident in the state `sent`. If it was open then, an
     /// all-clear must follow, even if a peer has already sent one.
     pub(super) fn delivered(&mut self, channel: &str, sent: &Incident, at: f64) {
-        let events = sent.events.iter().map(|event| event.key.clone()).collect();
-        let known = Notified { events, over: sent.ended.is_some(), at };
-        for incident in self.find(&sent.subject, &sent.names, sent.began, &known) {
+        let known = sent.as_notified(at);
+        for index in self.find(&sent.subject, &sent.names, sent.began, &known) {
+            let incident = &mut self.incidents[index];
             incident.merge_notified(channel, &known);
             incident.notified.entry(channel.to_owned()).and_modify(|it| it.over &= known.over);
         }
     }
 
-    /// The incidents that a notification was about: those that share a name with it, or else the
-    /// nearest one.
-    fn find(
-        &mut self,
-        subject: &str,
-        names: &[String],
-        began: f64,
-        sent: &Notified,
-    ) -> Vec<&mut Incident> {
+    /// The indices of the incidents that a notification was about: those that share a name with it,
+    /// or else the nearest one.
+    fn find(&self, subject: &str, names: &[String], began: f64, sent: &Notified) -> Vec<usize> {
         let of_outage = sent.events.iter().any(|key| key == OUTAGE);
-        let alike = self
-            .incidents
-            .iter_mut()
-            .filter(|it| it.subject == subject && it.outage.is_some() == of_outage);
+        let all = self.incidents.iter().enumerate();
+        let alike = all.filter(|(_, it)| it.subject == subject && it.outage.is_some() == of_outage);
         let (named, others): (Vec<_>, Vec<_>) =
-            alike.partition(|it| it.names.iter().any(|name| names.contains(name)));
+            alike.partition(|(_, it)| it.names.iter().any(|name| names.contains(name)));
         let distance = |one: &Incident| match one.is_one_off() {
             // Its key names it, but the same key may come again later.
             true => Some((one.began - began).abs())
@@ -295,9 +287,10 @@ impl IncidentLog {
                 .distance_to(names, began, Some(sent.at))
                 .filter(|_| !sent.over || one.began <= sent.at),
         };
-        let near = others.into_iter().filter_map(|one| Some((distance(one)?, one)));
+        let near = others.into_iter().filter_map(|one| Some((distance(one.1)?, one)));
         let near = near.min_by(|a, b| a.0.total_cmp(&b.0)).filter(|_| named.is_empty());
-        named.into_iter().chain(near.map(|(_, one)| one)).collect()
+        let found = named.into_iter().chain(near.map(|(_, one)| one));
+        found.filter(|(_, it)| !self.clears_earlier(sent, it)).map(|(index, _)| index).collect()
     }
 
     /// Merges a peer's reports, received `ago` seconds before `now`. Returns whether any was new.
@@ -316,8 +309,8 @@ impl IncidentLog {
                     at: now - ago - notified.ago,
                 };
                 let began = now - ago - notified.age;
-                for incident in self.find(&notified.subject, &notified.names, began, &known) {
-                    changed |= incident.merge_notified(&report.channel, &known);
+                for index in self.find(&notified.subject, &notified.names, began, &known) {
+                    changed |= self.incidents[index].merge_notified(&report.channel, &known);
                 }
             }
         }

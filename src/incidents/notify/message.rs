@@ -281,7 +281,7 @@ pub(super) fn summaries<'a>(
         one.ended.is_none() && one.needs_attention() && !is_explained(ledger, one)
     };
     let summarize = |incident: &'a Incident| {
-        let part = IncidentUpdate { incident: incident.clone(), known: false, again: false };
+        let part = IncidentUpdate { incident: incident.clone(), ..IncidentUpdate::default() };
         (incident, headline::of(&part, snapshot).1)
     };
     ledger

@@ -155,7 +155,7 @@ impl Notifier {
         let (now, is_isolated) = (inputs.time.now, status.is_some_and(|report| report.cut_off));
         let has_paused = self.read_at.replace(now).is_none_or(|at| now > at + PAUSE_MAX);
         if std::mem::replace(&mut self.is_isolated, is_isolated) && !is_isolated || has_paused {
-            self.awaited = inputs.peers.iter().map(|it| (it.name.to_owned(), now)).collect();
+            self.await_peers(now);
         }
         for peer in &inputs.peers {
             let is_missed = !peer.is_reachable && is_alive(peer.name);
@@ -169,6 +169,10 @@ impl Notifier {
                 self.awaited.remove(peer.name);
             }
         }
+    }
+
+    fn await_peers(&mut self, now: f64) {
+        self.awaited = self.peers.iter().map(|it| (it.name.clone(), now)).collect();
     }
 
     /// Makes the incidents agree with the outages in the histories, if those may have changed.
@@ -194,7 +198,7 @@ impl Notifier {
         }
         // On the ledger's clock, records have times even if the system clock was never set.
         let retimed = |record: &Record| {
-            let counts = record.is_of_group() || record.event == "stalled";
+            let counts = record.is_of_group() || history::is_absence(record);
             let age = time.age(record, &self.node).filter(|_| counts)?;
             Some(Record { time: time.now - age, ..record.clone() })
         };
@@ -230,6 +234,9 @@ impl Notifier {
             }
             if record.event == "link-up" && record.node == self.node {
                 self.note_new_link(now);
+            }
+            if ["stalled", "link-up"].contains(&&*record.event) && record.node == self.node {
+                self.await_peers(now);
             }
             self.ledger.seen.insert(node.to_owned(), record.number);
         }

@@ -1,9 +1,10 @@
 //! Outages as incidents. They are not followed event by event: the incidents are made to agree with
 //! the outages that the history gives, which `latido report` shows too.
 use super::incident::{
-    EventClass, EventWeight, Incident, IncidentEvent, IncidentLine, SIMULTANEOUS,
+    EventClass, EventWeight, Incident, IncidentEvent, IncidentLine, Notified, SIMULTANEOUS,
 };
 use super::ledger::{IncidentLog, PEER_EVENT_AGE_MAX, REMOVED, RETENTION};
+use super::snapshot::CUT_OFF;
 use latido_api::health::{PLANNED_GRACE_S, is_planned};
 use latido_api::history::NamedOutage;
 use latido_messages::{Message, ids, msg};
@@ -87,30 +88,47 @@ impl Incident {
             .find_map(|line| line.says().part("text")?.part("why")?.part("answer"))
     }
 
-    /// Whether the takeover that ended `outage` was notified on a channel when it was complete.
+    /// Whether a takeover during `outage` was notified on a channel when it was complete.
     fn has_told(&self, outage: &Incident, channel: &str) -> bool {
-        self.takeover_of(outage).zip(self.notified.get(channel)).is_some_and(|(takeover, sent)| {
-            sent.events.contains(&takeover.key) && Some(sent.at + SIMULTANEOUS) > outage.ended
-        })
+        let Some(sent) = self.notified.get(channel) else { return false };
+        let is_told = |takeover: &IncidentEvent| {
+            sent.events.contains(&takeover.key) && !sent.events.contains(&unfinished(takeover).key)
+        };
+        Some(sent.at + SIMULTANEOUS) > outage.ended
+            && self.events.iter().filter(|it| outage.includes(it)).any(is_told)
     }
 
-    /// Whether the next notification will tell that takeover. An all-clear does not.
+    /// Whether it is an outage that has ended, and this takeover happened during it.
+    fn includes(&self, takeover: &IncidentEvent) -> bool {
+        let Some(ended) = self.outage.as_ref().and(self.ended) else { return false };
+        takeover.taken() == Some(self.kind().1) && (self.began..ended).contains(&takeover.happened)
+            || self.is_named_by(takeover)
+    }
+
+    /// Whether a takeover names this outage. One after a stop by hand still names the last period.
+    fn is_named_by(&self, takeover: &IncidentEvent) -> bool {
+        takeover.outage.as_ref().is_some_and(|name| self.names.contains(name))
+            && Some(takeover.happened - CAUSE_WINDOW) < self.ended
+    }
+
+    /// Whether the next notification will tell that takeover. An all-clear does not, nor does the
+    /// news of this node's isolation.
     pub(super) fn will_tell(&self, outage: &Incident, channel: &str) -> bool {
         let is_news = |takeover: &IncidentEvent| {
             let sent = self.notified.get(channel);
             sent.is_none_or(|it| self.ended.is_none() && !it.events.contains(&takeover.key))
         };
-        self.takeover_of(outage).is_some_and(is_news)
+        !self.has(CUT_OFF) && self.takeover_of(outage).is_some_and(is_news)
     }
 
     /// Its event for the takeover that has ended `outage`.
-    pub(super) fn takeover_of(&self, outage: &Incident) -> Option<&IncidentEvent> {
+    fn takeover_of(&self, outage: &Incident) -> Option<&IncidentEvent> {
         let (facts, ended) = outage.outage.as_ref().zip(outage.ended)?;
         self.events.iter().filter(|it| it.taken() == Some(outage.kind().1)).find(|it| {
             match &it.outage {
                 // After a stop by hand, the period's name belongs to that.
                 Some(_) if facts.follows_stop => (facts.since..ended).contains(&it.happened),
-                Some(name) if !outage.names.is_empty() => outage.names.contains(name),
+                Some(_) if !outage.names.is_empty() => outage.is_named_by(it),
                 // An earlier release names no periods.
                 _ => {
                     facts.cause == "node-dead"
@@ -138,18 +156,30 @@ impl Incident {
     }
 }
 
-/// The incidents that these outages are, each with the nodes that have recorded it.
-fn as_incidents<'a>(group: &str, outages: &'a [NamedOutage]) -> Vec<(Incident, &'a [String])> {
+/// The event that marks a takeover as notified while its group was not served yet.
+pub(super) fn unfinished(takeover: &IncidentEvent) -> IncidentEvent {
+    IncidentEvent::new(format!("unfinished:{}", takeover.key), EventClass::Node, EventWeight::OptIn)
+}
+
+/// The incidents that these outages are, each with the nodes that have recorded it. One whose end
+/// `is_told` has no relapse.
+fn as_incidents<'a>(
+    group: &str,
+    outages: &'a [NamedOutage],
+    is_told: impl Fn(&String) -> bool,
+) -> Vec<(Incident, &'a [String])> {
     let (mut all, mut follows_stop) = (Vec::<(Incident, &[String])>::new(), false);
     for named in outages {
         let is_stop = named.outage.cause == "by-hand";
         let facts = OutageFacts::of(named, std::mem::replace(&mut follows_stop, is_stop));
-        if is_stop {
+        if is_stop || named.is_end_guessed {
             continue;
         }
         let ended = (!named.outage.lasts).then_some(named.outage.span.to);
+        let recorded = named.recorded.max(facts.since);
         let goes_on = |it: &&mut Incident| {
-            !facts.follows_stop && it.ended.is_some_and(|end| named.recorded < end + RELAPSE)
+            let is_final = facts.follows_stop || it.name_of_end().is_some_and(&is_told);
+            !is_final && it.ended.is_some_and(|end| recorded < end + RELAPSE)
         };
         if let Some(Incident { outage: Some(first), names, ended: end, .. }) =
             all.last_mut().map(|it| &mut it.0).filter(goes_on)
@@ -189,7 +219,10 @@ impl IncidentLog {
         let (mut changed, mut new) = (false, Vec::new());
         let told = left.iter().map(|it| &self.incidents[*it]).filter(|it| !it.notified.is_empty());
         let told = Vec::from_iter(told.map(|it| (it.names.clone(), it.notified.clone())));
-        for (mut true_one, observers) in as_incidents(group, outages).into_iter().rev() {
+        let is_told = |end: &String| {
+            told.iter().flat_map(|it| it.1.values()).any(|sent| sent.events.contains(end))
+        };
+        for (mut true_one, observers) in as_incidents(group, outages, is_told).into_iter().rev() {
             let distance = |it: &usize| {
                 self.incidents[*it].distance_to(&true_one.names, true_one.began, true_one.ended)
             };
@@ -228,9 +261,32 @@ impl IncidentLog {
         }
         changed |= !new.is_empty();
         self.incidents.extend(new.into_iter().rev());
+        for index in 0..self.incidents.len() {
+            let mut notified = std::mem::take(&mut self.incidents[index].notified);
+            notified.retain(|_, sent| !self.clears_earlier(sent, &self.incidents[index]));
+            self.incidents[index].notified = notified;
+        }
         self.explain_outages(group);
         self.prune(now);
         changed
+    }
+
+    /// Whether `sent` is the all-clear of an outage before this one. A node that has missed the
+    /// service between the two takes them for one.
+    pub(super) fn clears_earlier(&self, sent: &Notified, outage: &Incident) -> bool {
+        let tells_end = |it: &Incident| it.name_of_end().is_some_and(|it| sent.events.contains(it));
+        let is_earlier = |it: &&Incident| it.subject == outage.subject && it.began < outage.began;
+        outage.name_of_end().is_some()
+            && sent.over
+            && !tells_end(outage)
+            && (Some(sent.at + SIMULTANEOUS) < outage.ended
+                || self.incidents.iter().filter(is_earlier).any(tells_end))
+    }
+
+    /// Whether a channel has had the all-clear of the outage during which a takeover happened.
+    pub(super) fn is_old_news(&self, takeover: &IncidentEvent, channel: &str) -> bool {
+        let is_cleared = |it: &Incident| it.notified.get(channel).is_some_and(|sent| sent.over);
+        self.incidents.iter().filter(|it| it.includes(takeover)).any(is_cleared)
     }
 
     /// Marks the outages as notified that a takeover's message has told. Returns whether any has.

@@ -2,7 +2,7 @@
 use super::NotifyChannel;
 use super::incident::{EventWeight, Incident, IncidentEvent, Notified};
 use super::ledger::IncidentLog;
-use super::snapshot::{GroupService, ServingSnapshot};
+use super::snapshot::{CUT_OFF, GroupService, ServingSnapshot};
 use latido_api::health::HealthState;
 use latido_api::problems::ProblemNotice;
 
@@ -19,13 +19,15 @@ const THROTTLE_OUTAGES_AFTER: usize = 12;
 const THROTTLE_DELAYS: [f64; 2] = [60.0, 600.0];
 
 /// An incident that needs a notification.
-#[derive(Clone, Debug, PartialEq)]
+#[derive(Clone, Debug, Default, PartialEq)]
 pub(super) struct IncidentUpdate {
     pub(super) incident: Incident,
     /// It has been notified before.
     pub(super) known: bool,
     /// This is a reminder of an unacknowledged incident.
     pub(super) again: bool,
+    /// The keys of its takeovers that an outage's all-clear has told already.
+    pub(super) old_news: Vec<String>,
 }
 
 /// The contents of a channel's next notification.
@@ -58,18 +60,11 @@ pub(super) fn next_notification(
     let parts = all.filter_map(|one| {
         let (due, mut update) =
             of(one, channel, snapshot.now, ledger.throttled_until(one, &channel.id))?;
-        let taken = ledger
-            .incidents
-            .iter()
-            .filter(|it| one.will_tell(it, &channel.id) && ledger.is_covered(it, channel));
-        let lost =
-            taken.filter_map(|it| Some((it.kind().1.to_owned(), it.outage.as_ref()?.lost * 1e3)));
-        // An earlier release has saved them with the incident.
-        update.incident.lost.retain(|_, _| !update.known);
-        update.incident.lost.extend(lost);
+        update.note_takeovers(ledger, channel, snapshot);
         Some((due, update))
     });
     let mut parts: Vec<(f64, IncidentUpdate)> = parts.collect();
+    wait_for_all_clears(&mut parts, channel);
     let Some(first) = parts.iter().map(|(due, _)| *due).min_by(f64::total_cmp) else {
         return DueUpdates::default();
     };
@@ -87,6 +82,52 @@ pub(super) fn next_notification(
         .and_then(|hours| snapshot.quiet_seconds_left(hours));
     let due = quiet.map_or(due, |left| due.max(snapshot.now + left));
     DueUpdates { parts, due: Some(due) }
+}
+
+impl IncidentUpdate {
+    /// Adds the downtime of the takeovers that it tells, and marks those that it does not tell.
+    fn note_takeovers(
+        &mut self,
+        ledger: &IncidentLog,
+        channel: &NotifyChannel,
+        snapshot: &ServingSnapshot,
+    ) {
+        let one = &mut self.incident;
+        let is_told =
+            |it: &&Incident| one.will_tell(it, &channel.id) && ledger.is_covered(it, channel);
+        let lost = |it: &Incident| Some((it.kind().1.to_owned(), it.outage.as_ref()?.lost * 1e3));
+        let lost = Vec::from_iter(ledger.incidents.iter().filter(is_told).filter_map(lost));
+        // An earlier release has saved them with the incident.
+        one.lost.retain(|_, _| !self.known);
+        one.lost.extend(lost);
+        let has_reconnected = one.has(CUT_OFF) && one.ended.is_some();
+        for takeover in one.events.clone() {
+            let Some(group) = takeover.taken().filter(|it| !one.lost.contains_key(*it)) else {
+                continue;
+            };
+            if has_reconnected || snapshot.group(group).and_then(GroupService::server).is_none() {
+                one.events.push(super::outage::unfinished(&takeover));
+            }
+            if !self.again && ledger.is_old_news(&takeover, &channel.id) {
+                self.old_news.push(takeover.key);
+            }
+        }
+    }
+}
+
+/// Delays a takeover's message until the one about the end of that group's outage is due.
+fn wait_for_all_clears(parts: &mut [(f64, IncidentUpdate)], channel: &NotifyChannel) {
+    let ends = parts.iter().filter(|it| it.1.incident.outage.is_some()).filter_map(|(due, it)| {
+        let latest = it.incident.ended? + channel.notify.gather.as_secs_f64();
+        Some((it.incident.kind().1.to_owned(), due.min(latest)))
+    });
+    for (group, end) in Vec::from_iter(ends) {
+        for (due, update) in parts.iter_mut() {
+            if update.incident.events.iter().any(|it| it.taken() == Some(&group)) {
+                *due = due.max(end);
+            }
+        }
+    }
 }
 
 /// False for an open outage or death that the engine's status does not confirm, and for the start
@@ -141,11 +182,8 @@ impl IncidentLog {
         let mut serious = incident.events.iter().filter(|it| it.weight == EventWeight::Serious);
         if sent.is_none() {
             // A takeover that became known late is no news after its outage's all-clear.
-            let is_cleared =
-                |it: &&Incident| it.notified.get(&channel.id).is_some_and(|it| it.over);
-            let cleared = self.incidents.iter().filter(is_cleared);
-            let told = Vec::from_iter(cleared.filter_map(|it| incident.takeover_of(it)));
-            return !told.is_empty() && serious.all(|event| told.contains(&event));
+            let is_old = |event| self.is_old_news(event, &channel.id);
+            return incident.events.iter().any(is_old) && serious.all(is_old);
         }
         let is_relapse = |it: &Incident| {
             let is_told = it.ended.is_none() || it.notified.contains_key(&channel.id);
@@ -189,7 +227,12 @@ fn of(
     };
     // An outage may turn out to go on.
     let settling = if incident.outage.is_some() { 1.5 * super::outage::RELAPSE } else { 0.0 };
-    let part = |again| IncidentUpdate { incident: incident.clone(), known: is_known, again };
+    let part = |again| IncidentUpdate {
+        incident: incident.clone(),
+        known: is_known,
+        again,
+        old_news: Vec::new(),
+    };
     let first = |events: Vec<&IncidentEvent>, delay: f64| {
         let first = events.iter().map(|event| event.at).min_by(f64::total_cmp)?;
         Some(((first + delay).max(earliest), part(false)))

@@ -1,6 +1,5 @@
 //! A client that asks all the time, and records which nodes answer.
 use super::SECOND;
-use crate::machine::SimMachine;
 use crate::world::World;
 
 /// The answers of every group.
@@ -12,11 +11,14 @@ pub(crate) struct SimClient {
     pub(super) blocked_by: u8,
     /// The groups that ran on two nodes, from when until when, whether or not both could answer.
     doubles: Vec<(usize, u64, u64)>,
+    /// For each group: the nodes that have been suspended with it, and have yet to stop it.
+    slept: Vec<u8>,
 }
 
 impl SimClient {
     pub(super) fn new(groups: usize) -> SimClient {
-        SimClient { changes: vec![vec![(0, 0)]; groups], blocked_by: 0, doubles: Vec::new() }
+        let (changes, slept) = (vec![vec![(0, 0)]; groups], vec![0; groups]);
+        SimClient { changes, blocked_by: 0, doubles: Vec::new(), slept }
     }
 
     /// Each set of nodes that has answered between two times.
@@ -48,12 +50,15 @@ impl World {
             if changes.last().is_none_or(|(_, last)| *last != nodes) {
                 changes.push((self.now, nodes));
             }
-            let runs_it = |it: &&SimMachine| {
-                let has_resumed =
-                    it.awake_since > it.starts[1] && self.now < it.awake_since + 3 * SECOND;
-                it.runs() && it.services[group].is_there() && !has_resumed
-            };
-            if self.machines[..self.setup.nodes].iter().filter(runs_it).count() > 1 {
+            let mut running = 0;
+            for (node, it) in self.machines[..self.setup.nodes].iter().enumerate() {
+                let (is_there, slept) = (it.services[group].is_there(), &mut client.slept[group]);
+                let is_kept = *slept >> node & 1 != 0 && self.now < it.awake_since + 3 * SECOND;
+                let is_excused = is_there && (it.suspended.is_some() || is_kept);
+                *slept = *slept & !(1 << node) | u8::from(is_excused) << node;
+                running += usize::from(it.runs() && is_there && !is_excused);
+            }
+            if running > 1 {
                 match client
                     .doubles
                     .iter_mut()

@@ -112,6 +112,9 @@ impl Mishap {
         let faults = self.faults(&world.setup, true).into_iter();
         for (fault, repair) in faults.zip(self.faults(&world.setup, false)) {
             match (begins, repair) {
+                // A suspended machine starts no engine.
+                (true, Fault::Configure(node, _)) | (false, Fault::Revive(node))
+                    if !world.machines[node].runs() => {}
                 (true, _) => world.apply(fault),
                 _ if fault == repair || kept.contains(&fault) => {}
                 // The node that took the order may be off by now.

@@ -95,6 +95,13 @@ impl AccountSite<'_> {
             };
             match it.mishap {
                 Mishap::PowerCut(node) => !is_seen(node),
+                // It loses its power before it can record how long it has slept.
+                Mishap::ClosedLid(node) => {
+                    let cuts = [Mishap::Blackout, Mishap::PowerCut(node)];
+                    let ends_it =
+                        |cut: &Episode| cuts.contains(&cut.mishap) && it.is_active(cut.from);
+                    !is_seen(node) && self.episodes.iter().any(ends_it)
+                }
                 mishap => mishap == Mishap::Blackout,
             }
         })
@@ -126,7 +133,8 @@ impl AccountSite<'_> {
             }
         }
         let name = &self.names.groups[group];
-        for all in series {
+        for (index, all) in series.iter().enumerate() {
+            let next = series.get(index + 1).map_or(u64::MAX, |all| all[0].to);
             let (from, to) = (all[0].from, all[all.len() - 1].to);
             let is_near = |at: u64| (from.saturating_sub(SECOND)..to + SECOND).contains(&at);
             let is_about = |it: &&PhoneLine| match it.is_outage {
@@ -134,6 +142,12 @@ impl AccountSite<'_> {
                 false => {
                     it.tells_takeover_of(name) && (is_near(it.began) || is_near(it.began + LAG))
                 }
+            };
+            // Without its peers, a node may tell an outage as a longer one, and then correct that.
+            let is_guess = |it: &PhoneLine| {
+                let mut peers = (0..self.reporters.len()).filter(|peer| *peer != it.sender);
+                it.began + self.detection() < from
+                    && peers.any(|peer| !self.have_a_path([it.sender, peer], it.at, SECOND))
             };
             let lines = self.phone.iter().filter(is_about);
             let (alarms, ends): (Vec<_>, Vec<_>) =
@@ -145,10 +159,10 @@ impl AccountSite<'_> {
                 format!("the outage of {name} from {} s to {} s", seconds(from), seconds(to));
             // A node that has missed the service between two outages reports them as one.
             let includes_it = |it: &PhoneLine| {
-                (it.is_outage && it.subject == format!("group:{name}")
-                    || it.tells_takeover_of(name))
-                    && it.began < from + LAG
-                    && it.ended.unwrap_or(it.at) > to
+                let is_its = it.is_outage && it.subject == format!("group:{name}");
+                it.began < from + LAG
+                    && (is_its && it.ended.unwrap_or(it.at) > to
+                        || it.tells_takeover_of(name) && it.at > to)
             };
             let is_told = !ends.is_empty() || self.phone.iter().any(includes_it);
             if !is_told && (is_due || !alarms.is_empty()) {
@@ -161,9 +175,12 @@ impl AccountSite<'_> {
                 .filter(|it| it.0 < to && from < it.1 + 2 * LAG)
                 .count();
             let most = all.len().max(real);
-            let says_so =
-                |it: &&PhoneLine| it.is_outage || !it.claims(&[ids::notify_runs_now]).is_empty();
-            let mut ends = Vec::from_iter(ends.into_iter().filter(says_so));
+            let says_so = |it: &&PhoneLine| {
+                let runs = it.claims(&[ids::notify_runs_now]);
+                it.is_outage || it.at < next && runs.iter().any(|claim| claim.mentions(name))
+            };
+            let mut ends =
+                Vec::from_iter(ends.into_iter().filter(says_so).filter(|it| !is_guess(it)));
             ends.dedup_by_key(|it| (it.sender, it.at));
             if self.count(&alarms) > most || self.count(&ends) > most {
                 return Err(format!("2: {span} is notified twice"));

@@ -124,6 +124,13 @@ impl<'a> AccountSite<'a> {
         }
         if now.is_multiple_of(SECOND) {
             self.check_from_outside();
+            // A shutdown may outlast its episode, if the machine was suspended.
+            for node in 0..self.reporters.len() {
+                let machine = &self.world.machines[node];
+                if machine.runs() && machine.exited && !self.is_in(Mishap::Shutdown(node)) {
+                    self.world.apply(Fault::Revive(node));
+                }
+            }
         }
         self.world.run_until(now + STEP)?;
         let bits = |has: &dyn Fn(usize) -> bool| {
