@@ -139,7 +139,8 @@ fn print_row(service: &WaitedService, count: usize) {
     let files = getrlimit(Resource::Nofile).maximum.max(Some(16_384));
     setrlimit(Resource::Nofile, Rlimit { current: files, maximum: files }).expect("raised");
     let [latido, keepalived] = [true, false].map(|is_latido| measure(service, count, is_latido));
-    println!("| {} | {count} | {latido} | {keepalived} |", service.name);
+    // The test's name may stand in the present line.
+    println!("\n| {} | {count} | {latido} | {keepalived} |", service.name);
 }
 
 #[test]
