@@ -38,6 +38,7 @@ const FAILED_ONCE: &[(&str, &[u64])] = &[
     ("an unfinished takeover counted as told", &[1_003_598, 1_008_037, 1_049_429, 1_166_985]),
     ("an earlier all-clear counted for an outage", &[1_123_813, 1_195_624, 2_071_451, 2_242_794]),
     ("an outage was mistaken for a relapse", &[1_054_425, 2_078_138]),
+    ("a peer's date reached back across a stop by hand", &[254_757_199_541_294]),
     ("a clock step repeated an all-clear", &[1_325_462]),
 ];
 

@@ -268,7 +268,12 @@ impl AccountSite<'_> {
     /// Whether a group has run twice for longer than a resumed node needs to stop it.
     fn had_two_owners(&self, groups: &[usize], line: &PhoneLine) -> bool {
         let ran_twice = |(group, from, to): &(usize, u64, u64)| {
-            groups.contains(group) && *from < line.at && line.began < to + LAG + 40 * SECOND
+            // The nodes find out only when they meet again.
+            let mut since =
+                (to + LAG + 40 * SECOND..line.began.saturating_sub(LAG)).step_by(1_000_000);
+            groups.contains(group)
+                && *from < line.at
+                && !since.any(|at| self.have_a_path([0, 1], at, SECOND))
         };
         self.client().doubles().iter().any(ran_twice)
     }

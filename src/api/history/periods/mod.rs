@@ -177,6 +177,7 @@ impl<'a> Testimony<'a> {
     fn note_outage(&mut self, record: &'a Record) {
         let (from, is_stop) = (began(record), cause(record) == "by-hand");
         let new = GapPart { from, first: record, last: record, cause: record };
+        let previous = self.parts.iter().rev().nth(1).map_or(f64::MIN, |it| it.from);
         let Some(last) = self.parts.last_mut() else {
             self.source = match (self.restart, cause(record)) {
                 (None, _) => EndSource::Witness,
@@ -189,7 +190,9 @@ impl<'a> Testimony<'a> {
         if (cause(last.cause) == "by-hand") != is_stop && from > last.from {
             return self.parts.push(new);
         }
-        (last.from, last.last) = (last.from.min(from), record);
+        // A peer that has missed a stop by hand dates the outage from before that.
+        let from = if from > previous { from.min(last.from) } else { last.from };
+        (last.from, last.last) = (from, record);
         if is_planned(cause(last.cause)) && !is_planned(cause(record)) || is_stop {
             last.cause = record;
         }
