@@ -5,8 +5,8 @@ trial-status = { $tried ->
        *[other] { $node } should take over, but is untried with { $group } as it is now: run `latido drill`
     }
 trial-in-progress = a drill is in progress on { $node }
-trials-unsaved = cannot write { $path }: { $error }. After a restart, this node counts as untried. Make the
-    directory writable, or use --state-dir
+trials-unsaved = cannot write { $path }: { $error }. After a restart, this node counts as untried: free
+    space or make it writable, or choose another --state-dir
 page-second-untried = If { $node } fails, { $peer } should take over. That is untried: run `latido drill`.
 page-any-untried = If a node fails, another one should take over. That is untried: run `latido drill`.
 outage-drill = a drill

@@ -6,8 +6,8 @@ trial-status = { $tried ->
             `latido drill`
     }
 trial-in-progress = hay un simulacro en curso en { $node }
-trials-unsaved = no se puede escribir { $path }: { $error }. Tras un reinicio, este nodo contará como no probado.
-    Permita escribir en el directorio, o use --state-dir
+trials-unsaved = no se puede escribir { $path }: { $error }. Tras un reinicio, este nodo contará como no probado:
+    libere espacio o permita escribir ahí, o elija otro directorio con --state-dir
 page-second-untried = Si { $node } falla, { $peer } debería tomar el relevo. No se ha probado: ejecute `latido drill`.
 page-any-untried = Si un nodo falla, otro debería tomar el relevo. No se ha probado: ejecute `latido drill`.
 outage-drill = un simulacro
