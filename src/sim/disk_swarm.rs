@@ -161,8 +161,13 @@ impl DiskDay<'_> {
         }
         self.run_for(random.between(1, 20) * SECOND)?;
         // A fence may have switched it on again.
-        self.world.apply(Fault::PowerOff(node));
-        self.run_for(SECOND)?;
+        loop {
+            self.world.apply(Fault::PowerOff(node));
+            self.run_for(SECOND)?;
+            if !self.world.machines[node].on {
+                break;
+            }
+        }
         self.copies[node].card = self.images[node];
         self.ledger.note_image(node);
         self.world.apply(Fault::PowerOn(node));

@@ -87,8 +87,8 @@ fn a_stale_copy_of_a_disk_is_never_served() {
     let seeds =
         std::env::var("LATIDO_SIM_SEEDS").map_or(24, |text| text.parse().expect("a number"));
     // 187: a peer's first frames passed for those of an earlier release. 380: two owners with
-    // connected disks outbid each other.
-    let failed = [187, 380]
+    // connected disks outbid each other. The third: the simulator swapped a running node's card.
+    let failed = [187, 380, 256_401_987_525_790]
         .into_iter()
         .chain(0..seeds)
         .filter_map(|seed| Some((seed, disk_swarm::run(seed).err()?)));
