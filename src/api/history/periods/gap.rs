@@ -187,9 +187,7 @@ fn explain(
     // Until the owner is back, assume that it went down together with the last other node.
     let estimates = all.iter().filter_map(|it| it.restart).filter_map(went_down);
     let estimate = estimates.map(|(at, _)| at).max_by(f64::total_cmp).map(|at| (at, "power"));
-    if let Some((at, cause)) =
-        earlier.went_down().or(estimate).filter(|_| !on(AccountMutation::ForgetsBlackouts))
-    {
+    if let Some((at, cause)) = earlier.went_down().or(estimate) {
         first.outage.span.from = first.outage.span.from.min(at);
         (first.outage.cause, first.outage.planned) = (cause.to_owned(), false);
         (first.why, first.owner) = (None, None);
