@@ -6,6 +6,7 @@
 //! ([`IncidentLog`]), so that each notification is sent once even if a node dies. Start with
 //! [`Notifier`].
 mod channel;
+mod contact;
 mod delivery;
 mod events;
 mod headline;

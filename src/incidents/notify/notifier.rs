@@ -1,4 +1,5 @@
 //! One node's notifier: it reads the histories and the status, and says what to send.
+use super::contact::PeerContact;
 use super::incident::Incident;
 use super::message::{self, MessageOrigin, Notification};
 use super::pending::{self, IncidentUpdate};
@@ -10,7 +11,6 @@ use latido_api::health::HealthState;
 use latido_api::history::{self, Record};
 use latido_api::report::{GroupReport, Report};
 use latido_messages::Message;
-use std::collections::{BTreeMap, BTreeSet};
 
 /// Seconds for the peers to learn that this node is about to send a notification.
 pub const ANNOUNCE_DELAY_S: f64 = 1.5;
@@ -24,10 +24,6 @@ const PEER_HISTORY_TIME: f64 = 60.0;
 const BATCH: usize = 500;
 /// Time to read this node's whole history, in seconds.
 const OWN_HISTORY_TIME: f64 = 15.0;
-/// Seconds to wait for a peer to say what it has sent.
-const CONTACT_TIME: f64 = 5.0;
-/// More seconds than this between two readings mean that the machine has stood still.
-const PAUSE_MAX: f64 = 3.0;
 
 /// The channels, the incidents and their delivery state.
 #[derive(Clone, Debug, Default)]
@@ -39,15 +35,9 @@ pub struct Notifier {
     pub(super) ledger: IncidentLog,
     pub(super) snapshot: ServingSnapshot,
     pub(super) peers: Vec<NotifyPeer>,
-    /// The peers that may be back in reach but have not said what they have sent, and since when.
-    awaited: BTreeMap<String, f64>,
-    /// The peers whose engines are heard, but not their companions.
-    missed: BTreeSet<String>,
-    is_isolated: bool,
+    contact: PeerContact,
     /// It waits for the clock to be set, and leaves the sending to the peers.
     is_waiting: bool,
-    /// When it last read its inputs.
-    read_at: Option<f64>,
     /// The number and time of each node's last record that the outages were derived from.
     followed: Vec<Option<(u64, f64)>>,
     /// `latido notify test` is pending.
@@ -151,28 +141,8 @@ impl Notifier {
             reports: peer.channels.to_vec(),
             ago: peer.ago,
         }));
-        // A peer that was out of reach may have sent what is due here.
-        let (now, is_isolated) = (inputs.time.now, status.is_some_and(|report| report.cut_off));
-        let has_paused = self.read_at.replace(now).is_none_or(|at| now > at + PAUSE_MAX);
-        if std::mem::replace(&mut self.is_isolated, is_isolated) && !is_isolated || has_paused {
-            self.await_peers(now);
-        }
-        for peer in &inputs.peers {
-            let is_missed = !peer.is_reachable && is_alive(peer.name);
-            if is_missed && self.missed.insert(peer.name.to_owned()) {
-                self.awaited.insert(peer.name.to_owned(), now);
-            } else if !is_missed {
-                self.missed.remove(peer.name);
-            }
-            let has_told = |since: &f64| peer.is_reachable && now - peer.ago >= *since;
-            if self.awaited.get(peer.name).is_some_and(has_told) {
-                self.awaited.remove(peer.name);
-            }
-        }
-    }
-
-    fn await_peers(&mut self, now: f64) {
-        self.awaited = self.peers.iter().map(|it| (it.name.clone(), now)).collect();
+        let is_isolated = status.is_some_and(|report| report.cut_off);
+        self.contact.read(&inputs.peers, is_alive, is_isolated, inputs.time.now);
     }
 
     /// Makes the incidents agree with the outages in the histories, if those may have changed.
@@ -236,7 +206,7 @@ impl Notifier {
                 self.note_new_link(now);
             }
             if ["stalled", "link-up"].contains(&&*record.event) && record.node == self.node {
-                self.await_peers(now);
+                self.peers.iter().for_each(|peer| self.contact.wait_for(&peer.name, now));
             }
             self.ledger.seen.insert(node.to_owned(), record.number);
         }
@@ -287,8 +257,7 @@ impl Notifier {
     pub(super) fn due(&self, channel: &NotifyChannel) -> Option<Vec<IncidentUpdate>> {
         let now = self.snapshot.now;
         let is_paused = self.ledger.deliveries.get(&channel.id).is_some_and(|it| now < it.next);
-        let is_awaiting = self.awaited.values().any(|since| now < since + CONTACT_TIME);
-        if is_paused || is_awaiting || self.is_waiting {
+        if is_paused || self.contact.is_waiting(now) || self.is_waiting {
             return None;
         }
         let next = pending::next_notification(&self.ledger, channel, &self.snapshot);

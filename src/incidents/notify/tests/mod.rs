@@ -405,6 +405,19 @@ fn notifications_use_the_channels_language() {
 }
 
 #[test]
+fn a_flapping_link_does_not_hold_back_an_alarm() {
+    let mut pair = Pair::new(&notify());
+    pair.takeover(2);
+    for number in 100..115 {
+        let up = Record::new("link-up", "notice", "eth1 is up");
+        let up = Record { node: "pi".into(), number, time: pair.now, ..up };
+        pair.companions[0].notifier.take("pi", &[up], &time(pair.now));
+        pair.advance(2.0);
+    }
+    assert_eq!(pair.titles().len(), 1, "{:?}", pair.titles());
+}
+
+#[test]
 fn a_restart_forgets_nothing() {
     let mut pair = Pair::new(&notify());
     pair.companions[0].online = false;
