@@ -100,15 +100,17 @@ impl Incident {
 
     /// Whether it is an outage that has ended, and this takeover happened during it.
     fn includes(&self, takeover: &IncidentEvent) -> bool {
-        let Some(ended) = self.outage.as_ref().and(self.ended) else { return false };
-        takeover.taken() == Some(self.kind().1) && (self.began..ended).contains(&takeover.happened)
-            || self.is_named_by(takeover)
-    }
-
-    /// Whether a takeover names this outage. One after a stop by hand still names the last period.
-    fn is_named_by(&self, takeover: &IncidentEvent) -> bool {
-        takeover.outage.as_ref().is_some_and(|name| self.names.contains(name))
-            && Some(takeover.happened - CAUSE_WINDOW) < self.ended
+        let Some((facts, ended)) = self.outage.as_ref().zip(self.ended) else { return false };
+        let is_during = |margin| (self.began - margin..ended + margin).contains(&takeover.happened);
+        let is_its = match &takeover.outage {
+            // One after a stop by hand still names the last period.
+            Some(name) if self.names.contains(name) => takeover.happened < ended + CAUSE_WINDOW,
+            // Its node has missed a period.
+            Some(_) if !self.names.is_empty() => is_during(0.0),
+            // An earlier release names no periods.
+            _ => is_during(if facts.cause == "node-dead" { CAUSE_WINDOW } else { 0.0 }),
+        };
+        is_its && takeover.taken() == Some(self.kind().1)
     }
 
     /// Whether the next notification will tell that takeover. An all-clear does not, nor does the
@@ -118,24 +120,7 @@ impl Incident {
             let sent = self.notified.get(channel);
             sent.is_none_or(|it| self.ended.is_none() && !it.events.contains(&takeover.key))
         };
-        !self.has(CUT_OFF) && self.takeover_of(outage).is_some_and(is_news)
-    }
-
-    /// Its event for the takeover that has ended `outage`.
-    fn takeover_of(&self, outage: &Incident) -> Option<&IncidentEvent> {
-        let (facts, ended) = outage.outage.as_ref().zip(outage.ended)?;
-        self.events.iter().filter(|it| it.taken() == Some(outage.kind().1)).find(|it| {
-            match &it.outage {
-                // After a stop by hand, the period's name belongs to that.
-                Some(_) if facts.follows_stop => (facts.since..ended).contains(&it.happened),
-                Some(_) if !outage.names.is_empty() => outage.is_named_by(it),
-                // An earlier release names no periods.
-                _ => {
-                    facts.cause == "node-dead"
-                        && (facts.since - CAUSE_WINDOW..ended + CAUSE_WINDOW).contains(&it.happened)
-                }
-            }
-        })
+        !self.has(CUT_OFF) && self.events.iter().find(|it| outage.includes(it)).is_some_and(is_news)
     }
 
     /// Takes the times and the cause from `true_one`. Returns whether anything has changed.
