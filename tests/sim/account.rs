@@ -40,6 +40,8 @@ const FAILED_ONCE: &[(&str, &[u64])] = &[
     ("an outage was mistaken for a relapse", &[1_054_425, 2_078_138]),
     ("a peer's date reached back across a stop by hand", &[254_757_199_541_294]),
     ("a clock step repeated an all-clear", &[1_325_462]),
+    ("a node that resumed served for a moment beside the owner", &[2_457_749]),
+    ("a peer that was reloading dated an outage", &[2_667_126]),
 ];
 
 #[test]

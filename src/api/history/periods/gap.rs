@@ -205,7 +205,8 @@ fn correct_guess(
     let has_seen = |it: &&&Testimony| it.after == Some(index) && it.absence.is_none();
     let witnesses = all.iter().filter(has_seen).filter(|it| it.source == EndSource::Witness);
     let only_owner_knows = witnesses.clone().next().is_none();
-    if earlier.may_end_at(from) && all.iter().all(|it| has_seen(&it)) && !only_owner_knows {
+    let is_possible = earlier.may_end_at(from) && earlier.owner_ended.is_none_or(|at| at >= from);
+    if is_possible && all.iter().all(|it| has_seen(&it)) && !only_owner_knows {
         return;
     }
     let seen = witnesses.filter_map(|it| Some(began_after(it.parts.first()?.first, earlier)));

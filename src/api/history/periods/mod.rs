@@ -108,6 +108,7 @@ pub(super) fn gaps<'a>(
         records.sort_by_key(|record| record.number.wrapping_sub(1));
         timeline.read_node(&records);
     }
+    timeline.drop_inner_periods();
     let order = timeline.order();
     let mut by_period: BTreeMap<Option<usize>, Vec<&Testimony>> = BTreeMap::new();
     for testimony in timeline.testimonies.iter().filter(|it| timeline.stands(it)) {
@@ -325,6 +326,22 @@ impl<'a> ServiceTimeline<'a> {
     fn is_refuted(&self, period: usize) -> bool {
         let RecordedPeriod { refuted, seen, .. } = self.periods[period];
         refuted.is_some_and(|at| seen < at)
+    }
+
+    /// Drops the periods that a node has begun before it learned that a peer was serving already.
+    /// What that node says about the time before is then about the gap before the peer's period.
+    fn drop_inner_periods(&mut self) {
+        for index in 1..self.testimonies.len() {
+            let Testimony { after, until, ref parts, restart, .. } = self.testimonies[index];
+            let Some((inner, (outer, record))) = after.zip(until) else { continue };
+            let is_unbroken = parts.is_empty() && restart.is_none() && record.lost_ms.is_none();
+            let (began, trust) = self.periods[outer].began;
+            if is_unbroken && trust == 3 && !self.periods[inner].may_end_at(began + SKEW) {
+                self.periods[inner].refuted = Some(f64::MAX);
+                let before = &mut self.testimonies[index - 1];
+                (before.until, before.absence) = (until, Some(Absence::Stalled));
+            }
+        }
     }
 
     /// The periods by their beginnings, but never against the order in which a node has seen them.
