@@ -199,7 +199,7 @@ impl ControlRequest {
             let troubles = syncs.or(self.uplinks.as_mut().map(|uplinks| &mut uplinks.troubles));
             if !self.messages.is_empty() {
                 self.messages = MessageTable::default();
-            } else if troubles.and_then(Vec::pop).is_none() {
+            } else if troubles.and_then(Vec::pop).is_none() && self.problems.pop().is_none() {
                 break;
             }
         }

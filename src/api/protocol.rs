@@ -4,6 +4,7 @@ use super::companions::{SyncReport, UplinksReport};
 use super::watched::WatchesReport;
 use crate::Names;
 use crate::history::Record;
+use crate::problems::ProblemRow;
 use latido_core::id::{GroupId, GroupSet};
 use latido_core::io::{Command, Refusal};
 use latido_messages::{Message, MessageTable, msg};
@@ -79,6 +80,9 @@ pub struct ControlRequest {
     /// For `told`: the state of the watched services.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub watches: Option<WatchesReport>,
+    /// For `peer-problems`: the problems that `node` reports.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub problems: Vec<ProblemRow>,
     /// The message id and arguments of each text in this reply, for translation.
     #[serde(default, skip_serializing_if = "MessageTable::is_empty")]
     pub messages: MessageTable,
@@ -106,6 +110,7 @@ impl ControlRequest {
             sync: None,
             uplinks: None,
             watches: None,
+            problems: Vec::new(),
             messages: MessageTable::default(),
         }
     }
@@ -206,6 +211,8 @@ pub enum Order {
     Tickle,
     /// Get what has happened since the companion `tickle` last asked.
     TickleNews,
+    /// Store the problems that a peer reports, for the status.
+    PeerProblems,
 }
 
 impl Order {
@@ -254,6 +261,7 @@ impl Order {
             Order::Drill => "drill",
             Order::Tickle => "tickle",
             Order::TickleNews => "tickle-news",
+            Order::PeerProblems => "peer-problems",
         }
     }
 }
@@ -348,7 +356,7 @@ pub fn command(request: &ControlRequest, names: &Names) -> Result<Option<Command
         Order::Sync | Order::Uplink | Order::Told | Order::UseUplink => None,
         Order::Balance | Order::Drain | Order::Enable | Order::Drill => None,
         Order::AllChecks | Order::ServerChecked | Order::Tracked | Order::Warn => None,
-        Order::Tickle | Order::TickleNews => None,
+        Order::Tickle | Order::TickleNews | Order::PeerProblems => None,
         Order::Unfit => Some(Command::Standby),
         Order::Fit => Some(Command::Failback(GroupSet::EMPTY)),
         Order::TryKey => {

@@ -194,6 +194,9 @@ pub struct NodeReport {
     /// The node's IP address on each link that has one.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub paths: Vec<crate::dial::PeerPath>,
+    /// The problems that a peer reports of itself, if the web companions are in contact.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub problem_rows: Vec<crate::problems::ProblemRow>,
 }
 
 impl NodeReport {

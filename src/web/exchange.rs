@@ -289,8 +289,15 @@ fn next_poll(web: &WebState, node: &str) -> PeerRequest {
 async fn poll_connection(web: &Arc<WebState>, node: &str) -> Result<(), Message> {
     let (GreetedPeer { mut connection, .. }, path) = connect(web, node).await?;
     let poll = async {
+        let mut had_problems = true;
         loop {
-            take(web, node, send(web, &mut connection, &next_poll(web, node)).await?);
+            let update = send(web, &mut connection, &next_poll(web, node)).await?;
+            let relay = latido_api::problems::relay(node, update.status.as_ref());
+            take(web, node, update);
+            let has_problems = !relay.problems.is_empty();
+            if std::mem::replace(&mut had_problems, has_problems) || has_problems {
+                web.engine.order(&relay).await;
+            }
         }
     };
     let path_failure = async {

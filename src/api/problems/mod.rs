@@ -5,6 +5,7 @@ mod kinds;
 mod local_node;
 mod merge;
 mod peers;
+mod relayed;
 mod rows;
 #[cfg(test)]
 mod tests;
@@ -14,6 +15,7 @@ pub use kinds::{
     ProblemEvidence, ProblemKind, ProblemNotice, ProblemPolicy, ProblemScope, ProblemSeverity,
 };
 pub use merge::{ClusterProblem, of_cluster};
+pub use relayed::{relay, with_relayed};
 pub use rows::{NodeProblem, ProblemRow, ProblemState, complete, of_node};
 
 use crate::report::{GroupReport, NodeReport, Report};

@@ -1,7 +1,7 @@
 //! The problems of one node, and their rows in a report.
 use super::{ProblemEvidence, ProblemKind, ProblemSeverity, derive, full_sentence};
 use crate::report::{NodeReport, Report};
-use latido_messages::Message;
+use latido_messages::{Message, MessageTable};
 use serde::{Deserialize, Serialize};
 
 /// Seconds after the engine's start in which the peers have not said everything yet.
@@ -48,6 +48,20 @@ pub struct NodeProblem {
     pub state: ProblemState,
     /// The problem and its fix.
     pub message: Message,
+}
+
+impl ProblemRow {
+    pub(super) fn of(problem: NodeProblem, messages: &mut MessageTable) -> ProblemRow {
+        let NodeProblem { kind, subject, state, message } = problem;
+        let (code, severity) = (kind.policy().code.into(), kind.policy().severity.word().into());
+        ProblemRow { code, subject, state, severity, text: messages.add(&message) }
+    }
+
+    pub(super) fn problem(&self, messages: &MessageTable) -> NodeProblem {
+        let problem =
+            ProblemKind::of_code(&self.code).about(&self.subject, messages.get(&self.text));
+        NodeProblem { state: self.state, ..problem }
+    }
 }
 
 impl ProblemKind {
@@ -115,11 +129,8 @@ pub fn complete(report: &mut Report, measured: Vec<NodeProblem>) {
     }
     let mut rows = Vec::new();
     for problem in with(report, measured.into_iter()) {
-        let text = report.messages.add(&problem.message);
-        report.problems.extend(problem.is_listed().then(|| text.clone()));
-        let (policy, NodeProblem { subject, state, .. }) = (problem.kind.policy(), problem);
-        let (code, severity) = (policy.code.to_owned(), policy.severity.word().to_owned());
-        rows.push(ProblemRow { code, subject, state, severity, text });
+        report.problems.extend(problem.is_listed().then(|| problem.message.as_str().to_owned()));
+        rows.push(ProblemRow::of(problem, &mut report.messages));
     }
     report.problem_rows = Some(rows);
 }
@@ -134,10 +145,5 @@ pub fn of_node(report: &Report) -> Vec<NodeProblem> {
         all.extend(with(report, report.defects.iter().map(other)));
         return all;
     };
-    let read = |row: &ProblemRow| {
-        let problem =
-            ProblemKind::of_code(&row.code).about(&row.subject, report.messages.get(&row.text));
-        NodeProblem { state: row.state, ..problem }
-    };
-    rows.iter().map(read).collect()
+    rows.iter().map(|row| row.problem(&report.messages)).collect()
 }

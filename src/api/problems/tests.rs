@@ -112,3 +112,22 @@ fn the_generated_problem_codes_are_current() {
     }
     latido_testing::assert_generated("docs/troubleshooting.md", "src/api/problems/kinds.rs", &text);
 }
+
+#[test]
+fn a_peers_own_problems_are_listed_once_and_only_while_it_is_heard() {
+    let full = ProblemKind::StateDir.about("", "the disk is full".into());
+    let mut beta = Report { node: "beta".into(), ..Report::default() };
+    complete(&mut beta, vec![full.clone(), ProblemKind::NodeSilent.about("", "stale".into())]);
+    let mut alfa = alone();
+    alfa.nodes[1].problem_rows = relay("beta", Some(&beta)).problems;
+    let about = |report: &Report, words: &str| {
+        let all = with_relayed(report).into_iter().map(|it| String::from(it.message));
+        Vec::from_iter(all.filter(|it| it.contains(words)))
+    };
+    assert_eq!(about(&alfa, "disk"), [""; 0], "beta is dead");
+    alfa.nodes[1].state = "alive".into();
+    assert_eq!(about(&alfa, "disk"), ["beta reports: the disk is full."]);
+    assert_eq!(about(&alfa, "stale"), [""; 0], "alfa judges that itself");
+    complete(&mut alfa, vec![full]);
+    assert_eq!(about(&alfa, "disk"), ["the disk is full."]);
+}

@@ -2,10 +2,11 @@
 use super::{fence, wrapped};
 use crate::cli::{balance, mon, sync, uplink};
 use latido_api::health::{HealthReport, HealthState};
+use latido_api::problems::{NodeProblem, with_relayed};
 use latido_api::report::{GroupReport, NodeReport, PeerLinkReport, Report};
 use latido_api::verdict::{Verdict, VerdictLevel, next_owner, standing_risk, verdict};
 use latido_api::volumes::volumes_of;
-use latido_api::{guards, placement, problem_messages, span, span_message, versions};
+use latido_api::{guards, placement, span, span_message, versions};
 use latido_core::io::{LinkState, NodeState, Phase};
 use latido_core::time::Duration;
 use latido_messages::{Language, Message, ids, msg};
@@ -19,14 +20,14 @@ pub(super) fn screen(report: &Report, colour: bool, language: Language) -> Strin
     if !text.is_empty() {
         text.push('\n');
     }
-    let problems = problem_messages(report);
+    let problems = with_relayed(report);
     let is_well = problems.is_empty();
-    text.extend(verdict_lines(report, is_well).map(paragraph));
+    text.extend(verdict_lines(report, &problems).map(paragraph));
     text.push('\n');
     if !is_well {
         let (on, off) = if colour { ("\x1b[1;31m", "\x1b[0m") } else { ("", "") };
         let _ = writeln!(text, "{on}{}{off}", render(msg!(status_problems)));
-        text.extend(problems.into_iter().map(|problem| wrapped("  ! ", "    ", &render(problem))));
+        text.extend(problems.into_iter().map(|it| wrapped("  ! ", "    ", &render(it.message))));
         text.push('\n');
     }
     text.push_str(&daemon_lines(report, language));
@@ -64,9 +65,11 @@ pub(super) fn screen(report: &Report, colour: bool, language: Language) -> Strin
 }
 
 /// The page's verdict, who serves, and the standing risk.
-fn verdict_lines(report: &Report, is_well: bool) -> impl Iterator<Item = Message> {
+fn verdict_lines(report: &Report, problems: &[NodeProblem]) -> impl Iterator<Item = Message> {
+    let is_blocked =
+        !report.blocking.is_empty() || problems.iter().any(|it| it.kind.blocks_clients());
     let Verdict { level, message } =
-        verdict(report, report.groups.iter(), !report.blocking.is_empty(), is_well);
+        verdict(report, report.groups.iter(), is_blocked, problems.is_empty());
     let serving = report.nodes.iter().filter_map(|node| {
         let own = report.groups.iter().filter(|it| it.owner.as_ref() == Some(&node.name));
         let own = own.filter(|it| it.health.state == HealthState::Serving);

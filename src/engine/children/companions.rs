@@ -104,6 +104,7 @@ const WEB: CompanionSpec = CompanionSpec {
             Desk,
             Order::Balance,
             Note,
+            PeerProblems,
             Standby,
             Takeover,
             Failback,

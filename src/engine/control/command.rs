@@ -9,11 +9,12 @@ use crate::state::tracking::TrackedResult;
 use latido_api::Quality;
 use latido_api::checks::CheckFinding;
 use latido_api::history::Record;
+use latido_api::problems::ProblemRow;
 use latido_api::protocol::{self, ControlReply, ControlRequest, Order};
 use latido_api::states::StateWord;
 use latido_core::io::Command;
 use latido_core::time::Duration;
-use latido_messages::Message;
+use latido_messages::{Message, MessageTable};
 
 /// The exclusive upper limit for a duration in a request, in milliseconds.
 pub(super) const LONGEST: u64 = 366 * 86_400_000;
@@ -63,6 +64,7 @@ pub(super) enum DirectCommand<'a> {
     TickleNews,
     Note(&'a Record),
     Told(CompanionNews<'a>),
+    PeerProblems(&'a str, &'a [ProblemRow], &'a MessageTable),
     Watchdog {
         begins: bool,
         is_sure: bool,
@@ -139,6 +141,10 @@ impl<'a> ControlCommand<'a> {
             Order::TickleNews => Direct(DirectCommand::TickleNews),
             Order::Note => Direct(DirectCommand::Note(event(request)?)),
             Order::Told => Direct(DirectCommand::Told(news(request))),
+            Order::PeerProblems => {
+                let node = request.node.as_deref().unwrap_or_default();
+                Direct(DirectCommand::PeerProblems(node, &request.problems, &request.messages))
+            }
             Order::WatchdogTest => Direct(DirectCommand::Watchdog { begins: true, is_sure }),
             Order::WatchdogResume => Direct(DirectCommand::Watchdog { begins: false, is_sure }),
             Order::Condition => Direct(condition(request, why())?),

@@ -45,6 +45,9 @@ pub(super) fn answer(
         }
         DirectCommand::Note(event) => Ok(history::note(event, journal, facts)),
         DirectCommand::Told(news) => Ok(companion_reports::store_report(news, journal, facts)),
+        DirectCommand::PeerProblems(node, rows, messages) => {
+            Ok(companion_reports::store_peer_problems(node, rows, messages, facts))
+        }
         DirectCommand::Watchdog { begins, is_sure } => {
             Ok(watchdog::test(&facts.watchdog, begins, is_sure))
         }

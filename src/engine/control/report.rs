@@ -98,6 +98,7 @@ pub(super) fn build(
     facts.kinds.iter().for_each(|kind| kind.report(&mut report));
     latido_api::own_links::explain(&mut report);
     facts.told.add_messages(&mut report.messages);
+    facts.told.add_peer_problems(&mut report);
     latido_api::copies::correct(&mut report);
     latido_api::problems::complete(&mut report, defects(snapshot, facts));
     report

@@ -2,7 +2,9 @@
 use super::facts::Facts;
 use latido_api::companions::{SyncReport, UplinkState, UplinksReport};
 use latido_api::history::Journal;
+use latido_api::problems::ProblemRow;
 use latido_api::protocol::ControlReply;
+use latido_api::report::Report;
 use latido_api::tickle::TickleNews;
 use latido_api::watched::WatchesReport;
 use latido_config::{FileSync, UPLINK_CONDITION};
@@ -28,6 +30,8 @@ struct ReportTable {
     /// The manually selected uplink.
     wanted: Option<String>,
     watches: Option<(WatchesReport, Instant)>,
+    /// The peers' own problems, by node.
+    peer_problems: BTreeMap<String, (Vec<ProblemRow>, MessageTable, Instant)>,
     /// The number of reloads so far.
     reloads: u64,
     on_record: Option<OnRecord>,
@@ -98,6 +102,18 @@ impl CompanionReports {
         syncs.chain(uplinks).for_each(|messages| to.absorb(&mut messages.clone()));
     }
 
+    /// Adds the problems that the peers report.
+    pub(crate) fn add_peer_problems(&self, to: &mut Report) {
+        let table = self.lock();
+        for node in to.nodes.iter_mut().filter(|node| !node.me && node.is_heard()) {
+            let known = table.peer_problems.get(&node.name);
+            if let Some((rows, messages, _)) = known.filter(|(.., at)| at.elapsed() < HOLDS) {
+                node.problem_rows.clone_from(rows);
+                to.messages.absorb(&mut messages.clone());
+            }
+        }
+    }
+
     /// Whether a companion sets this condition.
     pub(crate) fn has(&self, condition: &str) -> bool {
         let mut syncs = self.syncs().into_iter().map(|sync| FileSync::condition(&sync.group));
@@ -121,6 +137,21 @@ impl CompanionReports {
 pub(crate) fn tickle_news(facts: &Facts) -> TickleNews {
     let reloads = facts.told.lock().reloads;
     TickleNews { ok: true, reloads, ended: facts.resource_board.take_ended() }
+}
+
+/// Replaces the problems that a peer reports.
+pub(crate) fn store_peer_problems(
+    node: &str,
+    rows: &[ProblemRow],
+    messages: &MessageTable,
+    facts: &Facts,
+) -> ControlReply {
+    if !facts.names.nodes.iter().any(|name| name == node) {
+        return ControlReply::no(format!("there is no node {node}"), "request the settings");
+    }
+    let problems = (rows.to_vec(), messages.clone(), Instant::now());
+    facts.told.lock().peer_problems.insert(node.to_owned(), problems);
+    ControlReply::done(None)
 }
 
 /// The report of the companion `sync`, `uplink` or `monitor`.

@@ -7,6 +7,7 @@ status-maintenance = MAINTENANCE on { $node }, { $left ->
 status-maintenance-others = MAINTENANCE on { $nodes }: no action is taken on failures there, until
     `latido maintenance off --all`
 status-problems = PROBLEMS
+status-peer-problem = { $node } reports: { $text }
 status-daemon = { $node } (this node), { $state ->
         [ending] shutting down
         [ready] ready

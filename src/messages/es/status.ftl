@@ -7,6 +7,7 @@ status-maintenance = MANTENIMIENTO en { $node }, { $left ->
 status-maintenance-others = MANTENIMIENTO en { $nodes }: allí no se actúa ante los fallos, hasta
     `latido maintenance off --all`
 status-problems = PROBLEMAS
+status-peer-problem = { $node } informa: { $text }
 status-daemon = { $node } (este nodo), { $state ->
         [ending] terminando
         [ready] listo

@@ -53,3 +53,25 @@ fn an_address_conflict_is_notified() {
     });
     assert!(alert.text.contains("10.77.0.100"), "{alert:?}");
 }
+
+#[test]
+fn the_status_on_the_owner_lists_a_problem_that_only_the_standby_can_see() {
+    let (scene, _site) = Site::pair("", "");
+    let begins_with = |verdict: &str| {
+        let status = || Some(scene.latido_ok("pi", &["status"]));
+        wait_for(LIMIT, verdict, || status().filter(|text| text.starts_with(verdict)))
+    };
+    begins_with("All is well");
+    let path = scene.path("laptop", "latido.toml");
+    let config = std::fs::read_to_string(&path).expect("read");
+    scene.write("laptop", "latido.toml", "[[group");
+    // A file that has just changed may still be in an editor.
+    let file = std::fs::File::open(&path).expect("opened");
+    file.set_modified(std::time::SystemTime::now() - LIMIT).expect("dated");
+    let text = begins_with("All services are running, but something needs attention.");
+    assert!(text.contains("! laptop reports:") && text.contains("latido check"), "{text}");
+    // A monitoring system asks each node, and must not get the alarm twice.
+    scene.latido_ok("pi", &["status", "--check"]);
+    scene.write("laptop", "latido.toml", &config);
+    begins_with("All is well");
+}
