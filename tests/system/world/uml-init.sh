@@ -38,5 +38,9 @@ mount -n -t hostfs -o "$home/shared" shared /run/shared
 exec >>/run/shared/output 2>&1
 modprobe -a $(cat /run/shared/modules)
 ip link set lo up
+# The clock is this machine's, so Latido need not wait for a time server. This is adjtimex(2) with
+# ADJ_MAXERROR and ADJ_STATUS, both zero.
+# shellcheck disable=SC2016
+perl -e 'syscall(159, my $timex = pack "I x204", 0x14) >= 0 or die "adjtimex: $!"'
 set +e
 . /run/shared/script
