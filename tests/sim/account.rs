@@ -1,10 +1,10 @@
 //! The history and the notifications, compared with what a client and a phone have seen.
-use latido_sim::account;
+use latido_sim::account::{self, Pace};
 
 #[test]
 fn users_are_told_what_happened() {
     for seed in 1..=40 {
-        account::run(seed).unwrap_or_else(|why| panic!("{why}\nseed {seed}"));
+        account::run(seed, Pace::Mixed).unwrap_or_else(|why| panic!("{why}\nseed {seed}"));
     }
 }
 
@@ -42,23 +42,39 @@ const FAILED_ONCE: &[(&str, &[u64])] = &[
     ("a clock step repeated an all-clear", &[1_325_462]),
     ("a node that resumed served for a moment beside the owner", &[2_457_749]),
     ("a peer that was reloading dated an outage", &[2_667_126]),
+    ("a node that lost its voters one by one invented an outage", &[265_112_483_537_274]),
+    ("the judge expected news of a short planned outage", &[300_016_925]),
+];
+
+/// The same for bursts.
+const BURSTS_FAILED_ONCE: &[(&str, &[u64])] = &[
+    ("the owner repeated an isolated peer's guess", &[500_007_149, 500_045_497]),
+    ("an outage took the name of one after a stop by hand", &[500_016_544]),
+    ("the owner was back before anyone could take over", &[500_022_769]),
+    ("a stop by hand was blamed on the dead owner", &[500_033_656, 500_035_880]),
 ];
 
 #[test]
 fn accounts_that_were_once_wrong() {
-    for (cause, seeds) in FAILED_ONCE {
-        for seed in *seeds {
-            account::run(*seed).unwrap_or_else(|why| panic!("{why}\nseed {seed}: {cause}"));
+    for (pace, all) in [(Pace::Mixed, FAILED_ONCE), (Pace::Burst, BURSTS_FAILED_ONCE)] {
+        for (cause, seeds) in all {
+            for seed in *seeds {
+                account::run(*seed, pace)
+                    .unwrap_or_else(|why| panic!("{why}\nseed {seed}: {cause}"));
+            }
         }
     }
 }
 
-/// Lists the seeds that fail. `LATIDO_SIM_SEEDS=…` sets their number (default 200).
+/// Lists the bursts that fail. `LATIDO_SIM_SEEDS=…` sets their number (default 200), and
+/// `LATIDO_SIM_SEED=…` the first.
 #[test]
-#[ignore = "for comparing two versions"]
-fn failing_accounts() {
-    let seeds = std::env::var("LATIDO_SIM_SEEDS").map_or(200, |it| it.parse().expect("a number"));
-    let failed = (1..=seeds).filter_map(|seed| Some((seed, account::run(seed).err()?.what)));
-    let count = failed.inspect(|(seed, what)| println!("seed {seed}: {what}")).count();
+#[ignore = "a search for rare faults"]
+fn failing_bursts() {
+    let number = |name, default| std::env::var(name).map_or(default, |it| it.parse().expect(name));
+    let (first, seeds) = (number("LATIDO_SIM_SEED", 1_u64), number("LATIDO_SIM_SEEDS", 200));
+    let failed =
+        (first..first + seeds).filter_map(|it| Some((it, account::run(it, Pace::Burst).err()?)));
+    let count = failed.inspect(|(seed, why)| println!("{why}\nseed {seed}")).count();
     assert_eq!(count, 0, "of {seeds} seeds");
 }

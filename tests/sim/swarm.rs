@@ -230,7 +230,8 @@ fn disk_seeds() {
 
 #[test]
 fn account_seeds() {
-    swarm(|seed| latido_sim::account::run(seed).unwrap_or_else(|why| panic!("{why}\nseed {seed}")));
+    use latido_sim::account::{Pace, run};
+    swarm(|seed| run(seed, Pace::Mixed).unwrap_or_else(|why| panic!("{why}\nseed {seed}")));
 }
 
 #[test]

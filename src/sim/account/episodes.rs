@@ -47,25 +47,39 @@ impl Episode {
     }
 }
 
-/// A few episodes. They follow each other closely or after a pause, and some overlap.
-pub(super) fn draw(setup: &Setup, random: &mut Random) -> Vec<Episode> {
-    let (mut all, mut calm) = (Vec::<Episode>::new(), 40 * SECOND);
+/// How the episodes of a run are spread over time.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Pace {
+    /// They follow each other closely or after a pause, and some overlap.
+    Mixed,
+    /// They are short, and each begins before the nodes have recovered from the last.
+    Burst,
+}
+
+/// A few episodes.
+pub(super) fn draw(setup: &Setup, pace: Pace, random: &mut Random) -> Vec<Episode> {
+    let is_burst = pace == Pace::Burst;
+    let (mut all, mut calm) = (Vec::<Episode>::new(), if is_burst { 0 } else { 40 * SECOND });
     let time = |random: &mut Random, least: u64, most: u64| {
         random.between(least * SECOND, most * SECOND) / STEP * STEP
     };
-    for _ in 0..random.between(2, 6) {
+    for _ in 0..random.between(2, if is_burst { 4 } else { 6 }) {
         let mishap = Mishap::draw(setup, random);
         // Nobody can notice a firewall while the standby has a fault of its own.
         let is_hidden = |it: Mishap| matches!(it, Mishap::Firewall(_));
         let last = all.last().filter(|it| !is_hidden(mishap) && !is_hidden(it.mishap));
         let from = match (last, random.below(4)) {
-            (Some(last), 0) => random.between(last.from + STEP, last.until + STEP) / STEP * STEP,
+            (None, _) if is_burst && all.is_empty() => time(random, 20, 40),
+            (Some(_), 0) if is_burst => calm + time(random, 1, 6),
+            (Some(last), choice) if choice == 0 || is_burst => {
+                random.between(last.from + STEP, last.until + STEP) / STEP * STEP
+            }
             (Some(_), 1 | 2) => calm + time(random, 1, 25),
             _ => calm + time(random, 70, 100),
         };
         let is_just_repaired = |it: &Episode| (it.until..=it.until + ADDRESS_DELAY).contains(&from);
         let from = from + if all.iter().any(is_just_repaired) { SECOND } else { 0 };
-        let (least, most) = [(2, 8), (8, 40), (100, 140)][random.index(3)];
+        let (least, most) = [(2, 8), (8, 40), (100, 140)][random.index(3 - usize::from(is_burst))];
         let until = from + time(random, least, most);
         calm = calm.max(until);
         all.push(Episode { mishap, from, until });

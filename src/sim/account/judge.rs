@@ -158,9 +158,10 @@ impl AccountSite<'_> {
             let span =
                 format!("the outage of {name} from {} s to {} s", seconds(from), seconds(to));
             // A node that has missed the service between two outages reports them as one.
+            let failed = all.iter().find(|it| !it.is_planned).map_or(from, |it| it.from);
             let includes_it = |it: &PhoneLine| {
                 let is_its = it.is_outage && it.subject == format!("group:{name}");
-                it.began < from + LAG
+                it.began < failed + LAG
                     && (is_its && it.ended.unwrap_or(it.at) > to
                         || it.tells_takeover_of(name) && it.at > to)
             };

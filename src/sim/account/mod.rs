@@ -7,6 +7,7 @@ mod node;
 mod phone;
 
 pub(crate) use client::SimClient;
+pub use episodes::Pace;
 
 use crate::fault::Fault;
 use crate::machine::PendingInput;
@@ -58,8 +59,8 @@ pub fn setup(seed: u64) -> Setup {
 ///
 /// # Errors
 /// The first [`Violation`]. A panic counts as one.
-pub fn run(seed: u64) -> Result<Summary, Violation> {
-    swarm::run_with(setup(seed), |world| AccountSite::new(world, seed).play())
+pub fn run(seed: u64, pace: Pace) -> Result<Summary, Violation> {
+    swarm::run_with(setup(seed), |world| AccountSite::new(world, seed).play(pace))
 }
 
 /// A cluster with its reporters, and the truth that they are judged by.
@@ -100,9 +101,9 @@ impl<'a> AccountSite<'a> {
         AccountSite { world, random, names, reporters, phone, episodes, presence }
     }
 
-    fn play(mut self) -> Result<(), Violation> {
+    fn play(mut self, pace: Pace) -> Result<(), Violation> {
         (0..self.world.setup.machines()).for_each(|it| self.world.apply(Fault::PowerOn(it)));
-        self.episodes = episodes::draw(&self.world.setup, &mut self.random);
+        self.episodes = episodes::draw(&self.world.setup, pace, &mut self.random);
         let repaired = self.episodes.iter().map(|it| it.until).max().unwrap_or(0);
         // Rate limits delay a notification by up to ten minutes.
         while self.world.now < repaired + 150 * SECOND

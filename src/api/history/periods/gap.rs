@@ -162,11 +162,18 @@ fn explain(
     };
     let causes = || witnesses().filter_map(|it| it.parts.first()).map(|part| part.cause);
     let end = first.outage.span.to;
-    let faults = || causes().filter(|it| !is_planned(cause(it)) && began(it) < end);
+    // All nodes may repeat an isolated peer's belief that the owner is dead, even the owner.
+    let has_run =
+        |it: &&&Testimony| it.absence.is_none() && it.restart.is_none() && it.until.is_some();
+    let of_living_owner =
+        witnesses().filter(has_run).find(|it| is_owner(it)).and_then(|it| it.parts.first());
+    let is_possible = |it: &&Record| cause(it) != "node-dead" || of_living_owner.is_none();
+    let faults =
+        || causes().filter(is_possible).filter(|it| !is_planned(cause(it)) && began(it) < end);
     // The owner knows why it fell silent.
     let own = faults().find(|it| earlier.is_some_and(|period| period.owner == Some(&it.node)));
     let better = match first.outage.cause.as_str() {
-        "node-dead" => own,
+        "node-dead" => own.or(of_living_owner.map(|it| it.first)),
         // The owner knows the names of its resources, also during a reload.
         same if own.is_some_and(|it| cause(it) == same) => own,
         "by-hand" | "drill" | "maintenance" => None,
@@ -177,8 +184,14 @@ fn explain(
         best.restart.is_some() && all.iter().all(|it| it.restart.is_some() || it.until.is_none());
     let Some(earlier) = earlier else { return };
     if best.source != EndSource::Estimate {
-        // The owner was back before anyone missed it.
-        if let Some((at, _)) = earlier.went_down().filter(|_| first.outage.cause == "boot") {
+        // The owner was back before anyone missed it, or before anyone could take over.
+        let fell_silent = earlier.heard > 0.0 && earlier.owner_ended.is_none();
+        let is_missed = match first.outage.cause.as_str() {
+            "boot" => true,
+            "by-hand" => false,
+            _ => first.outage.planned && fell_silent,
+        };
+        if let Some((at, _)) = earlier.went_down().filter(|_| is_missed) {
             first.outage.span.from = first.outage.span.from.min(at);
             first.blame_owner(earlier);
         }
@@ -232,6 +245,7 @@ fn name(outages: &mut [NamedOutage], all: &[&Testimony], gap: Span) {
         let is_it = |it: &&mut NamedOutage| {
             (it.outage.cause == "by-hand") == (cause(part.cause) == "by-hand")
                 && it.outage.span.from < part.first.time + SKEW
+                && part.from < it.outage.span.to + SKEW
         };
         if let Some(outage) = outages.iter_mut().rfind(is_it) {
             // A later record may span other outages too.

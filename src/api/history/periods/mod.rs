@@ -252,10 +252,9 @@ impl<'a> ServiceTimeline<'a> {
                         own.end_by_owner(record.time);
                     }
                 }
-                // A node that is cut off loses its peers one by one, and blames the first.
+                // A node that is cut off loses its peers one by one, and first takes that for an outage.
                 (_, "unknown") => {
-                    let first = open.parts[0].first;
-                    if cause(first) == "node-dead" && record.time < first.time + SKEW / 2.0 {
+                    if record.time < open.parts[0].first.time + SKEW / 2.0 {
                         open.absence.get_or_insert(Absence::Isolated);
                     }
                 }
@@ -283,7 +282,8 @@ impl<'a> ServiceTimeline<'a> {
                 _ => {
                     if open.parts.is_empty() {
                         if let Some(own) = own {
-                            own.end_by_owner(began_after(record, own));
+                            // After its isolation, it may repeat a peer's guess.
+                            own.owner_ended = own.owner_ended.or(Some(began_after(record, own)));
                             stall(record).inspect(|it| own.end_by_owner(began_after(it, own)));
                         }
                         open.absence = stall(record).map(|_| Absence::Stalled).or(open.absence);
