@@ -47,11 +47,11 @@ fn figures_of_commits() {
 #[ignore = "a measurement: benches/figures volumes"]
 fn figures_of_resyncs() {
     let files = [("/resync.py", include_str!("resync.py"))];
-    let site = pair(&Kit { files: &files, disk: 4 << 30, ..without_witness() });
-    set_resources(&site, r#"resources = [{ volume = "/srv/app", size = "3GiB" }]"#);
+    let site = pair(&Kit { files: &files, ..without_witness() });
+    set_resources(&site, r#"resources = [{ volume = "/srv/app", size = "780MiB" }]"#);
     site.does(0, CREATE);
     site.does(0, "sqlite3 /srv/app/db 'create table rows(row)'");
-    for (mbit_per_second, mib) in [(20, 150), (100, 450), (1000, 3000)] {
+    for (mbit_per_second, mib) in [(20, 100), (100, 300), (1000, 760)] {
         site.does(1, "drbdsetup pause-sync 100 && drbdadm invalidate app");
         // Make the standby's copy differ, or only checksums would be sent.
         let disk = "of=/dev/latido/app.data bs=1M iflag=fullblock oflag=direct";

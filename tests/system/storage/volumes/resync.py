@@ -29,7 +29,7 @@ def with_rate(action, seconds):
 usual = statistics.median(commits(8))
 assert os.system("drbdsetup resume-sync 100") == 0
 during, busy = with_rate(commits, 30)
-# DRBD raises its rate by a few MiB/s each second.
-idle = max(with_rate(time.sleep, 5)[1] for _ in range(8))
+time.sleep(6)
+_, idle = with_rate(time.sleep, 10)
 median = statistics.median(during)
 print(f"{usual:.0f} | {median:.0f} | {median / usual:.1f} | {max(during):.0f} | {busy:.1f} | {idle:.1f}")

@@ -29,7 +29,7 @@ pub(super) fn pair(kit: &Kit<'_>) -> Site {
         config: &format!("{}{GROUP}", kit.config),
         files: &[&files, kit.files].concat(),
         script: &format!("{}{}", include_str!("card.sh"), kit.script),
-        disk: kit.disk.max(1 << 30),
+        disk: 1 << 30,
         third: kit.third || has_witness,
         ..*kit
     });
