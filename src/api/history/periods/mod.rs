@@ -252,7 +252,7 @@ impl<'a> ServiceTimeline<'a> {
                         own.end_by_owner(record.time);
                     }
                 }
-                // A node that is cut off loses its peers one by one, and first takes that for an outage.
+                // A node that is cut off loses its peers one by one, and first presumes an outage.
                 (_, "unknown") => {
                     if record.time < open.parts[0].first.time + SKEW / 2.0 {
                         open.absence.get_or_insert(Absence::Isolated);
