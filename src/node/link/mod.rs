@@ -314,8 +314,8 @@ impl Port {
     }
 
     /// Closes the port and discards unsent output, which would block on a stuck line.
-    fn discard(self) {
-        if let PortKind::Serial(serial) = &self.kind {
+    fn discard(mut self) {
+        if let PortKind::Serial(serial) = &mut self.kind {
             serial.forget_output();
         }
     }

@@ -2,7 +2,8 @@
 //!
 //! With flow control, a dead peer or a three-wire cable would block the output. Instead, frames
 //! that a slow line cannot carry are dropped: at most one waits behind the driver's queue, and a
-//! newer one replaces it.
+//! newer one replaces it. That queue is also calculated from the baud rate, because a
+//! pseudo-terminal reports none, and a USB adapter hides its own buffer.
 //!
 //! DTR and RTS are up while the port is open. The kernel drops them on close (HUPCL), even after a
 //! crash. The peer sees them on its DSR, DCD and CTS inputs.
@@ -10,6 +11,7 @@ use super::bus::{BusAccess, FrameOwner};
 use super::modem_lines::{self, LineWatcher, LinesSeen};
 use super::serial_reader::SerialReader;
 use super::{LossCause, OpenFailure, PortCounters, Received, Sent};
+use latido_config::line::bytes_us;
 use latido_config::{Flow, Modem, SerialLine};
 use latido_core::framing::{Deframer, ENCODED_MAX, encode};
 use latido_core::limits::FRAME_MAX;
@@ -28,12 +30,11 @@ use serialport::{
 use std::fmt;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
+use std::time::{Duration, Instant};
 
 /// Maximum number of reads per call of `receive`. At 3 Mbaud, 3 KiB arrive in 10 ms.
 const READS_MAX: usize = 8;
 const READ_LEN: usize = 512;
-/// Start bit, eight data bits, stop bit.
-const BITS_PER_BYTE: u64 = 10;
 
 /// An open serial line.
 pub(super) struct Serial {
@@ -54,6 +55,8 @@ pub(super) struct Serial {
     current: BufferSlice<ENCODED_MAX>,
     /// The next frame to send.
     next: BufferSlice<ENCODED_MAX>,
+    /// When the line, at its baud rate, finishes sending the frames that it was given.
+    idle_at: Instant,
     /// The bus arbitration state, if several nodes share the line.
     bus: Option<BusAccess>,
     /// The peer's modem lines, if the port has any.
@@ -137,6 +140,7 @@ impl Serial {
             input: BufferSlice::EMPTY,
             current: BufferSlice::EMPTY,
             next: BufferSlice::EMPTY,
+            idle_at: Instant::now(),
             bus,
             watch,
         })
@@ -254,7 +258,7 @@ impl Serial {
             }
             if !self.current.is_empty() {
                 // The driver is full. Use a timer, because epoll on a terminal can block.
-                self.wake_after(self.current.rest().len());
+                self.wake_after(self.time_of(self.current.rest().len()));
                 let waits = !self.next.is_empty();
                 return if waits { Sent::Busy } else { Sent::Done };
             }
@@ -274,13 +278,16 @@ impl Serial {
             let queued = match self.port.bytes_to_write() {
                 Ok(queued) => queued as usize,
                 Err(_) if self.intake.has_ended() => return Sent::Lost(LossCause::HangUp),
-                // The driver does not report its queue, so only its buffer size limits it.
                 Err(_) => 0,
             };
-            if queued > len {
-                self.wake_after(queued - len);
+            let now = Instant::now();
+            let backlog = self.time_of(queued).max(self.idle_at.saturating_duration_since(now));
+            let own = self.time_of(len);
+            if backlog > own {
+                self.wake_after(backlog - own);
                 return Sent::Busy;
             }
+            self.idle_at = now + backlog + own;
             std::mem::swap(&mut self.current, &mut self.next);
             self.next.set(0);
             tally.sent += 1;
@@ -332,14 +339,15 @@ impl Serial {
         Ok(())
     }
 
-    /// Makes `ready` readable after the time needed to transmit `bytes` bytes.
-    fn wake_after(&mut self, bytes: usize) {
-        let bits = (bytes as u64).saturating_mul(BITS_PER_BYTE);
-        let nanos = bits.saturating_mul(1_000_000_000) / u64::from(self.baud.max(1));
+    /// The time needed to transmit `bytes` bytes.
+    fn time_of(&self, bytes: usize) -> Duration {
+        Duration::from_micros(bytes_us(bytes as u64, self.baud))
+    }
+
+    /// Makes `ready` readable after the line has been sending for `time`.
+    fn wake_after(&mut self, time: Duration) {
         // Wait at least a millisecond, because drivers report their queue length in coarse steps.
-        let nanos = nanos.max(1_000_000);
-        set_timer(&self.timer, nanos);
-        self.armed = true;
+        self.wake_in(u64::try_from(time.as_micros()).unwrap_or(u64::MAX).max(1000));
     }
 
     pub(super) fn still_valid(&self) -> bool {
@@ -352,9 +360,20 @@ impl Serial {
     }
 
     /// Discards unsent output, so that closing does not wait for it.
-    pub(super) fn forget_output(&self) {
+    pub(super) fn forget_output(&mut self) {
+        self.current.set(0);
+        self.next.set(0);
         // This fails if the device is gone.
         let _ = self.port.clear(ClearBuffer::Output);
+    }
+}
+
+impl Drop for Serial {
+    /// Gives the waiting frame to the driver: it may be the announcement of a shutdown.
+    fn drop(&mut self) {
+        if self.bus.is_none() && self.current.is_empty() {
+            let _ = rustix::io::write(tty::descriptor(&self.port), self.next.rest());
+        }
     }
 }
 
@@ -483,7 +502,6 @@ mod tests {
         poll(&mut polled, Some(&Timespec { tv_sec: wait, tv_nsec: 0 })).expect("poll") == 1
     }
 
-    /// A pseudo-terminal reports no output queue, so the timer is tested directly.
     #[test]
     fn the_line_wakes_the_port_when_it_has_sent_enough_and_only_once() {
         let (_master, slave) = TTYPort::pair().expect("a pseudo-terminal");
@@ -494,7 +512,7 @@ mod tests {
         };
         let begin = Instant::now();
         // Sending 96 bytes at 9600 baud takes 100 ms.
-        serial.wake_after(96);
+        serial.wake_after(serial.time_of(96));
         assert!(readable(serial.fd(), 20));
         assert!(begin.elapsed() >= Duration::from_millis(100));
         let mut buffer = [0; FRAME_MAX];

@@ -7,6 +7,7 @@ use rustix::fs::OFlags;
 use rustix::io::Errno;
 use rustix::pty::{OpenptFlags, grantpt, openpt, ptsname, unlockpt};
 use std::path::PathBuf;
+use std::time::Instant;
 
 /// The far end of a line: the master of a pseudo-terminal.
 struct Line {
@@ -51,6 +52,18 @@ impl Line {
             }
         }
     }
+
+    /// The bytes received until `port` has sent everything.
+    fn read_all_from(&self, port: &mut Port) -> Vec<u8> {
+        let mut bytes = self.read();
+        let mut buffer = [0; FRAME_MAX];
+        while port.wants_write() {
+            assert!(readable(port.fd(), TIMEOUT), "room wakes the port");
+            assert_eq!(port.receive(&mut buffer), Received::Nothing);
+            bytes.extend(self.read());
+        }
+        bytes
+    }
 }
 
 fn encoded(frame: &[u8]) -> Vec<u8> {
@@ -84,14 +97,14 @@ fn open(line: &Line, baud: u32) -> Port {
 #[test]
 fn frames_cross_a_null_modem_both_ways() {
     let (left, right) = (Line::new(), Line::new());
-    let (mut one, mut two) = (open(&left, 115_200), open(&right, 115_200));
+    let (mut one, mut two) = (open(&left, 3_000_000), open(&right, 3_000_000));
     for mark in 0..50 {
         let sent = frame(mark, 39 + 25 * mark as usize);
-        assert_eq!(one.send(&sent), Sent::Done);
-        right.write(&left.read());
+        assert!(matches!(one.send(&sent), Sent::Done | Sent::Busy));
+        right.write(&left.read_all_from(&mut one));
         assert_eq!(await_frame(&mut two), Ok(sent.clone()));
-        assert_eq!(two.send(&sent), Sent::Done);
-        left.write(&right.read());
+        assert!(matches!(two.send(&sent), Sent::Done | Sent::Busy));
+        left.write(&right.read_all_from(&mut two));
         assert_eq!(await_frame(&mut one), Ok(sent));
     }
     assert_eq!((one.tally().sent, one.tally().received, one.tally().damaged), (50, 50, 0));
@@ -160,36 +173,45 @@ fn noise_costs_only_the_noise() {
 #[test]
 fn a_full_line_never_blocks_and_carries_the_newest_next() {
     let line = Line::new();
-    let mut port = open(&line, 115_200);
-    let len = 1000;
-    let (mut mark, mut streak) = (0, 0);
-    // The kernel keeps moving bytes to the reader for a while after reporting a full buffer.
-    while streak < 500 {
-        streak = if port.send(&frame(mark, len)) == Sent::Busy { streak + 1 } else { 0 };
-        mark += 1;
-        assert!(mark < 100_000, "nobody reads, and the line is never full");
+    let mut port = open(&line, 3_000_000);
+    // Nobody reads. The line is full when it has taken nothing in the time of many frames.
+    let (mut newest, mut taken, mut refused, mut since) = (0, 0, 0, Instant::now());
+    while refused < 500 || since.elapsed() < Duration::from_millis(200) {
+        (newest, refused) = (newest + 1, refused + 1);
+        assert!(matches!(port.send(&frame(newest, 1000)), Sent::Done | Sent::Busy));
+        if port.tally().sent > taken {
+            (taken, refused, since) = (port.tally().sent, 0, Instant::now());
+        }
+        assert!(taken < 10_000, "nobody reads, and the line is never full");
     }
-    let newest = mark - 1;
     assert!(port.wants_write());
-    assert!(!readable(port.fd(), Duration::ZERO), "nothing to do while the line is full");
-    assert!(port.tally().busy >= 500, "{:?}", port.tally());
 
-    let mut bytes = line.read();
-    let mut buffer = [0; FRAME_MAX];
-    while port.wants_write() {
-        assert!(readable(port.fd(), TIMEOUT), "room wakes the port");
-        assert_eq!(port.receive(&mut buffer), Received::Nothing);
-        bytes.extend(line.read());
-    }
-    let marks: Vec<u64> = decoded(&bytes)
-        .iter()
-        .map(|found| u64::from_le_bytes(found[15..23].try_into().expect("eight bytes")))
-        .collect();
+    let marks = marks(&line.read_all_from(&mut port));
     assert!(marks.is_sorted_by(|one, two| one < two), "{marks:?}");
     assert_eq!(marks.last(), Some(&newest));
-    let stale = marks.iter().filter(|&&mark| mark > newest - 499 && mark < newest).count();
-    assert_eq!(stale, 0, "one frame was on its way, and the newest replaced the others: {marks:?}");
+    assert_eq!(marks.len() as u64, taken + 1, "the newest replaced the others: {marks:?}");
     assert!(!readable(port.fd(), Duration::ZERO), "and then it is quiet");
+}
+
+/// A pseudo-terminal accepts a burst that a slow line behind it would deliver too late.
+#[test]
+fn a_burst_does_not_queue_up_behind_a_driver_that_reports_no_queue() {
+    let line = Line::new();
+    // Each frame takes more than three seconds.
+    let mut port = open(&line, 300);
+    for mark in 0..10 {
+        assert!(matches!(port.send(&frame(mark, 90)), Sent::Done | Sent::Busy));
+    }
+    assert_eq!(marks(&line.read()), [0, 1]);
+    drop(port);
+    let mut last = [0; ENCODED_MAX];
+    let len = rustix::io::read(&line.master, &mut last).expect("a frame");
+    assert_eq!(marks(&last[..len]), [9], "the newest frame is sent before the port closes");
+}
+
+fn marks(bytes: &[u8]) -> Vec<u64> {
+    let mark = |found: &Vec<u8>| u64::from_le_bytes(found[15..23].try_into().expect("eight bytes"));
+    decoded(bytes).iter().map(mark).collect()
 }
 
 /// Reading a terminal can wait for a kernel worker, so the engine's thread must not do it.
