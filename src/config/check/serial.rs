@@ -1,6 +1,6 @@
 //! Validation that serial lines can carry the configured traffic.
 use crate::diagnostic::{Diagnostics, Located};
-use crate::line::frame_on_line;
+use crate::line::{PERIOD_ON_LINE, frame_on_line};
 use crate::raw::Raw;
 use crate::values::format_duration;
 use crate::{Flow, Medium};
@@ -51,7 +51,7 @@ pub(super) fn check(link: &Located<Medium>, raw: &Raw, report: &mut Diagnostics)
     }
     let frame =
         frame_on_line(raw.nodes.len() + raw.witnesses.len(), raw.witnesses.len(), raw.groups.len());
-    let every = link.value.every_of(interval, frame);
+    let every = link.value.every_of(interval, frame + PERIOD_ON_LINE);
     let least = interval * u32::from(every) * 2;
     if every > 1 && dead <= least && line.bus.is_none() {
         let message = format!(

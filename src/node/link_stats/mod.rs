@@ -122,7 +122,7 @@ impl StatsRecorder {
             places[node.index()] = Some(place);
         }
         for (every, link) in every.iter_mut().zip(&config.links) {
-            *every = link.medium.every(config.timing.interval);
+            *every = config.every(link);
         }
         let recall = |place: usize| {
             let mut peer = PeerQuality::default();
