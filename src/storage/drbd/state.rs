@@ -149,11 +149,12 @@ impl DrbdState {
                 devices().map(|[_, kind, id, volume]| is([name, kind, id, volume], key)).collect()
             };
             let behind: Vec<String> = each("out-of-sync");
+            let replication: Vec<String> = each("replication");
             DrbdPeer {
                 name: is(place, "conn-name"),
-                connection: is(place, "connection"),
+                connection: connection_state(is(place, "connection"), &replication),
                 primary: is(place, "role") == "Primary",
-                replication: each("replication"),
+                replication,
                 disks: each("peer-disk"),
                 behind: behind.iter().filter_map(|text| text.parse::<u64>().ok()).sum(),
             }
@@ -185,6 +186,13 @@ impl DrbdState {
             peers: all("connection").map(peer).collect(),
         })
     }
+}
+
+/// DRBD reports `Connected` before it has compared the copies, also if it then finds a split brain
+/// and disconnects. Until a volume replicates, that counts as `Connecting`.
+fn connection_state(reported: String, replication: &[String]) -> String {
+    let is_comparing = !replication.is_empty() && replication.iter().all(|state| state == "Off");
+    if reported == "Connected" && is_comparing { "Connecting".to_owned() } else { reported }
 }
 
 impl DrbdPeer {

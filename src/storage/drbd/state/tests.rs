@@ -105,6 +105,18 @@ fn a_split_brain_is_known_until_the_nodes_are_connected_again() {
 }
 
 #[test]
+fn copies_are_not_connected_while_drbd_compares_them() {
+    let ahead = COPIED
+        .replace("disk:Inconsistent", "disk:UpToDate")
+        .replace("SyncTarget peer-disk:UpToDate", "Off peer-disk:Outdated");
+    let comparing = read(&ahead);
+    assert!(!comparing.is_connected() && comparing.flaw().is_some());
+    assert_eq!(comparing.copy_state(), CopyState::Ahead);
+    let agreed = "change peer-device name:r0 peer-node-id:0 volume:0 replication:WFBitMapS";
+    assert_eq!(read(&format!("{ahead}\n{agreed}")).copy_state(), CopyState::Connected);
+}
+
+#[test]
 fn nothing_starts_on_data_that_is_old_or_incomplete() {
     for disk in ["Outdated", "Inconsistent", "Diskless", "Failed", "DUnknown", "new-word"] {
         let data = lone(disk, "DUnknown");
@@ -121,8 +133,8 @@ fn nothing_starts_on_data_that_is_old_or_incomplete() {
 
 #[test]
 fn a_lost_disk_stops_nothing_while_the_peer_has_the_data() {
-    let lost = COPIED.replace("disk:Inconsistent", "disk:Diskless").replace("SyncTarget", "Off");
-    let data = read(&lost);
+    let lost = COPIED.replace("disk:Inconsistent", "disk:Diskless");
+    let data = read(&lost.replace("SyncTarget", "Established"));
     assert_eq!(data.ready(false), Ready::Yes);
     assert!(data.flaw().is_some(), "the peer is the better place");
 }

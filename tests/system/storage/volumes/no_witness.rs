@@ -87,6 +87,17 @@ impl Service {
         assert_eq!(self.database.writer(), 1 - node);
     }
 
+    /// A node gives way in a split brain, and is the first to boot after a blackout.
+    fn split_and_reboot(&mut self, node: usize) {
+        self.split(node);
+        (0..2).for_each(|node| self.database.site.cut_power(node));
+        self.database.boot(node);
+        self.waits_for_its_peer(node, "gave way in a split brain");
+        self.database.boot(1 - node);
+        assert_eq!(self.database.writer(), 1 - node);
+        self.resolve(1 - node);
+    }
+
     fn resolve(&self, kept: usize) {
         let site = &self.database.site;
         until_state(site, kept, "split-brain");
@@ -139,17 +150,21 @@ fn a_node_that_was_unplugged_waits_for_its_peer_or_a_person() {
 fn the_copy_that_clients_wrote_to_keeps_the_group_and_the_other_one_stays_unused() {
     let mut service = Service::start();
     let standby = 1 - service.database.healthy();
-    service.split(standby);
-    (0..2).for_each(|node| service.database.site.cut_power(node));
-    service.database.boot(standby);
-    service.waits_for_its_peer(standby, "gave way in a split brain");
-    service.database.boot(1 - standby);
-    service.resolve(1 - standby);
+    service.split_and_reboot(standby);
 
     let owner = service.database.healthy();
     service.split(owner);
     service.resolve(1 - owner);
     service.switch_over();
+}
+
+/// DRBD briefly reports a connection when the copies meet, which must not end the node's doubt.
+#[test]
+fn a_preferred_node_that_gave_way_stays_unused_after_a_blackout() {
+    let mut service = Service::start();
+    let preferred = service.database.healthy();
+    service.split_and_reboot(preferred);
+    service.database.healthy();
 }
 
 #[test]
