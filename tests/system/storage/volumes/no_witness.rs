@@ -158,10 +158,17 @@ fn the_copy_that_clients_wrote_to_keeps_the_group_and_the_other_one_stays_unused
     service.switch_over();
 }
 
-/// DRBD briefly reports a connection when the copies meet, which must not end the node's doubt.
+/// DRBD reports a connection while it compares the copies, which must not end the node's doubt. A
+/// slow handler of the split brain makes that moment last, as a busy machine does.
 #[test]
 fn a_preferred_node_that_gave_way_stays_unused_after_a_blackout() {
-    let mut service = Service::start();
+    let slow_handler = r#"
+printf '#!/bin/sh\n[ "$1" != split-brain ] || sleep 4\nexec /sbin/drbdadm "$@"\n' >/run/handler
+chmod +x /run/handler
+modprobe drbd usermode_helper=/run/handler"#;
+    let mut service = Service::with_boot_script(slow_handler);
+    let helper = service.database.site.does(0, "cat /sys/module/drbd/parameters/usermode_helper");
+    assert_eq!(helper.trim(), "/run/handler");
     let preferred = service.database.healthy();
     service.split_and_reboot(preferred);
     service.database.healthy();
