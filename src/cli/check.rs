@@ -1,11 +1,10 @@
 //! `latido check`: the errors and warnings of a configuration, and a summary if it is valid.
 mod now;
-pub(crate) mod output;
+pub mod output;
 pub(crate) mod summary;
 mod witness;
 
-pub use crate::released::program::cli_check::*;
-pub use latido_inspect::check::Tried;
+use latido_inspect::check::Tried;
 
 use latido_config::{ConfigSource, colours};
 use latido_import::load_as;

@@ -3,8 +3,6 @@ mod fault;
 mod picture;
 mod table;
 
-pub use crate::released::program::cli_demo::*;
-
 use crate::cli::durations;
 use clap::{Args as ClapArgs, ValueEnum};
 use fault::{DemoFault, FaultParams};

@@ -1,5 +1,4 @@
 //! The `latido keygen` command, which writes a new key to a file that only its owner can read.
-pub use crate::released::program::cli_keygen::*;
 
 use latido_config::{Durability, KEYS_FILE, NewFile, directory, new_key_file};
 use latido_inspect::forgotten::FilePurpose;

@@ -1,6 +1,5 @@
 //! `latido migrate`: conversion of Heartbeat's or keepalived's files to a `latido.toml`, and of
 //! incron, lsyncd, mon and ldirectord configurations to sections of one.
-pub use crate::released::program::cli_migrate::*;
 
 use super::keygen;
 use latido_config::{
@@ -108,7 +107,7 @@ pub fn run(args: MigrateArgs) -> ExitCode {
 ///
 /// `place` is the directory that `dir` was copied from. Without it, script paths point into `dir`,
 /// and a comment says so. If `dir` has no scripts, only the default directories are searched.
-pub(crate) fn converted_text(
+pub fn converted_text(
     dir: &Path,
     loaded: &Loaded,
     keys: Option<&Path>,

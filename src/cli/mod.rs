@@ -64,8 +64,6 @@ mod witness;
 
 pub use run::RunArgs;
 
-pub use crate::released::program::cli::*;
-
 use clap::{Args, CommandFactory as _, FromArgMatches as _, Parser, Subcommand};
 use latido_platform::terminal::{complain, show};
 use std::path::PathBuf;

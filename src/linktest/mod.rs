@@ -18,8 +18,6 @@ pub(crate) use daemon::diagnose_links;
 pub use diagnosis::{LinkFault, LinkVerdict};
 pub use latido_deploy::initial_config::serial_link as serial;
 
-pub use crate::released::program::linktest::*;
-
 use diagnosis::TestContext;
 use latido_config::{Link, Medium, NodeConfig, link_of};
 use latido_core::wire::VERSION;

@@ -4,7 +4,7 @@ use super::*;
 #[test]
 fn check_summarizes_a_valid_configuration() {
     let dir = Dir::fixture("pi-and-laptop");
-    let outcome = check::check(vec![ConfigSource::Heartbeat(dir.0.to_path_buf())]);
+    let outcome = check(vec![ConfigSource::Heartbeat(dir.0.to_path_buf())]);
     assert!(!outcome.failed());
     let text = outcome.text(false);
     for expected in [
@@ -70,7 +70,7 @@ fn source_is_chosen() {
 fn check_mentions_the_address_lifetime_if_dead_is_shorter() {
     for (dead, said) in [("1s", true), ("1300ms", false), ("2s", false)] {
         let (dir, _) = Dir::toml(&TOML.replace("\"1s\"", &format!("\"{dead}\"")));
-        let outcome = check::check(vec![ConfigSource::Latido(dir.0.join("latido.toml"))]);
+        let outcome = check(vec![ConfigSource::Latido(dir.0.join("latido.toml"))]);
         let text = outcome.text(false);
         assert_eq!(
             text.contains("owner keeps the address for\n          up to about 1.3 s"),
@@ -84,7 +84,7 @@ fn check_mentions_the_address_lifetime_if_dead_is_shorter() {
 fn this_machine_is_looked_for_among_the_nodes() {
     let dir = Dir::heartbeat(None, None, None);
     let outcome = |node| {
-        let mut outcome = check::check(vec![ConfigSource::Heartbeat(dir.0.to_path_buf())]);
+        let mut outcome = check(vec![ConfigSource::Heartbeat(dir.0.to_path_buf())]);
         outcome.find_node(node);
         outcome
     };
@@ -104,7 +104,7 @@ fn a_migrated_copy_does_not_name_the_copy() {
     let dir = Dir::fixture("pi-and-laptop");
     let loaded = dir.load();
     let dirs = |place: Option<&Path>| {
-        let text = migrate::convert(&dir.0, &loaded.clone().into(), None, place).unwrap();
+        let text = migrate::converted_text(&dir.0, &loaded, None, place).unwrap();
         let path = dir.write("latido.toml", &text);
         let again = load(&ConfigSource::Latido(path));
         let ResourceSpec::Service { script_dirs, .. } = &good(&again).groups[0].resources[1].kind
@@ -140,7 +140,7 @@ const ADDRESS: &str = "{ address = \"192.168.0.20/24\", interface = \"eth0\" }";
 fn check_shows_where_each_part_of_a_lease_comes_from() {
     let service = format!("{ADDRESS}, {{ service = \"vsftpd\", kill_timeout = \"9s\" }}");
     let (dir, _) = Dir::toml(&three(&service, ""));
-    let outcome = check::check(vec![ConfigSource::Latido(dir.0.join("latido.toml"))]);
+    let outcome = check(vec![ConfigSource::Latido(dir.0.join("latido.toml"))]);
     let text = outcome.text(false);
     for line in [
         "lease     ftp: 10.413s",
@@ -174,7 +174,7 @@ fn check_shows_where_each_part_of_a_lease_comes_from() {
 #[test]
 fn addresses_alone_are_quick_and_safe_behind_the_gate() {
     let (dir, _) = Dir::toml(&three(ADDRESS, ""));
-    let mut outcome = check::check(vec![ConfigSource::Latido(dir.0.join("latido.toml"))]);
+    let mut outcome = check(vec![ConfigSource::Latido(dir.0.join("latido.toml"))]);
     let text = outcome.text(false);
     for line in [
         "lease     ftp: 1.225s",
@@ -186,7 +186,7 @@ fn addresses_alone_are_quick_and_safe_behind_the_gate() {
     }
     let quorum = &outcome.json()["configurations"][0]["summary"]["quorum"];
     assert_eq!(quorum["safe"], true, "{quorum}");
-    outcome.gate = check::Tried::Missing("cannot load it: not permitted".into());
+    outcome.gate = latido_inspect::check::Tried::Missing("cannot load it: not permitted".into());
     let text = outcome.text(false);
     for line in [
         "lease     ftp: 2.553s",

@@ -4,18 +4,15 @@ use super::*;
 const NODES: &str = "keepalive 1\ndeadtime 10\nauto_failback on\nnode alpha beta\n";
 
 /// Compares two Heartbeat directories whose ha.cf files differ in these lines.
-fn heartbeats(one: &str, other: &str) -> (check::ConfigCheck, [Dir; 2]) {
+fn heartbeats(one: &str, other: &str) -> (CheckedConfigs, [Dir; 2]) {
     let dirs = [one, other].map(|lines| {
         Dir::heartbeat(Some(&format!("{lines}\n{NODES}")), Some("alpha 10.1.1.5/24/eth0\n"), None)
     });
-    (
-        check::check(dirs.iter().map(|dir| ConfigSource::Heartbeat(dir.0.to_path_buf())).collect()),
-        dirs,
-    )
+    (check(dirs.iter().map(|dir| ConfigSource::Heartbeat(dir.0.to_path_buf())).collect()), dirs)
 }
 
 /// Compares two latido.toml files with these links.
-fn tomls(one: &[&str], other: &[&str]) -> (check::ConfigCheck, [Dir; 2]) {
+fn tomls(one: &[&str], other: &[&str]) -> (CheckedConfigs, [Dir; 2]) {
     let start = TOML.find("[[link]]").expect("links");
     let end = TOML.find("[[group]]").expect("groups");
     let dirs = [one, other].map(|links| {
@@ -23,11 +20,11 @@ fn tomls(one: &[&str], other: &[&str]) -> (check::ConfigCheck, [Dir; 2]) {
         Dir::toml(&format!("{}{links}{}", &TOML[..start], &TOML[end..])).0
     });
     let sources = dirs.iter().map(|dir| ConfigSource::Latido(dir.0.join("latido.toml"))).collect();
-    (check::check(sources), dirs)
+    (check(sources), dirs)
 }
 
 /// Warnings and errors about the comparison, as one line.
-fn findings(outcome: &check::ConfigCheck) -> String {
+fn findings(outcome: &CheckedConfigs) -> String {
     let found = outcome.checked.iter().flat_map(|(_, loaded)| &loaded.diagnostics);
     let warnings = found.filter(|one| one.message.contains("the nodes differ"));
     let warnings = warnings.map(|one| format!("{one} "));
@@ -114,7 +111,7 @@ fn link_names_and_peers_may_differ() {
 fn the_fix_names_the_file_that_differs() {
     let pair = |one: Dir, other: Dir| {
         let sources = [&one, &other].map(|dir| ConfigSource::Heartbeat(dir.0.to_path_buf()));
-        findings(&check::check(sources.to_vec()))
+        findings(&check(sources.to_vec()))
     };
     let usual = || Dir::heartbeat(None, None, None);
     let keys = Dir::heartbeat(None, None, Some("auth 1\n1 sha1 another-secret-of-that-length\n"));

@@ -8,7 +8,7 @@ fn with(resource: &str) -> (Dir, Loaded) {
 }
 
 #[test]
-fn it_is_written_back_and_refused_by_the_released_library() {
+fn it_is_written_back() {
     let (dir, loaded) =
         with("compose = '/opt/vault/compose.yml', engine = 'podman', no_warn = ['a']");
     let config = good(&loaded);
@@ -16,8 +16,6 @@ fn it_is_written_back_and_refused_by_the_released_library() {
     assert_eq!(config.groups[0].kill_times(), (Duration::from_secs(1), Duration::ZERO));
     let (_dir, again) = Dir::toml(&migrate_with_keys(config, &dir.0.join("keys")));
     assert_eq!(good(&again).groups, config.groups);
-    let refused = latido::config::load(&config.source).into();
-    only_error(&refused, LINE, "unknown key `compose` in a resource", "remove it");
 }
 
 #[test]

@@ -60,7 +60,7 @@ fn devices_are_read_checked_compared_and_written() {
 #[test]
 fn check_tells_who_switches_whom_and_how_long_a_takeover_takes() {
     let (dir, _loaded) = fencing("", DEVICES);
-    let outcome = check::check(vec![ConfigSource::Latido(dir.0.join("latido.toml"))]);
+    let outcome = check(vec![ConfigSource::Latido(dir.0.join("latido.toml"))]);
     let text = outcome.text(false);
     for words in [
         "pi: /usr/local/sbin/plug (off and on, 2 x 4s, tested every 10m), then fence_ipmilan",

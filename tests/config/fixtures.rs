@@ -163,7 +163,7 @@ fn web_two_vms_differ() {
 
     let sources =
         [&master, &slave].map(|dir| ConfigSource::Heartbeat(dir.0.to_path_buf())).to_vec();
-    let outcome = check::check(sources);
+    let outcome = check(sources);
     assert!(outcome.failed());
     let text = outcome.text(false);
     assert!(text.contains("the nodes differ in preferred nodes of group 172.23.19.48"), "{text}");
@@ -190,7 +190,7 @@ fn every_good_one_survives_migration() {
         let loaded = dir.load();
         let config = good(&loaded);
         let keys = dir.write("keys", key_file(&config.keys));
-        let text = migrate::convert(&dir.0, &loaded.clone().into(), Some(&keys), None).unwrap();
+        let text = migrate::converted_text(&dir.0, &loaded, Some(&keys), None).unwrap();
         let path = dir.write("latido.toml", &text);
         let again = load(&ConfigSource::Latido(path));
         let mut back = good(&again).clone();

@@ -23,7 +23,6 @@ mod providers;
 mod references;
 mod relays;
 mod released;
-mod released_copies;
 mod scripts;
 mod secrets;
 mod sync;
@@ -35,13 +34,14 @@ mod watchdog;
 mod witness;
 mod written;
 
-use latido::cli::{check, keygen, migrate};
+use latido::cli::{check::output, keygen, migrate};
 use latido_config::{
     ConfigSource, Diagnostic, Failback, Loaded, Medium, NodeConfig, ResourceSpec, Rule, Severity,
     StopFailure, UNAUTHENTICATED_KEY, derive, differences, key_file, migrate as to_toml,
     migrate_with_keys,
 };
 use latido_import::load;
+use latido_inspect::check::{CheckedConfigs, check_as};
 use latido_testing::TempDir;
 use std::fs;
 use std::net::IpAddr;
@@ -174,4 +174,25 @@ fn only_error(loaded: &Loaded, line: usize, message: &str, cure: &str) {
     assert!(errors[0].message.contains(message), "wanted `{message}`:\n{}", said(loaded));
     assert!(errors[0].cure.contains(cure), "wanted `{cure}`:\n{}", said(loaded));
     assert_eq!(errors[0].line, line, "{}", said(loaded));
+}
+
+/// The findings of `latido check`.
+fn check(sources: Vec<ConfigSource>) -> CheckedConfigs {
+    check_as(sources, None)
+}
+
+/// Their output.
+trait Printed {
+    fn text(&self, styled: bool) -> String;
+    fn json(&self) -> serde_json::Value;
+}
+
+impl Printed for CheckedConfigs {
+    fn text(&self, styled: bool) -> String {
+        output::text(self, styled)
+    }
+
+    fn json(&self) -> serde_json::Value {
+        output::json(self)
+    }
 }

@@ -48,9 +48,9 @@ fn a_script_that_is_preferred_but_not_there_is_replaced_and_check_says_so() {
     fs::create_dir(dir.0.join("resource.d")).unwrap();
     fs::write(dir.0.join("resource.d/drbddisk"), "#!/bin/sh\n").unwrap();
     let source = || ConfigSource::Heartbeat(dir.0.to_path_buf());
-    let text = check::check(vec![source()]).text(false);
+    let text = check(vec![source()]).text(false);
     assert!(text.contains("10.1.1.5 → drbd r0 → source 10.1.1.5\n"), "{text}");
-    let text = check::check(vec![source().with_scripts(true)]).text(false);
+    let text = check(vec![source().with_scripts(true)]).text(false);
     assert!(text.contains("10.1.1.5 → script drbddisk::r0 → source 10.1.1.5\n"), "{text}");
 }
 

@@ -18,7 +18,6 @@ fn volumes_are_written_back_as_they_were_read() {
     let (_dir, again) =
         with(text.rsplit("resources = [").next().unwrap().split("\n]").next().unwrap());
     assert_eq!((&good(&again).volumes, &good(&again).groups), (&config.volumes, &config.groups));
-    assert!(latido::config::load(&config.source).config.is_none(), "the library has no volumes");
 }
 
 #[test]

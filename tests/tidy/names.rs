@@ -30,9 +30,7 @@ fn types_of_every_visibility_are_found() {
 fn no_two_types_share_a_name() {
     let sources = read_sources(&repository(""));
     let mut files: BTreeMap<String, Vec<&str>> = BTreeMap::new();
-    // Released names cannot be changed.
-    let is_ours = |path: &str| path.starts_with("src/") && !path.starts_with("src/released/");
-    for source in sources.iter().filter(|source| is_ours(&source.path)) {
+    for source in sources.iter().filter(|source| source.path.starts_with("src/")) {
         types(source)
             .into_iter()
             .for_each(|name| files.entry(name).or_default().push(&source.path));

@@ -8,8 +8,7 @@ use std::path::PathBuf;
 /// periods and drills, which have times of day, and in the test lab.
 #[test]
 fn nothing_that_decides_reads_the_wall_clock() {
-    const STAMPS: [&str; 25] = [
-        "src/released/",
+    const STAMPS: [&str; 24] = [
         "src/platform/calendar.rs",
         "src/platform/changes/unwatched.rs",
         "src/api/replica/file_time.rs",

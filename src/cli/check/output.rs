@@ -8,7 +8,7 @@ use std::fmt::Write as _;
 use std::path::Path;
 
 /// The JSON output.
-pub(crate) fn json(outcome: &CheckedConfigs) -> serde_json::Value {
+pub fn json(outcome: &CheckedConfigs) -> serde_json::Value {
     let checked =
         outcome.checked.iter().map(|(source, loaded)| json_of(source, loaded, &outcome.gate));
     serde_json::json!({
@@ -21,7 +21,7 @@ pub(crate) fn json(outcome: &CheckedConfigs) -> serde_json::Value {
 }
 
 /// The text output, in colour if `styled`.
-pub(crate) fn text(outcome: &CheckedConfigs, styled: bool) -> String {
+pub fn text(outcome: &CheckedConfigs, styled: bool) -> String {
     let mut text = String::new();
     for (source, loaded) in &outcome.checked {
         for diagnostic in &loaded.diagnostics {
