@@ -22,7 +22,7 @@ pub struct CopyReport {
     /// The node whose better copy is the reason for `barred`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub better: Option<String>,
-    /// Whether the copy has been compared with the other copies since its node's daemon started.
+    /// Whether its node has evidence that no other node has written alone.
     pub sure: bool,
     /// Whether another node has, or once had, a complete copy.
     pub replicated: bool,
@@ -53,17 +53,19 @@ impl CopyReport {
 }
 
 /// Marks a standby as incomplete if its heartbeats report damage that the owner's companion does
-/// not know of.
+/// not know of, or that it has no proof yet with which to take over.
 pub fn correct(report: &mut Report) {
-    for sync in report.syncs.iter_mut().filter(|sync| sync.role == SyncRole::Sends) {
+    for sync in &mut report.syncs {
         let Some(group) = report.groups.iter().find(|group| group.name == sync.group) else {
             continue;
         };
+        let sends = sync.role == SyncRole::Sends;
         let is_harmed = |copy: &CopyReport| {
-            copy.state == Integrity::Damaged || copy.state == Integrity::Altered
+            sends && (copy.state == Integrity::Damaged || copy.state == Integrity::Altered)
         };
         for peer in &mut sync.peers {
-            peer.complete &= !group.copy_on(&peer.node).is_some_and(is_harmed);
+            let standby = group.copy_on(if sends { &peer.node } else { &report.node });
+            peer.complete &= !standby.is_some_and(|copy| is_harmed(copy) || !copy.sure);
         }
     }
 }

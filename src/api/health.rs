@@ -109,6 +109,7 @@ pub fn reason_word(reason: HealthReason) -> &'static str {
         HealthReason::BetterFiles => "better-files",
         HealthReason::Tracking => "tracking",
         HealthReason::Outside => "outside",
+        HealthReason::Frozen => "frozen",
         HealthReason::Notify => "notify",
         HealthReason::AddressConflict => "address-conflict",
         HealthReason::NoNode => "nowhere",
@@ -161,6 +162,7 @@ pub fn reason_message(
         HealthReason::TwoOwners => msg!(health_two_owners),
         HealthReason::BetterFiles => msg!(health_better_files),
         HealthReason::Tracking => msg!(health_tracking, node),
+        HealthReason::Frozen => msg!(health_frozen),
         HealthReason::Outside => msg!(health_outside, node),
         HealthReason::Notify => msg!(health_notify, node),
         HealthReason::AddressConflict => msg!(health_address_conflict),
@@ -177,8 +179,8 @@ pub(super) fn problem(group: &GroupReport, report: &Report) -> Option<Message> {
         let lasts = span_message(Duration::from_millis(health.since_s.saturating_mul(1000)));
         let (why, node) = (report.messages.get(&health.why), owner.as_deref());
         // Do not point to a node's `latido resource list` for reasons that it does not show.
-        use HealthReason::{AddressConflict, Notify, Outside, Tracking};
-        let unlisted = [Tracking, Outside, Notify, AddressConflict];
+        use HealthReason::{AddressConflict, Frozen, Notify, Outside, Tracking};
+        let unlisted = [Tracking, Outside, Notify, AddressConflict, Frozen];
         let node = node.filter(|_| !unlisted.map(reason_word).contains(&health.reason.as_str()));
         msg!(health_problem, group = name, lasts, why, node)
     })

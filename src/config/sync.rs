@@ -31,7 +31,7 @@ pub struct FileSync {
     pub kept_mib: u32,
     /// The nodes' addresses, for links that do not reveal them (raw Ethernet, serial lines).
     pub hosts: Vec<String>,
-    /// The policy for a node that starts without its peers.
+    /// The policy for a node without a proof that its files are current.
     #[serde(default)]
     pub when_unsure: WhenUnsure,
     /// The bandwidth limit per receiving node, in KiB per second.
@@ -48,9 +48,9 @@ pub struct FileSync {
 #[serde(rename_all = "lowercase")]
 pub enum WhenUnsure {
     /// Serve the local files, and report that.
-    #[default]
     Serve,
     /// Wait for the other node or for an administrator.
+    #[default]
     Wait,
 }
 
@@ -75,7 +75,7 @@ impl FileSync {
             kept_for: FileSync::KEPT_FOR,
             kept_mib: FileSync::KEPT_MIB,
             hosts: Vec::new(),
-            when_unsure: WhenUnsure::Serve,
+            when_unsure: WhenUnsure::Wait,
             bwlimit: None,
             no_warn: Vec::new(),
         }
@@ -115,7 +115,7 @@ impl FileSync {
             .changed("lag", self.lag, FileSync::LAG)
             .changed("kept_for", self.kept_for, FileSync::KEPT_FOR)
             .changed("kept_mib", self.kept_mib, FileSync::KEPT_MIB)
-            .put_if(self.when_unsure == WhenUnsure::Wait, "when_unsure", "wait")
+            .put_if(self.when_unsure == WhenUnsure::Serve, "when_unsure", "serve")
             .optional("bwlimit", self.bwlimit)
             .under("[[sync]]")
     }

@@ -185,6 +185,7 @@ pub mod wire;
 
 // The parts of a node. ARCHITECTURE.md shows their order.
 mod disks;
+mod evidence;
 mod fencing;
 mod groups;
 mod guard;
@@ -230,12 +231,19 @@ pub use witness::Witness;
 /// Requests to mark a replicated disk as outdated, and their answers.
 pub mod outdating {
     pub use crate::disks::promises::{Assurance, CopyVotes, SoloWrite};
-    pub use crate::disks::serving::{CopyObjection, ServeFacts, may_serve};
     pub use crate::disks::{DISKS_MAX, Disk, DiskReply, Disks, Exchange};
     pub use crate::io::disk_copies::{
         CopyDoubt, CopyInput, CopyStanding, CopyState, DiskCopy, Stamp, StampVerdict,
     };
     pub use crate::io::disks::{Answer, Request, Step};
+}
+
+/// The proofs with which a copy of a group's data may be served.
+pub mod proofs {
+    pub use crate::evidence::proofs::{
+        CopyFacts, CopyObjection, CopyProof, RecordHistory, ServeFacts, may_serve,
+    };
+    pub use crate::io::evidence::{CopyEvidence, RouterDemand, WriterRecord};
 }
 
 /// The result of ranking the nodes for a group.

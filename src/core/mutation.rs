@@ -79,7 +79,7 @@ pub enum Mutation {
     TrustsNewChains,
     /// Rule 16: the last owner has no priority among equal copies.
     ForgetsLastOwner,
-    /// Rule 16: `when_unsure = "wait"` is ignored.
+    /// Rule 20: files are served without a proof.
     NeverWaits,
     /// Rule 17: a group is stopped for a switchover before its files are copied.
     HandsOverUncopied,
@@ -149,7 +149,7 @@ impl Mutation {
     ];
 }
 
-/// A mistake that costs availability. [`Mutation`] is released, and gains no variants.
+/// A mistake that costs availability.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[repr(u8)]
 pub enum PlacementMutation {
@@ -220,8 +220,6 @@ pub enum DiskMutation {
     IgnoresWithdrawal,
     /// A witness that has restarted assumes the promise of a node that it has not heard.
     VouchesForUnheard,
-    /// A node that was cut off by its own fault serves its copy.
-    IgnoresCutOff,
     /// Of two owners, the one with the higher term keeps the group.
     TermBeatsWrites,
     /// A copy that has given way is served once the other one is gone.
@@ -232,17 +230,58 @@ pub enum DiskMutation {
 
 impl DiskMutation {
     /// All variants.
-    pub const ALL: [DiskMutation; 9] = [
+    pub const ALL: [DiskMutation; 8] = [
         Self::WritesUnrecorded,
         Self::TakesOverStale,
         Self::StartsStale,
         Self::IgnoresWithdrawal,
         Self::VouchesForUnheard,
-        Self::IgnoresCutOff,
         Self::TermBeatsWrites,
         Self::ForgetsGivingWay,
         Self::IgnoresStamps,
     ];
+}
+
+/// A deliberate mistake in one of the proofs of rule 20.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[repr(u8)]
+pub enum ProofMutation {
+    /// Any contact counts as the peer's word that a copy is not behind.
+    TrustsAnyPeer = 208,
+    /// A frame counts from its arrival, however long it was queued.
+    TrustsQueuedFrames,
+    /// A node keeps its evidence through a pause or a loss of its network.
+    IgnoresGaps,
+    /// The carrier counts as the network, also where there is a router.
+    IgnoresRouter,
+    /// A node never becomes the last writer.
+    NeverLastWriter,
+    /// The record of the last writer stays on the disk when it is withdrawn.
+    KeepsRecord,
+    /// The record counts although the card may be an image.
+    TrustsAnyRecord,
+    /// An administrator's choice of a copy has no effect.
+    IgnoresOrder,
+}
+
+impl ProofMutation {
+    /// All variants.
+    pub const ALL: [ProofMutation; 8] = [
+        Self::TrustsAnyPeer,
+        Self::TrustsQueuedFrames,
+        Self::IgnoresGaps,
+        Self::IgnoresRouter,
+        Self::NeverLastWriter,
+        Self::KeepsRecord,
+        Self::TrustsAnyRecord,
+        Self::IgnoresOrder,
+    ];
+}
+
+impl From<ProofMutation> for AnyMutation {
+    fn from(mutation: ProofMutation) -> AnyMutation {
+        AnyMutation::Proof(mutation)
+    }
 }
 
 /// A deliberate mistake in what users are told, one for each invariant of the simulator.
@@ -289,6 +328,8 @@ pub enum AnyMutation {
     File(FileMutation),
     /// One about replicated disks.
     Disk(DiskMutation),
+    /// One in the proofs for copies.
+    Proof(ProofMutation),
     /// One in what users are told.
     Account(AccountMutation),
 }
@@ -328,6 +369,7 @@ mod chosen {
         match mutation.into() {
             AnyMutation::Safety(mutation) => mutation as u8, // cast: its number
             AnyMutation::Disk(mutation) => mutation as u8,   // cast: its number
+            AnyMutation::Proof(mutation) => mutation as u8, // cast: its number
             AnyMutation::Account(mutation) => mutation as u8, // cast: its number
             AnyMutation::File(mutation) => mutation as u8,   // cast: its number
             AnyMutation::Placement(mutation) => mutation as u8, // cast: its number

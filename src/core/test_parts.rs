@@ -2,6 +2,7 @@
 use crate::config::{Config, GroupSettings, Rule, Settings};
 use crate::disks::DiskTable;
 use crate::effects::Effects;
+use crate::evidence::EvidenceTable;
 use crate::fencing::FenceTable;
 use crate::groups::GroupTable;
 use crate::guard::Guard;
@@ -39,6 +40,7 @@ pub(crate) struct TestParts {
     pub(crate) disks: DiskTable,
     pub(crate) health: HealthMonitor,
     pub(crate) replicas: Replicas,
+    pub(crate) evidence: EvidenceTable,
     pub(crate) placement: PlacementTable,
     pub(crate) schedule: FrameSchedule,
 }
@@ -63,6 +65,7 @@ impl TestParts {
             disks: DiskTable::default(),
             health: HealthMonitor::default(),
             replicas: Replicas::default(),
+            evidence: EvidenceTable::default(),
             placement: PlacementTable::default(),
             schedule: FrameSchedule::new(now),
             config,

@@ -64,7 +64,7 @@ struct Progress {
 }
 
 /// Converts a sequence of events to records.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub struct RecordBuilder {
     groups: [Progress; GROUPS_MAX],
     /// When each silent node was heard last.
@@ -260,6 +260,7 @@ fn stop_word(reason: StopReason) -> Option<&'static str> {
         StopReason::Unsuited => "unsuited",
         StopReason::BetterFiles(_) => "better-files",
         StopReason::Tracking => "tracking",
+        StopReason::NoProof => "unreachable",
         StopReason::Leftover | StopReason::Again => return None,
     })
 }

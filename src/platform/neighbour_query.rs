@@ -59,7 +59,7 @@ pub fn holders(
             for (_, frame) in &open {
                 socket.send(index, frame)?;
             }
-            collect(&socket, &addresses, &mut found)?;
+            collect(&socket, &addresses, &mut found, &|_| false)?;
             open.retain(|query| found.iter().all(|holder| holder.address != query.0));
             if open.is_empty() {
                 break;
@@ -69,14 +69,33 @@ pub fn holders(
     Ok(found)
 }
 
-/// Adds the new claims to `addresses` that arrive within [`TIMEOUT`].
+/// Sends `frame` once on the interface `index`, and returns whether a machine for which `counts`
+/// holds claims `address` within 200 ms. Unlike [`holders`], it returns at the first such answer.
+///
+/// # Errors
+/// As [`holders`].
+pub fn is_answered(
+    index: u32,
+    (address, frame): (IpAddr, &[u8]),
+    counts: impl Fn(&AddressHolder) -> bool,
+) -> io::Result<bool> {
+    let (socket, mut found) = (listen(index, &[address])?, Vec::new());
+    socket.send(index, frame)?;
+    collect(&socket, &[address], &mut found, &counts)?;
+    Ok(found.iter().any(counts))
+}
+
+/// Adds the new claims to `addresses` that arrive within [`TIMEOUT`], or until one `is_last`.
 fn collect(
     socket: &PacketSocket,
     addresses: &[IpAddr],
     found: &mut Vec<AddressHolder>,
+    is_last: &dyn Fn(&AddressHolder) -> bool,
 ) -> io::Result<()> {
     let (begun, mut buffer) = (Instant::now(), [0; FRAME_MAX]);
-    while let Some(left) = TIMEOUT.checked_sub(begun.elapsed()) {
+    while let Some(left) = TIMEOUT.checked_sub(begun.elapsed())
+        && !found.iter().any(is_last)
+    {
         wait_readable(&[Some(socket.as_fd())], Some(left));
         let Some(holder) = socket.receive(&mut buffer)?.and_then(neighbour::holder) else {
             continue;

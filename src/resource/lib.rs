@@ -87,7 +87,7 @@ pub use preflight::{
     find_own_address, has_addresses_of, missing, own_address, own_address_among, processes_of,
     refuse_own, started_at_boot,
 };
-pub use prerequisites::{QUEUED_START, end_waits, prepare_units};
+pub use prerequisites::{QUEUED_START, end_waits, is_rebooting, prepare_units};
 pub use promotable::Roles;
 pub use readiness::{Obstacle, notify_obstacle, obstacles, server_check_obstacle};
 pub use recover::RepeatedFailure;

@@ -178,6 +178,17 @@ fn full_name(unit: String) -> String {
     if has_type { unit } else { unit + ".service" }
 }
 
+/// Whether the machine is shutting down to boot again at once.
+pub fn is_rebooting() -> bool {
+    if !systemd::is_running() {
+        // SysV init keeps the runlevel in this file.
+        return std::fs::read_to_string("/run/runlevel").is_ok_and(|level| level.trim() == "6");
+    }
+    let jobs = systemctl(&["list-jobs", "--no-legend", "--plain", "--full"]);
+    let targets = ["reboot.target", "kexec.target", "soft-reboot.target"];
+    jobs.split_whitespace().any(|word| targets.contains(&word))
+}
+
 /// Runs `systemctl` and returns its output. A failure is ignored; the next inspection finds the
 /// unit unchanged.
 fn systemctl(arguments: &[&str]) -> String {

@@ -1,6 +1,7 @@
 //! The simulated files of group 0: clients' writes, each node's copy and its record, and the
 //! companion that copies them. `data_checker.rs` verifies what is served.
 use super::data_checker::WriteLedger;
+use super::last_writer::SimRecord;
 use super::machine::{PendingInput, RunState};
 use super::setup::Setup;
 use super::trace::TraceLine;
@@ -93,7 +94,7 @@ impl SimDisk {
 #[derive(Clone, Debug, Default)]
 pub(super) struct SimData {
     pub(super) disks: Vec<SimDisk>,
-    images: BTreeMap<usize, SimDisk>,
+    images: BTreeMap<usize, (SimDisk, SimRecord)>,
     pub(super) blocked_since: Option<u64>,
     pub(super) ledger: WriteLedger,
 }
@@ -117,7 +118,7 @@ impl World {
 
     pub(super) fn apply_to_data(&mut self, fault: DataFault) {
         match fault {
-            DataFault::Write => self.serving(0).into_iter().for_each(|node| self.write(node)),
+            DataFault::Write => self.serving(0).into_iter().for_each(|node| _ = self.write(node)),
             DataFault::Replace(kept) => {
                 self.serving(0).into_iter().for_each(|node| self.replace_files(node, kept))
             }
@@ -125,12 +126,13 @@ impl World {
             DataFault::Block(false) => self.data.blocked_since = None,
             DataFault::TakeImage(node) => {
                 let image = SimDisk { unnoticed: 0, ..self.data.disks[node].clone() };
-                self.data.images.insert(node, image);
+                self.data.images.insert(node, (image, self.machines[node].record));
             }
             DataFault::Empty(node) | DataFault::Reinstall(node) | DataFault::RestoreImage(node)
                 if self.machines[node].on => {}
             DataFault::RestoreImage(node) => {
-                if let Some(image) = self.data.images.get(&node) {
+                if let Some((image, record)) = self.data.images.get(&node) {
+                    self.machines[node].record = *record;
                     self.rewind_disk(node, SimDisk { recorded_at: self.now, ..image.clone() });
                 }
             }
@@ -143,6 +145,7 @@ impl World {
                 }
             }
             DataFault::Reinstall(node) => {
+                self.machines[node].record = SimRecord::default();
                 let disk = &mut self.data.disks[node];
                 let Replica { waits, .. } = disk.record;
                 disk.record =
@@ -154,15 +157,15 @@ impl World {
         }
     }
 
-    fn write(&mut self, node: usize) {
-        if self.machines[node].services[0].runs == RunState::All
-            && let Some(write) = self.acknowledge(node)
-        {
-            self.trace.push(self.now, node, TraceLine::Files("writes", write));
-            let disk = &mut self.data.disks[node];
-            disk.files |= write;
-            disk.unnoticed |= write;
-        }
+    /// Returns the write, or nothing if the node has not acknowledged it.
+    pub(super) fn write(&mut self, node: usize) -> Writes {
+        let runs = self.machines[node].services[0].runs == RunState::All;
+        let Some(write) = runs.then(|| self.acknowledge(node)).flatten() else { return 0 };
+        self.trace.push(self.now, node, TraceLine::Files("writes", write));
+        let disk = &mut self.data.disks[node];
+        disk.files |= write;
+        disk.unnoticed |= write;
+        write
     }
 
     fn replace_files(&mut self, node: usize, kept: u32) {
@@ -265,7 +268,7 @@ impl World {
         let Some(own) = group.copies.nodes[node] else { return };
         let lag = 10 * self.setup.dead;
         let disk = &mut self.data.disks[node];
-        disk.record.sure |= own.sure;
+        disk.record.sure = own.sure;
         disk.record.replicated |= own.replicated;
         disk.record.provisional &= !(own.sure && group.local == Phase::Running);
         disk.record.follows = disk.level_at.is_some_and(|at| self.now - at < lag);
@@ -395,14 +398,14 @@ impl World {
         self.random.bits() as u32
     }
 
-    fn is_working(&self, node: usize) -> bool {
+    pub(super) fn is_working(&self, node: usize) -> bool {
         let machine = &self.machines[node];
         machine.runs() && !machine.frozen && machine.engine.is_some()
     }
 
     /// Whether files can be transferred from node `from` to node `to`.
     fn reaches(&mut self, from: usize, to: usize) -> bool {
-        let cut = self.network.wire(0, from, to).cut || self.network.wire(0, to, from).cut;
+        let cut = !self.connects(0, from, to) || !self.connects(0, to, from);
         let open = !cut && self.data.blocked_since.is_none() && self.data.disks[from].sends;
         open && from != to && self.is_working(from) && self.is_working(to)
     }

@@ -1,20 +1,21 @@
 //! A model of one node's DRBD with `fencing resource-and-stonith`, and of the engine's threads for
 //! it. All decisions are those of the real core.
-use crate::machine::PendingInput;
+use crate::machine::{PendingInput, ScriptBehaviour};
 use crate::world::World;
 use latido_core::Rule;
 use latido_core::id::{GroupSet, NodeId};
 use latido_core::io::{NodeState, Phase};
 use latido_core::outdating::{
     Answer, Assurance, CopyDoubt, CopyInput, CopyStanding, CopyState, DiskCopy, DiskReply, Request,
-    ServeFacts, Stamp, StampVerdict, Step, may_serve,
+    Stamp, StampVerdict, Step,
 };
+use latido_core::proofs::{CopyEvidence, CopyFacts, CopyObjection, CopyProof, ServeFacts, may_serve};
 use latido_core::wire::NameHash;
 
-const DISK: NameHash = NameHash(7);
+pub(super) const DISK: NameHash = NameHash(7);
 
 /// What a node's card holds. An image restores all of it.
-#[derive(Clone, Copy, Debug)]
+#[derive(Clone, Copy, Debug, Default)]
 pub(super) struct SimCard {
     /// How many of the acknowledged writes it has.
     pub(super) writes: u64,
@@ -35,14 +36,23 @@ pub(super) struct SimDrbd {
     /// DRBD may not connect yet.
     pub(super) is_held: bool,
     pub(super) verdict: StampVerdict,
-    /// The daemon was stopped while DRBD ran.
-    was_unwatched: bool,
+    /// For how much longer DRBD takes a lost connection for working, in µs.
+    unnoticed: u64,
     /// The engine that knows the disk, and what it has been given.
     process: Option<u64>,
     in_sync: bool,
     request: Option<Request>,
     requests: u32,
     reported: Option<(DiskCopy, Stamp)>,
+}
+
+/// The two copies, and their connection.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct SimDisks {
+    pub(super) copies: [SimDrbd; 2],
+    pub(super) is_connected: bool,
+    notices_in: u64,
+    stepped_at: u64,
 }
 
 fn id(node: usize) -> NodeId {
@@ -70,7 +80,7 @@ impl SimDrbd {
         is_primary: false,
         is_held: true,
         verdict: StampVerdict::Unknown,
-        was_unwatched: false,
+        unnoticed: 0,
         process: None,
         in_sync: false,
         request: None,
@@ -84,7 +94,7 @@ impl SimDrbd {
     }
 
     /// Takes one step. Returns whether the group may start.
-    pub(super) fn step(&mut self, world: &mut World, node: usize, is_connected: bool) -> bool {
+    fn step(&mut self, world: &mut World, node: usize, is_connected: bool) -> bool {
         let machine = &world.machines[node];
         if machine.on && !machine.runs() {
             return self.is_primary;
@@ -96,12 +106,13 @@ impl SimDrbd {
             (self.card, self.is_held) = (self.card.at_boot(), true);
         }
         self.is_primary &= owns;
-        self.was_unwatched = machine.on && (self.was_unwatched || world.exited(node));
         if phase.is_none() {
             self.verdict = StampVerdict::Unknown;
         } else if self.process.replace(machine.process) != Some(machine.process) {
             self.begin(world, node, is_connected);
-        } else if let Some(standing) = standing(world, node).filter(|it| it.has_begun) {
+        } else if let Some(standing) =
+            standing(world, node).filter(|it| it.has_begun && (is_connected || self.unnoticed == 0))
+        {
             (self.card.doubt, self.verdict) = (standing.doubt, standing.verdict);
             self.keep(standing, is_connected);
             self.fence(world, node, owns, is_connected);
@@ -118,16 +129,10 @@ impl SimDrbd {
     /// Introduces the disk to a new engine.
     fn begin(&mut self, world: &mut World, node: usize, is_connected: bool) {
         (self.in_sync, self.request, self.reported) = (false, None, None);
-        let may_have_missed = std::mem::take(&mut self.was_unwatched)
-            && world.setup.rule == Rule::AssumeDead
-            && self.card.state == CopyState::Current
-            && !is_connected;
-        let doubt = self.card.doubt.or(may_have_missed.then_some(CopyDoubt::CutOff));
+        let doubt = self.card.doubt;
         world.enqueue(node, PendingInput::Disk(Step::Disk(DISK, GroupSet::first(1))));
         world.enqueue(node, PendingInput::Copy(DISK, CopyInput::Begin(id(1 - node), doubt)));
-        if world.setup.rule != Rule::AssumeDead {
-            world.enqueue(node, PendingInput::Disk(Step::in_sync(DISK, id(node), false)));
-        }
+        world.enqueue(node, PendingInput::Disk(Step::in_sync(DISK, id(node), false)));
         self.report(world, node, is_connected);
     }
 
@@ -149,7 +154,7 @@ impl SimDrbd {
         }
     }
 
-    pub(super) fn report(&mut self, world: &mut World, node: usize, is_connected: bool) {
+    fn report(&mut self, world: &mut World, node: usize, is_connected: bool) {
         let copy = DiskCopy {
             state: if is_connected { CopyState::Connected } else { self.card.state },
             is_in_use: self.is_primary,
@@ -169,16 +174,22 @@ impl SimDrbd {
         let Some(disk) = engine.cluster.disks().first() else { return };
         let (exchange, votes) = (disk.peers[peer.index()], engine.cluster.copy_votes(disk, peer));
         let (rule, theirs) = (world.setup.rule, engine.cluster.status().nodes[peer.index()]);
+        let CopyStanding { evidence, is_connected: is_stale, .. } = engine.cluster.copy_standing(disk);
         let is_gone = match rule {
             Rule::Fencing => theirs.proof.is_some() || theirs.state == NodeState::Left,
-            Rule::AssumeDead => engine.cluster.copy_standing(disk).is_peer_gone,
+            Rule::AssumeDead => evidence == CopyEvidence::LastWriter,
             Rule::Majority => !engine.cluster.hears(peer),
         };
         let SimCard { state, doubt, .. } = self.card;
         let is_writing = self.is_primary;
-        let may = |assurance| may_serve(ServeFacts { rule, state, doubt, is_writing, assurance });
+        let may = |assurance| may_serve(ServeFacts { rule, evidence, copy: CopyFacts::Disk { state, doubt, is_writing, assurance } });
         let hoped = if state == CopyState::Current { Assurance::Current } else { votes.expected };
-        let asks = owns && !is_connected && state != CopyState::Ahead && may(hoped).is_ok();
+        let may_ask = match may(hoped) {
+            Ok(CopyProof::SawPeerGo) | Err(CopyObjection::Awaited) => self.request.is_some(),
+            Ok(_) => self.request.is_some() || !is_stale,
+            Err(_) => false,
+        };
+        let asks = owns && !is_connected && state != CopyState::Ahead && may_ask;
         if asks
             && self.request.is_some()
             && exchange.ours == self.request
@@ -205,7 +216,7 @@ impl SimDrbd {
         }
         let written = self.card.state == CopyState::Ahead;
         let in_sync = is_connected || self.in_sync && !written;
-        if std::mem::replace(&mut self.in_sync, in_sync) != in_sync && rule != Rule::AssumeDead {
+        if std::mem::replace(&mut self.in_sync, in_sync) != in_sync {
             world.enqueue(node, PendingInput::Disk(Step::in_sync(DISK, id(node), in_sync)));
         }
         self.requests += 1;
@@ -213,6 +224,82 @@ impl SimDrbd {
         let request = (written || asks).then_some(Request { number, written });
         if std::mem::replace(&mut self.request, request) != request {
             world.enqueue(node, PendingInput::Disk(Step::Ask(DISK, peer, request)));
+        }
+    }
+}
+
+impl SimDisks {
+    /// `notices_in`: how long DRBD takes to notice a lost connection, in µs.
+    pub(super) fn new(notices_in: u64) -> SimDisks {
+        SimDisks { copies: [SimDrbd::NEW; 2], is_connected: false, notices_in, stepped_at: 0 }
+    }
+
+    /// Takes one step on both nodes. Returns whether the copies have just connected.
+    pub(super) fn step(&mut self, world: &mut World) -> bool {
+        let is_new = self.replicate(world);
+        let passed = world.now - std::mem::replace(&mut self.stepped_at, world.now);
+        for (node, copy) in self.copies.iter_mut().enumerate() {
+            copy.unnoticed = match &world.machines[node] {
+                _ if self.is_connected => self.notices_in,
+                machine if machine.runs() => copy.unnoticed.saturating_sub(passed),
+                machine if machine.on => copy.unnoticed,
+                _ => 0,
+            };
+            let may_start = copy.step(world, node, self.is_connected);
+            world.service(node, 0).start =
+                if may_start { ScriptBehaviour::Works } else { ScriptBehaviour::Fails };
+        }
+        is_new
+    }
+
+    /// Connects the disks over link 0, as far as DRBD can. Returns whether that is new.
+    fn replicate(&mut self, world: &mut World) -> bool {
+        let sends = |world: &mut World, node: usize| {
+            let machine = &world.machines[node];
+            machine.runs() && machine.carrier[0] && world.connects(0, node, 1 - node)
+        };
+        let was_connected = self.is_connected;
+        let [one, other] = self.copies;
+        let is_ahead = |copy: SimDrbd| copy.card.state == CopyState::Ahead;
+        // A primary is never the target of a resync.
+        let refuses = |own: SimDrbd, theirs| is_ahead(theirs) && (is_ahead(own) || own.is_primary);
+        self.is_connected = [0, 1].into_iter().all(|node| sends(world, node))
+            && !(one.is_held || other.is_held || refuses(one, other) || refuses(other, one));
+        if !self.is_connected || was_connected {
+            return false;
+        }
+        for (copy, source) in self.copies.iter_mut().zip([other.card, one.card]) {
+            match copy.card.state {
+                CopyState::Incomplete => {
+                    (copy.card.writes, copy.card.stamp) = (source.writes, source.stamp);
+                }
+                _ => copy.card.writes += source.unsent,
+            }
+            (copy.card.state, copy.card.unsent) = (CopyState::Current, 0);
+        }
+        self.stamp();
+        true
+    }
+
+    fn stamp(&mut self) {
+        let next = self.copies.iter().map(|copy| copy.card.stamp + 2).max().unwrap_or_default();
+        self.copies.iter_mut().for_each(|copy| copy.card.stamp = next);
+    }
+
+    pub(super) fn is_writable(&self, node: usize) -> bool {
+        let copy = &self.copies[node];
+        copy.is_primary && (self.is_connected || copy.card.state == CopyState::Ahead)
+    }
+
+    /// Writes to a copy that [is writable](Self::is_writable).
+    pub(super) fn write(&mut self, world: &mut World, node: usize) {
+        self.copies[node].card.writes += 1;
+        if self.is_connected {
+            self.copies[1 - node].card.writes += 1;
+            self.stamp();
+        } else {
+            self.copies[node].card.unsent += 1;
+            self.copies[node].report(world, node, false);
         }
     }
 }

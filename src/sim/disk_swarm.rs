@@ -2,10 +2,10 @@
 //!
 //! The invariants (rules 19 to 22): that of `disk_checker.rs`; and after a single failure, or when
 //! everything works again and any split brain is resolved, writes continue without a person.
-use crate::disk::{SimCard, SimDrbd};
+use crate::disk::{SimCard, SimDisks, SimDrbd};
 use crate::disk_checker::DiskLedger;
 use crate::fault::Fault;
-use crate::machine::ScriptBehaviour;
+use crate::last_writer::SimRecord;
 use crate::random::Random;
 use crate::setup::Setup;
 use crate::swarm::{Summary, run_with};
@@ -20,13 +20,12 @@ const RECOVERY: u64 = 180 * SECOND;
 
 struct DiskDay<'a> {
     world: &'a mut World,
-    copies: [SimDrbd; 2],
-    is_connected: bool,
+    disks: SimDisks,
     ledger: DiskLedger,
     /// From when clients reach each node.
     reachable_from: [u64; 2],
     /// An earlier state of each node's card.
-    images: [SimCard; 2],
+    images: [(SimCard, SimRecord); 2],
 }
 
 impl DiskDay<'_> {
@@ -34,14 +33,11 @@ impl DiskDay<'_> {
         let end = self.world.now + span;
         while self.world.now < end {
             self.world.run_until(self.world.now + self.world.setup.interval / 2)?;
-            self.replicate();
-            for node in [0, 1] {
-                let may_start = self.copies[node].step(self.world, node, self.is_connected);
-                self.world.service(node, 0).start =
-                    if may_start { ScriptBehaviour::Works } else { ScriptBehaviour::Fails };
-                self.write(node)?;
+            if self.disks.step(self.world) {
+                self.ledger.reset();
             }
-            self.ledger.follow(self.world, &self.copies);
+            (0..2).try_for_each(|node| self.write(node))?;
+            self.ledger.follow(self.world, &self.disks.copies);
         }
         Ok(())
     }
@@ -50,7 +46,7 @@ impl DiskDay<'_> {
         let (before, end) = (self.ledger.acknowledged, self.world.now + RECOVERY);
         while self.ledger.acknowledged == before {
             if self.world.now > end {
-                let what = format!("nothing is written after {after}: {:?}", self.copies);
+                let what = format!("nothing is written after {after}: {:?}", self.disks.copies);
                 return Err(self.world.violation(what));
             }
             self.run_for(SECOND)?;
@@ -59,72 +55,29 @@ impl DiskDay<'_> {
     }
 
     fn has_split_brain(&self) -> bool {
-        self.copies.iter().all(|copy| copy.card.state == CopyState::Ahead)
-            || self.copies.iter().any(|copy| copy.verdict == StampVerdict::Diverged)
-    }
-
-    /// Connects the disks over link 0, as far as DRBD can.
-    fn replicate(&mut self) {
-        let sends = |world: &mut World, node: usize| {
-            let machine = &world.machines[node];
-            machine.runs() && machine.carrier[0] && !world.network.wire(0, node, 1 - node).cut
-        };
-        let was_connected = self.is_connected;
-        let [one, other] = self.copies;
-        let is_ahead = |copy: SimDrbd| copy.card.state == CopyState::Ahead;
-        // A primary is never the target of a resync.
-        let refuses = |own: SimDrbd, theirs| is_ahead(theirs) && (is_ahead(own) || own.is_primary);
-        self.is_connected = [0, 1].into_iter().all(|node| sends(self.world, node))
-            && !(one.is_held || other.is_held || refuses(one, other) || refuses(other, one));
-        if !self.is_connected || was_connected {
-            return;
-        }
-        for (copy, source) in self.copies.iter_mut().zip([other.card, one.card]) {
-            match copy.card.state {
-                CopyState::Incomplete => {
-                    (copy.card.writes, copy.card.stamp) = (source.writes, source.stamp);
-                }
-                _ => copy.card.writes += source.unsent,
-            }
-            (copy.card.state, copy.card.unsent) = (CopyState::Current, 0);
-        }
-        self.stamp();
-        self.ledger.reset();
-    }
-
-    fn stamp(&mut self) {
-        let next = self.copies.iter().map(|copy| copy.card.stamp + 2).max().unwrap_or_default();
-        self.copies.iter_mut().for_each(|copy| copy.card.stamp = next);
+        self.disks.copies.iter().all(|copy| copy.card.state == CopyState::Ahead)
+            || self.disks.copies.iter().any(|copy| copy.verdict == StampVerdict::Diverged)
     }
 
     fn write(&mut self, node: usize) -> Result<(), Violation> {
-        let (copy, world) = (self.copies[node], &*self.world);
-        let is_writable = self.is_connected || copy.card.state == CopyState::Ahead;
+        let world = &*self.world;
         let is_reached = world.machines[node].runs() && world.now >= self.reachable_from[node];
-        if !(copy.is_primary && is_writable && is_reached) {
-            return Ok(());
-        }
-        let checked = self.ledger.check(world.setup.rule, &self.copies, node);
-        checked.map_err(|what| world.violation(what))?;
-        self.ledger.acknowledged += 1;
-        self.copies[node].card.writes += 1;
-        if self.is_connected {
-            self.copies[1 - node].card.writes += 1;
-            self.stamp();
-        } else {
-            self.copies[node].card.unsent += 1;
-            self.copies[node].report(self.world, node, false);
+        if self.disks.is_writable(node) && is_reached {
+            let checked = self.ledger.check(world.setup.rule, &self.disks.copies, node);
+            checked.map_err(|what| world.violation(what))?;
+            self.ledger.acknowledged += 1;
+            self.disks.write(self.world, node);
         }
         Ok(())
     }
 
     /// `latido volume resolve`: keeps the copy that is in use, or else the one with more writes.
     fn resolve(&mut self) {
-        let rank = |node: &usize| (self.copies[*node].is_primary, self.copies[*node].card.writes);
+        let rank = |node: &usize| (self.disks.copies[*node].is_primary, self.disks.copies[*node].card.writes);
         let kept = (0..2).max_by_key(rank).unwrap_or_default();
-        self.copies[1 - kept].make_blank();
-        self.copies[kept].is_held = false;
-        self.ledger.acknowledged = self.copies[kept].card.writes;
+        self.disks.copies[1 - kept].make_blank();
+        self.disks.copies[kept].is_held = false;
+        self.ledger.acknowledged = self.disks.copies[kept].card.writes;
     }
 
     fn cut(&mut self, one: usize, others: std::ops::Range<usize>, links: usize) {
@@ -142,7 +95,7 @@ impl DiskDay<'_> {
 
     /// The node loses all its cables, or is suspended. It can notice either.
     fn cut_off(&mut self, node: usize, suspends: bool) {
-        if self.is_connected && self.world.hears(node, 1 - node) {
+        if self.disks.is_connected && self.world.hears(node, 1 - node) {
             self.ledger.note_cut_off(self.world, node);
         }
         if suspends {
@@ -168,7 +121,7 @@ impl DiskDay<'_> {
                 break;
             }
         }
-        self.copies[node].card = self.images[node];
+        (self.disks.copies[node].card, self.world.machines[node].record) = self.images[node];
         self.ledger.note_image(node);
         self.world.apply(Fault::PowerOn(node));
         Ok(())
@@ -179,7 +132,7 @@ impl DiskDay<'_> {
         let (node, machines) = (random.index(2), self.world.machines.len());
         let has_no_witness = self.world.setup.rule == Rule::AssumeDead;
         if random.chance(300_000) {
-            self.images[node] = self.copies[node].card.at_boot();
+            self.images[node] = (self.disks.copies[node].card.at_boot(), self.world.machines[node].record);
         }
         match random.below(if has_no_witness { 18 } else { 13 }) {
             0 | 1 => self.world.apply(Fault::PowerOff(node)),
@@ -201,7 +154,7 @@ impl DiskDay<'_> {
                 }
                 return Ok(choice == 9 && machines > 2);
             }
-            11 | 12 if self.is_connected => return self.restore(node, random).map(|()| false),
+            11 | 12 if self.disks.is_connected => return self.restore(node, random).map(|()| false),
             11 | 12 => self.reconnect(node),
             15 => self.cut_off(node, random.chance(300_000)),
             _ => {
@@ -298,11 +251,10 @@ pub fn run(seed: u64) -> Result<Summary, Violation> {
         world.trace.quiet = true;
         let mut day = DiskDay {
             world,
-            copies: [SimDrbd::NEW; 2],
-            is_connected: false,
+            disks: SimDisks::new(0),
             ledger: DiskLedger::default(),
             reachable_from: [0; 2],
-            images: [SimDrbd::NEW.card; 2],
+            images: [(SimDrbd::NEW.card, SimRecord::default()); 2],
         };
         (0..4).try_for_each(|_| day.play(&mut random))
     })

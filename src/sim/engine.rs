@@ -51,6 +51,7 @@ impl World {
             self.give(node, now, Input::Tick)?;
         }
         if self.machines[node].process == process {
+            self.queue_record(node);
             self.sleep(node, now);
         }
         Ok(())
@@ -300,6 +301,7 @@ impl World {
                 }
                 Output::Exit => {
                     self.trace.push(self.now, node, TraceLine::Note("ends"));
+                    self.end_record(node);
                     // The runtime directory, and with it the terms, survives until a reboot.
                     self.machines[node].exited = true;
                     // A clean exit disarms the watchdog, unless a resource is still running.
@@ -400,6 +402,9 @@ impl World {
         if self.now - machine.ended < SUPERVISOR_RESTART_WITHIN {
             cluster.goes_on(machine.memory.as_deref().unwrap_or_default());
         }
+        cluster.name_cables(self.setup.cables);
+        cluster.recall_writer_record(machine.record.recall(), first);
+        let queued_record = cluster.writer_record();
         // The engine saves its own leases before it starts.
         let settled = [0, machine.config.digest].contains(&machine.leases.1);
         cluster.recall_leases(&machine.leases.0, settled);
@@ -440,7 +445,7 @@ impl World {
             queue.push_front(PendingInput::References { reached: machine.references });
         }
         machine.engine =
-            Some(SimEngine { cluster, queue, queued_frames: [0; LINKS_MAX], wake: None });
+            Some(SimEngine { cluster, queue, queued_frames: [0; LINKS_MAX], wake: None, queued_record });
         machine.awake_since = self.now;
         machine.heard.fill((0, 0));
         machine.ticks = (0, 0);

@@ -241,6 +241,7 @@ impl World {
         }
         let machine = &mut self.machines[node];
         machine.on = false;
+        machine.record.power_off();
         machine.frozen = false;
         machine.suspended = None;
         machine.maintained = false;

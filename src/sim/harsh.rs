@@ -30,6 +30,7 @@ pub fn setup(seed: u64) -> Setup {
     let stop_budget = limit * 51 / 50 + 2 * latency + 100;
     let lease = (dead + 2 * interval + stop_budget) * 98 / 96;
     Setup {
+        cables: Default::default(),
         seed,
         nodes,
         clones: if random.chance(300_000) { 1 } else { 0 },

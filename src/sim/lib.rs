@@ -10,6 +10,7 @@
 //! * [`data_swarm`]: the same for a group with files;
 //! * [`cut_swarm`]: a standby that follows an application's files;
 //! * [`disk_swarm`]: a group on a replicated disk;
+//! * [`site`]: every sequence of a few faults, for files and for a disk;
 //! * [`order_swarm`]: the same for orders and failing services;
 //! * [`account`]: the history and the notifications, against a client and a phone;
 //! * [`seats`]: candidates for a witness's seat, and their etcd.
@@ -33,6 +34,7 @@ mod files;
 mod fingerprint;
 pub mod harsh;
 mod health;
+mod last_writer;
 pub mod machine;
 pub mod network;
 pub mod order_swarm;
@@ -41,6 +43,7 @@ pub mod random;
 mod script;
 pub mod seats;
 mod setup;
+pub mod site;
 pub mod swarm;
 mod trace;
 mod witness;

@@ -181,9 +181,12 @@ pub(super) struct SimEngine {
     pub(super) queued_frames: [usize; latido_core::limits::LINKS_MAX],
     /// The true time and ticket of the next wake-up. Events with other tickets are ignored.
     pub(super) wake: Option<(u64, u64)>,
+    /// The record of the last writer that is on the card, or on its way there.
+    pub(super) queued_record: latido_core::proofs::WriterRecord,
 }
 
 /// One machine of the cluster.
+#[derive(Clone)]
 pub struct SimMachine {
     pub(super) config: Config,
     pub(super) clock: Clock,
@@ -246,6 +249,12 @@ pub struct SimMachine {
     pub(super) in_force: bool,
     /// On disk: the longest leases, and the digest of the configuration that saved them.
     pub(super) leases: ([Duration; GROUPS_MAX], u32),
+    /// On disk: the groups of which it is the last writer.
+    pub(super) record: super::last_writer::SimRecord,
+    /// Its shutdown is for a reboot.
+    pub(super) is_rebooting: bool,
+    /// Frames wait for it during a suspend, as for a paused process.
+    pub(super) queues_frames: bool,
     /// The runtime directory can be written to.
     pub(super) disk: bool,
     /// For each sender: since when its frames have arrived without a gap, and its last send time.

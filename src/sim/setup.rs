@@ -1,6 +1,6 @@
 //! The setup of a simulated cluster.
 use super::files::ConfigSkew;
-use latido_core::id::{GroupId, GroupSet, NodeId, NodeSet};
+use latido_core::id::{GroupId, GroupSet, LinkSet, NodeId, NodeSet};
 use latido_core::seal::Keys;
 use latido_core::time::Duration;
 use latido_core::wire::NameHash;
@@ -24,6 +24,8 @@ pub struct Setup {
     pub witnesses: usize,
     /// The number of links.
     pub links: usize,
+    /// The serial and direct cables among them.
+    pub cables: LinkSet,
     /// The last link carries every n-th heartbeat.
     pub last_link_every: u8,
     /// The number of groups. Group 0 prefers node 0, group 1 prefers node 1, and so on,
@@ -84,6 +86,7 @@ impl Default for Setup {
             clones: 0,
             witnesses: 0,
             links: 2,
+            cables: LinkSet::EMPTY,
             last_link_every: 1,
             groups: 1,
             interval: 20_000,

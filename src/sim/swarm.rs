@@ -89,6 +89,7 @@ pub fn setup(seed: u64) -> Setup {
     let interval = [10_000, 20_000, 50_000, 100_000][random.index(4)];
     let dead = interval * random.between(4, 12);
     Setup {
+        cables: Default::default(),
         seed,
         nodes: 2,
         clones: 0,

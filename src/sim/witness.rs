@@ -11,6 +11,7 @@ use std::collections::VecDeque;
 use std::rc::Rc;
 
 /// The process on a witness.
+#[derive(Clone)]
 pub(super) struct SimWitness {
     witness: Witness<1>,
     inbox: VecDeque<(LinkId, Rc<[u8]>)>,

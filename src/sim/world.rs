@@ -102,6 +102,12 @@ pub(super) enum SimEvent {
         node: usize,
         since: u64,
     },
+    /// The record of the last writer has reached the card.
+    Recorded {
+        node: usize,
+        process: u64,
+        record: latido_core::proofs::WriterRecord,
+    },
     /// The file sync companions run one step.
     Companions,
     /// The copy before a switchover has succeeded or failed.
@@ -117,6 +123,7 @@ pub(super) enum SimEvent {
 pub type SentFrame = (usize, u64, Rc<[u8]>);
 
 /// A simulated cluster.
+#[derive(Clone)]
 pub struct World {
     /// The settings.
     pub setup: Setup,
@@ -203,6 +210,9 @@ impl World {
             in_force: false,
             leases: Default::default(),
             disk: true,
+            record: Default::default(),
+            is_rebooting: false,
+            queues_frames: false,
         };
         World {
             now: 0,
@@ -315,6 +325,10 @@ impl World {
                 Ok(())
             }
             SimEvent::DetectionDue { node, since } => self.check_death_detected(node, since),
+            SimEvent::Recorded { node, process, record } => {
+                self.write_record((node, process), record);
+                Ok(())
+            }
             SimEvent::Companions => {
                 self.run_companions();
                 Ok(())
@@ -331,7 +345,7 @@ impl World {
         let machine = &mut self.machines[node];
         // A suspended machine loses frames, but a hypervisor queues them for a paused one.
         if !machine.carrier[link.index()]
-            || machine.suspended.is_some_and(|(_, clock_paused)| !clock_paused)
+            || machine.suspended.is_some_and(|(_, clock_paused)| !clock_paused && !machine.queues_frames)
         {
             return;
         }
@@ -443,6 +457,12 @@ impl World {
     /// The longest time for which two nodes served one group: overall, and under good conditions.
     pub fn longest_two(&self) -> (u64, u64) {
         (self.checker.longest_two, self.checker.longest_two_good)
+    }
+
+    /// Whether a direction of a link carries frames in time, and so a TCP connection too.
+    pub(super) fn connects(&mut self, link: usize, from: usize, to: usize) -> bool {
+        let wire = *self.network.wire(link, from, to);
+        !wire.cut && wire.delay < self.setup.dead
     }
 
     pub(super) fn longest_delay(&mut self) -> u64 {

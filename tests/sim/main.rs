@@ -27,6 +27,7 @@ mod replays;
 mod replication;
 mod scene;
 mod seats;
+mod site;
 mod speed;
 mod starts;
 mod steady;

@@ -6,9 +6,10 @@
 //! and `LATIDO_SIM_MUTATION` selects one mutation.
 use latido_core::Rule;
 use latido_core::mutation::{
-    AccountMutation, AnyMutation, DiskMutation, FileMutation, Mutation, PlacementMutation, choose,
+    AccountMutation, AnyMutation, DiskMutation, FileMutation, Mutation, PlacementMutation, ProofMutation, choose,
 };
 use latido_sim::machine::ScriptBehaviour;
+use latido_sim::site::{SiteBounds, SiteData, SiteLayout, search};
 use latido_sim::{Fault, Setup, Violation, World, data_swarm, harsh, order_swarm, swarm};
 use std::process::Command;
 use std::sync::Mutex;
@@ -31,6 +32,7 @@ fn all() -> impl Iterator<Item = AnyMutation> {
         .map(AnyMutation::from)
         .chain(FileMutation::ALL.map(AnyMutation::from))
         .chain(DiskMutation::ALL.map(AnyMutation::from))
+        .chain(ProofMutation::ALL.map(AnyMutation::from))
         .chain(PlacementMutation::ALL.map(AnyMutation::from))
         .chain(AccountMutation::ALL.map(AnyMutation::from))
 }
@@ -39,6 +41,7 @@ fn name(mutation: AnyMutation) -> String {
     match mutation {
         AnyMutation::Safety(mutation) => format!("{mutation:?}"),
         AnyMutation::Account(mutation) => format!("{mutation:?}"),
+        AnyMutation::Proof(mutation) => format!("{mutation:?}"),
         AnyMutation::Disk(mutation) => format!("{mutation:?}"),
         AnyMutation::File(mutation) => format!("{mutation:?}"),
         AnyMutation::Placement(mutation) => format!("{mutation:?}"),
@@ -54,6 +57,7 @@ fn play(mutation: AnyMutation) -> Play {
         AnyMutation::Account(AccountMutation::BlamesSwitchovers) => return account::<3>,
         AnyMutation::Account(AccountMutation::StallIsSplitBrain) => return account::<4>,
         AnyMutation::Account(AccountMutation::UnknownIsGood) => return account::<5>,
+        AnyMutation::Proof(_) => return site,
         AnyMutation::Disk(_) => return latido_sim::disk_swarm::run,
         AnyMutation::Placement(_) => return order_swarm::run,
         AnyMutation::File(FileMutation::ReceivesUnderService) => {
@@ -86,6 +90,14 @@ fn play(mutation: AnyMutation) -> Play {
         }
         _ => harsh::run,
     }
+}
+
+/// The enumeration of two faults. Seeds choose the kind of data.
+fn site(seed: u64) -> Result<swarm::Summary, Violation> {
+    let data = if seed.is_multiple_of(2) { SiteData::Files } else { SiteData::Disk };
+    let bounds = SiteBounds { data, layout: SiteLayout::Lan, faults: 2, hasty: 0 };
+    // Further seeds would only repeat the first two.
+    (seed <= 2).then(|| search(bounds)).transpose().map(|_| swarm::Summary::default())
 }
 
 /// The swarm for what users are told, in which only one invariant counts.

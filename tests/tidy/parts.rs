@@ -12,6 +12,7 @@ const CORE: &[&[&str]] = &[
     &["groups"],
     &["guard", "disks", "replicas"],
     &["quorum", "health"],
+    &["evidence"],
     &["placement"],
     &["ownership", "memory"],
     &["cluster", "provision"],

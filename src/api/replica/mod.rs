@@ -67,6 +67,8 @@ pub struct LiveState {
     /// Whether an administrator has confirmed that the owner's files replace this copy, no matter
     /// how many files are deleted.
     pub confirmed: bool,
+    /// How often an administrator has chosen this copy since the daemon started.
+    pub choices: u32,
     /// Why the record could not be saved.
     pub unsaved: Option<String>,
     /// The newest generation that was sent or received since the daemon started.

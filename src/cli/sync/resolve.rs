@@ -138,7 +138,7 @@ fn describe(files: &GroupFiles<'_>, nodes: &[Conflicts]) -> bool {
     }
     show(&format!("{name} runs on {}\n", owner.unwrap_or("no node")));
     for copy in &files.group.copies {
-        let unsure = if copy.sure { "" } else { ", not compared since Latido started" };
+        let unsure = if copy.sure { "" } else { ", not known to be current" };
         show(&format!("  the files on {}: {}{unsure}\n", copy.node, copy.state));
     }
     for node in nodes.iter().filter(has_lost) {

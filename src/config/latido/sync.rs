@@ -89,8 +89,8 @@ pub(super) fn read(
             kept_mib: kept_mib.unwrap_or(FileSync::KEPT_MIB),
             hosts: words("hosts", report),
             when_unsure: match word(&table, "when_unsure", &["serve", "wait"], report) {
-                Some("wait") => WhenUnsure::Wait,
-                _ => WhenUnsure::Serve,
+                Some("serve") => WhenUnsure::Serve,
+                _ => WhenUnsure::Wait,
             },
             bwlimit: table.integer("bwlimit", 8..=1 << 24, report),
         });

@@ -4,6 +4,7 @@ use crate::cluster::Cluster;
 use crate::context::base_context;
 use crate::disks::promises::CopyVotes;
 use crate::disks::{Disk, Disks};
+use crate::evidence::evidence_context;
 use crate::groups::Group;
 use crate::groups::context::group_context;
 use crate::id::{GroupId, GroupSet, Incarnation, LinkId, NodeId, Term};
@@ -133,7 +134,13 @@ impl Cluster {
 
     /// What this node has concluded about its copy of a disk.
     pub fn copy_standing(&self, disk: &Disk) -> CopyStanding {
-        self.disks.copy_standing(&group_context!(self), disk.name)
+        let (cx, mut groups) = (&evidence_context!(self), disk.groups.iter());
+        let all = disk.groups.iter().map(|id| self.evidence.evidence(cx, id));
+        CopyStanding {
+            evidence: all.min().unwrap_or_default(),
+            is_shared: groups.all(|id| self.evidence.is_shared(cx, id)),
+            ..self.disks.copy_standing(cx, disk.name)
+        }
     }
 
     /// The replicated disks, with their pending requests and answers.
@@ -320,6 +327,7 @@ impl Cluster {
                 cx,
                 id,
                 self.placement.facts(&self.cx(), id).failing,
+                self.evidence.forbids(id),
             ),
         }
     }
@@ -428,6 +436,7 @@ impl Cluster {
             quorum,
             health,
             replicas,
+            evidence,
             placement,
             schedule,
             disks: _,
@@ -446,6 +455,7 @@ impl Cluster {
         quorum.identify(hasher);
         health.identify(hasher);
         replicas.identify(hasher);
+        evidence.is_used().then_some(evidence).hash(hasher);
         schedule.identify(config, hasher);
     }
 }

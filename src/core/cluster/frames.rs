@@ -49,9 +49,16 @@ impl Cluster {
             self.peers.parse(&peer_context!(self), link, &header, text, &mut body, &mut self.fx)?;
         let (node, is_witness) = (header.node, body.flags.witness());
         let health = appendix::read(Mark::Health, rest).filter(|_| self.health.is_used());
-        let marks = [Mark::Observations, Mark::Placement, Mark::Lans, Mark::Drills, Mark::Periods];
+        let marks = [
+            Mark::Observations,
+            Mark::Placement,
+            Mark::Lans,
+            Mark::Drills,
+            Mark::Periods,
+            Mark::Evidence,
+        ];
         let sections = marks.map(|mark| appendix::read(mark, rest));
-        let [observations, placement, lans, drills, periods] = sections;
+        let [observations, placement, lans, drills, periods, evidence] = sections;
         let has_sections = health.is_some() || sections.iter().any(Option::is_some);
         let needs_places = has_sections || !self.replicas.replicated().is_empty();
         let places = (needs_places && !is_witness).then(|| places_of(&self.config, &body));
@@ -83,6 +90,7 @@ impl Cluster {
             let refused = self.replicas.read_section(node, (places, rest), has_restarted);
             refused.iter().for_each(|id| self.placement.drop_refused_order(id));
         }
+        self.evidence.read_section(node, places.zip(evidence));
         if has_changed && !is_witness {
             if self.health.is_used() {
                 let has_booted = has_restarted && body.predecessor.is_none();
@@ -263,6 +271,7 @@ impl Cluster {
         let cx = &self.cx();
         let (sent, is_stuck) = (self.fx.counters().sent, |id| self.placement.is_stuck(cx, id));
         let mut len = self.disks.write_promises(&self.config, out);
+        len += self.evidence.write_section(self.config.me, out.get_mut(len..).unwrap_or_default());
         len += self.disks.write_sections(out.get_mut(len..).unwrap_or_default());
         len += self.placement.write_section(cx, body, out.get_mut(len..).unwrap_or_default());
         len +=

@@ -1,6 +1,8 @@
 //! The inputs and queries about single groups, and the bulletin, which [`Input`] has no room for.
 use crate::cluster::Cluster;
-use crate::id::{GroupId, GroupSet, NodeId};
+use crate::evidence::evidence_context;
+use crate::id::{GroupId, GroupSet, LinkSet, NodeId};
+use crate::io::evidence::{RouterDemand, WriterRecord};
 use crate::io::Input;
 use crate::io::bulletin::BulletinPiece;
 use crate::io::group_input::GroupInput;
@@ -33,6 +35,9 @@ impl Cluster {
                 self.placement.set_busy(id, is_busy);
                 self.fx.send_now();
             }
+            GroupInput::Router(reach, asked_at) => self.evidence.set_router(id, reach, asked_at),
+            GroupInput::Withdrawn(round) => self.evidence.note_withdrawn(id, round),
+            GroupInput::Accept => self.evidence.accept(id, now),
             GroupInput::TurnLength(length) => self.placement.set_turn_length(id, length),
             GroupInput::Drill(to) => {
                 // As for any order, a copy that has just failed is tried again.
@@ -48,6 +53,27 @@ impl Cluster {
     /// [`report_group`](Self::report_group).
     pub fn lan_queries(&self) -> GroupSet {
         self.health.lan_queries(self.config.me)
+    }
+
+    /// The groups whose router must be asked, because their data needs a proof.
+    pub fn router_demand(&self) -> RouterDemand {
+        self.evidence.router_demand(&evidence_context!(self))
+    }
+
+    /// Names the serial and direct cables among the links. Call it before the first input.
+    pub fn name_cables(&mut self, cables: LinkSet) {
+        self.evidence.set_cables(cables);
+    }
+
+    /// What must be on the disk about the groups of which this node is the last writer.
+    pub fn writer_record(&self) -> WriterRecord {
+        self.evidence.record(self.config.me)
+    }
+
+    /// Restores that record. `is_first`: the daemon has just started, and not only its engine. Call
+    /// it before the first input.
+    pub fn recall_writer_record(&mut self, groups: GroupSet, is_first: bool) {
+        self.evidence.recall(self.config.me, groups, is_first);
     }
 
     /// Takes the pieces of this node's new bulletin, in their order.

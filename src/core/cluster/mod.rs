@@ -15,14 +15,15 @@ mod snapshot;
 
 use crate::config::{Config, Identity};
 use crate::context::base_context;
-use crate::disks::{DiskTable, OwnNetwork};
+use crate::disks::DiskTable;
 use crate::effects::Effects;
+use crate::evidence::{EvidenceTable, evidence_context};
 use crate::fencing::FenceTable;
 use crate::groups::context::group_context;
 use crate::groups::{GroupTable, JobKind};
 use crate::guard::{Guard, expects_takeover};
 use crate::health::HealthMonitor;
-use crate::id::{GroupId, GroupSet, Incarnation, JobId, LinkId, NodeId};
+use crate::id::{GroupId, Incarnation, JobId, LinkId, NodeId};
 use crate::io::disk_copies::CopyInput;
 use crate::io::images::ImageNote;
 use crate::io::observations::Observation;
@@ -64,6 +65,7 @@ pub struct Cluster {
     disks: DiskTable,
     health: HealthMonitor,
     replicas: Replicas,
+    evidence: EvidenceTable,
     placement: PlacementTable,
     schedule: FrameSchedule,
     balance: BalanceNotes,
@@ -104,6 +106,7 @@ impl Cluster {
             disks: DiskTable::default(),
             health: HealthMonitor::default(),
             replicas: Replicas::default(),
+            evidence: EvidenceTable::default(),
             placement: PlacementTable::default(),
             schedule: FrameSchedule::new(now),
             balance: BalanceNotes::default(),
@@ -152,6 +155,8 @@ impl Cluster {
     /// Takes an input about this node's copy of a disk. Drain [`poll`](Self::poll) afterwards.
     pub fn report_copy(&mut self, now: Instant, disk: NameHash, input: CopyInput) {
         self.disks.apply_to_copy(disk, input, &mut self.fx);
+        let chosen = self.disks.list().iter().filter(|it| it.name == disk && input == CopyInput::Accept);
+        chosen.flat_map(|it| it.groups.iter()).for_each(|id| self.evidence.accept(id, now));
         self.due.at = self.now;
         self.handle(now, Input::Tick);
     }
@@ -215,7 +220,7 @@ impl Cluster {
             Input::Answered { group } => self.guard.note_answer(group, self.now),
             Input::Disk { step } => {
                 needs_turn = self.disks.apply_step(
-                    self.config.me,
+                    &self.config,
                     step,
                     self.schedule.last_sequence(),
                     &mut self.fx,
@@ -321,7 +326,6 @@ impl Cluster {
         self.local.ignore_silence_until(now + self.cx().peers.longest_dead());
         self.schedule.set_next_beat(now);
         self.peers.discount_stall(late, now);
-        self.disks.note_stall(&group_context!(self), now.since(self.now));
         self.quorum.note_stall(&group_context!(self), now.since(self.now), &mut self.fx);
     }
 
@@ -370,13 +374,10 @@ impl Cluster {
     }
 
     fn turn_copies(&mut self) {
-        let (cx, health, guard) = (&group_context!(self), &self.health, &self.guard);
-        let network = |groups: GroupSet, peer| OwnNetwork {
-            is_down: groups.iter().any(|id| !health.has_network(id)),
-            lacks_references: guard.reaches_no_reference(cx)
-                && guard.reference_counts(cx, peer).1 > 0,
-        };
-        self.disks.watch_copies(cx, network, &mut self.fx);
+        self.disks.watch_copies(&group_context!(self), &mut self.fx);
+        self.evidence.watch(&evidence_context!(self), &mut self.fx);
+        let frozen = self.evidence.frozen(&evidence_context!(self));
+        self.health.set_frozen(frozen, &mut self.fx);
     }
 
     fn turn_fence(&mut self, node: NodeId) {
@@ -392,7 +393,7 @@ impl Cluster {
 
     fn turn_shutdown(&mut self) {
         let is_over = |id| matches!(self.groups.get(id).phase(), Phase::Stopped | Phase::Blocked);
-        if self.local.is_stopping_groups() && self.config.group_ids().all(is_over) {
+        if self.local.is_stopping_groups() && self.config.group_ids().all(is_over) && !self.evidence.delays_goodbye(&group_context!(self)) {
             self.local.begin_goodbyes(&mut self.fx);
             self.schedule.set_next_beat(self.now);
             for node in NodeId::all() {
@@ -472,6 +473,7 @@ impl Cluster {
         consider(self.fx.save_retry_at(), Timer::Lease);
         consider(self.quorum.old_leases_end(cx), Timer::Lease);
         consider(self.guard.first_probe_at(cx), Timer::Silence);
+        consider(self.evidence.deadline(&evidence_context!(self)), Timer::Silence);
         for node in self.config.voters() {
             let fence_at = self.fences.fence_at(node, || self.quorum.fence_delay(cx, node));
             consider(fence_at.or(self.fences.spared_until(node, now)), Timer::Fence);

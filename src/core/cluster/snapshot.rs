@@ -20,7 +20,7 @@ crate::snapshot::snapshot_fields! {
         Reply: reply;
     }
     parts: fx, local, fences, peers, groups, guard, quorum, health, placement, schedule;
-    elsewhere: config, disks, replicas, balance, images, bulletin, versions;
+    elsewhere: config, disks, replicas, evidence, balance, images, bulletin, versions;
 }
 
 impl Serialize for Cluster {
@@ -73,6 +73,8 @@ impl Cluster {
         len += self.health.save(Mark::Lans, out.get_mut(len..)?)?;
         len += self.health.save(Mark::Drills, out.get_mut(len..)?)?;
         len += self.placement.save_turns(out.get_mut(len..)?)?;
+        let evidence = &self.evidence;
+        len += save_section(Mark::Evidence, evidence.is_used(), evidence, out.get_mut(len..)?)?;
         let bulletin = &self.bulletin;
         len += save_section(Mark::Bulletin, bulletin.is_used(), bulletin, out.get_mut(len..)?)?;
         Some(len + self.health.save(Mark::Periods, out.get_mut(len..)?)?)
@@ -88,6 +90,7 @@ impl Cluster {
         cluster.config = Config::new((*cluster.config).clone()).ok()?.with_outline(outline);
         load_section(Mark::Replicas, rest, &mut cluster.replicas)?;
         cluster.disks.load(rest)?;
+        load_section(Mark::Evidence, rest, &mut cluster.evidence)?;
         load_section(Mark::Balance, rest, &mut cluster.balance)?;
         load_section(Mark::Images, rest, &mut cluster.images)?;
         load_section(Mark::Version, rest, &mut cluster.versions)?;

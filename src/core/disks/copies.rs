@@ -1,13 +1,14 @@
-//! Both nodes' copies of each replicated disk, and this node's doubts about its own (rules 20 to
+//! Both nodes' copies of each replicated disk, and this node's doubts about its own (rules 21 and
 //! 22).
 //!
 //! Its frame section has an entry for each disk. A doubt begins here, and is in the same frames as
 //! the facts that it follows from, so that two nodes never give way to each other.
 use super::DISKS_MAX;
-use super::serving::{ServeFacts, compare_owners, compare_stamps, gives_way, may_serve};
+use super::comparison::{compare_owners, compare_stamps, gives_way};
 use crate::effects::Effects;
 use crate::groups::context::GroupContext;
 use crate::id::NodeId;
+use crate::io::copies::Parity;
 use crate::io::disk_copies::{
     CopyDoubt, CopyInput, CopyStanding, CopyState, DiskCopy, Stamp, StampVerdict,
 };
@@ -47,17 +48,8 @@ pub(super) struct CopyPair {
     theirs: Option<CopyNote>,
     /// When that incarnation was first heard.
     met_at: Option<Instant>,
-    /// When this node last could not have heard its peer, unless it has heard it since.
-    deaf_at: Option<Instant>,
-}
-
-/// What this node's own network says about a peer's silence.
-#[derive(Clone, Copy, Debug)]
-pub(crate) struct OwnNetwork {
-    /// A group of the disk has lost its clients' network.
-    pub(crate) is_down: bool,
-    /// This node reaches no reference host, and the peer did.
-    pub(crate) lacks_references: bool,
+    /// Since when DRBD is connected.
+    connected_at: Option<Instant>,
 }
 
 impl CopyNote {
@@ -114,13 +106,60 @@ impl CopyPair {
             stamp: self.own.stamp,
             verdict: self.verdict(cx),
             is_peer_gone: self.peer.is_some_and(|peer| cx.peers.counts_as_gone(peer)),
+            is_connected: self.own.is_connected(),
+            ..CopyStanding::default()
         }
     }
 
-    /// The doubt that forbids this copy's groups. DRBD itself refuses a copy for the other reasons.
     pub(super) fn doubt(&self) -> Option<CopyDoubt> {
-        let facts = ServeFacts { doubt: self.own.doubt, ..ServeFacts::of(self.own.copy.state) };
-        self.own.doubt.filter(|_| may_serve(facts).is_err())
+        self.own.doubt
+    }
+
+    pub(super) fn copy(&self) -> DiskCopy {
+        self.own.copy
+    }
+
+    pub(super) fn stamp(&self) -> Stamp {
+        self.own.stamp
+    }
+
+    pub(super) fn connected_since(&self) -> Option<Instant> {
+        self.connected_at.filter(|_| self.own.is_connected())
+    }
+
+    /// How this copy compares with the peer's.
+    pub(super) fn parity(&self, cx: &GroupContext<'_>) -> Parity {
+        use CopyState::{Ahead, Connected, Incomplete, Missing, Outdated};
+        // A goodbye still has the peer's last word.
+        let theirs = self.theirs.map(|it| (it.copy.state, it.doubt));
+        let verdict = self.theirs.map_or(self.verdict(cx), |theirs| {
+            compare_stamps((self.own.copy, self.own.stamp), (theirs.copy, theirs.stamp))
+        });
+        match (self.own.copy.state, theirs) {
+            _ if self.own.doubt.is_some() => Parity::Behind,
+            (Outdated | Incomplete, _) => Parity::Behind,
+            (own, Some((Ahead, None))) if own != Ahead => Parity::Behind,
+            (Connected, _) => Parity::Level,
+            (Missing, _) | (_, Some((Missing | Connected, _))) => Parity::Unknown,
+            _ if verdict == StampVerdict::Unknown => Parity::Unknown,
+            (Ahead, _) | (_, None | Some((Incomplete, _) | (_, Some(_)))) => Parity::Level,
+            _ if self.theirs.is_some_and(|it| it.has_no_own_writes()) => Parity::Level,
+            _ => Parity::Unknown,
+        }
+    }
+
+    /// How the peer's copy compares with this one. `is_in_sync`: DRBD has copied everything to it.
+    pub(super) fn peer_parity(&self, is_in_sync: bool) -> Parity {
+        use CopyState::{Ahead, Connected, Current, Unconfirmed};
+        let Some(theirs) = self.theirs else { return Parity::Unknown };
+        match (self.own.copy.state, theirs.copy.state) {
+            (Connected, _) if is_in_sync => Parity::Level,
+            _ if theirs.doubt.is_some() => Parity::Behind,
+            (_, Ahead) => Parity::Level,
+            (_, Current | Unconfirmed) if self.own.has_no_own_writes() => Parity::Level,
+            (Current, Current | Connected) => Parity::Unknown,
+            _ => Parity::Behind,
+        }
     }
 
     /// Whether a claim should wait a moment. DRBD would promote a copy that is ahead without
@@ -147,18 +186,14 @@ impl CopyPair {
     }
 
     /// Begins or ends this node's doubt.
-    pub(super) fn watch(&mut self, cx: &GroupContext<'_>, network: OwnNetwork, fx: &mut Effects) {
-        let Some(peer) = self.peer else { return };
-        if is_deaf(cx, peer, network) {
-            self.deaf_at = Some(cx.now);
-        }
-        self.deaf_at.take_if(|at| cx.peers.get(peer).heard_at() > *at);
+    pub(super) fn watch(&mut self, cx: &GroupContext<'_>, fx: &mut Effects) {
+        self.connected_at = self.own.is_connected().then(|| self.connected_at.unwrap_or(cx.now));
         let doubt = self.next_doubt(self.heard(cx));
         fx.send_if(core::mem::replace(&mut self.own.doubt, doubt) != doubt);
     }
 
     fn next_doubt(&self, heard: Option<CopyNote>) -> Option<CopyDoubt> {
-        let CopyNote { copy, mut doubt, stamp } = self.own;
+        let CopyNote { copy, doubt, stamp } = self.own;
         if self.own.is_connected() {
             return None;
         }
@@ -168,8 +203,6 @@ impl CopyPair {
             if stamp.is_before(theirs.stamp) && !serves_alone {
                 return Some(CopyDoubt::WentBack);
             }
-            // It began to write just as it was cut off, so it is judged like any other such copy.
-            doubt.take_if(|it| *it == CopyDoubt::CutOff && copy.state == CopyState::Ahead);
             // An idle copy may be an old image, whatever it says of its writes.
             let is_known = stamp != Stamp::Pending && theirs.stamp != Stamp::Pending;
             let counts = theirs.copy.is_in_use || is_known && !theirs.stamp.is_before(stamp);
@@ -177,34 +210,8 @@ impl CopyPair {
                 return Some(CopyDoubt::GaveWay);
             }
         }
-        match doubt {
-            Some(CopyDoubt::CutOff) if heard.is_some_and(|it| it.has_no_own_writes()) => None,
-            Some(CopyDoubt::GaveWay) if heard.is_none() && on(DiskMutation::ForgetsGivingWay) => {
-                None
-            }
-            None if self.deaf_at.is_some() && !on(DiskMutation::IgnoresCutOff) => {
-                (copy.state == CopyState::Current).then_some(CopyDoubt::CutOff)
-            }
-            doubt => doubt,
-        }
+        doubt.filter(|_| heard.is_some() || !on(DiskMutation::ForgetsGivingWay))
     }
-}
-
-/// Whether a fault of this node explains why a peer, which it has met, is silent on all links.
-/// Under the other rules, the voters or the fence know whether the peer has written.
-fn is_deaf(cx: &GroupContext<'_>, peer: NodeId, network: OwnNetwork) -> bool {
-    let known = cx.peers.get(peer);
-    let is_silent = cx.config.rule.presumes_death()
-        && known.incarnation().is_some()
-        && !known.has_left()
-        && !cx.peers.is_proven_off(peer)
-        && !cx.peers.is_sending(peer);
-    is_silent
-        && match cx.peers.last_links_still_up(peer) {
-            0 => network.is_down || network.lacks_references,
-            1 => network.lacks_references,
-            _ => false,
-        }
 }
 
 /// The copies of all disks that have two.
@@ -223,8 +230,8 @@ impl CopyTable {
         self.pairs.iter().find(|pair| pair.name == name)
     }
 
-    pub(super) fn get_mut(&mut self, name: NameHash) -> Option<&mut CopyPair> {
-        self.pairs.iter_mut().find(|pair| pair.name == name)
+    pub(super) fn watch(&mut self, cx: &GroupContext<'_>, fx: &mut Effects) {
+        self.pairs.iter_mut().for_each(|pair| pair.watch(cx, fx));
     }
 
     pub(super) fn apply(&mut self, name: NameHash, input: CopyInput, fx: &mut Effects) {
@@ -232,20 +239,19 @@ impl CopyTable {
             // Ignore disks beyond `DISKS_MAX`; the caller knows that limit.
             let _ = self.pairs.push(CopyPair { name, ..CopyPair::default() });
         }
-        let Some(pair) = self.get_mut(name) else { return };
+        let Some(pair) = self.pairs.iter_mut().find(|pair| pair.name == name) else { return };
         let before = pair.own;
         match input {
-            CopyInput::Begin(peer, doubt) => (pair.peer, pair.own.doubt) = (Some(peer), doubt),
+            CopyInput::Begin(peer, doubt) => {
+                // A node that was cut off has no evidence, which needs no doubt.
+                let doubt = doubt.filter(|it| *it != CopyDoubt::CutOff);
+                (pair.peer, pair.own.doubt) = (Some(peer), doubt);
+            }
             CopyInput::Copy(copy) => pair.own.copy = copy,
             CopyInput::Stamp(stamp) => pair.own.stamp = stamp,
-            CopyInput::Accept => (pair.own.doubt, pair.deaf_at) = (None, None),
+            CopyInput::Accept => pair.own.doubt = None,
         }
         fx.send_if(pair.own != before);
-    }
-
-    /// This node has not run for so long that a peer may have presumed it dead.
-    pub(super) fn note_absence(&mut self, now: Instant) {
-        self.pairs.iter_mut().for_each(|pair| pair.deaf_at = Some(now));
     }
 
     /// Reads the section from the bytes after the body of a peer's newest frame.

@@ -1,30 +1,28 @@
 //! Requests to mark a replicated disk as outdated: DRBD's `fence-peer` over the heartbeat links.
 //! This part decides whether a disk misses writes, which forbids a claim of its groups, and
-//! whether it may be written alone (`serving.rs`).
+//! how the two copies compare (`copies.rs`).
 //!
 //! A node that writes without its peer, or is about to, repeats the request in every frame. So none
 //! is lost, and an unreachable peer gets it with its first frame. The caller reads the requests
 //! from [`Cluster::disks`](crate::Cluster::disks), marks the disk, and reports with
 //! [`Step::Answer`].
+mod comparison;
 mod copies;
+mod group_disks;
 pub(crate) mod promises;
-pub(crate) mod serving;
 
 use crate::config::Config;
 use crate::effects::Effects;
 use crate::groups::context::GroupContext;
 use crate::id::{GroupId, GroupSet, NodeId};
 use crate::io::Phase;
-use crate::io::disk_copies::{CopyDoubt, CopyInput, CopyStanding};
+use crate::io::disk_copies::{CopyInput, CopyStanding};
 use crate::io::disks::{Answer, Request, Step};
 use crate::limits::{GROUPS_MAX, VOTERS_MAX};
-use crate::time::Duration;
 use crate::wire::appendix::Mark;
 use crate::wire::promises::PromiseSection;
 use crate::wire::{Header, NameHash, appendix};
-pub(crate) use copies::OwnNetwork;
-use copies::{CopyPair, CopyTable};
-use core::cmp::Ordering;
+use copies::CopyTable;
 use heapless::Vec;
 use promises::{CopyVotes, PromiseFrame, Promises};
 use serde::de::DeserializeOwned;
@@ -69,7 +67,7 @@ pub struct Exchange {
 pub struct Disk {
     /// The hash of the disk's name.
     pub name: NameHash,
-    groups: GroupSet,
+    pub(crate) groups: GroupSet,
     /// The exchange with each peer, indexed by node number.
     pub peers: [Exchange; VOTERS_MAX],
 }
@@ -149,11 +147,12 @@ impl DiskTable {
     /// last frame.
     pub(crate) fn apply_step(
         &mut self,
-        me: NodeId,
+        config: &Config,
         step: Step,
         sent: u64,
         fx: &mut Effects,
     ) -> bool {
+        let me = config.me;
         let (Step::Disk(name, _) | Step::Ask(name, ..) | Step::Answer(name, ..)) = step;
         let disk = self.disks.iter_mut().find(|disk| disk.name == name);
         match (step, disk) {
@@ -170,7 +169,9 @@ impl DiskTable {
                 exchange.update(|it| it.ours = request, fx);
             }
             (Step::Answer(_, node, _, in_sync), Some(disk)) if node == me => {
-                self.promises.enable(sent);
+                if !config.rule.presumes_death() {
+                    self.promises.enable(sent);
+                }
                 disk.peers[me.index()].update(|own| own.answer = in_sync, fx);
             }
             (Step::Answer(_, node, number, answer), Some(disk)) => {
@@ -299,48 +300,9 @@ impl DiskTable {
         self.copies.get(disk).map(|pair| pair.standing(cx)).unwrap_or_default()
     }
 
-    /// This node was stalled or suspended for `pause`.
-    pub(crate) fn note_stall(&mut self, cx: &GroupContext<'_>, pause: Duration) {
-        if cx.config.rule.presumes_death() && pause + cx.config.interval >= cx.config.dead {
-            self.copies.note_absence(cx.now);
-        }
-    }
-
-    /// Updates this node's doubts. `network` describes it for a disk's groups and its other node.
-    pub(crate) fn watch_copies(
-        &mut self,
-        cx: &GroupContext<'_>,
-        network: impl Fn(GroupSet, NodeId) -> OwnNetwork,
-        fx: &mut Effects,
-    ) {
-        for disk in &self.disks {
-            if let Some(pair) = self.copies.get_mut(disk.name)
-                && let Some(peer) = pair.peer()
-            {
-                pair.watch(cx, network(disk.groups, peer), fx);
-            }
-        }
-    }
-
-    fn copies_of(&self, group: GroupId) -> impl Iterator<Item = &CopyPair> {
-        let disks = self.disks.iter().filter(move |disk| disk.groups.contains(group));
-        disks.filter_map(|disk| self.copies.get(disk.name))
-    }
-
-    /// Why `group` must not run on this node's copies, and the node with the other copy.
-    pub(crate) fn doubt(&self, group: GroupId) -> Option<(CopyDoubt, NodeId)> {
-        self.copies_of(group).find_map(|pair| pair.doubt().zip(pair.peer()))
-    }
-
-    /// Whether a claim of `group` should wait until the stamps have been compared.
-    pub(crate) fn awaits_stamps(&self, cx: &GroupContext<'_>, group: GroupId) -> bool {
-        self.copies_of(group).any(|pair| pair.awaits_stamps(cx))
-    }
-
-    /// Compares this node's copies with those of a second owner; greater is better.
-    pub(crate) fn compare_with(&self, group: GroupId, rival: NodeId) -> Ordering {
-        let mut orders = self.copies_of(group).map(|pair| pair.compare_with(rival));
-        orders.find(|order| order.is_ne()).unwrap_or(Ordering::Equal)
+    /// Updates this node's doubts.
+    pub(crate) fn watch_copies(&mut self, cx: &GroupContext<'_>, fx: &mut Effects) {
+        self.copies.watch(cx, fx);
     }
 
     /// Whether this node must not claim `group`, because one of the group's disks lacks a peer's

@@ -11,11 +11,11 @@ use proptest::prelude::*;
 fn only_a_new_request_for_a_known_disk_is_urgent() {
     let mut it = TestParts::new(Rule::AssumeDead);
     let ask = Step::Ask(NameHash(7), PEER, Some(Request { number: 1, written: true }));
-    assert!(!it.disks.apply_step(it.config.me, ask, 0, &mut it.fx));
-    it.disks.apply_step(it.config.me, Step::Disk(NameHash(7), GroupSet::first(1)), 0, &mut it.fx);
+    assert!(!it.disks.apply_step(&it.config, ask, 0, &mut it.fx));
+    it.disks.apply_step(&it.config, Step::Disk(NameHash(7), GroupSet::first(1)), 0, &mut it.fx);
     assert_eq!(it.disks.write_sections(&mut [0; 64]), 0);
     for is_urgent in [true, false] {
-        it.disks.apply_step(it.config.me, ask, 0, &mut it.fx);
+        it.disks.apply_step(&it.config, ask, 0, &mut it.fx);
         assert_eq!(it.take_effects(), (false, is_urgent));
     }
     assert!(it.disks.write_sections(&mut [0; 64]) > 0);

@@ -223,7 +223,11 @@ impl Guard {
 
     /// Whether one of the group's addresses has answered since probing began.
     pub(crate) fn has_answer(&self, id: GroupId) -> bool {
-        self.probes[id.index()].answered.is_some()
+        self.answered_at(id).is_some()
+    }
+
+    pub(crate) fn answered_at(&self, id: GroupId) -> Option<Instant> {
+        self.probes[id.index()].answered
     }
 
     /// Whether the heartbeat wire shows that a silent node's engine still runs. This only delays a

@@ -4,7 +4,7 @@ use crate::effects::watched::Urgent;
 use crate::groups::JobKind;
 use crate::groups::context::GroupContext;
 use crate::health::HealthMonitor;
-use crate::id::GroupId;
+use crate::id::{GroupId, GroupSet};
 use crate::io::health::{HealthReason, HealthState, LocalHealth};
 use crate::io::tracking::Tracking;
 use crate::io::{Phase, StopReason};
@@ -42,6 +42,10 @@ impl HealthMonitor {
     pub(crate) fn set_local_health(&mut self, id: GroupId, local: LocalHealth, fx: &mut Effects) {
         self.table.used = true;
         self.table.groups[id.index()].local.set(local, fx);
+    }
+
+    pub(crate) fn set_frozen(&mut self, groups: GroupSet, fx: &mut Effects) {
+        fx.send_if(core::mem::replace(&mut self.frozen, groups) != groups);
     }
 
     pub(crate) fn has_restart_failed(&self, id: GroupId) -> bool {
@@ -83,7 +87,8 @@ impl HealthMonitor {
     /// Why the group is not serving on this node. `None` if it is serving or is not active here.
     pub(super) fn own_fault(&self, cx: &GroupContext<'_>, id: GroupId) -> Option<HealthReason> {
         let group = cx.groups.get(id);
-        let local = self.table.groups[id.index()].local.fault;
+        let frozen = self.frozen.contains(id).then_some(HealthReason::Frozen);
+        let local = frozen.or(self.table.groups[id.index()].local.fault);
         let local = local.or(self.fails_tracking(id).then_some(HealthReason::Tracking));
         let local = local.or_else(|| self.observed_outage(cx, id, cx.config.me));
         let is_connected = self.has_network(id) && self.isolated_since(cx, id).is_none();
@@ -106,6 +111,7 @@ const fn stopped_for(reason: StopReason) -> HealthReason {
         StopReason::HandOver | StopReason::Connected | StopReason::Failing => {
             HealthReason::Switchover
         }
+        StopReason::NoProof => HealthReason::Unreachable,
         StopReason::LeaseOver => HealthReason::NoQuorum,
         StopReason::Rival(_) | StopReason::Contested | StopReason::Leftover => {
             HealthReason::TwoOwners

@@ -95,6 +95,11 @@ impl HealthMonitor {
         self.lans.0[id.index()].links = Some(links);
     }
 
+    /// The links on the group's LAN; `None` if it has no address.
+    pub(crate) fn lan_links(&self, id: GroupId) -> Option<LinkSet> {
+        self.lans.0[id.index()].links
+    }
+
     /// Takes the result of a query, unless it is no longer wanted.
     pub(crate) fn set_lan_reach(
         &mut self,

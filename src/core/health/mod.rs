@@ -46,13 +46,15 @@ pub(crate) struct HealthMonitor {
     lans: LanTable,
     drills: DrillTable,
     periods: PeriodTable,
+    /// The groups whose disk takes no writes, as of this turn.
+    frozen: GroupSet,
 }
 
 #[cfg(feature = "_record")]
 crate::snapshot::snapshot_fields! {
     HealthMonitor in SnapshotSlot {}
     per_group: networks;
-    elsewhere: table, tracking, observations, lans, drills, periods;
+    elsewhere: table, tracking, observations, lans, drills, periods, frozen;
 }
 
 /// A time that may precede this machine's boot, which [`Instant`] cannot represent. A node that
@@ -379,6 +381,7 @@ impl HealthMonitor {
             lans: _,
             drills: _,
             periods: _,
+            frozen: _,
         } = self;
         networks.hash(hasher);
     }

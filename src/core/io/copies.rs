@@ -20,7 +20,7 @@ pub struct CopyStatus {
     pub relation: Relation,
     /// Why the group cannot start on this copy, if it cannot.
     pub bar: Option<Bar>,
-    /// Whether the copy has been compared with the other copies since its node's daemon started.
+    /// Whether its node has evidence that no other node has written alone.
     pub sure: bool,
     /// Whether another node has, or has had, a complete copy.
     pub replicated: bool,
@@ -45,7 +45,15 @@ pub enum Bar {
     Better(NodeId),
     /// The copy is incomplete, and another node may have a complete one.
     NotWhole,
-    /// The copy has not been compared with the other copies since its node's daemon started, and
-    /// the group must wait for that comparison.
+    /// Nothing proves that the copy is current.
     Unsure,
+}
+
+/// How one node's copy compares with another's, worst first.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum Parity {
+    Behind,
+    Unknown,
+    /// It has all of the other's writes, or receives them.
+    Level,
 }

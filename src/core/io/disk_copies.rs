@@ -1,5 +1,6 @@
 //! The facts about a node's copy of a replicated disk, which it shares (rules 20 to 22).
 use crate::id::NodeId;
+use crate::io::evidence::CopyEvidence;
 use serde::{Deserialize, Serialize};
 
 /// What DRBD knows of a copy. Frames number these by their order.
@@ -22,11 +23,11 @@ pub enum CopyState {
     Connected,
 }
 
-/// Why a node knows that its copy may lack acknowledged writes, although DRBD does not.
+/// Why a node knows that its copy lacks acknowledged writes, although DRBD does not.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum CopyDoubt {
-    /// The node had no network, or did not run, so the peer may have written without it.
+    /// Only in the frames and files of 0.4.0: the node had no network, or did not run.
     CutOff,
     /// Both copies were written, and the peer's has kept the group.
     GaveWay,
@@ -94,7 +95,7 @@ pub enum CopyInput {
     Copy(DiskCopy),
     /// The present stamp.
     Stamp(Stamp),
-    /// An administrator accepts this copy as it is, which ends any doubt.
+    /// An administrator accepts this copy as it is, which ends any doubt and is a proof.
     Accept,
 }
 
@@ -105,6 +106,12 @@ pub struct CopyStanding {
     pub has_begun: bool,
     /// Why it may not be served. The caller saves this for the next engine.
     pub doubt: Option<CopyDoubt>,
+    /// The weakest evidence among the groups that use it.
+    pub evidence: CopyEvidence,
+    /// The last report was that DRBD is connected. The evidence does not allow for its loss yet.
+    pub is_connected: bool,
+    /// Both nodes have evidence, so that either could take over.
+    pub is_shared: bool,
     /// The last stamp that was given.
     pub stamp: Stamp,
     /// The comparison of that stamp with the peer's.

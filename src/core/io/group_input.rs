@@ -1,6 +1,6 @@
 //! The inputs about a group that [`Cluster::report_group`](crate::Cluster::report_group) takes.
 use crate::id::{LinkSet, NodeId};
-use crate::time::Duration;
+use crate::time::{Duration, Instant};
 use serde::{Deserialize, Serialize};
 
 /// A fact or an order about one group on this node.
@@ -21,11 +21,19 @@ pub enum GroupInput {
     /// Keeps the group on this node for a drill; `None` ends the drill. Unlike other orders, it
     /// lasts after the group has arrived, and leaves no wish. Any other order ends it.
     Drill(Option<NodeId>),
+    /// The result of a query that [`Cluster::router_demand`](crate::Cluster::router_demand) has
+    /// asked for, and when it was sent.
+    Router(LanReach, Instant),
+    /// The disk no longer has this node as the group's last writer. The number is the round of the
+    /// [`WriterRecord`](crate::proofs::WriterRecord) that was written.
+    Withdrawn(u8),
+    /// An administrator has chosen this node's copy of the group's files.
+    Accept,
 }
 
 /// Whether a node reaches the router on the LAN of a group's addresses. Frames number these by
 /// their order.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[cfg_attr(feature = "defmt", derive(defmt::Format))]
 pub enum LanReach {
     /// It has no reason to ask, or runs a release that never does.

@@ -85,6 +85,8 @@ pub enum HealthReason {
     Maintenance,
     /// The owner stood still for longer than `dead`, as in a suspend.
     Stalled,
+    /// A replicated disk takes no writes, because its owner may not go on without the other copy.
+    Frozen,
 }
 
 impl HealthReason {
@@ -93,6 +95,7 @@ impl HealthReason {
     pub(crate) const fn for_frames(self) -> HealthReason {
         match self {
             Self::Outside | Self::Notify | Self::AddressConflict => Self::Unreachable,
+            Self::Frozen => Self::Unreachable,
             Self::Drill | Self::Maintenance => Self::Switchover,
             Self::Stalled => Self::NoQuorum,
             other => other,
@@ -118,7 +121,7 @@ impl HealthReason {
         match self {
             Self::Check(_) | Self::Resource(_) | Self::Tracking => HealthState::Failing,
             Self::Unreachable | Self::Outside | Self::Notify => HealthState::Failing,
-            Self::AddressConflict => HealthState::Failing,
+            Self::AddressConflict | Self::Frozen => HealthState::Failing,
             Self::Starting | Self::NoAnswerYet(_) | Self::Restart(_) => HealthState::Starting,
             Self::Unchecked | Self::CutOff | Self::Silent(_) => HealthState::Unknown,
             Self::ByHand => HealthState::Stopped,

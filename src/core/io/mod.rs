@@ -5,6 +5,7 @@ pub mod cluster_orders;
 pub(crate) mod copies;
 pub(crate) mod disk_copies;
 pub(crate) mod disks;
+pub(crate) mod evidence;
 pub mod generation;
 pub mod group_input;
 pub mod handicap;
@@ -729,6 +730,8 @@ pub enum StopReason {
     BetterFiles(NodeId),
     /// A tracked check fails here.
     Tracking,
+    /// This node has lost its peer and its network, so its copy of the data has no proof.
+    NoProof,
 }
 
 /// When [`Input::Tick`] is due, and why.

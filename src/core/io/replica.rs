@@ -64,10 +64,9 @@ pub struct Replica {
     pub replicated: bool,
     /// It receives the owner's changes, within the allowed lag.
     pub follows: bool,
-    /// Whether the copy has been compared with the other nodes' copies since the daemon started, or
-    /// was chosen by an administrator.
+    /// Whether its node has evidence that no other node has written alone. The core decides that.
     pub sure: bool,
-    /// Whether the group may start on this copy only once `sure` is set.
+    /// Whether the group waits without such evidence.
     pub waits: bool,
     /// The node has conflict copies that nobody has reviewed.
     pub conflicts: bool,

@@ -10,13 +10,13 @@ use crate::config::Config;
 use crate::context::base_context;
 use crate::disks::DiskTable;
 use crate::effects::Effects;
+use crate::evidence::EvidenceTable;
 use crate::fencing::FenceTable;
 use crate::groups::context::group_context;
 use crate::groups::{GroupTable, JobKind};
 use crate::guard::{Guard, yields_address};
 use crate::health::HealthMonitor;
 use crate::id::{GroupId, NodeId, Term};
-use crate::io::disk_copies::CopyDoubt;
 use crate::io::health::HealthChange;
 use crate::io::{Event, NodeState, Phase, Reason, StopReason, Timer};
 use crate::local::LocalNode;
@@ -37,6 +37,7 @@ pub(crate) struct OwnershipRules<'a> {
     pub(crate) peers: &'a PeerTable,
     pub(crate) disks: &'a DiskTable,
     pub(crate) health: &'a HealthMonitor,
+    pub(crate) evidence: &'a EvidenceTable,
     pub(crate) local: &'a mut LocalNode,
     pub(crate) groups: &'a mut GroupTable,
     pub(crate) guard: &'a mut Guard,
@@ -56,6 +57,7 @@ macro_rules! ownership_rules {
             peers: &$parts.peers,
             disks: &$parts.disks,
             health: &$parts.health,
+            evidence: &$parts.evidence,
             local: &mut $parts.local,
             groups: &mut $parts.groups,
             guard: &mut $parts.guard,
@@ -139,13 +141,18 @@ impl OwnershipRules<'_> {
         if !self.quorum.claim_stands(&self.cx(), id) || unfit || self.groups.is_stopped_by_hand(id)
         {
             self.withdraw(id);
-        } else if self.quorum.may_take(&self.cx(), id, self.guard) {
+        } else if self.has_votes(id) && !self.evidence.awaits(id) {
             self.start(id);
         } else if self.claim_expired(id) {
             self.withdraw(id);
             let pause = self.fx.random_delay(self.quorum.claim_lasts(&self.cx(), id));
             self.groups.set_back_off(id, Some(self.now + pause));
         }
+    }
+
+    fn has_votes(&self, id: GroupId) -> bool {
+        let cx = &self.cx();
+        self.quorum.may_take(cx, id, self.guard, self.evidence.locked_out(cx, id))
     }
 
     fn decide_up(&mut self, id: GroupId) {
@@ -160,12 +167,9 @@ impl OwnershipRules<'_> {
         if !self.survives_rival(id) {
             return;
         }
-        if let Some((doubt, peer)) = self.disks.doubt(id) {
-            let reason = match doubt {
-                CopyDoubt::CutOff => StopReason::Connected,
-                CopyDoubt::GaveWay | CopyDoubt::WentBack => StopReason::BetterFiles(peer),
-            };
-            return self.stop(id, reason);
+        if self.evidence.forbids(id) {
+            let better = self.disks.doubt(id).map(|(_, peer)| StopReason::BetterFiles(peer));
+            return self.stop(id, better.unwrap_or(StopReason::NoProof));
         }
         let running = self.groups.get(id).phase() == Phase::Running;
         if self.local.is_shutting_down() {
@@ -210,8 +214,8 @@ impl OwnershipRules<'_> {
             return true;
         };
         let (own, disks) = (self.groups.get(id).own_term(), self.disks.compare_with(id, rival));
-        // The owner of a doubted disk stops at once, and its rival takes the next term.
-        let mut has_lost = is_up && self.disks.doubt(id).is_some();
+        // An owner without a proof stops at once, and its rival takes the next term.
+        let mut has_lost = is_up && self.evidence.forbids(id);
         let theirs = match has_lost && own > term {
             true => Term { count: own.count.saturating_add(1), node: rival },
             false => term,
@@ -267,7 +271,9 @@ impl OwnershipRules<'_> {
         let state = self.groups.get(id);
         let backing_off = state.back_off_until().is_some_and(|until| self.now < until);
         let unwanted = self.local.is_shutting_down() || self.groups.is_stopped_by_hand(id);
-        let awaits_facts = self.health.awaits_tracking(id) || self.disks.awaits_stamps(cx, id);
+        let awaits_facts = self.health.awaits_tracking(id)
+            || self.evidence.awaits(id)
+            || self.disks.awaits_stamps(cx, id);
         if !self.local.is_ready() || unwanted || backing_off || awaits_facts {
             return false;
         }

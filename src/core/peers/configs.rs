@@ -284,7 +284,7 @@ impl PeerPresence<'_> {
     }
 
     /// How long `node` may be silent before it is considered late.
-    pub(super) fn warn(&self, node: NodeId) -> Duration {
+    pub(crate) fn warn(&self, node: NodeId) -> Duration {
         let theirs = self.table.configs.theirs[node.index()].interval.times(2);
         if self.shows_another(node) {
             self.config.warn.max(theirs).min(self.dead(node))

@@ -165,6 +165,11 @@ impl Peer {
         self.heard_at
     }
 
+    /// When a frame of an unproven incarnation last arrived.
+    pub(crate) fn unproven_at(&self) -> Option<Instant> {
+        self.unproven.heard_at()
+    }
+
     pub(crate) fn echoed(&self) -> u64 {
         self.echoed
     }

@@ -11,7 +11,7 @@
 //! | `counts_as_gone` | proven off, or silent if the rule allows that | claiming its groups |
 use crate::config::{Config, Rule};
 use crate::fencing::FenceTable;
-use crate::id::{GroupId, LinkId, NodeId};
+use crate::id::{GroupId, LinkId, LinkSet, NodeId};
 use crate::io::{LinkState, NodeState, NodeStatus, PeerLink};
 use crate::limits::LINKS_MAX;
 use crate::local::LocalNode;
@@ -57,6 +57,11 @@ impl<'a> PeerPresence<'a> {
             peer.paths[link.index()].heard.is_some_and(|at| peer.heard_at().since(at) < dead)
         };
         self.table.links_up().iter().filter(carried).count()
+    }
+
+    /// The links on which the node was heard within `dead`.
+    pub(crate) fn heard_on(&self, node: NodeId) -> LinkSet {
+        self.get(node).heard_on(self.now, self.dead(node))
     }
 
     pub(crate) fn is_prompt(&self, node: NodeId) -> bool {

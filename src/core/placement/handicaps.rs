@@ -21,11 +21,13 @@ impl PlacementTable {
             cx.config.settle.is_some() && cx.health.is_isolated() || cx.health.has_lost_lan(cx, id);
         let has_warning = cx.health.has_observed(me, id, Observation::Warning);
         let not_ready = cx.health.has_observed(me, id, Observation::NotReady);
+        // An owner that is heard gives the proof when it hands the group over.
+        let lacks_proof = cx.evidence.forbids(id) && cx.owner(id).is_none();
         let failed = placement.failure.handicaps(cx.now);
         (if group.is_up() { Handicaps::NONE } else { failed.with(Handicap::NotReady, not_ready) })
             .with(Handicap::ShuttingDown, cx.local.is_shutting_down())
             .with(Handicap::NotListed, !cx.config.prefer(id).contains(&me))
-            .with(Handicap::OldData, cx.disks.misses_writes(cx, id))
+            .with(Handicap::OldData, cx.disks.misses_writes(cx, id) || lacks_proof)
             .with(Handicap::NoNetwork, !cx.health.has_network(id))
             .with(Handicap::RequiredCheck, tracking == Tracking::Forbidden)
             .with(Handicap::NotServing, self.is_stuck(cx, id) || is_dark)
@@ -190,6 +192,7 @@ impl PlacementTable {
             cx.config.prefer(id).iter().copied().filter(|node| self.cannot_serve(cx, id, *node));
         PlacementFacts {
             failing: failing.fold(NodeSet::EMPTY, NodeSet::with),
+            has_evidence: cx.evidence.has_evidence(id),
             is_ordered: self.ordered_targets(cx, id).next().is_some(),
             is_wanted: self.entry(id).order.is_some_and(|order| order.to == cx.config.me),
         }

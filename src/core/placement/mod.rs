@@ -16,6 +16,7 @@ pub(crate) mod wish;
 use crate::disks::DiskTable;
 use crate::effects::Effects;
 use crate::effects::watched::{SavedUrgent, Urgent};
+use crate::evidence::EvidenceTable;
 use crate::groups::context::GroupContext;
 use crate::guard::Guard;
 use crate::health::HealthMonitor;
@@ -47,6 +48,7 @@ pub(crate) struct PlacementContext<'a> {
     pub(crate) disks: &'a DiskTable,
     pub(crate) health: &'a HealthMonitor,
     pub(crate) replicas: &'a Replicas,
+    pub(crate) evidence: &'a EvidenceTable,
 }
 
 impl<'a> core::ops::Deref for PlacementContext<'a> {
@@ -65,6 +67,7 @@ macro_rules! placement_context {
             disks: &$parts.disks,
             health: &$parts.health,
             replicas: &$parts.replicas,
+            evidence: &$parts.evidence,
         }
     };
 }

@@ -14,7 +14,7 @@ use crate::config::{Config, Rule};
 use crate::effects::watched::Saved;
 use crate::groups::context::GroupContext;
 use crate::guard::Guard;
-use crate::id::{GroupId, Incarnation, NodeId, Term};
+use crate::id::{GroupId, Incarnation, NodeId, Term, NodeSet};
 use crate::limits::{GROUPS_MAX, VOTERS_MAX};
 use crate::mutation::{Mutation, on};
 use crate::quorum::longest_lease::LongestLeases;
@@ -116,7 +116,8 @@ impl VoteTable {
     }
 
     /// Whether the claim has the votes for a start.
-    pub(crate) fn may_take(&self, cx: &GroupContext<'_>, id: GroupId, guard: &Guard) -> bool {
+    /// `locked_out`: the nodes that can neither vote nor claim.
+    pub(crate) fn may_take(&self, cx: &GroupContext<'_>, id: GroupId, guard: &Guard, locked_out: NodeSet) -> bool {
         let state = &self.ballots[id.index()];
         // Like every vote, our own counts only once it is saved.
         let saved = state.grant.is_some_and(|grant| grant.saved) || on(Mutation::GrantsUnsaved);
@@ -132,7 +133,8 @@ impl VoteTable {
         let agrees = |node: NodeId| match cx.config.rule {
             Rule::AssumeDead | Rule::Fencing => {
                 let gone = || cx.peers.counts_as_gone(node) && guard.doubt(cx, id, node).is_none();
-                voted(node) || gone() || self.consents(cx, id, node)
+                let is_out = cx.config.rule.presumes_death() && locked_out.contains(node);
+                voted(node) || gone() || is_out || self.consents(cx, id, node)
             }
             // `keeps` counts the votes. A node with other voters must also have seen the claim.
             Rule::Majority => !cx.peers.has_other_voters(node) || self.consents(cx, id, node),

@@ -3,11 +3,15 @@ use crate::effects::Effects;
 use crate::groups::context::GroupContext;
 use crate::id::{GroupId, NodeId, NodeSet};
 use crate::io::Phase;
-use crate::io::copies::{Bar, CopiesStatus, CopyStatus};
+use crate::io::copies::{Bar, CopiesStatus, CopyStatus, Parity};
 use crate::io::replica::Replica;
 use crate::mutation::{Mutation, on};
 use crate::replicas::Replicas;
+use crate::time::Duration;
 use core::cmp::Ordering;
+
+/// The time that a standby gets to begin following a new owner.
+const FIRST_COPY: Duration = Duration::from_millis(10_000);
 
 /// What this part needs to know about a group's placement.
 #[derive(Clone, Copy, Default)]
@@ -18,6 +22,8 @@ pub(crate) struct PlacementFacts {
     pub(crate) is_ordered: bool,
     /// An order on this node asks for it.
     pub(crate) is_wanted: bool,
+    /// This node has evidence for its copy.
+    pub(crate) has_evidence: bool,
 }
 
 /// The outcome for an owner whose rival has a higher term.
@@ -45,15 +51,7 @@ impl Replicas {
         let others = self.members_except(cx, id, me);
         let known =
             |node: &NodeId| cx.peers.is_present(*node) && !self.copies(id).awaited.contains(*node);
-        let is_sure = |node| known(&node) && self.replica(id, node).is_some_and(|it| it.sure);
-        let met = others.iter().all(|node| known(&node)) || others.iter().any(is_sure);
         let behind = |node: &NodeId| known(node) && self.outranks(cx, id, *node, me);
-        // Following the owner makes up for lag, but not for a diverged history.
-        let lags = |node| {
-            let is_ahead = |theirs: &Replica| theirs.generation.contains(&own.generation);
-            own.follows && self.replica(id, node).is_some_and(is_ahead)
-        };
-        let sure = own.sure || met && others.iter().all(|node| !behind(&node) || lags(node));
         let whole = |node| self.replica(id, node).is_some_and(|it| it.integrity.is_whole());
         let replicated = own.replicated || others.iter().any(whole);
         let owner = others.iter().find(|node| cx.is_running_at(id, *node));
@@ -63,7 +61,7 @@ impl Replicas {
             cx,
             id,
             |own| {
-                (own.replica.sure, own.replica.replicated) = (sure, replicated);
+                (own.replica.sure, own.replica.replicated) = (facts.has_evidence, replicated);
                 own.conceded = !up && lost.unwrap_or(own.conceded);
             },
             fx,
@@ -132,10 +130,52 @@ impl Replicas {
         if there().any(|other| self.announced(id, other).is_some_and(|it| it.yields)) {
             return None;
         }
-        if !own.integrity.is_whole() && (whole || away) && !on(Mutation::ServesPartOfTheFiles) {
-            return Some(Bar::NotWhole);
+        let waits = !own.integrity.is_whole() && (whole || away);
+        (waits && !on(Mutation::ServesPartOfTheFiles)).then_some(Bar::NotWhole)
+    }
+
+    /// How the files of `one` compare with those of `other`.
+    pub(crate) fn parity(
+        &self,
+        cx: &GroupContext<'_>,
+        id: GroupId,
+        (one, other): (NodeId, NodeId),
+    ) -> Parity {
+        let awaited = self.copies(id).awaited;
+        if awaited.contains(one) || awaited.contains(other) {
+            return Parity::Unknown;
         }
-        (own.waits && !own.sure && !on(Mutation::NeverWaits)).then_some(Bar::Unsure)
+        let Some((ours, theirs)) = self.replica(id, one).zip(self.replica(id, other)) else {
+            return Parity::Level;
+        };
+        // Following the owner makes up for lag, but not for a diverged history.
+        let lags = ours.integrity.is_whole()
+            && ours.decisions >= theirs.decisions
+            && theirs.generation.contains(&ours.generation);
+        let claimed_for = match other == cx.config.me {
+            true => cx.groups.get(id).claim().map(|claim| cx.now.since(claim.since)),
+            false => cx.peers.get(other).group(id).claim.map(|it| Duration::from_micros(it.behind)),
+        };
+        match () {
+            () if !self.outranks(cx, id, other, one) => Parity::Level,
+            () if lags && (ours.follows || self.has_same_files(id, one, other)) => Parity::Level,
+            () if lags && claimed_for.is_some_and(|span| span < FIRST_COPY) => Parity::Unknown,
+            () => Parity::Behind,
+        }
+    }
+
+    /// Whether `node` has every write that this node has recorded, or needs none of them.
+    pub(crate) fn has_all_files(&self, cx: &GroupContext<'_>, id: GroupId, node: NodeId) -> bool {
+        self.has_same_files(id, node, cx.config.me) || !self.outranks(cx, id, cx.config.me, node)
+    }
+
+    /// A number that rises whenever another node has received changes.
+    pub(crate) fn progress(&self, cx: &GroupContext<'_>, id: GroupId) -> u64 {
+        let theirs = cx.config.others().filter_map(|node| self.replica(id, node));
+        let lengths = theirs.map(|replica| replica.generation.length());
+        lengths.fold(0, |sum, (epochs, writes)| {
+            sum.saturating_add(u64::from(epochs) << 32 | u64::from(writes))
+        })
     }
 
     /// A node that must get the group from this one: it has better files, and can start it at once.
@@ -222,16 +262,19 @@ impl Replicas {
         cx: &GroupContext<'_>,
         id: GroupId,
         failing: NodeSet,
+        lacks_proof: bool,
     ) -> CopiesStatus {
         let Some(own) = self.replica(id, cx.config.me) else { return CopiesStatus::default() };
         let mut status = CopiesStatus::default();
         for node in cx.config.prefer(id) {
             let Some(announced) = self.announced(id, *node) else { continue };
             let replica = &announced.replica;
+            let bar = self.bar(cx, id, *node, failing).filter(|_| self.is_barred(id, *node));
+            let is_unsure = lacks_proof && *node == cx.config.me;
             status.nodes[node.index()] = Some(CopyStatus {
                 integrity: replica.integrity,
                 relation: replica.generation.relation(&own.generation),
-                bar: self.bar(cx, id, *node, failing).filter(|_| self.is_barred(id, *node)),
+                bar: bar.or(is_unsure.then_some(Bar::Unsure)),
                 sure: replica.sure,
                 replicated: replica.replicated,
                 decisions: replica.decisions,
@@ -244,7 +287,7 @@ impl Replicas {
         status
     }
 
-    pub(super) fn replica(&self, id: GroupId, node: NodeId) -> Option<&Replica> {
+    pub(crate) fn replica(&self, id: GroupId, node: NodeId) -> Option<&Replica> {
         self.announced(id, node).map(|announced| &announced.replica)
     }
 

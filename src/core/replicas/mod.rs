@@ -173,9 +173,8 @@ impl Replicas {
         let own = own.get_or_insert_default();
         own.weighs = true;
         let before = own.replica;
-        let (sure, replicated) =
-            (before.sure | replica.sure, before.replicated | replica.replicated);
-        own.replica = Replica { sure, replicated, ..replica };
+        let replicated = before.replicated | replica.replicated;
+        own.replica = Replica { sure: before.sure, replicated, ..replica };
         // While the group runs, a new generation alone can wait for the next heartbeat.
         let written = Replica { generation: replica.generation, ..before };
         fx.send_if(own.replica != if steady { written } else { before });

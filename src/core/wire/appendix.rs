@@ -46,6 +46,8 @@ pub(crate) enum Mark {
     /// The turns of groups whose tracked checks fail everywhere; only in snapshots.
     #[cfg(feature = "_record")]
     Turns = 0xe6,
+    /// The sender's evidence for its copies of the groups' data.
+    Evidence = 0xe7,
 }
 
 impl Mark {

@@ -7,6 +7,7 @@ use latido_api::{ControlReply, SyncSettings};
 use latido_config::{
     ConfigSource, Durability, FileSync, NodeConfig, SYNC_DOOR, replace_file, sync_key,
 };
+use latido_core::group_input::GroupInput;
 use latido_core::id::{GroupId, JobId, NodeId};
 use latido_messages::msg;
 use latido_node::run_dir::{RuntimeDir, uncopied_file};
@@ -19,6 +20,7 @@ use latido_state::SensorEvent;
 use std::io::{self, BufRead, BufReader, Write};
 use std::os::unix::net::UnixStream;
 use std::path::{Path, PathBuf};
+use std::sync::atomic::{AtomicU32, Ordering};
 use std::sync::mpsc::{SyncSender, sync_channel};
 use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
@@ -122,6 +124,8 @@ struct LocalCopy {
     id: GroupId,
     name: String,
     record: Arc<RecordFile>,
+    /// The administrator's choices of this copy that the core knows of.
+    choices: AtomicU32,
 }
 
 impl LocalCopies {
@@ -153,7 +157,8 @@ impl LocalCopies {
                 let file = record.clone();
                 within(DISK, move || file.verify());
             }
-            groups.push(LocalCopy { id, name: sync.group.clone(), record });
+            let choices = AtomicU32::new(record.with(|it| it.live.choices));
+            groups.push(LocalCopy { id, name: sync.group.clone(), record, choices });
         }
         let (nodes, runtime) = (config.nodes.clone(), runtime.to_owned());
         let copies = Arc::new(LocalCopies {
@@ -169,10 +174,14 @@ impl LocalCopies {
 
     /// Sends a group's current record to the core.
     fn tell(&self, group: &str) {
-        if let Some(LocalCopy { id, record, .. }) = self.of(group) {
+        if let Some(LocalCopy { id, record, choices, .. }) = self.of(group) {
             let senses = lock(&self.senses);
             record.refresh();
             senses.put(SensorEvent::Replica(*id, record.with(ReplicaRecord::replica)));
+            let chosen = record.with(|it| it.live.choices);
+            if choices.swap(chosen, Ordering::Relaxed) != chosen {
+                senses.put(SensorEvent::Group(*id, GroupInput::Accept));
+            }
         }
     }
 

@@ -21,7 +21,7 @@ use latido_core::wire::FrameBuf;
 use latido_core::witness::power::SwitchRequest;
 use latido_node::fence::{self};
 use latido_node::link::{Port, Ports};
-use latido_node::logging::Notice;
+use latido_node::logging::{Logger, Notice};
 use latido_node::reachability::GuardFinding;
 use latido_node::run_dir::MemoryFile;
 use latido_platform::clock;
@@ -327,13 +327,20 @@ impl Engine {
         self.parts.cluster.not_stopped()
     }
 
+    /// Notes an orderly stop in the record of the last writer.
+    pub(crate) fn end_record(&self, logger: &Logger) {
+        self.parts.writers.last_writer.end(self.parts.cluster.writer_record().kept, logger);
+    }
+
     fn set_deadlines(&mut self) {
         self.parts.publish_deadlines(Duration::ZERO);
     }
 
     fn publish(&mut self) {
         self.parts.control.ring.note(&self.parts.cluster);
-        self.parts.sensors.routers.want(self.parts.cluster.lan_queries());
+        let cluster = &self.parts.cluster;
+        self.parts.sensors.routers.want(cluster.lan_queries(), cluster.router_demand());
+        self.parts.writers.last_writer.note(cluster.writer_record());
         self.parts.sensors.kinds.iter().for_each(|kind| kind.observe(&self.parts.cluster));
         if self.parts.writers.wishes.waits {
             self.parts.writers.wishes.note(self.parts.cluster.wishes());

@@ -22,6 +22,7 @@ use crate::state::outside::OutsideChecks;
 use crate::state::shared_threads::SharedThreads;
 use crate::store::admin_state::AdminStopWriter;
 use crate::store::adoption::Adoption;
+use crate::store::last_writer::{RecordWriter, WriterFile};
 use crate::store::notes::{OwnedResources, note};
 use crate::store::recorder_dumps::DumpSender;
 use crate::store::state_writer::{StateWriters, WriteQueue};
@@ -29,7 +30,8 @@ use crate::store::{admin_state, adoption, leases, recorder_dumps};
 use crate::supervisor;
 use latido_api::Level;
 use latido_api::report::Realtime;
-use latido_config::NodeConfig;
+use latido_config::{Link, Medium, NodeConfig};
+use latido_core::id::{LinkId, LinkSet};
 use latido_core::limits::GROUPS_MAX;
 use latido_core::time::Instant;
 use latido_core::{Cluster, Identity};
@@ -130,7 +132,8 @@ impl Startup<'_> {
         let control = control((options, config, me), runtime, logger, facts, clerk, running);
         let (server, control) = control.map_err(ctx("cannot open the control socket"))?;
         let deadlines = runtime.vouch().map_err(|error| error.to_string())?;
-        let (cluster, leases) = self.born(settings, remembered.as_deref(), &deadlines, leases)?;
+        let (mut cluster, leases) = self.born(settings, remembered.as_deref(), &deadlines, leases)?;
+        let last_writer = self.evidence(&mut cluster, inputs.clone())?;
         let (cluster, wishes, flight) = self.take_charge(cluster, &resources, &inputs, &seen)?;
         let links = link_parts(config, ports, stats, &boards);
         let parts = EngineParts {
@@ -165,7 +168,7 @@ impl Startup<'_> {
                 notify: SdNotify::from_env(),
                 ring,
             },
-            writers: WriterParts { voters, leases, wishes, notices, flight },
+            writers: WriterParts { voters, leases, wishes, last_writer, notices, flight },
             protection: ProtectionParts {
                 gate,
                 fences,
@@ -309,6 +312,20 @@ impl Startup<'_> {
         let writer = leases.begin(&mut cluster, waited, self.writers());
         let writer = writer.map_err(|error| format!("cannot start a thread: {error}"))?;
         Ok((cluster, writer))
+    }
+
+    /// Gives the core what it needs to prove a copy current, and starts the record's writer.
+    fn evidence(
+        &self,
+        cluster: &mut Cluster,
+        senses: Sender<SensorEvent>,
+    ) -> Result<RecordWriter, String> {
+        let is_cable = |link: &Link| link.direct || matches!(link.medium, Medium::Serial { .. });
+        let cables = LinkId::all().zip(&self.config.links).filter(|(_, link)| is_cable(link));
+        cluster.name_cables(cables.fold(LinkSet::EMPTY, |all, (id, _)| all.with(id)));
+        WriterFile::open(self.config, &self.options.state_dir, self.me)
+            .begin((cluster, !supervisor::is_started_again()), senses, self.writers())
+            .map_err(ctx("cannot create a queue"))
     }
 
     /// Restores the administrative state in the core, and starts its writer.

@@ -240,6 +240,7 @@ fn serve(
     }
     if code == 0 {
         record_not_stopped(runtime, config, engine.not_stopped());
+        engine.end_record(&logger);
     }
     engine.dismiss(code == 0).end(code == 0, &logger);
     programs.end(code == 0, &logger);

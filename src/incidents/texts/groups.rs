@@ -33,6 +33,7 @@ pub(super) fn stopping(group: &str, reason: StopReason, names: &Names) -> Messag
         StopReason::Contested => msg!(stop_reason_contested),
         StopReason::Failing => msg!(stop_reason_failing),
         StopReason::Unsuited => msg!(stop_reason_condition),
+        StopReason::NoProof => msg!(stop_reason_no_proof),
         StopReason::Tracking => msg!(stop_reason_tracking),
     };
     msg!(event_group_stopping, group, why)

@@ -114,11 +114,17 @@ drbd-voter-too-old = { $voter } runs a release that does not record which copy o
 drbd-not-detached = its disk has not been detached yet: see `dmesg`
 drbd-copy-waits = this node cannot take over { $name }: { $why ->
         [outdated] { $peer } has written without this node
-        [cut-off] this node was cut off, so { $peer } may have written without this node
+        [cut-off] this node was cut off or restarted, so { $peer } may have written without this node
+        [maybe-image] it was switched off by hand or has another disk, so its copy may be from an old image
         [gave-way] its copy gave way in a split brain, and { $peer } has newer data
         [went-back] its copy is from an old image or snapshot, and { $peer } has newer data
        *[unknown] { $peer } may have written without this node
     }. Start { $peer }, or repair the connection. Only if it is permanently lost:
     `latido { $command } serve { $name }`
+health-frozen = its disk takes no writes, because the other copy is lost and its node may still take over. Repair the
+    connection between the nodes, or switch the other node off
+outage-frozen = its disk took no writes
+last-writer-unsaved = cannot write { $path }: { $error }. Until it can, a node may wait for its peer without need. Check
+    that disk and its free space
 drbd-copy-unsaved = after a reboot, this node would not know whether its copy of { $name } is current: cannot
     write { $why }. Check that disk and its free space

@@ -13,6 +13,7 @@ event-group-stopping = group { $group }: stopping here: { $why }
 stop-reason-lease-over = the lease expired
 stop-reason-rival = node { $node } owns it with a higher term
 stop-reason-better-files = node { $node } has newer or more complete files
+stop-reason-no-proof = this node has lost its peer and its network, so the peer may have taken over
 stop-reason-switchover = switchover to another node
 stop-reason-connected = moving to a better connected node
 stop-reason-start-failed = a start failed

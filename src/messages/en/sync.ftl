@@ -156,9 +156,8 @@ sync-started-lacking = the changes made on { $node } in its last { $lag } s are 
 copies-better-elsewhere = { $name } is not running on any node: { $node } has newer or more complete files
     than { $me }, but is not starting it. See `latido status` on { $node }; meanwhile its files are copied
     here.
-copies-unsure-waits = { $name } is not running on any node: { $away } may have newer files, and `when_unsure`
-    is set to wait. Power on { $away } and start Latido there. If you cannot: latido sync resolve --group
-    { $name } --keep { $me }
+copies-unsure-waits = { $name } is not running on any node: { $away } may have newer files. Power on { $away } and
+    start Latido there, or repair the connection. If you cannot: latido sync resolve --group { $name } --keep { $me }
 copies-incomplete-waits = { $name } is not running on any node: { $me } does not have all its files, and
     { $away } { $away ->
         [one] is
@@ -174,8 +173,8 @@ copies-standby-damaged = files of { $name } have disappeared on { $node }, so it
     its disk. They are copied again from the owner.
 copies-standby-incomplete = { $node } has not received all files of { $name } yet, so it cannot take over:
     `latido sync status` shows the progress.
-copies-unsure-serves = { $name } is running on { $me } with files that have not been compared since Latido
-    started: { $away } may have newer ones. Power on { $away } and start Latido there. If you cannot: latido
+copies-unsure-serves = { $name } is running on { $me } with files that are not known to be
+    current: { $away } may have newer ones. Power on { $away } and start Latido there. If you cannot: latido
     sync resolve --group { $name } --keep { $me }
 sync-column-group = FILES OF
 sync-column-state = STATE

@@ -119,11 +119,17 @@ drbd-voter-too-old = { $voter } ejecuta una versión que no registra qué copia 
 drbd-not-detached = su disco aún no se ha separado: consulte `dmesg`
 drbd-copy-waits = este nodo no puede asumir { $name }: { $why ->
         [outdated] { $peer } ha escrito sin este nodo
-        [cut-off] este nodo quedó aislado, y es posible que { $peer } haya escrito sin él
+        [cut-off] este nodo quedó aislado o se reinició, y es posible que { $peer } haya escrito sin él
+        [maybe-image] se apagó a mano o tiene otro disco, y su copia puede proceder de una imagen antigua
         [gave-way] su copia cedió en un cerebro dividido, y { $peer } tiene datos más recientes
         [went-back] su copia procede de una imagen o instantánea antigua, y { $peer } tiene datos más recientes
        *[unknown] es posible que { $peer } haya escrito sin este nodo
     }. Arranque { $peer } o repare la conexión. Únicamente si se ha perdido para siempre:
     `latido { $command } serve { $name }`
+health-frozen = su disco no admite escrituras, porque se ha perdido la otra copia y su nodo aún podría asumirlo. Repare
+    la conexión entre los nodos, o apague el otro nodo
+outage-frozen = su disco no admitía escrituras
+last-writer-unsaved = no se puede escribir { $path }: { $error }. Mientras tanto, un nodo puede esperar al otro sin
+    necesidad. Compruebe ese disco y su espacio libre
 drbd-copy-unsaved = tras un reinicio, este nodo no sabría si su copia de { $name } está al día: no se puede
     escribir { $why }. Compruebe ese disco y su espacio libre

@@ -14,6 +14,7 @@ event-group-stopping = grupo { $group }: deteniéndose aquí: { $why }
 stop-reason-lease-over = la concesión ha vencido
 stop-reason-rival = el nodo { $node } lo tiene por un mandato más alto
 stop-reason-better-files = el nodo { $node } tiene archivos más nuevos o más completos
+stop-reason-no-proof = este nodo ha perdido al otro y su red, y es posible que el otro lo haya asumido
 stop-reason-switchover = pasa a otro nodo
 stop-reason-connected = pasa a un nodo mejor conectado
 stop-reason-start-failed = un arranque ha fallado

@@ -166,9 +166,9 @@ sync-started-lacking = falta lo que { $node } escribió en sus últimos { $lag }
 copies-better-elsewhere = { $name } no se ejecuta en ningún nodo: { $node } tiene archivos más recientes o
     completos que { $me }, y no lo arranca. Consulte `latido status` en { $node }; mientras tanto sus archivos
     se copian aquí.
-copies-unsure-waits = { $name } no se ejecuta en ningún nodo: puede haber archivos más recientes en { $away },
-    y `when_unsure` indica esperar. Encienda { $away } y arranque Latido allí. Si no es posible: latido sync
-    resolve --group { $name } --keep { $me }
+copies-unsure-waits = { $name } no se ejecuta en ningún nodo: puede haber archivos más recientes en { $away }.
+    Encienda { $away } y arranque Latido allí, o repare la conexión. Si no es posible: latido sync resolve --group
+    { $name } --keep { $me }
 copies-incomplete-waits = { $name } no se ejecuta en ningún nodo: { $me } no tiene todos sus archivos, y no
     hay contacto con { $away }. Encienda { $away } y arranque Latido allí. Si sus archivos se han perdido para
     siempre, restaure aquí una copia de seguridad, y después: latido sync resolve --group { $name } --keep
@@ -182,8 +182,8 @@ copies-standby-damaged = han desaparecido archivos de { $name } en { $node }, as
     hacerse cargo: revise su disco. Se vuelven a copiar desde el propietario.
 copies-standby-incomplete = { $node } todavía no ha recibido todos los archivos de { $name }, así que no
     puede hacerse cargo: `latido sync status` muestra el progreso.
-copies-unsure-serves = { $name } funciona en { $me } con archivos que no se han comparado desde que
-    arrancó Latido: puede haber otros más recientes en { $away }. Encienda { $away } y arranque Latido
+copies-unsure-serves = { $name } funciona en { $me } con archivos que quizá no estén al
+    día: puede haber otros más recientes en { $away }. Encienda { $away } y arranque Latido
     allí. Si no es posible: latido sync resolve --group { $name } --keep { $me }
 sync-column-group = ARCHIVOS DE
 sync-column-state = ESTADO

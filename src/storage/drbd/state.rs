@@ -1,6 +1,6 @@
 //! The kernel's state of DRBD resources, derived from the output of `drbdsetup events2`, which has
 //! the same format in DRBD 8.4 and 9.
-use latido_core::outdating::{CopyObjection, CopyState, ServeFacts, may_serve};
+use latido_core::outdating::CopyState;
 use latido_messages::{Message, msg};
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -326,15 +326,15 @@ impl DrbdResource {
         let syncs = self.peers.iter().flat_map(|peer| &peer.replication).any(|state| {
             ["WFBitMapT", "WFSyncUUID", "SyncTarget", "PausedSyncT"].contains(&state.as_str())
         });
-        match (may_serve(ServeFacts::of(self.disk_state())), volume.disk.as_str()) {
+        match (self.disk_state(), volume.disk.as_str()) {
             (_, "Diskless" | "Failed" | "Detaching") if self.is_usable() => Ready::Yes,
             (_, "Diskless" | "Failed" | "Detaching") => {
                 Ready::No(msg!(drbd_diskless, name = self.name))
             }
             (_, "Attaching" | "Negotiating") => Ready::Soon(msg!(drbd_attaching)),
-            (Err(CopyObjection::MaybeStale), _) => Ready::Soon(msg!(drbd_unconfirmed)),
-            (Err(_), _) if syncs => Ready::Soon(msg!(drbd_syncing)),
-            (Err(CopyObjection::Outdated), _) => Ready::No(msg!(drbd_outdated)),
+            (CopyState::Unconfirmed, _) => Ready::Soon(msg!(drbd_unconfirmed)),
+            (state, _) if syncs && state != CopyState::Current => Ready::Soon(msg!(drbd_syncing)),
+            (CopyState::Outdated, _) => Ready::No(msg!(drbd_outdated)),
             (_, "Inconsistent") => Ready::No(msg!(drbd_inconsistent)),
             (_, other) => Ready::No(msg!(drbd_state_unknown, other)),
         }

@@ -4,15 +4,14 @@
 //! DRBD records that the peer's data is old, promotes this node and resumes frozen I/O. After 6 it
 //! marks its own disk as outdated. After any other code it changes nothing.
 use super::frozen::lacks_majority;
-use super::staleness::request_facts;
+use super::staleness::judge_call;
 use crate::drbd::{DrbdResource, OUTDATED, UNFENCED};
 use latido_api::groups_with;
 use latido_api::report::Report;
 use latido_config::Rule;
 use latido_core::io::{NodeState, Phase, Proof};
-use latido_core::outdating::{
-    Answer, Assurance, CopyDoubt, CopyObjection, CopyVotes, DiskReply, may_serve,
-};
+use latido_core::outdating::{Answer, Assurance, CopyDoubt, CopyStanding, CopyVotes, DiskReply};
+use latido_core::proofs::{CopyEvidence, CopyObjection, CopyProof};
 use std::time::{Duration, Instant};
 
 const INCONSISTENT: u8 = 3;
@@ -41,11 +40,25 @@ impl HandlerResult {
     }
 
     /// The refusal of a copy that may lack writes.
-    pub(super) fn doubted(doubt: CopyDoubt, peer: &str) -> HandlerResult {
-        let why = match doubt {
-            CopyDoubt::CutOff => format!("this node was cut off, so {peer} may have taken over"),
-            CopyDoubt::GaveWay => format!("this copy has given way to that of {peer}"),
-            CopyDoubt::WentBack => format!("this copy is older than the one that {peer} last saw"),
+    pub(super) fn refused(objection: CopyObjection, peer: &str) -> HandlerResult {
+        let why = match objection {
+            CopyObjection::Doubt(CopyDoubt::GaveWay) => {
+                format!("this copy has given way to that of {peer}")
+            }
+            CopyObjection::Doubt(CopyDoubt::WentBack) => {
+                format!("this copy is older than the one that {peer} last saw")
+            }
+            CopyObjection::Doubt(CopyDoubt::CutOff) | CopyObjection::NoProof => {
+                format!("this node was cut off, so {peer} may have taken over")
+            }
+            CopyObjection::Awaited => {
+                let why = format!("{peer} does not respond, and may still take over");
+                return HandlerResult::new(UNFENCED, why);
+            }
+            _ => {
+                let why = "the local data is not known to be up to date".to_owned();
+                return HandlerResult::new(UNFENCED, why);
+            }
         };
         HandlerResult { yields: true, ..HandlerResult::new(UNFENCED, why) }
     }
@@ -71,21 +84,30 @@ pub(super) struct HandlerCall {
     /// When the peer began ignoring the request.
     ignored: Option<Instant>,
     begun: Instant,
+    /// The core's conclusions at the last evaluation.
+    standing: CopyStanding,
 }
 
 impl HandlerCall {
     pub(super) fn new(node: &str, rule: Rule, begun: Instant, limit: Duration) -> HandlerCall {
-        HandlerCall { node: node.to_owned(), rule, end: begun + limit, ignored: None, begun }
+        let (node, standing) = (node.to_owned(), CopyStanding::default());
+        HandlerCall { node, rule, end: begun + limit, ignored: None, begun, standing }
     }
 
     /// The result of the call; `None` if it must keep waiting.
     pub(super) fn evaluate(
         &mut self,
         data: &DrbdResource,
-        (reply, votes): (DiskReply, CopyVotes),
+        (reply, votes, standing): (DiskReply, CopyVotes, CopyStanding),
         report: Option<&Report>,
         now: Instant,
     ) -> Option<HandlerResult> {
+        self.standing = standing;
+        if let Err(objection @ (CopyObjection::Doubt(_) | CopyObjection::NoProof)) =
+            self.judge(data, true, Assurance::Current)
+        {
+            return Some(HandlerResult::refused(objection, &self.node));
+        }
         if reply != DiskReply::Ignored {
             self.ignored = None;
         }
@@ -133,9 +155,8 @@ impl HandlerCall {
         data: &DrbdResource,
         owns: bool,
         assurance: Assurance,
-    ) -> Result<(), CopyObjection> {
-        // A doubt ends a call before it is evaluated.
-        may_serve(request_facts((self.rule, None), data, owns, assurance))
+    ) -> Result<CopyProof, CopyObjection> {
+        judge_call((self.rule, self.standing), data, owns, assurance)
     }
 
     fn answered(&mut self, reply: DiskReply, now: Instant) -> Option<HandlerResult> {
@@ -175,6 +196,10 @@ impl HandlerCall {
         let peer = report.nodes.iter().find(|peer| peer.name == *node)?;
         let is_proven = self.rule != Rule::Fencing || peer.fence.proof.is_some();
         let is_gone = match peer.state.known()? {
+            // Silent or deaf, the peer must be unable to take over.
+            _ if self.rule == Rule::AssumeDead && self.standing.has_begun => {
+                self.standing.evidence == CopyEvidence::LastWriter
+            }
             NodeState::Left => true,
             NodeState::Dead => is_proven,
             NodeState::Unknown => report.ready && is_proven,
@@ -243,15 +268,18 @@ mod tests {
         let (state, proof) = peer.split_once(' ').map_or((peer, None), |(is, by)| (is, Some(by)));
         let mut node = NodeReport { name: "pi".into(), ..NodeReport::default() };
         node.state = serde_json::from_value(json!(state)).expect("a state");
-        node.fence.proof = serde_json::from_value(json!(proof)).expect("a proof");
+        node.fence.proof = serde_json::from_value(json!(proof.filter(|it| *it != "last"))).expect("a proof");
         let mut group = GroupReport { name: "web".into(), ..GroupReport::default() };
         group.local = serde_json::from_value(json!(local)).expect("a phase");
         let needs = json!({"conditions": [{"name": "drbd:r0", "needed_by": ["web"]}]});
         let report: Report = serde_json::from_value(needs).expect("a report");
         let report = Report { nodes: vec![node], groups: vec![group], ..report };
         let (now, votes) = (Instant::now(), CopyVotes { granted, ..CopyVotes::default() });
+        let is_last = peer == "dead" || peer == "seen last";
+        let evidence = if is_last { CopyEvidence::LastWriter } else { CopyEvidence::SawPeerGo };
+        let standing = CopyStanding { has_begun: true, evidence, ..CopyStanding::default() };
         let mut call = HandlerCall::new("pi", rule, now, Duration::from_secs(30));
-        call.evaluate(data, (DiskReply::None, votes), Some(&report), now + 2 * VOTING)
+        call.evaluate(data, (DiskReply::None, votes, standing), Some(&report), now + 2 * VOTING)
             .map(|verdict| verdict.code)
     }
 
@@ -272,6 +300,7 @@ mod tests {
         let once = |rule, peer| code(rule, &data, peer, "running", Assurance::Current);
         assert_eq!(once(Rule::AssumeDead, "late"), None);
         assert_eq!(once(Rule::AssumeDead, "seen"), None);
+        assert_eq!(once(Rule::AssumeDead, "seen last"), Some(5));
         assert_eq!(once(Rule::AssumeDead, "dead"), Some(5));
         assert_eq!(once(Rule::Majority, "left"), Some(5));
         assert_eq!(once(Rule::Fencing, "dead"), None);
@@ -306,7 +335,8 @@ mod tests {
         let (data, now) = (primary(), Instant::now());
         let after = |reply, seconds| {
             let mut call = HandlerCall::new("pi", Rule::AssumeDead, now, Duration::from_secs(30));
-            let reply = (reply, CopyVotes::default());
+            let standing = CopyStanding { evidence: CopyEvidence::PeerAgrees, ..Default::default() };
+            let reply = (reply, CopyVotes::default(), standing);
             let first = call.evaluate(&data, reply, None, now);
             let later = now + Duration::from_secs(seconds);
             first.or_else(|| call.evaluate(&data, reply, None, later)).map(|verdict| verdict.code)

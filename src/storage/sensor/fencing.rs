@@ -19,6 +19,7 @@ use latido_config::Rule;
 use latido_core::Config;
 use latido_core::id::NodeId;
 use latido_core::outdating::{Answer, CopyInput, Request, Step};
+use latido_core::proofs::CopyObjection;
 use latido_kind::{NodeLog, SensorContext};
 use latido_messages::msg;
 use latido_platform::mailbox::Sender;
@@ -50,11 +51,19 @@ struct DrbdPair {
     /// The peer's latest request: its number, when it was first seen, and the answer.
     served: Option<(u32, Instant, Answer)>,
     calls: Vec<(HandlerCall, HandlerConn)>,
+    /// The calls that may make no request yet, each with its deadline.
+    deferred: Vec<(HandlerConn, Instant)>,
     /// The peer is known to have all of this node's writes.
     in_sync: bool,
     freeze: FreezeState,
     /// `None` if the resource has more than two copies.
     copy: Option<OwnCopy>,
+}
+
+impl DrbdPair {
+    fn has_call(&self) -> bool {
+        !self.calls.is_empty() || !self.deferred.is_empty()
+    }
 }
 
 struct DrbdFencing {
@@ -75,8 +84,7 @@ struct DrbdFencing {
     defects: Defects,
 }
 
-/// Starts the thread; `ready` is signalled once the core has the initial requests. `first`: the
-/// daemon has just started.
+/// Starts the thread; `ready` is signalled once the core has the initial requests.
 ///
 /// # Errors
 /// Cannot start a thread, open a file descriptor or get random numbers.
@@ -85,7 +93,7 @@ pub(super) fn start(
     (disks, board): (Vec<SharedDisk>, Arc<DiskRequests>),
     ready: SyncSender<()>,
 ) -> io::Result<()> {
-    let SensorContext { config, me, runtime, state_dir, is_first: first, .. } = *cx;
+    let SensorContext { config, me, runtime, state_dir, .. } = *cx;
     let SensorContext { events: sender, engine, log: ref logger, defects, .. } = *cx;
     let mut random = [0; 4];
     rustix::rand::getrandom(&mut random, rustix::rand::GetRandomFlags::empty())?;
@@ -95,10 +103,11 @@ pub(super) fn start(
         request: None,
         served: None,
         calls: Vec::new(),
+        deferred: Vec::new(),
         in_sync: false,
         freeze: FreezeState::recall(runtime, &disk.name),
         copy: (disk.peers.len() == 1).then(|| {
-            OwnCopy::load((config, me), &disk.name, disk.addresses.clone(), (state_dir, first))
+            OwnCopy::load((config, me), &disk.name, disk.addresses.clone(), state_dir)
         }),
     };
     let pairs = disks.iter().flat_map(|disk| disk.peers.iter().map(|node| pair(disk, node)));
@@ -121,7 +130,7 @@ pub(super) fn start(
     threads::DRBD_FENCING.start(move || {
         for SharedDisk { name, groups, .. } in disks {
             fencing.report_step(Step::Disk(disk_id(&name), groups));
-            fencing.send_promise(&name);
+            fencing.report_in_sync(&name);
         }
         fencing.report_copies(|copy, _, peer| copy.begin(peer).collect());
         fencing.turn(true);
@@ -145,7 +154,7 @@ fn is_named(host: &str, node: &str) -> bool {
 impl DrbdFencing {
     /// Waits for an event or a timeout. Returns whether DRBD's state must be read in any case.
     fn wait(&mut self) -> bool {
-        let waits = self.pairs.iter().any(|pair| !pair.calls.is_empty() || pair.freeze.is_recent());
+        let waits = self.pairs.iter().any(|pair| pair.has_call() || pair.freeze.is_recent());
         let begun = Instant::now();
         loop {
             let polls = self.pairs.iter().flat_map(|it| &it.copy).any(OwnCopy::awaits_writes);
@@ -163,10 +172,13 @@ impl DrbdFencing {
 
     fn turn(&mut self, news: bool) {
         // Accept calls first: DRBD changes its state before it calls the handler.
-        let mut conns = Vec::new();
+        let mut conns = Vec::from_iter(self.pairs.iter_mut().flat_map(|it| it.deferred.drain(..)));
         for order in self.socket.accept_pending(&self.logger) {
             match order {
-                DiskOrder::Call(conn) => conns.push(conn),
+                DiskOrder::Call(conn) => {
+                    let end = Instant::now() + conn.limit.unwrap_or(self.timeout);
+                    conns.push((conn, end));
+                }
                 DiskOrder::Accept(name) => self.report_copies(|_, resource, _| {
                     Vec::from_iter((resource == name).then_some(CopyInput::Accept))
                 }),
@@ -183,28 +195,11 @@ impl DrbdFencing {
         let drbd_state = drbd::picture().map_err(String::from);
         if let Ok(state) = &drbd_state {
             // Report this before any request, so that the core's doubt is known with the reply.
-            self.report_copies(|copy, name, peer| copy.follow(peer, state.of(name).as_ref()));
+            self.report_copies(|copy, name, _| Vec::from_iter(copy.follow(state.of(name).as_ref())));
         }
-        for conn in conns {
+        for (conn, end) in conns {
             match drbd_state.as_ref().map(|drbd_state| self.place(&conn, drbd_state)) {
-                Ok(Ok((index, data))) if !staleness::may_ask(self.rule, &data, &states[index]) => {
-                    let why = "the local data is not known to be up to date".to_owned();
-                    let verdict = match states[index].standing.doubt {
-                        Some(doubt) => HandlerResult::doubted(doubt, &self.pairs[index].node.1),
-                        None => HandlerResult::new(UNFENCED, why),
-                    };
-                    self.note_verdict(index, &data, &verdict);
-                    self.end(conn, &verdict);
-                }
-                Ok(Ok((index, data))) if self.gives_way(index, &data) => {
-                    let pair = &mut self.pairs[index];
-                    if pair.freeze != FreezeState::Released {
-                        pair.freeze = FreezeState::Refused;
-                    }
-                    let why = format!("this node has no network, so {} takes over", pair.node.1);
-                    self.end(conn, &HandlerResult::new(UNFENCED, why));
-                }
-                Ok(Ok((index, data))) => self.begin(index, &data, conn),
+                Ok(Ok((index, data))) => self.admit((index, &states[index]), &data, (conn, end)),
                 Ok(Err(verdict)) => self.end(conn, &verdict),
                 Err(why) => self.end(conn, &HandlerResult::new(UNFENCED, why.clone())),
             }
@@ -237,7 +232,7 @@ impl DrbdFencing {
     }
 
     fn release_if_due(&mut self, index: usize, data: &DrbdResource) {
-        let is_asking = |pair: &DrbdPair| pair.resource == data.name && !pair.calls.is_empty();
+        let is_asking = |pair: &DrbdPair| pair.resource == data.name && pair.has_call();
         // Under `assume-dead`, a disk is released only after it has given way.
         let stays =
             self.rule == Rule::AssumeDead && self.pairs[index].freeze == FreezeState::Normal;
@@ -318,13 +313,42 @@ impl DrbdFencing {
         )))
     }
 
+    /// Refuses, defers or begins a handler call, which must be answered by `end`.
+    fn admit(
+        &mut self,
+        (index, state): (usize, &PairState),
+        data: &DrbdResource,
+        (conn, end): (HandlerConn, Instant),
+    ) {
+        let verdict = staleness::may_ask(self.rule, data, state);
+        if matches!(verdict, Ok(()) | Err(CopyObjection::Awaited)) && self.gives_way(index, data) {
+            let pair = &mut self.pairs[index];
+            if pair.freeze != FreezeState::Released {
+                pair.freeze = FreezeState::Refused;
+            }
+            let why = format!("this node has no network, so {} takes over", pair.node.1);
+            return self.end(conn, &HandlerResult::new(UNFENCED, why));
+        }
+        match verdict {
+            Ok(()) => self.begin(index, data, (conn, end)),
+            Err(CopyObjection::Awaited) if Instant::now() < end => {
+                self.pairs[index].deferred.push((conn, end));
+            }
+            Err(objection) => {
+                let verdict = HandlerResult::refused(objection, &self.pairs[index].node.1);
+                self.note_verdict(index, data, &verdict);
+                self.end(conn, &verdict);
+            }
+        }
+    }
+
     /// Starts processing a handler call. Each call creates a new request, because an earlier answer
     /// may be stale.
-    fn begin(&mut self, index: usize, data: &DrbdResource, conn: HandlerConn) {
+    fn begin(&mut self, index: usize, data: &DrbdResource, (conn, end): (HandlerConn, Instant)) {
         let written = data.primary || self.pairs[index].request.is_some_and(|it| it.written);
         self.number = self.number.wrapping_add(1);
         self.request(index, Some(Request { number: self.number, written }));
-        let limit = conn.limit.unwrap_or(self.timeout);
+        let limit = end.saturating_duration_since(Instant::now());
         let pair = &mut self.pairs[index];
         pair.calls.push((HandlerCall::new(&pair.node.1, self.rule, Instant::now(), limit), conn));
         if pair.freeze != FreezeState::Released {
@@ -340,7 +364,7 @@ impl DrbdFencing {
         {
             self.set_in_sync(index, in_sync);
         }
-        let is_asking = !self.pairs[index].calls.is_empty();
+        let is_asking = self.pairs[index].has_call();
         if !data.is_some_and(|data| data.is_up_to_date() || is_asking && data.is_consistent())
             || peer.is_some_and(DrbdPeer::is_connected)
         {
@@ -357,7 +381,7 @@ impl DrbdFencing {
         if calls.is_empty() {
             return;
         }
-        // Read the report first: if it calls the peer dead, the doubt that follows is published.
+        // Read the report first: if it calls the peer dead, what follows from that is published.
         let report = self.engine.status();
         let PairState { exchange, votes, standing } = self.board.states()[index];
         for (mut call, conn) in calls {
@@ -368,16 +392,9 @@ impl DrbdFencing {
             };
             // Use the reply only if it is for this request: the core may still show an earlier one.
             let present = exchange.ours.is_some_and(|ours| ours.number == request.number);
-            let reply = if present { (exchange.reply, votes) } else { Default::default() };
-            let verdict = match standing.doubt {
-                Some(doubt) => Some(HandlerResult::doubted(doubt, &self.pairs[index].node.1)),
-                None => call.evaluate(
-                    data,
-                    reply,
-                    report.as_deref().filter(|_| present),
-                    Instant::now(),
-                ),
-            };
+            let (reply, votes) = if present { (exchange.reply, votes) } else { Default::default() };
+            let report = report.as_deref().filter(|_| present);
+            let verdict = call.evaluate(data, (reply, votes, standing), report, Instant::now());
             let Some(verdict) = verdict else {
                 self.pairs[index].calls.push((call, conn));
                 continue;
@@ -425,7 +442,7 @@ impl DrbdFencing {
             promoting: self
                 .pairs
                 .iter()
-                .any(|it| it.resource == pair.resource && !it.calls.is_empty()),
+                .any(|it| it.resource == pair.resource && it.has_call()),
             settled: before == Answer::Primary || since.elapsed() >= NOTICES,
         };
         let (name, node) = (&pair.resource, &pair.node.1);
@@ -476,15 +493,13 @@ impl DrbdFencing {
 
     fn set_in_sync(&mut self, index: usize, in_sync: bool) {
         if std::mem::replace(&mut self.pairs[index].in_sync, in_sync) != in_sync {
-            self.send_promise(&self.pairs[index].resource);
+            self.report_in_sync(&self.pairs[index].resource);
         }
     }
 
-    fn send_promise(&self, resource: &str) {
-        if self.rule != Rule::AssumeDead {
-            let in_sync = self.pairs.iter().all(|pair| pair.resource != resource || pair.in_sync);
-            self.report_step(Step::in_sync(disk_id(resource), self.me, in_sync));
-        }
+    fn report_in_sync(&self, resource: &str) {
+        let in_sync = self.pairs.iter().all(|pair| pair.resource != resource || pair.in_sync);
+        self.report_step(Step::in_sync(disk_id(resource), self.me, in_sync));
     }
 
     fn report_step(&self, step: Step) {

@@ -22,6 +22,7 @@ use crate::drbd::{self, DrbdEvents, DrbdResource, DrbdSettings, DrbdState};
 use disk_list::SharedDisk;
 use latido_api::problems::ProblemKind;
 use latido_api::report::Report;
+use latido_api::volumes::VolumeState;
 use latido_api::{Level, groups_with};
 use latido_config::{ResourceSpec, Rule, drbd_condition};
 use latido_core::Cluster;
@@ -68,6 +69,12 @@ impl KindSensor for StorageSensor {
     fn report(&self, to: &mut Report) {
         for group in &mut to.groups {
             group.health.volumes = self.volumes.of(&group.name, &mut to.messages);
+            // DRBD is a moment ahead of the standby's proof, without which it cannot take over.
+            let early = group.health.volumes.iter_mut().filter(|volume| {
+                volume.state == VolumeState::InSync
+                    && !self.board.standing(disk_id(&volume.name)).is_shared
+            });
+            early.for_each(|volume| volume.state = VolumeState::Syncing);
         }
     }
 }

@@ -4,7 +4,7 @@
 //! A state file keeps that through a reboot. It exists only while the copies are not connected.
 use super::client_writes::ClientWrites;
 use crate::drbd::DrbdResource;
-use latido_config::{Durability, NodeConfig, Rule, StateFile};
+use latido_config::{Durability, NodeConfig, StateFile};
 use latido_core::id::NodeId;
 use latido_core::outdating::{CopyDoubt, CopyInput, CopyState, DiskCopy, Stamp};
 use serde::{Deserialize, Serialize};
@@ -29,17 +29,15 @@ pub(super) struct OwnCopy {
     addresses: Vec<IpAddr>,
     writes: Option<ClientWrites>,
     pub(super) is_volume: bool,
-    /// No daemon has watched it until now, and only the peer could say what it has missed.
-    was_unwatched: bool,
 }
 
 impl OwnCopy {
-    /// Reads what an earlier engine has saved. `first`: the daemon has just started.
+    /// Reads what an earlier engine has saved.
     pub(super) fn load(
         (config, me): (&NodeConfig, usize),
         name: &str,
         addresses: Vec<IpAddr>,
-        (state_dir, first): (&Path, bool),
+        state_dir: &Path,
     ) -> OwnCopy {
         let node = config.nodes.get(me).map_or("", String::as_str);
         let path =
@@ -53,8 +51,6 @@ impl OwnCopy {
             addresses,
             writes: None,
             is_volume,
-            // Other DRBD resources may call a disk up to date after every boot.
-            was_unwatched: first && is_volume && config.rule == Rule::AssumeDead,
         }
     }
 
@@ -64,8 +60,8 @@ impl OwnCopy {
         [CopyInput::Begin(peer, self.saved.doubt)].into_iter().chain(stamp)
     }
 
-    /// Follows DRBD's state, which is `None` while it is down. Returns the inputs for the core.
-    pub(super) fn follow(&mut self, peer: NodeId, data: Option<&DrbdResource>) -> Vec<CopyInput> {
+    /// Follows DRBD's state, which is `None` while it is down. Returns the input for the core.
+    pub(super) fn follow(&mut self, data: Option<&DrbdResource>) -> Option<CopyInput> {
         let state = data.map_or(CopyState::Missing, DrbdResource::copy_state);
         let is_in_use = data.is_some_and(|data| data.primary);
         let (was_in_use, has_client_writes) = match (state, self.reported) {
@@ -77,12 +73,7 @@ impl OwnCopy {
         self.writes = data.filter(|_| is_watched).map(|data| {
             self.writes.take().unwrap_or_else(|| ClientWrites::watch(data, &self.addresses))
         });
-        let may_have_missed = std::mem::take(&mut self.was_unwatched)
-            && state == CopyState::Current
-            && self.saved.doubt.is_none();
-        let doubt = may_have_missed.then_some(CopyInput::Begin(peer, Some(CopyDoubt::CutOff)));
-        let copy = DiskCopy { state, is_in_use, was_in_use, has_client_writes };
-        doubt.into_iter().chain(self.report(copy)).collect()
+        self.report(DiskCopy { state, is_in_use, was_in_use, has_client_writes })
     }
 
     /// Whether [`look_for_writes`](Self::look_for_writes) has something to do.

@@ -2,9 +2,8 @@
 use super::requests::PairState;
 use crate::drbd::{DrbdPeer, DrbdResource};
 use latido_config::Rule;
-use latido_core::outdating::{
-    Assurance, CopyDoubt, CopyObjection, CopyState, ServeFacts, may_serve,
-};
+use latido_core::outdating::{Assurance, CopyDoubt, CopyStanding, CopyState};
+use latido_core::proofs::{CopyEvidence, CopyFacts, CopyObjection, CopyProof, ServeFacts, may_serve};
 use latido_messages::{Message, msg};
 
 /// Whether the peer has all of this node's writes. `None`: the last answer still holds.
@@ -16,27 +15,39 @@ pub(super) fn is_in_sync(data: &DrbdResource, peer: &DrbdPeer) -> Option<bool> {
     Some(peer.is_connected() && peer.disks.iter().all(|disk| disk == "UpToDate"))
 }
 
-/// What a call of the handler asks for. `owns`: the group is starting or running here.
-pub(super) fn request_facts(
-    (rule, doubt): (Rule, Option<CopyDoubt>),
+/// Decides a call of the handler. `owns`: the group is starting or running here.
+pub(super) fn judge_call(
+    (rule, standing): (Rule, CopyStanding),
     data: &DrbdResource,
     owns: bool,
     assurance: Assurance,
-) -> ServeFacts {
+) -> Result<CopyProof, CopyObjection> {
     // With more than two copies, DRBD's own quorum decides which are current.
     let is_writing = data.primary && owns || data.peers.len() > 1;
-    ServeFacts { rule, state: data.disk_state(), doubt, is_writing, assurance }
+    let evidence = if data.peers.len() > 1 { CopyEvidence::PeerAgrees } else { standing.evidence };
+    let (state, doubt) = (data.disk_state(), standing.doubt);
+    may_serve(ServeFacts { rule, evidence, copy: CopyFacts::Disk { state, doubt, is_writing, assurance } })
 }
 
 /// Whether the handler may request to write this copy without the peer. A request outdates the
 /// peer's data, so the copy must be the newest unless the peer objects.
-pub(super) fn may_ask(rule: Rule, data: &DrbdResource, state: &PairState) -> bool {
+///
+/// # Errors
+/// [`CopyObjection::Awaited`] until that is known.
+pub(super) fn may_ask(rule: Rule, data: &DrbdResource, state: &PairState) -> Result<(), CopyObjection> {
     let assurance = match data.is_up_to_date() {
         true => Assurance::Current,
         false if data.peers.len() == 1 => state.votes.expected,
         false => Assurance::Unanswered,
     };
-    may_serve(request_facts((rule, state.standing.doubt), data, false, assurance)).is_ok()
+    match judge_call((rule, state.standing), data, false, assurance)? {
+        // A deaf owner would outdate the one copy that can still be served.
+        CopyProof::SawPeerGo => Err(CopyObjection::Awaited),
+        _ if state.standing.is_connected && data.copy_state() != CopyState::Connected => {
+            Err(CopyObjection::Awaited)
+        }
+        _ => Ok(()),
+    }
 }
 
 /// Why this node cannot take over a disk without `peer`, and the one command that helps.
@@ -45,21 +56,22 @@ pub(super) fn problem(
     (data, is_volume): (&DrbdResource, bool),
     (peer, state): (&str, &PairState),
 ) -> Option<Message> {
-    let (doubt, copy, name) = (state.standing.doubt, data.copy_state(), &data.name);
-    let assurance = state.votes.expected;
-    let is_gone = state.standing.is_peer_gone;
-    let why = match may_serve(ServeFacts { rule, state: copy, doubt, is_writing: false, assurance })
-    {
+    let CopyStanding { doubt, evidence, is_peer_gone: is_gone, .. } = state.standing;
+    let (assurance, state, name) = (state.votes.expected, data.copy_state(), &data.name);
+    let copy = CopyFacts::Disk { state, doubt, is_writing: false, assurance };
+    let why = match may_serve(ServeFacts { rule, evidence, copy }) {
         _ if data.primary || data.peers.len() != 1 => return None,
-        Ok(()) | Err(CopyObjection::Unusable | CopyObjection::Unanswered) => return None,
+        Ok(_) | Err(CopyObjection::Unusable | CopyObjection::Unanswered) => return None,
+        Err(CopyObjection::Awaited) => return None,
         // While the peer is there, DRBD connects, or the reason why it does not is reported.
-        Err(CopyObjection::MaybeStale) if is_gone || copy == CopyState::Current => "unknown",
+        Err(CopyObjection::Unconfirmed) if is_gone || state == CopyState::Current => "unknown",
         Err(_) if !is_gone => return None,
-        Err(CopyObjection::MaybeStale) => "unknown",
+        Err(CopyObjection::NoProof) if state == CopyState::Current => "cut-off",
+        Err(CopyObjection::NoProof) if state == CopyState::Ahead => "maybe-image",
         Err(CopyObjection::Outdated) => "outdated",
-        Err(CopyObjection::Doubt(CopyDoubt::CutOff)) => "cut-off",
         Err(CopyObjection::Doubt(CopyDoubt::GaveWay)) => "gave-way",
         Err(CopyObjection::Doubt(CopyDoubt::WentBack)) => "went-back",
+        Err(_) => "unknown",
     };
     let command = if is_volume { "volume" } else { "drbd" };
     Some(msg!(drbd_copy_waits, name, why, peer, command))

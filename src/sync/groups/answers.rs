@@ -97,6 +97,7 @@ impl SyncGroups {
     /// Makes this node's copy authoritative, at an administrator's request.
     fn choose(&self, part: &SyncGroup, decisions: u16) {
         let mut state = part.lock();
+        part.recorder.update(|record| record.live.choices += 1);
         let choose = |replica: &mut Replica| replica.choose(new_epoch(), decisions);
         if let SyncMode::Sends(outbox, _) = &state.work {
             return outbox.accept(choose);

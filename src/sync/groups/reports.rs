@@ -102,7 +102,7 @@ impl SyncGroup {
     /// Saves the core's findings about this copy, so that they survive a restart or reboot.
     pub(super) fn learn(&self, own: &CopyReport, owns: bool) {
         self.change(|replica| {
-            replica.sure |= own.sure;
+            replica.sure = own.sure;
             replica.replicated |= own.replicated;
             replica.provisional &= !(own.sure && owns);
         });

@@ -1,13 +1,17 @@
 //! The queries of a LAN's router, by ARP or NDP. They are the control that shows which node has
-//! lost the LAN when the two no longer hear each other there. The core says when they are needed.
+//! lost the LAN when the two no longer hear each other there, and part of the proof that a copy of
+//! the data is current. The core says when they are needed.
 use super::{FloatingAddress, NetworkState};
 use crate::state::doorbell::Doorbell;
 use latido_config::NodeConfig;
 use latido_core::group_input::{GroupInput, LanReach};
 use latido_core::id::{GroupId, GroupSet, LinkId, LinkSet};
+use latido_core::proofs::RouterDemand;
+use latido_core::time::Instant;
+use latido_platform::clock;
 use latido_platform::mailbox::Sender;
-use latido_platform::neighbour;
-use latido_platform::neighbour_query::holders;
+use latido_platform::neighbour::{self, AddressHolder};
+use latido_platform::neighbour_query::{holders, is_answered};
 use latido_platform::thread::lock;
 use latido_platform::threads;
 use latido_state::SensorEvent;
@@ -17,10 +21,13 @@ use std::sync::atomic::{AtomicU32, Ordering};
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
-/// The requests in one query. Some may get lost, and a router may be slow.
+/// The unanswered requests in a row after which a router is silent. Some may get lost.
 const ATTEMPTS: u32 = 3;
-/// The pause between queries while the router answers, and while it does not.
-const PAUSES: [Duration; 2] = [Duration::from_secs(2), Duration::from_millis(400)];
+/// The pause between requests while the router answers, while it is silent, and while a proof
+/// depends on it.
+const ROUTINE: Duration = Duration::from_secs(2);
+const SILENT: Duration = Duration::from_millis(400);
+const URGENT: Duration = Duration::from_millis(100);
 
 /// The pause between the queries that learn a router's MAC address, while the LAN is in order.
 const LEARNING: Duration = Duration::from_secs(60);
@@ -39,10 +46,42 @@ impl RouterQuery {
     fn key(&self) -> (u32, IpAddr) {
         (self.interface, self.router)
     }
+}
 
-    fn answers(&self, attempts: u32) -> std::io::Result<Vec<RouterMac>> {
-        let found = holders(self.interface, &[(self.router, self.frame.clone())], attempts)?;
-        Ok(found.iter().map(|holder| holder.mac).collect())
+/// What is known of one router.
+#[derive(Debug, Default)]
+struct RouterState {
+    /// Its MAC addresses, if they are known. Another LAN may have a router with the same IP address.
+    macs: Vec<RouterMac>,
+    /// The unanswered requests in a row.
+    misses: u32,
+}
+
+impl RouterState {
+    /// Sends one request. There is no result until several have been missed.
+    fn ask(&mut self, query: &RouterQuery) -> Option<LanReach> {
+        let request = (query.router, &query.frame[..]);
+        let is_router = |it: &AddressHolder| self.macs.is_empty() || self.macs.contains(&it.mac);
+        self.misses = match is_answered(query.interface, request, is_router) {
+            Ok(true) => 0,
+            Err(error) if error.kind() == std::io::ErrorKind::PermissionDenied => {
+                return Some(LanReach::NoRouter);
+            }
+            Ok(false) => self.misses.saturating_add(1),
+            Err(_) => ATTEMPTS,
+        };
+        match self.misses {
+            0 => Some(LanReach::Yes),
+            ATTEMPTS.. => Some(LanReach::No),
+            _ => None,
+        }
+    }
+
+    fn learn(&mut self, query: &RouterQuery) {
+        let found = holders(query.interface, &[(query.router, query.frame.clone())], 1);
+        if let Some(found) = found.ok().filter(|found| !found.is_empty()) {
+            self.macs = found.iter().map(|holder| holder.mac).collect();
+        }
     }
 }
 
@@ -56,17 +95,20 @@ struct GroupNetwork {
 /// What the thread shares with the event loop and with the monitoring of the network.
 #[derive(Debug, Default)]
 pub(crate) struct RouterQueries {
-    /// The groups for which the core wants a result.
-    wanted: AtomicU32,
+    /// The groups for which the core wants a result: to blame a node, as a routine, and urgently.
+    wanted: [AtomicU32; 3],
     networks: Mutex<BTreeMap<GroupId, GroupNetwork>>,
     bell: Doorbell,
 }
 
 impl RouterQueries {
     /// Never blocks or allocates.
-    pub(crate) fn want(&self, groups: GroupSet) {
-        if self.wanted.swap(groups.0, Ordering::AcqRel) != groups.0 {
-            self.bell.ring();
+    pub(crate) fn want(&self, blame: GroupSet, demand: RouterDemand) {
+        for (wanted, groups) in self.wanted.iter().zip([blame, demand.routine, demand.urgent]) {
+            if wanted.load(Ordering::Acquire) != groups.0 {
+                wanted.store(groups.0, Ordering::Release);
+                self.bell.ring();
+            }
         }
     }
 
@@ -104,34 +146,57 @@ impl RouterQueries {
     }
 
     fn run(&self, engine: &Sender<SensorEvent>) {
-        let (mut announced, mut known_macs) = (BTreeMap::new(), BTreeMap::new());
+        let (mut announced, mut reported) = (BTreeMap::new(), BTreeMap::new());
+        let (mut routers, mut learnt_at) = (BTreeMap::<_, RouterState>::new(), None);
         loop {
             let networks = lock(&self.networks).clone();
-            let wanted = GroupSet(self.wanted.load(Ordering::Acquire));
-            let mut results: Vec<(&Option<RouterQuery>, LanReach)> = Vec::new();
-            for (group, GroupNetwork { links, query }) in &networks {
-                if announced.insert(*group, *links) != Some(*links) {
-                    engine.put(SensorEvent::Group(*group, GroupInput::LanLinks(*links)));
+            let [blame, routine, urgent] =
+                self.wanted.each_ref().map(|it| GroupSet(it.load(Ordering::Acquire)));
+            let mut results: Vec<(&Option<RouterQuery>, Option<LanReach>, Instant)> = Vec::new();
+            for (&group, GroupNetwork { links, query }) in &networks {
+                let tell = |input| _ = engine.put(SensorEvent::Group(group, input));
+                if announced.insert(group, *links) != Some(*links) {
+                    tell(GroupInput::LanLinks(*links));
                 }
-                if wanted.contains(*group) {
-                    let known = results.iter().find(|it| it.0 == query).map(|it| it.1);
-                    let macs = query.as_ref().and_then(|it| known_macs.get(&it.key()));
-                    let reach = known.unwrap_or_else(|| ask(query.as_ref(), macs));
-                    results.push((query, reach));
-                    engine.put(SensorEvent::Group(*group, GroupInput::Lan(reach)));
+                if !blame.contains(group) && !routine.contains(group) {
+                    continue;
+                }
+                let known = results.iter().find(|it| it.0 == query).copied();
+                let result @ (_, reach, asked_at) = known.unwrap_or_else(|| {
+                    let asked_at = clock::now();
+                    let ask = |it: &RouterQuery| routers.entry(it.key()).or_default().ask(it);
+                    (query, query.as_ref().map_or(Some(LanReach::NoRouter), ask), asked_at)
+                });
+                results.push(result);
+                let Some(reach) = reach else { continue };
+                if blame.contains(group) {
+                    tell(GroupInput::Lan(reach));
+                }
+                if routine.contains(group)
+                    && (reported.insert(group, reach) != Some(reach) || urgent.contains(group))
+                {
+                    tell(GroupInput::Router(reach, asked_at));
                 }
             }
+            let is_due = learnt_at.is_none_or(|at: std::time::Instant| at.elapsed() >= LEARNING);
             // Without a link there, nothing shows that the LAN is in order.
-            let watched = networks.values().filter(|it| !it.links.is_empty() && wanted.is_empty());
+            let watched = networks.values().filter(|it| !it.links.is_empty());
             let mut queries = Vec::from_iter(watched.filter_map(|it| it.query.as_ref()));
             queries.dedup();
-            for query in queries {
-                let macs = query.answers(1).ok().filter(|macs| !macs.is_empty());
-                known_macs.extend(macs.map(|macs| (query.key(), macs)));
+            if blame.is_empty() && urgent.is_empty() && (is_due || routine.is_empty()) {
+                for query in queries {
+                    routers.entry(query.key()).or_default().learn(query);
+                    learnt_at = Some(std::time::Instant::now());
+                }
             }
-            let is_silent = results.iter().any(|it| it.1 == LanReach::No);
-            let pause = PAUSES[usize::from(is_silent)];
-            self.bell.wait(if results.is_empty() { LEARNING } else { pause });
+            let has = |reach| results.iter().any(|it| it.1 == reach);
+            self.bell.wait(match () {
+                () if has(None) => Duration::ZERO,
+                () if !urgent.is_empty() => URGENT,
+                () if has(Some(LanReach::No)) && !blame.is_empty() => SILENT,
+                () if results.is_empty() => LEARNING,
+                () => ROUTINE,
+            });
         }
     }
 }
@@ -158,15 +223,4 @@ fn query(home: &str, floating: &[FloatingAddress], state: &NetworkState) -> Opti
     let own = Vec::from_iter(state.addresses.iter().filter(|it| !floats(it.address)).cloned());
     let frame = neighbour::request(link.mac?, (&own, link.index), router)?;
     Some(RouterQuery { interface: link.index, router, frame })
-}
-
-/// `known`: the router's MAC addresses. Another LAN may have a router with the same IP address.
-fn ask(query: Option<&RouterQuery>, known: Option<&Vec<RouterMac>>) -> LanReach {
-    let Some(query) = query else { return LanReach::NoRouter };
-    let is_router = |mac: &RouterMac| known.is_none_or(|known| known.contains(mac));
-    match query.answers(ATTEMPTS) {
-        Ok(macs) if macs.iter().any(is_router) => LanReach::Yes,
-        Err(error) if error.kind() == std::io::ErrorKind::PermissionDenied => LanReach::NoRouter,
-        Ok(_) | Err(_) => LanReach::No,
-    }
 }

@@ -1,0 +1,222 @@
+//! The enumeration of faults at a small site: a pair under `assume-dead`, a router, and a client on
+//! each side. Its one group has files or a disk.
+//!
+//! It tries every sequence of a few faults and their repairs (`faults.rs`), and judges each by what
+//! has really happened (`judge.rs`). After most events the site runs until it has settled. Settled
+//! states that look the same are explored once. A sequence may also have hasty events, which follow
+//! their predecessor at once or in the middle of a takeover.
+mod faults;
+mod judge;
+mod router;
+
+use crate::disk::{SimCard, SimDisks};
+use crate::fault::Fault;
+use crate::last_writer::SimRecord;
+use crate::setup::Setup;
+use crate::world::{Violation, World};
+use faults::{MachineFault, SiteEvent, SiteFault};
+use judge::SiteTruth;
+use latido_core::id::LinkSet;
+use router::SimQueries;
+use std::collections::HashSet;
+use std::hash::{DefaultHasher, Hash, Hasher};
+
+const SECOND: u64 = 1_000_000;
+/// The threads around the core act this often, in µs.
+const TICK: u64 = SECOND / 10;
+/// This is longer than the copy's `lag`, and than every timer of the proofs.
+const SETTLING: u64 = 12 * SECOND;
+/// The times after which a hasty event follows: at once, just before `dead`, and just after it.
+const HASTE: [u64; 3] = [0, 7 * TICK, 14 * TICK];
+
+/// The data of the group.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum SiteData {
+    /// `[[sync]]`.
+    Files,
+    /// A volume.
+    Disk,
+}
+
+/// The network of the site. The data is replicated over the LAN.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum SiteLayout {
+    /// A LAN with a router.
+    Lan,
+    /// The same with a serial cable.
+    Serial,
+    /// A LAN without a router.
+    NoRouter,
+}
+
+/// What is searched.
+#[derive(Clone, Copy, Debug)]
+pub struct SiteBounds {
+    /// The group's data.
+    pub data: SiteData,
+    /// The network.
+    pub layout: SiteLayout,
+    /// The number of faults in a sequence. Each has its repair.
+    pub faults: u8,
+    /// The number of hasty events in a sequence.
+    pub hasty: u8,
+}
+
+/// The size of a search.
+#[derive(Clone, Copy, Debug, Default)]
+pub struct SiteCounts {
+    /// The events that were tried.
+    pub events: u64,
+    /// The different settled states.
+    pub states: usize,
+    /// Those among them in one of the cases that two nodes cannot tell apart.
+    pub blind: u64,
+}
+
+#[derive(Clone)]
+struct Site {
+    world: World,
+    /// What is left of the bounds.
+    bounds: SiteBounds,
+    /// `None` with files.
+    disks: Option<SimDisks>,
+    /// The faults that are not repaired yet, oldest first.
+    faults: Vec<SiteFault>,
+    /// An old image of each node, from a time when it was the last to write.
+    images: [(SimCard, SimRecord); 2],
+    queries: [SimQueries; 2],
+    truth: SiteTruth,
+    /// The events so far, each with the time until the next.
+    story: Vec<(SiteEvent, u64)>,
+}
+
+impl Site {
+    /// A pair that has served for a while, and whose images were taken earlier.
+    fn new(bounds: SiteBounds) -> Result<Site, Violation> {
+        let has_cable = bounds.layout == SiteLayout::Serial;
+        let mut world = World::new(Setup {
+            links: 1 + usize::from(has_cable),
+            cables: if has_cable { LinkSet(2) } else { LinkSet::EMPTY },
+            interval: SECOND / 10,
+            warn: SECOND / 2,
+            dead: SECOND,
+            ..Setup::default()
+        });
+        world.trace.quiet = true;
+        if bounds.data == SiteData::Files {
+            world.copy_files(true);
+        }
+        let disks = (bounds.data == SiteData::Disk).then(|| SimDisks::new(2 * SECOND));
+        for node in [0, 1] {
+            // A start waits for the disk's promotion.
+            let service = world.service(node, 0);
+            (service.start_takes, service.limit) =
+                (if disks.is_some() { 3 * SECOND } else { TICK }, 4 * SECOND);
+            world.apply(Fault::PowerOn(node));
+        }
+        let (images, queries, truth) = Default::default();
+        let (faults, story) = (Vec::new(), Vec::new());
+        let mut site = Site { world, bounds, disks, faults, images, queries, truth, story };
+        site.run_for(SETTLING)?;
+        for node in [1, 0] {
+            let cut = SiteFault::Machine(1 - node, MachineFault::PowerCut);
+            let off = SiteFault::Machine(node, MachineFault::PowerOff);
+            site.play(SiteEvent::Fault(cut), SETTLING)?;
+            site.play(SiteEvent::Fault(off), SETTLING)?;
+            site.take_image(node);
+            site.play(SiteEvent::Repair(off), 0)?;
+            site.play(SiteEvent::Repair(cut), SETTLING)?;
+        }
+        site.story.clear();
+        Ok(site)
+    }
+
+    /// Applies an event, and lets `pause` pass.
+    fn play(&mut self, event: SiteEvent, pause: u64) -> Result<(), Violation> {
+        self.story.push((event, pause));
+        self.truth.note(event);
+        self.apply(event);
+        self.run_for(pause)?;
+        if pause == SETTLING { self.judge_settled() } else { Ok(()) }
+    }
+
+    fn run_for(&mut self, span: u64) -> Result<(), Violation> {
+        let end = self.world.now + span;
+        while self.world.now < end {
+            self.world.run_until(self.world.now + TICK)?;
+            for node in [0, 1] {
+                self.switch_power(node);
+                self.ask_router(node);
+            }
+            if let Some(disks) = &mut self.disks {
+                disks.step(&mut self.world);
+            }
+            self.judge_writes()?;
+        }
+        Ok(())
+    }
+
+    /// All that can be seen of a settled state.
+    fn looks(&self) -> u64 {
+        let mut hasher = DefaultHasher::new();
+        let mut faults = self.faults.clone();
+        // What a paused machine has queued depends on the order.
+        if self.world.machines.iter().all(|machine| machine.suspended.is_none()) {
+            faults.sort_unstable();
+        }
+        (faults, self.bounds.faults, self.bounds.hasty).hash(&mut hasher);
+        self.hash_truth(&mut hasher);
+        for (node, machine) in self.world.machines.iter().enumerate() {
+            (machine.on, machine.record).hash(&mut hasher);
+            if let Some(engine) = &machine.engine {
+                let (cluster, group) = (&engine.cluster, engine.cluster.status().groups[0]);
+                let evidence = cluster.disks().first().map(|it| cluster.copy_standing(it).evidence);
+                let files = group.copies.nodes[node].map(|copy| (copy.sure, copy.bar));
+                let handicaps = group.health.nodes[node].handicaps;
+                format!("{:?}", (group.local, evidence, files, handicaps)).hash(&mut hasher);
+            }
+        }
+        hasher.finish()
+    }
+
+    /// Tries each next event. The first violation ends the search.
+    fn explore(&self, seen: &mut HashSet<u64>, counts: &mut SiteCounts) -> Result<(), Violation> {
+        for event in self.next_events() {
+            let pauses = HASTE.into_iter().filter(|_| self.bounds.hasty > 0);
+            for pause in [SETTLING].into_iter().chain(pauses) {
+                let mut next = self.clone();
+                next.bounds.faults -= u8::from(matches!(event, SiteEvent::Fault(_)));
+                next.bounds.hasty -= u8::from(pause != SETTLING);
+                counts.events += 1;
+                next.play(event, pause).map_err(|violation| next.explain(violation))?;
+                if pause == SETTLING {
+                    if !seen.insert(next.looks()) {
+                        continue;
+                    }
+                    counts.blind += u64::from(next.truth.is_blind);
+                    next.judge_order().map_err(|violation| next.explain(violation))?;
+                }
+                next.explore(seen, counts)?;
+            }
+        }
+        Ok(())
+    }
+
+    fn explain(&self, violation: Violation) -> Violation {
+        let step = |(event, pause): &(SiteEvent, u64)| format!("{event:?}, {} ms", pause / 1000);
+        let story = Vec::from_iter(self.story.iter().map(step)).join("; ");
+        let SiteBounds { data, layout, .. } = self.bounds;
+        let what = format!("{} ({data:?}, {layout:?}: {story})", violation.what);
+        Violation { what, trace: format!("{}{:?}\n", violation.trace, self.disks) }
+    }
+}
+
+/// Tries every sequence within the bounds.
+///
+/// # Errors
+/// The first [`Violation`], with the events that led to it.
+pub fn search(bounds: SiteBounds) -> Result<SiteCounts, Violation> {
+    let (mut seen, mut counts) = (HashSet::new(), SiteCounts::default());
+    Site::new(bounds)?.explore(&mut seen, &mut counts)?;
+    Ok(SiteCounts { states: seen.len(), ..counts })
+}
