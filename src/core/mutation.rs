@@ -369,7 +369,7 @@ mod chosen {
         match mutation.into() {
             AnyMutation::Safety(mutation) => mutation as u8, // cast: its number
             AnyMutation::Disk(mutation) => mutation as u8,   // cast: its number
-            AnyMutation::Proof(mutation) => mutation as u8, // cast: its number
+            AnyMutation::Proof(mutation) => mutation as u8,  // cast: its number
             AnyMutation::Account(mutation) => mutation as u8, // cast: its number
             AnyMutation::File(mutation) => mutation as u8,   // cast: its number
             AnyMutation::Placement(mutation) => mutation as u8, // cast: its number

@@ -9,7 +9,9 @@ use latido_core::outdating::{
     Answer, Assurance, CopyDoubt, CopyInput, CopyStanding, CopyState, DiskCopy, DiskReply, Request,
     Stamp, StampVerdict, Step,
 };
-use latido_core::proofs::{CopyEvidence, CopyFacts, CopyObjection, CopyProof, ServeFacts, may_serve};
+use latido_core::proofs::{
+    CopyEvidence, CopyFacts, CopyObjection, CopyProof, ServeFacts, may_serve,
+};
 use latido_core::wire::NameHash;
 
 pub(super) const DISK: NameHash = NameHash(7);
@@ -174,7 +176,8 @@ impl SimDrbd {
         let Some(disk) = engine.cluster.disks().first() else { return };
         let (exchange, votes) = (disk.peers[peer.index()], engine.cluster.copy_votes(disk, peer));
         let (rule, theirs) = (world.setup.rule, engine.cluster.status().nodes[peer.index()]);
-        let CopyStanding { evidence, is_connected: is_stale, .. } = engine.cluster.copy_standing(disk);
+        let CopyStanding { evidence, is_connected: is_stale, .. } =
+            engine.cluster.copy_standing(disk);
         let is_gone = match rule {
             Rule::Fencing => theirs.proof.is_some() || theirs.state == NodeState::Left,
             Rule::AssumeDead => evidence == CopyEvidence::LastWriter,
@@ -182,7 +185,13 @@ impl SimDrbd {
         };
         let SimCard { state, doubt, .. } = self.card;
         let is_writing = self.is_primary;
-        let may = |assurance| may_serve(ServeFacts { rule, evidence, copy: CopyFacts::Disk { state, doubt, is_writing, assurance } });
+        let may = |assurance| {
+            may_serve(ServeFacts {
+                rule,
+                evidence,
+                copy: CopyFacts::Disk { state, doubt, is_writing, assurance },
+            })
+        };
         let hoped = if state == CopyState::Current { Assurance::Current } else { votes.expected };
         let may_ask = match may(hoped) {
             Ok(CopyProof::SawPeerGo) | Err(CopyObjection::Awaited) => self.request.is_some(),

@@ -73,7 +73,9 @@ impl DiskDay<'_> {
 
     /// `latido volume resolve`: keeps the copy that is in use, or else the one with more writes.
     fn resolve(&mut self) {
-        let rank = |node: &usize| (self.disks.copies[*node].is_primary, self.disks.copies[*node].card.writes);
+        let rank = |node: &usize| {
+            (self.disks.copies[*node].is_primary, self.disks.copies[*node].card.writes)
+        };
         let kept = (0..2).max_by_key(rank).unwrap_or_default();
         self.disks.copies[1 - kept].make_blank();
         self.disks.copies[kept].is_held = false;
@@ -132,7 +134,8 @@ impl DiskDay<'_> {
         let (node, machines) = (random.index(2), self.world.machines.len());
         let has_no_witness = self.world.setup.rule == Rule::AssumeDead;
         if random.chance(300_000) {
-            self.images[node] = (self.disks.copies[node].card.at_boot(), self.world.machines[node].record);
+            self.images[node] =
+                (self.disks.copies[node].card.at_boot(), self.world.machines[node].record);
         }
         match random.below(if has_no_witness { 18 } else { 13 }) {
             0 | 1 => self.world.apply(Fault::PowerOff(node)),
@@ -154,7 +157,9 @@ impl DiskDay<'_> {
                 }
                 return Ok(choice == 9 && machines > 2);
             }
-            11 | 12 if self.disks.is_connected => return self.restore(node, random).map(|()| false),
+            11 | 12 if self.disks.is_connected => {
+                return self.restore(node, random).map(|()| false);
+            }
             11 | 12 => self.reconnect(node),
             15 => self.cut_off(node, random.chance(300_000)),
             _ => {

@@ -444,8 +444,13 @@ impl World {
         if self.setup.settle.is_some() {
             queue.push_front(PendingInput::References { reached: machine.references });
         }
-        machine.engine =
-            Some(SimEngine { cluster, queue, queued_frames: [0; LINKS_MAX], wake: None, queued_record });
+        machine.engine = Some(SimEngine {
+            cluster,
+            queue,
+            queued_frames: [0; LINKS_MAX],
+            wake: None,
+            queued_record,
+        });
         machine.awake_since = self.now;
         machine.heard.fill((0, 0));
         machine.ticks = (0, 0);

@@ -345,7 +345,9 @@ impl World {
         let machine = &mut self.machines[node];
         // A suspended machine loses frames, but a hypervisor queues them for a paused one.
         if !machine.carrier[link.index()]
-            || machine.suspended.is_some_and(|(_, clock_paused)| !clock_paused && !machine.queues_frames)
+            || machine
+                .suspended
+                .is_some_and(|(_, clock_paused)| !clock_paused && !machine.queues_frames)
         {
             return;
         }

@@ -6,7 +6,8 @@
 //! and `LATIDO_SIM_MUTATION` selects one mutation.
 use latido_core::Rule;
 use latido_core::mutation::{
-    AccountMutation, AnyMutation, DiskMutation, FileMutation, Mutation, PlacementMutation, ProofMutation, choose,
+    AccountMutation, AnyMutation, DiskMutation, FileMutation, Mutation, PlacementMutation,
+    ProofMutation, choose,
 };
 use latido_sim::machine::ScriptBehaviour;
 use latido_sim::site::{SiteBounds, SiteData, SiteLayout, search};

@@ -2,9 +2,9 @@
 use crate::cluster::Cluster;
 use crate::evidence::evidence_context;
 use crate::id::{GroupId, GroupSet, LinkSet, NodeId};
-use crate::io::evidence::{RouterDemand, WriterRecord};
 use crate::io::Input;
 use crate::io::bulletin::BulletinPiece;
+use crate::io::evidence::{RouterDemand, WriterRecord};
 use crate::io::group_input::GroupInput;
 use crate::io::health::ServicePeriod;
 use crate::time::Instant;

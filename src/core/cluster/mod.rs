@@ -155,7 +155,8 @@ impl Cluster {
     /// Takes an input about this node's copy of a disk. Drain [`poll`](Self::poll) afterwards.
     pub fn report_copy(&mut self, now: Instant, disk: NameHash, input: CopyInput) {
         self.disks.apply_to_copy(disk, input, &mut self.fx);
-        let chosen = self.disks.list().iter().filter(|it| it.name == disk && input == CopyInput::Accept);
+        let chosen =
+            self.disks.list().iter().filter(|it| it.name == disk && input == CopyInput::Accept);
         chosen.flat_map(|it| it.groups.iter()).for_each(|id| self.evidence.accept(id, now));
         self.due.at = self.now;
         self.handle(now, Input::Tick);
@@ -393,7 +394,10 @@ impl Cluster {
 
     fn turn_shutdown(&mut self) {
         let is_over = |id| matches!(self.groups.get(id).phase(), Phase::Stopped | Phase::Blocked);
-        if self.local.is_stopping_groups() && self.config.group_ids().all(is_over) && !self.evidence.delays_goodbye(&group_context!(self)) {
+        if self.local.is_stopping_groups()
+            && self.config.group_ids().all(is_over)
+            && !self.evidence.delays_goodbye(&group_context!(self))
+        {
             self.local.begin_goodbyes(&mut self.fx);
             self.schedule.set_next_beat(self.now);
             for node in NodeId::all() {

@@ -74,7 +74,12 @@ impl DiskTable {
     }
 
     /// How the worst of the copies of `node` compares with this node's.
-    pub(crate) fn peer_parity(&self, cx: &GroupContext<'_>, group: GroupId, node: NodeId) -> Parity {
+    pub(crate) fn peer_parity(
+        &self,
+        cx: &GroupContext<'_>,
+        group: GroupId,
+        node: NodeId,
+    ) -> Parity {
         let shared = self.pairs_of(group).filter(|(.., peer)| *peer == node);
         let all = shared.map(|(disk, pair, _)| pair.peer_parity(disk.is_in_sync(cx.config.me)));
         all.min().unwrap_or(Parity::Level)

@@ -180,7 +180,9 @@ impl GroupEvidence {
         };
         let is_compared = (heard == members || heard.iter().any(vouches))
             && heard.iter().all(is_fresh)
-            && (parity == Some(Parity::Level) || is_up && !is_behind || on(ProofMutation::TrustsAnyPeer));
+            && (parity == Some(Parity::Level)
+                || is_up && !is_behind
+                || on(ProofMutation::TrustsAnyPeer));
         // DRBD's connection is the peer's word too, unless it may have been lost unnoticed.
         let is_connected = cx.disks.connected_since(id).is_some_and(|since| {
             now.since(self.reached_at) < cx.gap()
@@ -198,7 +200,11 @@ impl GroupEvidence {
     }
 
     /// The evidence of a node that is not the last writer.
-    pub(super) fn continuous_evidence(&self, cx: &EvidenceContext<'_>, id: GroupId) -> CopyEvidence {
+    pub(super) fn continuous_evidence(
+        &self,
+        cx: &EvidenceContext<'_>,
+        id: GroupId,
+    ) -> CopyEvidence {
         if !self.is_unbroken() {
             return if self.is_pending { CopyEvidence::Awaited } else { CopyEvidence::None };
         }

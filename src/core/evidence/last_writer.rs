@@ -46,7 +46,12 @@ impl GroupEvidence {
     }
 
     /// Takes the record's next step.
-    pub(super) fn watch_writer(&mut self, cx: &EvidenceContext<'_>, id: GroupId, notes: &PeerNotes) {
+    pub(super) fn watch_writer(
+        &mut self,
+        cx: &EvidenceContext<'_>,
+        id: GroupId,
+        notes: &PeerNotes,
+    ) {
         let members = cx.members(id);
         let is_heard = members.iter().any(|node| cx.is_in_contact(node));
         let progress = is_heard.then(|| cx.replicas.progress(cx, id));

@@ -108,7 +108,9 @@ pub fn may_serve(facts: ServeFacts) -> Result<CopyProof, CopyObjection> {
         (_, Some(doubt)) => Err(CopyObjection::Doubt(doubt)),
         (CopyState::Outdated, None) => Err(CopyObjection::Outdated),
         // DRBD's own mark is no proof, because an image of the card has it too.
-        (CopyState::Ahead, None) if has_voters && (is_writing || assurance == Assurance::Current) => {
+        (CopyState::Ahead, None)
+            if has_voters && (is_writing || assurance == Assurance::Current) =>
+        {
             own.or(Ok(CopyProof::Voters))
         }
         (CopyState::Ahead, None) => own,
@@ -183,7 +185,15 @@ mod tests {
             (AssumeDead, Nothing, Unconfirmed, None, false, Vouched, Err(No::NoProof)),
             (AssumeDead, PeerAgrees, Unconfirmed, None, false, Vouched, Err(No::Unconfirmed)),
             (AssumeDead, Nothing, Connected, None, false, Unanswered, Ok(CopyProof::Peer)),
-            (Majority, LastWriter, Ahead, gave_way, false, Vouched, Err(No::Doubt(CopyDoubt::GaveWay))),
+            (
+                Majority,
+                LastWriter,
+                Ahead,
+                gave_way,
+                false,
+                Vouched,
+                Err(No::Doubt(CopyDoubt::GaveWay)),
+            ),
             (Majority, Nothing, Ahead, None, false, MaybeStale, Err(No::NoProof)),
             (Majority, Nothing, Ahead, None, false, Vouched, voters),
             (Majority, SawPeerGo, Current, None, true, Unanswered, Err(No::Unanswered)),

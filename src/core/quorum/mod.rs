@@ -14,7 +14,7 @@ use crate::config::{Config, Rule};
 use crate::effects::watched::Saved;
 use crate::groups::context::GroupContext;
 use crate::guard::Guard;
-use crate::id::{GroupId, Incarnation, NodeId, Term, NodeSet};
+use crate::id::{GroupId, Incarnation, NodeId, NodeSet, Term};
 use crate::limits::{GROUPS_MAX, VOTERS_MAX};
 use crate::mutation::{Mutation, on};
 use crate::quorum::longest_lease::LongestLeases;
@@ -117,7 +117,13 @@ impl VoteTable {
 
     /// Whether the claim has the votes for a start.
     /// `locked_out`: the nodes that can neither vote nor claim.
-    pub(crate) fn may_take(&self, cx: &GroupContext<'_>, id: GroupId, guard: &Guard, locked_out: NodeSet) -> bool {
+    pub(crate) fn may_take(
+        &self,
+        cx: &GroupContext<'_>,
+        id: GroupId,
+        guard: &Guard,
+        locked_out: NodeSet,
+    ) -> bool {
         let state = &self.ballots[id.index()];
         // Like every vote, our own counts only once it is saved.
         let saved = state.grant.is_some_and(|grant| grant.saved) || on(Mutation::GrantsUnsaved);

@@ -132,7 +132,8 @@ impl Startup<'_> {
         let control = control((options, config, me), runtime, logger, facts, clerk, running);
         let (server, control) = control.map_err(ctx("cannot open the control socket"))?;
         let deadlines = runtime.vouch().map_err(|error| error.to_string())?;
-        let (mut cluster, leases) = self.born(settings, remembered.as_deref(), &deadlines, leases)?;
+        let (mut cluster, leases) =
+            self.born(settings, remembered.as_deref(), &deadlines, leases)?;
         let last_writer = self.evidence(&mut cluster, inputs.clone())?;
         let (cluster, wishes, flight) = self.take_charge(cluster, &resources, &inputs, &seen)?;
         let links = link_parts(config, ports, stats, &boards);

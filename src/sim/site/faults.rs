@@ -47,9 +47,14 @@ pub(super) enum SiteFault {
     Machine(usize, MachineFault),
     Port(usize, PortFault),
     /// One direction of a link loses the frames of this node. The router still hears it.
-    OneWay { link: usize, from: usize },
+    OneWay {
+        link: usize,
+        from: usize,
+    },
     /// Both directions of a link do.
-    Cut { link: usize },
+    Cut {
+        link: usize,
+    },
     RouterOff,
 }
 
@@ -76,7 +81,9 @@ impl Site {
                 faults.extend(port.map(|fault| SiteFault::Port(node, fault)));
             }
         }
-        for link in (0..self.world.setup.links).filter(|link| !self.has(SiteFault::Cut { link: *link })) {
+        for link in
+            (0..self.world.setup.links).filter(|link| !self.has(SiteFault::Cut { link: *link }))
+        {
             faults.push(SiteFault::Cut { link });
             faults.extend([0, 1].map(|from| SiteFault::OneWay { link, from }));
         }
@@ -181,7 +188,12 @@ impl Site {
                     || self.has(SiteFault::OneWay { link, from });
                 let is_slow = link == LAN && [sender, receiver].contains(&Some(Congested));
                 let delay = if is_slow { 3 * SECOND } else { SimWire::GOOD.delay };
-                self.world.apply(Fault::Wire { link, from, to, wire: SimWire { delay, ..SimWire::GOOD } });
+                self.world.apply(Fault::Wire {
+                    link,
+                    from,
+                    to,
+                    wire: SimWire { delay, ..SimWire::GOOD },
+                });
                 self.world.apply(Fault::Cut { link, from, to, cut });
             }
             let has_carrier = sender != Some(Unplugged);

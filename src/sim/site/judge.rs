@@ -93,7 +93,8 @@ impl Site {
     /// Whether a node that has just lost its peer can see no fault of its own.
     fn feels_well(&self, node: usize) -> bool {
         // A machine whose clock stands still learns of that only from its peer's frames.
-        let is_awake = self.works(node) || self.machine_fault(node) == Some(MachineFault::PauseClock);
+        let is_awake =
+            self.works(node) || self.machine_fault(node) == Some(MachineFault::PauseClock);
         let had_lan = self.world.now < self.truth.copied_at + 2 * DECIDING;
         let has_router = self.has_router();
         is_awake
@@ -101,7 +102,9 @@ impl Site {
                 None => true,
                 Some(PortFault::Unplugged) => false,
                 Some(_) => {
-                    !has_router || !self.works(node) || self.bounds.layout == SiteLayout::Serial && had_lan
+                    !has_router
+                        || !self.works(node)
+                        || self.bounds.layout == SiteLayout::Serial && had_lan
                 }
             }
     }
@@ -115,14 +118,19 @@ impl Site {
         }
         if self.links(LAN) && are_up {
             self.truth.copied_at = now;
-            self.truth.merits.iter_mut().for_each(|it| _ = (*it == Merit::Alone).then(|| *it = Merit::None));
+            self.truth
+                .merits
+                .iter_mut()
+                .for_each(|it| _ = (*it == Merit::Alone).then(|| *it = Merit::None));
         }
         let is_deciding = now < self.truth.contact_at + DECIDING;
         let is_heard = |site: &mut Site, from: usize| {
             (0..site.world.setup.links).any(|link| site.world.connects(link, from, 1 - from))
         };
-        let is_unheard = |site: &mut Site, node: usize| !site.works(node) && !is_heard(site, 1 - node);
-        let is_cut = !is_heard(self, 0) && !is_heard(self, 1) || is_unheard(self, 0) || is_unheard(self, 1);
+        let is_unheard =
+            |site: &mut Site, node: usize| !site.works(node) && !is_heard(site, 1 - node);
+        let is_cut =
+            !is_heard(self, 0) && !is_heard(self, 1) || is_unheard(self, 0) || is_unheard(self, 1);
         self.truth.is_blind |= is_deciding && is_cut && self.feels_well(0) && self.feels_well(1);
         let is_due = now >= self.truth.next_write_at;
         if is_due {
@@ -134,7 +142,9 @@ impl Site {
                 None => self.truth.files & !self.world.data.disks[node].files == 0,
             };
             if !is_whole && !self.truth.is_blind {
-                return Err(self.world.violation(format!("n{node} serves without acknowledged writes")));
+                return Err(self
+                    .world
+                    .violation(format!("n{node} serves without acknowledged writes")));
             }
             if let Some(disks) = &mut self.disks {
                 disks.write(&mut self.world, node);
@@ -154,7 +164,9 @@ impl Site {
     /// The writes that only this node had are gone for good.
     pub(super) fn note_card_lost(&mut self, node: usize) {
         match self.disks {
-            Some(disks) => self.truth.writes = self.truth.writes.min(disks.copies[1 - node].card.writes),
+            Some(disks) => {
+                self.truth.writes = self.truth.writes.min(disks.copies[1 - node].card.writes)
+            }
             None => self.truth.files &= self.world.data.disks[1 - node].files,
         }
     }
@@ -167,7 +179,8 @@ impl Site {
             !self.has_router() && self.port_fault(node).is_some_and(|it| it != PortFault::Unplugged)
         };
         let deserves = |node: usize| self.truth.merits[node] != Merit::None && !is_hidden(1 - node);
-        if self.faults.is_empty() || !self.truth.is_blind && (0..2).filter(is_reached).any(deserves) {
+        if self.faults.is_empty() || !self.truth.is_blind && (0..2).filter(is_reached).any(deserves)
+        {
             self.await_service("although a node deserves a proof")?;
         }
         if self.is_in_sync() {
@@ -192,7 +205,9 @@ impl Site {
             None => self.world.data.disks[node].record.integrity.is_whole(),
         };
         let waits = |node: &usize| {
-            self.works(*node) && self.port_fault(*node).is_none() && !self.serves(*node)
+            self.works(*node)
+                && self.port_fault(*node).is_none()
+                && !self.serves(*node)
                 && !self.world.machines[1 - *node].on
                 && can_be_served(*node)
         };
@@ -213,7 +228,9 @@ impl Site {
         while !self.serves(0) && !self.serves(1) {
             if self.world.now >= end {
                 let merits = self.truth.merits;
-                return Err(self.world.violation(format!("nothing is served, {although}: {merits:?}")));
+                return Err(self
+                    .world
+                    .violation(format!("nothing is served, {although}: {merits:?}")));
             }
             self.run_for(4 * SECOND)?;
         }
@@ -227,10 +244,12 @@ impl Site {
             if let Some(disks) = self.disks {
                 let (own, theirs) = (disks.copies[node], disks.copies[1 - node].card);
                 let card = own.card;
-                (card.state, card.doubt, card.unsent > 0, card.was_in_use, own.is_held).hash(hasher);
+                (card.state, card.doubt, card.unsent > 0, card.was_in_use, own.is_held)
+                    .hash(hasher);
                 (card.writes < self.truth.writes, card.stamp + 1 < theirs.stamp).hash(hasher);
             } else {
-                let (own, theirs) = (&self.world.data.disks[node], &self.world.data.disks[1 - node]);
+                let (own, theirs) =
+                    (&self.world.data.disks[node], &self.world.data.disks[1 - node]);
                 let relation = own.record.generation.relation(&theirs.record.generation);
                 let order = own.record.decisions.cmp(&theirs.record.decisions);
                 (self.truth.files & !own.files == 0, own.record.integrity, order).hash(hasher);

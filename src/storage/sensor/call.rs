@@ -268,7 +268,8 @@ mod tests {
         let (state, proof) = peer.split_once(' ').map_or((peer, None), |(is, by)| (is, Some(by)));
         let mut node = NodeReport { name: "pi".into(), ..NodeReport::default() };
         node.state = serde_json::from_value(json!(state)).expect("a state");
-        node.fence.proof = serde_json::from_value(json!(proof.filter(|it| *it != "last"))).expect("a proof");
+        node.fence.proof =
+            serde_json::from_value(json!(proof.filter(|it| *it != "last"))).expect("a proof");
         let mut group = GroupReport { name: "web".into(), ..GroupReport::default() };
         group.local = serde_json::from_value(json!(local)).expect("a phase");
         let needs = json!({"conditions": [{"name": "drbd:r0", "needed_by": ["web"]}]});
@@ -335,7 +336,8 @@ mod tests {
         let (data, now) = (primary(), Instant::now());
         let after = |reply, seconds| {
             let mut call = HandlerCall::new("pi", Rule::AssumeDead, now, Duration::from_secs(30));
-            let standing = CopyStanding { evidence: CopyEvidence::PeerAgrees, ..Default::default() };
+            let standing =
+                CopyStanding { evidence: CopyEvidence::PeerAgrees, ..Default::default() };
             let reply = (reply, CopyVotes::default(), standing);
             let first = call.evaluate(&data, reply, None, now);
             let later = now + Duration::from_secs(seconds);

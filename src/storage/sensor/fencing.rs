@@ -106,9 +106,8 @@ pub(super) fn start(
         deferred: Vec::new(),
         in_sync: false,
         freeze: FreezeState::recall(runtime, &disk.name),
-        copy: (disk.peers.len() == 1).then(|| {
-            OwnCopy::load((config, me), &disk.name, disk.addresses.clone(), state_dir)
-        }),
+        copy: (disk.peers.len() == 1)
+            .then(|| OwnCopy::load((config, me), &disk.name, disk.addresses.clone(), state_dir)),
     };
     let pairs = disks.iter().flat_map(|disk| disk.peers.iter().map(|node| pair(disk, node)));
     let witnesses = (0..).map_while(Config::witness).zip(config.witnesses.clone());
@@ -195,7 +194,9 @@ impl DrbdFencing {
         let drbd_state = drbd::picture().map_err(String::from);
         if let Ok(state) = &drbd_state {
             // Report this before any request, so that the core's doubt is known with the reply.
-            self.report_copies(|copy, name, _| Vec::from_iter(copy.follow(state.of(name).as_ref())));
+            self.report_copies(|copy, name, _| {
+                Vec::from_iter(copy.follow(state.of(name).as_ref()))
+            });
         }
         for (conn, end) in conns {
             match drbd_state.as_ref().map(|drbd_state| self.place(&conn, drbd_state)) {
@@ -439,10 +440,7 @@ impl DrbdFencing {
         let (_, since, before) = served.unwrap_or((0, Instant::now(), Answer::Pending));
         let known = OutdateContext {
             ahead: pair.request.is_some_and(|ours| ours.written),
-            promoting: self
-                .pairs
-                .iter()
-                .any(|it| it.resource == pair.resource && it.has_call()),
+            promoting: self.pairs.iter().any(|it| it.resource == pair.resource && it.has_call()),
             settled: before == Answer::Primary || since.elapsed() >= NOTICES,
         };
         let (name, node) = (&pair.resource, &pair.node.1);

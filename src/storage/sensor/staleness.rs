@@ -3,7 +3,9 @@ use super::requests::PairState;
 use crate::drbd::{DrbdPeer, DrbdResource};
 use latido_config::Rule;
 use latido_core::outdating::{Assurance, CopyDoubt, CopyStanding, CopyState};
-use latido_core::proofs::{CopyEvidence, CopyFacts, CopyObjection, CopyProof, ServeFacts, may_serve};
+use latido_core::proofs::{
+    CopyEvidence, CopyFacts, CopyObjection, CopyProof, ServeFacts, may_serve,
+};
 use latido_messages::{Message, msg};
 
 /// Whether the peer has all of this node's writes. `None`: the last answer still holds.
@@ -26,7 +28,11 @@ pub(super) fn judge_call(
     let is_writing = data.primary && owns || data.peers.len() > 1;
     let evidence = if data.peers.len() > 1 { CopyEvidence::PeerAgrees } else { standing.evidence };
     let (state, doubt) = (data.disk_state(), standing.doubt);
-    may_serve(ServeFacts { rule, evidence, copy: CopyFacts::Disk { state, doubt, is_writing, assurance } })
+    may_serve(ServeFacts {
+        rule,
+        evidence,
+        copy: CopyFacts::Disk { state, doubt, is_writing, assurance },
+    })
 }
 
 /// Whether the handler may request to write this copy without the peer. A request outdates the
@@ -34,7 +40,11 @@ pub(super) fn judge_call(
 ///
 /// # Errors
 /// [`CopyObjection::Awaited`] until that is known.
-pub(super) fn may_ask(rule: Rule, data: &DrbdResource, state: &PairState) -> Result<(), CopyObjection> {
+pub(super) fn may_ask(
+    rule: Rule,
+    data: &DrbdResource,
+    state: &PairState,
+) -> Result<(), CopyObjection> {
     let assurance = match data.is_up_to_date() {
         true => Assurance::Current,
         false if data.peers.len() == 1 => state.votes.expected,
