@@ -203,7 +203,7 @@ fn set_up(
     dry: bool,
     yes: bool,
 ) -> Result<String, CommandError> {
-    let replaces = preview::show_plan(&SyncContext::ask(runtime)?);
+    let replaces = preview::show_plan(&SyncContext::ask(runtime)?)?;
     let is_forgotten = RunningNode::at(runtime).is_some_and(|running| {
         let files =
             LastingFiles::of_daemon(&running).only(&[FilePurpose::State, FilePurpose::Sync]);

@@ -41,6 +41,9 @@ pub struct FileSync {
     /// files, user IDs).
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub no_warn: Vec<String>,
+    /// Whether owners and groups are copied by their IDs, and not by their names.
+    #[serde(default)]
+    pub numeric_ids: bool,
 }
 
 /// The policy for a node that cannot determine whether another node has newer files.
@@ -78,6 +81,7 @@ impl FileSync {
             when_unsure: WhenUnsure::Wait,
             bwlimit: None,
             no_warn: Vec::new(),
+            numeric_ids: false,
         }
     }
 
@@ -116,6 +120,7 @@ impl FileSync {
             .changed("kept_for", self.kept_for, FileSync::KEPT_FOR)
             .changed("kept_mib", self.kept_mib, FileSync::KEPT_MIB)
             .put_if(self.when_unsure == WhenUnsure::Serve, "when_unsure", "serve")
+            .changed("numeric_ids", self.numeric_ids, false)
             .optional("bwlimit", self.bwlimit)
             .under("[[sync]]")
     }

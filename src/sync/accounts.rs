@@ -1,4 +1,5 @@
-//! The checks of users and groups. Files are copied with their numeric owners.
+//! The checks of users and groups. rsync matches owners by name where both nodes know the name, and
+//! otherwise keeps the ID.
 use super::protocol::{AccountKind, UsedAccount};
 use latido_messages::{Message, msg};
 use std::collections::{BTreeMap, BTreeSet};
@@ -45,14 +46,19 @@ pub(super) fn ids(kind: AccountKind) -> BTreeMap<String, u32> {
     parse_ids(&read(if kind == AccountKind::User { PASSWD } else { GROUP }))
 }
 
-/// The first of the owner's accounts that has another ID here.
-pub(super) fn mismatch(used: &[UsedAccount], owner: &str) -> Option<Message> {
+/// The first of the owner's accounts whose files would belong to somebody else here.
+pub(super) fn mismatch(used: &[UsedAccount], owner: &str, is_numeric: bool) -> Option<Message> {
     [AccountKind::User, AccountKind::Group].into_iter().find_map(|kind| {
         let mut used = used.iter().filter(|it| it.kind == kind).peekable();
         let local = used.peek().map(|_| ids(kind))?;
         used.find_map(|UsedAccount { name, id, example, .. }| {
-            let ours = local.get(name).filter(|ours| *ours != id)?.to_string();
             let (theirs, path) = (id.to_string(), &example.0);
+            let Some(ours) = local.get(name) else {
+                let (other, _) = local.iter().find(|it| it.1 == id).filter(|_| !is_numeric)?;
+                let add = if kind == AccountKind::User { "useradd" } else { "groupadd" };
+                return Some(msg!(sync_unknown_account, name, owner, other, path, add));
+            };
+            let ours = (is_numeric && ours != id).then(|| ours.to_string())?;
             Some(match kind {
                 AccountKind::User => msg!(sync_other_uid, name, theirs, owner, ours, path),
                 AccountKind::Group => msg!(sync_other_gid, name, theirs, owner, ours, path),

@@ -61,11 +61,13 @@ impl Conflicts {
 /// A summary of one node's files.
 #[derive(Debug, Default)]
 pub struct FileSurvey {
+    /// Their number.
     pub files: u64,
+    /// Their total size.
     pub bytes: u64,
     /// What cannot be copied faithfully.
     pub warnings: Vec<Message>,
-    /// The users and groups that own files, with their IDs.
+    /// The users and groups that own files and need the same ID on each node.
     pub accounts: BTreeSet<String>,
 }
 
@@ -118,9 +120,13 @@ impl GroupFiles<'_> {
             found.warnings.extend(
                 hazards.warnings.into_iter().chain(fat.map(|path| msg!(sync_target_lossy, path))),
             );
-            found
-                .accounts
-                .extend(hazards.accounts.iter().map(|it| format!("{} ({})", it.name, it.id)));
+            found.accounts.extend(
+                hazards
+                    .accounts
+                    .iter()
+                    .filter(|_| sync.numeric_ids)
+                    .map(|it| format!("{} ({})", it.name, it.id)),
+            );
             let mut add = |path: &Path, meta: &Metadata| {
                 if !meta.is_dir() && patterns.carry(&sync.paths, path, false) {
                     (found.files, found.bytes) = (found.files + 1, found.bytes + meta.len());

@@ -36,6 +36,14 @@ pub(super) fn directory_of(path: &Path) -> Option<&Path> {
     path.ancestors().nth(Path::new(marker).iter().count())
 }
 
+/// Whether a file is a database, its journal, or in a database server's data directory.
+pub(super) fn is_part(path: &Path) -> bool {
+    let is_marked = |dir: &Path| MARKERS.iter().any(|(marker, _)| dir.join(marker).exists());
+    let file = database_of(path);
+    file.symlink_metadata().is_ok_and(|meta| kind_of(file, &meta).is_some())
+        || path.ancestors().skip(1).any(is_marked)
+}
+
 fn header(path: &Path) -> Option<[u8; 16]> {
     // Neither follow nor block: a user may have replaced the file with a symlink or a FIFO.
     let flags = OFlags::RDONLY | OFlags::NOFOLLOW | OFlags::NONBLOCK | OFlags::CLOEXEC;

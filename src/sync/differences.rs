@@ -23,6 +23,8 @@ pub(super) const UNDO: &str = "undo";
 pub(super) enum ChangedSide {
     /// Only this node changed the file. Its version is saved as a conflict copy.
     Here,
+    /// The same, but the owner has no such file, so it can be restored without a decision.
+    CreatedHere,
     /// Neither side changed the file, but the owner lost it. This node's version is saved as a
     /// conflict copy.
     LostThere,
@@ -110,9 +112,9 @@ impl Differences {
         fs::metadata(&self.file).map_or(0, |meta| meta.len())
     }
 
-    /// How many files deleted on this node have reappeared.
-    pub(super) fn undeleted(&self) -> u64 {
-        self.read().iter().filter(|one| one.side == ChangedSide::DeletedHere).count() as u64
+    /// How many files have this entry.
+    pub(super) fn count(&self, side: ChangedSide) -> u64 {
+        self.read().iter().filter(|one| one.side == side).count() as u64
     }
 
     /// Deletes the undo data when the conflict is resolved or there is none.

@@ -5,13 +5,15 @@ use crate::protocol::{AccountKind, UsedAccount};
 use crate::tree::visit;
 use crate::{accounts, databases};
 use latido_config::FileSync;
-use latido_messages::{Message, msg};
+use latido_messages::{Message, ids, msg};
 use std::collections::{BTreeMap, BTreeSet};
 use std::os::unix::fs::MetadataExt;
 use std::path::{Path, PathBuf};
 
 /// The most users and groups that are compared.
 const ACCOUNTS_MAX: usize = 256;
+/// The most entries that are searched while a command waits.
+const ENTRIES_MAX: usize = 100_000;
 
 /// What a search has found.
 #[derive(Default)]
@@ -20,16 +22,31 @@ pub(super) struct FileHazards {
     pub(super) accounts: Vec<UsedAccount>,
 }
 
+/// A message about a database among the files of `sync`. A very large tree is searched in part.
+pub fn find_database(sync: &FileSync) -> Option<Message> {
+    let found = FileHazards::search_some(sync, &BTreeSet::new(), ENTRIES_MAX).warnings.pop();
+    found.filter(|it| it.is(ids::sync_database))
+}
+
 impl FileHazards {
     /// Searches the files of `sync`. `mapped`: the result of [`crate::open_files::mapped`].
     pub(super) fn search(sync: &FileSync, mapped: &BTreeSet<(u64, PathBuf)>) -> FileHazards {
+        FileHazards::search_some(sync, mapped, usize::MAX)
+    }
+
+    fn search_some(
+        sync: &FileSync,
+        mapped: &BTreeSet<(u64, PathBuf)>,
+        mut left: usize,
+    ) -> FileHazards {
         let (roots, silenced) = (&sync.paths, Patterns::new(&sync.no_warn));
         let (mut found, mut maps, mut owners) = (BTreeSet::new(), BTreeSet::new(), BTreeMap::new());
         let patterns = Patterns::new(&sync.exclude);
         for root in roots {
             let Ok(top) = root.metadata() else { continue };
             visit(root, &top, &mut |path, meta| {
-                if !patterns.carry(roots, path, meta.is_dir()) {
+                left = left.saturating_sub(1);
+                if left == 0 || !patterns.carry(roots, path, meta.is_dir()) {
                     return false;
                 }
                 let whole = databases::database_of(path);

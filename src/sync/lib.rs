@@ -47,10 +47,11 @@ mod subprocess;
 mod tree;
 
 pub use accounts::is_account_file;
-pub use cluster_requests::{Conflicts, GroupFiles};
+pub use cluster_requests::{Conflicts, FileSurvey, GroupFiles};
 pub use conflict_commands::{
     ConflictCopy, each_kept, last_kept, remove_kept, restore_kept, review_kept,
 };
+pub use hazards::find_database;
 pub use programs::missing as missing_programs;
 pub use requests::RestoreStep;
 pub use serve::serve;

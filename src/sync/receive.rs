@@ -186,7 +186,10 @@ impl Receiver {
     /// The problems, each with its fix.
     pub(super) fn troubles(&self) -> Vec<Message> {
         let lossy = lock(&self.shared.copy.lossy).clone();
-        lossy.into_iter().chain(lock(&self.shared.state).troubles(Instant::now())).collect()
+        lossy
+            .into_iter()
+            .chain(lock(&self.shared.state).troubles(Instant::now(), self.shared.sync.numeric_ids))
+            .collect()
     }
 
     /// Why the files here are too old; `None`: they are within `lag`.

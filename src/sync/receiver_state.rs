@@ -454,7 +454,7 @@ impl ReceiverState {
         }
     }
 
-    pub(super) fn troubles(&self, now: Instant) -> Vec<Message> {
+    pub(super) fn troubles(&self, now: Instant, has_numeric_ids: bool) -> Vec<Message> {
         let unreached = self.unreached.as_ref().filter(|(since, _)| now - *since >= GRACE_PERIOD);
         let owner = &self.owner;
         let unreached = unreached.map(|(_, why)| msg!(sync_not_receiving, owner, why));
@@ -463,7 +463,7 @@ impl ReceiverState {
         let trouble = self.trouble.clone().filter(|_| self.is_connected || !self.lost);
         unreached
             .into_iter()
-            .chain(crate::accounts::mismatch(&self.accounts, owner))
+            .chain(crate::accounts::mismatch(&self.accounts, owner, has_numeric_ids))
             .chain(trouble)
             .collect()
     }

@@ -54,6 +54,9 @@ pub(super) enum RestoreScope {
     All,
     /// The files that only node `from` had changed.
     Merge,
+    /// The files that only node `from` had created. They replace nothing, so the group keeps
+    /// running.
+    Created,
     /// The last conflict copy of each file at or below this path.
     Below(WirePath),
 }

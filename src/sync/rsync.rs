@@ -235,7 +235,7 @@ impl Rsync<'_> {
         for name in ["RSYNC_RSH", "RSYNC_ICONV", "RSYNC_PARTIAL_DIR", "RSYNC_PROXY"] {
             command.env_remove(name);
         }
-        command.args([letters, "--numeric-ids", TIMEOUT]);
+        command.args([letters, TIMEOUT]).args(self.sync.numeric_ids.then_some("--numeric-ids"));
         command.args(self.sync.bwlimit.map(|limit| format!("--bwlimit={limit}")));
         command.arg("-e").arg(joined(&guest(&lock(self.ssh))));
         command

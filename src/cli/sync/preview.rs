@@ -6,19 +6,27 @@ use crate::cli::show;
 use latido_api::CopyReport;
 use latido_core::generation::Relation;
 use latido_core::replica::Integrity;
-use latido_messages::printable;
+use latido_messages::{ids, printable};
 use latido_platform::terminal;
-use latido_sync::GroupFiles;
+use latido_sync::{FileSurvey, GroupFiles};
 
 /// Shows what the first copy will do. Returns whether it replaces files on any node.
-pub(super) fn show_plan(cluster: &SyncContext) -> bool {
+///
+/// # Errors
+/// There is a database among the files.
+pub(super) fn show_plan(cluster: &SyncContext) -> Result<bool, CommandError> {
     let all = cluster.files(None).unwrap_or_default();
-    all.iter().map(plan).fold(false, |any, replaces| any | replaces)
+    all.iter().try_fold(false, |any, files| {
+        let local = files.survey_here();
+        match local.warnings.iter().find(|it| it.is(ids::sync_database)) {
+            Some(database) => Err(CommandError::Failed(printable(database).to_string())),
+            None => Ok(any | plan(files, local)),
+        }
+    })
 }
 
-fn plan(files: &GroupFiles<'_>) -> bool {
+fn plan(files: &GroupFiles<'_>, local: FileSurvey) -> bool {
     let (name, me) = (&files.group.name, &files.report.node);
-    let local = files.survey_here();
     for warning in &local.warnings {
         show(&format!("warning: {}\n", printable(warning)));
     }

@@ -78,7 +78,11 @@ pub(super) fn read(
         if !needs.iter().any(|known| known.value == condition) {
             needs.push(Located::new(condition, table.at));
         }
+        // The IDs of a container's files have nothing to do with this machine's names.
+        let mut kinds = groups[group].resources.iter().map(|it| &it.kind);
+        let has_containers = kinds.any(|it| matches!(it, ResourceSpec::Compose(_)));
         all.push(FileSync {
+            numeric_ids: table.boolean("numeric_ids", report).unwrap_or(has_containers),
             group: groups[group].name.value.clone(),
             paths,
             exclude: words("exclude", report),

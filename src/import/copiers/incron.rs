@@ -187,7 +187,14 @@ fn copied(path: &Path, command: &[String], at: At, dropped: &mut Dropped) -> Vec
             rest.unwrap_or(pattern).to_owned()
         };
         let exclude = read.exclude.iter().map(within).collect();
-        Some(CopiedDir { path, exclude, bwlimit: read.bwlimit, host: host.clone(), at })
+        Some(CopiedDir {
+            path,
+            exclude,
+            bwlimit: read.bwlimit,
+            numeric_ids: read.numeric_ids,
+            host: host.clone(),
+            at,
+        })
     };
     let sources: Vec<CopiedDir> = read.places.iter().filter_map(source).collect();
     let is_watched = |it: &CopiedDir| it.path.starts_with(path) || path.starts_with(&it.path);

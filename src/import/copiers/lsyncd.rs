@@ -121,8 +121,8 @@ fn copied(call: &LuaCall, dropped: &mut Dropped) -> Option<CopiedDir> {
     if field(fields, "delete").is_some_and(|field| field.value == LuaValue::Bool(false)) {
         warn_deletes("with `delete = false`", *at, dropped.report);
     }
-    let RsyncCommand { exclude, bwlimit, .. } = command;
-    Some(CopiedDir { path, exclude, bwlimit, host: host.map(str::to_owned), at: *at })
+    let RsyncCommand { exclude, bwlimit, numeric_ids, .. } = command;
+    Some(CopiedDir { path, exclude, bwlimit, numeric_ids, host: host.map(str::to_owned), at: *at })
 }
 
 /// Returns the directory that a `sync` copies to another machine. If there is none, reports why and

@@ -47,6 +47,7 @@ struct CopiedDir {
     exclude: Vec<String>,
     /// The bandwidth limit, in KiB per second.
     bwlimit: Option<u32>,
+    numeric_ids: bool,
     /// The destination host.
     host: Option<String>,
     at: At,
@@ -142,9 +143,13 @@ fn gather(sources: Vec<CopiedDir>, report: &mut Diagnostics) -> Vec<FileSync> {
         }
     }
     let exclude = united_excludes(&kept, report);
+    let numeric_ids = kept.iter().any(|dir| dir.numeric_ids);
     let paths: Vec<PathBuf> = kept.into_iter().map(|dir| dir.path).collect();
     let first = paths.first().cloned().map(FileSync::of);
-    first.map(|first| FileSync { paths, exclude, bwlimit, ..first }).into_iter().collect()
+    first
+        .map(|first| FileSync { paths, exclude, bwlimit, numeric_ids, ..first })
+        .into_iter()
+        .collect()
 }
 
 /// Returns the union of all exclude patterns. Warns about each directory that gains patterns as a

@@ -23,7 +23,7 @@ const VALUES: &str = "info debug stderr backup-dir suffix confine-root chmod che
     checksum-seed";
 /// Options that Latido always applies.
 const ALWAYS: &str = "archive recursive links perms executability times owner group devices \
-    specials hard-links acls xattrs sparse numeric-ids partial";
+    specials hard-links acls xattrs sparse partial";
 /// Options that delete files missing from the source.
 const DELETES: &str = "del delete delete-before delete-during delete-delay delete-after";
 /// Options that affect only the connection, speed and logging.
@@ -47,7 +47,7 @@ const FIXES: [(&str, &str); 9] = [
     ),
     (
         "chmod chown usermap groupmap copy-as fake-super",
-        "all nodes get the same permissions and owners, by numeric ID",
+        "all nodes get the same permissions and owners",
     ),
     (
         "backup backup-dir suffix link-dest max-delete",
@@ -67,6 +67,7 @@ pub(super) struct RsyncCommand {
     pub(super) exclude: Vec<String>,
     /// The bandwidth limit, in KiB per second.
     pub(super) bwlimit: Option<u32>,
+    pub(super) numeric_ids: bool,
     pub(super) deletes: bool,
     /// Each file keeps its whole path below the target.
     pub(super) relative: bool,
@@ -151,6 +152,7 @@ impl RsyncCommand {
         match (name, value, rule, value.and_then(kib_per_second)) {
             ("exclude", Some(patterns), ..) => self.leave_out(alternatives(patterns), at, dropped),
             ("filter", _, Some(pattern), _) => self.leave_out(vec![pattern.into()], at, dropped),
+            ("numeric-ids", ..) => self.numeric_ids = true,
             ("bwlimit", Some("0"), ..) => self.bwlimit = None,
             ("bwlimit", _, _, Some(limit)) => self.bwlimit = Some(limit),
             ("bwlimit", ..) => dropped.name(shown, "set `bwlimit` to 8 KiB per second or more", at),

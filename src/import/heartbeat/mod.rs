@@ -82,6 +82,8 @@ pub(super) fn read(
         rule,
         takeover_max: None,
         stop_failure: default_stop_failure(rule, false),
+        is_stop_failure_set: false,
+        allow_shared_disks: false,
         fencing,
         watchdog,
         wires: Vec::new(),

@@ -1,10 +1,10 @@
 //! The file sync section of `latido check`.
 use super::local_machine::HostFinding;
-use latido_config::NodeConfig;
+use latido_config::{NodeConfig, Severity};
 use latido_messages::Message;
-use latido_sync::{is_account_file, missing_programs};
+use latido_sync::{find_database, is_account_file, missing_programs};
 
-/// Warns about missing sync programs, and account files in `paths`.
+/// Refuses databases in `paths`, and warns about account files there and about missing programs.
 pub(super) fn check(config: &NodeConfig) -> Vec<HostFinding> {
     let missing = if config.syncs.is_empty() { Vec::new() } else { missing_programs() };
     let found = |missing: Message| {
@@ -28,5 +28,10 @@ pub(super) fn check(config: &NodeConfig) -> Vec<HostFinding> {
             "give them the same IDs and passwords, or use a separate user file",
         )
     });
-    missing.into_iter().map(found).chain(files).collect()
+    let databases = config.syncs.iter().filter_map(find_database).map(|found| {
+        let text = found.to_string();
+        let (message, fix) = text.rsplit_once(": ").unwrap_or((&text, ""));
+        HostFinding { severity: Severity::Error, ..HostFinding::warning("[[sync]]", message, fix) }
+    });
+    missing.into_iter().map(found).chain(files).chain(databases).collect()
 }

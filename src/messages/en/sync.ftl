@@ -33,6 +33,12 @@ sync-mount-in-the-way = { $dir } is not a directory on { $owner }, but contains 
     `umount { $disk }`
 sync-target-unmounted = { $root } is not synchronised because one of its disks is not mounted here: run
     `mount { $disk }`
+sync-late-files-restored = { $group }: restored { $files ->
+        [one] 1 file
+       *[other] { $files } files
+    } that only { $node } had, such as { $first }
+sync-late-files-failed = { $group }: cannot restore on { $owner } the files that it never received ({ $why }): run
+    `latido sync resolve --merge`
 sync-saved-own = { $group }: saved conflict copies of { $files ->
         [one] 1 file
        *[other] { $files } files
@@ -123,6 +129,8 @@ sync-target-lossy = the file system of { $path } ignores case or permissions, as
     or exposed: format it as ext4
 sync-no-room-for-order = { $group }: there is no room to stage { $mib } MiB, so its files are updated in steps, and
     a takeover meanwhile may serve a mixture of old and new files: free up space on this node
+sync-unknown-account = { $path } belongs to { $name } on { $owner }, but to { $other } here, where there is no
+    { $name }: run `{ $add } { $name }` here and then `latido sync now`, or add the path to `no_warn`
 sync-other-uid = the user { $name } has UID { $theirs } on { $owner } and { $ours } here, so it would not own
     { $path } after a takeover: run `usermod -u { $theirs } { $name }` here, or add the path to `no_warn`
 sync-other-gid = the group { $name } has GID { $theirs } on { $owner } and { $ours } here, so it would not own

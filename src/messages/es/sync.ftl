@@ -35,6 +35,12 @@ sync-mount-in-the-way = { $dir } no es un directorio en { $owner }, y aquí tien
     `umount { $disk }`
 sync-target-unmounted = { $root } no recibe archivos, porque un disco suyo no está montado aquí: `mount
     { $disk }`
+sync-late-files-restored = { $group }: se { $files ->
+        [one] restauró 1 archivo
+       *[other] restauraron { $files } archivos
+    } que solo tenía { $node }, como { $first }
+sync-late-files-failed = { $group }: no se pueden restaurar en { $owner } los archivos que nunca recibió
+    ({ $why }): ejecute `latido sync resolve --merge`
 sync-saved-own = { $group }: hay copias de conflicto de { $files ->
         [one] 1 archivo
        *[other] { $files } archivos
@@ -130,6 +136,8 @@ sync-target-lossy = el sistema de archivos de { $path } ignora las mayúsculas o
     perderían o se expondrían archivos: formatéelo como ext4
 sync-no-room-for-order = { $group }: no hay espacio para preparar { $mib } MiB, así que sus archivos se actualizan
     por pasos, y un relevo podría servir entretanto archivos viejos y nuevos: libere espacio en este nodo
+sync-unknown-account = { $path } pertenece a { $name } en { $owner }, pero a { $other } aquí, donde no existe
+    { $name }: ejecute aquí `{ $add } { $name }` y luego `latido sync now`, o añada la ruta a `no_warn`
 sync-other-uid = el usuario { $name } tiene el UID { $theirs } en { $owner } y { $ours } aquí, así que no sería dueño
     de { $path } tras un relevo: ejecute aquí `usermod -u { $theirs } { $name }`, o añada la ruta a `no_warn`
 sync-other-gid = el grupo { $name } tiene el GID { $theirs } en { $owner } y { $ours } aquí, así que no sería dueño

@@ -127,7 +127,7 @@ impl Applier<'_> {
             }
         }
         let decision = decide(existing, arriving, saved.diverged);
-        decision.save.map_or(Ok(()), |reason| saved.save(path, reason))?;
+        decision.save.map_or(Ok(()), |reason| saved.save(path, reason, arriving))?;
         let replaces = served.map(|old| version(path, &old));
         let step = |staged| CommitStep { path: path.into(), replaces, staged };
         plan.deletions.extend(decision.delete.then(|| step(None)));

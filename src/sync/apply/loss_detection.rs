@@ -20,6 +20,8 @@ pub(crate) struct OwnerTrust {
     unseen: bool,
     /// The owner's files have no history in common with the local ones.
     pub(super) foreign: bool,
+    /// An administrator has preferred the owner's files to the local ones.
+    is_overruled: bool,
     /// The local copy went back in time, so the owner's log cannot explain what it lacks.
     pub(crate) is_image: bool,
     /// See [`ChangeBatch::shared`].
@@ -39,7 +41,9 @@ impl OwnerTrust {
             .replica
             .is_some_and(|owner| own.generation.relation(&owner.generation) == Relation::Unrelated);
         let foreign = unrelated || !own.integrity.is_whole();
-        let mut trust = OwnerTrust { owner: welcome.replica, foreign, ..OwnerTrust::default() };
+        let is_overruled = welcome.replica.is_some_and(|it| it.decisions != own.decisions);
+        let mut trust =
+            OwnerTrust { owner: welcome.replica, foreign, is_overruled, ..OwnerTrust::default() };
         trust.believe(welcome.unseen, welcome.log.as_ref().filter(|_| !unrelated), own);
         trust
     }
@@ -76,6 +80,11 @@ impl OwnerTrust {
     /// Records that a full comparison has made this copy match the owner's.
     pub(crate) fn compared(&mut self) {
         (self.foreign, self.is_image) = (false, false);
+    }
+
+    /// Whether files that only this copy has belong among the owner's.
+    pub(super) fn welcomes_new_files(&self) -> bool {
+        !(self.foreign || self.is_overruled || self.is_image || self.replaced_on_purpose)
     }
 
     /// Whether the owner may have lost this version of a file. `new`: the size and time of what

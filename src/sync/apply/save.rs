@@ -10,7 +10,7 @@ use crate::tree::found_among;
 use latido_config::FileSync;
 use latido_messages::{Message, msg};
 use latido_platform::thread::lock;
-use latido_replication::file::SaveReason;
+use latido_replication::file::{Arriving, SaveReason};
 use std::fs;
 use std::io::{self, ErrorKind};
 use std::path::{Path, PathBuf};
@@ -23,12 +23,24 @@ pub(super) struct SavedVersions<'a> {
     halt: &'a Halt,
     /// This copy has writes that the owner lacks.
     pub(super) diverged: bool,
+    /// Only lag has kept those writes from the owner, and no person has decided against them.
+    has_lagged: bool,
     /// One batch for each [`SaveReason`].
     local: Batch<'a>,
     lost: Batch<'a>,
     undo: Batch<'a>,
+    /// The files that the owner is going to restore by itself.
+    created: Batch<'a>,
     /// The files that were saved, or were missing here.
     sides: Vec<(PathBuf, ChangedSide)>,
+}
+
+/// Whether a file can appear under a running service. A lock file would block the service, and a
+/// power cut may have emptied an empty one.
+fn stands_alone(path: &Path) -> bool {
+    fs::symlink_metadata(path).is_ok_and(|it| it.len() > 0)
+        && path.extension().is_none_or(|it| it != "lock")
+        && !databases::is_part(path)
 }
 
 impl<'a> SavedVersions<'a> {
@@ -41,9 +53,24 @@ impl<'a> SavedVersions<'a> {
         let (confirmed, diverged) = copy.recorder.with(|it| (it.live.confirmed, it.diverged));
         let batch = |why: String| copy.conflicts.batch(why).without_limit(confirmed);
         let local = batch(format!("changed here, and never copied to {owner}"));
+        let created = batch(format!("created here, and never copied to {owner}"));
         let lost = batch(format!("{owner} may have lost it"));
         let undo = copy.differences.store.batch(String::new());
-        SavedVersions { copy, sync, owner, halt, diverged, local, lost, undo, sides: Vec::new() }
+        let has_lagged = diverged && lock(&copy.trust).welcomes_new_files();
+        let sides = Vec::new();
+        SavedVersions {
+            copy,
+            sync,
+            owner,
+            halt,
+            diverged,
+            has_lagged,
+            local,
+            lost,
+            undo,
+            created,
+            sides,
+        }
     }
 
     /// Records that the owner has a file that is missing here.
@@ -52,8 +79,17 @@ impl<'a> SavedVersions<'a> {
     }
 
     /// Saves a copy of a file. The error says why the file must not be changed.
-    pub(super) fn save(&mut self, path: &Path, reason: SaveReason) -> Result<(), Message> {
+    pub(super) fn save(
+        &mut self,
+        path: &Path,
+        reason: SaveReason,
+        arriving: Arriving,
+    ) -> Result<(), Message> {
+        let is_new = self.has_lagged && arriving == Arriving::Nothing;
         let (batch, side) = match reason {
+            SaveReason::Local if is_new && stands_alone(path) => {
+                (&mut self.created, ChangedSide::CreatedHere)
+            }
             SaveReason::Local => (&mut self.local, ChangedSide::Here),
             SaveReason::Lost => (&mut self.lost, ChangedSide::LostThere),
             SaveReason::Undo => (&mut self.undo, ChangedSide::There),
@@ -105,7 +141,9 @@ impl<'a> SavedVersions<'a> {
 
     /// Flushes the conflict copies to disk. Call this before changing the originals.
     pub(super) fn flush(&self) -> Result<(), RsyncError> {
-        if let Err(error) = self.local.flush().and(self.lost.flush()).map_err(io::Error::from) {
+        let flushed =
+            [&self.local, &self.lost, &self.created].into_iter().try_for_each(Batch::flush);
+        if let Err(error) = flushed.map_err(io::Error::from) {
             let place = &self.copy.place;
             return Err(RsyncError::All(msg!(sync_conflicts_unwritable, error, place)));
         }
@@ -149,5 +187,6 @@ impl<'a> SavedVersions<'a> {
             (self.copy.notify)(&msg!(sync_saved_lost, group, files, owner, first));
         }
         self.undo.settle(&given_up);
+        self.created.settle(&given_up);
     }
 }

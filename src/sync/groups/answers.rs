@@ -66,7 +66,7 @@ impl SyncGroups {
         format!("{} no longer owns {}: try again", self.settings.node, part.sync.group)
     }
 
-    /// Restores what the node `from` has lost, while the group is stopped.
+    /// Restores what the node `from` has lost.
     fn restore(
         &self,
         part: &SyncGroup,
@@ -82,16 +82,21 @@ impl SyncGroups {
         let is_wanted = report.groups.iter().any(|it| it.name == sync.group && !it.stopped_by_hand);
         let outbox = part.outbox().filter(|_| is_wanted).ok_or_else(|| self.not_owner(part))?;
         let owns = || if outbox.is_closed() { Err(self.not_owner(part)) } else { Ok(()) };
-        let job = RestoreJob { cluster: (&self.settings, &report), sync, from, owns: &owns };
+        let (cluster, log) = ((&self.settings, &report), &part.recorder.with(|it| it.log.clone()));
+        let job = RestoreJob { cluster, sync, from, owns: &owns, log };
         if dry || !job.changes_files(which)? {
             return job.run(which, true, send_reply);
         }
-        while_stopped(&self.settings, &sync.group, || {
+        let mut work = || {
             let done = job.run(which, false, send_reply);
             // Flush to record the changes; otherwise this copy would not count as the newest.
             outbox.flush(SENDING, &|| false);
             done
-        })
+        };
+        match which {
+            RestoreScope::Created => work(),
+            _ => while_stopped(&self.settings, &sync.group, work),
+        }
     }
 
     /// Makes this node's copy authoritative, at an administrator's request.

@@ -4,6 +4,7 @@
 //! only after receiving has stopped, and counts as stopped only after the peers have its last
 //! writes.
 mod answers;
+mod late_files;
 mod reports;
 
 use super::area::StagingArea;
@@ -15,6 +16,7 @@ use super::receive::{OwnerLink, Receiver};
 use super::record::RecordWriter;
 use super::restore::restart_if_interrupted;
 use super::ssh;
+use late_files::LateDelivery;
 use latido_api::replica::FileTime;
 use latido_api::report::{GroupReport, Report};
 use latido_api::{Client, CopyReport, SyncSettings};
@@ -60,11 +62,18 @@ struct SyncGroup {
     place: PathBuf,
     recorder: Arc<RecordWriter>,
     state: Mutex<SyncGroupState>,
-    /// The size in bytes of the differences file, and the cached number of deleted files that it
-    /// lists.
-    undeleted: Mutex<(u64, u64)>,
+    counts: Mutex<DifferenceCounts>,
+    delivery: Mutex<LateDelivery>,
     /// Held during a restore, so that another one cannot start the group meanwhile.
     restoring: Mutex<()>,
+}
+
+/// What the list of differences has, as long as its length stays the same.
+#[derive(Clone, Copy, Default)]
+struct DifferenceCounts {
+    length: u64,
+    undeleted: u64,
+    created: u64,
 }
 
 #[derive(Default)]
@@ -171,7 +180,8 @@ impl SyncGroups {
                 place: settings.place.clone(),
                 recorder: Arc::new(RecordWriter::open(sync, &settings.place, &settings.runtime)),
                 state: Mutex::default(),
-                undeleted: Mutex::default(),
+                counts: Mutex::default(),
+                delivery: Mutex::default(),
                 restoring: Mutex::default(),
             }
         });
@@ -335,7 +345,7 @@ impl SyncGroups {
             SyncMode::Receives(.., receiver) => !receiver.state().connected,
             SyncMode::Sends(..) => !state.troubles.is_empty() || !state.owns,
         };
-        self.parts.iter().any(|part| waits(&part.lock()))
+        self.parts.iter().any(|part| waits(&part.lock()) || lock(&part.counts).created > 0)
     }
 
     /// Starts a full comparison of `group`, or of all groups if the name is empty. Returns a
@@ -367,6 +377,7 @@ impl SyncGroups {
             let group = report.groups.iter().find(|group| group.name == part.sync.group);
             if let Some(group) = group {
                 self.follow_one(part, group, report);
+                self.deliver_late_files(part, group, report);
                 if let (true, Ok(_no_restore)) = (report.ready, part.restoring.try_lock()) {
                     restart_if_interrupted(&self.settings, &group.name);
                 }

@@ -1,6 +1,7 @@
 //! The per-second reports on each group's files, sent to the engine and saved in the record.
-use super::{CONFLICT, SyncGroup, SyncGroupState, SyncGroups, SyncMode};
+use super::{CONFLICT, DifferenceCounts, SyncGroup, SyncGroupState, SyncGroups, SyncMode};
 use crate::conflict_store::ConflictStore;
+use crate::differences::ChangedSide::{CreatedHere, DeletedHere};
 use crate::differences::Differences;
 use crate::receive::Receiver;
 use latido_api::replica::SampleResult;
@@ -110,12 +111,15 @@ impl SyncGroup {
 
     /// Records whether there are conflict copies that nobody has reviewed.
     pub(super) fn count_conflicts(&self) {
+        let unreviewed = ConflictStore::of(&self.place, &self.sync).unreviewed();
         let differences = Differences::of(&self.place, &self.sync);
-        let (length, mut known) = (differences.length(), lock(&self.undeleted));
-        if known.0 != length {
-            *known = (length, differences.undeleted());
+        let (length, mut known) = (differences.length(), lock(&self.counts));
+        if known.length != length {
+            let [undeleted, created] = [DeletedHere, CreatedHere].map(|it| differences.count(it));
+            *known = DifferenceCounts { length, undeleted, created };
         }
-        let conflicts = known.1 > 0 || ConflictStore::of(&self.place, &self.sync).unreviewed() > 0;
+        let coming_back = if lock(&self.delivery).has_failed() { 0 } else { known.created };
+        let conflicts = known.undeleted > 0 || unreviewed > coming_back;
         self.change(|replica| replica.conflicts = conflicts);
     }
 

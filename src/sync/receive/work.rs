@@ -2,6 +2,7 @@
 //! owner's further changes until they add up to one of its states, and commits that.
 use super::ReceiverShared;
 use crate::apply::{Applier, CompareHooks};
+use crate::differences::ChangedSide;
 use crate::local_changes::LocalChanges;
 use crate::protocol::{Amount, ChangeBatch, ChangeEntry, CutRequest, ReceiverReport};
 use crate::receiver_state::{CutProgress, ReceiverState, ReceiverTask};
@@ -135,7 +136,9 @@ impl ReceiverShared {
             copy.watcher.compared(observed);
             lock(&copy.trust).compared();
             copy.recorder.update(|it| (it.diverged, it.live.confirmed) = (false, false));
-            if copy.conflicts.unreviewed() == 0 && copy.differences.undeleted() == 0 {
+            if copy.conflicts.unreviewed() == 0
+                && copy.differences.count(ChangedSide::DeletedHere) == 0
+            {
                 copy.differences.clear();
             }
         }

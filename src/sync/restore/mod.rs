@@ -18,6 +18,7 @@ use super::subprocess::Halt;
 use super::tree::found_among;
 use super::{databases, ssh};
 use latido_api::SyncSettings;
+use latido_api::replica::{ChangeLog, hash_of};
 use latido_api::report::Report;
 use latido_config::FileSync;
 use plan::{ServedFile, is_change, plan};
@@ -38,6 +39,8 @@ pub(super) struct RestoreJob<'a> {
     pub(super) from: &'a str,
     /// Checks that this node still owns the group.
     pub(super) owns: &'a dyn Fn() -> Result<(), String>,
+    /// The changes that this node has made since the copies were equal.
+    pub(super) log: &'a ChangeLog,
 }
 
 impl RestoreJob<'_> {
@@ -72,8 +75,10 @@ impl RestoreJob<'_> {
             Some(ServedFile { version: version(path, &meta), is_database })
         };
         let mut plan = plan((&saved, &differences), which, &now);
+        let only_adds = *which == RestoreScope::Created;
+        plan.retain(|path, _| !(only_adds && self.has_removed(path)));
         if !dry {
-            let mut stage = RestoreStage::new(&self.sync.paths);
+            let mut stage = RestoreStage::new(&self.sync.paths, only_adds);
             let deleted = plan.iter().filter(|(_, (step, _))| *step == RestoreStep::Delete);
             stage.deleted.extend(deleted.map(|(path, _)| path.clone()));
             let mut files = Vec::new();
@@ -89,6 +94,12 @@ impl RestoreJob<'_> {
         plan.into_iter()
             .for_each(|(path, (step, _))| send_reply(QueryReply::Step(step, WirePath(path))));
         Ok(())
+    }
+
+    /// Whether this node has deleted a missing file, or a directory above it.
+    fn has_removed(&self, path: &Path) -> bool {
+        let mut missing = path.ancestors().take_while(|it| it.symlink_metadata().is_err());
+        missing.any(|it| self.log.paths.contains(&hash_of(it)))
     }
 
     fn restore(

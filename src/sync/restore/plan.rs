@@ -33,7 +33,7 @@ pub(super) fn plan<'a>(
             };
             is_below(&file.path.0) || is_below(&place_in(&file.batch.0, &file.path.0))
         }
-        RestoreScope::All | RestoreScope::Merge => !file.reviewed,
+        RestoreScope::All | RestoreScope::Merge | RestoreScope::Created => !file.reviewed,
     };
     // Prefer unreviewed copies: reviewed ones may be files that an earlier restore replaced.
     let any_new = saved.iter().any(|file| named(file) && !file.undo && !file.reviewed);
@@ -48,6 +48,14 @@ pub(super) fn plan<'a>(
         differences.iter().map(|one| (one.path.0.as_path(), one)).collect();
     for (path, file) in conflicts {
         let here = version(path);
+        if *which == RestoreScope::Created {
+            let is_new = sides.get(path).is_some_and(|it| it.side == ChangedSide::CreatedHere);
+            plan.extend(
+                (is_new && here.is_none())
+                    .then(|| (path.to_owned(), (RestoreStep::Restore, Some(file)))),
+            );
+            continue;
+        }
         let one_sided = sides.get(path).is_some_and(|it| {
             // A copy that was not whole may be the stale one, such as under a lost mount.
             let is_lost = it.side == ChangedSide::LostThere && !file.partial;
@@ -62,7 +70,8 @@ pub(super) fn plan<'a>(
     for (&path, difference) in &sides {
         let (here, file) = (version(path), undo.get(path).copied());
         let step = match (difference.side, which) {
-            (_, RestoreScope::Below(_)) | (ChangedSide::Here | ChangedSide::LostThere, _) => {
+            (_, RestoreScope::Below(_) | RestoreScope::Created)
+            | (ChangedSide::Here | ChangedSide::CreatedHere | ChangedSide::LostThere, _) => {
                 continue;
             }
             (ChangedSide::DeletedHere | ChangedSide::CreatedThere, _) if here.is_none() => continue,
@@ -109,7 +118,7 @@ fn keep_together<'a>(
     let changes = |path: &Path| plan.get(path).map(|(step, _)| is_change(*step));
     let is_whole = changes(database).unwrap_or(base.is_some())
         && journals.iter().all(|it| changes(it).unwrap_or(true));
-    if is_whole && *which != RestoreScope::Merge {
+    if is_whole && !matches!(which, RestoreScope::Merge | RestoreScope::Created) {
         plan.entry(database.to_owned()).or_insert((RestoreStep::Restore, base));
         for journal in journals {
             plan.entry(journal).or_insert((RestoreStep::Delete, None));

@@ -16,19 +16,21 @@ use std::path::{Path, PathBuf};
 pub(super) struct RestoreStage<'a> {
     roots: &'a [PathBuf],
     areas: Vec<StagingArea>,
+    /// The service runs, so whatever it has put at a path meanwhile stays.
+    only_adds: bool,
     pub(super) deleted: BTreeSet<PathBuf>,
     /// Where each path's new version waits.
     staged: BTreeMap<PathBuf, PathBuf>,
 }
 
 impl<'a> RestoreStage<'a> {
-    pub(super) fn new(roots: &'a [PathBuf]) -> RestoreStage<'a> {
+    pub(super) fn new(roots: &'a [PathBuf], only_adds: bool) -> RestoreStage<'a> {
         let areas = |root: &PathBuf| match root.is_dir() {
             false => vec![StagingArea::of_file(root)],
             true => StagingArea::of_directory(root),
         };
         let areas = roots.iter().flat_map(areas).collect();
-        RestoreStage { roots, areas, deleted: BTreeSet::new(), staged: BTreeMap::new() }
+        RestoreStage { roots, areas, only_adds, deleted: BTreeSet::new(), staged: BTreeMap::new() }
     }
 
     /// Returns false if, after the staged deletions, an ancestor is not a directory or `path`
@@ -93,7 +95,7 @@ impl<'a> RestoreStage<'a> {
             for (path, staged) in
                 deletions.chain(self.staged.iter().map(|(path, it)| (path, Some(it))))
             {
-                let found = found_among(self.roots, path);
+                let found = found_among(self.roots, path).filter(|_| !self.only_adds);
                 if found.as_ref().is_some_and(|it| !it.is_dir()) {
                     saved.put(path, &|| false).map_err(|error| (path.clone(), error.into()))?;
                 }
