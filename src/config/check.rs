@@ -4,6 +4,7 @@ mod names;
 mod order;
 mod pins;
 mod serial;
+mod shared_disks;
 mod virtual_macs;
 mod witness_links;
 
@@ -81,6 +82,7 @@ pub fn check(mut raw: Raw, report: &mut Diagnostics) -> Option<NodeConfig> {
     let links = check_links(&raw, report);
     let balance = super::balance::validate::complete(&mut raw, report);
     check_groups(&raw, report);
+    shared_disks::check(&raw, report);
     let timing = raw.timing.values();
     let references = references::check(&raw.references, &timing, (&raw.groups, &links), report);
     fence::check(&raw, report);
@@ -104,6 +106,8 @@ pub fn check(mut raw: Raw, report: &mut Diagnostics) -> Option<NodeConfig> {
         timing,
         rule: raw.rule,
         stop_failure: raw.stop_failure,
+        is_stop_failure_set: raw.is_stop_failure_set,
+        allow_shared_disks: raw.allow_shared_disks,
         probe: raw.probe,
         references,
         fencing,

@@ -57,7 +57,13 @@ impl NodeConfig {
         if let Some(shared) = self.shared_digest {
             return shared;
         }
-        let words = self.agreed().into_iter().map(|(what, value)| [what.hashed(), value.hashed()]);
+        let words = self.agreed().into_iter().map(|(what, value)| match what {
+            // A default that changes must not change the digest of an unchanged file.
+            Setting::StopFailure if self.rule == Rule::AssumeDead && !self.is_stop_failure_set => {
+                [what.hashed(), "release".to_owned()]
+            }
+            _ => [what.hashed(), value.hashed()],
+        });
         let words: Vec<String> = words.flatten().collect();
         digest(words.iter().map(String::as_str))
     }

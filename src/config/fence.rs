@@ -187,10 +187,9 @@ pub struct RawDevice {
 /// this machine can reset itself.
 pub fn default_stop_failure(rule: Rule, self_fence: bool) -> StopFailure {
     match rule {
-        Rule::AssumeDead => StopFailure::Release,
         Rule::Fencing => StopFailure::Fence,
         Rule::Majority if self_fence => StopFailure::Reset,
-        Rule::Majority => StopFailure::Block,
+        Rule::AssumeDead | Rule::Majority => StopFailure::Block,
     }
 }
 

@@ -331,6 +331,8 @@ mod tests {
             },
             rule,
             stop_failure: StopFailure::Block,
+            is_stop_failure_set: false,
+            allow_shared_disks: false,
             probe: true,
             references: References::default(),
             fencing: Fencing::default(),

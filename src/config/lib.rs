@@ -166,6 +166,10 @@ pub struct NodeConfig {
     pub rule: Rule,
     /// What happens when a resource cannot be stopped.
     pub stop_failure: StopFailure,
+    /// Whether the file sets `stop_failure`.
+    pub is_stop_failure_set: bool,
+    /// Whether the file accepts the risk of a [shared disk](Self::unprotected_disk).
+    pub allow_shared_disks: bool,
     /// Whether addresses are probed (RFC 5227) before a takeover from a silent node.
     pub probe: bool,
     /// Reference hosts, used to test this node's connectivity.

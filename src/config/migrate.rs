@@ -40,8 +40,13 @@ pub fn migrate_with_keys(config: &NodeConfig, keys: &Path) -> String {
         Rule::Fencing => "no takeover until the peer is confirmed to be powered off",
         Rule::Majority => "at most one owner, even in a network partition",
     };
+    let risk = |disk| format!("true   # both nodes may then write to {disk:?}, and corrupt it");
+    let shared_disks = config.unprotected_disk().map(risk);
+    let shared_disks =
+        shared_disks.or(config.allow_shared_disks.then(|| "true".into())).map(RawToml);
     text += &entry("rule", RawToml(format!("{}   # {meaning}", rule_name(config.rule).toml())))
-        .put("stop_failure", stop_failure_name(config.stop_failure))
+        .put_if(config.is_stop_failure_set, "stop_failure", stop_failure_name(config.stop_failure))
+        .optional("allow_shared_disks", shared_disks)
         .changed("probe", config.probe, super::references::probe_by_default(config.rule))
         .put_if(config.rule == Rule::Fencing, "fence_delay", config.fencing.delay)
         .under("[quorum]");

@@ -24,6 +24,8 @@ pub struct Raw {
     pub timing: RawTiming,
     pub rule: Rule,
     pub stop_failure: StopFailure,
+    pub is_stop_failure_set: bool,
+    pub allow_shared_disks: bool,
     /// The upper limit for the takeover time.
     pub takeover_max: Option<Located<Duration>>,
     pub probe: bool,

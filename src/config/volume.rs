@@ -166,7 +166,7 @@ impl VolumeConfig {
             };
         fields
             .optional("interface", self.interface.as_ref())
-            .put_if(self.flush == VolumeFlush::Always, "flush", "always")
+            .put_if(self.flush == VolumeFlush::Second, "flush", "second")
             .changed("compare", self.compare, true)
     }
 }

@@ -104,7 +104,11 @@ fn read(document: TomlTable, path: &Path, ring: KeyRing<'_>, report: &mut Diagno
     let witnesses = read_witnesses(&document, report);
     let (rule, stop_failure, fencing) = read_quorum(&document, report);
     fence::check_private(path, &fencing.devices, document.at, report);
-    let takeover_max = read_takeover_max(&document, report);
+    // A missing or mistyped `[quorum]` has already been reported.
+    let quorum = document.value("quorum").filter(|it| matches!(it.value, DeValue::Table(_)));
+    let quorum = quorum.and_then(|_| document.table("quorum", "[quorum]", report));
+    let takeover_max = quorum.as_ref().and_then(|it| it.duration("takeover_max", report));
+    let shared_disks = quorum.as_ref().and_then(|it| it.boolean("allow_shared_disks", report));
     let errors = report.errors();
     let links = link::read(&document, report);
     let links_unread = report.errors() > errors;
@@ -121,6 +125,8 @@ fn read(document: TomlTable, path: &Path, ring: KeyRing<'_>, report: &mut Diagno
         timing,
         rule,
         stop_failure,
+        is_stop_failure_set: quorum.is_some_and(|it| it.has("stop_failure")),
+        allow_shared_disks: shared_disks.unwrap_or(false),
         takeover_max,
         probe: references::read_probe(&document, rule, report),
         references: references::read(&document, report),
@@ -266,7 +272,7 @@ fn read_quorum(document: &TomlTable, report: &mut Diagnostics) -> (Rule, StopFai
                         dead, so if all links fail both nodes run every group (split brain)";
             report.error(document.at, "[quorum] is missing", cure);
         }
-        return (Rule::AssumeDead, StopFailure::Release, fencing);
+        return (Rule::AssumeDead, StopFailure::Block, fencing);
     };
     table.only(keys_of("[quorum]"), report);
     let rule = read_rule(&table, report);
@@ -275,13 +281,6 @@ fn read_quorum(document: &TomlTable, report: &mut Diagnostics) -> (Rule, StopFai
     // Invalid tables count too: their errors are reported separately.
     let own = document.has("self_fence") || document.has("watchdog");
     (rule, read_stop_failure(&table, rule, own, report), fencing)
-}
-
-fn read_takeover_max(document: &TomlTable, report: &mut Diagnostics) -> Option<Located<Duration>> {
-    // A missing or mistyped `[quorum]` has already been reported.
-    let is_table = matches!(document.value("quorum")?.value, DeValue::Table(_));
-    let table = is_table.then(|| document.table("quorum", "[quorum]", report))??;
-    table.duration("takeover_max", report)
 }
 
 fn read_rule(table: &TomlTable, report: &mut Diagnostics) -> Rule {

@@ -13,7 +13,10 @@ pub(super) const KEYS: [(&str, &[&str]); 26] = [
     ("[cluster]", &["name", "nodes"]),
     ("[[witness]]", &["name"]),
     ("[timing]", &["interval", "warn", "dead", "initial_dead", "failback_delay"]),
-    ("[quorum]", &["rule", "stop_failure", "fence_delay", "probe", "takeover_max"]),
+    (
+        "[quorum]",
+        &["rule", "stop_failure", "fence_delay", "probe", "takeover_max", "allow_shared_disks"],
+    ),
     ("[references]", &["hosts", "interval", "dead", "settle"]),
     ("[keys]", &["file", "authenticated"]),
     (
@@ -162,6 +165,7 @@ pub(super) const KEYS: [(&str, &[&str]); 26] = [
             "when_unsure",
             "bwlimit",
             "no_warn",
+            "numeric_ids",
         ],
     ),
     (

@@ -188,14 +188,14 @@ fn check_backing(
 }
 
 fn read_flush(table: &TomlTable, report: &mut Diagnostics) -> VolumeFlush {
-    let Some(text) = table.string("flush", report) else { return VolumeFlush::Second };
+    let Some(text) = table.string("flush", report) else { return VolumeFlush::Always };
     match text.value.as_str() {
-        "always" => return VolumeFlush::Always,
-        "second" => {}
+        "always" => {}
+        "second" => return VolumeFlush::Second,
         other => {
             let fix = did_you_mean(other, &["second", "always"], "\"second\" or \"always\"");
             report.error(text.at, format!("flush cannot be \"{other}\""), fix);
         }
     }
-    VolumeFlush::Second
+    VolumeFlush::Always
 }

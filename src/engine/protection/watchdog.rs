@@ -53,7 +53,7 @@ impl WatchdogFeeder {
         (runtime, state): (&Path, &Path),
         logger: &Logger,
     ) -> WatchdogFeeder {
-        let note = runtime.join(NOTE);
+        let (note, majority) = (runtime.join(NOTE), config.rule == latido_config::Rule::Majority);
         let wanted = config.watchdog.as_ref().filter(|one| one.gpio.is_none()).map(wanted);
         let here = |left: &Path| wanted.as_ref().is_some_and(|one| one.device == left);
         let left = std::fs::read_to_string(&note).ok().map(PathBuf::from);
@@ -67,7 +67,7 @@ impl WatchdogFeeder {
         }
         let (resetter, mut fact) = match &config.watchdog {
             None => (WatchdogBackend::Nothing, Fact::default()),
-            Some(watchdog) => find(watchdog, config.timing.interval, (runtime, state)),
+            Some(watchdog) => find(watchdog, (config.timing.interval, majority), (runtime, state)),
         };
         if !matches!(resetter, WatchdogBackend::Manager) {
             fact.restarts_after = SdNotify::from_env().watchdog_interval().map(|half| half * 2);
@@ -83,7 +83,6 @@ impl WatchdogFeeder {
         let board = WatchdogStatus::default();
         let every = latido_config::span(fact.bound.unwrap_or_default()).ratio(1, 16);
         board.choose(fact);
-        let majority = config.rule == latido_config::Rule::Majority;
         WatchdogFeeder {
             resetter,
             board,
@@ -216,7 +215,7 @@ fn take(wanted: &WatchdogRequest, (runtime, state): (&Path, &Path)) -> Result<Ar
 /// a reboot by Latido itself.
 fn find(
     watchdog: &latido_config::WatchdogConfig,
-    interval: std::time::Duration,
+    (interval, has_leases): (std::time::Duration, bool),
     (runtime, state): (&Path, &Path),
 ) -> (WatchdogBackend, Fact) {
     let wanted = &wanted(watchdog);
@@ -225,7 +224,7 @@ fn find(
         (WatchdogBackend::Device(armed), fact)
     };
     let mut passed_over = Vec::new();
-    let chip = watchdog.gpio.as_deref().map(|pin| take_chip(pin, watchdog));
+    let chip = watchdog.gpio.as_deref().map(|pin| take_chip(pin, watchdog, has_leases));
     match chip {
         Some(Ok((resetter, info))) => return (resetter, device_fact(info, &[])),
         Some(Err(why)) => passed_over.push(why),
@@ -280,14 +279,20 @@ fn device_fact(info: ArmedInfo, passed_over: &[Message]) -> Fact {
 fn take_chip(
     pin: &str,
     watchdog: &latido_config::WatchdogConfig,
+    has_leases: bool,
 ) -> Result<(WatchdogBackend, ArmedInfo), Message> {
-    let take =
-        |text: &str| gpio::output(&text.parse::<Pin>()?).map_err(|error| Message::from(&error));
-    let watched = take(pin)?;
-    let mut enable = watchdog.enable.as_deref().map(take).transpose()?;
-    if let Some(enable) = &mut enable {
-        enable.set(true).map_err(|error| Message::from(&error))?;
-    }
+    let watched = gpio::output(&pin.parse::<Pin>()?).map_err(|error| Message::from(&error))?;
+    let arm = |pin: &str| {
+        let (mut enable, stays_armed) =
+            gpio::latch(&pin.parse::<Pin>()?).map_err(|error| Message::from(&error))?;
+        if has_leases && !stays_armed {
+            // If this fails, the release of the pin disarms the chip.
+            let _ = enable.set(false);
+            return Err(msg!(watchdog_chip_disarms, pin));
+        }
+        Ok(enable)
+    };
+    let enable = watchdog.enable.as_deref().map(arm).transpose()?;
     let mut messages = MessageTable::default();
     let info = ArmedInfo {
         device: format!("pin {pin}").into(),

@@ -24,6 +24,8 @@ pub struct Basis {
     pub sealed: bool,
     /// A group is released even if it fails to stop.
     pub releases: bool,
+    /// A disk that two owners would corrupt.
+    pub shared_disk: Option<String>,
     /// At least one group has an address.
     pub addresses: bool,
     /// The resources that outlive the daemon, such as services. The kernel cannot silence them.
@@ -45,6 +47,7 @@ impl Default for Basis {
             silencer: Silencer::Lifetime,
             sealed: false,
             releases: true,
+            shared_disk: None,
             addresses: false,
             others: Vec::new(),
             watchdog: false,
@@ -70,6 +73,7 @@ impl Basis {
             silencer,
             sealed: config.keys.authenticated,
             releases: config.stop_failure == StopFailure::Release,
+            shared_disk: config.unprotected_disk().map(str::to_owned),
             addresses: resources().any(latido_config::Resource::is_address),
             others: others.map(|resource| resource.name.clone()).collect(),
             watchdog: config.watchdog.is_some(),
@@ -230,6 +234,10 @@ pub fn judge(evidence: &Evidence<'_>) -> Judgement {
         Rule::AssumeDead => {
             let what = msg!(safety_assume_dead);
             reasons.push(SafetyIssue::new(what, msg!(safety_assume_dead_fix)));
+            reasons.extend(basis.shared_disk.as_ref().map(|disk| {
+                SafetyIssue::new(msg!(safety_shared_disk, disk), msg!(safety_shared_disk_fix))
+                    .urgent()
+            }));
             reasons.extend(memory(evidence));
             return judgement(reasons, Message::default());
         }

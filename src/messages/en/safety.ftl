@@ -17,6 +17,9 @@ safety-voter-stopped = { $who } was stopped
 safety-voter-silent = { $who } is unreachable
 safety-assume-dead = if all links between the nodes fail, both run all groups (split brain)
 safety-assume-dead-fix = add a third voter and use the majority rule
+safety-shared-disk = if all links fail, both nodes write to the disk { $disk }, and corrupt it
+safety-shared-disk-fix = add a `stonith` device (docs/fencing.md). If each node has its own disk, convert the
+    files with `latido migrate`, which accepts such disks
 safety-unsealed = frames are not authenticated: any host on a link can take over the groups
 safety-unsealed-fix = create a key with `latido keygen` for all nodes
 safety-two-voters = with { $all } voters, a majority requires both

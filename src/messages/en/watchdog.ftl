@@ -62,3 +62,5 @@ watchdog-manager-too-short = the service manager (WatchdogSec={ $limit }) would 
     engine reports to it only with its heartbeats, every { $interval }; set WatchdogSec= to more than twice
     that
 watchdog-chip = a chip
+watchdog-chip-disarms = the chip is not used, because the pin { $pin } would disarm it if Latido were killed: wire
+    that input permanently active, and remove `enable`

@@ -19,6 +19,9 @@ safety-voter-silent = { $who } no responde
 safety-assume-dead = si fallan todos los enlaces entre los nodos, ambos ejecutan todos los grupos (split
     brain)
 safety-assume-dead-fix = añada un tercer votante y use la regla majority
+safety-shared-disk = si fallan todos los enlaces, ambos nodos escriben en el disco { $disk } y lo dañan
+safety-shared-disk-fix = añada un dispositivo `stonith` (docs/fencing.md). Si cada nodo tiene su propio disco,
+    convierta los archivos con `latido migrate`, que acepta esos discos
 safety-unsealed = las tramas no están autenticadas: cualquier host de un enlace puede apropiarse de los grupos
 safety-unsealed-fix = genere una clave para todos los nodos con `latido keygen`
 safety-two-voters = { $all } votantes no tienen mayoría si no están los dos

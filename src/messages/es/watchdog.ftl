@@ -63,3 +63,5 @@ watchdog-failed-test = { $device } ({ $identity }) no reinició esta máquina cu
 watchdog-manager-too-short = el gestor de servicios (WatchdogSec={ $limit }) reiniciaría una máquina sana:
     el motor solo le informa con sus latidos, una vez cada { $interval }; ponga WatchdogSec= a más del doble
 watchdog-chip = un chip
+watchdog-chip-disarms = no se usa el chip, porque el pin { $pin } lo desarmaría si se matara a Latido: conecte esa
+    entrada para que esté siempre activa, y quite `enable`

@@ -12,6 +12,8 @@ const CONSUMER: &str = "latido";
 const FIRST: &str = "/dev/gpiochip0";
 /// The label of the Raspberry Pi 5's header chip, which some kernels do not list first.
 const HEADER: &str = "pinctrl-rp1";
+/// The time in which a resistor changes the level of a released line.
+const DISCHARGE: std::time::Duration = std::time::Duration::from_millis(10);
 
 struct RequestedLine {
     request: Request,
@@ -34,6 +36,15 @@ impl GpioInput for RequestedLine {
 
 pub(super) fn output(pin: &Pin) -> io::Result<Box<dyn GpioOutput>> {
     Ok(Box::new(request(pin, |builder| _ = builder.as_output(Value::Inactive))?))
+}
+
+/// Some drivers keep the level of a released line, and others make it an input. So this tries it.
+pub(super) fn latch(pin: &Pin) -> io::Result<(Box<dyn GpioOutput>, bool)> {
+    let activate = || request(pin, |builder| _ = builder.as_output(Value::Active));
+    drop(activate()?);
+    std::thread::sleep(DISCHARGE);
+    let stays_active = request(pin, |builder| _ = builder.as_is())?.is_active()?;
+    Ok((Box::new(activate()?), stays_active))
 }
 
 pub(super) fn input(pin: &Pin, rest: Rest) -> io::Result<Box<dyn GpioInput>> {

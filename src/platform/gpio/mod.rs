@@ -109,6 +109,19 @@ pub fn output(pin: &Pin) -> io::Result<Box<dyn GpioOutput>> {
     .map_err(|error| with_context(pin, &error))
 }
 
+/// Requests a pin as an output, and makes it active. Also returns whether it stays active once it
+/// is dropped, or this process is killed.
+///
+/// # Errors
+/// The pin does not exist or is in use.
+pub fn latch(pin: &Pin) -> io::Result<(Box<dyn GpioOutput>, bool)> {
+    match registers(pin) {
+        Some(gpio) => pi::latch(&gpio, pin).map(|output| (output, true)),
+        None => kernel::latch(pin),
+    }
+    .map_err(|error| with_context(pin, &error))
+}
+
 /// Requests a pin as an input.
 ///
 /// # Errors

@@ -43,6 +43,14 @@ pub(super) fn output(gpio: &Gpio, pin: &Pin) -> io::Result<Box<dyn GpioOutput>> 
     Ok(Box::new(PiOutput { pin, active_low }))
 }
 
+pub(super) fn latch(gpio: &Gpio, pin: &Pin) -> io::Result<Box<dyn GpioOutput>> {
+    let free = take(gpio, pin)?;
+    let active_low = pin.active_low;
+    let mut pin = if active_low { free.into_output_low() } else { free.into_output_high() };
+    pin.set_reset_on_drop(false);
+    Ok(Box::new(PiOutput { pin, active_low }))
+}
+
 pub(super) fn input(gpio: &Gpio, pin: &Pin, rest: Rest) -> io::Result<Box<dyn GpioInput>> {
     let free = take(gpio, pin)?;
     let active_low = pin.active_low;

@@ -127,8 +127,10 @@ impl Site {
         let is_heard = |site: &mut Site, from: usize| {
             (0..site.world.setup.links).any(|link| site.world.connects(link, from, 1 - from))
         };
-        let is_unheard =
-            |site: &mut Site, node: usize| !site.works(node) && !is_heard(site, 1 - node);
+        let is_unheard = |site: &mut Site, node: usize| {
+            (!site.works(node) || site.port_fault(node) == Some(PortFault::Deaf))
+                && !is_heard(site, 1 - node)
+        };
         let is_cut =
             !is_heard(self, 0) && !is_heard(self, 1) || is_unheard(self, 0) || is_unheard(self, 1);
         self.truth.is_blind |= is_deciding && is_cut && self.feels_well(0) && self.feels_well(1);

@@ -20,6 +20,7 @@ fn basis() -> Basis {
         silencer: Silencer::Gate,
         sealed: true,
         releases: false,
+        shared_disk: None,
         addresses: true,
         others: Vec::new(),
         watchdog: false,
