@@ -533,9 +533,9 @@ mod tests {
             state.connected(now);
             state.failed(&fault, now);
             state.comparing(now);
-            assert_eq!(state.troubles(now).len(), 1);
+            assert_eq!(state.troubles(now, false).len(), 1);
             let progress_report = state.progressed(Amount { files: 9, bytes: 9 });
-            assert_eq!(state.troubles(now).len(), stays);
+            assert_eq!(state.troubles(now, false).len(), stays);
             assert_eq!(progress_report.trouble.is_none(), stays == 1, "the owner shows the same");
         }
     }

@@ -40,7 +40,7 @@ impl EvidenceContext<'_> {
     }
 
     /// Whether both directions work. A goodbye is the last such contact.
-    pub(super) fn is_in_contact(&self, node: NodeId) -> bool {
+    pub(crate) fn is_in_contact(&self, node: NodeId) -> bool {
         let (peer, dead) = (self.peers.get(node), self.peers.dead(node));
         let is_there = peer.has_left() || self.peers.is_alive(node) && !self.peers.was_off(node);
         let is_fresh = |(sent, age)| peer.heard_at().since(sent) <= dead && age <= dead;

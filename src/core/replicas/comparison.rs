@@ -209,7 +209,7 @@ impl Replicas {
         if disks.is_lt() || disks.is_eq() && !has_better_files() {
             return Duel::Loses;
         }
-        if !cx.peers.is_alive(rival) {
+        if !cx.is_in_contact(rival) {
             // Wait only briefly: a rival that stays deaf would never stop.
             let since = *self.copies_mut(id).rival_since.get_or_insert(now);
             // Allow one interval for the rival's next heartbeat, plus time for delivery.
