@@ -1,6 +1,7 @@
 //! What the other nodes' frames prove about the present. A frame counts from the moment that it
 //! echoes, not from its arrival, because it may have waited in a queue.
 use crate::evidence::EvidenceContext;
+use crate::groups::context::GroupContext;
 use crate::id::{GroupId, NodeId, NodeSet};
 use crate::io::Phase;
 use crate::limits::VOTERS_MAX;
@@ -9,6 +10,24 @@ use crate::time::{Duration, Instant};
 
 /// The shortest [`gap`](EvidenceContext::gap). Routers answer too slowly for less.
 const GAP_MIN: Duration = Duration::from_millis(1_000);
+
+impl GroupContext<'_> {
+    /// Our frame that the voter's last frame echoes, and how long before its own it had heard it.
+    pub(super) fn echo(&self, node: NodeId) -> Option<(Instant, Duration)> {
+        let (me, incarnation) = (self.config.me, self.local.incarnation());
+        let mut all = self.peers.get(node).body().heard.iter();
+        let echo = all.find(|it| it.node == me && it.incarnation == incarnation)?;
+        Some((Instant::from_micros(echo.sequence), Duration::from_micros(echo.age)))
+    }
+
+    /// Whether both directions work. A goodbye is the last such contact.
+    pub(crate) fn is_in_contact(&self, node: NodeId) -> bool {
+        let (peer, dead) = (self.peers.get(node), self.peers.dead(node));
+        let is_there = peer.has_left() || self.peers.is_alive(node) && !self.peers.was_off(node);
+        let is_fresh = |(sent, age)| peer.heard_at().since(sent) <= dead && age <= dead;
+        is_there && self.echo(node).is_some_and(is_fresh) && self.now.since(peer.heard_at()) < dead
+    }
+}
 
 impl EvidenceContext<'_> {
     /// A node that has not run or has had no network for this long loses its evidence.
@@ -21,14 +40,6 @@ impl EvidenceContext<'_> {
         self.peers.warn(node).min(self.gap().ratio(1, 3)).max(self.config.interval.ratio(5, 4))
     }
 
-    /// Our frame that the voter's last frame echoes, and how long before its own it had heard it.
-    pub(super) fn echo(&self, node: NodeId) -> Option<(Instant, Duration)> {
-        let (me, incarnation) = (self.config.me, self.local.incarnation());
-        let mut all = self.peers.get(node).body().heard.iter();
-        let echo = all.find(|it| it.node == me && it.incarnation == incarnation)?;
-        Some((Instant::from_micros(echo.sequence), Duration::from_micros(echo.age)))
-    }
-
     /// When both directions last worked; the start of time if they never have.
     pub(super) fn contact_at(&self, node: NodeId) -> Instant {
         let heard_at = self.peers.get(node).heard_at();
@@ -37,14 +48,6 @@ impl EvidenceContext<'_> {
             false => heard_at.min(sent + age.min(self.quiet_time(node))),
         };
         self.echo(node).map(at).unwrap_or_default()
-    }
-
-    /// Whether both directions work. A goodbye is the last such contact.
-    pub(crate) fn is_in_contact(&self, node: NodeId) -> bool {
-        let (peer, dead) = (self.peers.get(node), self.peers.dead(node));
-        let is_there = peer.has_left() || self.peers.is_alive(node) && !self.peers.was_off(node);
-        let is_fresh = |(sent, age)| peer.heard_at().since(sent) <= dead && age <= dead;
-        is_there && self.echo(node).is_some_and(is_fresh) && self.now.since(peer.heard_at()) < dead
     }
 
     /// Whether a node that has not said goodbye has missed a heartbeat, in either direction.
