@@ -1,6 +1,6 @@
 //! Configuration loading: files → `Raw` (with line numbers) → one validated [`NodeConfig`].
 //!
-//! Internal to `latido`, with no stable interface: depend on `latido` instead.
+//! Internal to `latido`, with no stable interface.
 //!
 //! Higher layers read only [`NodeConfig`], which is the same whether it came from `latido.toml` or
 //! from Heartbeat's `ha.cf`, `haresources` and `authkeys`. `latido-import` parses the files of

@@ -1,6 +1,6 @@
 //! The containers of a Compose file, and those that services start by themselves.
 //!
-//! Internal to `latido`, with no stable interface: depend on `latido` instead.
+//! Internal to `latido`, with no stable interface.
 pub mod compose;
 mod driver;
 mod releases;

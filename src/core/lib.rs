@@ -1,5 +1,7 @@
 //! Latido's state machine for failure detection, quorum and the ownership of resource groups.
 //!
+//! Internal to `latido`, with no stable interface.
+//!
 //! The core has no heap, clock or I/O, so the same code runs in the daemon, in the simulator and on
 //! microcontrollers. It is deterministic, its work and memory are bounded ([`limits`]), and no
 //! input makes it panic. [The protocol](#the-protocol) defines its terms and rules.
@@ -241,7 +243,7 @@ pub mod outdating {
 /// The proofs with which a copy of a group's data may be served.
 pub mod proofs {
     pub use crate::evidence::proofs::{
-        CopyFacts, CopyObjection, CopyProof, RecordHistory, ServeFacts, may_serve,
+        CopyObjection, CopyProof, RecordHistory, ServeFacts, ServedCopy, may_serve,
     };
     pub use crate::io::evidence::{CopyEvidence, RouterDemand, WriterRecord};
 }

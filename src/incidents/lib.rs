@@ -1,7 +1,7 @@
 //! The account that users get of what happened: the [`texts`] of events, the history's records, and
 //! the decisions to [`notify`].
 //!
-//! Internal to `latido`, with no stable interface: depend on `latido` instead.
+//! Internal to `latido`, with no stable interface.
 //!
 //! Nothing here reads a clock or does I/O, so the simulator runs it as the daemon does.
 pub mod notify;

@@ -1,6 +1,6 @@
 //! Inspection of this machine, for `latido check`, `latido doctor` and deployments.
 //!
-//! Internal to `latido`, with no stable interface: depend on `latido` instead.
+//! Internal to `latido`, with no stable interface.
 //!
 //! [`check`] compares a configuration with the machine. [`doctor`] diagnoses the machine itself,
 //! with or without a configuration. Both return their findings and print nothing.

@@ -1,6 +1,6 @@
 //! A laboratory of network namespaces: nodes, a client, cables and faults on one machine.
 //!
-//! Internal to `latido`, with no stable interface: depend on `latido` instead.
+//! Internal to `latido`, with no stable interface.
 //!
 //! `latido demo` and the system tests both use it:
 //!

@@ -1,7 +1,7 @@
 //! The companion `monitor`: a cluster-aware mon, which watches any host's services and sends one
 //! alert for each failure.
 //!
-//! Internal to `latido`, with no stable interface: depend on `latido` instead.
+//! Internal to `latido`, with no stable interface.
 //!
 //! The engine starts it, as `latido monitor run`, if watches are configured. It is two processes,
 //! because monitors and alerts run as other users, and the process that faces the network may only

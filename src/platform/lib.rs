@@ -1,6 +1,6 @@
 //! The Linux-specific layer: clock, netlink, packet sockets, scheduling, processes.
 //!
-//! Internal to `latido`, with no stable interface: depend on `latido` instead.
+//! Internal to `latido`, with no stable interface.
 //!
 #![cfg_attr(doc, doc = include_str!("assumptions.md"))]
 

@@ -1,6 +1,6 @@
 //! The decisions of file replication, without I/O. The companion `sync` and the simulator run them.
 //!
-//! Internal to `latido`, with no stable interface: depend on `latido` instead.
+//! Internal to `latido`, with no stable interface.
 pub mod cut;
 pub mod file;
 pub mod rewind;

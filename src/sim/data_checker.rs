@@ -207,7 +207,10 @@ impl World {
             StopReason::Rival(rival) if self.checker.good_since.is_some() && !self.is_forced() => {
                 let theirs = &self.data.disks[rival.index()];
                 let more = ours.recorded & !theirs.files & !ledger.excused;
-                let settled = long_ago(ours.recorded_at) && long_ago(theirs.recorded_at);
+                // A node that has just woken reads frames about files that may be gone by now.
+                let settled =
+                    [ours.recorded_at, theirs.recorded_at, self.machines[node].awake_since];
+                let settled = settled.into_iter().all(long_ago);
                 if more != 0 && theirs.files & !ours.files == 0 && settled && !ours.incomplete {
                     return Err(self.violation(format!("n{node} gives way to older files")));
                 }

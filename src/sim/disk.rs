@@ -10,7 +10,7 @@ use latido_core::outdating::{
     Stamp, StampVerdict, Step,
 };
 use latido_core::proofs::{
-    CopyEvidence, CopyFacts, CopyObjection, CopyProof, ServeFacts, may_serve,
+    CopyEvidence, CopyObjection, CopyProof, ServeFacts, ServedCopy, may_serve,
 };
 use latido_core::wire::NameHash;
 
@@ -189,7 +189,7 @@ impl SimDrbd {
             may_serve(ServeFacts {
                 rule,
                 evidence,
-                copy: CopyFacts::Disk { state, doubt, is_writing, assurance },
+                copy: ServedCopy::Disk { state, doubt, is_writing, assurance },
             })
         };
         let hoped = if state == CopyState::Current { Assurance::Current } else { votes.expected };

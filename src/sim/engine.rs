@@ -420,30 +420,7 @@ impl World {
             let (group, health) = Default::default();
             cluster.handle(now, Input::Health { group, health });
         }
-        let mut queue = VecDeque::new();
-        for link in 0..self.setup.links {
-            let up = machine.carrier[link];
-            queue.push_back(PendingInput::Link { link: LinkId::new(link).expect("few links"), up });
-        }
-        for (index, service) in machine.services.iter().enumerate() {
-            queue.push_back(PendingInput::Able { group: Setup::group(index), able: service.able });
-            if service.tracking != latido_core::tracking::Tracking::Passing {
-                let (group, tracking) = (Setup::group(index), service.tracking);
-                queue.push_back(PendingInput::Tracked { group, tracking });
-            }
-            if !service.suits {
-                queue.push_back(PendingInput::Suits { group: Setup::group(index), suits: false });
-            }
-        }
-        if machine.maintained {
-            queue.push_back(PendingInput::Maintained { on: true });
-        }
-        if machine.warning {
-            queue.push_back(PendingInput::Warning { on: true });
-        }
-        if self.setup.settle.is_some() {
-            queue.push_front(PendingInput::References { reached: machine.references });
-        }
+        let queue = first_inputs(machine, &self.setup);
         machine.engine = Some(SimEngine {
             cluster,
             queue,
@@ -459,4 +436,33 @@ impl World {
         self.restart_bound();
         self.update_conditions();
     }
+}
+
+/// What a new engine learns about its machine.
+fn first_inputs(machine: &SimMachine, setup: &Setup) -> VecDeque<PendingInput> {
+    let mut queue = VecDeque::new();
+    for link in 0..setup.links {
+        let up = machine.carrier[link];
+        queue.push_back(PendingInput::Link { link: LinkId::new(link).expect("few links"), up });
+    }
+    for (index, service) in machine.services.iter().enumerate() {
+        queue.push_back(PendingInput::Able { group: Setup::group(index), able: service.able });
+        if service.tracking != latido_core::tracking::Tracking::Passing {
+            let (group, tracking) = (Setup::group(index), service.tracking);
+            queue.push_back(PendingInput::Tracked { group, tracking });
+        }
+        if !service.suits {
+            queue.push_back(PendingInput::Suits { group: Setup::group(index), suits: false });
+        }
+    }
+    if machine.maintained {
+        queue.push_back(PendingInput::Maintained { on: true });
+    }
+    if machine.warning {
+        queue.push_back(PendingInput::Warning { on: true });
+    }
+    if setup.settle.is_some() {
+        queue.push_front(PendingInput::References { reached: machine.references });
+    }
+    queue
 }

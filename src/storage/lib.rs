@@ -1,6 +1,6 @@
 //! DRBD resources, and the volumes that Latido builds on them.
 //!
-//! Internal to `latido`, with no stable interface: depend on `latido` instead.
+//! Internal to `latido`, with no stable interface.
 pub mod drbd;
 mod driver;
 mod sensor;

@@ -1,7 +1,7 @@
 //! The companion `tickle`: after a move, it makes clients that wait on an open connection
 //! reconnect.
 //!
-//! Internal to `latido`, with no stable interface: depend on `latido` instead.
+//! Internal to `latido`, with no stable interface.
 //!
 //! The engine starts it ([`run`]) with only the capabilities to send raw packets and to read
 //! conntrack.

@@ -1,7 +1,7 @@
 //! The companion `uplink`: tests the connections to the Internet, and chooses the best one that
 //! works.
 //!
-//! Internal to `latido`, with no stable interface: depend on `latido` instead.
+//! Internal to `latido`, with no stable interface.
 //!
 //! It is a separate process because it waits for untrusted hosts. The engine starts it ([`run`])
 //! with only the capabilities to open raw sockets and change routes. Its routes and rules survive a

@@ -1,7 +1,7 @@
 //! The web companion (`latido desk`): the engine's interface to the outside. It serves the page and
 //! the metrics, sends notifications, and points dynamic DNS names at the serving node.
 //!
-//! Internal to `latido`, with no stable interface: depend on `latido` instead.
+//! Internal to `latido`, with no stable interface.
 //!
 //! The companion is a separate process, because it faces the network, needs large libraries, and
 //! may block. It runs ([`run`]) as its own unprivileged user. Its standard input is a control

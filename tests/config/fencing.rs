@@ -153,7 +153,7 @@ fn stop_failure_settings_are_validated() {
     assert_eq!(config.fencing.own.as_ref().unwrap().takes, Duration::from_secs(3));
     let (_dir, again) = Dir::toml(&to_toml(config).replace("/etc/latido/keys", "keys"));
     assert_eq!(good(&again).fencing, config.fencing);
-    assert_eq!(good(&with("", own)).stop_failure, StopFailure::Release, "as the rule has it");
+    assert_eq!(good(&with("", own)).stop_failure, StopFailure::Block, "as the rule has it");
     only_error(
         &with("stop_failure = \"reset\"", ""),
         line,

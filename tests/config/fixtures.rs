@@ -22,7 +22,7 @@ fn pi_and_laptop() {
     assert_eq!(config.timing.warn, Duration::from_secs(10));
     assert_eq!(config.timing.dead, Duration::from_secs(30));
     assert_eq!(config.timing.initial_dead, Duration::from_secs(120));
-    assert_eq!((config.rule, config.stop_failure), (Rule::AssumeDead, StopFailure::Release));
+    assert_eq!((config.rule, config.stop_failure), (Rule::AssumeDead, StopFailure::Block));
     let media: Vec<&Medium> = config.links.iter().map(|link| &link.medium).collect();
     let interface = || "eth0".to_string();
     assert_eq!(media[0], &Medium::Broadcast { interface: interface(), port: 694 });

@@ -353,7 +353,7 @@ fn zeros_and_colons_too_many_are_named() {
     good(&loaded);
     assert!(find(&loaded, "it has two colons").cure.contains("`eth0 web`"), "{}", said(&loaded));
     // Commas in a script's arguments are part of the arguments.
-    let loaded = resources("alpha Filesystem::/dev/sda1::/data::ext4::rw,noatime WinPopup::a,b");
+    let loaded = resources("alpha Filesystem::/dev/drbd0::/data::ext4::rw,noatime WinPopup::a,b");
     assert_eq!(said(&loaded), "");
 }
 

@@ -37,7 +37,9 @@ fn what_takes_the_place_of_a_script_is_the_same_resource() {
     for config in [own, run] {
         let copy = dir.write("latido.toml", migrate_with_keys(config, &keys));
         let again = load(&ConfigSource::Latido(copy));
-        let again = NodeConfig { source: config.source.clone(), ..good(&again).clone() };
+        assert!(good(&again).allow_shared_disks, "the converted file accepts its disk");
+        let source = config.source.clone();
+        let again = NodeConfig { source, allow_shared_disks: false, ..good(&again).clone() };
         assert_eq!((&again, seen(&again)), (config, seen(config)));
     }
 }

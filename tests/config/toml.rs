@@ -235,8 +235,8 @@ fn a_single_path_is_a_warning() {
 
 #[test]
 fn choices() {
-    let loaded = changed("[quorum]", "[quorum]\nstop_failure = \"block\"");
-    assert_eq!(good(&loaded).stop_failure, StopFailure::Block);
+    let loaded = changed("[quorum]", "[quorum]\nstop_failure = \"release\"");
+    assert_eq!(good(&loaded).stop_failure, StopFailure::Release);
     let loaded = Dir::toml(&format!("realtime = false\n{TOML}")).1;
     assert_eq!(good(&loaded).realtime, None);
     let loaded = Dir::toml(&format!("realtime = 50\n{TOML}")).1;

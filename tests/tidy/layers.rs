@@ -48,7 +48,7 @@ fn companions_see_the_engine_only_through_the_api() {
 
 #[test]
 fn published_inner_crates_say_that_they_are_internal() {
-    const NOTICE: &str = "Internal to `latido`, with no stable interface: depend on `latido`";
+    const NOTICE: &str = "Internal to `latido`, with no stable interface.";
     let mut published = 0;
     for folder in fs::read_dir(repository("src")).expect("src").map(|it| it.expect("src").path()) {
         let Ok(manifest) = fs::read_to_string(folder.join("Cargo.toml")) else { continue };
@@ -62,7 +62,7 @@ fn published_inner_crates_say_that_they_are_internal() {
         {
             assert!(
                 text.lines().any(|line| line.starts_with(start) && line.contains(NOTICE)),
-                "{}: add \"{NOTICE} instead.\" to a line that starts with `{start}`",
+                "{}: add \"{NOTICE}\" to a line that starts with `{start}`",
                 folder.join(file).display()
             );
         }

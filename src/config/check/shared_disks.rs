@@ -96,8 +96,9 @@ pub(super) fn check(raw: &Raw, report: &mut Diagnostics) {
         if raw.source.is_heartbeat() {
             report.warning(at, message, "add a `stonith` device (docs/fencing.md)");
         } else {
-            let fix = "use the rule \"majority\" or \"fencing\" (docs/rules.md). If each node has its \
-                       own disk, or to accept the risk, add `allow_shared_disks = true` to [quorum]";
+            let fix = "use the rule \"majority\" or \"fencing\" (docs/rules.md). If each node has \
+                       its own disk, or to accept the risk, add `allow_shared_disks = true` to \
+                       [quorum]";
             report.error(at, message, fix);
         }
     }

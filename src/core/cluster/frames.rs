@@ -49,17 +49,11 @@ impl Cluster {
             self.peers.parse(&peer_context!(self), link, &header, text, &mut body, &mut self.fx)?;
         let (node, is_witness) = (header.node, body.flags.witness());
         let health = appendix::read(Mark::Health, rest).filter(|_| self.health.is_used());
-        let marks = [
-            Mark::Observations,
-            Mark::Placement,
-            Mark::Lans,
-            Mark::Drills,
-            Mark::Periods,
-            Mark::Evidence,
-        ];
+        let marks = [Mark::Observations, Mark::Placement, Mark::Lans, Mark::Drills, Mark::Periods];
         let sections = marks.map(|mark| appendix::read(mark, rest));
-        let [observations, placement, lans, drills, periods, evidence] = sections;
-        let has_sections = health.is_some() || sections.iter().any(Option::is_some);
+        let [observations, placement, lans, drills, periods] = sections;
+        let evidence = appendix::read(Mark::Evidence, rest);
+        let has_sections = health.or(evidence).is_some() || sections.iter().any(Option::is_some);
         let needs_places = has_sections || !self.replicas.replicated().is_empty();
         let places = (needs_places && !is_witness).then(|| places_of(&self.config, &body));
         let places = places.as_ref();
@@ -71,14 +65,8 @@ impl Cluster {
             self.disks.enable_promises(sent);
         }
 
-        let frame = self.peers.accept(
-            &peer_context!(self),
-            link,
-            header,
-            (&mut body, rest),
-            sent,
-            &mut self.fx,
-        );
+        let cx = peer_context!(self);
+        let frame = self.peers.accept(&cx, link, header, (&mut body, rest), sent, &mut self.fx);
         self.route_body(&frame, places.zip(placement));
         let has_changed =
             !matches!(frame.freshness, Freshness::Stale | Freshness::Replaced | Freshness::Doubled);

@@ -1,5 +1,5 @@
-//! What the other nodes' frames prove about the present. A frame counts from the moment that it
-//! echoes, not from its arrival, because it may have waited in a queue.
+//! Fresh contact with the other nodes. A frame counts from the moment that it echoes, not from its
+//! arrival, because it may have waited in a queue.
 use crate::evidence::EvidenceContext;
 use crate::groups::context::GroupContext;
 use crate::id::{GroupId, NodeId, NodeSet};

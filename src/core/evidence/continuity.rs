@@ -1,6 +1,6 @@
-//! Whether this node's copy has been in sync at some contact, and the node has kept its network
-//! ever since. While that holds, no other node acknowledges writes that this one cannot get.
-use crate::evidence::{EvidenceContext, GroupEvidence, PeerNotes};
+//! Continuity: this node's copy was in sync at some contact, and the node has kept its network ever
+//! since. While that holds, no other node acknowledges writes that this one cannot get.
+use crate::evidence::{EvidenceContext, EvidenceNotes, GroupEvidence};
 use crate::id::{GroupId, LinkSet, NodeId, NodeSet};
 use crate::io::Phase;
 use crate::io::copies::Parity;
@@ -56,7 +56,7 @@ impl GroupEvidence {
     }
 
     /// Whether a peer reaches the group's LAN, and this node does not.
-    fn has_lost_lan(&self, cx: &EvidenceContext<'_>, id: GroupId, notes: &PeerNotes) -> bool {
+    fn has_lost_lan(&self, cx: &EvidenceContext<'_>, id: GroupId, notes: &EvidenceNotes) -> bool {
         let reaches = |node: NodeId| !notes[node.index()].unreached.contains(id);
         !self.reaches_lan(cx, id) && cx.members(id).iter().any(reaches)
     }
@@ -72,7 +72,7 @@ impl GroupEvidence {
         &mut self,
         cx: &EvidenceContext<'_>,
         id: GroupId,
-        (notes, cables): (&PeerNotes, LinkSet),
+        (notes, cables): (&EvidenceNotes, LinkSet),
     ) {
         let (now, group, members) = (cx.now, cx.groups.get(id), cx.members(id));
         if self.continuity == Continuity::Untested && group.phase() != Phase::Unknown {
@@ -101,7 +101,7 @@ impl GroupEvidence {
         &self,
         cx: &EvidenceContext<'_>,
         id: GroupId,
-        notes: &PeerNotes,
+        notes: &EvidenceNotes,
         cables: LinkSet,
     ) -> NetworkControl {
         let members = cx.members(id);
@@ -151,7 +151,12 @@ impl GroupEvidence {
     }
 
     /// Begins or ends the continuity by what the peers say of their copies.
-    pub(super) fn watch_peers(&mut self, cx: &EvidenceContext<'_>, id: GroupId, notes: &PeerNotes) {
+    pub(super) fn watch_peers(
+        &mut self,
+        cx: &EvidenceContext<'_>,
+        id: GroupId,
+        notes: &EvidenceNotes,
+    ) {
         let (now, members, is_up) = (cx.now, cx.members(id), cx.groups.get(id).is_up());
         let heard = members.iter().filter(|node| cx.is_in_contact(*node));
         let heard = heard.fold(NodeSet::EMPTY, NodeSet::with);

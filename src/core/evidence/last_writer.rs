@@ -11,7 +11,7 @@
 //! In every state but `None`, this node's frames forbid its peers to count their copies as in sync.
 use crate::config::Rule;
 use crate::evidence::continuity::Continuity;
-use crate::evidence::{EvidenceContext, GroupEvidence, PeerNotes};
+use crate::evidence::{EvidenceContext, EvidenceNotes, GroupEvidence};
 use crate::id::{GroupId, NodeId};
 use crate::io::Phase;
 use crate::io::copies::Parity;
@@ -50,7 +50,7 @@ impl GroupEvidence {
         &mut self,
         cx: &EvidenceContext<'_>,
         id: GroupId,
-        notes: &PeerNotes,
+        notes: &EvidenceNotes,
     ) {
         let members = cx.members(id);
         let is_heard = members.iter().any(|node| cx.is_in_contact(node));
@@ -84,7 +84,7 @@ impl GroupEvidence {
         &self,
         cx: &EvidenceContext<'_>,
         (id, node): (GroupId, NodeId),
-        notes: &PeerNotes,
+        notes: &EvidenceNotes,
     ) -> PeerEvidence {
         let (peer, note) = (cx.peers.get(node), notes[node.index()]);
         let is_certain = if cx.is_gone(node) {

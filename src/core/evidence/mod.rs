@@ -13,7 +13,7 @@ use crate::disks::DiskTable;
 use crate::effects::Effects;
 use crate::evidence::continuity::{Continuity, NetworkControl};
 use crate::evidence::last_writer::WriterState;
-use crate::evidence::proofs::{CopyFacts, CopyObjection, ServeFacts, may_serve};
+use crate::evidence::proofs::{CopyObjection, ServeFacts, ServedCopy, may_serve};
 use crate::groups::context::GroupContext;
 use crate::guard::Guard;
 use crate::health::HealthMonitor;
@@ -76,7 +76,7 @@ struct EvidenceNote {
 }
 
 /// The last note of each node, including this one.
-type PeerNotes = [EvidenceNote; VOTERS_MAX];
+type EvidenceNotes = [EvidenceNote; VOTERS_MAX];
 
 /// The evidence for one group.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
@@ -106,7 +106,7 @@ struct GroupEvidence {
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub(crate) struct EvidenceTable {
     groups: [GroupEvidence; GROUPS_MAX],
-    notes: PeerNotes,
+    notes: EvidenceNotes,
     /// The serial and direct cables.
     cables: LinkSet,
     /// Counts the withdrawals.
@@ -134,15 +134,15 @@ impl EvidenceContext<'_> {
     }
 
     /// The facts of each of the group's copies.
-    fn copies(&self, id: GroupId) -> impl Iterator<Item = CopyFacts> {
-        let files = self.replicas.replica(id, self.config.me).map(|own| CopyFacts::Files {
+    fn copies(&self, id: GroupId) -> impl Iterator<Item = ServedCopy> {
+        let files = self.replicas.replica(id, self.config.me).map(|own| ServedCopy::Files {
             is_replicated: own.replicated,
             serves_unsure: !own.waits,
         });
         let is_up = self.groups.get(id).is_up();
         let disks = self.disks.own_copies(self.config, id).map(move |(copy, doubt, assurance)| {
             let is_writing = copy.is_in_use && is_up;
-            CopyFacts::Disk { state: copy.state, doubt, is_writing, assurance }
+            ServedCopy::Disk { state: copy.state, doubt, is_writing, assurance }
         });
         files.into_iter().chain(disks)
     }
@@ -151,7 +151,7 @@ impl EvidenceContext<'_> {
     fn needs_proof(&self, id: GroupId) -> bool {
         let (rule, evidence) = (self.config.rule, CopyEvidence::None);
         self.copies(id).any(|copy| {
-            matches!(copy, CopyFacts::Disk { .. })
+            matches!(copy, ServedCopy::Disk { .. })
                 || may_serve(ServeFacts { rule, evidence, copy }).is_err()
         })
     }
@@ -374,6 +374,6 @@ impl EvidenceTable {
 
     /// Whether any group has data, or had at the last stop.
     pub(crate) fn is_used(&self) -> bool {
-        !self.used.is_empty() || self.notes != PeerNotes::default()
+        !self.used.is_empty() || self.notes != EvidenceNotes::default()
     }
 }

@@ -14,12 +14,12 @@ pub struct ServeFacts {
     /// What the node has seen and recorded.
     pub evidence: CopyEvidence,
     /// The copy itself.
-    pub copy: CopyFacts,
+    pub copy: ServedCopy,
 }
 
 /// What is known of a copy, apart from the node's evidence.
 #[derive(Clone, Copy, Debug)]
-pub enum CopyFacts {
+pub enum ServedCopy {
     /// Replicated files.
     Files {
         /// Another node has, or has had, a complete copy.
@@ -87,12 +87,12 @@ pub fn may_serve(facts: ServeFacts) -> Result<CopyProof, CopyObjection> {
         CopyEvidence::None => Err(CopyObjection::NoProof),
     };
     let (state, doubt, is_writing, assurance) = match facts.copy {
-        CopyFacts::Files { is_replicated: false, .. } => return own.or(Ok(CopyProof::Peer)),
-        CopyFacts::Files { serves_unsure, .. } if serves_unsure || on(Mutation::NeverWaits) => {
+        ServedCopy::Files { is_replicated: false, .. } => return own.or(Ok(CopyProof::Peer)),
+        ServedCopy::Files { serves_unsure, .. } if serves_unsure || on(Mutation::NeverWaits) => {
             return own.or(Ok(CopyProof::Person));
         }
-        CopyFacts::Files { .. } => return own,
-        CopyFacts::Disk { state, doubt, is_writing, assurance } => {
+        ServedCopy::Files { .. } => return own,
+        ServedCopy::Disk { state, doubt, is_writing, assurance } => {
             (state, doubt, is_writing, assurance)
         }
     };
@@ -163,7 +163,7 @@ mod tests {
             (Nothing, true, true, Ok(CopyProof::Person)),
         ] {
             for rule in [Rule::AssumeDead, Rule::Fencing, Rule::Majority] {
-                let copy = CopyFacts::Files { is_replicated, serves_unsure };
+                let copy = ServedCopy::Files { is_replicated, serves_unsure };
                 let facts = ServeFacts { rule, evidence, copy };
                 assert_eq!(may_serve(facts), expected, "{facts:?}");
             }
@@ -205,7 +205,7 @@ mod tests {
             (Fencing, LastWriter, Outdated, None, false, Vouched, Err(No::Outdated)),
             (Fencing, LastWriter, Incomplete, None, false, Vouched, Err(No::Unusable)),
         ] {
-            let copy = CopyFacts::Disk { state, doubt, is_writing, assurance };
+            let copy = ServedCopy::Disk { state, doubt, is_writing, assurance };
             let facts = ServeFacts { rule, evidence, copy };
             assert_eq!(may_serve(facts), expected, "{facts:?}");
         }

@@ -1,4 +1,4 @@
-//! What a node can show for its copy of a group's data (rule 20).
+//! The evidence that a node has for its copy of a group's data (rule 20).
 use crate::id::GroupSet;
 
 /// A node's own evidence that its copy has every acknowledged write, weakest first.

@@ -14,7 +14,7 @@ use crate::state::link_problems::LinkProblems;
 use crate::state::paths::KnownPaths;
 use crate::state::trials::board::TrialBoard;
 use crate::store::admin_state::AdminStopWriter;
-use crate::store::last_writer::RecordWriter;
+use crate::store::last_writer::WriterRecorder;
 use crate::store::leases::LeaseWriter;
 use crate::store::recorder_dumps::DumpSender;
 use crate::store::state_writer::WriteQueue;
@@ -114,7 +114,7 @@ pub(crate) struct WriterParts {
     /// Saves the administrative state.
     pub(crate) wishes: AdminStopWriter,
     /// Saves the groups of which this node is the last writer.
-    pub(crate) last_writer: RecordWriter,
+    pub(crate) last_writer: WriterRecorder,
     pub(crate) notices: NoticeSender,
     /// Writes flight recorder dumps.
     pub(crate) flight: DumpSender,

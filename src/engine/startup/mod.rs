@@ -22,7 +22,7 @@ use crate::state::outside::OutsideChecks;
 use crate::state::shared_threads::SharedThreads;
 use crate::store::admin_state::AdminStopWriter;
 use crate::store::adoption::Adoption;
-use crate::store::last_writer::{RecordWriter, WriterFile};
+use crate::store::last_writer::{WriterFile, WriterRecorder};
 use crate::store::notes::{OwnedResources, note};
 use crate::store::recorder_dumps::DumpSender;
 use crate::store::state_writer::{StateWriters, WriteQueue};
@@ -320,7 +320,7 @@ impl Startup<'_> {
         &self,
         cluster: &mut Cluster,
         senses: Sender<SensorEvent>,
-    ) -> Result<RecordWriter, String> {
+    ) -> Result<WriterRecorder, String> {
         let is_cable = |link: &Link| link.direct || matches!(link.medium, Medium::Serial { .. });
         let cables = LinkId::all().zip(&self.config.links).filter(|(_, link)| is_cable(link));
         cluster.name_cables(cables.fold(LinkSet::EMPTY, |all, (id, _)| all.with(id)));

@@ -53,14 +53,14 @@ pub(crate) struct WriterFile {
 }
 
 /// The event loop's handle to the thread that writes the file.
-pub(crate) struct RecordWriter {
+pub(crate) struct WriterRecorder {
     queue: WriteQueue<WriterRecord>,
     queued: WriterRecord,
     /// `None` once the stop has been noted, which no queued write may undo.
     file: Arc<Mutex<Option<WriterFile>>>,
 }
 
-impl RecordWriter {
+impl WriterRecorder {
     /// Queues the record if it has changed. Never blocks: the next loop iteration retries.
     pub(crate) fn note(&mut self, record: WriterRecord) {
         if record != self.queued && self.queue.put(record) {
@@ -96,7 +96,7 @@ impl WriterFile {
         (cluster, is_first): (&mut Cluster, bool),
         events: Sender<SensorEvent>,
         writers: StateWriters<'_>,
-    ) -> io::Result<RecordWriter> {
+    ) -> io::Result<WriterRecorder> {
         let kept = self.recall(&ThisMachine::now(self.file.path()), writers.logger);
         cluster.recall_writer_record(kept, is_first);
         let queued = cluster.writer_record();
@@ -116,7 +116,7 @@ impl WriterFile {
             // This removes a void record, and the marks of the last stop from a valid one.
             queue.put(queued);
         }
-        Ok(RecordWriter { queue, queued, file })
+        Ok(WriterRecorder { queue, queued, file })
     }
 
     fn recall(&self, machine: &ThisMachine, logger: &Logger) -> GroupSet {

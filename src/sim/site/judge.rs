@@ -6,7 +6,7 @@
 //!    were lost at a time when neither node could see a fault of its own.
 //! 2. If clients reach a node that deserves a proof, the group is served in time.
 use super::faults::{CABLE, LAN, MachineFault, PortFault, SiteEvent, SiteFault};
-use super::{SECOND, Site, SiteLayout};
+use super::{SECOND, SimSite, SiteLayout};
 use crate::data::Writes;
 use crate::disk::DISK;
 use crate::machine::{PendingInput, RunState};
@@ -63,7 +63,7 @@ impl SiteTruth {
     }
 }
 
-impl Site {
+impl SimSite {
     fn works(&self, node: usize) -> bool {
         self.world.is_working(node)
     }
@@ -124,10 +124,10 @@ impl Site {
                 .for_each(|it| _ = (*it == Merit::Alone).then(|| *it = Merit::None));
         }
         let is_deciding = now < self.truth.contact_at + DECIDING;
-        let is_heard = |site: &mut Site, from: usize| {
+        let is_heard = |site: &mut SimSite, from: usize| {
             (0..site.world.setup.links).any(|link| site.world.connects(link, from, 1 - from))
         };
-        let is_unheard = |site: &mut Site, node: usize| {
+        let is_unheard = |site: &mut SimSite, node: usize| {
             (!site.works(node) || site.port_fault(node) == Some(PortFault::Deaf))
                 && !is_heard(site, 1 - node)
         };

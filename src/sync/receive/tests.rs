@@ -194,7 +194,8 @@ fn other_directories_and_refusals_are_reported() {
     let mut rig = Rig::new();
     rig.sync.exclude.clear();
     let receiver = rig.receive();
-    let why = || lock(&receiver.shared.state).troubles(Instant::now() + Duration::from_secs(60), false);
+    let why =
+        || lock(&receiver.shared.state).troubles(Instant::now() + Duration::from_secs(60), false);
     until("it is told", || why().iter().any(|text| text.contains("`exclude` in [[sync]]")));
     receiver.stop();
     let nowhere = OwnerLink {
@@ -204,7 +205,8 @@ fn other_directories_and_refusals_are_reported() {
         yields: false,
     };
     let receiver = rig.receive_from(nowhere);
-    let why = || lock(&receiver.shared.state).troubles(Instant::now() + Duration::from_secs(60), false);
+    let why =
+        || lock(&receiver.shared.state).troubles(Instant::now() + Duration::from_secs(60), false);
     until("it is told", || why().iter().any(|text| text.contains("apt install openssh-client")));
     assert!(receiver.behind(Duration::from_secs(60)).is_some());
 }
@@ -220,7 +222,8 @@ fn nothing_is_taken_from_an_ownership_that_is_over() {
         ssh: rig.ssh(),
         yields: false,
     });
-    let why = || lock(&receiver.shared.state).troubles(Instant::now() + Duration::from_secs(60), false);
+    let why =
+        || lock(&receiver.shared.state).troubles(Instant::now() + Duration::from_secs(60), false);
     let old = "it is sending with term 7, but the current term is 8";
     until("it is told", || why().iter().any(|text| text.contains(old)));
     assert!(receiver.behind(Duration::from_secs(60)).is_some());

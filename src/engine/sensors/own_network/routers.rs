@@ -51,7 +51,7 @@ impl RouterQuery {
 /// What is known of one router.
 #[derive(Debug, Default)]
 struct RouterState {
-    /// Its MAC addresses, if they are known. Another LAN may have a router with the same IP address.
+    /// Its MAC addresses, if known. Another LAN may have a router with the same IP address.
     macs: Vec<RouterMac>,
     /// The unanswered requests in a row.
     misses: u32,
