@@ -36,6 +36,11 @@ pub(super) struct WriteLedger {
 }
 
 impl WriteLedger {
+    /// No copy needs the writes so far, because the nodes could not know of each other's.
+    pub(super) fn excuse_all(&mut self) {
+        self.excused = self.acknowledged;
+    }
+
     /// Records an engine start. `first`: the whole daemon has started.
     pub(super) fn started(&mut self, node: usize, first: bool) {
         self.reported[node] = None;

@@ -1,7 +1,9 @@
 //! The simulated engine. Each iteration reads the clock once, passes inputs and timers to the core,
 //! and performs its outputs in order.
 use super::fault::Fault;
-use super::machine::{ADDRESS_LIFETIME, PendingInput, RunState, ScriptJob, SimEngine, SimService};
+use super::machine::{
+    ADDRESS_LIFETIME, PendingInput, RunState, ScriptJob, SimEngine, SimMachine, SimService,
+};
 use super::setup::Setup;
 use super::trace::TraceLine;
 use super::world::{SimEvent, Violation, World};

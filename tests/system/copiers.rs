@@ -7,7 +7,7 @@ use std::process::Command;
 /// The rsync options that `[[sync]]` implies (docs/sync.md).
 const DONE: &str = "--archive -a --recursive -r --links -l --perms -p --executability -E --times \
     -t --owner -o --group -g --devices --specials -D --hard-links -H --acls -A --xattrs -X \
-    --sparse -S --numeric-ids --partial --del --delete --delete-before --delete-during \
+    --sparse -S --partial --del --delete --delete-before --delete-during \
     --delete-delay --delete-after";
 const PLAIN: &str = "\n[[sync]]\npaths = [\"/srv/www\"]\n";
 

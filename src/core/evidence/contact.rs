@@ -13,7 +13,7 @@ const GAP_MIN: Duration = Duration::from_millis(1_000);
 
 impl GroupContext<'_> {
     /// Our frame that the voter's last frame echoes, and how long before its own it had heard it.
-    pub(super) fn echo(&self, node: NodeId) -> Option<(Instant, Duration)> {
+    pub(crate) fn echo(&self, node: NodeId) -> Option<(Instant, Duration)> {
         let (me, incarnation) = (self.config.me, self.local.incarnation());
         let mut all = self.peers.get(node).body().heard.iter();
         let echo = all.find(|it| it.node == me && it.incarnation == incarnation)?;

@@ -115,11 +115,7 @@ impl GroupEvidence {
 
     fn must_withdraw(&self, cx: &EvidenceContext<'_>, id: GroupId, progress: Option<u64>) -> bool {
         // A standby that follows with a lag must show that it still receives.
-        let receives = |node| {
-            !cx.groups.get(id).is_up()
-                || progress > self.progress
-                || cx.replicas.has_all_files(cx, id, node)
-        };
+        let receives = |node| progress > self.progress || cx.replicas.has_all_files(cx, id, node);
         let needs_evidence = |node: NodeId| {
             let is_level = cx.peer_parity(id, node) == Parity::Level && receives(node);
             cx.is_in_contact(node)

@@ -67,9 +67,11 @@ impl GroupLan {
             let mut those = cx.config.links().iter().filter(|link| links.contains(*link) == on_lan);
             those.any(|link| cx.peers.is_link_fresh(node, link))
         };
+        // Each direction may work on a different link.
+        let is_recent = |(sent, _)| cx.now.since(sent) < cx.config.interval.times(4);
         match works(true) {
             true => Some(LanContact::Heard),
-            false if !works(false) => None,
+            false if !works(false) && !cx.echo(node).is_some_and(is_recent) => None,
             false if links.is_empty() => Some(LanContact::NoLink),
             false => Some(LanContact::Lost),
         }

@@ -156,6 +156,7 @@ impl Replicas {
         }
         let forces = switchover.forced_until.is_some() && is_wanted;
         let forced = self.is_forced(cx, id);
+        let has_peer = cx.config.others().any(|node| cx.peers.is_present(node));
         self.announce_copy(
             cx,
             id,
@@ -164,8 +165,9 @@ impl Replicas {
                 own.copying &= phase == Phase::Running;
                 own.yields = match phase {
                     Phase::Starting | Phase::Running => forced,
-                    // Keep yielding until this node has the new owner's files.
-                    _ => own.yields && !own.replica.follows,
+                    // Keep yielding until this node has the new owner's files. A node that has
+                    // been away may return with other ones.
+                    _ => own.yields && !own.replica.follows && has_peer,
                 };
             },
             fx,

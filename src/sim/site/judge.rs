@@ -8,11 +8,12 @@
 use super::faults::{CABLE, LAN, MachineFault, PortFault, SiteEvent, SiteFault};
 use super::{SECOND, SimSite, SiteLayout};
 use crate::data::Writes;
-use crate::disk::DISK;
+use crate::disk::{DISK, SimDisks};
 use crate::machine::{PendingInput, RunState};
 use crate::setup::Setup;
 use crate::world::Violation;
 use latido_core::group_input::GroupInput;
+use latido_core::outdating::StampVerdict::Diverged;
 use latido_core::outdating::{CopyInput, CopyState};
 use std::hash::{Hash, Hasher};
 
@@ -39,6 +40,8 @@ enum Merit {
 pub(super) struct SiteTruth {
     pub(super) is_blind: bool,
     merits: [Merit; 2],
+    /// A daemon has ended since the nodes last had a link.
+    is_new: [bool; 2],
     /// When the nodes last had a link, and when they last had the LAN between them.
     contact_at: u64,
     copied_at: u64,
@@ -114,7 +117,10 @@ impl SimSite {
         let (now, are_up) = (self.world.now, self.works(0) && self.works(1));
         let has_link = self.links(LAN) || self.links(CABLE);
         if has_link && are_up {
-            self.truth.contact_at = now;
+            (self.truth.contact_at, self.truth.is_new) = (now, [false; 2]);
+        }
+        for (is_new, machine) in self.truth.is_new.iter_mut().zip(&self.world.machines) {
+            *is_new |= machine.engine.is_none();
         }
         if self.links(LAN) && are_up {
             self.truth.copied_at = now;
@@ -134,6 +140,9 @@ impl SimSite {
         let is_cut =
             !is_heard(self, 0) && !is_heard(self, 1) || is_unheard(self, 0) || is_unheard(self, 1);
         self.truth.is_blind |= is_deciding && is_cut && self.feels_well(0) && self.feels_well(1);
+        if self.truth.is_blind {
+            self.world.data.ledger.excuse_all();
+        }
         let is_due = now >= self.truth.next_write_at;
         if is_due {
             self.truth.next_write_at = now + if self.disks.is_some() { 0 } else { 2 * SECOND };
@@ -175,14 +184,23 @@ impl SimSite {
 
     /// Checks that a settled site serves if it should, and notes which nodes deserve a proof now.
     pub(super) fn judge_settled(&mut self) -> Result<(), Violation> {
-        let is_reached = |node: &usize| self.works(*node) && self.port_fault(*node).is_none();
-        // Without a router, nothing shows which of the two has the dead port.
-        let is_hidden = |node| {
-            !self.has_router() && self.port_fault(node).is_some_and(|it| it != PortFault::Unplugged)
+        for node in [0, 1] {
+            // Without a router, nothing shows which of the two has the dead port.
+            let is_hidden = !self.has_router()
+                && self.port_fault(1 - node).is_some_and(|it| it != PortFault::Unplugged);
+            self.truth.merits[node] = if is_hidden { Merit::None } else { self.truth.merits[node] };
+        }
+        let deserves = |node: usize| {
+            let is_reached = self.works(node) && self.port_fault(node).is_none();
+            // A new daemon cannot tell the frames of a deaf peer from a recording (rule 14).
+            let is_deaf = |it| matches!(it, PortFault::Deaf | PortFault::Congested);
+            let is_held = self.truth.is_new[node] && self.port_fault(1 - node).is_some_and(is_deaf);
+            is_reached && self.truth.merits[node] != Merit::None && !is_held
         };
-        let deserves = |node: usize| self.truth.merits[node] != Merit::None && !is_hidden(1 - node);
-        if self.faults.is_empty() || !self.truth.is_blind && (0..2).filter(is_reached).any(deserves)
-        {
+        // An image with writes of its own looks like one side of a split brain (rule 22).
+        let is_split = |disks: SimDisks| disks.copies.iter().any(|it| it.verdict == Diverged);
+        let is_due = self.faults.is_empty() || !self.truth.is_blind && (0..2).any(deserves);
+        if is_due && !self.disks.is_some_and(is_split) {
             self.await_service("although a node deserves a proof")?;
         }
         if self.is_in_sync() {
@@ -192,7 +210,9 @@ impl SimSite {
             }
         } else if let Some(node) = (0..2).find(|node| self.serves(*node)) {
             self.truth.merits = [Merit::None; 2];
-            self.truth.merits[node] = Merit::Alone;
+            // While DRBD replicates, a stopped daemon could start and find its copy in sync.
+            let is_alone = self.disks.is_none_or(|disks| !disks.is_connected);
+            self.truth.merits[node] = if is_alone { Merit::Alone } else { Merit::InSync };
         }
         Ok(())
     }
@@ -241,7 +261,7 @@ impl SimSite {
 
     /// Hashes the truth, and how the copies relate to it.
     pub(super) fn hash_truth(&self, hasher: &mut impl Hasher) {
-        (self.truth.is_blind, self.truth.merits).hash(hasher);
+        (self.truth.is_blind, self.truth.merits, self.truth.is_new).hash(hasher);
         for node in [0, 1] {
             if let Some(disks) = self.disks {
                 let (own, theirs) = (disks.copies[node], disks.copies[1 - node].card);

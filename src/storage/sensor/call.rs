@@ -195,10 +195,12 @@ impl HandlerCall {
         let node = &self.node;
         let peer = report.nodes.iter().find(|peer| peer.name == *node)?;
         let is_proven = self.rule != Rule::Fencing || peer.fence.proof.is_some();
-        let is_gone = match peer.state.known()? {
-            // Silent or deaf, the peer must be unable to take over.
+        let state = peer.state.known()?;
+        let is_gone = match state {
+            // The peer must be unable to take over. One that hears us gets time to answer.
             _ if self.rule == Rule::AssumeDead && self.standing.has_begun => {
                 self.standing.evidence == CopyEvidence::LastWriter
+                    && (state != NodeState::Alive || now >= self.begun + IGNORED)
             }
             NodeState::Left => true,
             NodeState::Dead => is_proven,

@@ -300,17 +300,34 @@ fn admin_orders_persist_until_they_are_revoked() {
     assert_eq!(group_of(&status, "web").expect("it")["stopped_by_hand"], false);
 }
 
-#[test]
-fn a_hung_stop_is_reported() {
+/// A pair whose web server never stops, with `quorum` in that table.
+fn with_hung_stop(quorum: &str) -> Scene {
     let scene = Scene::pair();
     let hangs = "[\"{dir}/init.d\"], stop_timeout = \"1s\"";
-    scene.toml(&super::config("10s").replace("[\"{dir}/init.d\"]", hangs));
+    let config = super::config("10s").replace("[quorum]", &format!("[quorum]\n{quorum}"));
+    scene.toml(&config.replace("[\"{dir}/init.d\"]", hangs));
     for node in ["pi", "laptop"] {
         let script = "#!/bin/sh\nmark={dir}/run/on\ncase $1 in\nstart) : > $mark;;\n\
                       stop) sleep 60;;\nstatus) [ -e $mark ] || exit 3;;\nesac\n";
         scene.write(node, "init.d/httpd", script);
     }
     scene.start_and_settle();
+    scene
+}
+
+#[test]
+fn a_group_whose_stop_hangs_starts_nowhere_else() {
+    let scene = with_hung_stop("");
+    refused(&scene, "pi", &["standby", "--group", "web"], &["web is blocked on pi"]);
+    scene.wait_status("laptop", "a problem", |status| {
+        status["problems"].to_string().contains("blocked on pi").then_some(())
+    });
+    assert!(!scene.lab.node("laptop").dir().join("run/on").exists());
+}
+
+#[test]
+fn a_hung_stop_that_releases_its_group_is_reported() {
+    let scene = with_hung_stop("stop_failure = \"release\"");
     let words = ["web runs on laptop now", "failed to stop here", "may be running twice"];
     refused(&scene, "pi", &["standby", "--group", "web"], &words);
     for (node, place) in [("pi", "this"), ("laptop", "that")] {

@@ -49,18 +49,16 @@ fn the_service_uses_a_restored_database_and_its_later_writes_are_copied() {
 }
 
 #[test]
-fn set_up_names_a_database_unless_it_is_excluded() {
+fn set_up_refuses_a_database_unless_it_is_excluded() {
     let files = Files::strangers("manual");
     for path in ["/srv/ftp/notes", "/srv/ftp/cache.tmp"] {
         files.run("pi", &["sqlite3", path, "create table notes(text)"]);
     }
     files.write("pi", "text.db", &"x".repeat(4096));
     let (code, said) = files.scene.latido("pi", &["sync", "setup", "--dry-run"]);
-    assert!(
-        code == 0
-            && said.contains("SQLite database /srv/ftp/notes: use a volume")
-            && said.contains("on all nodes: ftp ("),
-        "{said}"
-    );
+    assert!(code == 1 && said.contains("SQLite database /srv/ftp/notes: use a volume"), "{said}");
     assert!(!said.contains("cache.tmp") && !said.contains("text.db"), "{said}");
+    files.run("pi", &["rm", "/srv/ftp/notes"]);
+    let (code, said) = files.scene.latido("pi", &["sync", "setup", "--dry-run"]);
+    assert!(code == 0 && said.contains("on all nodes: ftp ("), "{said}");
 }

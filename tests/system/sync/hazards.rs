@@ -24,15 +24,20 @@ fn databases_and_mapped_files_are_named_unless_they_are_silenced() {
 }
 
 #[test]
-fn a_user_with_another_id_is_named_until_the_advice_is_followed() {
+fn owners_are_matched_by_name_and_an_unknown_one_is_named() {
     let files = Files::stopped("manual", "");
-    files.sh("pi", &format!("{OWN_ETC}; useradd -rlN -u 701 notes; install -do notes ftp/notes"));
-    files.sh("laptop", &format!("{OWN_ETC}; useradd -rlN -u 702 notes"));
+    let add = "useradd -rlN -u 701 notes; useradd -rlN -u 703 wiki";
+    let own = "install -do notes ftp/notes; install -do wiki ftp/wiki";
+    files.sh("pi", &format!("{OWN_ETC}; {add}; {own}"));
+    let add = "useradd -rlN -u 702 notes; useradd -rlN -u 703 guest";
+    files.sh("laptop", &format!("{OWN_ETC}; {add}"));
     files.start();
-    let advice = "usermod -u 701 notes";
-    files.has_problem("laptop", advice);
-    files.sh("laptop", &format!("mount -t tmpfs none /var/log; {advice}"));
-    files.has_no_problem("laptop", "UID");
+    files.has_problem("laptop", "belongs to wiki on pi, but to guest here");
+    assert_eq!(files.sh("laptop", "stat -c %u ftp/notes").trim(), "702");
+    files.sh("laptop", "useradd -rlN -u 704 wiki");
+    files.scene.latido("laptop", &["sync", "now"]);
+    files.has_no_problem("laptop", "belongs to wiki");
+    assert_eq!(files.sh("laptop", "stat -c %u ftp/wiki").trim(), "704");
 }
 
 #[test]
