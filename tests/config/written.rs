@@ -16,7 +16,8 @@ initial_dead = "20s"
 failback_delay = "3s"
 [quorum]
 rule = "assume-dead"
-stop_failure = "block"
+stop_failure = "release"
+allow_shared_disks = true
 probe = false
 [references]
 hosts = ["10.0.0.1", ["10.0.0.2", "gate.lan"]]
@@ -206,6 +207,7 @@ lag = "5m"
 kept_for = "168h"
 kept_mib = 512
 when_unsure = "serve"
+numeric_ids = true
 bwlimit = 2048
 no_warn = ["*.sqlite", "/cache/"]
 hosts = ["10.0.0.1", "b.lan"]

@@ -1,5 +1,5 @@
 //! The faults of a site, and what they do to its machines and cables.
-use super::{SECOND, SimSite, SiteLayout};
+use super::{PairSite, SECOND, SiteLayout};
 use crate::data::DataFault;
 use crate::fault::Fault;
 use crate::last_writer::{RecordedStop, SimRecord};
@@ -64,7 +64,7 @@ pub(super) enum SiteEvent {
     Repair(SiteFault),
 }
 
-impl SimSite {
+impl PairSite {
     /// Each repair, and each fault of a part that still works.
     pub(super) fn next_events(&self) -> Vec<SiteEvent> {
         use MachineFault::*;

@@ -6,7 +6,7 @@
 //!    were lost at a time when neither node could see a fault of its own.
 //! 2. If clients reach a node that deserves a proof, the group is served in time.
 use super::faults::{CABLE, LAN, MachineFault, PortFault, SiteEvent, SiteFault};
-use super::{SECOND, SimSite, SiteLayout};
+use super::{PairSite, SECOND, SiteLayout};
 use crate::data::Writes;
 use crate::disk::{DISK, SimDisks};
 use crate::machine::{PendingInput, RunState};
@@ -66,7 +66,7 @@ impl SiteTruth {
     }
 }
 
-impl SimSite {
+impl PairSite {
     fn works(&self, node: usize) -> bool {
         self.world.is_working(node)
     }
@@ -130,10 +130,10 @@ impl SimSite {
                 .for_each(|it| _ = (*it == Merit::Alone).then(|| *it = Merit::None));
         }
         let is_deciding = now < self.truth.contact_at + DECIDING;
-        let is_heard = |site: &mut SimSite, from: usize| {
+        let is_heard = |site: &mut PairSite, from: usize| {
             (0..site.world.setup.links).any(|link| site.world.connects(link, from, 1 - from))
         };
-        let is_unheard = |site: &mut SimSite, node: usize| {
+        let is_unheard = |site: &mut PairSite, node: usize| {
             (!site.works(node) || site.port_fault(node) == Some(PortFault::Deaf))
                 && !is_heard(site, 1 - node)
         };

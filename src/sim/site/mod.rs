@@ -74,7 +74,7 @@ pub struct SiteCounts {
 }
 
 #[derive(Clone)]
-struct SimSite {
+struct PairSite {
     world: World,
     /// What is left of the bounds.
     bounds: SiteBounds,
@@ -90,9 +90,9 @@ struct SimSite {
     story: Vec<(SiteEvent, u64)>,
 }
 
-impl SimSite {
+impl PairSite {
     /// A pair that has served for a while, and whose images were taken earlier.
-    fn new(bounds: SiteBounds) -> Result<SimSite, Violation> {
+    fn new(bounds: SiteBounds) -> Result<PairSite, Violation> {
         let has_cable = bounds.layout == SiteLayout::Serial;
         let mut world = World::new(Setup {
             links: 1 + usize::from(has_cable),
@@ -116,7 +116,7 @@ impl SimSite {
         }
         let (images, queries, truth) = Default::default();
         let (faults, story) = (Vec::new(), Vec::new());
-        let mut site = SimSite { world, bounds, disks, faults, images, queries, truth, story };
+        let mut site = PairSite { world, bounds, disks, faults, images, queries, truth, story };
         site.run_for(SETTLING)?;
         for node in [1, 0] {
             let cut = SiteFault::Machine(1 - node, MachineFault::PowerCut);
@@ -217,6 +217,6 @@ impl SimSite {
 /// The first [`Violation`], with the events that led to it.
 pub fn search(bounds: SiteBounds) -> Result<SiteCounts, Violation> {
     let (mut seen, mut counts) = (HashSet::new(), SiteCounts::default());
-    SimSite::new(bounds)?.explore(&mut seen, &mut counts)?;
+    PairSite::new(bounds)?.explore(&mut seen, &mut counts)?;
     Ok(SiteCounts { states: seen.len(), ..counts })
 }

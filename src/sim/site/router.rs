@@ -1,6 +1,6 @@
 //! The engine's thread that asks the router, with the pauses of the real one.
 use super::faults::LAN;
-use super::{SECOND, SimSite, SiteLayout, TICK};
+use super::{PairSite, SECOND, SiteLayout, TICK};
 use crate::machine::PendingInput;
 use crate::setup::Setup;
 use latido_core::group_input::{GroupInput, LanReach};
@@ -18,7 +18,7 @@ pub(super) struct SimQueries {
     reported: LanReach,
 }
 
-impl SimSite {
+impl PairSite {
     pub(super) fn ask_router(&mut self, node: usize) {
         let (now, group) = (self.world.now, Setup::group(0));
         let answers = self.has_router() && self.port_fault(node).is_none();

@@ -40,8 +40,19 @@ impl HandlerResult {
     }
 
     /// The refusal of a copy that may lack writes.
-    pub(super) fn refused(objection: CopyObjection, peer: &str) -> HandlerResult {
+    pub(super) fn refused(
+        objection: CopyObjection,
+        (peer, data): (&str, &DrbdResource),
+        report: Option<&Report>,
+    ) -> HandlerResult {
+        let is_used_there = |report: &Report| {
+            report.nodes.iter().any(|it| it.name == peer && it.state == NodeState::Alive)
+                && groups_with(report, &data.name).any(|it| it.owner.as_deref() == Some(peer))
+        };
         let why = match objection {
+            CopyObjection::NoProof if !data.primary && report.is_some_and(is_used_there) => {
+                return HandlerResult::new(PRIMARY, format!("{peer} is primary"));
+            }
             CopyObjection::Doubt(CopyDoubt::GaveWay) => {
                 format!("this copy has given way to that of {peer}")
             }
@@ -106,7 +117,7 @@ impl HandlerCall {
         if let Err(objection @ (CopyObjection::Doubt(_) | CopyObjection::NoProof)) =
             self.judge(data, true, Assurance::Current)
         {
-            return Some(HandlerResult::refused(objection, &self.node));
+            return Some(HandlerResult::refused(objection, (&self.node, data), report));
         }
         if reply != DiskReply::Ignored {
             self.ignored = None;

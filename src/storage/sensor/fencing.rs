@@ -336,7 +336,8 @@ impl DrbdFencing {
                 self.pairs[index].deferred.push((conn, end));
             }
             Err(objection) => {
-                let verdict = HandlerResult::refused(objection, &self.pairs[index].node.1);
+                let (peer, report) = (&*self.pairs[index].node.1, self.engine.status());
+                let verdict = HandlerResult::refused(objection, (peer, data), report.as_deref());
                 self.note_verdict(index, data, &verdict);
                 self.end(conn, &verdict);
             }

@@ -4,7 +4,7 @@ use crate::drbd::{DrbdPeer, DrbdResource};
 use latido_config::Rule;
 use latido_core::outdating::{Assurance, CopyDoubt, CopyStanding, CopyState};
 use latido_core::proofs::{
-    CopyEvidence, CopyFacts, CopyObjection, CopyProof, ServeFacts, may_serve,
+    CopyEvidence, CopyObjection, CopyProof, ServeFacts, ServedCopy, may_serve,
 };
 use latido_messages::{Message, msg};
 
@@ -31,7 +31,7 @@ pub(super) fn judge_call(
     may_serve(ServeFacts {
         rule,
         evidence,
-        copy: CopyFacts::Disk { state, doubt, is_writing, assurance },
+        copy: ServedCopy::Disk { state, doubt, is_writing, assurance },
     })
 }
 
@@ -68,7 +68,7 @@ pub(super) fn problem(
 ) -> Option<Message> {
     let CopyStanding { doubt, evidence, is_peer_gone: is_gone, .. } = state.standing;
     let (assurance, state, name) = (state.votes.expected, data.copy_state(), &data.name);
-    let copy = CopyFacts::Disk { state, doubt, is_writing: false, assurance };
+    let copy = ServedCopy::Disk { state, doubt, is_writing: false, assurance };
     let why = match may_serve(ServeFacts { rule, evidence, copy }) {
         _ if data.primary || data.peers.len() != 1 => return None,
         Ok(_) | Err(CopyObjection::Unusable | CopyObjection::Unanswered) => return None,

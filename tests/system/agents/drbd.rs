@@ -181,8 +181,8 @@ fn the_peer_is_outdated_over_a_serial_line_and_gets_no_group_until_it_is_connect
     assert_eq!(handler(&scene, "pi").0, 3);
     let (code, said) = handler(&scene, "laptop");
     // The reason depends on whether it has heard yet that pi writes alone.
-    let reasons = ["not known to be up to date", "has given way"];
-    assert!(code == 1 && reasons.iter().any(|it| said.contains(it)), "{code}: {said}");
+    let reasons = ["not known to be up to date", "has given way", "pi is primary"];
+    assert!([1, 6].contains(&code) && reasons.iter().any(|it| said.contains(it)), "{code}: {said}");
 
     for node in ["pi", "laptop"] {
         set(&scene, node, &CONNECTED);

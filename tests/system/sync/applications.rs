@@ -72,6 +72,7 @@ fn cut_while_busy(files: &Files, random: &mut Random) -> u64 {
     let copied = rounds(files, standby);
     if random.chance(200_000) {
         files.blackout();
+        files.serve_when_unsure();
         files.boot(standby);
     } else {
         files.cut(owner);

@@ -34,6 +34,9 @@ fn diverged(files: &Files) -> &'static str {
     files.part(false);
     let winner = files.calm();
     NODES.iter().for_each(|node| files.has_problem(node, "conflict copies"));
+    // A new file conflicts with nothing.
+    let loser = other(winner);
+    NODES.iter().for_each(|node| files.has(node, &format!("photos-{loser}/new"), Some(loser)));
     winner
 }
 
@@ -54,7 +57,7 @@ fn conflict_copies_are_a_problem_and_a_notification_until_they_are_acknowledged(
     );
     assert_eq!(files.kept_command(winner, &["--acknowledge", "--all-nodes"]).0, 0);
     NODES.iter().for_each(|node| files.has_no_problem(node, "conflict copies"));
-    assert_eq!(files.kept(other(winner)).len(), 4, "they stay until they expire");
+    assert_eq!(files.kept(other(winner)).len(), 3, "they stay until they expire");
 }
 
 #[test]
@@ -64,7 +67,8 @@ fn a_merge_takes_what_only_one_side_has_changed() {
     let loser = other(winner);
     let plan = files.resolve(winner, &["--merge", "--dry-run"]);
     assert!(plan.contains(&format!("restore  /srv/ftp/edited-by-{loser}")), "{plan}");
-    assert!(!files.disk(winner, &format!("photos-{loser}/new")).exists(), "it was a dry run");
+    let edited = fs::read_to_string(files.disk(winner, &format!("edited-by-{loser}")));
+    assert_eq!(edited.expect("read"), "before", "it was a dry run");
     files.resolve(loser, &["--merge"]);
     for node in NODES {
         files.has(node, "both", Some(winner));
@@ -82,6 +86,10 @@ fn a_merge_takes_what_only_one_side_has_changed() {
 #[test]
 fn a_merge_is_refused_until_the_copies_have_been_compared() {
     let files = Files::pair("manual");
+    for node in NODES {
+        files.write("pi", &format!("from-{node}"), "before");
+        files.has("laptop", &format!("from-{node}"), Some("before"));
+    }
     files.settled("pi");
     split(&files);
     for node in NODES {
@@ -131,12 +139,12 @@ fn a_directory_is_restored_from_either_node() {
     let winner = diverged(&files);
     let loser = other(winner);
     let (code, said) =
-        files.kept_command(winner, &["--restore", &format!("/srv/ftp/photos-{loser}")]);
+        files.kept_command(winner, &["--restore", &format!("/srv/ftp/directory-on-{loser}")]);
     assert_eq!(code, 0, "{said}");
     let (code, said) = files.kept_command(loser, &["--restore", "/srv/ftp/both"]);
     assert_eq!(code, 0, "{said}");
     for node in NODES {
-        files.has(node, &format!("photos-{loser}/new"), Some(loser));
+        files.has(node, &format!("directory-on-{loser}/file"), Some("inside"));
         files.has(node, "both", Some(loser));
     }
 }

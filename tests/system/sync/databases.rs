@@ -60,5 +60,5 @@ fn set_up_refuses_a_database_unless_it_is_excluded() {
     assert!(!said.contains("cache.tmp") && !said.contains("text.db"), "{said}");
     files.run("pi", &["rm", "/srv/ftp/notes"]);
     let (code, said) = files.scene.latido("pi", &["sync", "setup", "--dry-run"]);
-    assert!(code == 0 && said.contains("on all nodes: ftp ("), "{said}");
+    assert!(code == 0 && said.contains("ftp runs on pi"), "{said}");
 }

@@ -8,6 +8,7 @@ pub(super) const OWN_ETC: &str = "mkdir etc; cp -a /etc/. etc; mount --bind etc 
 #[test]
 fn databases_and_mapped_files_are_named_unless_they_are_silenced() {
     let files = Files::stopped("manual", "no_warn = [\"*.old\", \"/srv/ftp/b\"]\n");
+    files.start();
     files.sh(
         "pi",
         "cd ftp; for name in a.old b notes; do sqlite3 $name 'create table t(x)'; done
@@ -15,7 +16,6 @@ fn databases_and_mapped_files_are_named_unless_they_are_silenced() {
          setsid -f /usr/bin/python3 -c 'import mmap, signal; m = mmap.mmap(3, 0); signal.pause()' \\
              3<>counter >/dev/null 2>&1",
     );
-    files.start();
     files.has_problem("pi", "SQLite database /srv/ftp/notes: use a volume");
     files.has_problem("pi", "notes*");
     files.has_problem("pi", "unknown whether the copies of /srv/ftp/counter are up to date");

@@ -93,6 +93,7 @@ fn has_event(files: &Files, node: &str, words: &str) {
 fn serves_image_alone(files: &Files, node: &str, parts: &[&str]) {
     files.blackout();
     restore(files, node, parts);
+    files.serve_when_unsure();
     files.boot(node);
     files.scene.settled("ftp", node);
 }
@@ -148,6 +149,18 @@ fn an_old_owner_is_filled_again_whether_it_boots_after_with_or_before_its_peer()
     has_event(&files, "pi", "went back in time");
 }
 
+#[test]
+fn an_image_that_starts_alone_waits_for_its_peer() {
+    let files = imaged_on_monday("auto", "pi");
+    files.blackout();
+    restore(&files, "pi", &CARD);
+    files.boot("pi");
+    files.has_problem("pi", "laptop may have newer files");
+    assert_eq!(super::scene::owner(&files.scene.status("pi")), None);
+    files.boot("laptop");
+    has_fridays_files(&files);
+}
+
 /// The image is from the middle of an epoch, and then gets more writes than it lacks.
 #[test]
 fn an_image_that_has_served_alone_overwrites_nothing() {
@@ -196,6 +209,7 @@ fn an_image_of_a_side_that_has_lost_does_not_win_later() {
     change(&files, "pi", "echo monday >offer; echo tuesday >prices; touch a b");
     files.cut("pi");
     take_image(&files, "pi");
+    files.serve_when_unsure();
     files.boot("laptop");
     files.scene.settled("ftp", "laptop");
     change(&files, "laptop", "echo friday >prices; echo friday >order; touch c");

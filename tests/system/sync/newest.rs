@@ -86,7 +86,7 @@ fn a_renamed_group_still_runs_on_the_newest_files() {
 
 #[test]
 fn a_node_that_starts_alone_says_so_and_gives_way_to_newer_files() {
-    let files = after_a_week("");
+    let files = after_a_week("when_unsure = \"serve\"\n");
     files.boot("pi");
     files.scene.settled("ftp", "pi");
     files.has_problem("pi", "laptop may have newer ones");
@@ -108,21 +108,23 @@ fn a_week_of_uploads_beats_a_start_up_note() {
         copies.any(|copy| copy["relation"] == "older").then_some(())
     });
     files.cut("pi");
+    files.serve_when_unsure();
     files.boot("laptop");
     files.scene.settled("ftp", "laptop");
     files.sh("laptop", "chown root ftp/photo-*");
     files.upload("started", "today");
     files.boot("pi");
     files.has("laptop", "week/aa", Some("1\n"));
+    NODES.iter().for_each(|node| files.has(node, "incoming/started", Some("today")));
     files.calm();
-    assert_eq!(NODES.map(|node| files.saved_texts(node)), [vec![], vec!["today"]]);
+    assert_eq!(NODES.map(|node| files.conflicts(node)), [[], []]);
 }
 
 #[test]
 fn a_node_that_is_to_wait_serves_only_when_a_person_says_so() {
-    let files = after_a_week("when_unsure = \"wait\"\n");
+    let files = after_a_week("");
     files.boot("pi");
-    files.has_problem("pi", "`when_unsure` is set to wait");
+    files.has_problem("pi", "laptop may have newer files");
     assert_eq!(owner(&files.scene.status("pi")), None);
     files.resolve("pi", &["--keep", "pi"]);
     files.scene.settled("ftp", "pi");

@@ -88,6 +88,7 @@ fn a_directory_that_is_emptied_at_a_boot_does_not_keep_the_site_down() {
     files.blackout();
     let sessions = files.disk("pi", "../sessions");
     fs::remove_dir_all(&sessions).and(fs::create_dir(&sessions)).expect("emptied");
+    files.serve_when_unsure();
     files.boot("pi");
     files.upload("order", "17");
     files.boot("laptop");

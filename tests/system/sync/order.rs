@@ -13,6 +13,7 @@ fn nothing_is_deleted_or_replaced_before_earlier_files_have_arrived() {
         files.start();
         was_away.then(|| files.cut("laptop"));
         files.sh("pi", REPACK);
+        was_away.then(|| files.serve_when_unsure());
         was_away.then(|| files.boot("laptop"));
         files.scene.wait("a part of the new file", || {
             files.sh("laptop", "find ftp -size +600k 2>/dev/null || true").pop()
@@ -124,6 +125,7 @@ fn a_standby_that_loses_power_while_it_deletes_most_files_still_serves() {
     files.blackout();
     // The state just after a commit, and during one on a full disk: there is no journal.
     let _ = fs::remove_dir_all(files.disk("laptop", ".latido-sync"));
+    files.serve_when_unsure();
     files.boot("laptop");
     files.scene.settled("ftp", "laptop");
     files.has("laptop", "index", Some("kept\n"));

@@ -81,6 +81,14 @@ impl Files {
         }
     }
 
+    /// Lets each node serve its files without proof, from its next start.
+    pub(crate) fn serve_when_unsure(&self) {
+        let text = fs::read_to_string(self.scene.lab.node("pi").dir().join("latido.toml"));
+        if !text.expect("read").contains("when_unsure") {
+            self.configure("[[sync]]\n", "[[sync]]\nwhen_unsure = \"serve\"\n");
+        }
+    }
+
     /// Starts both daemons, sets them up, and waits for the first copy.
     pub(crate) fn start(&self) {
         self.scene.start_all();

@@ -41,7 +41,8 @@ fn a_shutdown_reports_what_it_could_not_copy_and_the_files_return_with_their_nod
     let files = blocked();
     let (code, said) = files.scene.latido("pi", &["stop"]);
     assert!(code == 0 && said.contains("not all files of ftp were copied"), "{said}");
-    files.scene.settled("ftp", "laptop");
+    files.has_problem("laptop", "pi may have newer files");
+    assert_eq!(super::scene::owner(&files.scene.status("laptop")), None);
     files.block("pi", false);
     files.scene.start("pi");
     files.has("laptop", "incoming/order", Some("17\n"));

@@ -22,6 +22,9 @@ const FAULTS: usize = 5;
 const MISHAPS: usize = 3;
 /// A file that no client changes. A node that lacks it has not received the files.
 const ANCHOR: &str = "anchor";
+/// The reasons for which a node that is alone may wait.
+const INCOMPLETE: &str = "does not have all its files";
+const UNPROVEN: &str = "may have newer files";
 
 #[test]
 fn random_days_lose_no_write_and_say_what_the_client_sees() {
@@ -69,6 +72,8 @@ struct Day {
     /// The nodes have lost contact at some point since the last check.
     apart: bool,
     split: bool,
+    /// There has been no fault since the last check.
+    is_settled: bool,
     /// The nodes with a blocked port, a full disk and a wiped disk, respectively.
     blocked: Option<&'static str>,
     full: Option<&'static str>,
@@ -101,6 +106,7 @@ impl Day {
             written: 0,
             apart: false,
             split: false,
+            is_settled: false,
             blocked: None,
             full: None,
             wiped: None,
@@ -116,6 +122,8 @@ impl Day {
                 day.work();
                 day.mishap();
             }
+            day.files.calm();
+            day.is_settled = true;
             for _ in 0..FAULTS {
                 day.work();
                 day.fault();
@@ -216,6 +224,7 @@ impl Day {
             "power" if both => self.cut(node),
             "power" => self.boot_all(),
             "blackout" => {
+                self.is_settled = false;
                 NODES.iter().for_each(|node| _ = self.files.scene.lab.node(node).freeze());
                 NODES.iter().for_each(|node| self.cut(node));
                 match self.random.below(3) {
@@ -240,18 +249,20 @@ impl Day {
 
     /// Waits until each node without a peer either serves, or reports that its files prevent that.
     fn take_over(&mut self) {
+        // A settled pair survives the loss of one node.
+        let is_first = std::mem::take(&mut self.is_settled);
         let alone = |node: &&str| self.is_on(node) && (self.split || !self.is_on(other(node)));
         for node in NODES.into_iter().filter(alone).collect::<Vec<_>>() {
             self.apart = true;
-            let serves =
-                self.files.scene.wait_status(node, "it serves or says why not", |status| {
-                    let group = group_of(status, "ftp")?;
-                    let waits =
-                        status["problems"].to_string().contains("does not have all its files");
-                    (group["local"] == "running" || waits).then_some(!waits)
-                });
-            let disk = self.disk(node);
-            assert!(serves || self.wiped == Some(node), "{node} has files, and does not serve");
+            let why_not = self.files.scene.wait_status(node, "it serves or says why not", |it| {
+                let problems = it["problems"].to_string();
+                let why = [INCOMPLETE, UNPROVEN].into_iter().find(|why| problems.contains(why));
+                let serves = group_of(it, "ftp")?["local"] == "running";
+                (serves || why.is_some()).then_some(why.filter(|_| !serves))
+            });
+            let (serves, disk) = (why_not.is_none(), self.disk(node));
+            assert!(why_not != Some(INCOMPLETE) || self.wiped == Some(node), "{node} has files");
+            assert!(why_not != Some(UNPROVEN) || !is_first, "{node} has seen its peer go");
             if serves && !self.is_on(other(node)) && disk.contains_key(ANCHOR) {
                 self.ledger.taken_over(&disk);
             }
