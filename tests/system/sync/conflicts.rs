@@ -136,16 +136,23 @@ fn keeping_the_loser_brings_all_its_files_back_and_saves_the_others() {
 #[test]
 fn a_directory_is_restored_from_either_node() {
     let files = Files::pair("manual");
-    let winner = diverged(&files);
-    let loser = other(winner);
-    let (code, said) =
-        files.kept_command(winner, &["--restore", &format!("/srv/ftp/directory-on-{loser}")]);
-    assert_eq!(code, 0, "{said}");
-    let (code, said) = files.kept_command(loser, &["--restore", "/srv/ftp/both"]);
-    assert_eq!(code, 0, "{said}");
+    let names = ["photos/one", "photos/two", "both"];
+    names.iter().for_each(|name| files.write("pi", name, "before"));
+    files.calm();
+    split(&files);
     for node in NODES {
-        files.has(node, &format!("directory-on-{loser}/file"), Some("inside"));
-        files.has(node, "both", Some(loser));
+        names.iter().for_each(|name| files.write(node, name, node));
+    }
+    files.part(false);
+    let winner = files.calm();
+    let loser = other(winner);
+    NODES.iter().for_each(|node| files.has_problem(node, "conflict copies"));
+    for (node, path) in [(winner, "/srv/ftp/photos"), (loser, "/srv/ftp/both")] {
+        let (code, said) = files.kept_command(node, &["--restore", path]);
+        assert_eq!(code, 0, "{said}");
+    }
+    for node in NODES {
+        names.iter().for_each(|name| files.has(node, name, Some(loser)));
     }
 }
 
