@@ -77,7 +77,7 @@ fn a_path_that_stays_silent_beside_one_that_works_is_a_warning() {
     let (outcome, dirs) =
         heartbeats("bcast eth0\nserial /dev/ttyS0", "serial /dev/ttyS1\nudpport 695\nbcast eth0");
     assert!(!outcome.failed(), "{}", outcome.text(false));
-    let checked = Loaded::from(outcome.checked[1].1.clone());
+    let checked = outcome.checked[1].1.clone();
     let found = find(&checked, "UDP port 694");
     assert_eq!((found.severity, found.line), (Severity::Warning, 2), "{found}");
     assert!(found.file.starts_with(&dirs[1].0) && found.message.contains("UDP port 695"));

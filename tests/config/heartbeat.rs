@@ -321,7 +321,7 @@ fn an_unusable_group_does_not_block_the_others() {
         let loaded = dir.load();
         assert!(good(&loaded).groups.len() == 2, "a daemon serves the first one: {line}");
         let outcome = check(vec![ConfigSource::Heartbeat(dir.0.to_path_buf())]);
-        let checked = &Loaded::from(outcome.checked[0].1.clone());
+        let checked = &outcome.checked[0].1.clone();
         let found = find(checked, "no node can serve this group");
         assert!(found.is_error() && found.line == 2, "{line}: {}", said(checked));
         assert!(found.cure.contains(cure), "{line}: {}", said(checked));

@@ -18,7 +18,7 @@ use faults::{MachineFault, SiteEvent, SiteFault};
 use judge::SiteTruth;
 use latido_core::id::LinkSet;
 use router::SimQueries;
-use std::collections::HashSet;
+use std::collections::BTreeSet;
 use std::hash::{DefaultHasher, Hash, Hasher};
 
 const SECOND: u64 = 1_000_000;
@@ -180,7 +180,7 @@ impl PairSite {
     }
 
     /// Tries each next event. The first violation ends the search.
-    fn explore(&self, seen: &mut HashSet<u64>, counts: &mut SiteCounts) -> Result<(), Violation> {
+    fn explore(&self, seen: &mut BTreeSet<u64>, counts: &mut SiteCounts) -> Result<(), Violation> {
         for event in self.next_events() {
             let pauses = HASTE.into_iter().filter(|_| self.bounds.hasty > 0);
             for pause in [SETTLING].into_iter().chain(pauses) {
@@ -216,7 +216,7 @@ impl PairSite {
 /// # Errors
 /// The first [`Violation`], with the events that led to it.
 pub fn search(bounds: SiteBounds) -> Result<SiteCounts, Violation> {
-    let (mut seen, mut counts) = (HashSet::new(), SiteCounts::default());
+    let (mut seen, mut counts) = (BTreeSet::new(), SiteCounts::default());
     PairSite::new(bounds)?.explore(&mut seen, &mut counts)?;
     Ok(SiteCounts { states: seen.len(), ..counts })
 }
