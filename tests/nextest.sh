@@ -14,7 +14,7 @@ MOST_REPEATED=10
 TWO_OWNERS='TWO OWNERS|HoldingStats \{ both: [1-9]'
 # In the tests of replication, every failure except a timeout may be lost data. So may a timeout
 # while waiting for a file's content.
-DATA_TESTS='^latido-sync |^latido::system (sync|storage|copiers|machines::drbd)::|::uploads_survive_|::no_accepted_mail_'
+DATA_TESTS='^latido-sync |^latido::system (sync|storage|copiers|machines::drbd)::|::uploads_survive_'
 TIMEOUT='timed out after|test timeout'
 FILE_CONTENT=' to be (Some|None)|the same files on both nodes'
 

@@ -45,7 +45,8 @@ serve </dev/tty1 &
 # Only the servers' units, and no init scripts: reading the others takes seconds here.
 mkdir /run/units /run/generators
 cd /lib/systemd/system
-cp -a nfs* rpc* proc-fs-nfsd.mount ?mbd.service postgresql*.service \
+cp -a nfs* rpc* proc-fs-nfsd.mount ?mbd.service postgresql*.service postfix*.service \
+    dovecot.service \
     systemd-journald.* systemd-journald-dev-log.socket \
     basic.target network*.target nss-lookup.target /run/units
 printf '[Unit]\nWants=systemd-journald.service systemd-journald-dev-log.socket\n' \

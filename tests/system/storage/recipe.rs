@@ -24,6 +24,10 @@ impl Page {
         Page(std::fs::read_to_string(repository(path)).expect("the page"))
     }
 
+    pub(crate) fn text(&self) -> &str {
+        &self.0
+    }
+
     /// The first fenced block after these words.
     pub(crate) fn block(&self, after: &str) -> &str {
         let (_, rest) =

@@ -167,6 +167,21 @@ impl Site {
         self.switch(&format!("ip link set crossover{node} {master}"));
     }
 
+    /// Drops one direction of a node's LAN port: `iifname` what it sends, `oifname` what it gets.
+    pub(super) fn drop_frames(&self, node: usize, direction: &str, is_dropped: bool) {
+        let hook = if direction == "iifname" { "prerouting" } else { "postrouting" };
+        let chain = format!("type filter hook {hook} priority 0; {direction} lan{node} drop;");
+        self.switch(&match is_dropped {
+            true => format!("nft 'table bridge fault {{ chain port {{ {chain} }}; }}'"),
+            false => "nft delete table bridge fault".to_owned(),
+        });
+    }
+
+    /// Pauses a machine, as a virtual machine's host does, or resumes it.
+    pub(super) fn set_paused(&self, machine: usize, is_paused: bool) {
+        self.kernels[machine].set_paused(is_paused);
+    }
+
     /// Limits what the LAN's switch sends to a machine.
     pub(super) fn limit_lan(&self, machine: usize, mbit_per_second: u32) {
         let limit = format!("tbf rate {mbit_per_second}mbit burst 128k latency 30ms");
@@ -210,7 +225,8 @@ impl Site {
         ["nsenter".to_owned(), format!("--net=/proc/{}/ns/net", self.switches.id())]
     }
 
-    fn switch(&self, line: &str) {
+    /// Runs a shell command on the switches.
+    pub(super) fn switch(&self, line: &str) {
         let [program, place] = self.enter();
         let done = Command::new(program).args([&place, "sh", "-c", line]).output();
         assert!(done.as_ref().is_ok_and(|done| done.status.success()), "{line}: {done:?}");

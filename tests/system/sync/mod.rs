@@ -15,6 +15,7 @@ mod paths;
 mod scene;
 mod single_files;
 mod slow;
+mod small_site;
 mod switchover;
 mod takeover;
 mod upgrade;

@@ -10,6 +10,7 @@ pub mod dice;
 pub mod memory;
 pub mod safety;
 mod scripts;
+pub mod small_site;
 pub mod stalls;
 mod status;
 mod traffic;

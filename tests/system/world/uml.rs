@@ -7,6 +7,7 @@
 //! The kernel's modules are in /usr/lib/uml/modules. They do not include WireGuard, so wg-quick
 //! runs `wireguard-go`, and nftables supports only the `bridge` family.
 use latido_testing::{TempDir, repository, wait_for};
+use rustix::process::{Pid, Signal, kill_process};
 use rustix::thread::{CpuSet, sched_getaffinity};
 use std::fs::{self, File};
 use std::io::Write;
@@ -141,6 +142,17 @@ impl Kernel {
             let _ = process.kill();
             let _ = process.wait();
         }
+    }
+
+    /// Stops or continues the kernel, which is the first process of that name below ours.
+    pub fn set_paused(&self, is_paused: bool) {
+        let mut pid = self.process.as_ref().expect("it is on").id().to_string();
+        while !text(format!("/proc/{pid}/comm").into()).starts_with("linux") {
+            let children = text(format!("/proc/{pid}/task/{pid}/children").into());
+            pid = children.split_whitespace().next().expect("the kernel").to_owned();
+        }
+        let pid = Pid::from_raw(pid.parse().expect("a PID")).expect("a PID");
+        kill_process(pid, if is_paused { Signal::STOP } else { Signal::CONT }).expect("a signal");
     }
 
     pub fn is_off(&mut self) -> bool {

@@ -24,7 +24,9 @@ fn figures_of_commits() {
     site.does(0, "drbdadm primary r0 && mkfs.ext4 -q -b 4096 -E nodiscard /dev/drbd0");
     site.does(0, "mkdir /srv/hand && mount -o noatime /dev/drbd0 /srv/hand");
     let volumes = r#"resources = [
-        { volume = "/srv/device", device = "/dev/ubdb" }, { volume = "/srv/file", size = "64MiB" }]"#;
+        { volume = "/srv/device", device = "/dev/ubdb", flush = "second" },
+        { volume = "/srv/file", size = "64MiB", flush = "second" },
+        { volume = "/srv/always", size = "64MiB" }]"#;
     set_resources(&site, volumes);
     site.does(0, CREATE);
     let rate = |name: &str| {
@@ -35,9 +37,14 @@ fn figures_of_commits() {
         site.does(0, &format!("{rows} | sqlite3 -bail -cmd '{settings}' /srv/{name}/db"));
         f64::from(COMMITS) / begun.elapsed().as_secs_f64()
     };
-    let runs = Vec::from_iter((0..RUNS).map(|_| ["hand", "device", "file"].map(rate)));
-    let rates = [0, 1, 2].map(|kind| median(runs.iter().map(|run| run[kind]).collect()));
-    let names = ["DRBD set up by hand on a disk", "a volume on a `device`", "a volume in a file"];
+    let runs = Vec::from_iter((0..RUNS).map(|_| ["hand", "device", "file", "always"].map(rate)));
+    let rates = [0, 1, 2, 3].map(|kind| median(runs.iter().map(|run| run[kind]).collect()));
+    let names = [
+        "DRBD set up by hand on a disk",
+        "a volume on a `device`, with `flush = \"second\"`",
+        "a volume in a file, with `flush = \"second\"`",
+        "a volume in a file, with the default `flush`",
+    ];
     for (name, rate) in names.iter().zip(rates) {
         println!("| {name} | {rate:.0} | {:.2} |", rate / rates[0]);
     }

@@ -7,3 +7,4 @@ mod paths;
 mod recipes;
 mod resync;
 mod scene;
+mod small_site;

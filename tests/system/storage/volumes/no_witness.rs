@@ -10,8 +10,8 @@ use std::process::Child;
 const SERVE: &str = "latido volume serve app";
 
 /// A database behind a floating address, and its client.
-struct Service {
-    database: Database,
+pub(super) struct Service {
+    pub(super) database: Database,
     /// It ends when its standard input is closed.
     _client: Child,
 }
@@ -21,7 +21,7 @@ impl Service {
         Service::with_boot_script("")
     }
 
-    fn with_boot_script(script: &str) -> Service {
+    pub(super) fn with_boot_script(script: &str) -> Service {
         let files = [("/server.py", include_str!("server.py"))];
         let kit = Kit { files: &files, script, ..without_witness() };
         let database = before_create(&kit, IN_A_FILE);
@@ -49,7 +49,7 @@ impl Service {
     }
 
     /// The node has the network, and its peer is gone, but it refuses the group and says why.
-    fn waits_for_its_peer(&self, node: usize, why: &str) {
+    pub(super) fn waits_for_its_peer(&self, node: usize, why: &str) {
         self.database.site.until(node, why, &|status| {
             let (group, problems) = (&status["groups"][0], status["problems"].to_string());
             let is_up = group["local"] == "starting" || group["local"] == "running";

@@ -76,3 +76,36 @@ fn postgresql_keeps_a_committed_row() {
     site.logged(1, 0, &format!("db{RUNS}"));
     assert!(site.does(THIRD, &page.commands("read the row:")).contains("coffee"));
 }
+
+#[test]
+fn no_queued_mail_is_lost() {
+    let page = Page::read("docs/mail.md");
+    let mut site = pair(&Kit { systemd: true, third: true, ..without_witness() });
+    let as_root = |after| format!("sudo() {{ \"$@\"; }}; apt() {{ :; }}\n{}", page.commands(after));
+    // As after its installation as an "Internet Site".
+    site.both(
+        "systemctl add-wants postfix.service postfix@-.service
+         printf 'myhostname = mail.example.org\\nalias_maps =\\n' >/etc/postfix/main.cf
+         postconf compatibility_level=3.6 smtpd_peername_lookup=no",
+    );
+    site.both(&as_root("## Prepare the nodes"));
+    let (_, dovecot_2_3) = page.text().split_once("Dovecot 2.3\n").expect("its settings");
+    site.both(&dovecot_2_3.split("```").next().expect("a block").replace("sudo ", ""));
+    site.does(0, &as_root("Add a mailbox"));
+    site.does(0, "postconf defer_transports=virtual");
+    let group = page.block("## Configure the group").replace("4GiB", "160MiB");
+    set_resources(&site, &group.replace(r#"{ laptop = "enp0s25", pi = "eth0" }"#, "'eth0'"));
+    create(&site, &page);
+    until_state(&site, 1, "in-sync");
+    let send = "set -e; for n in $(seq 20); do echo \"Subject: mail $n\" |
+        curl -fsS --retry 9 --retry-all-errors --crlf -T - --mail-rcpt info@example.org \\
+        smtp://192.168.0.20; done";
+    site.does(THIRD, send);
+    assert_eq!(site.does(0, "find /srv/mail -path '*/new/*'"), "", "all mail is still queued");
+    site.cut_power(0);
+    site.logged(1, 0, RUNS);
+    let subjects = "cat /srv/mail/info/new/* | grep '^Subject' | sort -u | wc -l";
+    site.does(1, &format!("until [ $({subjects}) = 20 ]; do postqueue -f; sleep 2; done"));
+    let read = "curl -fsSk -u info:change-me 'imaps://192.168.0.20/INBOX;UID=20'";
+    assert!(site.does(THIRD, read).contains("Subject: mail"));
+}
