@@ -181,7 +181,9 @@ pub(crate) fn outdated_peer(mut site: impl Pair) {
     site.does(0, "drbdadm up r0");
     disks(&site, 0, "Outdated/");
     site.cut_power(1);
-    logged(&site, 0, "its data is outdated");
+    site.until(0, "a copy that waits", &|status| {
+        status["problems"].to_string().contains("beta has written without this node")
+    });
     assert!(site.does(0, "drbdadm role r0").starts_with("Secondary"));
 }
 
