@@ -64,7 +64,7 @@ fn a_node_that_is_alone_serves_on_an_order_and_fills_a_reinstalled_peer() {
     let config = database.site.does(0, "cat /etc/latido/latido.toml");
     (0..2).for_each(|node| database.site.cut_power(node));
     database.boot(1);
-    database.site.logged(1, 0, "refusing to promote app");
+    database.has_problem(1, "cannot take over app");
     refused(&database.site, 1, "latido volume serve app", "Make sure that it is off");
     database.site.does(1, "latido volume serve app --yes");
     assert_eq!(database.writer(), 1);
