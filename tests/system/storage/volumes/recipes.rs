@@ -80,7 +80,8 @@ fn postgresql_keeps_a_committed_row() {
 #[test]
 fn no_queued_mail_is_lost() {
     let page = Page::read("docs/mail.md");
-    let mut site = pair(&Kit { systemd: true, third: true, ..without_witness() });
+    let script = "cp -a /var/spool /card/; mount --bind /card/spool /var/spool";
+    let mut site = pair(&Kit { script, systemd: true, third: true, ..without_witness() });
     let as_root = |after| format!("sudo() {{ \"$@\"; }}; apt() {{ :; }}\n{}", page.commands(after));
     // As after its installation as an "Internet Site".
     site.both(
