@@ -25,6 +25,7 @@ mod relays;
 mod released;
 mod scripts;
 mod secrets;
+mod shared_disks;
 mod sync;
 mod toml;
 mod tracking;
