@@ -35,9 +35,12 @@ fn owners_are_matched_by_name_and_an_unknown_one_is_named() {
     files.has_problem("laptop", "belongs to wiki on pi, but to guest here");
     assert_eq!(files.sh("laptop", "stat -c %u ftp/notes").trim(), "702");
     files.sh("laptop", "useradd -rlN -u 704 wiki");
-    files.scene.latido("laptop", &["sync", "now"]);
+    let (code, said) = files.scene.latido("laptop", &["sync", "now"]);
+    assert_eq!(code, 0, "{said}");
+    files.scene.wait("the file to belong to wiki", || {
+        (files.sh("laptop", "stat -c %u ftp/wiki").trim() == "704").then_some(())
+    });
     files.has_no_problem("laptop", "belongs to wiki");
-    assert_eq!(files.sh("laptop", "stat -c %u ftp/wiki").trim(), "704");
 }
 
 #[test]
