@@ -73,8 +73,8 @@ fn a_read_only_path_is_reported_before_anything_is_written() {
     }
 }
 
-/// After `fault` on the owner's disk, the group moves with its files and accepts uploads. It returns
-/// after `fix`.
+/// After `fault` on the owner's disk, the group moves with its files and accepts uploads. It
+/// returns after `fix`.
 fn leaves_until_fixed(fault: &str, fix: &str) {
     let (files, _site) = Files::on_small_disks("auto");
     files.upload("before", "1");

@@ -29,24 +29,30 @@ fn figures_of_commits() {
         { volume = "/srv/always", size = "64MiB" }]"#;
     set_resources(&site, volumes);
     site.does(0, CREATE);
-    let rate = |name: &str| {
-        let settings = "pragma journal_mode = wal; pragma synchronous = full; \
-                        create table if not exists rows(row)";
+    let rate = |name: &str, synchronous: &str| {
+        let settings = format!(
+            "pragma journal_mode = wal; pragma synchronous = {synchronous}; \
+             create table if not exists rows(row)"
+        );
         let rows = format!("yes 'insert into rows values (randomblob(200));' | head -n {COMMITS}");
         let begun = Instant::now();
         site.does(0, &format!("{rows} | sqlite3 -bail -cmd '{settings}' /srv/{name}/db"));
         f64::from(COMMITS) / begun.elapsed().as_secs_f64()
     };
-    let runs = Vec::from_iter((0..RUNS).map(|_| ["hand", "device", "file", "always"].map(rate)));
-    let rates = [0, 1, 2, 3].map(|kind| median(runs.iter().map(|run| run[kind]).collect()));
+    let [full, normal] = ["full", "normal"].map(|synchronous| {
+        let run = |_| ["hand", "device", "file", "always"].map(|name| rate(name, synchronous));
+        let runs = Vec::from_iter((0..RUNS).map(run));
+        [0, 1, 2, 3].map(|kind| median(runs.iter().map(|run| run[kind]).collect()))
+    });
     let names = [
         "DRBD set up by hand on a disk",
         "a volume on a `device`, with `flush = \"second\"`",
         "a volume in a file, with `flush = \"second\"`",
         "a volume in a file, with the default `flush`",
     ];
-    for (name, rate) in names.iter().zip(rates) {
-        println!("| {name} | {rate:.0} | {:.2} |", rate / rates[0]);
+    for (kind, name) in names.iter().enumerate() {
+        let cells = |rates: [f64; 4]| format!("{:.0} | {:.2}", rates[kind], rates[kind] / rates[0]);
+        println!("| {name} | {} | {} |", cells(full), cells(normal));
     }
 }
 
