@@ -1,29 +1,45 @@
 //! The enumeration of faults at a small site (src/sim/proof.md).
-use latido_sim::site::{SiteBounds, SiteData, SiteLayout, search};
+use latido_sim::site::{SiteBounds, SiteData, SiteLayout, replay, search};
 use std::time::Instant;
 
 fn variable(name: &str) -> Option<u8> {
     std::env::var(name).ok().map(|text| text.parse().expect("a number"))
 }
 
-/// Searches each kind of site in a thread of its own, and prints the sizes.
-fn search_all(faults: u8, hasty: u8) {
+/// More than these are rarely of different kinds.
+const MOST_VIOLATIONS: usize = 100;
+
+/// The kinds of site. `LATIDO_SITE` selects among them.
+fn sites() -> Vec<(SiteData, SiteLayout)> {
     let layouts = [SiteLayout::Lan, SiteLayout::Serial, SiteLayout::NoRouter];
     let sites = [SiteData::Disk, SiteData::Files].map(|data| layouts.map(|layout| (data, layout)));
     let only = std::env::var("LATIDO_SITE").unwrap_or_default();
+    sites.into_iter().flatten().filter(|it| format!("{it:?}").contains(&only)).collect()
+}
+
+/// Searches each kind of site in a thread of its own, and prints the sizes.
+fn search_all(faults: u8, hasty: u8) {
     let run = |(data, layout)| {
         let (bounds, begun) = (SiteBounds { data, layout, faults, hasty }, Instant::now());
-        let counts = search(bounds)?;
-        println!("{bounds:?}: {counts:?}, {:.0?}", begun.elapsed());
-        Ok::<(), latido_sim::Violation>(())
+        let found = search(bounds, MOST_VIOLATIONS);
+        println!("{bounds:?}: {:?}, {:.0?}", found.counts, begun.elapsed());
+        found.violations.iter().for_each(|violation| println!("{}", violation.what));
+        found.violations
     };
-    let failures = std::thread::scope(|scope| {
-        let wanted = sites.as_flattened().iter().filter(|it| format!("{it:?}").contains(&only));
-        let threads = Vec::from_iter(wanted.map(|site| scope.spawn(move || run(*site))));
-        Vec::from_iter(threads.into_iter().filter_map(|it| it.join().expect("no panic").err()))
+    let violations = std::thread::scope(|scope| {
+        let threads = Vec::from_iter(sites().into_iter().map(|it| scope.spawn(move || run(it))));
+        Vec::from_iter(threads.into_iter().flat_map(|it| it.join().expect("no panic")))
     });
-    let all = Vec::from_iter(failures.iter().map(|it| it.what.as_str())).join("\n");
-    assert!(failures.is_empty(), "{}\nall violations:\n{all}", failures[0]);
+    assert!(violations.is_empty(), "{}", violations[0]);
+}
+
+#[test]
+#[ignore = "plays the sequence in LATIDO_SITE_STORY"]
+fn one_story() {
+    let story = std::env::var("LATIDO_SITE_STORY").expect("LATIDO_SITE_STORY is set");
+    for (data, layout) in sites() {
+        replay(data, layout, &story).unwrap_or_else(|violation| panic!("{violation}"));
+    }
 }
 
 #[test]

@@ -98,7 +98,8 @@ fn site(seed: u64) -> Result<swarm::Summary, Violation> {
     let data = if seed.is_multiple_of(2) { SiteData::Files } else { SiteData::Disk };
     let bounds = SiteBounds { data, layout: SiteLayout::Lan, faults: 2, hasty: 0 };
     // Further seeds would only repeat the first two.
-    (seed <= 2).then(|| search(bounds)).transpose().map(|_| swarm::Summary::default())
+    let violation = (seed <= 2).then(|| search(bounds, 1).violations.pop()).flatten();
+    violation.map_or(Ok(swarm::Summary::default()), Err)
 }
 
 /// The swarm for what users are told, in which only one invariant counts.

@@ -73,6 +73,16 @@ pub struct SiteCounts {
     pub blind: u64,
 }
 
+/// The result of a search.
+#[derive(Debug, Default)]
+pub struct SiteFindings {
+    /// Its size.
+    pub counts: SiteCounts,
+    /// Each names the events that led to it.
+    pub violations: Vec<Violation>,
+    most_violations: usize,
+}
+
 #[derive(Clone)]
 struct PairSite {
     world: World,
@@ -179,44 +189,81 @@ impl PairSite {
         hasher.finish()
     }
 
-    /// Tries each next event. The first violation ends the search.
-    fn explore(&self, seen: &mut BTreeSet<u64>, counts: &mut SiteCounts) -> Result<(), Violation> {
-        for event in self.next_events() {
-            let pauses = HASTE.into_iter().filter(|_| self.bounds.hasty > 0);
-            for pause in [SETTLING].into_iter().chain(pauses) {
-                let mut next = self.clone();
-                next.bounds.faults -= u8::from(matches!(event, SiteEvent::Fault(_)));
-                next.bounds.hasty -= u8::from(pause != SETTLING);
-                counts.events += 1;
-                next.play(event, pause).map_err(|violation| next.explain(violation))?;
-                if pause == SETTLING {
-                    if !seen.insert(next.looks()) {
-                        continue;
-                    }
-                    counts.blind += u64::from(next.truth.is_blind);
-                    next.judge_order().map_err(|violation| next.explain(violation))?;
+    /// Plays an event of the search, and counts it against the bounds.
+    fn step(&mut self, event: SiteEvent, pause: u64) -> Result<(), Violation> {
+        self.bounds.faults -= u8::from(matches!(event, SiteEvent::Fault(_)));
+        self.bounds.hasty -= u8::from(pause != SETTLING);
+        self.play(event, pause).map_err(|violation| self.explain(violation))
+    }
+
+    /// Each next event, with each pause that may follow it.
+    fn next_steps(&self) -> Vec<(SiteEvent, u64)> {
+        let hasty = HASTE.into_iter().filter(|_| self.bounds.hasty > 0);
+        let pauses = [SETTLING].into_iter().chain(hasty);
+        let steps = |event| pauses.clone().map(move |pause| (event, pause));
+        self.next_events().into_iter().flat_map(steps).collect()
+    }
+
+    /// Tries each next step. A violation ends its own sequence.
+    fn explore(&self, seen: &mut BTreeSet<u64>, found: &mut SiteFindings) {
+        for (event, pause) in self.next_steps() {
+            if found.violations.len() >= found.most_violations {
+                return;
+            }
+            let mut next = self.clone();
+            found.counts.events += 1;
+            let mut verdict = next.step(event, pause);
+            if verdict.is_ok() && pause == SETTLING {
+                if !seen.insert(next.looks()) {
+                    continue;
                 }
-                next.explore(seen, counts)?;
+                found.counts.blind += u64::from(next.truth.is_blind);
+                verdict = next.judge_order().map_err(|violation| next.explain(violation));
+            }
+            match verdict {
+                Ok(()) => next.explore(seen, found),
+                Err(violation) => found.violations.push(violation),
             }
         }
-        Ok(())
     }
 
     fn explain(&self, violation: Violation) -> Violation {
-        let step = |(event, pause): &(SiteEvent, u64)| format!("{event:?}, {} ms", pause / 1000);
-        let story = Vec::from_iter(self.story.iter().map(step)).join("; ");
+        let story = Vec::from_iter(self.story.iter().map(step_text)).join("; ");
         let SiteBounds { data, layout, .. } = self.bounds;
         let what = format!("{} ({data:?}, {layout:?}: {story})", violation.what);
         Violation { what, trace: format!("{}{:?}\n", violation.trace, self.disks) }
     }
 }
 
-/// Tries every sequence within the bounds.
+fn step_text((event, pause): &(SiteEvent, u64)) -> String {
+    format!("{event:?}, {} ms", pause / 1000)
+}
+
+/// Tries every sequence within the bounds, or stops after `most_violations`.
+pub fn search(bounds: SiteBounds, most_violations: usize) -> SiteFindings {
+    let mut found = SiteFindings { most_violations, ..SiteFindings::default() };
+    let mut seen = BTreeSet::new();
+    match PairSite::new(bounds) {
+        Ok(site) => site.explore(&mut seen, &mut found),
+        Err(violation) => found.violations.push(violation),
+    }
+    found.counts.states = seen.len();
+    found
+}
+
+/// Plays one sequence, in the words in which a violation lists it.
 ///
 /// # Errors
-/// The first [`Violation`], with the events that led to it.
-pub fn search(bounds: SiteBounds) -> Result<SiteCounts, Violation> {
-    let (mut seen, mut counts) = (BTreeSet::new(), SiteCounts::default());
-    PairSite::new(bounds)?.explore(&mut seen, &mut counts)?;
-    Ok(SiteCounts { states: seen.len(), ..counts })
+/// The [`Violation`] that it causes.
+///
+/// # Panics
+/// If one of its steps is not possible.
+pub fn replay(data: SiteData, layout: SiteLayout, story: &str) -> Result<(), Violation> {
+    let mut site = PairSite::new(SiteBounds { data, layout, faults: u8::MAX, hasty: u8::MAX })?;
+    for text in story.split(';').map(str::trim) {
+        let step = site.next_steps().into_iter().find(|step| step_text(step) == text);
+        let (event, pause) = step.unwrap_or_else(|| panic!("not a possible step: {text}"));
+        site.step(event, pause)?;
+    }
+    site.judge_order().map_err(|violation| site.explain(violation))
 }
