@@ -17,6 +17,9 @@ impl GroupContext<'_> {
         let (me, incarnation) = (self.config.me, self.local.incarnation());
         let mut all = self.peers.get(node).body().heard.iter();
         let echo = all.find(|it| it.node == me && it.incarnation == incarnation)?;
+        if on(ProofMutation::TrustsQueuedFrames) {
+            return Some((self.peers.get(node).heard_at(), Duration::ZERO));
+        }
         Some((Instant::from_micros(echo.sequence), Duration::from_micros(echo.age)))
     }
 
@@ -43,10 +46,8 @@ impl EvidenceContext<'_> {
     /// When both directions last worked; the start of time if they never have.
     pub(super) fn contact_at(&self, node: NodeId) -> Instant {
         let heard_at = self.peers.get(node).heard_at();
-        let at = |(sent, age): (Instant, Duration)| match on(ProofMutation::TrustsQueuedFrames) {
-            true => heard_at,
-            false => heard_at.min(sent + age.min(self.quiet_time(node))),
-        };
+        let at =
+            |(sent, age): (Instant, Duration)| heard_at.min(sent + age.min(self.quiet_time(node)));
         self.echo(node).map(at).unwrap_or_default()
     }
 
@@ -65,7 +66,7 @@ impl EvidenceContext<'_> {
             };
             heard_at > since && self.echo(node).is_some_and(is_ahead)
         };
-        self.config.voters().any(shows_it) && !on(ProofMutation::TrustsQueuedFrames)
+        self.config.voters().any(shows_it)
     }
 
     /// Under `majority`: until when this node has had contact with enough voters.

@@ -137,6 +137,11 @@ impl PairSite {
             site.play(SiteEvent::Repair(off), 0)?;
             site.play(SiteEvent::Repair(cut), SETTLING)?;
         }
+        // Each node has been the last writer since it was last switched off.
+        for cut in [0, 1].map(|node| SiteFault::Machine(node, MachineFault::PowerCut)) {
+            site.play(SiteEvent::Fault(cut), SETTLING)?;
+            site.play(SiteEvent::Repair(cut), SETTLING)?;
+        }
         site.story.clear();
         Ok(site)
     }
