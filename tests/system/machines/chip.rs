@@ -73,14 +73,24 @@ pub(crate) fn script() -> String {
     format!("mkdir -p {chip}/bank\necho {LINES} >{chip}/bank/num_lines\necho 1 >{chip}/live\n")
 }
 
+/// The shell command that prints the level of a line.
+pub(crate) fn read(line: u32) -> String {
+    format!("cat {WORLD}{line}/value")
+}
+
+/// The shell command that pulls a line up or down.
+pub(crate) fn resistor(line: u32, up: bool) -> String {
+    let way = if up { "pull-up" } else { "pull-down" };
+    format!("echo {way} >$(echo {WORLD}{line})/pull")
+}
+
 /// Reads the level of a line from outside the chip.
 pub(crate) fn level(machine: &Machine, line: u32) -> bool {
-    machine.run(&format!("cat {WORLD}{line}/value")).1 == "1"
+    machine.run(&read(line)).1 == "1"
 }
 
 /// Pulls a line up or down from outside the chip.
 pub(crate) fn pull(machine: &Machine, line: u32, up: bool) {
-    let way = if up { "pull-up" } else { "pull-down" };
-    let (code, said) = machine.run(&format!("echo {way} >$(echo {WORLD}{line})/pull"));
+    let (code, said) = machine.run(&resistor(line, up));
     assert_eq!(code, 0, "{said}");
 }

@@ -1,5 +1,6 @@
 //! Tests that a node is really reset when its engine or a stop hangs, but not after a clean stop.
 use super::board::Board;
+use super::chip;
 use super::machine::{Machine, Plan};
 use super::site::{KEYS, LONG};
 use super::{Folder, START};
@@ -95,9 +96,9 @@ fn play(watchdog: &Watchdog, config: &str, before: &str, after: &str) -> Alone {
 }
 
 /// The device that resets the machine.
-struct Watchdog {
+struct Watchdog<'a> {
     hardware: &'static [&'static str],
-    drivers: &'static [&'static str],
+    drivers: &'a [&'a str],
 }
 
 const HARDWARE: Watchdog = Watchdog { hardware: &["-device", "i6300esb"], drivers: &["i6300esb"] };
@@ -220,4 +221,26 @@ fn the_watchdog_test_command_resets_the_machine() {
     machine.until_it_ends(LONG);
     assert!(machine.watchdog_fired(), "{:?}: {}", machine.events(), machine.console());
     assert!(!machine.console().contains("NOT reset"), "{}", machine.console());
+}
+
+/// A released line of the simulated chip has the level of its resistor.
+#[test]
+#[ignore = "an emulated machine: LATIDO_MACHINES=1 ./test"]
+fn a_lease_counts_on_a_chip_only_if_a_killed_daemon_leaves_it_armed() {
+    const ENABLE: u32 = 1;
+    let module = chip::module();
+    let pins = format!("gpio = \"gpiochip0:0\"\nenable = \"gpiochip0:{ENABLE}\"");
+    let config = majority().replace("device = \"/dev/watchdog0\"", &pins);
+    let kill =
+        format!("kill -KILL $(pidof latido)\nsleep 1\nsay level $({})\n", chip::read(ENABLE));
+    for stays_armed in [true, false] {
+        let before = format!("{}{}\n{VOTE}", chip::script(), chip::resistor(ENABLE, stays_armed));
+        let watchdog = Watchdog { hardware: &[], drivers: &[&module, "softdog"] };
+        let mut machine = play(&watchdog, &config, &before, &kill);
+        machine.until(if stays_armed { "level 1" } else { "level 0" }, START);
+        let console = machine.console();
+        assert_eq!(console.contains("would disarm it"), !stays_armed, "{console}");
+        let in_use = if stays_armed { "a chip" } else { "a kernel timer" };
+        assert!(console.contains(in_use), "{console}");
+    }
 }
