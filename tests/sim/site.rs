@@ -1,5 +1,6 @@
 //! The enumeration of faults at a small site (src/sim/proof.md).
 use latido_sim::site::{SiteBounds, SiteData, SiteLayout, replay, search};
+use std::ops::ControlFlow::{Break, Continue};
 use std::time::Instant;
 
 fn variable(name: &str) -> Option<u8> {
@@ -21,10 +22,14 @@ fn sites() -> Vec<(SiteData, SiteLayout)> {
 fn search_all(faults: u8, hasty: u8) {
     let run = |(data, layout)| {
         let (bounds, begun) = (SiteBounds { data, layout, faults, hasty }, Instant::now());
-        let found = search(bounds, MOST_VIOLATIONS);
-        println!("{bounds:?}: {:?}, {:.0?}", found.counts, begun.elapsed());
-        found.violations.iter().for_each(|violation| println!("{}", violation.what));
-        found.violations
+        let mut violations = Vec::new();
+        let counts = search(bounds, |violation| {
+            println!("{}", violation.what);
+            violations.push(violation);
+            if violations.len() < MOST_VIOLATIONS { Continue(()) } else { Break(()) }
+        });
+        println!("{bounds:?}: {counts:?}, {:.0?}", begun.elapsed());
+        violations
     };
     let violations = std::thread::scope(|scope| {
         let threads = Vec::from_iter(sites().into_iter().map(|it| scope.spawn(move || run(it))));

@@ -12,6 +12,7 @@ use latido_core::mutation::{
 use latido_sim::machine::ScriptBehaviour;
 use latido_sim::site::{SiteBounds, SiteData, SiteLayout, search};
 use latido_sim::{Fault, Setup, Violation, World, data_swarm, harsh, order_swarm, swarm};
+use std::ops::ControlFlow;
 use std::process::Command;
 use std::sync::Mutex;
 
@@ -98,8 +99,14 @@ fn site(seed: u64) -> Result<swarm::Summary, Violation> {
     let data = if seed.is_multiple_of(2) { SiteData::Files } else { SiteData::Disk };
     let bounds = SiteBounds { data, layout: SiteLayout::Lan, faults: 2, hasty: 0 };
     // Further seeds would only repeat the first two.
-    let violation = (seed <= 2).then(|| search(bounds, 1).violations.pop()).flatten();
-    violation.map_or(Ok(swarm::Summary::default()), Err)
+    let mut found = Ok(swarm::Summary::default());
+    if seed <= 2 {
+        search(bounds, |violation| {
+            found = Err(violation);
+            ControlFlow::Break(())
+        });
+    }
+    found
 }
 
 /// The swarm for what users are told, in which only one invariant counts.

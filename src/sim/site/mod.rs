@@ -18,8 +18,10 @@ use faults::{MachineFault, SiteEvent, SiteFault};
 use judge::SiteTruth;
 use latido_core::id::LinkSet;
 use router::SimQueries;
-use std::collections::BTreeSet;
+use std::collections::{BTreeSet, VecDeque};
 use std::hash::{DefaultHasher, Hash, Hasher};
+use std::ops::ControlFlow;
+use std::rc::Rc;
 
 const SECOND: u64 = 1_000_000;
 /// The threads around the core act this often, in µs.
@@ -71,16 +73,6 @@ pub struct SiteCounts {
     pub states: usize,
     /// Those among them in one of the cases that two nodes cannot tell apart.
     pub blind: u64,
-}
-
-/// The result of a search.
-#[derive(Debug, Default)]
-pub struct SiteFindings {
-    /// Its size.
-    pub counts: SiteCounts,
-    /// Each names the events that led to it.
-    pub violations: Vec<Violation>,
-    most_violations: usize,
 }
 
 #[derive(Clone)]
@@ -179,7 +171,7 @@ impl PairSite {
         if self.world.machines.iter().all(|machine| machine.suspended.is_none()) {
             faults.sort_unstable();
         }
-        (faults, self.bounds.faults, self.bounds.hasty).hash(&mut hasher);
+        (faults, self.bounds.hasty).hash(&mut hasher);
         self.hash_truth(&mut hasher);
         for (node, machine) in self.world.machines.iter().enumerate() {
             (machine.on, machine.record).hash(&mut hasher);
@@ -209,25 +201,13 @@ impl PairSite {
         self.next_events().into_iter().flat_map(steps).collect()
     }
 
-    /// Tries each next step. A violation ends its own sequence.
-    fn explore(&self, seen: &mut BTreeSet<u64>, found: &mut SiteFindings) {
-        for (event, pause) in self.next_steps() {
-            if found.violations.len() >= found.most_violations {
-                return;
-            }
-            let mut next = self.clone();
-            found.counts.events += 1;
-            let mut verdict = next.step(event, pause);
-            if verdict.is_ok() && pause == SETTLING {
-                if !seen.insert(next.looks()) {
-                    continue;
-                }
-                found.counts.blind += u64::from(next.truth.is_blind);
-                verdict = next.judge_order().map_err(|violation| next.explain(violation));
-            }
-            match verdict {
-                Ok(()) => next.explore(seen, found),
-                Err(violation) => found.violations.push(violation),
+    /// Queues the repairs first and the faults last, which keeps the queue sorted by their number.
+    fn queue_steps(self, queue: &mut VecDeque<(Rc<PairSite>, (SiteEvent, u64))>) {
+        let site = Rc::new(self);
+        for step in site.next_steps() {
+            match step.0 {
+                SiteEvent::Repair(_) => queue.push_front((Rc::clone(&site), step)),
+                SiteEvent::Fault(_) => queue.push_back((Rc::clone(&site), step)),
             }
         }
     }
@@ -244,16 +224,38 @@ fn step_text((event, pause): &(SiteEvent, u64)) -> String {
     format!("{event:?}, {} ms", pause / 1000)
 }
 
-/// Tries every sequence within the bounds, or stops after `most_violations`.
-pub fn search(bounds: SiteBounds, most_violations: usize) -> SiteFindings {
-    let mut found = SiteFindings { most_violations, ..SiteFindings::default() };
-    let mut seen = BTreeSet::new();
-    match PairSite::new(bounds) {
-        Ok(site) => site.explore(&mut seen, &mut found),
-        Err(violation) => found.violations.push(violation),
+/// Tries every sequence within the bounds, those with the fewest faults first. A violation ends its
+/// sequence, and `report` says whether the search goes on.
+///
+/// # Panics
+/// If a site without faults has a violation.
+pub fn search(
+    bounds: SiteBounds,
+    mut report: impl FnMut(Violation) -> ControlFlow<()>,
+) -> SiteCounts {
+    let first = PairSite::new(bounds).unwrap_or_else(|violation| panic!("{violation}"));
+    let (mut seen, mut counts) = (BTreeSet::from([first.looks()]), SiteCounts::default());
+    let mut queue = VecDeque::new();
+    first.queue_steps(&mut queue);
+    while let Some((site, (event, pause))) = queue.pop_front() {
+        let mut next = Rc::unwrap_or_clone(site);
+        counts.events += 1;
+        let mut verdict = next.step(event, pause);
+        if verdict.is_ok() && pause == SETTLING {
+            // An earlier visit had at least as many faults left.
+            if !seen.insert(next.looks()) {
+                continue;
+            }
+            counts.blind += u64::from(next.truth.is_blind);
+            verdict = next.judge_order().map_err(|violation| next.explain(violation));
+        }
+        match verdict.map_err(&mut report) {
+            Ok(()) => next.queue_steps(&mut queue),
+            Err(ControlFlow::Continue(())) => {}
+            Err(ControlFlow::Break(())) => break,
+        }
     }
-    found.counts.states = seen.len();
-    found
+    SiteCounts { states: seen.len(), ..counts }
 }
 
 /// Plays one sequence, in the words in which a violation lists it.
