@@ -3,6 +3,7 @@ use super::companions::SyncRole;
 use super::report::{GroupReport, Report};
 use super::states::StateWord;
 use latido_core::generation::Relation;
+use latido_core::io::Phase;
 use latido_core::replica::Integrity;
 use latido_messages::{Message, msg};
 use serde::{Deserialize, Serialize};
@@ -118,7 +119,11 @@ pub(super) fn problems(group: &GroupReport, report: &Report) -> Vec<Message> {
     }
     let unsure = group.copy_on(me).is_some_and(|own| !own.sure);
     let away = away(group, report);
-    if unsure && group.owner.as_ref() == Some(me) && !away.is_empty() {
+    if unsure
+        && group.owner.as_ref() == Some(me)
+        && group.state != Phase::Stopping
+        && !away.is_empty()
+    {
         problems.push(msg!(copies_unsure_serves, name, me, away));
     }
     problems

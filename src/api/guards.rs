@@ -152,6 +152,9 @@ pub(super) fn held_back_problem(group: &GroupReport, report: &Report) -> Option<
     if other.is_some_and(runs) {
         return Some(msg!(held_back_rejected, group = group.name, why, owner));
     }
+    if why.is(ids::held_back_blocked) {
+        return Some(msg!(held_back_blocked_problem, group = group.name, why, owner));
+    }
     let suspect = if super::own_links::all_links_down(report) || why.is(ids::held_back_references) {
         "network"
     } else if report.copied {

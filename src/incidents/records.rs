@@ -268,6 +268,7 @@ fn stop_word(reason: StopReason) -> Option<&'static str> {
 fn doubt_word(doubt: Doubt) -> &'static str {
     match doubt {
         Doubt::Answers => "answers",
+        Doubt::Blocked => "blocked",
         Doubt::Beats => "beats",
         Doubt::References(..) => "references",
     }

@@ -197,6 +197,10 @@ impl Receiver {
         lock(&self.shared.state).behind(Instant::now(), lag)
     }
 
+    pub(super) fn follows(&self, lag: Duration) -> bool {
+        lock(&self.shared.state).follows(Instant::now(), lag)
+    }
+
     /// Whether the first comparison is still pending, and the files are not known to be too old.
     pub(super) fn is_unverified(&self, lag: Duration) -> bool {
         lock(&self.shared.state).is_unverified(Instant::now(), lag)

@@ -107,6 +107,8 @@ pub(super) struct ReceiverState {
     trouble: Option<Message>,
     /// `trouble` was caused by a lost connection.
     lost: bool,
+    /// `trouble` keeps all files from arriving, although the connection works.
+    is_stuck: bool,
 }
 
 impl ReceiverState {
@@ -151,6 +153,7 @@ impl ReceiverState {
             unreached: None,
             trouble: None,
             lost: false,
+            is_stuck: false,
         }
     }
 
@@ -422,6 +425,7 @@ impl ReceiverState {
         self.pause = AGAIN.after(self.pause);
         self.trouble = Some(text.clone());
         self.lost = matches!(fault, RsyncError::Lost(_));
+        self.is_stuck = matches!(fault, RsyncError::All(_));
         let mut messages = MessageTable::default();
         let trouble = Some(messages.add(text));
         ReceiverReport { done: self.arrived, trouble, messages, ..ReceiverReport::default() }
@@ -481,6 +485,12 @@ impl ReceiverState {
             false => msg!(sync_not_compared, age, owner),
         };
         Some(msg!(sync_behind, text, files = report.files, mib = report.bytes >> 20))
+    }
+
+    /// Whether the owner's changes arrive. A fault that stops them all ends that before `lag` does.
+    pub(super) fn follows(&self, now: Instant, lag: Duration) -> bool {
+        let is_stuck = self.is_stuck && self.trouble.is_some();
+        self.behind(now, lag).is_none() && !(is_stuck && self.report(now).files > 0)
     }
 
     /// Whether the first comparison is pending or in progress, and nothing is known to be wrong.

@@ -53,6 +53,24 @@ fn no_single_fault_of_a_site_loses_a_write_or_its_service() {
 }
 
 #[test]
+fn the_last_writer_serves_after_a_boot_or_a_pause_although_its_peer_is_deaf() {
+    for stop in ["PowerCut", "Pause"] {
+        let (owner, peer) = (format!("Machine(1, {stop})"), "Machine(0, PowerCut)");
+        let steps = [
+            format!("Fault({peer})"),
+            "Fault(Port(0, Deaf))".to_owned(),
+            format!("Fault({owner})"),
+            format!("Repair({peer})"),
+            format!("Repair({owner})"),
+        ];
+        let story = steps.map(|step| step + ", 12000 ms").join(";");
+        for (data, layout) in sites() {
+            replay(data, layout, &story).unwrap_or_else(|violation| panic!("{violation}"));
+        }
+    }
+}
+
+#[test]
 #[ignore = "takes minutes; part of the full run"]
 fn no_sequence_of_faults_of_a_site_loses_a_write_or_its_service() {
     match (variable("LATIDO_SITE_FAULTS"), variable("LATIDO_SITE_HASTY")) {

@@ -93,6 +93,7 @@ pub(super) fn because(
                 Doubt::Answers | Doubt::Beats => {
                     format!("So {name} may still be up, with only its heartbeats being lost.")
                 }
+                Doubt::Blocked => format!("So that resource may still be running on {name}."),
                 Doubt::References(..) => {
                     format!(
                         "So this node may be the isolated one, and {name} may still be serving."

@@ -180,6 +180,7 @@ fn describe_input(input: Input<'_>, names: &Names) -> String {
             format!("reference hosts other than nodes: {reached} of {of} reached")
         }
         Input::Confirmed { references } => format!("{references} reference hosts replied"),
+        Input::PeerAnswered => "the peer's machine answers on the LAN".into(),
         Input::Answered { group: id } => {
             format!("a host answers on an address of {}", group(id))
         }

@@ -56,6 +56,7 @@ fn why(cause: &str) -> Message {
         "address-conflict" => msg!(outage_address_conflict),
         "cut-off" => msg!(outage_cut_off),
         "silent" => msg!(outage_silent),
+        "no-proof" => msg!(outage_no_proof),
         "frozen" => msg!(outage_frozen),
         "stalled" => msg!(outage_stalled),
         latido_api::history::UNRECORDED => msg!(outage_unrecorded),

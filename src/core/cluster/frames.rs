@@ -12,7 +12,7 @@ use crate::peers::receive::{DiscardedFrame, PeerFrame};
 use crate::placement::placement_context;
 use crate::wire::appendix::Mark;
 use crate::wire::freshness::Freshness;
-use crate::wire::places::{Places, places_of};
+use crate::wire::places::{Places, claims_of, places_of};
 use crate::wire::promises::PromiseSection;
 use crate::wire::{Body, ClaimPart, FrameBuf, GroupPart, Header, NodeFlags, appendix};
 use crate::witness::health::Health;
@@ -65,8 +65,13 @@ impl Cluster {
             self.disks.enable_promises(sent);
         }
 
+        let claims = places.filter(|_| evidence.is_some()).map(|places| claims_of(places, &body));
+
         let cx = peer_context!(self);
         let frame = self.peers.accept(&cx, link, header, (&mut body, rest), sent, &mut self.fx);
+        if frame.freshness == Freshness::Unproven && !is_witness {
+            self.evidence.read_unproven(claims.unwrap_or_default(), places.zip(evidence), self.now);
+        }
         self.route_body(&frame, places.zip(placement));
         let has_changed =
             !matches!(frame.freshness, Freshness::Stale | Freshness::Replaced | Freshness::Doubled);

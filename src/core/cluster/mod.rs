@@ -218,6 +218,7 @@ impl Cluster {
             Input::References { reached } => self.guard.set_references(cx, reached, &mut self.fx),
             Input::Apart { reached, of } => self.guard.set_apart(cx, reached, of),
             Input::Confirmed { references } => self.guard.set_confirmed(cx, references),
+            Input::PeerAnswered => self.guard.note_peer_answer(cx),
             Input::Answered { group } => self.guard.note_answer(group, self.now),
             Input::Disk { step } => {
                 needs_turn = self.disks.apply_step(
@@ -377,8 +378,8 @@ impl Cluster {
     fn turn_copies(&mut self) {
         self.disks.watch_copies(&group_context!(self), &mut self.fx);
         self.evidence.watch(&evidence_context!(self), &mut self.fx);
-        let frozen = self.evidence.frozen(&evidence_context!(self));
-        self.health.set_frozen(frozen, &mut self.fx);
+        let faults = self.evidence.faults(&evidence_context!(self));
+        self.health.set_copies(faults, &mut self.fx);
     }
 
     fn turn_fence(&mut self, node: NodeId) {

@@ -82,7 +82,9 @@ impl EvidenceContext<'_> {
         let peer = self.peers.get(node);
         // A new engine has no evidence, unless it adopts the group.
         let heir = peer.unproven_at().filter(|_| peer.group(id).claim.is_some());
-        let signs = [heir, self.guard.answered_at(id), Some(self.local.started())];
+        // A blocked group has lost its addresses, so only its machine answers.
+        let answer = self.guard.answered_at(id).filter(|_| !self.was_blocked_on_peer(id));
+        let signs = [heir, answer, Some(self.local.started())];
         signs.into_iter().flatten().fold(peer.heard_at(), Instant::max)
     }
 

@@ -75,8 +75,28 @@ struct EvidenceNote {
     unreached: GroupSet,
 }
 
+impl EvidenceNote {
+    fn read(section: Option<(&Places, &[u8])>) -> Option<EvidenceNote> {
+        let (places, bytes) = section?;
+        let (sets, _) = postcard::take_from_bytes::<[u32; 3]>(bytes).ok()?;
+        let [exclusive, unproven, unreached] = sets.map(|set| own_groups(places, set));
+        Some(EvidenceNote { exclusive, unproven, unreached })
+    }
+}
+
 /// The last note of each node, including this one.
 type EvidenceNotes = [EvidenceNote; VOTERS_MAX];
+
+/// What the evidence means for the health of the groups.
+#[derive(Clone, Copy, Debug, Default)]
+pub(crate) struct CopyFaults {
+    /// Their writes have been frozen for longer than a lost peer explains.
+    pub(crate) frozen: GroupSet,
+    /// They must not run here.
+    pub(crate) unproven: GroupSet,
+    /// This node does not reach their LAN.
+    pub(crate) unreached: GroupSet,
+}
 
 /// The evidence for one group.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
@@ -100,6 +120,8 @@ struct GroupEvidence {
     writer: WriterState,
     /// Since when a disk of the group takes no writes.
     frozen_since: Option<Instant>,
+    /// The last frame of a peer that has never heard this daemon, and that might run the group.
+    rival_at: Option<Instant>,
 }
 
 /// The evidence for all groups.
@@ -318,19 +340,33 @@ impl EvidenceTable {
 
     /// The deaf nodes that cannot claim the group, so that a takeover needs no vote of theirs.
     pub(crate) fn locked_out(&self, cx: &GroupContext<'_>, id: GroupId) -> NodeSet {
-        let is_locked_out = |node: &NodeId| {
-            self.groups[id.index()].writer == WriterState::Kept
-                && self.notes[node.index()].unproven.contains(id)
-                && cx.peers.is_sending(*node)
-                && !cx.peers.is_alive(*node)
-                && cx.peers.get(*node).group(id).claim.is_none()
-        };
-        cx.config.others().filter(is_locked_out).fold(NodeSet::EMPTY, NodeSet::with)
+        let all = cx.config.others().filter(|node| self.is_locked_out(cx, id, *node));
+        all.fold(NodeSet::EMPTY, NodeSet::with)
     }
 
-    /// The groups whose writes have been frozen for longer than a lost peer explains.
-    pub(crate) fn frozen(&self, cx: &EvidenceContext<'_>) -> GroupSet {
-        self.select(|it| it.frozen_since.is_some_and(|since| cx.now.since(since) >= cx.gap()))
+    pub(crate) fn is_locked_out(&self, cx: &GroupContext<'_>, id: GroupId, node: NodeId) -> bool {
+        let entry = &self.groups[id.index()];
+        let has_no_proof = || match cx.peers.is_sending(node) {
+            true => {
+                self.notes[node.index()].unproven.contains(id)
+                    && !cx.peers.is_alive(node)
+                    && cx.peers.get(node).group(id).claim.is_none()
+            }
+            false => {
+                cx.peers.get(node).is_deaf_newcomer()
+                    && entry.rival_at.is_none_or(|at| cx.now.since(at) >= cx.peers.dead(node))
+            }
+        };
+        cx.config.rule.presumes_death() && entry.writer == WriterState::Kept && has_no_proof()
+    }
+
+    pub(crate) fn faults(&self, cx: &EvidenceContext<'_>) -> CopyFaults {
+        let is_long = |since| cx.now.since(since) >= cx.gap();
+        CopyFaults {
+            frozen: self.select(|it| it.frozen_since.is_some_and(is_long)),
+            unproven: self.forbidden,
+            unreached: self.notes[cx.config.me.index()].unreached,
+        }
     }
 
     /// Whether the goodbye must wait, because it would leave a peer without evidence. Call it once
@@ -364,12 +400,21 @@ impl EvidenceTable {
 
     /// Reads the section of a peer's newest frame.
     pub(crate) fn read_section(&mut self, node: NodeId, section: Option<(&Places, &[u8])>) {
-        let read = |(places, bytes): (&Places, &[u8])| {
-            let (sets, _) = postcard::take_from_bytes::<[u32; 3]>(bytes).ok()?;
-            let [exclusive, unproven, unreached] = sets.map(|set| own_groups(places, set));
-            Some(EvidenceNote { exclusive, unproven, unreached })
-        };
-        self.notes[node.index()] = section.and_then(read).unwrap_or_default();
+        self.notes[node.index()] = EvidenceNote::read(section).unwrap_or_default();
+    }
+
+    /// Reads a frame whose sender has never heard this daemon. It may be a replay, so it can only
+    /// hold this node back: for the groups that it claims, or does not rule out.
+    pub(crate) fn read_unproven(
+        &mut self,
+        claims: GroupSet,
+        section: Option<(&Places, &[u8])>,
+        now: Instant,
+    ) {
+        let ruled_out = EvidenceNote::read(section).unwrap_or_default().unproven.0 & !claims.0;
+        for id in GroupSet(self.used.0 & !ruled_out).iter() {
+            self.groups[id.index()].rival_at = Some(now);
+        }
     }
 
     /// Whether any group has data, or had at the last stop.

@@ -78,6 +78,11 @@ impl GroupContext<'_> {
         self.config.others().any(|node| self.has_group(id, node) && self.peers.is_present(node))
     }
 
+    /// Whether the last frame of another node said that it had failed to stop the group.
+    pub(crate) fn was_blocked_on_peer(&self, id: GroupId) -> bool {
+        self.config.others().any(|node| self.peers.get(node).group(id).phase == Phase::Blocked)
+    }
+
     /// Whether every other node that may own the group is alive, and neither runs nor claims it.
     pub(crate) fn is_free_elsewhere(&self, id: GroupId) -> bool {
         let others = self.config.prefer(id).iter().filter(|node| **node != self.config.me);

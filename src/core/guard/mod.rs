@@ -1,6 +1,6 @@
 //! The guards of `assume-dead`. They decide whether a takeover from a silent peer must wait:
-//! because its addresses still answer, this node reaches fewer reference hosts, or its heartbeat
-//! wire still toggles.
+//! because its addresses still answer, this node reaches fewer reference hosts, its heartbeat
+//! wire still toggles, or it has failed to stop the group.
 //!
 //! Probing begins when the peer is late, so that the answers are there when it would count as dead.
 //!
@@ -158,6 +158,13 @@ impl Guard {
         probe.answered = probe.asked_since.map(|_| now);
     }
 
+    /// The peer's machine has answered. What it has failed to stop outlives its daemon.
+    pub(crate) fn note_peer_answer(&mut self, cx: &GroupContext<'_>) {
+        for id in cx.config.group_ids().filter(|id| cx.was_blocked_on_peer(*id)) {
+            self.note_answer(id, cx.now);
+        }
+    }
+
     /// Records how many reference hosts have answered since probing began.
     pub(crate) fn set_confirmed(&mut self, cx: &GroupContext<'_>, references: u8) {
         if self.asking.is_some() && references > self.confirmed {
@@ -217,8 +224,12 @@ impl Guard {
         if self.beats(cx, node) {
             return Some(Doubt::Beats);
         }
-        let since = self.unanswered_since(cx, id)?;
-        (cx.now < since + self.window(cx) + self.tie_break_delay(cx)).then_some(Doubt::Answers)
+        let is_blocked = cx.was_blocked_on_peer(id);
+        let Some(since) = self.unanswered_since(cx, id) else {
+            return is_blocked.then_some(Doubt::Blocked);
+        };
+        let doubt = if is_blocked && self.has_answer(id) { Doubt::Blocked } else { Doubt::Answers };
+        (cx.now < since + self.window(cx) + self.tie_break_delay(cx)).then_some(doubt)
     }
 
     /// Whether one of the group's addresses has answered since probing began.
@@ -282,8 +293,12 @@ impl Guard {
 
     /// Whether any guard may be holding a takeover back.
     pub(crate) fn is_active(&self, cx: &GroupContext<'_>) -> bool {
+        let is_silent = |node| !cx.peers.is_sending(node);
         cx.config.rule.presumes_death()
-            && (self.asking.is_some() || cx.config.others().any(|node| self.beats(cx, node)))
+            && (self.asking.is_some()
+                || cx.config.others().any(|node| self.beats(cx, node))
+                || cx.config.others().any(is_silent)
+                    && cx.config.group_ids().any(|id| cx.was_blocked_on_peer(id)))
     }
 
     /// Reports what holds a takeover back. `is_candidate`: a guard is active, and this node could

@@ -1,10 +1,11 @@
 //! The results of this node's own checks: its network, its resources and its tracked checks.
 use crate::effects::Effects;
 use crate::effects::watched::Urgent;
+use crate::evidence::CopyFaults;
 use crate::groups::JobKind;
 use crate::groups::context::GroupContext;
 use crate::health::HealthMonitor;
-use crate::id::{GroupId, GroupSet};
+use crate::id::GroupId;
 use crate::io::health::{HealthReason, HealthState, LocalHealth};
 use crate::io::tracking::Tracking;
 use crate::io::{Phase, StopReason};
@@ -44,8 +45,8 @@ impl HealthMonitor {
         self.table.groups[id.index()].local.set(local, fx);
     }
 
-    pub(crate) fn set_frozen(&mut self, groups: GroupSet, fx: &mut Effects) {
-        fx.send_if(core::mem::replace(&mut self.frozen, groups) != groups);
+    pub(crate) fn set_copies(&mut self, faults: CopyFaults, fx: &mut Effects) {
+        fx.send_if(core::mem::replace(&mut self.copies, faults).frozen != faults.frozen);
     }
 
     pub(crate) fn has_restart_failed(&self, id: GroupId) -> bool {
@@ -87,7 +88,7 @@ impl HealthMonitor {
     /// Why the group is not serving on this node. `None` if it is serving or is not active here.
     pub(super) fn own_fault(&self, cx: &GroupContext<'_>, id: GroupId) -> Option<HealthReason> {
         let group = cx.groups.get(id);
-        let frozen = self.frozen.contains(id).then_some(HealthReason::Frozen);
+        let frozen = self.copies.frozen.contains(id).then_some(HealthReason::Frozen);
         let local = frozen.or(self.table.groups[id.index()].local.fault);
         let local = local.or(self.fails_tracking(id).then_some(HealthReason::Tracking));
         let local = local.or_else(|| self.observed_outage(cx, id, cx.config.me));

@@ -11,6 +11,7 @@ mod periods;
 
 use crate::effects::Effects;
 use crate::effects::watched::Urgent;
+use crate::evidence::CopyFaults;
 use crate::groups::context::GroupContext;
 use crate::guard::Guard;
 use crate::health::checks::ClientNetwork;
@@ -46,15 +47,15 @@ pub(crate) struct HealthMonitor {
     lans: LanTable,
     drills: DrillTable,
     periods: PeriodTable,
-    /// The groups whose disk takes no writes, as of this turn.
-    frozen: GroupSet,
+    /// As of this turn.
+    copies: CopyFaults,
 }
 
 #[cfg(feature = "_record")]
 crate::snapshot::snapshot_fields! {
     HealthMonitor in SnapshotSlot {}
     per_group: networks;
-    elsewhere: table, tracking, observations, lans, drills, periods, frozen;
+    elsewhere: table, tracking, observations, lans, drills, periods, copies;
 }
 
 /// A time that may precede this machine's boot, which [`Instant`] cannot represent. A node that
@@ -304,6 +305,15 @@ impl HealthMonitor {
             || cx.config.others().any(probes)
         {
             Some(HealthReason::Unchecked)
+        } else if self.copies.unproven.contains(id)
+            && group.has_reported_no_node()
+            && !guard.has_answer(id)
+            && cx.config.rule.presumes_death()
+            && cx.config.others().all(|node| cx.peers.counts_as_gone(node))
+        {
+            let may_serve = cx.config.others().any(|node| self.is_missing(cx, node));
+            let is_cut_off = may_serve && self.copies.unreached.contains(id);
+            Some(if is_cut_off { HealthReason::CutOff } else { HealthReason::NoProof })
         } else if let Some(node) =
             cx.config.others().find(|node| self.may_run(cx, guard, id, *node))
         {
@@ -381,7 +391,7 @@ impl HealthMonitor {
             lans: _,
             drills: _,
             periods: _,
-            frozen: _,
+            copies: _,
         } = self;
         networks.hash(hasher);
     }

@@ -87,6 +87,8 @@ pub enum HealthReason {
     Stalled,
     /// A replicated disk takes no writes, because its owner may not go on without the other copy.
     Frozen,
+    /// No node runs it, and this one has no proof that its copy of the data is current.
+    NoProof,
 }
 
 impl HealthReason {
@@ -98,6 +100,7 @@ impl HealthReason {
             Self::Frozen => Self::Unreachable,
             Self::Drill | Self::Maintenance => Self::Switchover,
             Self::Stalled => Self::NoQuorum,
+            Self::NoProof => Self::NoNode,
             other => other,
         }
     }

@@ -201,6 +201,8 @@ pub enum Input<'a> {
         /// For a failure, the time of the first failed run, which is the start of the outage.
         since: Instant,
     },
+    /// The silent peer's machine answered a probe for its own address.
+    PeerAnswered,
     /// Replaces the keys without interrupting the heartbeats.
     // Keep this variant last. It is never serialised, and must not shift the others' indices.
     #[cfg_attr(feature = "_record", serde(skip))]
@@ -642,6 +644,8 @@ pub enum Doubt {
     References(u8, u8),
     /// Its heartbeat wire is still toggling.
     Beats,
+    /// It has failed to stop a resource of the group, and its machine may still be on.
+    Blocked,
 }
 
 /// A sender that has our key but another cluster name.

@@ -280,7 +280,10 @@ impl OwnershipRules<'_> {
         // Check first for a peer's claim: that is the most common case, and the cheapest.
         let has = |node: NodeId| {
             let claims = cx.peers.get(node).group(id).claim.is_some();
-            claims && cx.peers.lists(id, node) && !cx.peers.counts_as_gone(node)
+            claims
+                && cx.peers.lists(id, node)
+                && !cx.peers.counts_as_gone(node)
+                && !self.evidence.is_locked_out(cx, id, node)
         };
         if self.config.others().any(has) {
             return false;
@@ -293,8 +296,8 @@ impl OwnershipRules<'_> {
             let part = peer.group(id);
             let known = cx.peers.is_sending(node);
             let stopped = part.claim.is_none() && part.phase == Phase::Stopped;
-            known
-                && (stopped || !cx.peers.lists(id, node))
+            (known && (stopped || !cx.peers.lists(id, node))
+                || !known && self.evidence.is_locked_out(cx, id, node))
                 && !cx.peers.may_hold_resource(id, node)
                 && !self.quorum.votes_for_another(cx, id, node)
         };

@@ -479,6 +479,11 @@ impl Peer {
         timely && !self.left && !self.is_given_up(now)
     }
 
+    /// Whether it has sent frames for `dead`, and has never heard this daemon.
+    pub(crate) fn is_deaf_newcomer(&self) -> bool {
+        self.reported_deaf
+    }
+
     /// Whether a frame from an unproven incarnation arrived less than `dead` ago.
     pub(super) fn is_candidate(&self, now: Instant, dead: Duration) -> bool {
         self.candidates.iter().flatten().any(|known| now.since(known.at) < dead)

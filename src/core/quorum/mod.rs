@@ -139,8 +139,7 @@ impl VoteTable {
         let agrees = |node: NodeId| match cx.config.rule {
             Rule::AssumeDead | Rule::Fencing => {
                 let gone = || cx.peers.counts_as_gone(node) && guard.doubt(cx, id, node).is_none();
-                let is_out = cx.config.rule.presumes_death() && locked_out.contains(node);
-                voted(node) || gone() || is_out || self.consents(cx, id, node)
+                voted(node) || gone() || locked_out.contains(node) || self.consents(cx, id, node)
             }
             // `keeps` counts the votes. A node with other voters must also have seen the claim.
             Rule::Majority => !cx.peers.has_other_voters(node) || self.consents(cx, id, node),

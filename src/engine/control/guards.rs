@@ -29,6 +29,7 @@ pub(super) fn held_back(
     let node = names.node(node);
     let why = match doubt {
         Doubt::Answers => msg!(held_back_answers, node),
+        Doubt::Blocked => msg!(held_back_blocked, node),
         Doubt::Beats => msg!(held_back_beats, node),
         Doubt::References(ours, theirs) => msg!(held_back_references, node, ours, theirs),
     };

@@ -274,6 +274,7 @@ impl Engine {
                     self.feed(Input::Confirmed { references }, memory);
                 }
                 GuardFinding::Confirmed(..) => {}
+                GuardFinding::PeerAnswered => self.feed(Input::PeerAnswered, memory),
                 GuardFinding::Answered(group) => self.feed(Input::Answered { group }, memory),
                 GuardFinding::Contested(group) => self.feed(Input::Contested { group }, memory),
             }

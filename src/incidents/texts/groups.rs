@@ -42,6 +42,7 @@ pub(super) fn stopping(group: &str, reason: StopReason, names: &Names) -> Messag
 pub(super) fn held_back(group: &str, node: &str, doubt: Doubt) -> Message {
     let why = match doubt {
         Doubt::Answers => msg!(event_held_back_answers, node),
+        Doubt::Blocked => msg!(held_back_blocked, node),
         Doubt::Beats => msg!(event_held_back_beats, node),
         Doubt::References(_, 0) => msg!(event_held_back_no_references, node),
         Doubt::References(ours, theirs) => msg!(event_held_back_references, node, ours, theirs),

@@ -123,6 +123,8 @@ drbd-copy-waits = this node cannot take over { $name }: { $why ->
     `latido { $command } serve { $name }`
 health-frozen = its disk takes no writes, because the other copy is lost and its node may still take over. Repair the
     connection between the nodes, or switch the other node off
+health-no-proof = the missing node may have newer data
+outage-no-proof = the missing node may have had newer data
 outage-frozen = its disk took no writes
 last-writer-unsaved = cannot write { $path }: { $error }. Until it can, a node may wait for its peer without need. Check
     that disk and its free space

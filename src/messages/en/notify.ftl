@@ -80,6 +80,7 @@ notify-advice = { $reason ->
         [resource] On { $node }, see `latido resource list` and the log of that service.
         [start-failed] On { $node }, see `latido resource list` and the log of that service.
         [tracking] Repair that service on { $node }, and test it there with `latido check --now`.
+        [no-proof] Start the other node, or repair the connection. If it is lost, `latido status` on { $node } names the command that serves this copy.
         [unreachable] Check the cable of { $node }, and its switch.
         [outside] Check the firewall of { $node } with `latido doctor`.
         [address-conflict] Give the other machine another address, and keep this one out of the DHCP server's range.

@@ -40,6 +40,9 @@ silence-total = no traffic on any link: { $addresses } answers neither ICMP nor 
 silence-no-link = no link of this node works, see the problems above
 silence-rejected = it is running, but its frames are rejected; see the problems above
 held-back-answers = { $node } still responds on its addresses
+held-back-blocked = a resource failed to stop on { $node }, and may still be running
+held-back-blocked-problem = { $group } is not taken over: { $why }. Stop it there and start Latido again, or
+    switch { $owner } off. If the group still waits then, run `latido confirm-dead { $owner }` here
 held-back-beats = the heartbeat wire of { $node } is still active
 held-back-references = { $theirs ->
         [0] this node reaches none of its reference hosts

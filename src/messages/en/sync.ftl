@@ -160,7 +160,8 @@ sync-peer-lags = the files of { $group } on { $node } are more than { $lag } beh
 sync-started-uncompared = its files may be older than those on { $node }: they have not been compared yet
 sync-started-lagging = its files are those that { $node } had { $lag } s ago
 sync-started-lacking = the changes made on { $node } in its last { $lag } s are missing: { $files } files,
-    { $kib } KiB. They are saved as conflict copies when { $node } is back (`latido sync kept`)
+    { $kib } KiB. When { $node } is back, new files are restored, and other changes are saved as
+    conflict copies (`latido sync kept`)
 copies-better-elsewhere = { $name } is not running on any node: { $node } has newer or more complete files
     than { $me }, but is not starting it. See `latido status` on { $node }; meanwhile its files are copied
     here.

@@ -128,6 +128,8 @@ drbd-copy-waits = este nodo no puede asumir { $name }: { $why ->
     `latido { $command } serve { $name }`
 health-frozen = su disco no admite escrituras, porque se ha perdido la otra copia y su nodo aún podría asumirlo. Repare
     la conexión entre los nodos, o apague el otro nodo
+health-no-proof = el nodo ausente puede tener datos más recientes
+outage-no-proof = el nodo ausente podía tener datos más recientes
 outage-frozen = su disco no admitía escrituras
 last-writer-unsaved = no se puede escribir { $path }: { $error }. Mientras tanto, un nodo puede esperar al otro sin
     necesidad. Compruebe ese disco y su espacio libre

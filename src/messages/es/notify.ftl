@@ -79,6 +79,7 @@ notify-advice = { $reason ->
         [resource] En { $node }, consulte `latido resource list` y el registro de ese servicio.
         [start-failed] En { $node }, consulte `latido resource list` y el registro de ese servicio.
         [tracking] Repare ese servicio en { $node }, y pruébelo allí con `latido check --now`.
+        [no-proof] Arranque el otro nodo o repare la conexión. Si se ha perdido, `latido status` en { $node } indica la orden que sirve esta copia.
         [unreachable] Revise el cable de { $node } y su switch.
         [outside] Revise el cortafuegos de { $node } con `latido doctor`.
         [address-conflict] Dé otra dirección a la otra máquina, y deje esta fuera del rango del servidor DHCP.

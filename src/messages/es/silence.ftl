@@ -40,6 +40,9 @@ silence-total = no llega nada por ningún enlace: { $addresses } no responde ni 
 silence-no-link = ningún enlace de este nodo funciona, consulte los problemas de arriba
 silence-rejected = funciona, pero sus tramas se rechazan, consulte los problemas de arriba
 held-back-answers = { $node } todavía responde por sus direcciones
+held-back-blocked = un recurso no pudo detenerse en { $node }, y puede seguir en marcha
+held-back-blocked-problem = no se asume { $group }: { $why }. Deténgalo allí y vuelva a iniciar Latido, o
+    apague { $owner }. Si el grupo sigue esperando, ejecute aquí `latido confirm-dead { $owner }`
 held-back-beats = la línea de latidos de { $node } sigue activa
 held-back-references = { $theirs ->
         [0] este nodo no alcanza ninguno de sus hosts de referencia

@@ -170,7 +170,8 @@ sync-started-uncompared = sus archivos pueden ser más antiguos que los de { $no
     comparado
 sync-started-lagging = sus archivos son los que { $node } tenía hace { $lag } s
 sync-started-lacking = falta lo que { $node } escribió en sus últimos { $lag } s: { $files } archivos,
-    { $kib } KiB. Se guardará como copias de conflicto cuando vuelva { $node } (`latido sync kept`)
+    { $kib } KiB. Cuando vuelva { $node }, se restaurarán los archivos nuevos, y los demás cambios se
+    guardarán como copias de conflicto (`latido sync kept`)
 copies-better-elsewhere = { $name } no se ejecuta en ningún nodo: { $node } tiene archivos más recientes o
     completos que { $me }, y no lo arranca. Consulte `latido status` en { $node }; mientras tanto sus archivos
     se copian aquí.

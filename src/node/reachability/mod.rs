@@ -64,6 +64,8 @@ pub enum GuardFinding {
     Confirmed(ProbeId, u8),
     /// Another machine on the LAN answers for an address of this group.
     Answered(GroupId),
+    /// The peer's machine answers for its own address.
+    PeerAnswered,
     /// A machine that may be the peer also has an address of this running group, and takes
     /// precedence.
     Contested(GroupId),

@@ -181,15 +181,20 @@ impl<T: Fn(GuardFinding)> Prober<T> {
     }
 
     fn receive(&mut self) {
-        let mut answered = 0;
+        let (mut answered, mut has_peer_answered) = (0, false);
         for at in 0..self.places.len() {
             for (holder, group) in self.hear(at) {
+                let place = &self.places[at];
+                if !self.peer_addresses.is_from_peer(place.index, &holder) {
+                    continue;
+                }
+                let is_its_own = |it: &AddressProbe| {
+                    it.role == AddressRole::Peer && it.address == holder.address
+                };
+                has_peer_answered |= place.questions.iter().any(is_its_own);
                 let Some(group) = group.filter(|group| self.asked >> group.index() & 1 != 0) else {
                     continue;
                 };
-                if !self.peer_addresses.is_from_peer(self.places[at].index, &holder) {
-                    continue;
-                }
                 let bit = 1 << group.index();
                 answered |= bit;
                 if self.shared.held_back.fetch_and(!bit, Ordering::AcqRel) & bit != 0 {
@@ -199,6 +204,9 @@ impl<T: Fn(GuardFinding)> Prober<T> {
         }
         for group in GroupId::all().filter(|group| answered >> group.index() & 1 != 0) {
             (self.notify)(GuardFinding::Answered(group));
+        }
+        if has_peer_answered {
+            (self.notify)(GuardFinding::PeerAnswered);
         }
     }
 

@@ -40,8 +40,6 @@ enum Merit {
 pub(super) struct SiteTruth {
     pub(super) is_blind: bool,
     merits: [Merit; 2],
-    /// A daemon has ended since the nodes last had a link.
-    is_new: [bool; 2],
     /// When the nodes last had a link, and when they last had the LAN between them.
     contact_at: u64,
     copied_at: u64,
@@ -117,10 +115,7 @@ impl PairSite {
         let (now, are_up) = (self.world.now, self.works(0) && self.works(1));
         let has_link = self.links(LAN) || self.links(CABLE);
         if has_link && are_up {
-            (self.truth.contact_at, self.truth.is_new) = (now, [false; 2]);
-        }
-        for (is_new, machine) in self.truth.is_new.iter_mut().zip(&self.world.machines) {
-            *is_new |= machine.engine.is_none();
+            self.truth.contact_at = now;
         }
         if self.links(LAN) && are_up {
             self.truth.copied_at = now;
@@ -192,10 +187,7 @@ impl PairSite {
         }
         let deserves = |node: usize| {
             let is_reached = self.works(node) && self.port_fault(node).is_none();
-            // A new daemon cannot tell the frames of a deaf peer from a recording (rule 14).
-            let is_deaf = |it| matches!(it, PortFault::Deaf | PortFault::Congested);
-            let is_held = self.truth.is_new[node] && self.port_fault(1 - node).is_some_and(is_deaf);
-            is_reached && self.truth.merits[node] != Merit::None && !is_held
+            is_reached && self.truth.merits[node] != Merit::None
         };
         // An image with writes of its own looks like one side of a split brain (rule 22).
         let is_split = |disks: SimDisks| disks.copies.iter().any(|it| it.verdict == Diverged);
@@ -261,7 +253,7 @@ impl PairSite {
 
     /// Hashes the truth, and how the copies relate to it.
     pub(super) fn hash_truth(&self, hasher: &mut impl Hasher) {
-        (self.truth.is_blind, self.truth.merits, self.truth.is_new).hash(hasher);
+        (self.truth.is_blind, self.truth.merits).hash(hasher);
         for node in [0, 1] {
             if let Some(disks) = self.disks {
                 let (own, theirs) = (disks.copies[node], disks.copies[1 - node].card);

@@ -389,6 +389,9 @@ impl SyncGroups {
         let mut state = part.lock();
         let heard = report.nodes.iter().filter(|node| node.is_heard()).map(|node| &node.name);
         state.heard = heard.filter(|node| part.others.contains(node)).cloned().collect();
+        if let SyncMode::Sends(outbox, _) = &state.work {
+            outbox.set_heard(&state.heard);
+        }
         let (me, owner) = (&report.node, group.owner.as_ref());
         let own = group.copy_on(me);
         if let Some(own) = own {

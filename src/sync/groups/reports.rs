@@ -19,7 +19,7 @@ impl SyncGroups {
             let mut state = part.lock();
             let (follows, held) = match &state.work {
                 SyncMode::Receives(.., receiver) => {
-                    (receiver.behind(part.sync.lag).is_none(), receiver.held().files > 0)
+                    (receiver.follows(part.sync.lag), receiver.held().files > 0)
                 }
                 SyncMode::Sends(outbox, _) => {
                     outbox.record_shared();

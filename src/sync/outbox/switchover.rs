@@ -82,8 +82,9 @@ impl SyncOutbox {
             upto.is_some_and(|upto| peer.has_all(upto)) && recorded
         };
         // Do not wait for a third node's initial copy.
-        let helps =
-            |peer: &OutboxPeer| peer.session.is_some() && peer.complete && peer.trouble.is_none();
+        let helps = |peer: &OutboxPeer| {
+            peer.session.is_some() && !peer.is_silent && peer.complete && peer.trouble.is_none()
+        };
         while state.peers.values().any(|peer| helps(peer) && !has_all(peer))
             && !(given_up() || state.closed || Instant::now() >= end)
         {
@@ -93,6 +94,13 @@ impl SyncOutbox {
         let lacks = |peer: &OutboxPeer| !has_all(peer) && (peer.complete || peer.sum().1.files > 0);
         let late = state.peers.iter().filter(|(_, peer)| lacks(peer));
         (upto.is_some(), late.map(|(node, _)| state.lack_of(node)).collect())
+    }
+
+    /// Notes whose heartbeats arrive.
+    pub(crate) fn set_heard(&self, nodes: &[String]) {
+        for (node, peer) in &mut self.lock().peers {
+            peer.is_silent = !nodes.contains(node);
+        }
     }
 
     /// Resumes normal operation when the group starts on this node again.

@@ -113,7 +113,7 @@ fn why(outage: &Outage) -> Message {
         latido_api::history::UNRECORDED => msg!(outage_unrecorded),
         "power" => msg!(page_why_power),
         "address-conflict" => msg!(outage_address_conflict),
-        "nowhere" | "start-failed" => msg!(page_why_nowhere),
+        "nowhere" | "no-proof" | "start-failed" => msg!(page_why_nowhere),
         "failing" | "resource" => msg!(page_why_failing),
         "check" | "tracking" | "outside" => msg!(page_why_check),
         "starting" | "boot" | "unchecked" => msg!(page_why_starting),

@@ -141,6 +141,25 @@ fn a_failed_stop_blocks_the_group_if_configured() {
 }
 
 #[test]
+fn what_a_stopped_daemon_has_left_running_blocks_the_group_until_its_machine_is_off() {
+    let setup = Setup { stop_timeout: ms(1500), block_on_stop_failure: true, ..Setup::default() };
+    let pair = Pair::running(setup);
+    pair.set_script_fault("pi", "fail-stop", true);
+    let theirs = pair.mark("laptop");
+    let (code, said) = pair.latido("pi", &["stop"]);
+    assert_eq!(code, 1, "{said}");
+    theirs.wait("a resource failed to stop on pi, and may still be running");
+    wait::never(pair.setup.dead * 3, "a second copy", || {
+        pair.record().into_iter().find(|call| call == "laptop start")
+    })
+    .unwrap();
+    let (_, said) = pair.latido("laptop", &["status"]);
+    assert!(said.contains("latido confirm-dead pi"), "{said}");
+    pair.cut_power("pi");
+    pair.wait("the takeover", || (pair.holders() == ["laptop"]).then_some(()));
+}
+
+#[test]
 fn a_start_failure_on_both_nodes_is_reported_without_a_retry_loop() {
     let pair = Pair::powered(Setup::default());
     for node in ["pi", "laptop"] {

@@ -110,6 +110,21 @@ fn a_group_leaves_no_file_behind_on_a_full_disk_and_that_is_notified() {
 }
 
 #[test]
+fn a_standby_whose_full_disk_has_cost_it_an_upload_waits() {
+    let (files, _site) = Files::on_small_disks("manual");
+    files.sh("laptop", "cat /dev/zero >filler || true");
+    files.upload("order", "17\n");
+    files.has_problem("pi", "is full");
+    let (code, said) = files.scene.latido("pi", &["stop"]);
+    assert!(code == 0 && said.contains("not all files of ftp were copied"), "{said}");
+    files.has_problem("laptop", "pi may have newer files");
+    let status = files.scene.wait_status("laptop", "the reason", |status| {
+        (status["groups"][0]["health"]["reason"] == "no-proof").then(|| status.clone())
+    });
+    assert_eq!(super::scene::owner(&status), None);
+}
+
+#[test]
 fn a_big_file_is_copied_although_its_editor_keeps_its_size_and_time() {
     let files = Files::stopped("manual", "");
     files.sh("pi", "truncate -s 20M ftp/talk; touch -d 2020-01-01 ftp/talk");

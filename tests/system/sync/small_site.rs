@@ -92,15 +92,33 @@ impl SmallSite for Uploads {
     }
 }
 
-#[test]
-fn random_days_with_only_a_router_serve_every_upload() {
+fn with_only_a_router() -> Uploads {
     let files = Files::stopped("manual", "");
     files.configure("[[link]]\nudp = \"broadcast\"\ninterface = \"eth1\"\n", "");
     // A node that is cut off keeps the address for a moment. The uploads show who serves.
     files.scene.safety.set(Overlap::Allowed);
-    let mut site = Uploads { files, acknowledged: Vec::new() };
+    let site = Uploads { files, acknowledged: Vec::new() };
     site.set_router(true);
     NODES.iter().for_each(|node| site.add_route(node));
     site.files.start();
-    play_days(&mut site, 8);
+    site
+}
+
+#[test]
+fn random_days_with_only_a_router_serve_every_upload() {
+    play_days(&mut with_only_a_router(), 8);
+}
+
+/// The peer waits for a deaf owner, which must therefore not wait for its last files to be fetched.
+#[test]
+fn an_owner_that_hears_nothing_releases_its_group_without_a_last_copy() {
+    let mut site = with_only_a_router();
+    site.settle();
+    let owner = site.writer();
+    site.settle();
+    site.set_fault(owner, NodeFault::Deaf, true);
+    fs::write(site.files.disk(NODES[owner], "incoming/late"), "late").expect("a file");
+    assert_eq!(site.writer(), 1 - owner);
+    let log = site.files.scene.log(NODES[owner]);
+    assert!(log.contains("is missing one file") && !log.contains("not connected"), "{log}");
 }

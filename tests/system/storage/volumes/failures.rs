@@ -200,7 +200,7 @@ fn a_frozen_owner_is_released_although_it_is_already_disconnected() {
 }
 
 /// The LAN carries both the clients and the replication, and heartbeats continue on the crossover.
-fn an_owner_without_the_lan_gives_way(kit: &Kit<'_>) {
+fn an_owner_without_the_lan_gives_way(kit: &Kit<'_>, why: &str) {
     let database = before_create(kit, IN_A_FILE);
     let site = &database.site;
     let volume =
@@ -210,7 +210,7 @@ fn an_owner_without_the_lan_gives_way(kit: &Kit<'_>) {
     site.does(0, CREATE);
     let owner = database.healthy();
     site.does(owner, "ip link set eth0 down");
-    site.logged(owner, 0, "this node has no network");
+    site.logged(owner, 0, why);
     assert_eq!(database.writer(), 1 - owner);
     site.does(owner, "ip link set eth0 up");
     database.healthy();
@@ -218,12 +218,12 @@ fn an_owner_without_the_lan_gives_way(kit: &Kit<'_>) {
 
 #[test]
 fn a_volume_moves_when_the_owners_lan_cable_is_pulled() {
-    an_owner_without_the_lan_gives_way(&with_witness());
+    an_owner_without_the_lan_gives_way(&with_witness(), "this node has no network");
 }
 
 #[test]
 fn a_volume_moves_when_the_owners_lan_cable_is_pulled_without_a_witness() {
-    an_owner_without_the_lan_gives_way(&without_witness());
+    an_owner_without_the_lan_gives_way(&without_witness(), "this node was cut off");
 }
 
 #[test]
