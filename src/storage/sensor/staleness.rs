@@ -76,8 +76,8 @@ pub(super) fn problem(
         // While the peer is there, DRBD connects, or the reason why it does not is reported.
         Err(CopyObjection::Unconfirmed) if is_gone || state == CopyState::Current => "unknown",
         Err(_) if !is_gone => return None,
-        Err(CopyObjection::NoProof) if state == CopyState::Current => "cut-off",
         Err(CopyObjection::NoProof) if state == CopyState::Ahead => "maybe-image",
+        Err(CopyObjection::NoProof) => "cut-off",
         Err(CopyObjection::Outdated) => "outdated",
         Err(CopyObjection::Doubt(CopyDoubt::GaveWay)) => "gave-way",
         Err(CopyObjection::Doubt(CopyDoubt::WentBack)) => "went-back",
