@@ -74,7 +74,7 @@ fn the_last_writer_serves_after_a_boot_or_a_pause_although_its_peer_is_deaf() {
 #[ignore = "takes minutes; part of the full run"]
 fn no_sequence_of_faults_of_a_site_loses_a_write_or_its_service() {
     match (variable("LATIDO_SITE_FAULTS"), variable("LATIDO_SITE_HASTY")) {
-        (None, None) => [(2, 0), (1, 1)].into_iter().for_each(|it| search_all(it.0, it.1)),
-        (faults, hasty) => search_all(faults.unwrap_or(2), hasty.unwrap_or(0)),
+        (None, None) => [(3, 0), (1, 1)].into_iter().for_each(|it| search_all(it.0, it.1)),
+        (faults, hasty) => search_all(faults.unwrap_or(3), hasty.unwrap_or(0)),
     }
 }

@@ -185,6 +185,10 @@ impl PairSite {
                 && self.port_fault(1 - node).is_some_and(|it| it != PortFault::Unplugged);
             self.truth.merits[node] = if is_hidden { Merit::None } else { self.truth.merits[node] };
         }
+        // A last writer whose clock stood still takes an old claim of its peer for a new one.
+        if (0..2).all(|node| self.machine_fault(node) == Some(MachineFault::PauseClock)) {
+            self.truth.merits = [Merit::None; 2];
+        }
         let deserves = |node: usize| {
             let is_reached = self.works(node) && self.port_fault(node).is_none();
             is_reached && self.truth.merits[node] != Merit::None
@@ -201,10 +205,12 @@ impl PairSite {
                 (0..2).for_each(|node| self.note_card_lost(node));
             }
         } else if let Some(node) = (0..2).find(|node| self.serves(*node)) {
-            self.truth.merits = [Merit::None; 2];
-            // While DRBD replicates, a stopped daemon could start and find its copy in sync.
+            // While DRBD replicates, a stopped daemon could start and find its copy in sync. So
+            // only a new contact makes up for a fault.
             let is_alone = self.disks.is_none_or(|disks| !disks.is_connected);
-            self.truth.merits[node] = if is_alone { Merit::Alone } else { Merit::InSync };
+            let merit = if is_alone { Merit::Alone } else { self.truth.merits[node] };
+            self.truth.merits = [Merit::None; 2];
+            self.truth.merits[node] = merit;
         }
         Ok(())
     }

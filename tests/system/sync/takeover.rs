@@ -300,7 +300,8 @@ fn a_power_cut_in_the_middle_leaves_whole_files_and_loses_none() {
     files.boot("laptop");
     files.scene.wait("more to arrive", || (arrived() > 1500).then_some(()));
     files.scene.lab.node("pi").power_cut().expect("power cut");
-    files.scene.settled("ftp", "laptop");
+    // The laptop takes over only if it had caught up.
+    files.has_problem("laptop", "pi is dead");
     arrived();
     // Nothing was written meanwhile, so the group returns to the node that has all files.
     files.boot("pi");
