@@ -70,6 +70,15 @@ fn the_last_writer_serves_after_a_boot_or_a_pause_although_its_peer_is_deaf() {
     }
 }
 
+/// The old owner has handed over without its last files, and never sees its peer absent.
+#[test]
+fn a_paused_node_does_not_yield_to_an_image_of_its_successor() {
+    let story = "Fault(Port(0, Dead)), 12000 ms; Fault(Machine(0, PauseClock)), 12000 ms; \
+                 Fault(Machine(1, Restore)), 12000 ms; Repair(Machine(1, Restore)), 12000 ms; \
+                 Repair(Machine(0, PauseClock)), 12000 ms";
+    replay(SiteData::Files, SiteLayout::Serial, story).unwrap_or_else(|it| panic!("{it}"));
+}
+
 #[test]
 #[ignore = "takes minutes; part of the full run"]
 fn no_sequence_of_faults_of_a_site_loses_a_write_or_its_service() {

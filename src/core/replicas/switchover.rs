@@ -156,7 +156,9 @@ impl Replicas {
         }
         let forces = switchover.forced_until.is_some() && is_wanted;
         let forced = self.is_forced(cx, id);
-        let has_peer = cx.config.others().any(|node| cx.peers.is_present(node));
+        let is_same =
+            |node| cx.peers.is_present(node) && !cx.peers.has_candidate(node, cx.peers.dead(node));
+        let has_peer = cx.config.others().any(is_same);
         self.announce_copy(
             cx,
             id,
@@ -166,7 +168,7 @@ impl Replicas {
                 own.yields = match phase {
                     Phase::Starting | Phase::Running => forced,
                     // Keep yielding until this node has the new owner's files. A node that has
-                    // been away may return with other ones.
+                    // been away or has restarted may have other ones.
                     _ => own.yields && !own.replica.follows && has_peer,
                 };
             },

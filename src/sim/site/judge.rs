@@ -6,7 +6,7 @@
 //!    were lost at a time when neither node could see a fault of its own.
 //! 2. If clients reach a node that deserves a proof, the group is served in time.
 use super::faults::{CABLE, LAN, MachineFault, PortFault, SiteEvent, SiteFault};
-use super::{PairSite, SECOND, SiteLayout};
+use super::{PairSite, SECOND, SETTLING, SiteLayout};
 use crate::data::Writes;
 use crate::disk::{DISK, SimDisks};
 use crate::machine::{PendingInput, RunState};
@@ -179,6 +179,10 @@ impl PairSite {
 
     /// Checks that a settled site serves if it should, and notes which nodes deserve a proof now.
     pub(super) fn judge_settled(&mut self) -> Result<(), Violation> {
+        if self.disks.is_none() && self.links(CABLE) && !self.links(LAN) {
+            // After a handover over the cable, the old owner gets time to begin following.
+            self.run_for(SETTLING / 2)?;
+        }
         for node in [0, 1] {
             // Without a router, nothing shows which of the two has the dead port.
             let is_hidden = !self.has_router()
