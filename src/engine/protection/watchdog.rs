@@ -251,7 +251,8 @@ fn find(
 
         return (WatchdogBackend::Manager, fact(Applies::Manager(service), bound, &passed_over));
     }
-    let softdog = software().filter(|device| *device != wanted.device);
+    // Without a chip, the configured device has been tried.
+    let softdog = software().filter(|device| watchdog.gpio.is_some() || *device != wanted.device);
     match softdog
         .map(|device| take(&WatchdogRequest { device, ..wanted.clone() }, (runtime, state)))
     {

@@ -238,7 +238,7 @@ fn a_lease_counts_on_a_chip_only_if_a_killed_daemon_leaves_it_armed() {
         let watchdog = Watchdog { hardware: &[], drivers: &[&module, "softdog"] };
         let mut machine = play(&watchdog, &config, &before, &kill);
         machine.until(if stays_armed { "level 1" } else { "level 0" }, START);
-        let console = machine.console();
+        let console = Vec::from_iter(machine.console().split_whitespace()).join(" ");
         assert_eq!(console.contains("would disarm it"), !stays_armed, "{console}");
         let in_use = if stays_armed { "a chip" } else { "a kernel timer" };
         assert!(console.contains(in_use), "{console}");
