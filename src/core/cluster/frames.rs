@@ -66,7 +66,6 @@ impl Cluster {
         }
 
         let claims = places.filter(|_| evidence.is_some()).map(|places| claims_of(places, &body));
-
         let cx = peer_context!(self);
         let frame = self.peers.accept(&cx, link, header, (&mut body, rest), sent, &mut self.fx);
         if frame.freshness == Freshness::Unproven && !is_witness {

@@ -19,7 +19,7 @@ use crate::guard::Guard;
 use crate::health::HealthMonitor;
 use crate::id::{GroupId, GroupSet, LinkSet, NodeId, NodeSet};
 use crate::io::copies::Parity;
-use crate::io::evidence::{CopyEvidence, RouterDemand, WriterRecord};
+use crate::io::evidence::{CopyEvidence, CopyFaults, RouterDemand, WriterRecord};
 use crate::io::group_input::LanReach;
 use crate::limits::{GROUPS_MAX, VOTERS_MAX};
 use crate::mutation::{ProofMutation, on};
@@ -86,17 +86,6 @@ impl EvidenceNote {
 
 /// The last note of each node, including this one.
 type EvidenceNotes = [EvidenceNote; VOTERS_MAX];
-
-/// What the evidence means for the health of the groups.
-#[derive(Clone, Copy, Debug, Default)]
-pub(crate) struct CopyFaults {
-    /// Their writes have been frozen for longer than a lost peer explains.
-    pub(crate) frozen: GroupSet,
-    /// They must not run here.
-    pub(crate) unproven: GroupSet,
-    /// This node does not reach their LAN.
-    pub(crate) unreached: GroupSet,
-}
 
 /// The evidence for one group.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]

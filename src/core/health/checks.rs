@@ -1,11 +1,11 @@
 //! The results of this node's own checks: its network, its resources and its tracked checks.
 use crate::effects::Effects;
 use crate::effects::watched::Urgent;
-use crate::evidence::CopyFaults;
 use crate::groups::JobKind;
 use crate::groups::context::GroupContext;
 use crate::health::HealthMonitor;
 use crate::id::GroupId;
+use crate::io::evidence::CopyFaults;
 use crate::io::health::{HealthReason, HealthState, LocalHealth};
 use crate::io::tracking::Tracking;
 use crate::io::{Phase, StopReason};

@@ -11,7 +11,6 @@ mod periods;
 
 use crate::effects::Effects;
 use crate::effects::watched::Urgent;
-use crate::evidence::CopyFaults;
 use crate::groups::context::GroupContext;
 use crate::guard::Guard;
 use crate::health::checks::ClientNetwork;
@@ -21,6 +20,7 @@ use crate::health::lan::LanTable;
 use crate::health::observations::ObservationTable;
 use crate::health::periods::PeriodTable;
 use crate::id::{GroupId, GroupSet, NodeId, NodeSet};
+use crate::io::evidence::CopyFaults;
 use crate::io::{Doubt, Phase};
 
 pub use crate::io::health::{

@@ -38,3 +38,14 @@ pub struct RouterDemand {
     /// Ask at once and then ten times a second, and report every answer.
     pub urgent: GroupSet,
 }
+
+/// What the evidence means for the health of the groups.
+#[derive(Clone, Copy, Debug, Default)]
+pub(crate) struct CopyFaults {
+    /// Their writes have been frozen for longer than a lost peer explains.
+    pub(crate) frozen: GroupSet,
+    /// They must not run here.
+    pub(crate) unproven: GroupSet,
+    /// This node does not reach their LAN.
+    pub(crate) unreached: GroupSet,
+}
