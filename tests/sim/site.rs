@@ -79,6 +79,14 @@ fn a_paused_node_does_not_yield_to_an_image_of_its_successor() {
     replay(SiteData::Files, SiteLayout::Serial, story).unwrap_or_else(|it| panic!("{it}"));
 }
 
+/// The peer claims with its outdated disk while the last writer shuts down.
+#[test]
+fn a_claim_that_cannot_start_does_not_cost_the_last_writer_its_record() {
+    let story = "Fault(Port(0, Dead)), 12000 ms; Fault(Machine(1, Reboot)), 12000 ms; \
+                 Fault(Machine(0, PowerCut)), 12000 ms; Repair(Machine(1, Reboot)), 12000 ms";
+    replay(SiteData::Disk, SiteLayout::Serial, story).unwrap_or_else(|it| panic!("{it}"));
+}
+
 #[test]
 #[ignore = "takes minutes; part of the full run"]
 fn no_sequence_of_faults_of_a_site_loses_a_write_or_its_service() {

@@ -66,7 +66,9 @@ impl GroupEvidence {
                 }
                 None => return,
             },
-            WriterState::Kept if self.must_withdraw(cx, id, progress) => WriterState::Withdrawing,
+            WriterState::Kept if self.must_withdraw(cx, id, progress, notes) => {
+                WriterState::Withdrawing
+            }
             state @ (WriterState::Kept | WriterState::Withdrawing) => state,
             _ if cx.disks.is_first_copy(id) && !is_heard => WriterState::Kept,
             _ if !self.is_unbroken() || cx.disks.is_in_sync(cx, id) => WriterState::None,
@@ -113,14 +115,25 @@ impl GroupEvidence {
         if is_certain { PeerEvidence::Impossible } else { PeerEvidence::Possible }
     }
 
-    fn must_withdraw(&self, cx: &EvidenceContext<'_>, id: GroupId, progress: Option<u64>) -> bool {
+    fn must_withdraw(
+        &self,
+        cx: &EvidenceContext<'_>,
+        id: GroupId,
+        progress: Option<u64>,
+        notes: &EvidenceNotes,
+    ) -> bool {
         // A standby that follows with a lag must show that it still receives.
         let receives = |node| progress > self.progress || cx.replicas.has_all_files(cx, id, node);
         let needs_evidence = |node: NodeId| {
-            let is_level = cx.peer_parity(id, node) == Parity::Level && receives(node);
+            let parity = cx.peer_parity(id, node);
+            // A node with an outdated disk claims, but cannot start until DRBD has connected.
+            let cannot_start = parity == Parity::Behind
+                && notes[node.index()].unproven.contains(id)
+                && cx.disks.connected_since(id).is_none();
+            let takes_over = cx.peers.get(node).group(id).claim.is_some() && !cannot_start;
             cx.is_in_contact(node)
                 && !cx.is_gone(node)
-                && (is_level || cx.peers.get(node).group(id).claim.is_some())
+                && (parity == Parity::Level && receives(node) || takes_over)
         };
         cx.disks.is_in_sync(cx, id)
             || cx.disks.doubt(id).is_some()
