@@ -180,8 +180,6 @@ pub mod limits;
 pub mod mutation;
 pub mod provision;
 mod quorum_rule;
-#[cfg(feature = "_record")]
-mod snapshot;
 pub mod time;
 pub mod wire;
 
@@ -213,6 +211,8 @@ mod test_settings;
 pub use cluster::Cluster;
 #[doc(hidden)]
 pub use cluster::accessors::Inspected;
+#[cfg(feature = "_record")]
+pub use cluster::snapshot::seal_for_replay;
 pub use config::{Config, ConfigError, GroupSettings, Identity, Rule, Settings, StopFailure};
 pub use io::copies::{Bar, CopiesStatus, CopyStatus};
 pub use io::{
@@ -224,8 +224,6 @@ pub use memory::{MEMORY_MAX, change_voters, rename_groups};
 #[doc(hidden)]
 pub use peers::identify_body;
 pub use peers::quality;
-#[cfg(feature = "_record")]
-pub use snapshot::seal_for_replay;
 pub use wire::outline::Outline;
 pub use wire::{framing, outline, seal};
 pub use witness::Witness;

@@ -7,7 +7,7 @@
 //! | the rest | [`Dump`], in the format of postcard |
 //!
 //! Every version can read the [`DumpHeader`]. Replaying the segments requires the version that
-//! wrote them, or a compatible one.
+//! wrote them.
 use super::redaction;
 use super::tape::TapeSegment;
 use crc::{CRC_32_ISCSI, Crc};
@@ -18,8 +18,6 @@ use std::fmt;
 const CRC: Crc<u32> = Crc::<u32>::new(&CRC_32_ISCSI);
 const FORMAT: &[u8] = b"latido flight 1\n";
 const VERSION: &str = env!("CARGO_PKG_VERSION");
-/// The program versions whose records this version can replay.
-const REPLAYED: [&str; 3] = ["0.1.0", "0.3.0", VERSION];
 
 /// The metadata that can be read without a replay.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -149,7 +147,7 @@ impl Dump {
 
     /// Whether this version of the program can replay the dump.
     pub(super) fn is_ours(&self) -> bool {
-        REPLAYED.contains(&self.head.version.as_str())
+        self.head.version == VERSION
     }
 }
 

@@ -39,7 +39,6 @@ const SHARED: &[&str] = &[
     "mutation",
     "quorum_rule",
     "seal",
-    "snapshot",
     "time",
     "wire",
 ];

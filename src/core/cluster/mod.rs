@@ -11,7 +11,7 @@ mod group_inputs;
 #[cfg(test)]
 mod key_tests;
 #[cfg(feature = "_record")]
-mod snapshot;
+pub(crate) mod snapshot;
 
 use crate::config::{Config, Identity};
 use crate::context::base_context;
@@ -46,6 +46,7 @@ use crate::wire::{FrameBuf, NameHash};
 
 /// The state machine of one node.
 #[derive(Clone)]
+#[cfg_attr(feature = "_record", derive(serde::Serialize, serde::Deserialize))]
 pub struct Cluster {
     config: Config,
     /// The time of the latest input.

@@ -221,11 +221,6 @@ pub(super) struct CopyTable {
 }
 
 impl CopyTable {
-    #[cfg(feature = "_record")]
-    pub(super) fn is_empty(&self) -> bool {
-        self.pairs.is_empty()
-    }
-
     pub(super) fn get(&self, name: NameHash) -> Option<&CopyPair> {
         self.pairs.iter().find(|pair| pair.name == name)
     }

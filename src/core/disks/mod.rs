@@ -127,6 +127,7 @@ impl Exchange {
 
 /// The requests and answers of all disks.
 #[derive(Clone, Default)]
+#[cfg_attr(feature = "_record", derive(serde::Serialize, serde::Deserialize))]
 pub(crate) struct DiskTable {
     disks: Disks,
     promises: Promises,
@@ -272,24 +273,6 @@ impl DiskTable {
         let Some(group) = disk.groups.iter().next() else { return CopyVotes::default() };
         let exchange = &disk.peers[peer.index()];
         self.promises.votes(config, group, peer, exchange.ours.map(|_| exchange.before))
-    }
-
-    /// Writes this part's sections of a snapshot, and returns their length.
-    #[cfg(feature = "_record")]
-    pub(crate) fn save(&self, out: &mut [u8]) -> Option<usize> {
-        use crate::snapshot::save_section;
-        let len = save_section(Mark::Disks, !self.disks.is_empty(), &self.disks, out)?;
-        let is_used = self.promises != Promises::default();
-        let len = len + save_section(Mark::Promises, is_used, &self.promises, out.get_mut(len..)?)?;
-        let is_used = !self.copies.is_empty();
-        Some(len + save_section(Mark::Copies, is_used, &self.copies, out.get_mut(len..)?)?)
-    }
-
-    #[cfg(feature = "_record")]
-    pub(crate) fn load(&mut self, sections: &[u8]) -> Option<()> {
-        crate::snapshot::load_section(Mark::Disks, sections, &mut self.disks)?;
-        crate::snapshot::load_section(Mark::Copies, sections, &mut self.copies)?;
-        crate::snapshot::load_section(Mark::Promises, sections, &mut self.promises)
     }
 
     pub(crate) fn apply_to_copy(&mut self, disk: NameHash, input: CopyInput, fx: &mut Effects) {

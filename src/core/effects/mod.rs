@@ -27,6 +27,7 @@ struct SaveState {
 
 /// The pending effects, and the sources of job numbers and random delays.
 #[derive(Clone)]
+#[cfg_attr(feature = "_record", derive(serde::Serialize, serde::Deserialize))]
 pub(crate) struct Effects {
     events: Events,
     saving: SaveState,
@@ -35,17 +36,6 @@ pub(crate) struct Effects {
     last_job: u32,
     back_off: BackOff,
     counters: Counters,
-}
-
-#[cfg(feature = "_record")]
-crate::snapshot::snapshot_fields! {
-    Effects in SnapshotSlot {
-        Urgent: urgent;
-        Saving: saving;
-        Jobs: last_job, back_off;
-        Events: events;
-        Counters: counters;
-    }
 }
 
 impl Effects {

@@ -28,17 +28,10 @@ use serde::{Deserialize, Serialize};
 
 /// The fencing state of all peers.
 #[derive(Clone, Default)]
+#[cfg_attr(feature = "_record", derive(serde::Serialize, serde::Deserialize))]
 pub(crate) struct FenceTable {
     fences: [Fence; VOTERS_MAX],
     power_request: PowerRequest,
-}
-
-#[cfg(feature = "_record")]
-crate::snapshot::snapshot_fields! {
-    FenceTable in SnapshotSlot {
-        Fences: fences;
-        Power: power_request;
-    }
 }
 
 /// The fencing state of one peer.

@@ -68,6 +68,7 @@ pub(crate) enum JobKind {
 
 /// Whether the group was released although its stop failed, so that it may still run here.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
+#[cfg_attr(feature = "_record", derive(serde::Serialize, serde::Deserialize))]
 enum UncleanRelease {
     #[default]
     No,
@@ -75,17 +76,9 @@ enum UncleanRelease {
     AtShutdown,
 }
 
-#[cfg(feature = "_record")]
-crate::snapshot::stored_as! {
-    UncleanRelease: (bool, bool) {
-        No = (false, false),
-        Yes = (true, false),
-        AtShutdown = (true, true),
-    }
-}
-
 /// The state of one group on this node.
 #[derive(Clone, Copy, Debug, Default, Hash)]
+#[cfg_attr(feature = "_record", derive(serde::Serialize, serde::Deserialize))]
 pub(crate) struct Group {
     phase: Phase,
     job: Option<Job>,
@@ -112,17 +105,6 @@ pub(crate) struct Group {
     /// It was reported that no node can run it.
     reported_no_node: bool,
     reset: MachineReset,
-}
-
-#[cfg(feature = "_record")]
-crate::snapshot::snapshot_fields! {
-    Group in GroupSlot {
-        Claim: phase, job, claim;
-        Term: term;
-        History: unclean, stops, announce, rival, last_owner, free_since, back_off_until;
-        History: retry_at, adoptable, half_started, reported_no_node;
-        Reset: reset;
-    }
 }
 
 impl Group {
@@ -197,14 +179,9 @@ impl Group {
 
 /// The state of all groups on this node.
 #[derive(Clone, Default)]
+#[cfg_attr(feature = "_record", derive(serde::Serialize, serde::Deserialize))]
 pub(crate) struct GroupTable {
     groups: [Group; GROUPS_MAX],
-}
-
-#[cfg(feature = "_record")]
-crate::snapshot::snapshot_fields! {
-    GroupTable in SnapshotSlot {}
-    per_group: groups;
 }
 
 impl GroupTable {

@@ -4,6 +4,7 @@ use crate::config::StopFailure;
 /// When a reset becomes due.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
 #[repr(u8)]
+#[cfg_attr(feature = "_record", derive(serde::Serialize, serde::Deserialize))]
 enum ResetTiming {
     /// Only if the group would outlast its lease.
     #[default]
@@ -12,16 +13,9 @@ enum ResetTiming {
     Immediate,
 }
 
-#[cfg(feature = "_record")]
-crate::snapshot::stored_as! {
-    ResetTiming: bool {
-        BeforeLeaseEnds = false,
-        Immediate = true,
-    }
-}
-
 /// The progress of a reset.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
+#[cfg_attr(feature = "_record", derive(serde::Serialize, serde::Deserialize))]
 enum ResetStep {
     #[default]
     NotDue,
@@ -29,16 +23,6 @@ enum ResetStep {
     Issued,
     /// The cause went away before the next poll. The reset is still output.
     WasDue,
-}
-
-#[cfg(feature = "_record")]
-crate::snapshot::stored_as! {
-    ResetStep: (bool, bool) {
-        NotDue = (false, false),
-        Due = (true, true),
-        Issued = (true, false),
-        WasDue = (false, true),
-    }
 }
 
 /// The reset state of one group.
@@ -85,25 +69,5 @@ impl MachineReset {
             ResetStep::NotDue | ResetStep::Issued => return false,
         };
         true
-    }
-}
-
-#[cfg(all(test, feature = "_record"))]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn a_snapshot_stores_three_flags() {
-        let stored = |reset: MachineReset| {
-            let mut out = [0; 3];
-            assert_eq!(postcard::to_slice(&reset, &mut out).unwrap().len(), 3);
-            out
-        };
-        let mut reset = MachineReset::default();
-        reset.note_failed_stop(StopFailure::Reset);
-        assert_eq!(stored(reset), [1, 0, 0]);
-        assert!(reset.watch(true) && !reset.watch(true) && reset.poll());
-        reset.note_stopped();
-        assert_eq!(stored(reset), [0, 1, 0]);
     }
 }

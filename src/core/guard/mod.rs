@@ -28,6 +28,7 @@ const WIRE_DELAY_MAX: u64 = 3;
 
 /// The state of the probes.
 #[derive(Clone, Default)]
+#[cfg_attr(feature = "_record", derive(serde::Serialize, serde::Deserialize))]
 pub(crate) struct Guard {
     /// How many reference hosts this node reaches.
     references: Urgent<u8>,
@@ -44,29 +45,15 @@ pub(crate) struct Guard {
     probes: [GroupProbe; GROUPS_MAX],
 }
 
-#[cfg(feature = "_record")]
-crate::snapshot::snapshot_fields! {
-    Guard in SnapshotSlot {
-        Guard: references, apart, asking, confirmed, groups, issued;
-    }
-    per_group: probes;
-}
-
 /// The probes of one group's addresses.
 #[derive(Clone, Copy, Default, Hash)]
+#[cfg_attr(feature = "_record", derive(serde::Serialize, serde::Deserialize))]
 struct GroupProbe {
     asked_since: Option<Instant>,
     /// The time of the last answer.
     answered: Option<Instant>,
     /// The last reported reason against a takeover.
     held_back: Option<(NodeId, Doubt)>,
-}
-
-#[cfg(feature = "_record")]
-crate::snapshot::snapshot_fields! {
-    GroupProbe in GroupSlot {
-        Guard: asked_since, answered, held_back;
-    }
 }
 
 fn has_probes(config: &Config, id: GroupId) -> bool {

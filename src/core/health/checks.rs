@@ -14,15 +14,9 @@ use crate::time::Instant;
 
 /// Whether this node's network reaches a group's clients.
 #[derive(Clone, Copy, Hash)]
+#[cfg_attr(feature = "_record", derive(serde::Serialize, serde::Deserialize))]
 pub(super) struct ClientNetwork {
     is_up: Urgent<bool>,
-}
-
-#[cfg(feature = "_record")]
-crate::snapshot::snapshot_fields! {
-    ClientNetwork in GroupSlot {
-        Able: is_up;
-    }
 }
 
 impl Default for ClientNetwork {

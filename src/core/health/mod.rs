@@ -31,13 +31,12 @@ use crate::io::observations::Observation;
 use crate::io::tracking::Tracking;
 use crate::limits::{GROUPS_MAX, VOTERS_MAX};
 use crate::time::{Duration, Instant};
-#[cfg(feature = "_record")]
-use crate::wire::appendix::Mark;
 use core::hash::{Hash, Hasher};
 use serde::{Deserialize, Serialize};
 
 /// The results of this node's checks, the peers' reports, and the outages that follow from them.
 #[derive(Clone, Default)]
+#[cfg_attr(feature = "_record", derive(serde::Serialize, serde::Deserialize))]
 pub(crate) struct HealthMonitor {
     table: HealthTable,
     networks: [ClientNetwork; GROUPS_MAX],
@@ -49,13 +48,6 @@ pub(crate) struct HealthMonitor {
     periods: PeriodTable,
     /// As of this turn.
     copies: CopyFaults,
-}
-
-#[cfg(feature = "_record")]
-crate::snapshot::snapshot_fields! {
-    HealthMonitor in SnapshotSlot {}
-    per_group: networks;
-    elsewhere: table, tracking, observations, lans, drills, periods, copies;
 }
 
 /// A time that may precede this machine's boot, which [`Instant`] cannot represent. A node that
@@ -345,40 +337,6 @@ impl HealthMonitor {
         let is_known = self.table.groups[id.index()].outage().is_some() && !guard.has_answer(id);
         let doubt = guard.doubt(cx, id, node).filter(|it| *it != Doubt::Answers || !is_known);
         leased || !cx.peers.counts_as_gone(node) || doubt.is_some()
-    }
-
-    /// Writes the snapshot section `mark`, if it is one of this part's and in use.
-    #[cfg(feature = "_record")]
-    pub(crate) fn save(&self, mark: Mark, out: &mut [u8]) -> Option<usize> {
-        use crate::snapshot::save_section;
-        let HealthMonitor { table, tracking, observations, lans, drills, periods, .. } = self;
-        match mark {
-            Mark::Health => save_section(mark, table.used, table, out),
-            Mark::Tracking => save_section(
-                mark,
-                tracking.iter().any(|it| *it.0 != Tracking::Passing),
-                tracking,
-                out,
-            ),
-            Mark::Observations => {
-                save_section(mark, *observations != Default::default(), observations, out)
-            }
-            Mark::Lans => save_section(mark, *lans != Default::default(), lans, out),
-            Mark::Drills => save_section(mark, *drills != Default::default(), drills, out),
-            Mark::Periods => save_section(mark, self.names_periods(), periods, out),
-            _ => Some(0),
-        }
-    }
-
-    #[cfg(feature = "_record")]
-    pub(crate) fn load(&mut self, sections: &[u8]) -> Option<()> {
-        use crate::snapshot::load_section;
-        load_section(Mark::Health, sections, &mut self.table)?;
-        load_section(Mark::Tracking, sections, &mut self.tracking)?;
-        load_section(Mark::Lans, sections, &mut self.lans)?;
-        load_section(Mark::Periods, sections, &mut self.periods)?;
-        load_section(Mark::Drills, sections, &mut self.drills)?;
-        load_section(Mark::Observations, sections, &mut self.observations)
     }
 
     /// The exhaustive search reports no checks, so only the networks matter.

@@ -41,6 +41,7 @@ pub struct RouterDemand {
 
 /// What the evidence means for the health of the groups.
 #[derive(Clone, Copy, Debug, Default)]
+#[cfg_attr(feature = "_record", derive(serde::Serialize, serde::Deserialize))]
 pub(crate) struct CopyFaults {
     /// Their writes have been frozen for longer than a lost peer explains.
     pub(crate) frozen: GroupSet,

@@ -204,7 +204,6 @@ pub enum Input<'a> {
     /// The silent peer's machine answered a probe for its own address.
     PeerAnswered,
     /// Replaces the keys without interrupting the heartbeats.
-    // Keep this variant last. It is never serialised, and must not shift the others' indices.
     #[cfg_attr(feature = "_record", serde(skip))]
     Keys {
         /// The new keys.

@@ -15,35 +15,19 @@ const RENEWED_AFTER: Duration = Duration::from_millis(10_000);
 
 /// Whether this machine was cloned while running, as shown by a frame that it did not send.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+#[cfg_attr(feature = "_record", derive(serde::Serialize, serde::Deserialize))]
 enum CloneState {
     Unique,
     Detected,
     RestartRequested,
 }
 
-#[cfg(feature = "_record")]
-crate::snapshot::stored_as! {
-    CloneState: (bool, bool) {
-        Unique = (false, false),
-        Detected = (true, false),
-        RestartRequested = (true, true),
-    }
-}
-
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+#[cfg_attr(feature = "_record", derive(serde::Serialize, serde::Deserialize))]
 enum IncarnationRenewal {
     NotNeeded,
     Due(Instant),
     Requested(Instant),
-}
-
-#[cfg(feature = "_record")]
-crate::snapshot::stored_as! {
-    IncarnationRenewal: (Option<Instant>, bool) {
-        NotNeeded = (None, false),
-        Due(at) = (Some(at), false),
-        Requested(at) = (Some(at), true),
-    }
 }
 
 #[derive(Clone, Copy, Debug, Hash)]

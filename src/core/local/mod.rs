@@ -15,6 +15,7 @@ use core::hash::{Hash, Hasher};
 
 /// This node's identity, modes and life cycle.
 #[derive(Clone)]
+#[cfg_attr(feature = "_record", derive(serde::Serialize, serde::Deserialize))]
 pub(crate) struct LocalNode {
     identity: OwnIdentity,
     standby: SavedUrgent<bool>,
@@ -26,16 +27,6 @@ pub(crate) struct LocalNode {
     /// After a stall of this process, the silence of peers means nothing before this time.
     silence_counts_from: Instant,
     shutdown: Urgent<ShutdownStep>,
-}
-
-#[cfg(feature = "_record")]
-crate::snapshot::snapshot_fields! {
-    LocalNode in SnapshotSlot {
-        Identity: identity;
-        Modes: standby, in_maintenance;
-        Startup: started, startup, ready, silence_counts_from;
-        Shutdown: shutdown;
-    }
 }
 
 impl LocalNode {

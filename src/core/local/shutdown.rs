@@ -7,22 +7,13 @@ use crate::local::LocalNode;
 const GOODBYES: u8 = 3;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+#[cfg_attr(feature = "_record", derive(serde::Serialize, serde::Deserialize))]
 pub(super) enum ShutdownStep {
     Running,
     StoppingGroups,
     /// Sending goodbyes, with the number of frames that are left.
     Goodbyes(u8),
     Exited,
-}
-
-#[cfg(feature = "_record")]
-crate::snapshot::stored_as! {
-    ShutdownStep: (bool, u8, bool) {
-        Running = (false, 4, false),
-        StoppingGroups = (true, 4, false),
-        Goodbyes(left) = (true, left, false),
-        Exited = (true, 0, true),
-    }
 }
 
 impl LocalNode {

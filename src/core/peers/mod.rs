@@ -54,6 +54,7 @@ pub(crate) use peer_context;
 
 /// Everything that is known about the other voters and the links to them.
 #[derive(Clone, Default)]
+#[cfg_attr(feature = "_record", derive(serde::Serialize, serde::Deserialize))]
 pub(crate) struct PeerTable {
     peers: [Peer; VOTERS_MAX],
     configs: PeerConfigs,
@@ -62,19 +63,8 @@ pub(crate) struct PeerTable {
     hung_up: HungUp,
     reported: LastReported,
     /// The measurements of the last frame.
+    #[cfg_attr(feature = "_record", serde(skip))]
     reception: Option<Reception>,
-}
-
-#[cfg(feature = "_record")]
-crate::snapshot::snapshot_fields! {
-    PeerTable in SnapshotSlot {
-        Peers: peers;
-        PeerConfigs: configs;
-        Foreign: foreign;
-        Links: links_up, hung_up;
-        Reported: reported;
-    }
-    elsewhere: reception;
 }
 
 /// The last reported states. Only changes cause events.

@@ -75,19 +75,14 @@ pub(crate) use placement_context;
 
 /// The placement of all groups.
 #[derive(Clone, Default, Hash)]
+#[cfg_attr(feature = "_record", derive(serde::Serialize, serde::Deserialize))]
 pub(crate) struct PlacementTable {
     entries: [GroupPlacement; GROUPS_MAX],
     turns: TurnTable,
 }
 
-#[cfg(feature = "_record")]
-crate::snapshot::snapshot_fields! {
-    PlacementTable in SnapshotSlot {}
-    per_group: entries;
-    elsewhere: turns;
-}
-
 #[derive(Clone, Copy, Debug, Default, Hash)]
+#[cfg_attr(feature = "_record", derive(serde::Serialize, serde::Deserialize))]
 struct GroupPlacement {
     /// The `failure_timeout` of a resource that keeps failing here.
     failing: Urgent<Option<Duration>>,
@@ -104,14 +99,6 @@ struct GroupPlacement {
     /// The move that the ranking asks for, and from when it counts.
     pending: Option<(RankedMove, Instant)>,
     peers: [PeerPlacement; VOTERS_MAX],
-}
-
-#[cfg(feature = "_record")]
-crate::snapshot::snapshot_fields! {
-    GroupPlacement in GroupSlot {
-        Placement: failing, unsuited, failure, damping, wish, wish_sent_until;
-        Placement: order, forced_until, pending, peers;
-    }
 }
 
 impl PlacementTable {
@@ -363,18 +350,6 @@ impl PlacementTable {
         failure.end_pause();
         let entry = &mut self.entries[id.index()];
         (entry.failure, entry.damping) = (SavedUrgent::new(failure), SavedUrgent::new(damping));
-    }
-
-    /// Writes the snapshot section of the turns, if they are in use.
-    #[cfg(feature = "_record")]
-    pub(crate) fn save_turns(&self, out: &mut [u8]) -> Option<usize> {
-        let (mark, turns) = (crate::wire::appendix::Mark::Turns, &self.turns);
-        crate::snapshot::save_section(mark, *turns != TurnTable::default(), turns, out)
-    }
-
-    #[cfg(feature = "_record")]
-    pub(crate) fn load_turns(&mut self, sections: &[u8]) -> Option<()> {
-        crate::snapshot::load_section(crate::wire::appendix::Mark::Turns, sections, &mut self.turns)
     }
 
     /// When the group's placement next changes without an input.

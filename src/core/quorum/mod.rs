@@ -24,21 +24,15 @@ use core::hash::{Hash, Hasher};
 
 /// This node's votes, and the votes for its claims.
 #[derive(Clone)]
+#[cfg_attr(feature = "_record", derive(serde::Serialize, serde::Deserialize))]
 pub(crate) struct VoteTable {
     ballots: [GroupVotes; GROUPS_MAX],
     list: VoterList,
     leases: LongestLeases,
 }
 
-#[cfg(feature = "_record")]
-crate::snapshot::snapshot_fields! {
-    VoteTable in SnapshotSlot {
-        Quorum: list, leases;
-    }
-    per_group: ballots;
-}
-
 #[derive(Clone, Copy, Default, Hash)]
+#[cfg_attr(feature = "_record", derive(serde::Serialize, serde::Deserialize))]
 struct GroupVotes {
     /// This node's vote.
     grant: Saved<Option<Grant>>,
@@ -48,13 +42,6 @@ struct GroupVotes {
     inherited: Option<Instant>,
     /// When each vote for the current claim expires.
     votes: [Option<Instant>; VOTERS_MAX],
-}
-
-#[cfg(feature = "_record")]
-crate::snapshot::snapshot_fields! {
-    GroupVotes in GroupSlot {
-        Votes: grant, forgotten, inherited, votes;
-    }
 }
 
 /// This node's vote for a claim.

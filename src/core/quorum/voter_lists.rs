@@ -17,20 +17,12 @@ use crate::quorum::VoteTable;
 
 /// A list is *in force* once every node has shown it, now or at an earlier start. Claims need that.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+#[cfg_attr(feature = "_record", derive(serde::Serialize, serde::Deserialize))]
 enum ListAgreement {
     Pending,
     /// [`Output::InForce`] is still to be output.
     NewlyInForce,
     InForce,
-}
-
-#[cfg(feature = "_record")]
-crate::snapshot::stored_as! {
-    ListAgreement: (bool, bool) {
-        Pending = (false, false),
-        NewlyInForce = (true, true),
-        InForce = (true, false),
-    }
 }
 
 #[derive(Clone, Copy, Debug, Hash)]

@@ -27,11 +27,6 @@ pub(crate) struct BulletinSender {
 }
 
 impl BulletinSender {
-    #[cfg(feature = "_record")]
-    pub(crate) fn is_used(&self) -> bool {
-        !self.pieces.is_empty()
-    }
-
     pub(crate) fn heard(&self) -> Option<(NodeId, BulletinPiece)> {
         self.heard
     }

@@ -21,6 +21,7 @@ const ANSWERS_APART: Duration = Duration::from_millis(50);
 
 /// The pace of the heartbeats and the numbers of the frames.
 #[derive(Clone, Copy, Hash)]
+#[cfg_attr(feature = "_record", derive(serde::Serialize, serde::Deserialize))]
 pub(crate) struct FrameSchedule {
     next_beat: Instant,
     /// How far heartbeats were moved forward to keep step with a peer's. It decays slowly.
@@ -32,14 +33,6 @@ pub(crate) struct FrameSchedule {
     /// The watchdog is to be petted, as with every heartbeat.
     pet: bool,
     trial: Option<KeyTrial>,
-}
-
-#[cfg(feature = "_record")]
-crate::snapshot::snapshot_fields! {
-    FrameSchedule in SnapshotSlot {
-        Schedule: next_beat, moved_forward, beats, sent, pet;
-        KeyTrial: trial;
-    }
 }
 
 impl FrameSchedule {

@@ -20,9 +20,6 @@ pub(crate) enum Mark {
     Health = 0xd9,
     /// State that load balancers share, such as drained servers.
     Balance = 0xda,
-    /// The results of tracked checks; only in snapshots.
-    #[cfg(feature = "_record")]
-    Tracking = 0xdb,
     /// Readiness, and the results of checks from outside.
     Observations = 0xdc,
     /// Handicaps, orders and wishes.
@@ -43,9 +40,6 @@ pub(crate) enum Mark {
     Drills = 0xe4,
     /// A piece of the sender's bulletin.
     Bulletin = 0xe5,
-    /// The turns of groups whose tracked checks fail everywhere; only in snapshots.
-    #[cfg(feature = "_record")]
-    Turns = 0xe6,
     /// The sender's evidence for its copies of the groups' data.
     Evidence = 0xe7,
 }
@@ -84,15 +78,6 @@ pub(crate) fn find(mark: Mark, mut sections: &[u8]) -> Option<&[u8]> {
         }
         sections = next;
     }
-}
-
-/// Whether `bytes` are whole sections and nothing else.
-#[cfg(feature = "_record")]
-pub(crate) fn is_sections(mut bytes: &[u8]) -> bool {
-    while let Some((_, _, next)) = split(bytes) {
-        bytes = next;
-    }
-    bytes.is_empty()
 }
 
 /// Returns the first section's mark and content, and the remaining bytes.

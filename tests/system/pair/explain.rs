@@ -111,9 +111,6 @@ fn an_exported_record_replays_from_the_file_alone_and_has_no_key_in_it() {
     assert!(text.contains("the same decisions"), "{text}");
 
     let mut other = Dump::decode(&bytes).expect("a record");
-    other.head.version = "0.1.0".into();
-    fs::write(&file, other.encode()).expect("written");
-    assert_eq!(run(&["explain", "--record", &path]).0, 0, "the last release has the same format");
     other.head.version = "0.0.9".into();
     fs::write(&file, other.encode()).expect("written");
     let (code, _, errors) = run(&["explain", "--record", &path]);
