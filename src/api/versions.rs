@@ -1,7 +1,10 @@
 //! The versions that the nodes run, and detection of an installed version that needs a restart.
 use crate::placement::rank_of;
 use crate::report::Report;
-use latido_core::io::version::NodeVersion;
+use latido_core::Cluster;
+use latido_core::id::NodeId;
+use latido_core::limits::VOTERS_MAX;
+use latido_core::shared::SharedTopic;
 use latido_messages::{Message, msg};
 use std::fs;
 use std::os::unix::fs::MetadataExt;
@@ -19,12 +22,20 @@ pub fn own() -> [u8; 3] {
     .map(|number| number.parse().unwrap_or(u8::MAX))
 }
 
-/// A version in reports.
-pub fn word(version: NodeVersion) -> String {
-    match version {
-        NodeVersion::Unsaid => "older".to_owned(),
-        NodeVersion::Numbers([major, minor, patch]) => format!("{major}.{minor}.{patch}"),
-    }
+/// The major, minor and patch numbers of each peer that has sent them.
+pub type PeerVersions = [Option<[u8; 3]>; VOTERS_MAX];
+
+/// The versions in the peers' frames. Never allocates.
+pub fn of_peers(cluster: &Cluster) -> PeerVersions {
+    std::array::from_fn(|index| {
+        cluster.shared_by(NodeId::new(index)?, SharedTopic::Version)?.first_chunk().copied()
+    })
+}
+
+/// A peer's version in reports, if it differs from this program's.
+pub fn other(numbers: Option<[u8; 3]>) -> Option<String> {
+    let [major, minor, patch] = numbers.filter(|it| *it != own())?;
+    Some(format!("{major}.{minor}.{patch}"))
 }
 
 /// One message for each reachable node that runs another version.

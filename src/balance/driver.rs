@@ -7,6 +7,7 @@ use latido_api::{ControlReply, ControlRequest, Order};
 use latido_config::{BalanceConfig, NodeConfig, Resource, ResourceSpec};
 use latido_core::Cluster;
 use latido_core::id::GroupId;
+use latido_core::shared::{PiecePlace, SharedTopic};
 use latido_kind::{KindDriver, KindFindings, KindSensor, KindSensors, SensorContext};
 use latido_messages::{Message, msg};
 use latido_platform::ipvs::ServiceKey;
@@ -48,7 +49,9 @@ impl KindDriver for BalanceDriver {
         let (events, conditions) = (cx.events.clone(), cx.conditions.clone());
         let wake_worker = cx.wake_worker.clone();
         let report = move |event| match event {
-            BalanceEvent::Note(note) => _ = events.put(SensorEvent::Balance(note)),
+            BalanceEvent::Note(note) => {
+                events.put(SensorEvent::share(PiecePlace::only(SharedTopic::Balance), &note));
+            }
             BalanceEvent::Able(group, able) => _ = events.put(SensorEvent::Supported(group, able)),
             BalanceEvent::Health(group) => wake_worker(group),
             BalanceEvent::Isolated(group, bad) => {

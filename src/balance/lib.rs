@@ -16,6 +16,7 @@ mod driver;
 mod half_open;
 mod isolation;
 mod kernel;
+mod note;
 mod peers;
 mod persistence;
 mod plan;
@@ -27,12 +28,14 @@ mod table;
 pub use director::{BalanceEvent, BalancePlaces};
 pub use driver::BalanceDriver;
 pub use kernel::{forwarding_problem, obstacle, real_server_problem};
+pub use note::BalanceNote;
 
 use drains::DrainCounters;
 use latido_api::checks::{CheckFinding, CheckId};
 use latido_config::{BalanceConfig, NodeConfig};
 use latido_core::Cluster;
 use latido_core::id::{GroupId, NodeId};
+use latido_core::shared::SharedTopic;
 use latido_messages::{Message, msg};
 use latido_platform::process::Wake;
 use latido_platform::thread::lock;
@@ -176,7 +179,9 @@ impl Balancer {
     pub fn observe(&self, cluster: &Cluster) {
         let Ok(mut peers) = self.peers.try_lock() else { return };
         for (node, known) in NodeId::all().zip(&mut *peers).take(self.nodes.len()) {
-            if std::mem::replace(known, cluster.balance_of(node)) != *known {
+            let note = cluster.shared_by(node, SharedTopic::Balance);
+            let note = note.and_then(|it| postcard::from_bytes(it).ok());
+            if std::mem::replace(known, (cluster.state_of(node), note)) != *known {
                 self.wake.set();
             }
         }

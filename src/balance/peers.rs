@@ -1,6 +1,6 @@
 //! State exchange with the other directors, through a section of the heartbeat frames.
 use super::drains::DrainCounters;
-use latido_core::balance::BalanceNote;
+use crate::note::BalanceNote;
 use latido_core::id::GroupId;
 use latido_core::io::NodeState;
 use latido_core::limits::{GROUPS_MAX, VOTERS_MAX};

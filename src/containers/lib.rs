@@ -3,6 +3,7 @@
 //! Internal to `latido`, with no stable interface.
 pub mod compose;
 mod driver;
+mod image_note;
 mod releases;
 mod sensor;
 mod strays;

@@ -3,11 +3,11 @@
 //!
 //! Every node saves and sends the newest notes that it knows. So one that has missed a deployment
 //! learns of it even while the group is stopped.
+use crate::image_note::ImageNote;
 use latido_api::Level;
 use latido_api::event_log::log_event;
 use latido_api::problems::ProblemKind;
 use latido_config::{Durability, StateFile};
-use latido_core::images::ImageNote;
 use latido_messages::msg;
 use latido_state::Defects;
 use serde::{Deserialize, Serialize};

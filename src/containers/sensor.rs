@@ -1,6 +1,7 @@
 //! The periodic inspection of containers: images that differ from the owner's, data that would not
 //! move with its group, and containers that run without their service.
 use crate::compose::{ComposeSurvey, ComposeSurveyor};
+use crate::image_note::{IMAGES_MAX, ImageNote};
 use crate::releases::{KnownReleases, LastReleases, LocalReleases, ReleasesFile};
 use crate::strays::StraySearch;
 use latido_api::Level;
@@ -8,8 +9,9 @@ use latido_api::event_log::log_event;
 use latido_api::problems::ProblemKind;
 use latido_config::NodeConfig;
 use latido_core::Cluster;
-use latido_core::images::{IMAGES_MAX, ImageNote};
+use latido_core::id::NodeId;
 use latido_core::observations::Observation;
+use latido_core::shared::{PiecePlace, SharedTopic};
 use latido_kind::{KindFindings, KindSensor, SensorContext};
 use latido_messages::{Message, ids, msg};
 use latido_platform::mailbox::Sender;
@@ -69,8 +71,9 @@ pub(crate) struct ContainerSensor {
 
 impl KindSensor for ContainerSensor {
     /// Stores a peer's note. If the lock is busy, the note is dropped: it will be sent again.
-    fn observe_frame(&self, cluster: &Cluster) {
-        let Some(note) = cluster.heard_image() else { return };
+    fn observe_frame(&self, cluster: &Cluster, from: NodeId) {
+        let piece = cluster.shared_by(from, SharedTopic::Images);
+        let Some(Ok(note)) = piece.map(postcard::from_bytes::<ImageNote>) else { return };
         let is_newer = self.findings.images.try_lock().is_ok_and(|mut all| all.learn(note));
         self.findings.must_compare.fetch_or(is_newer || note.is_running, Ordering::Relaxed);
     }
@@ -262,11 +265,14 @@ impl ContainerInspection {
     /// Sends these notes to the peers from now on.
     fn announce(&mut self, notes: Vec<ImageNote>) {
         if notes != self.announced {
-            let list = notes.iter().copied().map(Some).chain([None]).take(IMAGES_MAX);
-            if list
-                .enumerate()
-                .all(|(place, note)| self.events.put(SensorEvent::Image(place, note)))
-            {
+            let count = notes.len().min(IMAGES_MAX) as u8; // at most 32
+            let share = |index: u8| {
+                let place = PiecePlace { topic: SharedTopic::Images, index, count };
+                let note = notes.get(usize::from(index)).copied().unwrap_or_default();
+                self.events.put(SensorEvent::share(place, &note))
+            };
+            // An empty list takes an input too.
+            if (0..count.max(1)).all(share) {
                 self.announced = notes;
             }
         }

@@ -216,8 +216,7 @@ pub use cluster::snapshot::seal_for_replay;
 pub use config::{Config, ConfigError, GroupSettings, Identity, Rule, Settings, StopFailure};
 pub use io::copies::{Bar, CopiesStatus, CopyStatus};
 pub use io::{
-    balance, bulletin, cluster_orders, generation, group_input, handicap, images, observations,
-    replica, tracking,
+    cluster_orders, generation, group_input, handicap, observations, replica, shared, tracking,
 };
 pub use memory::wishes::Wishes;
 pub use memory::{MEMORY_MAX, change_voters, rename_groups};

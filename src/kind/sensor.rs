@@ -83,8 +83,8 @@ pub trait KindSensor: Any + Send + Sync {
     /// Sees the core after each turn.
     fn observe(&self, _cluster: &Cluster) {}
 
-    /// Sees the core after each received frame.
-    fn observe_frame(&self, _cluster: &Cluster) {}
+    /// Sees the core after each frame of a peer.
+    fn observe_frame(&self, _cluster: &Cluster, _from: latido_core::id::NodeId) {}
 
     /// Called every few seconds on the thread that inspects the node. It may block for seconds.
     fn inspect(&self) {}

@@ -1,13 +1,7 @@
 //! One entry of the flight recorder: a single step of a node.
-use latido_core::bulletin::BulletinPiece;
-use latido_core::group_input::GroupInput;
-use latido_core::id::{GroupId, LinkId};
-use latido_core::images::ImageNote;
+use latido_core::id::LinkId;
 use latido_core::io::{Input, Output};
-use latido_core::observations::Observation;
-use latido_core::outdating::CopyInput;
 use latido_core::time::Duration;
-use latido_core::wire::NameHash;
 use serde::{Deserialize, Serialize};
 
 /// An input, with the time since the previous input, or the result of a poll.
@@ -23,16 +17,6 @@ pub(super) enum TapeEntry<'a> {
     Keys(Duration, #[serde(borrow)] &'a [u8]),
     /// A frame.
     Frame(Duration, #[serde(borrow)] RecordedFrame<'a>),
-    /// An observation, or its end.
-    Observed(Duration, GroupId, Observation, bool),
-    /// A change to the announced images.
-    Image(usize, Option<ImageNote>),
-    /// An input about this node's copy of a disk.
-    Copy(Duration, NameHash, CopyInput),
-    /// An input about a group.
-    Group(Duration, GroupId, GroupInput),
-    /// A piece of this node's bulletin.
-    Bulletin(BulletinPiece),
 }
 
 /// A received frame.

@@ -174,23 +174,6 @@ fn replay_input(
             let bytes = frame(changes, recorded)?;
             give(after, Input::Frame { link: recorded.link, bytes: &bytes });
         }
-        TapeEntry::Observed(after, group, what, holds) => {
-            let at = cluster.time() + after;
-            cluster.observe(at, group, what, holds);
-            on_step(&ReplayStep { at, what: StepKind::Told(Input::Tick) }, cluster);
-        }
-        TapeEntry::Copy(after, disk, input) => {
-            let at = cluster.time() + after;
-            cluster.report_copy(at, disk, input);
-            on_step(&ReplayStep { at, what: StepKind::Told(Input::Tick) }, cluster);
-        }
-        TapeEntry::Group(after, group, input) => {
-            let at = cluster.time() + after;
-            cluster.report_group(at, group, input);
-            on_step(&ReplayStep { at, what: StepKind::Told(Input::Tick) }, cluster);
-        }
-        TapeEntry::Bulletin(piece) => cluster.share_bulletin(piece),
-        TapeEntry::Image(place, note) => cluster.share_image(place, note),
         TapeEntry::NoOutput | TapeEntry::Output(_) => {}
     }
     Some(())

@@ -6,18 +6,12 @@ use super::delta::{CHANGE_MAX, DeltaCodec, FrameDelta, SLOTS};
 use super::entry::{RecordedFrame, TapeEntry};
 use heapless::Vec as Bounded;
 use latido_core::Cluster;
-use latido_core::bulletin::BulletinPiece;
-use latido_core::group_input::GroupInput;
-use latido_core::id::GroupId;
 use latido_core::id::LinkId;
-use latido_core::images::ImageNote;
 use latido_core::io::{Input, Output};
 use latido_core::limits::FRAME_MAX;
-use latido_core::observations::Observation;
-use latido_core::outdating::CopyInput;
 use latido_core::quality::Reception;
 use latido_core::time::{Duration, Instant};
-use latido_core::wire::{FrameBuf, HEADER_LEN, Header, NameHash};
+use latido_core::wire::{FrameBuf, HEADER_LEN, Header};
 use serde::{Deserialize, Serialize};
 use std::ops::Deref;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError, TryLockError};
@@ -84,44 +78,6 @@ impl RecordedCluster {
             input => recorder.pending.push(&TapeEntry::Input(after, input)),
         }
         cluster.handle(now, input);
-    }
-
-    /// As [`Cluster::observe`].
-    pub fn observe(&mut self, now: Instant, group: GroupId, what: Observation, holds: bool) {
-        self.recorder.make_room(&self.cluster);
-        let after = now.since(self.cluster.time());
-        self.recorder.pending.push(&TapeEntry::Observed(after, group, what, holds));
-        self.cluster.observe(now, group, what, holds);
-    }
-
-    /// As [`Cluster::report_copy`].
-    pub fn report_copy(&mut self, now: Instant, disk: NameHash, input: CopyInput) {
-        self.recorder.make_room(&self.cluster);
-        let after = now.since(self.cluster.time());
-        self.recorder.pending.push(&TapeEntry::Copy(after, disk, input));
-        self.cluster.report_copy(now, disk, input);
-    }
-
-    /// As [`Cluster::report_group`].
-    pub fn report_group(&mut self, now: Instant, group: GroupId, input: GroupInput) {
-        self.recorder.make_room(&self.cluster);
-        let after = now.since(self.cluster.time());
-        self.recorder.pending.push(&TapeEntry::Group(after, group, input));
-        self.cluster.report_group(now, group, input);
-    }
-
-    /// As [`Cluster::share_bulletin`].
-    pub fn share_bulletin(&mut self, piece: BulletinPiece) {
-        self.recorder.make_room(&self.cluster);
-        self.recorder.pending.push(&TapeEntry::Bulletin(piece));
-        self.cluster.share_bulletin(piece);
-    }
-
-    /// As [`Cluster::share_image`].
-    pub fn share_image(&mut self, place: usize, note: Option<ImageNote>) {
-        self.recorder.make_room(&self.cluster);
-        self.recorder.pending.push(&TapeEntry::Image(place, note));
-        self.cluster.share_image(place, note);
     }
 
     /// As [`Cluster::poll`].

@@ -136,7 +136,8 @@ fn an_observation_reaches_the_peer_and_is_replayed() {
     let (mut pair, group) = (Pair::new(), latido_core::id::GroupId::default());
     pair.run(Duration::from_millis(5_000));
     let standby = pair.nodes[1].as_mut().expect("it runs");
-    standby.observe(pair.now, group, latido_core::observations::Observation::NotReady, true);
+    let what = latido_core::observations::Observation::NotReady;
+    standby.handle(pair.now, Input::Observed { group, what, holds: true });
     pair.run(Duration::from_millis(5_000));
     for me in 0..2 {
         let mut not_ready = 0;
@@ -148,18 +149,21 @@ fn an_observation_reaches_the_peer_and_is_replayed() {
 }
 
 #[test]
-fn each_image_reaches_the_peer_and_is_replayed() {
-    let mut pair = Pair::new();
-    for (place, key) in [7, 70_000].into_iter().enumerate() {
-        let note = latido_core::images::ImageNote { key, marks: [key; 4], ..Default::default() };
-        pair.nodes[0].as_mut().expect("it runs").share_image(place, Some(note));
+fn each_shared_piece_reaches_the_peer_and_is_replayed() {
+    use latido_core::shared::{PiecePlace, SharedTopic::Images};
+    let (mut pair, pieces) = (Pair::new(), [&b"one"[..], b"other"]);
+    for (index, bytes) in (0..).zip(pieces) {
+        let place = PiecePlace { topic: Images, index, count: 2 };
+        pair.nodes[0].as_mut().expect("it runs").handle(pair.now, Input::Share { place, bytes });
     }
     pair.run(Duration::from_millis(10_000));
-    for (me, expected) in [(0, 0), (1, 2)] {
-        let mut keys = std::collections::BTreeSet::new();
-        let replayed =
-            pair.record(me).replay(|_, node| keys.extend(node.heard_image().map(|it| it.key)));
-        assert_eq!((replayed.expect("of this version").difference, keys.len()), (None, expected));
+    for (me, expected) in [(0, &pieces[..0]), (1, &pieces[..])] {
+        let mut heard = std::collections::BTreeSet::new();
+        let replayed = pair.record(me).replay(|_, node| {
+            heard.extend(node.shared_by(Default::default(), Images).map(<[u8]>::to_vec))
+        });
+        assert_eq!(replayed.expect("of this version").difference, None);
+        assert_eq!(Vec::from_iter(heard), expected);
     }
 }
 

@@ -162,7 +162,9 @@ impl World {
                 self.give(node, now, Input::Replica { group, replica })
             }
             PendingInput::Disk(step) => self.give(node, now, Input::Disk { step }),
-            PendingInput::Copy(disk, input) => self.give_copy(node, now, disk, input),
+            PendingInput::Copy(disk, input) => {
+                self.give(node, now, Input::DiskCopy { disk, input })
+            }
             PendingInput::Copied { job, all } => {
                 self.give(node, now, Input::Copied { group: Setup::group(0), job, all })
             }
@@ -192,7 +194,7 @@ impl World {
     ) -> Result<(), Violation> {
         self.restart_bound();
         if let Some(engine) = &mut self.machines[node].engine {
-            engine.cluster.report_group(now, group, input);
+            engine.cluster.handle(now, Input::Group { group, input });
         }
         self.drain(node)
     }
@@ -217,21 +219,8 @@ impl World {
     ) -> Result<(), Violation> {
         for group in groups {
             if let Some(engine) = &mut self.machines[node].engine {
-                engine.cluster.observe(now, group, what, on);
+                engine.cluster.handle(now, Input::Observed { group, what, holds: on });
             }
-        }
-        self.drain(node)
-    }
-
-    fn give_copy(
-        &mut self,
-        node: usize,
-        now: Instant,
-        disk: NameHash,
-        input: CopyInput,
-    ) -> Result<(), Violation> {
-        if let Some(engine) = &mut self.machines[node].engine {
-            engine.cluster.report_copy(now, disk, input);
         }
         self.drain(node)
     }

@@ -18,4 +18,4 @@ pub use observations::{Observations, Observer, log_readiness};
 pub use resource_table::{
     CheckStatus, ProcessPlaces, ResourceHealth, ResourceNote, ResourceStatus, ResourceTable,
 };
-pub use sensor_event::SensorEvent;
+pub use sensor_event::{SensorEvent, SharedPiece};

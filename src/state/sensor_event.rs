@@ -2,6 +2,7 @@
 use latido_core::id::{GroupId, JobId, LinkId, NodeId};
 use latido_core::observations::Observation;
 use latido_core::replica::Replica;
+use latido_core::shared::{PIECE_MAX, PiecePlace};
 use latido_core::time::Duration;
 
 /// A change that another thread reports to the event loop.
@@ -26,16 +27,12 @@ pub enum SensorEvent {
     OwnAddress(GroupId, bool),
     /// An observation about a group holds, or has ended.
     Observed(GroupId, Observation, bool),
-    /// Truncates the list of container images that run here at this index, and appends the note.
-    Image(usize, Option<latido_core::images::ImageNote>),
     /// Another input about a group.
     Group(GroupId, latido_core::group_input::GroupInput),
-    /// The next piece of this node's new bulletin.
-    Bulletin(latido_core::bulletin::BulletinPiece),
     /// Whether the kernel has what a group's kinds of resource need.
     Supported(GroupId, bool),
-    /// What the load balancer shares with its peers.
-    Balance(latido_core::balance::BalanceNote),
+    /// A piece of what this node shares with its peers.
+    Share(SharedPiece),
     /// Whether all conditions that a group needs are good here.
     Suits(GroupId, bool),
     /// The result of a group's tracked checks.
@@ -50,4 +47,29 @@ pub enum SensorEvent {
     Replica(GroupId, Replica),
     /// Whether a group's files were copied for a switchover.
     Copied(GroupId, JobId, bool),
+}
+
+/// The content of an [`Input::Share`](latido_core::io::Input::Share).
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct SharedPiece {
+    /// Where it belongs.
+    pub place: PiecePlace,
+    len: usize,
+    bytes: [u8; PIECE_MAX],
+}
+
+impl SharedPiece {
+    /// The piece's bytes.
+    pub fn bytes(&self) -> &[u8] {
+        &self.bytes[..self.len]
+    }
+}
+
+impl SensorEvent {
+    /// Shares `value`, in the format of postcard. One that is too long for a piece is left out.
+    pub fn share(place: PiecePlace, value: &impl serde::Serialize) -> SensorEvent {
+        let mut bytes = [0; PIECE_MAX];
+        let len = postcard::to_slice(value, &mut bytes).map_or(0, |written| written.len());
+        SensorEvent::Share(SharedPiece { place, len, bytes })
+    }
 }

@@ -30,18 +30,8 @@ const ENGINE: &[&[&str]] = &[
 ];
 
 /// The core's types and formats below all parts. They may use each other.
-const SHARED: &[&str] = &[
-    "config",
-    "context",
-    "id",
-    "io",
-    "limits",
-    "mutation",
-    "quorum_rule",
-    "seal",
-    "time",
-    "wire",
-];
+const SHARED: &[&str] =
+    &["config", "context", "id", "io", "limits", "mutation", "quorum_rule", "seal", "time", "wire"];
 
 fn level(levels: &[&[&str]], module: &str) -> Option<usize> {
     let part = levels.iter().position(|row| row.contains(&module)).map(|row| row + 1);

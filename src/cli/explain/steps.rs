@@ -167,7 +167,12 @@ fn describe_input(input: Input<'_>, names: &Names) -> String {
             format!("the tracked checks of {}: {tracking:?}", group(id))
         }
         Input::Disk { step } => format!("DRBD: {step:?}"),
-        Input::Balance { .. } => "the load balancer has news for its peers".to_owned(),
+        Input::Share { place, .. } => format!("news for the peers: {:?}", place.topic),
+        Input::Observed { group: id, what, holds } => {
+            format!("{what:?} {} for {}", yes(holds, "holds", "has ended"), group(id))
+        }
+        Input::Group { group: id, input } => format!("{}: {input:?}", group(id)),
+        Input::DiskCopy { input, .. } => format!("DRBD: {input:?}"),
         Input::Maintained { on } => format!("maintenance is {}", yes(on, "on", "off")),
         Input::Report { group: id, job, outcome } => {
             format!("job {} for {} finished: {outcome:?}", job.0, group(id))

@@ -1,8 +1,8 @@
 //! Container images, and what identifies a release across container engines and processor types.
 use super::project::{ComposeProject, ComposeService};
 use super::tools::{ContainerTools, entries, items, text};
+use crate::image_note::ImageNote;
 use latido_config::name_hash;
-use latido_core::images::ImageNote;
 use latido_messages::{Message, ids, msg};
 use serde_json::Value;
 use std::path::Path;

@@ -8,8 +8,8 @@ use crate::evidence::evidence_context;
 use crate::groups::Group;
 use crate::groups::context::group_context;
 use crate::id::{GroupId, GroupSet, Incarnation, LinkId, NodeId, Term};
-use crate::io::balance::BalanceNote;
 use crate::io::disk_copies::CopyStanding;
+use crate::io::shared::SharedTopic;
 use crate::io::tracking::GroupRole;
 use crate::io::{GroupStatus, NodeState, Phase, Status, Trial};
 use crate::limits::{GROUPS_MAX, VOTERS_MAX};
@@ -204,12 +204,14 @@ impl Cluster {
         self.schedule.trial(&base_context!(self))
     }
 
-    /// A peer's state, and its latest load balancing note.
-    pub fn balance_of(&self, node: NodeId) -> (NodeState, Option<BalanceNote>) {
-        (
-            self.cx().peers.get(node).reported_state(),
-            self.balance.note_of(node).filter(|_| node != self.config.me),
-        )
+    /// A peer's state.
+    pub fn state_of(&self, node: NodeId) -> NodeState {
+        self.cx().peers.get(node).reported_state()
+    }
+
+    /// The piece of a topic in a peer's newest frame. See [`Input::Share`](crate::io::Input::Share).
+    pub fn shared_by(&self, node: NodeId, topic: SharedTopic) -> Option<&[u8]> {
+        self.shared.heard(node, topic)
     }
 
     /// Re-encrypts one of this node's frames with the vote key of `witness`, without the extensions
@@ -282,10 +284,6 @@ impl Cluster {
         status.maintained.set(self.config.me, self.local.in_maintenance());
         for id in self.config.group_ids() {
             status.groups[id.index()] = self.group_status(id);
-            for node in self.config.others() {
-                let place = &mut status.groups[id.index()].health.nodes[node.index()];
-                place.other_version = self.versions.other(node);
-            }
         }
         status
     }
@@ -440,10 +438,7 @@ impl Cluster {
             placement,
             schedule,
             disks: _,
-            balance: _,
-            images: _,
-            bulletin: _,
-            versions: _,
+            shared: _,
         } = self;
         (now, due.at, reply.is_some(), placement).hash(hasher);
         fx.identify(hasher);

@@ -5,6 +5,7 @@ use crate::fencing::GoodbyeState;
 use crate::groups::Group;
 use crate::groups::context::group_context;
 use crate::id::{LinkId, LinkSet, NodeId};
+use crate::io::shared::SharedTopic;
 use crate::io::{Output, Phase};
 use crate::limits::FRAME_MAX;
 use crate::peers::peer_context;
@@ -95,11 +96,10 @@ impl Cluster {
                 );
                 self.ownership().clear_failures(repaired);
             }
-            self.route_plain_sections(node, rest, has_restarted);
+            self.route_shared(node, rest, has_restarted);
             self.health.read_lans(node, places.zip(lans));
             self.health.read_drills(node, places.zip(drills));
             self.health.read_periods(&group_context!(self), node, places.zip(periods));
-            self.versions.read_section(node, body.count, rest, has_restarted);
             self.health.read_observations(node, places.zip(observations));
         }
         self.disks.read_promises(&group_context!(self), node, promises, has_restarted);
@@ -110,13 +110,10 @@ impl Cluster {
         Ok(has_changed)
     }
 
-    /// Routes those sections of a node's newest frame that do not refer to groups by position.
-    fn route_plain_sections(&mut self, node: NodeId, rest: &[u8], has_restarted: bool) {
-        self.balance.read_section(&base_context!(self), node, rest);
-        self.images.read_section(rest);
-        self.bulletin.read_section(node, rest);
+    fn route_shared(&mut self, node: NodeId, rest: &[u8], has_restarted: bool) {
+        self.shared.read_sections(node, rest, has_restarted);
         if has_restarted || self.cx().peers.get(node).renewed_at() == Some(self.now) {
-            self.bulletin.repeat(self.fx.counters().sent);
+            self.shared.repeat(self.fx.counters().sent);
         }
     }
 
@@ -269,15 +266,18 @@ impl Cluster {
         len +=
             self.health.write_section(cx, out.get_mut(len..).unwrap_or_default(), sent, is_stuck);
         len += self.replicas.write_section(cx, out.get_mut(len..).unwrap_or_default(), sent);
-        len += self
-            .balance
-            .write_section(&base_context!(self), out.get_mut(len..).unwrap_or_default());
+        len += self.shared.write_section(
+            SharedTopic::Balance,
+            out.get_mut(len..).unwrap_or_default(),
+            sent,
+        );
         len += self.health.write_observations(cx, out.get_mut(len..).unwrap_or_default());
         len += self.health.write_lans(cx, out.get_mut(len..).unwrap_or_default());
         len += self.health.write_drills(cx, out.get_mut(len..).unwrap_or_default());
         len += self.health.write_periods(cx, out.get_mut(len..).unwrap_or_default(), sent);
-        len += self.images.write_section(out.get_mut(len..).unwrap_or_default(), sent);
-        len += self.bulletin.write_section(out.get_mut(len..).unwrap_or_default(), sent);
-        len + self.versions.write_section(body, out.get_mut(len..).unwrap_or_default())
+        for topic in [SharedTopic::Images, SharedTopic::Bulletin, SharedTopic::Version] {
+            len += self.shared.write_section(topic, out.get_mut(len..).unwrap_or_default(), sent);
+        }
+        len
     }
 }

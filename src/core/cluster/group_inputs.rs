@@ -1,13 +1,13 @@
-//! The inputs and queries about single groups, and the bulletin, which [`Input`] has no room for.
+//! The inputs and queries about single groups and their disks.
 use crate::cluster::Cluster;
+use crate::disks::Disk;
 use crate::evidence::evidence_context;
-use crate::id::{GroupId, GroupSet, LinkSet, NodeId};
-use crate::io::Input;
-use crate::io::bulletin::BulletinPiece;
+use crate::id::{GroupId, GroupSet, LinkSet};
+use crate::io::disk_copies::CopyInput;
 use crate::io::evidence::{RouterDemand, WriterRecord};
 use crate::io::group_input::GroupInput;
 use crate::io::health::ServicePeriod;
-use crate::time::Instant;
+use crate::wire::NameHash;
 
 impl Cluster {
     /// Makes this node name the periods in which it serves, with ids from the random `seed`.
@@ -24,8 +24,7 @@ impl Cluster {
             .for_each(|(id, period)| self.health.resume_period(self.now, id, period));
     }
 
-    /// Takes an input about one group. Drain [`poll`](Self::poll) afterwards.
-    pub fn report_group(&mut self, now: Instant, id: GroupId, input: GroupInput) {
+    pub(super) fn route_group(&mut self, id: GroupId, input: GroupInput) {
         match input {
             GroupInput::LanLinks(links) => self.health.set_lan_links(id, links),
             GroupInput::Lan(reach) => {
@@ -37,7 +36,7 @@ impl Cluster {
             }
             GroupInput::Router(reach, asked_at) => self.evidence.set_router(id, reach, asked_at),
             GroupInput::Withdrawn(round) => self.evidence.note_withdrawn(id, round),
-            GroupInput::Accept => self.evidence.accept(id, now),
+            GroupInput::Accept => self.evidence.accept(id, self.now),
             GroupInput::TurnLength(length) => self.placement.set_turn_length(id, length),
             GroupInput::Drill(to) => {
                 // As for any order, a copy that has just failed is tried again.
@@ -45,12 +44,17 @@ impl Cluster {
                 self.health.set_drill(id, to, &mut self.fx);
             }
         }
-        self.due.at = self.now;
-        self.handle(now, Input::Tick);
     }
 
-    /// The groups for which the router must be asked now, every second or so. Pass the results to
-    /// [`report_group`](Self::report_group).
+    pub(super) fn route_disk_copy(&mut self, disk: NameHash, input: CopyInput) {
+        self.disks.apply_to_copy(disk, input, &mut self.fx);
+        let is_chosen = |it: &&Disk| it.name == disk && input == CopyInput::Accept;
+        let groups = self.disks.list().iter().filter(is_chosen).flat_map(|it| it.groups.iter());
+        groups.for_each(|id| self.evidence.accept(id, self.now));
+    }
+
+    /// The groups for which the router must be asked now, every second or so. Pass the results
+    /// as [`GroupInput::Lan`].
     pub fn lan_queries(&self) -> GroupSet {
         self.health.lan_queries(self.config.me)
     }
@@ -74,18 +78,6 @@ impl Cluster {
     /// it before the first input.
     pub fn recall_writer_record(&mut self, groups: GroupSet, is_first: bool) {
         self.evidence.recall(self.config.me, groups, is_first);
-    }
-
-    /// Takes the pieces of this node's new bulletin, in their order.
-    pub fn share_bulletin(&mut self, piece: BulletinPiece) {
-        if self.bulletin.set(piece, self.fx.counters().sent) {
-            self.fx.send_now();
-        }
-    }
-
-    /// The piece of a peer's bulletin in the newest frame.
-    pub fn heard_bulletin(&self) -> Option<(NodeId, BulletinPiece)> {
-        self.bulletin.heard()
     }
 
     /// Ends a drill that another order has replaced. The target of a drill counts as repaired, or a

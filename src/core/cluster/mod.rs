@@ -23,10 +23,7 @@ use crate::groups::context::group_context;
 use crate::groups::{GroupTable, JobKind};
 use crate::guard::{Guard, expects_takeover};
 use crate::health::HealthMonitor;
-use crate::id::{GroupId, Incarnation, JobId, LinkId, NodeId};
-use crate::io::disk_copies::CopyInput;
-use crate::io::images::ImageNote;
-use crate::io::observations::Observation;
+use crate::id::{Incarnation, JobId, LinkId, NodeId};
 use crate::io::{
     Command, Deadline, Event, Fenced, Input, Output, Phase, Refusal, Reply, Timer, Watchdog,
 };
@@ -37,12 +34,9 @@ use crate::placement::{PlacementContext, PlacementTable, placement_context};
 use crate::quorum::VoteTable;
 use crate::replicas::Replicas;
 use crate::sending::FrameSchedule;
-use crate::sending::balance::BalanceNotes;
-use crate::sending::bulletin::BulletinSender;
-use crate::sending::images::ImageNotes;
-use crate::sending::versions::NodeVersions;
+use crate::sending::shared::SharedPieces;
 use crate::time::Instant;
-use crate::wire::{FrameBuf, NameHash};
+use crate::wire::FrameBuf;
 
 /// The state machine of one node.
 #[derive(Clone)]
@@ -69,10 +63,7 @@ pub struct Cluster {
     evidence: EvidenceTable,
     placement: PlacementTable,
     schedule: FrameSchedule,
-    balance: BalanceNotes,
-    images: ImageNotes,
-    bulletin: BulletinSender,
-    versions: NodeVersions,
+    shared: SharedPieces,
 }
 
 impl Cluster {
@@ -84,12 +75,6 @@ impl Cluster {
         }
         cluster.turn();
         cluster
-    }
-
-    /// Makes this node send its program's major, minor and patch numbers, and report peers that
-    /// have others. Call it before the first input.
-    pub fn announce_version(&mut self, numbers: [u8; 3]) {
-        self.versions.own = Some(numbers);
     }
 
     fn blank(config: Config, incarnation: Incarnation, seed: u64, now: Instant) -> Cluster {
@@ -110,10 +95,7 @@ impl Cluster {
             evidence: EvidenceTable::default(),
             placement: PlacementTable::default(),
             schedule: FrameSchedule::new(now),
-            balance: BalanceNotes::default(),
-            images: ImageNotes::default(),
-            bulletin: BulletinSender::default(),
-            versions: NodeVersions::default(),
+            shared: SharedPieces::default(),
             config,
         }
     }
@@ -146,34 +128,6 @@ impl Cluster {
         }
     }
 
-    /// Sets or clears an observation made by this node. Drain [`poll`](Self::poll) afterwards.
-    pub fn observe(&mut self, now: Instant, id: GroupId, what: Observation, holds: bool) {
-        self.health.observe(&group_context!(self), id, what, holds, &mut self.fx);
-        self.due.at = self.now;
-        self.handle(now, Input::Tick);
-    }
-
-    /// Takes an input about this node's copy of a disk. Drain [`poll`](Self::poll) afterwards.
-    pub fn report_copy(&mut self, now: Instant, disk: NameHash, input: CopyInput) {
-        self.disks.apply_to_copy(disk, input, &mut self.fx);
-        let chosen =
-            self.disks.list().iter().filter(|it| it.name == disk && input == CopyInput::Accept);
-        chosen.flat_map(|it| it.groups.iter()).for_each(|id| self.evidence.accept(id, now));
-        self.due.at = self.now;
-        self.handle(now, Input::Tick);
-    }
-
-    /// Truncates this node's list of announced images at index `place`, then appends `note`, if
-    /// any.
-    pub fn share_image(&mut self, place: usize, note: Option<ImageNote>) {
-        self.images.set(place, note);
-    }
-
-    /// The image that a peer has announced in the newest frame.
-    pub fn heard_image(&self) -> Option<ImageNote> {
-        self.images.heard()
-    }
-
     /// Passes an input to its part. Returns whether it needs a turn.
     fn route(&mut self, input: Input<'_>, show: impl FnOnce(&[u8])) -> bool {
         // These change nothing that a decision reads.
@@ -183,7 +137,7 @@ impl Cluster {
                 | Input::Power { .. }
                 | Input::Beat { .. }
                 | Input::NotRemembered
-                | Input::Balance { .. }
+                | Input::Share { .. }
                 | Input::Keys { .. }
         );
         let cx = &group_context!(self);
@@ -237,7 +191,15 @@ impl Cluster {
             Input::Copied { group, job, all } => {
                 self.replicas.copied(group, job, all, &mut self.fx)
             }
-            Input::Balance { note } => self.balance.set_note(self.config.me, note),
+            Input::Share { place, bytes } => {
+                let is_urgent = self.shared.set(place, bytes, self.fx.counters().sent);
+                self.fx.send_if(is_urgent);
+            }
+            Input::Observed { group, what, holds } => {
+                self.health.observe(cx, group, what, holds, &mut self.fx)
+            }
+            Input::Group { group, input } => self.route_group(group, input),
+            Input::DiskCopy { disk, input } => self.route_disk_copy(disk, input),
             Input::Keys { keys } => {
                 // The incarnation and the sequence numbers continue, so no nonce repeats.
                 self.config.rekey(keys.clone());

@@ -405,4 +405,9 @@ impl EvidenceTable {
             self.groups[id.index()].rival_at = Some(now);
         }
     }
+
+    /// Whether any group has data, or had at the last stop.
+    pub(crate) fn is_used(&self) -> bool {
+        !self.used.is_empty() || self.notes != EvidenceNotes::default()
+    }
 }

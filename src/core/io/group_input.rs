@@ -1,4 +1,4 @@
-//! The inputs about a group that [`Cluster::report_group`](crate::Cluster::report_group) takes.
+//! The inputs about a group that [`Input::Group`](crate::io::Input::Group) carries.
 use crate::id::{LinkSet, NodeId};
 use crate::time::{Duration, Instant};
 use serde::{Deserialize, Serialize};
@@ -36,7 +36,7 @@ pub enum GroupInput {
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[cfg_attr(feature = "defmt", derive(defmt::Format))]
 pub enum LanReach {
-    /// It has no reason to ask, or runs a release that never does.
+    /// It has no reason to ask.
     #[default]
     Unasked,
     /// Its first query has no result yet.

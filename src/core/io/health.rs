@@ -189,8 +189,6 @@ pub struct NodePlacement {
     pub why_not: Option<WhyNot>,
     /// Why a local order to move the group to that node would be refused.
     pub objection: Option<Handicap>,
-    /// Its version, if that differs from this node's.
-    pub other_version: Option<crate::io::version::NodeVersion>,
 }
 
 /// A change of a group's health. Every node reports its own view.

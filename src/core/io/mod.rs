@@ -1,6 +1,4 @@
 //! The core's interface: inputs, outputs, events and status.
-pub mod balance;
-pub mod bulletin;
 pub mod cluster_orders;
 pub(crate) mod copies;
 pub(crate) mod disk_copies;
@@ -10,11 +8,10 @@ pub mod generation;
 pub mod group_input;
 pub mod handicap;
 pub(crate) mod health;
-pub mod images;
 pub mod observations;
 pub mod replica;
+pub mod shared;
 pub mod tracking;
-pub mod version;
 
 use crate::id::{GroupId, GroupSet, Incarnation, JobId, LinkId, LinkSet, NodeId, NodeSet, Term};
 use crate::io::cluster_orders::ClusterOrder;
@@ -187,10 +184,36 @@ pub enum Input<'a> {
         /// The health. Send it before the report that the group has started.
         health: LocalHealth,
     },
-    /// Sets the load balancer's note, which every following frame carries.
-    Balance {
-        /// This node's load balancer state.
-        note: balance::BalanceNote,
+    /// Sets a piece of what this node's frames carry for its peers' engines. Pass a list's pieces in
+    /// their order. [`Cluster::shared_by`](crate::Cluster::shared_by) has those of a peer.
+    Share {
+        /// Where it belongs.
+        place: shared::PiecePlace,
+        /// The piece.
+        bytes: &'a [u8],
+    },
+    /// An observation that this node makes about a group begins or ends.
+    Observed {
+        /// The group.
+        group: GroupId,
+        /// What is observed.
+        what: observations::Observation,
+        /// Whether it holds now.
+        holds: bool,
+    },
+    /// Another fact or order about a group.
+    Group {
+        /// The group.
+        group: GroupId,
+        /// The fact or order.
+        input: group_input::GroupInput,
+    },
+    /// News of this node's copy of a replicated disk.
+    DiskCopy {
+        /// The hash of the disk's name.
+        disk: NameHash,
+        /// The news.
+        input: disk_copies::CopyInput,
     },
     /// The result of a group's tracked checks has changed.
     Tracked {

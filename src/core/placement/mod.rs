@@ -390,7 +390,6 @@ impl PlacementTable {
                 handicaps: ranking.handicaps(node),
                 why_not: owner.filter(|it| *it != node).map(|owner| ranking.why_not(owner, node)),
                 objection: self.objection(cx, id, node),
-                other_version: None,
             };
         }
         GroupHealth {

@@ -1,10 +1,7 @@
 //! The schedule of outgoing frames. This part decides when a frame is sent, on which links and with
 //! which key.
-pub(crate) mod balance;
-pub(crate) mod bulletin;
-pub(crate) mod images;
 pub(crate) mod key_trial;
-pub(crate) mod versions;
+pub(crate) mod shared;
 
 use crate::config::Config;
 use crate::context::Context;

@@ -79,7 +79,7 @@ pub(super) fn build(
         witnesses,
         links: links.map(|link| own_link(link, snapshot, facts, &mut messages)).collect(),
         references: guards::references(&facts.references, snapshot.at),
-        groups: groups.map(|group| group_report(group, status, facts, &mut messages)).collect(),
+        groups: groups.map(|group| group_report(group, snapshot, facts, &mut messages)).collect(),
         counters: counters(status.counters),
         gate: facts.gate.report(&mut messages),
         watchdog: WatchdogReport::of(&facts.watchdog),
@@ -230,18 +230,18 @@ fn link_report(base: PeerLinkReport, quality: &LinkQuality) -> PeerLinkReport {
 
 fn group_report(
     (group, base): (GroupId, GroupReport),
-    status: &Status,
+    snapshot: &Snapshot,
     facts: &Facts,
     messages: &mut MessageTable,
 ) -> GroupReport {
-    let (names, known) = (&facts.names, &status.groups[group.index()]);
+    let (names, known) = (&facts.names, &snapshot.status.groups[group.index()]);
     let (name, prefer) =
         (names.group(group), facts.prefer.get(group.index()).cloned().unwrap_or_default());
     let trials = facts.trials.known().trials(name, &prefer, messages);
     let running = known.owner.filter(|_| known.phase == Phase::Running).map(|it| names.node(it));
     let ports = facts.trials.known().ports((group.index(), name), running);
     GroupReport {
-        health: resources::health((group, base.health), status, facts, messages),
+        health: resources::health((group, base.health), snapshot, facts, messages),
         takeover_ms: facts
             .takeovers
             .get(group.index())

@@ -1,4 +1,5 @@
 //! Builder of the reports on single resources, and on whether they serve.
+use crate::state::engine_channel::Snapshot;
 use crate::state::facts::Facts;
 use latido_api::core_report::{NamedStatus, unready_standbys};
 use latido_api::health::HealthReport;
@@ -6,6 +7,7 @@ use latido_api::placement::{NodeRank, handicap_word, why_not_word};
 use latido_api::problems::{NodeProblem, ProblemKind};
 use latido_api::report::{CheckReport, ResourceReport};
 use latido_api::states::ResourceState;
+use latido_api::versions::PeerVersions;
 use latido_core::handicap::{Handicap, Handicaps};
 use latido_core::health::{GroupHealth, HealthReason};
 use latido_core::id::{GroupId, NodeId, NodeSet};
@@ -61,7 +63,7 @@ fn complete(report: &mut ResourceReport, mut known: ResourceStatus, messages: &m
 /// Completes the health of a group.
 pub(super) fn health(
     (group, base): (GroupId, HealthReport),
-    status: &Status,
+    Snapshot { status, versions, .. }: &Snapshot,
     facts: &Facts,
     messages: &mut MessageTable,
 ) -> HealthReport {
@@ -69,7 +71,7 @@ pub(super) fn health(
     HealthReport {
         why: messages.add(&describe((group, known), status, facts)),
         checked_by: names(checkers(known), facts),
-        ranking: ranking(group, known, facts),
+        ranking: ranking((group, known), versions, facts),
         warnings: messages.add_all(&warnings(group, known, facts)),
         ..base
     }
@@ -118,14 +120,19 @@ fn checkers(known: &GroupStatus) -> NodeSet {
     unable.fold(known.health.checked_by, NodeSet::without)
 }
 
-fn ranking(id: GroupId, known: &GroupStatus, facts: &Facts) -> Vec<NodeRank> {
+fn ranking(
+    (id, known): (GroupId, &GroupStatus),
+    versions: &PeerVersions,
+    facts: &Facts,
+) -> Vec<NodeRank> {
     let rank = |node: &String| {
-        let place = known.health.nodes.get(facts.names.nodes.iter().position(|it| it == node)?)?;
+        let index = facts.names.nodes.iter().position(|it| it == node)?;
+        let place = known.health.nodes.get(index)?;
         Some(NodeRank {
             node: node.clone(),
             handicaps: place.handicaps.iter().map(|it| handicap_word(it).to_owned()).collect(),
             why_not: place.why_not.map(|why| why_not_word(why).to_owned()),
-            other_version: place.other_version.map(latido_api::versions::word),
+            other_version: latido_api::versions::other(versions[index]),
             objection: place.objection.map(|it| handicap_word(it).to_owned()),
         })
     };

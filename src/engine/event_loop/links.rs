@@ -1,9 +1,11 @@
 //! The loop's link handling: receiving and sending frames, and opening and closing ports.
 use super::Engine;
 use crate::state::link_problems::LinkProblem;
+use latido_core::id::NodeId;
 use latido_core::id::{LinkId, LinkSet};
 use latido_core::io::{Input, LinkState, Status};
 use latido_core::limits::{FRAME_MAX, VOTERS_MAX};
+use latido_core::shared::SharedTopic;
 use latido_node::link::OpenError;
 use latido_node::link::{LossCause, Received};
 use latido_node::logging::Notice;
@@ -62,6 +64,7 @@ impl Engine {
             *known = address.or(*known);
             self.parts.links.recorder.heard(self.now, &heard);
             self.parts.sensors.guards.heard(self.now, link, origin, true);
+            self.take_shared(heard.node);
         } else if self.parts.cluster.is_worthless(link) {
             self.parts.sensors.guards.heard(self.now, link, origin, false);
         }
@@ -69,14 +72,21 @@ impl Engine {
             self.parts.links.copy.note(origin);
             self.parts.writers.notices.tell(self.now, Notice::CopyFrom(link, origin));
         }
-        self.parts.sensors.kinds.iter().for_each(|kind| kind.observe_frame(&self.parts.cluster));
-        if let Some((node, piece)) = self.parts.cluster.heard_bulletin() {
-            self.parts.sensors.trials.put_piece(node, &piece);
-        }
         if let Some((node, piece)) = self.parts.cluster.piece() {
             self.parts.links.files.put(node, piece);
         }
         self.act(memory);
+    }
+
+    /// Passes on what a peer's frame has carried for this engine.
+    fn take_shared(&self, from: NodeId) {
+        let (cluster, sensors) = (&self.parts.cluster, &self.parts.sensors);
+        sensors.kinds.iter().for_each(|kind| kind.observe_frame(cluster, from));
+        if let Some(Ok(piece)) =
+            cluster.shared_by(from, SharedTopic::Bulletin).map(postcard::from_bytes)
+        {
+            sensors.trials.put_piece(from, &piece);
+        }
     }
 
     pub(super) fn take_opened(&mut self, memory: &mut MemoryFile) {

@@ -12,10 +12,12 @@ use crate::protection::gate::LeaseGate;
 use crate::state::engine_channel::{NOBODY, Snapshot};
 use parts::EngineParts;
 
+use latido_api::versions;
 use latido_core::MEMORY_MAX;
 use latido_core::id::{GroupId, GroupSet, JobId, LinkSet, NodeId};
 use latido_core::io::{Command, Fenced, Input};
 use latido_core::limits::{FRAME_MAX, LINKS_MAX, VOTERS_MAX};
+use latido_core::shared::{PiecePlace, SharedTopic};
 use latido_core::time::{Duration, Instant};
 use latido_core::wire::FrameBuf;
 use latido_core::witness::power::SwitchRequest;
@@ -150,6 +152,8 @@ impl Engine {
         self.parts.inherit_leases();
         let (group, health) = Default::default();
         self.parts.cluster.handle(self.now, Input::Health { group, health });
+        let (place, bytes) = (PiecePlace::only(SharedTopic::Version), &versions::own());
+        self.parts.cluster.handle(self.now, Input::Share { place, bytes });
         // The first frame must reflect the sensor events and links from start-up.
         self.senses();
         self.take_opened(memory);
@@ -353,7 +357,8 @@ impl Engine {
             let link_errno = self.link_errno;
             self.parts.links.paths.show_heard(&self.sources);
             let sources = self.best_sources(&status);
-            let snapshot = Snapshot { at: self.now, status, link_errno, lines, quality, sources };
+            let (at, versions) = (self.now, versions::of_peers(&self.parts.cluster));
+            let snapshot = Snapshot { at, status, link_errno, lines, quality, sources, versions };
             self.parts.control.port.publish(&snapshot);
         }
         if let Some(interval) = self.parts.control.notify.watchdog_interval()

@@ -13,7 +13,8 @@ impl Engine {
                 && self.parts.writers.notices.offer(self.now, Notice::Role(*group, role))
                 && reported.replace(role) == Some(GroupRole::Master)
             {
-                self.parts.cluster.report_group(self.now, *group, GroupInput::Busy(true));
+                let busy = Input::Group { group: *group, input: GroupInput::Busy(true) };
+                self.parts.cluster.handle(self.now, busy);
                 self.parts.sensors.trials.note_release(*group);
             }
         }

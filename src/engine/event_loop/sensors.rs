@@ -17,31 +17,14 @@ impl Engine {
                     self.no_own_address.set(group, !able);
                     self.ability(group)
                 }
-                SensorEvent::Observed(group, what, holds) => {
-                    self.parts.cluster.observe(self.now, group, what, holds);
-                    continue;
-                }
-                SensorEvent::Image(place, note) => {
-                    self.parts.cluster.share_image(place, note);
-                    continue;
-                }
-                SensorEvent::Group(group, input) => {
-                    self.parts.cluster.report_group(self.now, group, input);
-                    continue;
-                }
-                SensorEvent::Bulletin(piece) => {
-                    self.parts.cluster.share_bulletin(piece);
-                    continue;
-                }
-                SensorEvent::Copy(disk, input) => {
-                    self.parts.cluster.report_copy(self.now, disk, input);
-                    continue;
-                }
+                SensorEvent::Observed(group, what, holds) => Input::Observed { group, what, holds },
+                SensorEvent::Group(group, input) => Input::Group { group, input },
+                SensorEvent::Copy(disk, input) => Input::DiskCopy { disk, input },
                 SensorEvent::Supported(group, able) => {
                     self.unsupported.set(group, !able);
                     self.ability(group)
                 }
-                SensorEvent::Balance(note) => Input::Balance { note },
+                SensorEvent::Share(ref it) => Input::Share { place: it.place, bytes: it.bytes() },
                 SensorEvent::Suits(group, suits) => Input::Suits { group, suits },
                 SensorEvent::Tracked(group, result, since) => {
                     Input::Tracked { group, result, since }

@@ -302,7 +302,6 @@ impl Startup<'_> {
         let memory = carried.as_deref().or(memory);
         let identity = identity(memory, held_until)?;
         let mut cluster = Cluster::new(settings, &identity, clock::now());
-        cluster.announce_version(latido_api::versions::own());
         let periods = latido_node::logging::PeriodFile::of(self.runtime.path());
         let resumed = periods.read(&latido_api::Names::of(self.config), clock::now());
         cluster.name_periods(identity.seed, resumed);

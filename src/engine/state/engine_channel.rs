@@ -36,6 +36,8 @@ pub struct Snapshot {
     pub quality: latido_node::link_stats::Qualities,
     /// The source address of each node's UDP frames.
     pub sources: [Option<SocketAddr>; VOTERS_MAX],
+    /// The version of each peer, once it has sent it.
+    pub versions: latido_api::versions::PeerVersions,
 }
 
 /// The eventfds and flags shared by the server and the engine.

@@ -12,13 +12,14 @@ mod records;
 
 use crate::state::facts::Facts;
 use crate::state::trials::bulletin;
+use crate::state::trials::bulletin::BulletinPiece;
 use crate::state::trials::bulletin::{BulletinInbox, GroupBulletin};
 use fingerprint::FileHashes;
 use group_trial::{GroupTrial, TrialPace};
 use latido_api::report::Report;
 use latido_config::NodeConfig;
-use latido_core::bulletin::BulletinPiece;
 use latido_core::id::{GroupId, GroupSet};
+use latido_core::shared::{PiecePlace, SharedTopic};
 use latido_platform::mailbox::Sender;
 use latido_platform::thread::lock;
 use latido_platform::threads;
@@ -216,7 +217,10 @@ impl TrialThread {
         let pieces = bulletin::encode(known.bulletins.get(&known.me).map_or(&[], Vec::as_slice));
         drop(known);
         if pieces != self.announced {
-            pieces.iter().for_each(|piece| _ = self.engine.put(SensorEvent::Bulletin(*piece)));
+            for piece @ &BulletinPiece { index, count, .. } in &pieces {
+                let place = PiecePlace { topic: SharedTopic::Bulletin, index, count };
+                self.engine.put(SensorEvent::share(place, piece));
+            }
             self.announced = pieces;
         }
     }

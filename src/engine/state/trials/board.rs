@@ -1,8 +1,8 @@
 //! The trials of all nodes, shared by their thread, the event loop and the control socket's server.
+use super::bulletin::BulletinPiece;
 use super::bulletin::{BulletinInbox, DrillFailure, GroupBulletin};
 use crate::state::doorbell::Doorbell;
 use latido_config::name_hash;
-use latido_core::bulletin::BulletinPiece;
 use latido_core::id::{GroupId, GroupSet, NodeId};
 use latido_core::limits::VOTERS_MAX;
 use latido_platform::thread::lock;

@@ -1,10 +1,12 @@
 //! The bulletin in which a node tells its peers about its trials, and the reassembly of theirs.
 use super::ports::{ClientPort, LearntPorts};
 use latido_config::name_hash;
-use latido_core::bulletin::{BulletinPiece, PIECE_LEN, PIECES_MAX};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeSet;
 
+/// The length of a piece, in bytes. A slow serial line must have room for one in each frame.
+const PIECE_LEN: usize = 32;
+const PIECES_MAX: usize = latido_core::limits::GROUPS_MAX;
 const LEN_MAX: usize = PIECE_LEN * PIECES_MAX;
 /// The longest text, in bytes. It takes a heartbeat for each piece.
 const TEXT_MAX: usize = 320;
@@ -74,6 +76,16 @@ pub(crate) fn shortened(text: &str) -> String {
     let boundary = |from: usize| (from..).find(|at| text.is_char_boundary(*at)).unwrap_or(from);
     let (head, tail) = (boundary(TEXT_MAX / 4), boundary(text.len() - TEXT_MAX * 2 / 3));
     format!("{} … {}", &text[..head], &text[tail..])
+}
+
+/// One piece of a bulletin. The last one is padded with zeros.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct BulletinPiece {
+    /// A checksum of the whole bulletin, which tells its pieces from those of an earlier one.
+    sum: u16,
+    pub(crate) index: u8,
+    pub(crate) count: u8,
+    bytes: [u8; PIECE_LEN],
 }
 
 /// Cuts a bulletin into pieces. If it is too long, its texts go first, and then its last groups.

@@ -1,5 +1,5 @@
 //! The note that a load balancer shares with its peers.
-use crate::id::GroupId;
+use latido_core::id::GroupId;
 use serde::{Deserialize, Serialize};
 
 /// The load balancer state that a node shares with its peers. Unused entries are 0.
@@ -23,7 +23,7 @@ pub struct BalanceNote {
 }
 
 /// The highest service count that a note can encode.
-pub const SERVED_MAX: u8 = u8::MAX - 1;
+pub(crate) const SERVED_MAX: u8 = u8::MAX - 1;
 
 impl BalanceNote {
     /// How many of a group's virtual services have a healthy server; `None`: not known yet.

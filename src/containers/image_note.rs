@@ -2,11 +2,11 @@
 use serde::{Deserialize, Serialize};
 
 /// The maximum number of image notes per node.
-pub const IMAGES_MAX: usize = crate::limits::GROUPS_MAX;
+pub(crate) const IMAGES_MAX: usize = latido_core::limits::GROUPS_MAX;
 
 /// The release that one service runs, or last ran.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct ImageNote {
+pub(crate) struct ImageNote {
     /// The hash of the Compose file's path and the service's name.
     pub key: u32,
     /// Hashes that each identify the release; 0 is unused.
@@ -21,7 +21,7 @@ pub struct ImageNote {
 
 impl ImageNote {
     /// Whether both describe the same release.
-    pub fn matches(&self, other: &ImageNote) -> bool {
+    pub(crate) fn matches(&self, other: &ImageNote) -> bool {
         self.marks.iter().any(|mark| *mark != 0 && other.marks.contains(mark))
     }
 }
