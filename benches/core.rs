@@ -51,7 +51,8 @@ impl SteadyState {
         let new_node = |node: usize| {
             let held_until = [Instant::default(); GROUPS_MAX];
             let incarnation = Incarnation(0x9abc_def0_1234_5678 + node as u64);
-            let identity = Identity { incarnation, memory: None, held_until, seed: 5 };
+            let identity =
+                Identity { incarnation, memory: None, held_until, periods: &[], seed: 5 };
             Cluster::new(setup.config(node), &identity, Instant::from_micros(now))
         };
         let link = LinkId::new(0).expect("the first link");

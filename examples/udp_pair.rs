@@ -89,6 +89,7 @@ fn start_node(me: NodeId, now: Instant) -> Result<Cluster, Box<dyn Error>> {
         incarnation: Incarnation(random),
         memory: None,
         held_until: [Instant::default(); GROUPS_MAX],
+        periods: &[],
         seed: random,
     };
     let mut node = Cluster::new(config, &identity, now);

@@ -35,6 +35,7 @@ fn alone() -> Vec<u8> {
         incarnation: Incarnation(1),
         memory: None,
         held_until: [now; GROUPS_MAX],
+        periods: &[],
         seed: 5,
     };
     let setup = Setup { groups: 2, ..Setup::default() };
@@ -75,7 +76,7 @@ fn talk(nodes: usize, groups: usize) -> Vec<Vec<u8>> {
     let born = |node: usize| {
         let held_until = [Instant::default(); GROUPS_MAX];
         let incarnation = Incarnation(0x1234_5678_9abc_def0 + node as u64);
-        let identity = Identity { incarnation, memory: None, held_until, seed: 5 };
+        let identity = Identity { incarnation, memory: None, held_until, periods: &[], seed: 5 };
         Cluster::new(setup.config(node), &identity, Instant::from_micros(now))
     };
     let mut clusters: Vec<Cluster> = (0..nodes).map(born).collect();

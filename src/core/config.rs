@@ -1,5 +1,6 @@
 //! The core's initial settings, checked once.
 use crate::id::{GroupId, GroupSet, Incarnation, LinkSet, NodeId, NodeSet};
+use crate::io::health::ServicePeriod;
 use crate::limits::{GROUPS_MAX, LINKS_MAX, VOTERS_MAX};
 use crate::mutation::{Mutation, on};
 use crate::time::{Duration, Instant};
@@ -126,7 +127,9 @@ pub struct Identity<'a> {
     pub memory: Option<&'a [u8]>,
     /// That incarnation's last [`vouched_until`](crate::Cluster::vouched_until) for each group.
     pub held_until: [Instant; GROUPS_MAX],
-    /// The seed for random retry delays.
+    /// The periods of service that it knew.
+    pub periods: &'a [(GroupId, ServicePeriod)],
+    /// The seed for random retry delays, and for the names of periods.
     pub seed: u64,
 }
 

@@ -115,6 +115,7 @@
 //!             incarnation: Incarnation(100 + me.index() as u64),
 //!             memory: None,
 //!             held_until: [Instant::default(); GROUPS_MAX],
+//!             periods: &[],
 //!             seed: 1,
 //!         };
 //!         let mut node = Cluster::new(config, &identity, now);

@@ -38,6 +38,7 @@ impl Pair {
                 incarnation: Incarnation(0x1234_5678_9abc_def0 + me as u64),
                 memory: None,
                 held_until: [Instant::default(); GROUPS_MAX],
+                periods: &[],
                 seed: 7,
             };
             let mut node =

@@ -377,17 +377,17 @@ impl World {
         let first = std::mem::take(&mut machine.exited) || machine.memory.is_none();
         machine.process += 1;
         machine.starts = [machine.starts[1], self.now];
+        let now = machine.clock.local(self.now);
+        let periods = Vec::from_iter(machine.periods.periods(now));
         let identity = Identity {
             incarnation: identity.0,
             memory: machine.memory.as_deref(),
             held_until: machine.held_until,
+            periods: &periods,
             seed: identity.1,
         };
-        let now = machine.clock.local(self.now);
         let mut cluster = Cluster::new(machine.config.clone(), &identity, now);
         if self.client.is_some() {
-            let resumed = machine.periods.periods(now);
-            cluster.name_periods(identity.seed, resumed);
             cluster.recall_wishes(&machine.wishes);
         }
         if self.now - machine.ended < SUPERVISOR_RESTART_WITHIN {

@@ -233,6 +233,7 @@ impl SimMachine {
             incarnation: Incarnation(mine * 1_000 + self.process),
             memory: self.memory.as_deref(),
             held_until,
+            periods: &[],
             seed: mine * 77,
         };
         let local = self.clock.local(now);

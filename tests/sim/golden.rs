@@ -121,7 +121,7 @@ fn the_saved_state_has_these_bytes() {
     let setup = Setup { nodes: 2, groups: 2, links: 1, ..Setup::default() };
     let incarnation = Incarnation(0x0123_4567_89ab_cdef);
     let held_until = [Instant::default(); GROUPS_MAX];
-    let identity = Identity { incarnation, memory: None, held_until, seed: 1 };
+    let identity = Identity { incarnation, memory: None, held_until, periods: &[], seed: 1 };
     let mut now = Instant::from_micros(1_000_000);
     let mut cluster = Cluster::new(setup.config(0), &identity, now);
     let runs = |cluster: &Cluster| {

@@ -190,6 +190,7 @@ fn a_hangup_triggers_one_immediate_exchange() {
             incarnation: Incarnation(7 + index as u64),
             memory: None,
             held_until: [Instant::default(); GROUPS_MAX],
+            periods: &[],
             seed: 1,
         };
         Cluster::new(setup.config(index), &identity, now)

@@ -41,7 +41,7 @@ fn assert_all_report(world: &World, verdict: Verdict, since: u64) {
 /// The lengths in µs of the outages whose end `node` has reported since `since`.
 fn outages(world: &World, node: usize, since: u64) -> Vec<u64> {
     let length = |(at, event): &(u64, Event)| match event {
-        Event::Health(_, HealthChange::Serving(_, _, Some(lasted))) if *at >= since => {
+        Event::Health(_, HealthChange::Began(_, Some(lasted))) if *at >= since => {
             Some(lasted.micros())
         }
         _ => None,

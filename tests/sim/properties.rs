@@ -77,7 +77,7 @@ fn config(rule: Rule, groups: usize, links: usize) -> Config {
 
 fn new_node(rule: Rule, groups: usize, links: usize, memory: Option<&[u8]>, now: u64) -> Cluster {
     let held_until = [Instant::from_micros(now + 50_000); GROUPS_MAX];
-    let identity = Identity { incarnation: OURS, memory, held_until, seed: 5 };
+    let identity = Identity { incarnation: OURS, memory, held_until, periods: &[], seed: 5 };
     Cluster::new(config(rule, groups, links), &identity, Instant::from_micros(now))
 }
 

@@ -84,6 +84,7 @@ fn an_engine_adopts_groups_from_released_saved_state() {
         incarnation: Incarnation(78),
         memory: Some(&memory),
         held_until: [at(9_000_000); GROUPS_MAX],
+        periods: &[],
         seed: 1,
     };
     let mut cluster = Cluster::new(setup.config(0), &identity, at(8_500_000));

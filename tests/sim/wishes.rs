@@ -201,6 +201,7 @@ fn the_state_file_of_release_0_2_keeps_a_group_away() {
         incarnation: latido_core::id::Incarnation(1),
         memory: None,
         held_until: Default::default(),
+        periods: &[],
         seed: 1,
     };
     let mut cluster = latido_core::Cluster::new(setup().config(0), &identity, Default::default());

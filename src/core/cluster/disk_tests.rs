@@ -39,7 +39,7 @@ impl Pair {
             Settings { groups: [group].into_iter().collect(), ..test_settings::pair(node(me)) };
         let incarnation = Incarnation(self.now.micros() + me as u64);
         let held_until = [Instant::default(); GROUPS_MAX];
-        let identity = Identity { incarnation, memory: None, held_until, seed: 5 };
+        let identity = Identity { incarnation, memory: None, held_until, periods: &[], seed: 5 };
         self.nodes[me] = Some(Cluster::new(Config::new(settings).unwrap(), &identity, self.now));
         if knows {
             self.step(me, Step::Disk(DISK, GroupSet::first(1)));

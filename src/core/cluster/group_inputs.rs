@@ -6,24 +6,9 @@ use crate::id::{GroupId, GroupSet, LinkSet};
 use crate::io::disk_copies::CopyInput;
 use crate::io::evidence::{RouterDemand, WriterRecord};
 use crate::io::group_input::GroupInput;
-use crate::io::health::ServicePeriod;
 use crate::wire::NameHash;
 
 impl Cluster {
-    /// Makes this node name the periods in which it serves, with ids from the random `seed`.
-    /// `resumed` are the periods that the previous engine of this boot knew. Call it before the
-    /// first input.
-    pub fn name_periods(
-        &mut self,
-        seed: u64,
-        resumed: impl IntoIterator<Item = (GroupId, ServicePeriod)>,
-    ) {
-        self.health.name_periods(seed);
-        resumed
-            .into_iter()
-            .for_each(|(id, period)| self.health.resume_period(self.now, id, period));
-    }
-
     pub(super) fn route_group(&mut self, id: GroupId, input: GroupInput) {
         match input {
             GroupInput::LanLinks(links) => self.health.set_lan_links(id, links),

@@ -36,6 +36,7 @@ fn born(me: usize, incarnation: u64, keys: Keys, tag: u32, now: u64) -> Cluster 
         incarnation: Incarnation(incarnation),
         memory: None,
         held_until: [Instant::default(); GROUPS_MAX],
+        periods: &[],
         seed: 5,
     };
     let mut cluster = Cluster::new(config, &identity, Instant::from_micros(now));

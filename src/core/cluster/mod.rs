@@ -73,6 +73,7 @@ impl Cluster {
         if let Some(memory) = identity.memory {
             cluster.memory_reader().recall(memory, &identity.held_until);
         }
+        cluster.health.begin_periods(identity, now);
         cluster.turn();
         cluster
     }

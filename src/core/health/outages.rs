@@ -49,13 +49,7 @@ impl HealthMonitor {
             entry.changed = entry.changed.max(Beginning::at(ended));
         }
         (entry.state, entry.reason, entry.served_by) = (HealthState::Serving, None, Some(owner));
-        if self.names_periods() {
-            return self.report_period(cx, (id, owner), outage, fx);
-        }
-        let entry = &self.table.groups[id.index()];
-        let lasted = outage.and_then(|it| Some(it.since.until(it.ended?)));
-        let change = HealthChange::Serving(owner, entry.changed.until(now), lasted);
-        self.report_health(id, Reported::Serving(owner), change, fx);
+        self.report_period(cx, (id, owner), outage, fx);
     }
 
     /// Records that the group is not serving, or that this node cannot know whether it is.

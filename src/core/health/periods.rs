@@ -3,6 +3,7 @@
 //!
 //! The frame section is a list of entries: a group's place, and the id of its period. It has one
 //! entry in rotation, and a few more just after a change.
+use crate::config::Identity;
 use crate::effects::Effects;
 use crate::groups::context::GroupContext;
 use crate::health::{Beginning, Downtime, HealthMonitor, Reported, frames};
@@ -23,8 +24,8 @@ const STALL: u8 = u8::MAX;
 /// The periods as this node knows them.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub(super) struct PeriodTable {
-    /// The source of this node's ids. Without one, no period is named.
-    seed: Option<u64>,
+    /// The source of this node's ids.
+    seed: u64,
     groups: [PeriodEntry; GROUPS_MAX],
     /// The peers whose newest frame had the section.
     senders: NodeSet,
@@ -43,19 +44,14 @@ struct PeriodEntry {
 }
 
 impl HealthMonitor {
-    /// Makes this node name periods, with random ids from `seed`.
-    pub(crate) fn name_periods(&mut self, seed: u64) {
-        self.periods.seed = Some(seed);
-    }
-
-    pub(super) fn names_periods(&self) -> bool {
-        self.periods.seed.is_some()
-    }
-
-    /// Continues a period that the previous engine knew, unless the group turns out not to serve.
-    pub(crate) fn resume_period(&mut self, now: Instant, id: GroupId, period: ServicePeriod) {
-        let since = Beginning::before(now, period.age);
-        self.periods.groups[id.index()].current = Some((period.id, period.owner, since));
+    /// Continues the periods that the previous engine knew, unless their groups turn out not to
+    /// serve.
+    pub(crate) fn begin_periods(&mut self, identity: &Identity<'_>, now: Instant) {
+        self.periods.seed = identity.seed;
+        for (id, period) in identity.periods {
+            let since = Beginning::before(now, period.age);
+            self.periods.groups[id.index()].current = Some((period.id, period.owner, since));
+        }
     }
 
     pub(super) fn end_period(&mut self, id: GroupId) {
@@ -87,7 +83,7 @@ impl HealthMonitor {
         let current = period.current.filter(|(_, node, _)| *node == owner);
         let known = current.map(|(id, ..)| id);
         let named = if owner == cx.config.me {
-            known.or_else(|| self.periods.seed.as_mut().map(next_id))
+            known.or_else(|| Some(next_id(&mut self.periods.seed)))
         } else if self.periods.senders.contains(owner) {
             period.heard.filter(|(node, _)| *node == owner).map(|(_, id)| id).or(known)
         } else {
@@ -106,7 +102,7 @@ impl HealthMonitor {
 
     /// Ends this node's periods at the beginning of a stall, if that has outlasted `dead`.
     pub(crate) fn note_stall(&mut self, cx: &GroupContext<'_>, now: Instant, late: Duration) {
-        if !self.names_periods() || late <= cx.config.dead {
+        if late <= cx.config.dead {
             return;
         }
         let since = Beginning::before(now, late);
@@ -143,7 +139,7 @@ impl HealthMonitor {
         out: &mut [u8],
         frames_sent: u64,
     ) -> usize {
-        if !self.names_periods() || !self.table.used {
+        if !self.table.used {
             return 0;
         }
         let me = cx.config.me;
@@ -179,9 +175,6 @@ impl HealthMonitor {
         node: NodeId,
         section: Option<(&Places, &[u8])>,
     ) {
-        if !self.names_periods() {
-            return;
-        }
         self.periods.senders.set(node, section.is_some());
         let Some((places, bytes)) = section else { return };
         for &[place, a, b, c, d] in bytes.as_chunks::<5>().0 {

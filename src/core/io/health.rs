@@ -200,13 +200,11 @@ pub enum HealthChange {
     Outage(HealthReason, Duration, Option<NodeId>),
     /// The health is unknown, because this node is cut off from its peers.
     Unknown,
-    /// The serving node, how long it has served, and the length of the preceding outage. `None`:
-    /// this node saw no outage, or was wrong about it.
-    Serving(NodeId, Duration, Option<Duration>),
     /// The source and target of a move, and the handicap that causes it; `None` if `prefer` does.
     Moving(NodeId, NodeId, Option<Handicap>),
-    /// Like `Serving`, on a node that names periods. It is repeated if the period goes on after a
-    /// time in which this node did not know.
+    /// A period of service, and the length of the preceding outage; `None`: this node saw none, or
+    /// was wrong about it. It is repeated if the period goes on after a time in which this node did
+    /// not know.
     Began(ServicePeriod, Option<Duration>),
     /// A node that stood still has resumed with the group, and the node that has taken it over
     /// meanwhile. One of them releases it now.
@@ -219,7 +217,7 @@ pub enum HealthChange {
 pub struct PeriodId(pub u32);
 
 impl PeriodId {
-    /// The id of every period whose owner names none.
+    /// The id of a period whose owner has not named it yet.
     pub const UNKNOWN: PeriodId = PeriodId(0);
 }
 

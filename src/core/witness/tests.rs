@@ -140,6 +140,7 @@ impl Scene {
             incarnation: Incarnation(self.last_incarnation),
             memory: memory.as_deref(),
             held_until: [at(self.now + SECOND); crate::limits::GROUPS_MAX],
+            periods: &[],
             seed: self.last_incarnation,
         };
         let mut cluster = Cluster::new(config(index), &identity, at(self.now));

@@ -300,11 +300,10 @@ impl Startup<'_> {
         let carried = memory
             .and_then(|it| crate::store::voters::carry_over(self.config, it, &mut held_until));
         let memory = carried.as_deref().or(memory);
-        let identity = identity(memory, held_until)?;
-        let mut cluster = Cluster::new(settings, &identity, clock::now());
         let periods = latido_node::logging::PeriodFile::of(self.runtime.path());
         let resumed = periods.read(&latido_api::Names::of(self.config), clock::now());
-        cluster.name_periods(identity.seed, resumed);
+        let identity = Identity { periods: &resumed, ..identity(memory, held_until)? };
+        let mut cluster = Cluster::new(settings, &identity, clock::now());
         self.logger.keep_periods(periods);
         if supervisor::is_started_again() {
             cluster.goes_on(memory.unwrap_or_default());

@@ -29,8 +29,7 @@ pub(crate) fn changed(id: GroupId, change: HealthChange, names: &Names) -> (Leve
             let (node, other) = (names.node(node), names.node(other));
             (Level::Warning, msg!(health_event_resumed, group, node, other))
         }
-        HealthChange::Serving(node, _, lasted)
-        | HealthChange::Began(ServicePeriod { owner: node, .. }, lasted) => {
+        HealthChange::Began(ServicePeriod { owner: node, .. }, lasted) => {
             let (node, lasted) = (names.node(node), lasted.map(span_message));
             let level = if lasted.is_some() { Level::Notice } else { Level::Info };
             (level, msg!(health_event_serving, group, node, lasted))
@@ -52,7 +51,6 @@ pub(crate) fn record(id: GroupId, change: HealthChange, names: &Names) -> Option
         }
         HealthChange::Began(it, lasted) => ("serving", Some(it.owner), Some(it.age), lasted),
         HealthChange::Unknown => ("unknown", None, None, None),
-        HealthChange::Serving(node, ago, lasted) => ("serving", Some(node), Some(ago), lasted),
     };
     let millis = |span: Duration| span.micros() as f64 / 1e3;
     let (level, message) = changed(id, change, names);

@@ -134,7 +134,7 @@ fn link(index: usize) -> LinkId {
 
 fn identity(incarnation: u64, memory: Option<&[u8]>, now: u64) -> Identity<'_> {
     let held_until = [Instant::from_micros(now + 100_000); GROUPS_MAX];
-    Identity { incarnation: Incarnation(incarnation), memory, held_until, seed: 5 }
+    Identity { incarnation: Incarnation(incarnation), memory, held_until, periods: &[], seed: 5 }
 }
 
 /// An arbitrary valid configuration.

@@ -81,6 +81,7 @@ fn steps(data: &[u8]) {
         incarnation: Incarnation(1),
         memory: None,
         held_until: [now; GROUPS_MAX],
+        periods: &[],
         seed: 5,
     };
     let node = RecordedCluster::new(Cluster::new(Setup::default().config(0), &identity, now));
