@@ -427,13 +427,6 @@ pub fn refusal(refusal: Refusal, names: &Names) -> ControlReply {
                 msg!(refusal_stopped_by_hand_fix, name),
             )
         }
-        Refusal::OlderVersion(node) => {
-            let name = names.node(node);
-            ControlReply::refused(
-                msg!(refusal_older_version, name),
-                msg!(refusal_older_version_fix, name),
-            )
-        }
         Refusal::ConfigurationsDiffer => ControlReply::refused(
             msg!(refusal_configurations_differ),
             msg!(refusal_configurations_differ_fix),

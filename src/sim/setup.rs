@@ -62,7 +62,7 @@ pub struct Setup {
     pub longer_stops: u64,
     /// How long a node avoids a group after repeated failures.
     pub failure_timeout: u64,
-    /// The nodes that report health. The others behave like an earlier release.
+    /// The nodes that report health. The others run the core without it, as the example does.
     pub health: NodeSet,
     /// The factor by which odd configuration versions multiply `stop_budget`.
     pub stretch: u64,

@@ -271,7 +271,7 @@ fn more_groups_fail_than_a_frame_has_room_for() {
 }
 
 #[test]
-fn a_peer_of_an_earlier_release_is_judged_by_its_phase() {
+fn a_peer_that_sends_no_health_is_judged_by_its_phase() {
     let mut world = all_on(Setup { health: NodeSet::first(1), ..with_health(2) });
     world.service(1, 0).limit = 10 * SECOND;
     world.service(1, 0).start_takes = 2 * SECOND;

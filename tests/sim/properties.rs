@@ -96,7 +96,6 @@ fn frame(random: &mut Random, now: u64, groups: usize) -> Vec<u8> {
         phase: phases[random.index(6)],
         flags: GroupFlags::default()
             .with_wanted(random.chance(200_000))
-            .with_declined(random.chance(200_000))
             .with_pinned(random.chance(200_000)),
         claim: random.chance(500_000).then(|| ClaimPart {
             behind: random.below(100_000),

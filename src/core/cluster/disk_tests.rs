@@ -30,8 +30,7 @@ impl Pair {
         pair
     }
 
-    /// `knows`: the node is given the disk. Otherwise it ignores the section, like an older
-    /// release.
+    /// `knows`: the node is given the disk. Otherwise it ignores the section.
     fn boot(&mut self, me: usize, knows: bool) {
         let group =
             test_settings::group(NameHash(1), [node(1), node(0)], Duration::from_millis(10));

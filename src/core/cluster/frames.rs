@@ -203,7 +203,7 @@ impl Cluster {
         let left = self.groups.select(&self.config, Group::is_left_running);
         let tail = self.cx().peers.frame_tail(sequence, left);
         let parts = (&body, self.fences.power_request(), tail.as_ref());
-        let sections = |out: &mut _| self.write_sections(&body, out);
+        let sections = |out: &mut _| self.write_sections(out);
         let len = self.config.keys.seal_sections(&header, parts, sections, frame)?;
         self.schedule.note_sent(sequence, &mut self.fx);
         Some(Output::Transmit { links, len: u16::try_from(len).ok()? })
@@ -256,13 +256,13 @@ impl Cluster {
     }
 
     /// Writes the sections that end a frame into `out`, and returns their length.
-    fn write_sections(&self, body: &Body, out: &mut [u8]) -> usize {
+    fn write_sections(&self, out: &mut [u8]) -> usize {
         let cx = &self.cx();
         let (sent, is_stuck) = (self.fx.counters().sent, |id| self.placement.is_stuck(cx, id));
         let mut len = self.disks.write_promises(&self.config, out);
         len += self.evidence.write_section(self.config.me, out.get_mut(len..).unwrap_or_default());
         len += self.disks.write_sections(out.get_mut(len..).unwrap_or_default());
-        len += self.placement.write_section(cx, body, out.get_mut(len..).unwrap_or_default());
+        len += self.placement.write_section(cx, out.get_mut(len..).unwrap_or_default());
         len +=
             self.health.write_section(cx, out.get_mut(len..).unwrap_or_default(), sent, is_stuck);
         len += self.replicas.write_section(cx, out.get_mut(len..).unwrap_or_default(), sent);

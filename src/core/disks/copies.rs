@@ -93,7 +93,7 @@ impl CopyPair {
             Some(theirs) => {
                 compare_stamps((self.own.copy, self.own.stamp), (theirs.copy, theirs.stamp))
             }
-            // The peer runs an earlier release, or does not have this disk.
+            // The peer does not have this disk.
             None if self.peer.zip(self.met_at).is_some_and(has_had_time) => StampVerdict::Connect,
             None => StampVerdict::Unknown,
         }

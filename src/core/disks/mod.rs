@@ -37,8 +37,8 @@ pub enum DiskReply {
     /// It has not echoed the request yet.
     #[default]
     None,
-    /// The peer has echoed a frame that carried the request, but has not answered. It runs an
-    /// earlier release or does not know the disk.
+    /// The peer has echoed a frame that carried the request, but has not answered. It does not
+    /// know the disk.
     Ignored,
     /// The peer has answered.
     Given(Answer),

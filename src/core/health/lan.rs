@@ -202,7 +202,7 @@ mod tests {
             ("no result there yet", Lost, No, Pending, Between),
             ("the router is off", Lost, No, No, CheckDecides),
             ("the peer has no router", Lost, No, NoRouter, CheckDecides),
-            ("an earlier release", Lost, No, Unasked, CheckDecides),
+            ("a peer that has not asked", Lost, No, Unasked, CheckDecides),
         ];
         for (case, contact, own, theirs, expected) in cases {
             assert_eq!(verdict(contact, own, theirs), expected, "{case}");

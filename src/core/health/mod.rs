@@ -256,7 +256,7 @@ impl HealthMonitor {
             own.map(|claim| (group.is_up(), claim.term, cx.config.me, self.own_fault(cx, id)));
         let other = |node: NodeId| {
             let (term, up) = cx.owns(id, node)?;
-            // Earlier releases send only the phase.
+            // A frame has the health of only some groups, but each group's phase.
             let by_phase = match cx.peers.get(node).group(id).phase {
                 Phase::Starting => Some(HealthReason::Starting),
                 Phase::Stopping => Some(HealthReason::Switchover),

@@ -15,7 +15,7 @@ const RECENT: usize = 4;
 struct Epoch {
     /// Random, or zero if unknown.
     id: u32,
-    /// The number of changed files, summed over all batches. Release 0.2.0 counts only batches.
+    /// The number of changed files, summed over all batches. Records from 0.2.0 count batches.
     writes: u32,
 }
 

@@ -46,7 +46,7 @@ handicaps! {
     RequiredCheck = 8,
     /// A start has just failed there, and the retry delay has not elapsed.
     RetryPause = 9,
-    /// It runs an earlier release, which reports no reason.
+    /// Its score says that it cannot, and its frame had no room for the reason.
     Unavailable = 10,
 
     /// An administrator has ordered a move to another node.

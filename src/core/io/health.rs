@@ -92,7 +92,7 @@ pub enum HealthReason {
 }
 
 impl HealthReason {
-    /// The nearest reason that release 0.2.0 can read. Later ones derive the exact reason from the
+    /// The nearest reason that frames have a number for. The reader derives the exact one from the
     /// nodes' observations.
     pub(crate) const fn for_frames(self) -> HealthReason {
         match self {

@@ -320,8 +320,6 @@ pub enum Refusal {
     Blocked(GroupId),
     /// An administrator has stopped this group.
     StoppedByHand(GroupId),
-    /// The given node runs a version without [`Command::KeepStopped`].
-    OlderVersion(NodeId),
     /// The id is unknown, or is that of a witness or of this node.
     NoSuchNode(NodeId),
     /// The given node is already being fenced.

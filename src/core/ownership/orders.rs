@@ -97,12 +97,6 @@ impl OwnershipRules<'_> {
         }
         let is_sending = |node: &NodeId| self.cx().peers.is_sending_within(*node, self.config.dead);
         let alone = !self.config.others().any(|node| is_sending(&node));
-        // Refuse if a peer's version is too old: it would keep running the group, or take it.
-        let older =
-            |node: &NodeId| is_sending(node) && !self.cx().peers.get(*node).body().flags.heeds();
-        if let Some(node) = self.config.others().find(older) {
-            return Err(Refusal::OlderVersion(node));
-        }
         for id in self.configured(groups).iter() {
             self.groups.set_stopped_by_hand(&base_context!(self), id, stop, alone, self.fx);
             if !stop {

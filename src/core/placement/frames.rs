@@ -1,7 +1,7 @@
-//! Placement in frames: a section with each node's handicaps, orders and wishes, and the score and
-//! flags from which earlier releases arrive at the same ranking.
+//! Placement in frames: a section with each node's handicaps, orders and wishes, and a score and
+//! flags in the body.
 //!
-//! There is no section while only `prefer` decides.
+//! There is no section while only `prefer` decides, or if the frame is full. The score then counts.
 use crate::effects::Effects;
 use crate::id::{GroupId, GroupSet, NodeId};
 use crate::io::handicap::{Handicap, Handicaps};
@@ -10,7 +10,7 @@ use crate::placement::wish::GroupWish;
 use crate::placement::{GroupPlacement, PlacementContext, PlacementTable};
 use crate::wire::appendix::Mark;
 use crate::wire::places::{Places, own_groups};
-use crate::wire::{Body, GroupFlags, appendix};
+use crate::wire::{GroupFlags, appendix};
 use serde::{Deserialize, Serialize};
 
 /// The score of a node on which a resource fails again and again. A node that cannot serve has 0.
@@ -37,7 +37,7 @@ pub(super) struct PeerPlacement {
 /// One entry of the section. Groups are identified by their index in the sender's body.
 #[derive(Serialize, Deserialize)]
 enum PlacementItem {
-    /// Makes sure that there is a section, for a sender that declines a group.
+    /// Padding, which 0.4.0 sends.
     Nothing,
     /// The code of a handicap, and a set of groups.
     Handicap(u8, u32),
@@ -48,13 +48,7 @@ enum PlacementItem {
 
 impl PlacementTable {
     /// Writes the section into `out`, and returns its length.
-    pub(crate) fn write_section(
-        &self,
-        cx: &PlacementContext<'_>,
-        body: &Body,
-        out: &mut [u8],
-    ) -> usize {
-        let declines = body.groups.iter().any(|group| group.flags.declined());
+    pub(crate) fn write_section(&self, cx: &PlacementContext<'_>, out: &mut [u8]) -> usize {
         let mut own = [Handicaps::NONE; GROUPS_MAX];
         cx.config.group_ids().for_each(|id| own[id.index()] = self.own_handicaps(cx, id));
         let all = own.iter().copied().fold(Handicaps::NONE, Handicaps::or);
@@ -73,8 +67,7 @@ impl PlacementTable {
             ]
         });
         appendix::write(Mark::Placement, out, |out| {
-            let first = declines.then_some(PlacementItem::Nothing).into_iter();
-            first.chain(handicaps).chain(others.flatten()).fold(0, |len, item| {
+            handicaps.chain(others.flatten()).fold(0, |len, item| {
                 let rest = out.get_mut(len..).unwrap_or_default();
                 len + postcard::to_slice(&item, rest).map_or(0, |written| written.len())
             })
@@ -123,18 +116,7 @@ impl PlacementTable {
         }
     }
 
-    /// Whether a peer of an earlier release has given the group away by hand.
-    pub(super) fn has_declined(
-        &self,
-        cx: &PlacementContext<'_>,
-        id: GroupId,
-        node: NodeId,
-    ) -> bool {
-        cx.peers.get(node).group(id).flags.declined()
-            && self.entry(id).peers[node.index()].handicaps.is_none()
-    }
-
-    /// The handicaps that a peer reports. Those of an earlier release follow from its score.
+    /// The handicaps that a peer reports. Without a section, they follow from its score.
     pub(super) fn reported_handicaps(
         &self,
         cx: &PlacementContext<'_>,
@@ -146,7 +128,7 @@ impl PlacementTable {
         }
         let theirs = cx.peers.get(node).group(id);
         let is_stuck = cx.health.is_stuck_at(id, node);
-        // An older release's score merges these handicaps, so assume that it has the same as we do.
+        // The score merges these handicaps, so assume that the peer has the same as we do.
         let alike =
             Handicaps::of(&[Handicap::TrackedCheck, Handicap::NotReady, Handicap::Condition]);
         let shared = self.own_handicaps(cx, id).and(alike);
@@ -196,16 +178,13 @@ impl PlacementTable {
         }
     }
 
-    /// The placement flags for this node's frames. A node that a handicap ranks below another sets
-    /// `declined`, which overrides all other criteria in older releases.
+    /// The placement flags for this node's frames.
     pub(crate) fn flags(&self, cx: &PlacementContext<'_>, id: GroupId) -> GroupFlags {
-        let (group, me, ranking) = (cx.groups.get(id), cx.config.me, self.ranking(cx, id));
+        let (group, me) = (cx.groups.get(id), cx.config.me);
         let GroupPlacement { wish, failure, .. } = self.entry(id);
-        let declines = ranking.above(me).any(|node| ranking.difference(me, node).is_some());
         GroupFlags::default()
             .with_wanted(self.own_target(cx, id) == Some(me))
             .with_pinned(wish.target == Some(me) && group.claim().is_some())
-            .with_declined(declines)
             .with_failed(
                 failure.is_remembered()
                     && cx.health.has_network(id)

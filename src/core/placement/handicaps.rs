@@ -86,13 +86,10 @@ impl PlacementTable {
         // A drill's target forgets its earlier failures. After a new one, it is not tried again.
         let is_spent = |node| cx.health.is_drilled(cx, id) && own(node).has(Handicap::Failed);
         let is_ordered = self.ordered_targets(cx, id).any(|target| !is_spent(target));
-        let has_declined = |node| node != me && self.has_declined(cx, id, node);
-        // An earlier release cannot change the wish, but it can decline the group.
-        let wished = placement.wish.target.filter(|node| !has_declined(*node));
         let handicaps = |node: NodeId| {
             let is_flapping = placement.damping.flapping() == Some(node)
                 || heard().any(|peer| placement.peers[peer.index()].flapping == Some(node));
-            let not_wished = has_declined(node) || wished.is_some_and(|target| target != node);
+            let not_wished = placement.wish.target.is_some_and(|target| target != node);
             let not_ordered =
                 is_ordered && self.ordered_targets(cx, id).all(|target| target != node);
             let is_vetoed = not_wished && on(PlacementMutation::WishIsVeto) && !is_ordered;

@@ -231,8 +231,7 @@ impl PlacementTable {
         } else {
             *self.entries[id.index()].damping.edit(fx) = Damping::default();
             if self.entry(id).order.is_none() && !cx.health.is_drilled(cx, id) {
-                // End the old wish. The requesting node sets the new one, unless it runs an earlier
-                // release.
+                // End the old wish. The requesting node sets the new one.
                 self.set_wish(cx, id, self.wish(id).ended(), fx);
             }
         }

@@ -1,7 +1,7 @@
 //! The optional sections at the end of a node's frame, after its body, relay request and tail.
 //!
 //! Each consists of a one-byte mark, a two-byte length (little endian) and the content. Readers
-//! skip unknown marks, and releases without sections ignore them all.
+//! skip unknown marks.
 use crate::wire::outline::Tail;
 use crate::witness::power::SwitchRequest;
 

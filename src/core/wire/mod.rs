@@ -176,7 +176,7 @@ flags!(NodeFlags {
     testing, with_testing = 5;
     /// The sender requests an immediate answer, because one of its links hung up.
     asks, with_asks = 6;
-    /// The sender supports administrative stops ([`GroupFlags::word`]).
+    /// The frame has administrative stops ([`GroupFlags::word`]), as those of all nodes do.
     heeds, with_heeds = 7;
 });
 
@@ -238,8 +238,7 @@ flags!(GroupFlags {
     wanted, with_wanted = 0;
     /// The group was moved manually and does not fail back automatically.
     pinned, with_pinned = 1;
-    /// A handicap ranks the sender below another node, so it takes the group only as a last resort.
-    declined, with_declined = 2;
+    // 0.4.0 sets bit 2, so it cannot get a new meaning yet.
     /// The sender does not know its earlier grants, so it cannot vote for or take the group yet.
     blind, with_blind = 3;
     /// The group failed on the sender, which retries only while no other node can run it.

@@ -2,7 +2,7 @@
 //!
 //! Every frame carries a digest of the cluster-wide configuration. While the digests differ, an
 //! *outline* of the sender's configuration follows the body. It has the timeouts, the node names,
-//! and each group's possible owners and resources. Releases without outlines ignore it.
+//! and each group's possible owners and resources.
 use crate::limits::{GROUPS_MAX, VOTERS_MAX};
 use crate::wire::NameHash;
 use crate::witness::power::SwitchRequest;

@@ -5,7 +5,7 @@ use crate::wire::appendix::{self, Mark};
 use crate::witness::health::Health;
 use crate::witness::power::SwitchAnswer;
 
-/// The first bytes of the content. Earlier releases expect a board's report here in a witness's
+/// The first bytes of the content. Readers expect a board's report here in a witness's
 /// frame, so these must not parse as one. They also keep an empty section from being left out.
 const PREFIX: [u8; 3] = [0, 0, 0x7f];
 

@@ -14,8 +14,6 @@ refusal-failback-others = { $advice }. `latido failback GROUP` moves only anothe
     node's standby
 refusal-stopped-by-hand = { $name } was stopped manually
 refusal-stopped-by-hand-fix = start it again, on any node: `latido start --group { $name }`
-refusal-older-version = { $name } runs an older version, which would start the group again
-refusal-older-version-fix = restart Latido on { $name } with this node's version, then try again
 refusal-configurations-differ = the nodes' configurations differ
 refusal-configurations-differ-fix = copy the same file to every node and run `latido reload` there
 refusal-no-key = the running daemon has no key { $key }

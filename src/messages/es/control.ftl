@@ -14,8 +14,6 @@ refusal-failback-others = { $advice }. `latido failback GRUPO` mueve solo otro g
     nodo de la reserva
 refusal-stopped-by-hand = { $name } se detuvo manualmente
 refusal-stopped-by-hand-fix = arránquelo de nuevo, en cualquier nodo: `latido start --group { $name }`
-refusal-older-version = { $name } tiene una versión anterior, que volvería a arrancar el grupo
-refusal-older-version-fix = reinicie Latido en { $name } con la versión de aquí y vuelva a intentarlo
 refusal-configurations-differ = las configuraciones de los nodos difieren
 refusal-configurations-differ-fix = copie el mismo archivo a todos los nodos y ejecute allí `latido reload`
 refusal-no-key = el demonio en marcha no tiene la clave { $key }

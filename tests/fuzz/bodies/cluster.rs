@@ -594,10 +594,7 @@ impl<N: Node> Harness<N> {
         GroupPart {
             name: NameHash(place as u32),
             phase: bytes.pick(&phases),
-            flags: GroupFlags::default()
-                .with_wanted(flags & 1 != 0)
-                .with_pinned(flags & 2 != 0)
-                .with_declined(flags & 4 != 0),
+            flags: GroupFlags::default().with_wanted(flags & 1 != 0).with_pinned(flags & 2 != 0),
             claim: bytes.bool().then(|| ClaimPart {
                 behind: if bytes.rarely(8) { bytes.u64() } else { u64::from(bytes.u16()) },
                 lease: if bytes.rarely(8) { bytes.u64() } else { lease },
