@@ -223,7 +223,7 @@ pub use memory::wishes::Wishes;
 pub use memory::{MEMORY_MAX, change_voters, rename_groups};
 #[doc(hidden)]
 pub use peers::identify_body;
-pub use peers::quality;
+pub use peers::reception::Reception;
 pub use wire::outline::Outline;
 pub use wire::{framing, outline, seal};
 pub use witness::Witness;

@@ -1,5 +1,5 @@
 //! The measurements, in the form that the control socket sends.
-use latido_core::quality::{BUCKETS, Histogram as Counts};
+use super::{BUCKETS, Histogram as Counts};
 use latido_core::time::Duration;
 use serde::{Deserialize, Serialize};
 
@@ -57,7 +57,7 @@ pub struct SpanHistogram {
 }
 
 impl SpanHistogram {
-    /// Converts the core's histogram.
+    /// Converts the engine's histogram.
     pub fn of(counts: &Counts) -> SpanHistogram {
         let buckets: Vec<_> = (0..BUCKETS)
             .filter(|bucket| counts.count(*bucket) > 0)

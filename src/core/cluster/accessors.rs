@@ -16,7 +16,7 @@ use crate::limits::{GROUPS_MAX, VOTERS_MAX};
 use crate::local::startup_wait::restart_grace;
 use crate::memory::wishes::Wishes;
 use crate::memory::{MemoryReader, MemoryWriter, read_startup};
-use crate::peers::quality::Reception;
+use crate::peers::reception::Reception;
 use crate::quorum::lease::stop_deadline;
 use crate::time::{Duration, Instant};
 use crate::wire::FrameBuf;

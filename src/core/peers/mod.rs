@@ -8,8 +8,8 @@ mod links;
 mod one_way;
 mod peer;
 pub(crate) mod presence;
-pub mod quality;
 pub(crate) mod receive;
+pub(crate) mod reception;
 
 use crate::config::Config;
 use crate::effects::Effects;
@@ -24,7 +24,7 @@ use crate::peers::foreign_frames::ForeignFrames;
 use crate::peers::hangup::HungUp;
 use crate::peers::links::ReportedLink;
 use crate::peers::peer::Peer;
-use crate::peers::quality::Reception;
+use crate::peers::reception::Reception;
 use crate::time::{Duration, Instant};
 use crate::wire::{Body, Heard};
 use core::hash::{Hash, Hasher};

@@ -4,7 +4,7 @@ use crate::id::{GroupSet, Incarnation, LinkId, NodeId};
 use crate::io::Event;
 use crate::peers::configs::{ConfigTextPiece, listing};
 use crate::peers::peer::FreshnessCheck;
-use crate::peers::quality::Reception;
+use crate::peers::reception::Reception;
 use crate::peers::{PeerContext, PeerTable};
 use crate::wire::freshness::Freshness;
 use crate::wire::outline::Tail;

@@ -16,10 +16,10 @@ use latido_api::witness_board::BoardReport;
 use latido_core::id::{GroupId, LinkId, NodeId, NodeSet};
 use latido_core::io::{Counters, LinkState, NodeState, PeerLink, Phase, Status};
 use latido_core::observations::Observation;
-use latido_core::quality::LinkQuality;
 use latido_core::time::Duration;
 use latido_messages::{Message, MessageTable, msg};
 use latido_node::link::LinesSeen;
+use latido_node::link_stats::quality::LinkQuality;
 use latido_node::logging::PastEvent;
 use latido_state::Observer;
 

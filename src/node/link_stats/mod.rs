@@ -1,12 +1,13 @@
 //! Link statistics from the heartbeats: the quality of each path, and suitable timing settings.
 //!
 //! ```text
-//!  engine ── Recorder ── core's PeerQuality ──► Snapshot ──► latido status
+//!  engine ── Recorder ── PeerQuality ─────────► Snapshot ──► latido status
 //!               └─────── Gaps, mapped words ──► Measured ──► latido advise
 //! ```
 //!
 //! The engine counts each frame in a `PeerQuality` and stores the changed bucket in a mapped file.
 //! The control socket's thread reads that file, and the next engine resumes from it.
+pub mod quality;
 mod reader;
 #[cfg(test)]
 mod tests;
@@ -14,11 +15,13 @@ mod tests;
 pub use reader::QualityReader;
 
 use crate::run_dir::{self, Gaps, RuntimeDir};
+use latido_api::link_stats::{BUCKETS, Histogram};
 use latido_config::{NodeConfig, ToNodeConfig};
+use latido_core::Reception;
 use latido_core::id::{LinkId, NodeId};
 use latido_core::limits::{LINKS_MAX, VOTERS_MAX};
-use latido_core::quality::{BUCKETS, Histogram, LinkQuality, PeerQuality, Reception};
 use latido_core::time::{Duration, Instant};
+use quality::{LinkQuality, PeerQuality};
 use std::hash::{DefaultHasher, Hash, Hasher};
 use std::sync::Arc;
 

@@ -1,8 +1,8 @@
 //! The reader of the counts that the engine keeps in its mapped file.
 use super::{Layout, SINCE, STARTS};
 use crate::run_dir::Gaps;
+use latido_api::link_stats::Histogram as Counts;
 use latido_api::link_stats::{LinkStats, Measured, PeerStats, SpanHistogram};
-use latido_core::quality::Histogram as Counts;
 use latido_core::time::Instant;
 use std::sync::Arc;
 

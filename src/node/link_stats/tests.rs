@@ -1,12 +1,12 @@
 //! Tests of the link statistics and the advice.
 use super::*;
 use crate::run_dir::RuntimeDir;
+use latido_api::link_stats::Histogram as Counts;
 use latido_api::link_stats::advice::Bound;
 use latido_api::link_stats::{
     Confidence, CurrentTiming, Measured, PeerStats, TARGET, TOO_FEW, advise, lines, measured,
 };
 use latido_core::id::Incarnation;
-use latido_core::quality::Histogram as Counts;
 use latido_sim::random::Random;
 use latido_testing::TempDir;
 

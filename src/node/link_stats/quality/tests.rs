@@ -1,5 +1,6 @@
 //! Tests of the link quality counters.
 use super::*;
+use latido_core::id::NodeId;
 use proptest::prelude::*;
 
 const MS: u64 = 1_000;
@@ -35,34 +36,6 @@ fn talk(peer: &mut PeerQuality, counts: std::ops::Range<u64>, comes: impl Fn(u64
     for count in counts.filter(|count| comes(*count)) {
         peer.heard(at(count * 100 * MS + 500), &frame(count, count * 100 * MS), 1);
     }
-}
-
-#[test]
-fn buckets_follow_each_other_without_a_hole() {
-    for bucket in 0..BUCKETS {
-        let (from, to) = Histogram::bounds(bucket);
-        assert!(from < to, "{bucket}");
-        assert_eq!(Histogram::bucket(from), bucket);
-        assert_eq!(Histogram::bucket(us(to.micros() - 1)), bucket);
-        // A bucket's width is at most an eighth of its lower bound.
-        assert!((to - from).micros() * 8 <= from.micros().max(8), "{bucket}");
-    }
-    assert_eq!(Histogram::bucket(Duration::from_micros(u64::MAX)), BUCKETS - 1);
-    assert_eq!(Histogram::lower(usize::MAX), Histogram::lower(BUCKETS));
-}
-
-#[test]
-fn a_full_bucket_halves_everything_and_keeps_the_rates() {
-    let mut histogram = Histogram::default();
-    let (short, long) = (us(100), us(1_000_000));
-    histogram.restore(Histogram::bucket(short), u32::MAX);
-    histogram.restore(Histogram::bucket(long), 1000);
-    histogram.restore_sums(1 << 40, long);
-    let bucket = histogram.record(short);
-    assert_eq!(histogram.count(bucket), u32::MAX / 2 + 1);
-    assert_eq!(histogram.count(Histogram::bucket(long)), 500);
-    assert_eq!(histogram.sum(), (1 << 39) + 100);
-    assert_eq!(histogram.longest(), long);
 }
 
 #[test]
