@@ -99,24 +99,6 @@ impl Client {
         self.stream.into_inner()
     }
 
-    /// Restricts the connection for a network-facing process: it can then do little more than list
-    /// checks and report their results.
-    ///
-    /// # Errors
-    /// [`ClientError::Refused`] or [`ClientError::Lost`].
-    pub fn restricted(mut self) -> Result<OwnedFd, ClientError> {
-        self.send_checked(&ControlRequest::of(Order::Restrict))?;
-        Ok(self.into_stream().into())
-    }
-
-    /// Restricts the connection to what the status page needs.
-    ///
-    /// # Errors
-    /// [`ClientError::Refused`] or [`ClientError::Lost`].
-    pub fn restricted_to_desk(self) -> Result<OwnedFd, ClientError> {
-        self.restricted_to("desk")
-    }
-
     /// Sends a request and parses the reply. A refusal is returned as an error.
     fn report<T: serde::de::DeserializeOwned>(
         &mut self,
@@ -230,15 +212,7 @@ impl Client {
         self.send(&request).map(drop)
     }
 
-    /// Like [`Self::checks`], including the checks of real servers.
-    ///
-    /// # Errors
-    /// [`ClientError::Refused`] or [`ClientError::Lost`].
-    pub fn all_checks(&mut self) -> Result<ChecksReport, ClientError> {
-        self.report(&ControlRequest::of(Order::AllChecks))
-    }
-
-    /// Like [`Self::all_checks`], including the checks that a standby repeats.
+    /// Like [`Self::checks`], including those of real servers and those that a standby repeats.
     ///
     /// # Errors
     /// [`ClientError::Refused`] or [`ClientError::Lost`].
@@ -277,30 +251,6 @@ impl Client {
             sure,
             ..ControlRequest::of(order)
         })
-    }
-
-    /// Reloads the configuration. `sure` means that the caller has verified that the peers accept a
-    /// key change.
-    ///
-    /// # Errors
-    /// [`ClientError::Refused`] or [`ClientError::Lost`].
-    pub fn reload(&mut self, sure: bool) -> Result<ControlReply, ClientError> {
-        self.reload_within(sure, TIMEOUT)
-    }
-
-    /// Like [`Self::reload`], with a timeout that allows removed resources to stop.
-    ///
-    /// # Errors
-    /// [`ClientError::Refused`] or [`ClientError::Lost`].
-    pub fn reload_within(
-        &mut self,
-        sure: bool,
-        timeout: Duration,
-    ) -> Result<ControlReply, ClientError> {
-        self.send_within(
-            &ControlRequest { sure, ..ControlRequest::of(Order::Reload) },
-            Some(timeout),
-        )
     }
 
     /// Sends a request with a custom timeout; `None` waits until the daemon replies.

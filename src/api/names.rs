@@ -1,5 +1,5 @@
 //! The names of nodes, links and groups, indexed by the core's numeric ids.
-use latido_config::{GroupConfig, ToNodeConfig};
+use latido_config::{GroupConfig, NodeConfig};
 use latido_core::id::{GroupId, LinkId, NodeId, Term};
 use latido_messages::{Message, msg};
 
@@ -22,8 +22,7 @@ pub struct Names {
 
 impl Names {
     /// Collects the names in a configuration.
-    pub fn of(config: &impl ToNodeConfig) -> Names {
-        let config = &*config.to_node_config();
+    pub fn of(config: &NodeConfig) -> Names {
         let resources =
             |group: &GroupConfig| group.resources.iter().map(|it| it.name.clone()).collect();
         Names {

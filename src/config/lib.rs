@@ -8,7 +8,6 @@
 mod announcing;
 pub mod authkeys;
 pub mod balance;
-mod borrowing;
 mod cable_addresses;
 pub mod characters;
 pub mod check;
@@ -63,7 +62,6 @@ mod write;
 
 pub use announcing::Announcing;
 pub use balance::{BalanceConfig, ConnectionSync, IpvsPart, RealServer, VirtualService};
-pub use borrowing::ToNodeConfig;
 pub use cable_addresses::{AddressedCable, CABLE_PREFIX, is_cable_address};
 pub use check::SERVICE_TIMEOUT;
 pub use check::{CONDITION_NAME, is_condition};

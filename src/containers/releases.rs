@@ -209,10 +209,11 @@ mod tests {
         let mut file = ReleasesFile::open(&state, "home", "pi");
         let known = KnownReleases { images: vec![release(1)], ..KnownReleases::default() };
         file.save(known.clone(), &defects);
-        assert!(defects.list().concat().contains("releases-home-pi"), "{:?}", defects.list());
+        let found = defects.problems();
+        assert!(found.iter().any(|it| it.message.contains("releases-home-pi")), "{found:?}");
         std::fs::remove_file(&state).expect("removed");
         file.save(known.clone(), &defects);
-        assert!(defects.list().is_empty());
+        assert!(defects.problems().is_empty());
         assert_eq!(ReleasesFile::open(&state, "home", "pi").saved(), &known);
     }
 }

@@ -15,7 +15,7 @@
 //! 3. Put its settings into `src/config/resource_kinds.rs`, as a variant of `ResourceSpec`. Read
 //!    them in `src/config/latido`: `KINDS` and `read_resource` in `group.rs`, and `keys.toml`.
 //!    If an OCF agent may have a parameter of that name, `read_resource` must exempt it.
-//! 4. Follow the compiler's errors. The released `ResourceSpec` gains no variant: return `NewKey`.
+//! 4. Follow the compiler's errors.
 //! 5. Check the places that have a default: `check_unique`, `default_timeout`, `kill_timeout` and
 //!    `PUBLIC_KINDS` in `src/config`, [`EarlierResources`], and `features` in
 //!    `src/inspect/check/hardening.rs`.

@@ -103,14 +103,6 @@ impl HeartbeatFiles {
         })
     }
 
-    /// Uses the first node's haresources on both nodes. Heartbeat required identical files.
-    #[deprecated(note = "copy the file: `latido check` names what differs")]
-    #[must_use]
-    pub fn with_agreed_resources(mut self) -> HeartbeatFiles {
-        self.texts[1][1] = self.texts[0][1].clone();
-        self
-    }
-
     /// Notes on how the files were interpreted.
     pub fn notes(&self) -> &[String] {
         &self.notes

@@ -95,16 +95,8 @@ fn for_marked(others: &[RoutingRule]) -> Vec<RoutingRule> {
     others.iter().filter(skips_ours).flat_map(pair).collect()
 }
 
-/// Replaces our IPv4 rules with those for these uplinks. Does nothing if they already match.
-///
-/// # Errors
-/// Any error from the kernel.
-pub fn set_rules(socket: &mut NetlinkSocket, uplinks: &[UplinkRules]) -> NetlinkResult<()> {
-    set_family_rules(socket, uplinks, true, true)
-}
-
-/// Like [`set_rules`], for either address family. If `steers` is set, the table [`USED`] overrides
-/// the main table's default route.
+/// Replaces our rules of one address family with those for these uplinks, unless they match. If
+/// `steers` is set, the table [`USED`] overrides the main table's default route.
 ///
 /// # Errors
 /// Any error from the kernel.
@@ -136,18 +128,10 @@ pub fn used(socket: &mut NetlinkSocket) -> NetlinkResult<Option<TableRoute>> {
     Ok(socket.routes(true)?.into_iter().find(|route| route.is_ours() && route.table() == USED))
 }
 
-/// Makes this the active default route.
-///
-/// # Errors
-/// Any error from the kernel: `NETUNREACH` if the gateway is outside its interface's subnets.
-pub fn use_route(socket: &mut NetlinkSocket, route: &TableRoute) -> NetlinkResult<()> {
-    socket.replace_route(&route.moved(USED))
-}
-
 /// Sets an uplink's default route. `None` removes it in both address families.
 ///
 /// # Errors
-/// The same as for [`use_route`].
+/// Any error from the kernel: `NETUNREACH` if the gateway is outside its interface's subnets.
 pub fn set_route(
     socket: &mut NetlinkSocket,
     uplink: usize,

@@ -32,6 +32,11 @@ impl Defects {
         self.lock().remove(&key);
     }
 
+    /// Clears the defects of every kind that have this subject.
+    pub fn remove(&self, subject: &str) {
+        self.lock().retain(|key, _| key.1 != subject);
+    }
+
     /// All defects.
     pub fn problems(&self) -> Vec<NodeProblem> {
         let mut all = Vec::from_iter(
@@ -60,40 +65,5 @@ impl Defects {
 
     fn lock(&self) -> MutexGuard<'_, BTreeMap<DefectKey, Message>> {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-}
-
-/// The released methods, for programs that serve a control socket themselves.
-impl Defects {
-    /// Sets the defect named `what`. Returns whether it is new or has changed.
-    pub fn add(&self, what: &'static str, why: impl Into<Message>) -> bool {
-        self.clear((ProblemKind::GateConflict, what));
-        self.set((ProblemKind::Other, what), why)
-    }
-
-    /// Like [`Defects::add`], for a defect that leaves clients without service. It is listed first.
-    pub fn block(&self, what: &'static str, why: impl Into<Message>) -> bool {
-        self.clear((ProblemKind::Other, what));
-        self.set((ProblemKind::GateConflict, what), why)
-    }
-
-    /// Clears the defect named `what`.
-    pub fn remove(&self, what: &'static str) {
-        self.lock().retain(|(_, subject), _| *subject != what);
-    }
-
-    /// The defects that do not block service.
-    pub fn list(&self) -> Vec<String> {
-        self.texts(false)
-    }
-
-    /// The defects that block service.
-    pub fn blocking(&self) -> Vec<String> {
-        self.texts(true)
-    }
-
-    fn texts(&self, blocks: bool) -> Vec<String> {
-        let all = self.problems().into_iter().filter(|it| it.kind.blocks_clients() == blocks);
-        all.map(|problem| problem.message.into()).collect()
     }
 }

@@ -414,7 +414,7 @@ fn event_counts(out: &mut MetricsWriter, web: &WebState) {
     let (mut events, mut lost) = (web.event_counts(), web.lost());
     let status = web.status();
     let groups = || status.iter().flat_map(|(report, _)| &report.groups).map(|it| it.name.clone());
-    for event in EVENTS.map(|(event, _)| event).into_iter().chain([HEALTH_EVENT]) {
+    for (event, _) in EVENTS {
         let of_groups = event.starts_with("group-") || OF_GROUPS.contains(&event);
         let groups = groups().filter(|_| of_groups || OF_EITHER.contains(&event));
         for group in groups.chain((!of_groups).then(String::new)) {

@@ -16,7 +16,6 @@ mod outages;
 mod peer_clock;
 mod periods;
 mod record;
-mod released;
 mod ring;
 mod story;
 
@@ -28,7 +27,6 @@ pub use outages::{NamedOutage, UNRECORDED, name_after, outages};
 pub use peer_clock::{ClockReading, PeerClock, restore_peer_history};
 pub use periods::is_absence;
 pub use record::{EVENTS, HEALTH_EVENT, Record, RecordTerm};
-pub use released::ReleasedRecord;
 pub use ring::Ring;
 pub use story::{StoryLine, story};
 

@@ -4,7 +4,7 @@ use serde::{Deserialize, Serialize};
 use std::fmt;
 
 /// The event types, with short descriptions. The list in docs/history.md is generated from them.
-pub const EVENTS: [(&str, &str); 30] = [
+pub const EVENTS: [(&str, &str); 31] = [
     ("takeover", "this node takes over a group from a dead node (`peer`)"),
     ("switchover", "this node takes a group from a running node"),
     ("group-running", "a group is running here"),
@@ -35,10 +35,10 @@ pub const EVENTS: [(&str, &str); 30] = [
     ("notified", "a notification was sent or failed, or real servers have failed or recovered"),
     ("name", "a DNS record was updated or had another address, or the update failed"),
     ("watch", "an alert for a watched service (`peer`) that triggers a notification"),
+    (HEALTH_EVENT, "an outage of a group begins or ends"),
 ];
 
-/// The event for the start or end of an outage. It is separate because the length of [`EVENTS`] is
-/// part of the released API.
+/// The event for the start or end of an outage.
 pub const HEALTH_EVENT: &str = "health";
 
 /// An event. Later versions add fields; a reader ignores those that it does not know.
@@ -55,7 +55,7 @@ pub struct Record {
     pub boot: String,
     /// Microseconds since the recording node booted.
     pub up_us: u64,
-    /// The event type: one of [`EVENTS`], or [`HEALTH_EVENT`].
+    /// The event type: one of [`EVENTS`].
     pub event: String,
     /// The severity: error, warning, notice or info.
     pub level: String,
@@ -145,8 +145,7 @@ mod tests {
     #[test]
     fn the_generated_events_are_current() {
         let mut text = "| event | when | runs a hook |\n|---|---|---|\n".to_owned();
-        let health = (HEALTH_EVENT, "an outage of a group begins or ends");
-        for (name, meaning) in EVENTS.into_iter().chain([health]) {
+        for (name, meaning) in EVENTS {
             let hook = if latido_config::EVENTS.contains(&name) { "yes" } else { "" };
             text += &format!("| `{name}` | {meaning} | {hook} |\n");
         }

@@ -11,7 +11,7 @@ use latido_api::checks::PlacedCheck;
 use latido_api::report::{GateReport, Realtime, ResourceReport};
 use latido_api::states::{ResourceKind, StateWord};
 use latido_config::lease::Silencer;
-use latido_config::{NodeConfig, ResourceSpec, ToNodeConfig, rule_name};
+use latido_config::{NodeConfig, ResourceSpec, rule_name};
 use latido_core::Rule;
 use latido_core::id::NodeId;
 use latido_core::limits::LINKS_MAX;
@@ -193,12 +193,11 @@ impl Facts {
 
     /// The facts of a configuration. `silencer` is the mechanism that the leases are based on.
     pub fn of(
-        config: &impl ToNodeConfig,
+        config: &NodeConfig,
         silencer: Silencer,
         realtime: Realtime,
         started: Instant,
     ) -> Facts {
-        let config = &*config.to_node_config();
         let source = config.source.path().display().to_string();
         let resources = |group: &latido_config::GroupConfig| {
             group

@@ -3,7 +3,7 @@
 //! Anything unknown counts as unsafe. A node can assess only its own gate, clock and files, and
 //! what its peers' frames show. `latido status` on each peer covers the rest.
 use latido_config::lease::{KERNEL_LIFETIME, Silencer};
-use latido_config::{StopFailure, ToNodeConfig, format_duration};
+use latido_config::{NodeConfig, StopFailure, format_duration};
 use latido_core::Rule;
 use latido_core::io::NodeState;
 use latido_messages::{Message, MessageTable, msg};
@@ -60,8 +60,7 @@ impl Default for Basis {
 
 impl Basis {
     /// The basis for a configuration.
-    pub fn of(config: &impl ToNodeConfig, silencer: Silencer) -> Basis {
-        let config = &*config.to_node_config();
+    pub fn of(config: &NodeConfig, silencer: Silencer) -> Basis {
         let resources = || config.groups.iter().flat_map(|group| &group.resources);
         let others = resources().filter(|resource| resource.outlasts_daemon());
         let reasons = config.fencing.devices.iter().filter_map(|device| device.why_no_proof());
@@ -86,8 +85,7 @@ impl Basis {
     }
 
     /// The verdict if everything works as configured, given this coverage of the gate.
-    pub fn as_configured(&self, config: &impl ToNodeConfig, gate: GateCoverage) -> Judgement {
-        let config = &*config.to_node_config();
+    pub fn as_configured(&self, config: &NodeConfig, gate: GateCoverage) -> Judgement {
         // Evaluate as the first node. The result is the same for every node.
         let others = || config.nodes.iter().enumerate().skip(1);
         let names = others().map(|(_, name)| (name, false));

@@ -156,8 +156,11 @@ mod tests {
         assert!(orders.put(()));
         let wait = |wanted: &dyn Fn(&[String]) -> bool| {
             let begun = std::time::Instant::now();
-            while !wanted(&defects.list()) {
-                assert!(begun.elapsed().as_secs() < 20, "{:?}", defects.list());
+            let texts = || {
+                Vec::from_iter(defects.problems().into_iter().map(|it| String::from(it.message)))
+            };
+            while !wanted(&texts()) {
+                assert!(begun.elapsed().as_secs() < 20, "{:?}", texts());
                 std::thread::sleep(std::time::Duration::from_millis(5));
             }
         };

@@ -19,7 +19,7 @@ pub use self_fence::SelfFencer;
 pub use status::{DeviceState, FenceStatus, LastFence, NodeFencing, Test};
 pub use witness::PowerMailbox;
 
-use latido_config::{Fencing, NodeConfig, ToNodeConfig};
+use latido_config::{Fencing, NodeConfig};
 use latido_core::id::{JobId, NodeId};
 use latido_core::limits::VOTERS_MAX;
 use latido_messages::Message;
@@ -109,11 +109,10 @@ impl Fences {
     ///
     /// # Errors
     /// A thread or an eventfd cannot be created.
-    pub fn start<R>(config: &impl ToNodeConfig, me: usize, report: R) -> io::Result<Fences>
+    pub fn start<R>(config: &NodeConfig, me: usize, report: R) -> io::Result<Fences>
     where
         R: Fn(FenceResult) + Clone + Send + 'static,
     {
-        let config = &*config.to_node_config();
         let board = FenceStatus::new(config, me);
         let (slots, threads, post) = (Default::default(), Vec::new(), Arc::default());
         let mut fences = Fences { slots, threads, board, post };

@@ -16,7 +16,7 @@ pub use reader::QualityReader;
 
 use crate::run_dir::{self, Gaps, RuntimeDir};
 use latido_api::link_stats::{BUCKETS, Histogram};
-use latido_config::{NodeConfig, ToNodeConfig};
+use latido_config::NodeConfig;
 use latido_core::Reception;
 use latido_core::id::{LinkId, NodeId};
 use latido_core::limits::{LINKS_MAX, VOTERS_MAX};
@@ -108,11 +108,10 @@ impl StatsRecorder {
     /// The file cannot be created or mapped.
     pub fn open(
         runtime: &RuntimeDir,
-        config: &impl ToNodeConfig,
+        config: &NodeConfig,
         me: usize,
         now: Instant,
     ) -> Result<StatsRecorder, run_dir::RunDirError> {
-        let config = &*config.to_node_config();
         let layout = Layout::of(config, me);
         let gaps = Arc::new(runtime.gaps(layout.key(config), layout.words())?);
         gaps.set(STARTS, gaps.get(STARTS).saturating_add(1));

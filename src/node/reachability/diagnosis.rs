@@ -7,7 +7,7 @@ use super::peer_identity::PeerAddresses;
 use super::status::ReferenceStatus;
 use super::symptoms::{Symptoms, evaluate};
 use latido_api::{Names, SilenceCause};
-use latido_config::{Link, Medium, ToNodeConfig};
+use latido_config::{Link, Medium, NodeConfig};
 use latido_core::id::{LinkId, LinkSet, NodeId};
 use latido_core::limits::{LINKS_MAX, VOTERS_MAX};
 use latido_messages::{Message, msg};
@@ -100,11 +100,10 @@ impl Diagnoser {
     /// # Errors
     /// The thread cannot be started.
     pub fn start(
-        config: &impl ToNodeConfig,
+        config: &NodeConfig,
         references: ReferenceStatus,
         notify: impl Fn(&PeerDiagnosis) + Send + 'static,
     ) -> io::Result<Diagnoser> {
-        let config = &*config.to_node_config();
         let (cases, received) = sync_channel(CASES);
         let board = Diagnoses::default();
         let back = Arc::new(AtomicU32::new(0));

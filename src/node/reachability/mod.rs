@@ -29,7 +29,7 @@ pub use diagnosis::{Diagnoser, Diagnoses, PeerDiagnosis, SilentPeer};
 pub use peer_identity::Origin;
 pub use status::{ReferenceState, ReferenceStatus};
 
-use latido_config::{Medium, NodeConfig, References, Rule, ToNodeConfig, micros};
+use latido_config::{Medium, NodeConfig, References, Rule, micros};
 use latido_core::id::{GroupId, GroupSet, LinkId};
 use latido_core::limits::{GROUPS_MAX, LINKS_MAX};
 use latido_core::time::{Duration, Instant};
@@ -159,7 +159,7 @@ impl Guards {
     /// # Errors
     /// Sockets (which need CAP_NET_RAW), descriptors or threads cannot be created.
     pub fn start(
-        config: &impl ToNodeConfig,
+        config: &NodeConfig,
         notify: impl Fn(GuardFinding) + Send + Clone + 'static,
     ) -> io::Result<Guards> {
         Guards::start_noting(config, None, notify)
@@ -170,11 +170,10 @@ impl Guards {
     /// # Errors
     /// As [`Guards::start`].
     pub fn start_noting(
-        config: &impl ToNodeConfig,
+        config: &NodeConfig,
         notes: Option<PathBuf>,
         notify: impl Fn(GuardFinding) + Send + Clone + 'static,
     ) -> io::Result<Guards> {
-        let config = &*config.to_node_config();
         let notes = ReferenceNotes::read(notes);
         let mut named = named(config);
         named.extend(notes.addresses());
