@@ -1,5 +1,5 @@
 //! A group's ranking in a report: why it is on one node and not on the others (docs/placement.md).
-use crate::report::{GroupReport, Report};
+use crate::report::GroupReport;
 use latido_core::handicap::{Handicap, Handicaps};
 use latido_core::ranking::WhyNot;
 use latido_messages::{Message, msg};
@@ -101,14 +101,9 @@ pub fn advise(reason: &str, node: &str, group: &str) -> Message {
     msg!(placement_fix, reason, node, group)
 }
 
-/// The rank of one node, unless the report is from an earlier release.
+/// The rank of one node, if it is in the group's `prefer`.
 pub fn rank_of<'a>(group: &'a GroupReport, node: &str) -> Option<&'a NodeRank> {
     group.health.ranking.iter().find(|rank| rank.node == node)
-}
-
-/// Whether the daemon that made this report ranks nodes, and checks orders itself.
-pub fn is_ranked(report: &Report) -> bool {
-    report.groups.iter().all(|group| !group.health.ranking.is_empty())
 }
 
 /// Why the group is not on each other node, with the fix if that takes a command.

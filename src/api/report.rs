@@ -44,7 +44,8 @@ pub struct Report {
     pub log_trouble: Option<String>,
     /// Problems that need attention, most urgent first, each with its fix.
     pub problems: Vec<String>,
-    /// The same with their codes, and the problems that are unknown. Earlier releases omit it.
+    /// The same with their codes, and the problems that are unknown. `None` until
+    /// [`complete`](crate::problems::complete) has filled it in.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub problem_rows: Option<Vec<crate::problems::ProblemRow>>,
     /// Whether this node may claim groups: `initial dead` has elapsed, or all nodes have been seen.
@@ -112,8 +113,6 @@ pub struct Report {
     pub rivals: Vec<RivalReport>,
     /// Problems that leave clients without service although groups are running, each with its fix.
     pub blocking: Vec<String>,
-    /// Local faults, such as an unwritable state directory or an unusable pin, each with its fix.
-    pub defects: Vec<String>,
     /// How the engine is scheduled.
     pub realtime: Realtime,
     /// The last events, oldest first.

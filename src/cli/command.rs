@@ -199,8 +199,7 @@ pub(super) fn move_groups(
         Err(ClientError::Refused(ControlReply { why: Some(why), cure: None, .. })) => {
             Err(CommandError::Failed(why))
         }
-        // Follow the order from here: the daemon is an earlier release, or its engine has
-        // restarted.
+        // Follow the order from here: the engine has restarted, or does not follow it.
         Ok(_) | Err(ClientError::Lost(..)) => {
             follow(PendingOrder::new(&request, &before), begun, timeout)
         }

@@ -85,8 +85,7 @@ fn confirm(args: &MaintenanceArgs, text: String) -> Result<String, CommandError>
         }
         if begun.elapsed() > TIMEOUT {
             return Err(CommandError::Failed(format!(
-                "not confirmed by {late}, which may be on an older release; run the command \
-                 there without --all"
+                "not confirmed by {late}; run the command there without --all"
             )));
         }
         std::thread::sleep(TIMEOUT / 100);

@@ -152,8 +152,7 @@ fn test(place: &Path) -> Result<String, CommandError> {
                 Some("test-failed") => false,
                 _ => continue,
             };
-            // A daemon from an older release that is still running sends no label.
-            let label = event.says().part("label").map(String::from).or(waiting.first().cloned());
+            let label = event.says().part("label").map(String::from);
             if label.is_some_and(|label| waiting.remove(&label)) {
                 failed += usize::from(!passed);
                 let word = if passed { "works " } else { "FAILED" };

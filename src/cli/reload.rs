@@ -3,9 +3,8 @@ use super::command::{CommandError, ENGINE_BACK, conclude, timed};
 use super::{DaemonArgs, forgotten};
 use crate::cli::durations;
 use latido_api::orders::{describe_state, is_under_way};
-use latido_api::placement::is_ranked;
 use latido_api::report::{GroupReport, Report};
-use latido_api::{Client, ClientError, ControlReply, ControlRequest, Order};
+use latido_api::{Client, ClientError, ControlRequest, Order};
 use latido_core::io::Phase;
 use latido_inspect::forgotten::{FilePurpose, LastingFiles};
 use latido_inspect::reload_trial;
@@ -90,14 +89,6 @@ pub(super) fn read_again(
 /// new resources.
 fn send(runtime_dir: &Path, request: &ControlRequest, wait: u32) -> Result<String, CommandError> {
     let before = Client::connect(runtime_dir)?.status()?;
-    // Test the new file here too, because a daemon of an earlier release does not.
-    if request.state.is_none()
-        && !request.sure
-        && !is_ranked(&before)
-        && let refusal @ ControlReply { ok: false, .. } = reload_trial::verdict(runtime_dir, false)?
-    {
-        return Err(ClientError::Refused(refusal).into());
-    }
     let mut client = Client::connect(runtime_dir)?;
     let started = Instant::now();
     let timeout = Duration::from_secs(wait.into());

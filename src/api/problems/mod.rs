@@ -39,7 +39,7 @@ pub fn problem_messages(report: &Report) -> Vec<Message> {
     of_node(report).into_iter().filter(NodeProblem::is_listed).map(|it| it.message).collect()
 }
 
-/// The problems that follow from a report's fields, without `blocking` and `defects`.
+/// The problems that follow from a report's fields, without those that only the engine knows.
 fn derive(report: &Report) -> Vec<NodeProblem> {
     use ProblemKind as Kind;
     let text = |field: &String| report.messages.get(field);

@@ -119,13 +119,11 @@ fn with(report: &Report, measured: impl Iterator<Item = NodeProblem>) -> Vec<Nod
     all
 }
 
-/// Fills in a report's rows, and the lists of earlier releases. `measured` are the problems that do
-/// not follow from its other fields.
+/// Fills in a report's rows, and its lists of texts. `measured` are the problems that do not follow
+/// from its other fields.
 pub fn complete(report: &mut Report, measured: Vec<NodeProblem>) {
-    for problem in &measured {
-        let blocks = problem.kind.blocks_clients();
-        let list = if blocks { &mut report.blocking } else { &mut report.defects };
-        list.push(report.messages.add(&problem.message));
+    for problem in measured.iter().filter(|it| it.kind.blocks_clients()) {
+        report.blocking.push(report.messages.add(&problem.message));
     }
     let mut rows = Vec::new();
     for problem in with(report, measured.into_iter()) {
@@ -137,13 +135,6 @@ pub fn complete(report: &mut Report, measured: Vec<NodeProblem>) {
 
 /// A node's problems, most urgent first.
 pub fn of_node(report: &Report) -> Vec<NodeProblem> {
-    let Some(rows) = &report.problem_rows else {
-        // An earlier release has only the texts.
-        let other = |field: &String| ProblemKind::Other.about("", report.messages.get(field));
-        let mut all = Vec::from_iter(report.blocking.iter().map(other));
-        all.iter_mut().for_each(|it| it.message = full_sentence(std::mem::take(&mut it.message)));
-        all.extend(with(report, report.defects.iter().map(other)));
-        return all;
-    };
+    let Some(rows) = &report.problem_rows else { return with(report, std::iter::empty()) };
     rows.iter().map(|row| row.problem(&report.messages)).collect()
 }

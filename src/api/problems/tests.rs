@@ -67,12 +67,11 @@ fn a_node_that_is_cut_off_still_reports_its_own_failures() {
 }
 
 #[test]
-fn rows_have_codes_and_fill_the_lists_of_earlier_releases() {
+fn rows_have_codes_and_fill_the_list_of_texts() {
     let mut report = alone();
     let before = problems(&report);
     complete(&mut report, vec![ProblemKind::StateDir.about("history", "the disk is full".into())]);
     assert_eq!(report.problems, [before, vec!["the disk is full.".into()]].concat());
-    assert_eq!(report.defects, ["the disk is full"]);
     let rows = report.problem_rows.as_ref().expect("rows");
     let state =
         |code: &str| rows.iter().find(|it| it.code == code).map(|it| (it.state, &*it.subject));

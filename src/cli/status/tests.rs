@@ -170,7 +170,7 @@ fn of_nodes_that_have_just_met_no_link_is_blamed() {
 #[test]
 fn every_state_that_needs_somebody_is_a_problem() {
     type Change = fn(&mut Report);
-    let changes: [(Change, &str); 14] = [
+    let changes: [(Change, &str); 13] = [
         (|report| report.nodes[1].standby = true, "pi is in standby"),
         (|report| report.groups[0].failed_here = true, "latido resource clear ftp"),
         (|report| report.groups[0].able = false, "LAN cable"),
@@ -181,7 +181,6 @@ fn every_state_that_needs_somebody_is_a_problem() {
         (|report| report.nodes[0].state = "unknown".into(), "never been seen"),
         (|report| report.nodes[0].links[0].state = "one-way".into(), "one way only"),
         (|report| report.log_trouble = Some("log file /x: full".into()), "/x"),
-        (|report| report.defects.push("cannot note it: use --state-dir".into()), "--state-dir"),
         (|report| report.supervisor_gone = true, "supervisor has exited"),
         (|report| report.namesake = Some("12:00".into()), "Rename one"),
         (|report| report.realtime.warnings.push("no real-time priority".into()), "real-time"),

@@ -33,9 +33,6 @@ struct KeyStatus {
     /// The last key trial: the key's number above the low byte, which is the set of accepting
     /// nodes.
     trial: AtomicU32,
-    /// The set of nodes that announce their heartbeat interval. These nodes also honour the
-    /// intervals that their peers announce.
-    telling: AtomicU32,
 }
 
 /// The event loop's end of the channel for key changes.
@@ -54,8 +51,7 @@ pub(crate) struct KeyHandle {
 pub(crate) fn connect() -> io::Result<(KeyInbox, KeyHandle)> {
     let (letters, sender) = mailbox(LETTERS)?;
     let sealing = std::array::from_fn(|_| AtomicU32::new(NONE));
-    let board =
-        Arc::new(KeyStatus { sealing, trial: AtomicU32::new(NONE), telling: AtomicU32::new(0) });
+    let board = Arc::new(KeyStatus { sealing, trial: AtomicU32::new(NONE) });
     Ok((KeyInbox { letters, board: board.clone() }, KeyHandle { letters: sender, board }))
 }
 
@@ -80,9 +76,6 @@ impl KeyInbox {
         let trial = cluster.trial();
         let trial = trial.map_or(NONE, |it| u32::from(it.key) << 8 | u32::from(it.opened.0));
         self.board.trial.store(trial, Ordering::Relaxed);
-        let telling = NodeId::all().filter(|node| cluster.tells_its_times(*node));
-        let telling = telling.fold(0, |set, node| set | 1 << node.index());
-        self.board.telling.store(telling, Ordering::Relaxed);
     }
 }
 
@@ -96,11 +89,6 @@ impl KeyHandle {
     pub(super) fn key_of(&self, node: NodeId) -> Option<u8> {
         let known = self.board.sealing.get(node.index())?.load(Ordering::Relaxed);
         u8::try_from(known).ok()
-    }
-
-    /// Whether the node honours the heartbeat timing that we announce.
-    pub(super) fn waits_by_our_times(&self, node: NodeId) -> bool {
-        self.board.telling.load(Ordering::Relaxed) & (1 << node.index()) != 0
     }
 
     /// Whether the node is known to accept this key: it uses the key, or has decrypted a frame of

@@ -200,18 +200,6 @@ impl Reload {
                  the old one",
             ));
         }
-        // Find peers with an older release, which ignore the timing that we announce.
-        let older = |node: NodeId| {
-            self.key_handle.key_of(node).is_some() && !self.key_handle.waits_by_our_times(node)
-        };
-        if new.timing.interval * 2 > old.timing.dead && self.peers().any(|(node, _)| older(node)) {
-            return Err(ControlReply::no(
-                "nothing was changed: at this heartbeat interval, a peer with an older version \
-                 would declare this node dead",
-                "upgrade that peer first; or raise `dead` on all nodes and reload each, then \
-                 raise `interval`",
-            ));
-        }
         Ok(())
     }
 

@@ -169,7 +169,6 @@ fn nothing_from_outside_becomes_markup() {
         view.status.iter_mut().chain(view.others.iter_mut().flat_map(|one| &mut one.status))
     {
         let report = Arc::make_mut(status);
-        report.defects = vec![odd.into()];
         report.links.iter_mut().for_each(|link| link.name = odd.into());
         report.conditions.iter_mut().for_each(|one| (one.name, one.why) = (odd.into(), odd.into()));
         for node in &mut report.nodes {
@@ -182,6 +181,8 @@ fn nothing_from_outside_becomes_markup() {
                 resource.why = Some(odd.into());
             }
         }
+        let defect = latido_api::problems::ProblemKind::Other.about("", odd.into());
+        latido_api::problems::complete(report, vec![defect]);
     }
     let action = FormAction { what: odd.into(), group: odd.into(), ..FormAction::default() };
     for language in [English, Spanish] {
