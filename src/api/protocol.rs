@@ -132,8 +132,7 @@ pub enum Order {
     Failback,
     /// Release all groups and exit.
     Stop,
-    /// Stop the named groups wherever they run, until they are started manually. This is a separate
-    /// command because earlier versions stop the whole node on `stop`, even if groups are named.
+    /// Stop the named groups wherever they run, until they are started manually.
     StopGroup,
     /// Let the named groups run again.
     StartGroup,
@@ -149,9 +148,7 @@ pub enum Order {
     WatchdogTest,
     /// Resume feeding the watchdog, after a test in which it did not reset this machine.
     WatchdogResume,
-    /// This machine is unhealthy: release all groups, as for a standby.
-    Unfit,
-    /// This machine is healthy again: end the standby caused by `Unfit`, and move nothing.
+    /// End this node's standby, and move nothing.
     Fit,
     /// Set a condition.
     Condition,
@@ -232,7 +229,6 @@ impl Order {
             Order::TryKey => "try-key",
             Order::WatchdogTest => "watchdog test",
             Order::WatchdogResume => "watchdog test: end",
-            Order::Unfit => "unfit",
             Order::Fit => "fit",
             Order::Force => "force",
             Order::CallOff => "call-off",
@@ -357,7 +353,6 @@ pub fn command(request: &ControlRequest, names: &Names) -> Result<Option<Command
         Order::Balance | Order::Drain | Order::Enable | Order::Drill => None,
         Order::AllChecks | Order::ServerChecked | Order::Tracked | Order::Warn => None,
         Order::Tickle | Order::TickleNews | Order::PeerProblems => None,
-        Order::Unfit => Some(Command::Standby),
         Order::Fit => Some(Command::Failback(GroupSet::EMPTY)),
         Order::TryKey => {
             let key = request.key.ok_or_else(|| {

@@ -21,8 +21,6 @@ const REMINDER: u32 = u32::MAX;
 const LIFETIME: u32 = 300;
 /// The copy is renewed when fewer seconds than this remain.
 const RENEW: u32 = 240;
-/// The amount that earlier releases added to the original route's metric when they replaced it.
-const BEHIND: u32 = 1 << 30;
 
 /// The copies of the machine's default routes that should exist.
 enum SourcePlan {
@@ -118,31 +116,13 @@ impl DefaultRoutes {
 
     /// Completes half-finished route changes. Returns whether the routes changed.
     fn repair(&self, socket: &mut NetlinkSocket) -> NetlinkResult<bool> {
-        if let Some((new, old)) = self.half_replaced() {
-            socket.delete_route(old)?;
-            if new.leads_like(old) {
-                // Add the new route again: the kernel may have deleted it instead of the old one.
-                socket.replace_route(new)?;
-            }
-            return Ok(true);
+        let Some((new, old)) = self.half_replaced() else { return Ok(false) };
+        socket.delete_route(old)?;
+        if new.leads_like(old) {
+            // Add the new route again: the kernel may have deleted it instead of the old one.
+            socket.replace_route(new)?;
         }
-        let Some(behind) = self.left_behind() else { return Ok(false) };
-        let mut original = behind.clone();
-        original.set_metric(behind.metric() - BEHIND);
-        match self.machines.iter().find(|route| route.metric() == original.metric()) {
-            Some(now) if now.source().is_some_and(|source| source != self.address) => {}
-            now => {
-                let mut back = now.unwrap_or(&original).clone();
-                back.set_source(original.source());
-                socket.replace_route(&back)?;
-            }
-        }
-        socket.delete_route(behind)
-    }
-
-    /// Returns the original route that an earlier release kept with a raised metric.
-    fn left_behind(&self) -> Option<&TableRoute> {
-        self.machines.iter().find(|route| (BEHIND..2 * BEHIND).contains(&route.metric()))
+        Ok(true)
     }
 
     fn has(&self, wanted: &TableRoute) -> bool {
@@ -232,11 +212,9 @@ pub(super) fn status(it: IpAddr) -> Result<NativeState, Message> {
         }
         SourcePlan::Impossible(_) => false,
     };
-    let by_earlier_release = defaults.left_behind().is_some();
-    let is_source = defaults.machines.first().is_some_and(|best| best.source() == Some(it));
-    if runs || by_earlier_release && is_source {
+    if runs {
         Ok(NativeState::Running)
-    } else if defaults.copies.is_empty() && !by_earlier_release {
+    } else if defaults.copies.is_empty() {
         Ok(NativeState::Stopped)
     } else {
         Err(msg!(source_lost, address = it))

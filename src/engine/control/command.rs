@@ -120,7 +120,6 @@ impl<'a> ControlCommand<'a> {
             | Order::Force
             | Order::CallOff
             | Order::TryKey
-            | Order::Unfit
             | Order::Fit => core_command()?.map_or(ControlCommand::Status, for_core),
             Order::Fence | Order::ConfirmDead => for_core(fence::command(request, facts)?),
             Order::Restrict => ControlCommand::Restrict(name),

@@ -1,15 +1,13 @@
 //! Machine health monitoring. A thread reports a warning when the machine is too hot, or has a weak
 //! supply or a bad disk, so that its groups move to a healthy node before it fails.
 use super::external_inputs::HEALTH;
-use crate::store::admin_state::UNFIT_FILE;
-use latido_api::{Level, Order};
+use latido_api::Level;
 use latido_config::{Durability, HealthLimits, StateFile};
 use latido_messages::{Message, msg};
 use latido_node::logging::Logger;
 use latido_platform::health::{HealthSample, HealthSensors, Unfit};
 use latido_platform::threads;
 use latido_state::Conditions;
-use latido_state::EngineHandle;
 use serde::{Deserialize, Serialize};
 use std::path::Path;
 use std::time::{Duration, Instant};
@@ -133,41 +131,23 @@ impl HealthWatcher {
     }
 }
 
-/// Ends a health standby left by an earlier version, if the engine is responding.
-fn end_standby(runtime: &Path, engine: &EngineHandle) {
-    let note = runtime.join(UNFIT_FILE);
-    if note.exists() && engine.order(Order::Fit, &[]).is_ok() {
-        // If removal fails, the standby is only ended once more.
-        let _ = std::fs::remove_file(&note);
-    }
-}
-
 /// Starts monitoring, if `[health]` is configured.
 ///
 /// # Errors
 /// Cannot start a thread.
 pub(crate) fn start(
     settings: Option<&HealthLimits>,
-    (runtime, engine): (&Path, EngineHandle),
+    runtime: &Path,
     (unfit, conditions): (&Unfit, &Conditions),
     logger: &Logger,
 ) -> std::io::Result<()> {
-    let (runtime, unfit, conditions) = (runtime.to_owned(), unfit.clone(), conditions.clone());
+    let (unfit, conditions) = (unfit.clone(), conditions.clone());
     let file: StateFile<(u32, HealthAlarms)> =
         StateFile::json(runtime.join(ALARMS), 0o600, Durability::Process);
     let Some(settings) = settings else {
         // A file that stays is read only if `[health]` is configured again.
         let _ = file.remove();
         conditions.forget(HEALTH);
-        if runtime.join(UNFIT_FILE).exists() {
-            let end = move || {
-                while runtime.join(UNFIT_FILE).exists() {
-                    end_standby(&runtime, &engine);
-                    std::thread::sleep(POLL_INTERVAL);
-                }
-            };
-            threads::HEALTH.start(end)?;
-        }
         return Ok(());
     };
     let mut settings = settings.clone();
@@ -200,7 +180,6 @@ pub(crate) fn start(
             }
             unfit.note(reasons);
             lines.into_iter().for_each(|(level, text)| logger.say(level, text));
-            end_standby(&runtime, &engine);
             std::thread::sleep(POLL_INTERVAL);
         }
     })?;

@@ -329,9 +329,8 @@ impl Startup<'_> {
 
     /// Restores the administrative state in the core, and starts its writer.
     fn wishes(&self, cluster: &mut Cluster) -> io::Result<admin_state::AdminStopWriter> {
-        let Startup { options, config, me, runtime, logger, .. } = *self;
-        let note =
-            admin_state::AdminStopFile::new(config, (&options.state_dir, runtime.path()), me);
+        let Startup { options, config, me, logger, .. } = *self;
+        let note = admin_state::AdminStopFile::new(config, &options.state_dir, me);
         let noted = note.read(logger);
         cluster.recall_wishes(&noted);
         note.start_writer(noted, self.writers())
@@ -431,7 +430,7 @@ impl Startup<'_> {
         )
         .map_err(ctx("cannot give the direct cables their addresses"))?;
         let kinds = self.forward_conditions(facts, senses).map_err(describe)?;
-        health::start(config.health.as_ref(), (runtime, self.handle.clone()), found, logger)
+        health::start(config.health.as_ref(), runtime, found, logger)
             .and_then(|()| {
                 panel::start(&config.panel, self.handle.clone(), self.defects.clone(), logger)
             })

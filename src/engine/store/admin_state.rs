@@ -1,6 +1,5 @@
 //! Administrative state that must survive a reboot: whether this node is in standby, which groups
-//! must stay stopped, and where switchovers have sent them. A standby caused by poor machine health
-//! is not saved, because nothing would end it.
+//! must stay stopped, and where switchovers have sent them.
 use super::state_writer::{StateWriters, WriteQueue};
 use latido_api::Level;
 use latido_config::{Durability, NodeConfig, StateFile};
@@ -10,10 +9,6 @@ use latido_node::logging::Logger;
 use std::io;
 use std::path::{Path, PathBuf};
 
-/// A file that an earlier version kept in the runtime directory during a health standby. If it
-/// exists, that standby is ended.
-pub(crate) const UNFIT_FILE: &str = "unfit";
-
 /// Maximum size of the encoded state, in bytes.
 const NOTE_MAX: usize = 1024;
 /// The file's header. Files in a later format are not read.
@@ -22,8 +17,6 @@ const FORMAT: &str = "latido wishes 1\n";
 /// The file that holds the state.
 pub(crate) struct AdminStopFile {
     file: StateFile<Wishes>,
-    /// A marker file that exists while the node is in standby because the machine is unhealthy.
-    unfit: PathBuf,
 }
 
 /// The engine's handle to the writer thread.
@@ -36,14 +29,10 @@ pub(crate) struct AdminStopWriter {
 }
 
 impl AdminStopFile {
-    pub(crate) fn new(
-        config: &NodeConfig,
-        (state, runtime): (&Path, &Path),
-        me: usize,
-    ) -> AdminStopFile {
+    pub(crate) fn new(config: &NodeConfig, state: &Path, me: usize) -> AdminStopFile {
         let node = config.nodes.get(me).map_or("", String::as_str);
         let path = state.join(format!("wishes-{}-{node}", config.cluster));
-        AdminStopFile { file: file(path), unfit: runtime.join(UNFIT_FILE) }
+        AdminStopFile { file: file(path) }
     }
 
     /// Reads the saved state, which is empty if the file is missing. An unreadable file is logged
@@ -75,9 +64,7 @@ impl AdminStopFile {
     }
 
     fn write(&self, wishes: &Wishes) -> io::Result<()> {
-        let mut wishes = wishes.clone();
-        wishes.standby &= !self.unfit.exists();
-        if wishes.is_empty() { self.file.remove() } else { self.file.write(&wishes) }
+        if wishes.is_empty() { self.file.remove() } else { self.file.write(wishes) }
     }
 }
 
@@ -108,18 +95,15 @@ mod tests {
     use latido_testing::TempDir;
 
     #[test]
-    fn what_people_said_is_read_back_and_what_the_machine_said_is_not() {
+    fn a_standby_is_read_back_and_an_unreadable_file_is_ignored() {
         let dir = TempDir::new();
-        let note = AdminStopFile { file: file(dir.join("wishes-c-a")), unfit: dir.join("unfit") };
+        let note = AdminStopFile { file: file(dir.join("wishes-c-a")) };
         let settings = latido_node::logging::LogSettings::new(latido_config::Log::default());
         let (logger, _) = latido_node::logging::start(settings, Default::default()).expect("a log");
         let mut standby = Wishes::default();
         standby.standby = true;
         note.write(&standby).expect("written");
         assert_eq!(note.read(&logger), standby);
-        std::fs::write(&note.unfit, "").expect("written");
-        note.write(&standby).expect("written");
-        assert!(note.read(&logger).is_empty(), "it would stay in standby for ever");
         std::fs::write(note.file.path(), "something else").expect("written");
         assert!(note.read(&logger).is_empty());
     }

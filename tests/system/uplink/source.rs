@@ -143,17 +143,6 @@ fn the_source_is_not_used_on_another_interface_when_its_own_has_lost_its_router(
 }
 
 #[test]
-fn routes_changed_by_an_earlier_release_are_restored() {
-    let office = Office::new(&group(SOURCE));
-    let before = office.routing("pi");
-    office.sh("pi", "ip route del default; ip route add default via 192.168.1.1 metric 1073741824");
-    office.start("pi");
-    office.wait_source(ADDRESS);
-    office.stop();
-    assert_eq!(office.routing("pi"), before);
-}
-
-#[test]
 fn an_ipv6_source_leaves_the_route_alone_and_stop_clears_up_after_a_crash() {
     let resources = "{ address = \"2001:db8:1::100/64\", interface = \"eth0\" }, \
                      { source = \"2001:db8:1::100\" }, \
