@@ -15,7 +15,7 @@ pub(super) fn run(nodes: &BothNodes, plan: &mut AdoptPlan) -> Result<usize, Stri
     let (mut problems, mut found) = (0, Vec::new());
     for (node, AdoptedNode { draft, config, old, .. }) in nodes.iter().zip(&plan.nodes) {
         let how = InspectionOptions { doctor: true, owned: Vec::new(), adopting: true };
-        problems += node.examine(draft, None, &how)?;
+        problems += node.examine(draft, &how)?;
         let mut ready: NodeReadiness =
             node.adopt(AdoptRequest::Readiness(plan.program, draft.clone(), true))?;
         for address in &old.daemon.addresses {

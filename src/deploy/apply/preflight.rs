@@ -2,7 +2,7 @@
 //! in `latido_inspect::guards`, so that `latido check` and a reload make them too.
 use super::{ApplyOptions, ApplyTarget};
 use crate::console::{localized, say};
-use crate::remote::{ChangeQuery, FileContents, InspectionOptions};
+use crate::remote::{ChangeQuery, FileContents};
 use latido_inspect::forgotten::FilePurpose;
 use latido_inspect::guards::{GuardOccasion, Objection, ObjectionWeight};
 use latido_messages::{Message, msg};
@@ -87,18 +87,8 @@ pub(super) fn has_problems(
         let old =
             Some(target.old_file()).filter(|old| target.loaded.is_some() || old.bytes != new.bytes);
         let (absent, owned) = (args.without.clone(), owned.clone());
-        let how = InspectionOptions { adopting: false, doctor: false, owned: owned.clone() };
         let change = ChangeQuery { occasion, new: draft.clone(), old: old.cloned(), absent, owned };
-        let found = match machine.objections(change)? {
-            Some(objections) => show(target, &objections)?,
-            // A node of the previous release has two requests instead of the list.
-            None => {
-                if occasion == GuardOccasion::Apply {
-                    crate::volume::refuse_missing(machine, draft.clone())?;
-                }
-                machine.examine(&draft, old, &how)?
-            }
-        };
+        let found = show(target, &machine.objections(change)?)?;
         if found == 0 {
             say(msg!(apply_check_passed, node = machine.name));
         }

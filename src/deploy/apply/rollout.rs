@@ -176,10 +176,7 @@ fn update(
     for group in status.groups.iter().filter(|group| is_serving(group) && !has_failed(group)) {
         machine.on_rollback(&["latido", "resource", "clear", &daemon, "--", &group.name])?;
     }
-    // The previous release has no `--rollback`, and no guard that `--force` does not override.
-    let is_known = machine.test(&["latido", "reload", "--rollback", "--help"])?.success;
-    let undo = if is_known { "--rollback" } else { "--force" };
-    machine.on_rollback(&["latido", "reload", &daemon, undo])?;
+    machine.on_rollback(&["latido", "reload", &daemon, "--rollback"])?;
     machine.write(path, &file)?;
     let mut reload = vec!["latido", "reload", &daemon, "--wait", &wait];
     reload.extend(force.then_some("--force"));

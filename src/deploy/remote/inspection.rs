@@ -16,8 +16,8 @@ pub(crate) struct ConfigDraft {
     pub(crate) node: String,
 }
 
-/// The facts about a configuration that `pair` and `apply` need. Released agents send it without
-/// field names, so it cannot gain a field: use [`ConfigDraft::load`] instead.
+/// The facts about a configuration that `pair` and `apply` need. The agent of 0.4.0 sends it
+/// without field names, so it cannot gain a field: use [`ConfigDraft::load`] instead.
 #[derive(Serialize, Deserialize)]
 pub(crate) struct ConfigSummary {
     pub(crate) cluster: String,

@@ -1,8 +1,8 @@
-//! `latido agent --query`: the questions to a machine that the agent's released protocol has no
+//! `latido agent --query`: the questions to a machine that the agent's fixed protocol has no
 //! request for. Each is JSON on standard input, and so is the answer.
 use super::inspection::{LoadedDraft, load};
 use super::{AgentSession, ConfigDraft, FileContents};
-use crate::console::say;
+use crate::console::{localized, say};
 use latido_config::ConfigSource;
 use latido_inspect::check::DuplicateSearch;
 use latido_inspect::forgotten::{FilePurpose, LastingFiles};
@@ -80,9 +80,10 @@ impl AgentSession {
         output.lines().rev().find_map(parse).transpose().map_err(|why| self.error(&why))
     }
 
-    /// The new objections of the node's guards; `None` if its release has no such list.
-    pub(crate) fn objections(&self, change: ChangeQuery) -> Result<Option<Vec<Objection>>, String> {
-        self.query(&MachineQuery::Objections(change))
+    /// The new objections of the node's guards.
+    pub(crate) fn objections(&self, change: ChangeQuery) -> Result<Vec<Objection>, String> {
+        let answer = self.query(&MachineQuery::Objections(change))?;
+        answer.ok_or_else(|| self.error(&localized(msg!(apply_no_guards))))
     }
 
     /// Warns if a boot would undo a change to the machine's files with these `purposes`, or to the

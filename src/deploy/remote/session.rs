@@ -274,24 +274,18 @@ impl AgentSession {
         self.call(&AgentRequest::Examine(draft, how.clone()))
     }
 
-    /// Checks a configuration against the machine, and prints the findings that are new compared
-    /// with `old`. Returns how many of them would keep the node from working.
+    /// Checks a configuration against the machine, and prints the findings. Returns how many of
+    /// them would keep the node from working.
     pub(crate) fn examine(
         &self,
         draft: &ConfigDraft,
-        old: Option<&FileContents>,
         how: &InspectionOptions,
     ) -> Result<usize, String> {
-        let examine = |draft| self.concerns(draft, how);
-        let old = old.map(|old| ConfigDraft { file: old.clone(), ..draft.clone() });
-        let known = old.and_then(|old| examine(old).ok()).unwrap_or_default();
         let mut serious = 0;
-        for concern in examine(draft.clone())? {
-            if !known.iter().any(|known| known.what == concern.what) {
-                let Concern { what, fix, .. } = &concern;
-                say(msg!(deploy_finding, node = self.name, serious = concern.serious, what, fix));
-                serious += usize::from(concern.serious);
-            }
+        for concern in self.concerns(draft.clone(), how)? {
+            let Concern { what, fix, .. } = &concern;
+            say(msg!(deploy_finding, node = self.name, serious = concern.serious, what, fix));
+            serious += usize::from(concern.serious);
         }
         Ok(serious)
     }

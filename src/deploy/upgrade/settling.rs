@@ -6,7 +6,6 @@ use crate::remote::wait_until;
 use latido_api::health::HealthState;
 use latido_api::report::{GroupReport, Report};
 use latido_api::witness::SiteState;
-use latido_core::io::Phase;
 use latido_messages::{Message, msg};
 use std::time::Instant;
 
@@ -15,10 +14,7 @@ use std::time::Instant;
 const STEADY_SECONDS: u32 = 11;
 
 pub(super) fn is_serving(group: &GroupReport) -> bool {
-    match group.health.is_unsaid() {
-        true => group.state == Phase::Running,
-        false => group.health.state == HealthState::Serving,
-    }
+    group.health.state == HealthState::Serving
 }
 
 /// Waits until `changed` has been running `program` for a while, and no node misses anything.

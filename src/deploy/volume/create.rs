@@ -1,8 +1,7 @@
 //! `latido volume create`: makes the configured volumes exist on their nodes.
 use super::creation::VolumeCreation;
-use super::node::VolumeRequest;
 use super::plan::VolumeWork;
-use super::site::{DRY_RUN, VolumeSite, ask, proceeds};
+use super::site::{DRY_RUN, VolumeSite, proceeds};
 use crate::apply::{self, ApplyOptions};
 use crate::console::localized;
 use crate::remote::{AgentSession, ConfigDraft, FileContents, progress};
@@ -67,20 +66,9 @@ pub fn create(args: &ApplyOptions) -> Result<String, String> {
     Ok(Vec::from_iter(done).join("; "))
 }
 
-/// Whether a configuration file has a volume. If not, no volume requests are sent, which older
-/// programs would not understand.
+/// Whether a configuration file has a volume.
 fn has_volume(file: &FileContents) -> bool {
     latido_config::has_volume(&file.text())
-}
-
-/// Fails unless a configuration has just the volumes that a node has. It is for nodes of the
-/// previous release, which have no list of guards.
-pub(crate) fn refuse_missing(machine: &AgentSession, draft: ConfigDraft) -> Result<(), String> {
-    if !has_volume(&draft.file) && !has_volume(&machine.loaded_config()?.unwrap_or_default()) {
-        return Ok(());
-    }
-    let problems: Vec<String> = ask(machine, &VolumeRequest::Missing(draft))?;
-    problems.first().map_or(Ok(()), |why| Err(machine.error(why)))
 }
 
 /// Gives a new node its copies of the volumes that the other one has. DRBD then fills them.

@@ -12,7 +12,7 @@ mod resolve;
 mod site;
 
 pub use create::create;
-pub(crate) use create::{fill_replaced_node, refuse_missing};
+pub(crate) use create::fill_replaced_node;
 pub use grow::grow;
 pub use node::run_step;
 pub use remove::{cancel_removal, remove};

@@ -7,7 +7,6 @@ mod trial;
 mod volumes;
 
 pub use cluster::owned_sync_paths;
-pub use volumes::volume_objections;
 
 use crate::check::{DuplicateSearch, HostFinding, local_machine};
 use crate::running::RunningNode;

@@ -21,7 +21,7 @@ pub(super) fn guard(change: &ProposedChange<'_>) -> Vec<Objection> {
 
 /// The volumes with data that a configuration takes from this node, and those that the node cannot
 /// attach as they are configured.
-pub fn volume_objections(config: &NodeConfig, node: usize) -> Vec<Objection> {
+fn volume_objections(config: &NodeConfig, node: usize) -> Vec<Objection> {
     let refusal = |what| Objection::new(ObjectionWeight::Refusal, what, msg!(guard_volume_fix));
     let is_dropped = |name: &String| {
         config.volumes_on(node).all(|(volume, _)| volume.name != *name)

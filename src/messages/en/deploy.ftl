@@ -95,6 +95,7 @@ apply-other-edits = { $path } has other edits that were not applied. Copy what y
     your version, then add --force to overwrite it
 apply-missed-update = its file was updated while this node was down. Run `latido apply` there, or
     add --force to undo that update
+apply-no-guards = its Latido cannot check the change: `latido upgrade` gives all nodes the same version
 apply-check-passed = { $node }: check passed
 apply-retry = The old file is restored. Your edits are in { $edited }{"\u000A"}To retry: latido
     apply --file { $edited }

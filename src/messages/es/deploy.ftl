@@ -106,6 +106,8 @@ apply-other-edits = { $path } tiene otros cambios sin aplicar. Copie a su versi�
     añada --force para sobrescribirlo
 apply-missed-update = su archivo se actualizó mientras este nodo estaba caído. Ejecute allí `latido
     apply`, o añada --force para deshacer esa actualización
+apply-no-guards = su Latido no puede comprobar el cambio: `latido upgrade` pone la misma versión en todos los
+    nodos
 apply-check-passed = { $node }: comprobación superada
 apply-retry = Se ha restaurado el archivo anterior. Sus cambios están en { $edited }{"\u000A"}Para
     reintentarlo: latido apply --file { $edited }

@@ -19,8 +19,6 @@ pub(super) use survey::{CopyFacts, DrbdCopyStatus, ReplicationAddress, VolumeSur
 pub(super) enum VolumeRequest {
     /// [`VolumeSurvey`], for this configuration.
     Survey(ConfigDraft),
-    /// `Vec<String>`: the problems of the volumes that this configuration needs here.
-    Missing(ConfigDraft),
     /// [`DrbdCopyStatus`]
     Status(String),
     /// Creates an empty copy, in place of one that is empty or whose storage is gone.
@@ -84,7 +82,6 @@ pub fn run_step() -> String {
 fn answer(request: VolumeRequest) -> Result<Value, Message> {
     Ok(match request {
         VolumeRequest::Survey(draft) => json!(survey::survey(&draft)?),
-        VolumeRequest::Missing(draft) => json!(survey::missing(&draft)?),
         VolumeRequest::Status(name) => json!(DrbdCopyStatus::read(&name)?),
         VolumeRequest::Allocate(record) => {
             let _lock = VolumeLock::take(&record.name)?;

@@ -6,7 +6,6 @@ use latido_api::volumes::VolumeState;
 use latido_config::{Medium, NodeConfig, VolumeConfig};
 use latido_core::outdating::Stamp;
 use latido_inspect::check::LocalNetwork;
-use latido_inspect::guards::volume_objections;
 use latido_messages::Message;
 use latido_platform::mount_table::MountTable;
 use latido_platform::netlink::{Lifetime, Scope};
@@ -97,11 +96,6 @@ impl DrbdCopyStatus {
             behind_bytes: data.iter().flat_map(|it| &it.peers).map(|it| it.behind << 10).sum(),
         })
     }
-}
-
-pub(super) fn missing(draft: &ConfigDraft) -> Result<Vec<String>, Message> {
-    let (config, me) = draft.load()?;
-    Ok(volume_objections(&config, me).into_iter().map(|it| it.what.into()).collect())
 }
 
 pub(super) fn survey(draft: &ConfigDraft) -> Result<VolumeSurvey, Message> {
