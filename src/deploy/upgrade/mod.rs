@@ -1,7 +1,8 @@
 //! `latido upgrade`: replaces the program on all nodes and witnesses, one machine at a time.
 //!
 //! The agents run the new program, so its `check` decides before anything is installed. That may be
-//! an earlier release, so every step is a request or a command that those have too.
+//! 0.4.0, when going back, so every step is a request or a command that 0.4.0 has too.
+mod oldest;
 mod plan;
 mod preflight;
 mod rollout;
@@ -49,7 +50,9 @@ pub fn run(args: &UpgradeOptions) -> Result<String, String> {
     lock_all(&machines)?;
     let members = machines.iter().map(ClusterMember::read).collect::<Result<Vec<_>, _>>()?;
     let version = preflight::common_version(&machines, args).map_err(unchanged)?;
+    oldest::check_program(&version).map_err(unchanged)?;
     let steps = plan::steps(&members)?;
+    oldest::check_nodes(&members, &steps).map_err(unchanged)?;
     if steps.is_empty() {
         return Ok(localized(msg!(upgrade_up_to_date, version)));
     }

@@ -25,6 +25,10 @@ upgrade-old-package = its package has { $found }: install the package of { $vers
     which restarts nothing
 upgrade-mixed-programs = its new program is { $found }, not { $version }: give `--program` the files
     of one release
+upgrade-node-too-old = { $node } runs a release before { $oldest }, which cannot run beside this one:
+    upgrade all nodes to { $oldest } first, with the program of that release
+upgrade-program-too-old = the new program is { $version }, which cannot run beside this one: go back
+    to { $oldest } first, and continue with the program of that release
 upgrade-problem = { $node }: problem: { $what }
 upgrade-check-failed = the new program's `latido check` fails:{"\u000A"}{ $output }
 upgrade-stranded = no other node can take { $groups } during the restart

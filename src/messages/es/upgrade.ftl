@@ -25,6 +25,10 @@ upgrade-old-package = su paquete tiene { $found }: instale antes allí el paquet
     que no reinicia nada
 upgrade-mixed-programs = su programa nuevo es { $found }, no { $version }: indique en `--program`
     archivos de una misma versión
+upgrade-node-too-old = { $node } ejecuta una versión anterior a { $oldest }, que no puede funcionar
+    junto a esta: actualice antes todos los nodos a { $oldest }, con el programa de esa versión
+upgrade-program-too-old = el programa nuevo es { $version }, que no puede funcionar junto a este:
+    vuelva antes a { $oldest } y continúe con el programa de esa versión
 upgrade-problem = { $node }: problema: { $what }
 upgrade-check-failed = el `latido check` del programa nuevo falla:{"\u000A"}{ $output }
 upgrade-stranded = ningún otro nodo puede asumir { $groups } durante el reinicio

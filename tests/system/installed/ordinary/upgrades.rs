@@ -26,6 +26,19 @@ fn assert_all_run(machines: &[&Machine], program: &str) {
     machines.iter().for_each(|it| assert_eq!(programs(it), [wanted.as_str(); 2], "{program}"));
 }
 
+/// Asserts that `--program` refuses a release before 0.4.0, and leaves `pi` as it is.
+fn refuses_an_old_program(laptop: &Machine, pi: &Machine) {
+    let own = env!("CARGO_PKG_VERSION");
+    let zeros = own.replace(|it: char| it.is_ascii_digit(), "0");
+    let script = format!("s/{}/{zeros}/g", own.replace('.', "[.]"));
+    let make = format!("LC_ALL=C sed '{script}' /usr/bin/latido >/opt/zero; chmod 755 /opt/zero");
+    let before = programs(pi);
+    laptop.does(&make);
+    laptop.fails("latido upgrade --program /opt/zero --force", "go back to 0.4.0 first");
+    assert_eq!(programs(pi), before);
+    laptop.does("rm /opt/zero");
+}
+
 #[test]
 #[ignore = "needs a released program: ./test --only upgrade"]
 fn a_released_pair_with_files_and_a_witness_is_upgraded_by_one_command() {
@@ -36,10 +49,6 @@ fn a_released_pair_with_files_and_a_witness_is_upgraded_by_one_command() {
     std::fs::copy(crate::upgrade::released_program(), old).expect("copied");
     laptop.does("dpkg --purge latido && strip /opt/old");
     laptop.succeeds(&format!("/opt/old {} --witness nas", PAIR.trim_start_matches("latido ")));
-    // Release 0.2.0 would wait for the unused port and the crossover cable.
-    for node in [laptop, pi] {
-        node.does("systemctl mask --now systemd-networkd-wait-online NetworkManager-wait-online");
-    }
     site.add_nginx();
     site.add_files();
     site.until_served_by(0);
@@ -60,11 +69,8 @@ fn a_released_pair_with_files_and_a_witness_is_upgraded_by_one_command() {
     println!("{}", laptop.succeeds("/opt/new/latido upgrade"));
     assert_all_run(&[laptop, pi, nas], "/opt/new/latido");
     site.until_all_is_well();
-    // Release 0.2.0 cannot replace its engine in place, so its group moves.
-    let is_in_place = !laptop.does("/opt/old --version").contains(" 0.2.");
-    let owner = usize::from(!is_in_place);
-    site.upload(owner, "second");
-    assert_eq!(site.servers_since(begun), ["laptop", "pi"][..=owner]);
+    site.upload(0, "second");
+    assert_eq!(site.servers_since(begun), ["laptop"]);
     assert!(site.longest_outage(begun) < Duration::from_secs(10));
     println!("the longest outage: {:?}", site.longest_outage(begun));
     for (node, before) in [laptop, pi].into_iter().zip(events) {
@@ -82,7 +88,7 @@ fn a_released_pair_with_files_and_a_witness_is_upgraded_by_one_command() {
         "latido upgrade --program /usr/lib/latido/previous/latido --without pi --without nas",
     );
     assert_all_run(&[laptop], "/opt/old");
-    let named = if is_in_place { "laptop runs version 0." } else { "laptop runs an older version" };
+    let named = "laptop runs version 0.";
     pi.until(named, || pi.does("latido status").contains(named));
 }
 
@@ -104,6 +110,7 @@ fn engines_are_replaced_in_place_and_a_broken_program_goes_back() {
     assert!(laptop.succeeds("latido upgrade").contains("nothing to do"));
     laptop.fails("latido upgrade --program /bin/true", "no new program runs on");
     laptop.fails("latido upgrade --program /opt/new/latido --without pi", "belongs to a package");
+    refuses_an_old_program(laptop, pi);
     pi.does(&format!("echo 'unknown = 1' >>{FILE}"));
     laptop.fails("/opt/new/latido upgrade --force", "pi: the new program's `latido check` fails");
     pi.write(FILE, &laptop.config());
