@@ -45,7 +45,7 @@ impl PeerPath {
 }
 
 impl Report {
-    /// The paths to a node or witness. A daemon of an earlier release reports only one address.
+    /// The paths to a node or witness. While none is known, the address of its last frame is one.
     pub fn paths_to(&self, name: &str) -> Vec<PeerPath> {
         let mut voters = self.nodes.iter().chain(&self.witnesses);
         let Some(node) = voters.find(|node| node.name == name) else { return Vec::new() };

@@ -13,8 +13,7 @@ use serde::{Deserialize, Serialize};
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct HealthReport {
-    /// The group's health: serving, starting, failing, down, stopped or unknown. Earlier releases
-    /// omit this field.
+    /// The group's health: serving, starting, failing, down, stopped or unknown.
     pub state: StateWord<HealthState>,
     /// Why the group is not serving, as a keyword. See docs/health.md.
     #[serde(skip_serializing_if = "String::is_empty")]
@@ -57,7 +56,7 @@ pub struct HealthReport {
 }
 
 impl HealthReport {
-    /// Whether the report comes from an earlier release, which omits the state.
+    /// Whether the report omits the state.
     pub fn is_unsaid(&self) -> bool {
         self.state.is_unsaid()
     }

@@ -1,6 +1,6 @@
 //! The output of `latido status --json`: the full status, with names instead of numeric ids.
 //!
-//! Within a `schema` version, fields are only ever added. Readers ignore unknown fields.
+//! Within a `schema` version, documented fields stay. Readers ignore unknown fields.
 use super::fence::FenceReport;
 use super::guards::{HeldBack, ReferenceReport};
 use super::health::HealthReport;

@@ -10,7 +10,7 @@ pub struct NodeTrial {
     /// The node's name.
     pub node: String,
     /// It has served the group with passing checks, and with the configuration, units, scripts and
-    /// images that it has now. False if it is not heard, or runs an earlier release.
+    /// images that it has now. False if it is not heard.
     pub tried: bool,
     /// When it last began to serve the group, in seconds since 1970 by its own clock.
     #[serde(skip_serializing_if = "Option::is_none")]

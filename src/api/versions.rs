@@ -47,7 +47,7 @@ pub fn differences(report: &Report) -> impl Iterator<Item = Message> {
 }
 
 /// A message if this machine's engine does not run the installed program. The client checks this
-/// itself, because an older engine cannot.
+/// itself, so that the answer is current.
 pub fn pending_restart(report: &Report) -> Option<Message> {
     let running = format!("/proc/{}/exe", report.pid);
     let link = fs::read_link(&running).ok()?;

@@ -104,8 +104,7 @@ mod tests {
         for entry in fs::read_dir(repository("docs")).unwrap().map(Result::unwrap) {
             let file = entry.file_name().into_string().unwrap();
             if file.ends_with(".md") && file != "SUMMARY.md" {
-                let is_stub = fs::read_to_string(entry.path()).unwrap().starts_with("# Moved");
-                assert!(is_stub || text_of(&file).is_some(), "add {file} to PAGES");
+                assert!(text_of(&file).is_some(), "add {file} to PAGES");
             }
         }
     }

@@ -93,7 +93,7 @@ pub(super) fn text_up_to(
 /// Warns if the file is encoded as UTF-16, which Latido can read but other programs may not.
 pub fn say_converted(report: &mut Diagnostics, file: usize, content: &Content) {
     if content.converted {
-        let cure = "save it as UTF-8: other programs and older Latido versions cannot read it";
+        let cure = "save it as UTF-8: other programs cannot read it";
         report.warning(
             At::file(file),
             "the file is saved as UTF-16 (Notepad calls that Unicode)",

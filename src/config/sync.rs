@@ -4,7 +4,7 @@ use serde::{Deserialize, Serialize};
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
-/// The text before the owner's name in the replica marker file. This format is released.
+/// The text before the owner's name in the replica marker file. Stored markers have this format.
 const COPIES_OF: &str = "its files are copies of those on ";
 
 /// The TCP port for file replication.
@@ -90,7 +90,7 @@ impl FileSync {
         format!("data:{group}")
     }
 
-    /// The content of the [`copies`](Self::copies) marker. Earlier releases display it verbatim.
+    /// The content of the [`copies`](Self::copies) marker.
     pub fn copies_note(owner: &str) -> String {
         format!("{COPIES_OF}{owner}")
     }

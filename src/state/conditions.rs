@@ -24,7 +24,7 @@ struct ConditionEntry {
     since: u64,
     /// When it expires, unless it is reported again.
     until: Option<u64>,
-    /// The message that `why` was rendered from. Missing in files written by earlier releases.
+    /// The message that `why` was rendered from. A stored file may lack it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     message: Option<MessageSource>,
 }

@@ -21,7 +21,7 @@ const TRASH: &str = "trash";
 /// The most staged files that are deleted synchronously, while a takeover waits.
 const DELETED_AT_ONCE: usize = 1000;
 const STACK: usize = 256 << 10;
-/// Where release 0.2.0 wrote big files.
+/// Stored data: where release 0.2.0 wrote big files, which may still be there.
 const FORMER: &str = "big";
 /// A smaller file is fetched again rather than resumed.
 const RESUMED_MIN: u64 = 1 << 20;

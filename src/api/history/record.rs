@@ -92,7 +92,7 @@ pub struct Record {
     #[serde(skip_serializing_if = "Option::is_none")]
     pub resource: Option<String>,
     /// For an event of a group: the id of its last period of service that the node knew, or 0.
-    /// Earlier releases omit it.
+    /// Records that were stored before 0.4.0 lack it.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub period: Option<u32>,
 }

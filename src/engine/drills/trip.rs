@@ -217,7 +217,7 @@ impl DrillTrip {
             return (waited >= self.limit).then_some(TripVerdict::Fault(DrillFault::Slow));
         }
         let serving = *self.serving.get_or_insert(view.now);
-        // An earlier release records nothing.
+        // Do not wait for a record of a node that has sent none.
         let is_recorded = view
             .trials
             .of(target, &group.name)

@@ -232,8 +232,7 @@ impl ConfigChange {
             return Ok(Vec::new());
         }
         removed_groups::note(&gone, self.place.path()).map_err(|error| error.to_string())?;
-        // The order is refused if a peer runs an earlier version. That is harmless, because such a
-        // peer never takes over a group that this node does not know.
+        // A refusal does not stop the reload: the next engine releases the groups from the note.
         if self.engine.order(Order::StopGroup, &gone).is_err() {
             return Ok(Vec::new());
         }

@@ -11,8 +11,7 @@ use std::path::{Path, PathBuf};
 
 const DIRECTOR: &str = "ldirectord";
 const SYNC: &str = "LVSSyncDaemonSwap";
-/// The variable set by `env LATIDO_LDIRECTORD=builtin`. Older versions accept that line, but would
-/// reject a new directive.
+/// The variable set by `env LATIDO_LDIRECTORD=builtin`. Heartbeat accepts that line too.
 const OPT_IN: &str = "HA_LATIDO_LDIRECTORD";
 const UNUSABLE: &str = "ldirectord is not installed, and its configuration is missing or invalid";
 
@@ -104,7 +103,7 @@ fn replace_directors(
     let files: Vec<(&Path, &str)> = found.iter().map(|it| (&*it.0, it.1)).collect();
     let before = report.progress();
     let raw = ldirectord::read(&files, ldirectord::system_lookup, report);
-    // Errors here must not stop the other groups: older versions did not read these files.
+    // Errors here must not stop the other groups, which Heartbeat would start too.
     let is_unusable = !opted_in && report.confine_errors(before);
     for (_, _, resource) in found {
         match is_unusable {

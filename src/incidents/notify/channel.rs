@@ -54,7 +54,7 @@ pub struct ChannelReport {
 #[serde(default)]
 pub struct NotifiedReport {
     pub(super) subject: String,
-    /// The incident's names. Earlier releases send none.
+    /// The incident's names. One that comes from a status has none.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub(super) names: Vec<String>,
     /// Seconds since the incident began.

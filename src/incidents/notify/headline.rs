@@ -162,7 +162,7 @@ fn group(incident: &Incident, group: &str, snapshot: &ServingSnapshot) -> Messag
         Some(node) if has("switchover:") || has(super::events::RETURN) => {
             msg!(notify_runs_now, groups = vec![group], node)
         }
-        // The incident was opened by an earlier release.
+        // Stored data: a ledger from before 0.4.0 has outages as such incidents.
         Some(node) if incident.ended > Some(incident.began) => msg!(notify_served, group, node),
         _ => last_line(incident),
     }

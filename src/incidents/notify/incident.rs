@@ -23,7 +23,7 @@ pub(super) struct Incident {
     /// The cluster-wide name, such as `node:laptop` or `group:web`.
     pub(super) subject: String,
     /// What identifies it on all nodes: its first records, and for an outage the period before it.
-    /// Empty if it comes from a status or from an earlier release.
+    /// Empty if it comes from a status or from a ledger that was stored before 0.4.0.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub(super) names: Vec<String>,
     /// For a problem: its code.

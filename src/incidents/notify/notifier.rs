@@ -85,7 +85,7 @@ impl Notifier {
         for delivery in ledger.deliveries.values_mut() {
             (delivery.reported, delivery.next, delivery.busy) = (false, 0.0, None);
         }
-        // An earlier release has notified the outages until then, and has not kept them all.
+        // Stored data: a ledger from before 0.4.0 lacks some of the outages that were notified.
         ledger.forgotten = ledger.forgotten.or(Some(ledger.written).filter(|at| *at > 0.0));
         ledger.set_channels(&Vec::from_iter(channels.iter().map(|it| it.id.clone())));
         let (cluster, node, nodes) = (cluster.to_owned(), node.to_owned(), nodes.to_vec());

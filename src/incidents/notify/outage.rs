@@ -107,7 +107,7 @@ impl Incident {
             Some(name) if self.names.contains(name) => takeover.happened < ended + CAUSE_WINDOW,
             // Its node has missed a period.
             Some(_) if !self.names.is_empty() => is_during(0.0),
-            // An earlier release names no periods.
+            // The group had no period yet, or the outage is from a status or from stored records.
             _ => is_during(if facts.cause == "node-dead" { CAUSE_WINDOW } else { 0.0 }),
         };
         is_its && takeover.taken() == Some(self.kind().1)

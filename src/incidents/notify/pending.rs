@@ -97,7 +97,7 @@ impl IncidentUpdate {
             |it: &&Incident| one.will_tell(it, &channel.id) && ledger.is_covered(it, channel);
         let lost = |it: &Incident| Some((it.kind().1.to_owned(), it.outage.as_ref()?.lost * 1e3));
         let lost = Vec::from_iter(ledger.incidents.iter().filter(is_told).filter_map(lost));
-        // An earlier release has saved them with the incident.
+        // Stored data: a ledger from before 0.4.0 has them in the incident.
         one.lost.retain(|_, _| !self.known);
         one.lost.extend(lost);
         let has_reconnected = one.has(CUT_OFF) && one.ended.is_some();

@@ -35,7 +35,7 @@ impl Incident {
     pub(super) fn problem(&self) -> Option<(ProblemKind, &str, &str)> {
         let ("condition", rest) = self.kind() else { return None };
         let (name, node) = rest.rsplit_once('/')?;
-        // An earlier release has saved no code.
+        // Stored data: a ledger from before 0.4.0 has no codes.
         let prefixes = [
             (STANDBY, ProblemKind::NotReady),
             (DRILL, ProblemKind::DrillFailed),

@@ -16,7 +16,7 @@ balance-sync-foreign = another program runs an IPVS sync daemon on { $interface 
     values in [ipvs], or stop it with `ipvsadm --stop-daemon`
 balance-sync-not-from = no test message of connection sync arrives from { $node } on { $interface }, so moving a
     group may break its open connections: let multicast to 224.0.0.81, UDP port 8848, pass the switch and the
-    firewalls, or change `sync` in [ipvs]. If { $node } runs Latido 0.2.0, which sends none, upgrade it
+    firewalls, or change `sync` in [ipvs]
 balance-sync-not-to = connection sync on { $interface } does not reach { $node }, so moving a group there breaks
     its open connections: let multicast to 224.0.0.81, UDP port 8848, pass the switch and the firewalls, or
     change `sync` in [ipvs]

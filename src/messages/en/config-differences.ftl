@@ -24,8 +24,8 @@ differs-times = The timing settings differ: { $what }. Until they match, the lon
 differs-references = The reference hosts differ: { $what }. Until they match, no group moves because another
     node reaches more of them. { $fix }
 differs-failback = The failback settings differ: { $what }. The owner's setting applies. { $fix }
-differs-unknown = { $node } has a different configuration and has not reported the details yet (older versions
-    never do). `latido check --config OURS --config THEIRS` compares two files. { $fix }
+differs-unknown = { $node } has a different configuration and has not reported the details yet.
+    `latido check --config OURS --config THEIRS` compares two files. { $fix }
 differs-group-name = Group { $ours } here and group { $theirs } on { $node } share { $what }, so only one runs
     at a time. If its node fails, the other takes over with its own definition; there is no automatic
     failback. Use the same group name and resources. { $fix }

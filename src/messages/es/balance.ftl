@@ -16,8 +16,7 @@ balance-sync-foreign = otro programa ejecuta un demonio de sincronización de IP
     { $id }: use esos valores en [ipvs], o deténgalo con `ipvsadm --stop-daemon`
 balance-sync-not-from = no llegan mensajes de prueba de la sincronización de conexiones de { $node } por
     { $interface }, y mover un grupo puede cortar sus conexiones abiertas: permita el multicast a 224.0.0.81,
-    puerto UDP 8848, en el switch y los cortafuegos, o cambie `sync` en [ipvs]. Si { $node } ejecuta Latido
-    0.2.0, que no los envía, actualícelo
+    puerto UDP 8848, en el switch y los cortafuegos, o cambie `sync` en [ipvs]
 balance-sync-not-to = la sincronización de conexiones por { $interface } no llega a { $node }, y mover un grupo
     allí cortará sus conexiones abiertas: permita el multicast a 224.0.0.81, puerto UDP 8848, en el switch y
     los cortafuegos, o cambie `sync` en [ipvs]

@@ -28,8 +28,8 @@ differs-references = Los nodos tienen hosts de referencia distintos: { $what }. 
     grupo se mueve porque otro nodo alcance más. { $fix }
 differs-failback = Los archivos difieren en el retorno (failback): { $what }. Se aplica el archivo del
     propietario. { $fix }
-differs-unknown = { $node } tiene otra configuración y todavía no ha informado de qué difiere (una versión
-    anterior no lo hace). `latido check --config EL_NUESTRO --config EL_SUYO` compara dos archivos. { $fix }
+differs-unknown = { $node } tiene otra configuración y todavía no ha informado de qué difiere.
+    `latido check --config EL_NUESTRO --config EL_SUYO` compara dos archivos. { $fix }
 differs-group-name = El grupo { $ours } de aquí y el grupo { $theirs } de { $node } tienen { $what } en
     común: solo funciona uno de los dos a la vez. Si su nodo falla, el otro toma lo que dice su propio
     archivo, y no hay retorno automático. Dé al grupo un solo nombre y los mismos recursos. { $fix }

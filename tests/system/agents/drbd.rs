@@ -236,7 +236,7 @@ fn without_an_answer_drbd_is_told_nothing() {
     let (code, said) = handler(&scene, "laptop");
     assert!(code == 1 && said.contains("cannot reach the daemon"), "{code}: {said}");
 
-    // This daemon does not know the disk, so it treats the request as an earlier release would.
+    // This daemon does not know the disk, so it refuses the request.
     scene.wait("its end", || scene.lab.node("laptop").daemon().is_none().then_some(()));
     let other =
         CONFIG.replace("{link}", ETHERNET).replace("{ drbd = \"r0\" }", "{ drbd = \"r1\" }");

@@ -110,7 +110,7 @@ fn random_failures_lose_no_commit() {
 }
 
 #[test]
-#[ignore = "needs an earlier release in LATIDO_PREVIOUS: ./test --only upgrade"]
+#[ignore = "needs the program of release 0.2.0 in LATIDO_PREVIOUS"]
 fn a_witness_of_an_earlier_release_is_named_and_takeovers_still_work() {
     let program = std::env::var("LATIDO_PREVIOUS").expect("LATIDO_PREVIOUS");
     let mut database = Database::start(&crate::world::uml::quoted(&program));

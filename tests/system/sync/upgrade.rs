@@ -1,4 +1,5 @@
-//! The upgrade of a pair without generation records: nothing is lost or copied again.
+//! The upgrade of a pair, also of one without stored generation records: nothing is lost or
+//! copied again.
 use super::scene::Files;
 use crate::world::NODES;
 use std::fs;

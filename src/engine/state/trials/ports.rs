@@ -89,7 +89,7 @@ impl PortProbes {
         theirs: Option<(&LearntPorts, Option<&BTreeSet<ClientPort>>)>,
         ask: PortAsker<'_>,
     ) {
-        // An earlier release says nothing, and judges nothing.
+        // An owner that has said nothing judges nothing.
         let has_settled = theirs.is_none_or(|(theirs, _)| theirs.owner == owner);
         if learnt.owner != owner
             && (self.silent(&learnt.ports, (now, true), ask).is_empty() || has_settled)
