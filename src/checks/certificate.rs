@@ -178,7 +178,7 @@ mod tests {
         use super::*;
         use crate::connect;
         use crate::program::CheckProcess;
-        use latido_config::{Check, Question};
+        use latido_config::{Check, CheckKind};
         use std::io::BufRead;
         use std::process::Command;
 
@@ -202,7 +202,7 @@ mod tests {
                     |line: String| Some(line.strip_prefix("ACCEPT 127.0.0.1")?.to_owned());
                 let port = (&mut server).lines().map_while(Result::ok).find_map(accepts);
                 let url = format!("https://localhost{}/", port.expect("apt install openssl"));
-                let question = Question::Http { url, status: None, contains: None, verify };
+                let question = CheckKind::Http { url, status: None, contains: None, verify };
                 let timeout = Duration::from_secs(20);
                 let outcome = crate::examine(&Check { timeout, ..Check::new(question) }, None);
                 let expires = certificate_expiry(&std::fs::read(dir.join("der")).expect("made"));

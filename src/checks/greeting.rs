@@ -134,7 +134,7 @@ fn end_session(session: &mut LineReader, quit: &str) {
 mod tests {
     use super::*;
     use crate::mock::{Mock, MockStep, closed_port};
-    use latido_config::{Check, Question};
+    use latido_config::{Check, CheckKind};
 
     fn run_check(protocol: Protocol, steps: &[MockStep]) -> (CheckResult, String) {
         let mock = Mock::start(steps);
@@ -201,7 +201,7 @@ mod tests {
         let (first, last) = (Send("220-mail ESMTP\r\n"), Send("220 mail ESMTP\r\n"));
         let mock = Mock::start(&[first, wait, last, Receive, Send("250 mail\r\n"), Receive]);
         let (protocol, host, port) = (Protocol::Smtp, "127.0.0.1".to_owned(), mock.port());
-        let check = Check::new(Question::Service { protocol, host, port });
+        let check = Check::new(CheckKind::Service { protocol, host, port });
         assert_eq!(crate::ask(&check, None).as_deref(), Ok("220-mail ESMTP"));
     }
 

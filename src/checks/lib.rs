@@ -41,7 +41,7 @@ pub use url::{basic_authorization, basic_credentials, login_secrets};
 pub use warnings::{is_warning, note_warning, report_warnings};
 
 use certificate::ServerCertificate;
-use latido_config::{Check, CheckOptions, Protocol, Question, SecretFinder};
+use latido_config::{Check, CheckKind, CheckOptions, Protocol, SecretFinder};
 use latido_platform::user::User;
 use std::net::{IpAddr, Ipv4Addr};
 
@@ -61,7 +61,7 @@ pub fn ask(check: &Check, user: Option<&User>) -> CheckResult {
 /// Runs a check, and removes its secrets from the answer, which may quote the request.
 fn run(check: &Check, user: Option<&User>, certificate: &mut ServerCertificate) -> CheckResult {
     let mut secrets = check.secrets();
-    if let Question::Http { url, .. } = &check.question {
+    if let CheckKind::Http { url, .. } = &check.question {
         secrets.merge(login_secrets(url));
     }
     without_secrets(dispatch(check, user, certificate), &secrets)
@@ -76,27 +76,29 @@ fn dispatch(
     let limit = CheckLimit::within(check.timeout);
     let options = &check.options;
     match &check.question {
-        Question::Service { protocol: Protocol::Tcp, host, port } => {
+        CheckKind::Service { protocol: Protocol::Tcp, host, port } => {
             tcp::check(host, *port, options, limit)
         }
-        Question::Service { protocol: Protocol::Ntp, host, port } => ntp::check(host, *port, limit),
-        Question::Service { protocol, host, port } => {
+        CheckKind::Service { protocol: Protocol::Ntp, host, port } => {
+            ntp::check(host, *port, limit)
+        }
+        CheckKind::Service { protocol, host, port } => {
             greeting::check(*protocol, host, *port, limit)
         }
-        Question::Http { url, status, contains, verify } => {
+        CheckKind::Http { url, status, contains, verify } => {
             let (status, contains, verify) = (*status, contains.as_deref(), *verify);
             let page =
                 http::HttpCheck { url, status, contains, verify, may_redirect: true, options };
             http::check(page, user, limit, certificate)
         }
-        Question::Icmp { host } => echo::check(host, limit),
-        Question::Process(name) => local::process(name, options.matches.as_deref()),
-        Question::Interface(name) => local::interface(name),
-        Question::File(path) => local::file(path),
-        Question::Dns { host, port, name, answer } => {
+        CheckKind::Icmp { host } => echo::check(host, limit),
+        CheckKind::Process(name) => local::process(name, options.matches.as_deref()),
+        CheckKind::Interface(name) => local::interface(name),
+        CheckKind::File(path) => local::file(path),
+        CheckKind::Dns { host, port, name, answer } => {
             dns::check((host, *port), name, answer.as_deref(), options.matches.as_deref(), limit)
         }
-        Question::Exec { command, user: name } => {
+        CheckKind::Exec { command, user: name } => {
             let named = name.as_ref().map(|name| User::lookup(name, None)).transpose();
             let named = named.map_err(CheckError::NotAsked)?;
             let result = program::check(command, options.strict, named.as_ref().or(user), limit);
@@ -111,7 +113,7 @@ pub fn examine(check: &Check, user: Option<&User>) -> CheckOutcome {
     let limit = CheckLimit::within(check.timeout);
     let mut seen = ServerCertificate::NotSeen;
     let mut outcome = CheckOutcome::timed(|| run(check, user, &mut seen));
-    if let Question::Http { url, .. } = &check.question {
+    if let CheckKind::Http { url, .. } = &check.question {
         let name = check.options.host.as_deref();
         outcome.certificate_expires =
             certificate::of_server(url, name, seen, outcome.verdict, user, limit);

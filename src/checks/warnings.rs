@@ -2,7 +2,7 @@
 //! defines code 1 as a warning. Most other programs use it for failure, so the status must show
 //! them.
 use latido_api::Client;
-use latido_config::{Check, Question};
+use latido_config::{Check, CheckKind};
 use latido_messages::{Message, ids, msg};
 use latido_platform::thread::lock;
 use std::sync::Mutex;
@@ -14,7 +14,7 @@ const LISTED_MAX: usize = 8;
 const OVERDUE: Duration = Duration::from_secs(2);
 
 struct CheckWarning {
-    question: Question,
+    question: CheckKind,
     /// Whether the check has exited with code 1 at least twice in a row.
     lasts: bool,
     expires: Instant,

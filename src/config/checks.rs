@@ -12,7 +12,7 @@ pub const EACH_PORT: &str = "{port}";
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Check {
     /// The check's type and target.
-    pub question: Question,
+    pub question: CheckKind,
     /// The interval between runs.
     pub every: Duration,
     /// The timeout of one run.
@@ -26,7 +26,8 @@ pub struct Check {
     pub options: CheckOptions,
 }
 
-/// Optional details of a check.
+/// Optional details of a check. They are not in [`CheckKind`], because the JSON of a [`Check`] goes
+/// between an engine and a companion, of which one may be 0.4.0.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct CheckOptions {
@@ -63,7 +64,7 @@ impl CheckOptions {
 
 /// The type and target of a health check.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub enum Question {
+pub enum CheckKind {
     /// A network service that must accept a connection or respond in its protocol.
     Service {
         /// The service's protocol.
@@ -175,9 +176,9 @@ impl Protocol {
 
 impl Check {
     /// A check with the default interval, timeout and thresholds.
-    pub fn new(question: Question) -> Check {
+    pub fn new(question: CheckKind) -> Check {
         // Give SMTP longer: Postfix's postscreen(8) delays the end of its greeting by 6 s.
-        let is_smtp = matches!(question, Question::Service { protocol: Protocol::Smtp, .. });
+        let is_smtp = matches!(question, CheckKind::Service { protocol: Protocol::Smtp, .. });
         let timeout = Duration::from_secs(if is_smtp { 10 } else { 5 });
         let every = Duration::from_secs(10);
         Check { question, every, timeout, rise: 1, fall: 2, options: CheckOptions::default() }
@@ -192,15 +193,15 @@ impl Check {
         };
         let mut check = self.clone();
         match &mut check.question {
-            Question::Service { host, port, .. } | Question::Dns { host, port, .. } => {
+            CheckKind::Service { host, port, .. } | CheckKind::Dns { host, port, .. } => {
                 fill(host, name);
                 *port = number.filter(|_| *port == 0).unwrap_or(*port);
             }
-            Question::Icmp { host }
-            | Question::Process(host)
-            | Question::Interface(host)
-            | Question::File(host) => fill(host, name),
-            Question::Http { url, .. } => {
+            CheckKind::Icmp { host }
+            | CheckKind::Process(host)
+            | CheckKind::Interface(host)
+            | CheckKind::File(host) => fill(host, name),
+            CheckKind::Http { url, .. } => {
                 let mut site = name.to_owned();
                 if name.contains(':') {
                     (*url, site) = (url.replace("[{host}]", EACH_HOST), format!("[{name}]"));
@@ -208,7 +209,7 @@ impl Check {
                 fill(url, &site);
                 check.options.host.iter_mut().for_each(|host| fill(host, &site));
             }
-            Question::Exec { command, .. } => command.iter_mut().for_each(|word| fill(word, name)),
+            CheckKind::Exec { command, .. } => command.iter_mut().for_each(|word| fill(word, name)),
         }
         check
     }
@@ -237,29 +238,29 @@ impl Check {
     }
 }
 
-impl Question {
+impl CheckKind {
     /// A short description without secrets, such as `http://192.168.0.20/` or
     /// `smtp 192.168.0.20:25`. Different checks may have the same one.
     pub fn text(&self) -> String {
         match self {
-            Question::Service { protocol, host, port } => {
+            CheckKind::Service { protocol, host, port } => {
                 format!("{} {}", protocol.word(), place(host, *port))
             }
-            Question::Http { url, .. } => Redacted::url(url).into(),
-            Question::Icmp { host } => format!("icmp {host}"),
-            Question::Dns { host, name, .. } => format!("dns {name} at {host}"),
-            Question::Exec { command, .. } => Redacted::program(command).into(),
-            Question::Process(name) => ["process ", name].concat(),
-            Question::Interface(name) => ["interface ", name].concat(),
-            Question::File(path) => ["file ", path].concat(),
+            CheckKind::Http { url, .. } => Redacted::url(url).into(),
+            CheckKind::Icmp { host } => format!("icmp {host}"),
+            CheckKind::Dns { host, name, .. } => format!("dns {name} at {host}"),
+            CheckKind::Exec { command, .. } => Redacted::program(command).into(),
+            CheckKind::Process(name) => ["process ", name].concat(),
+            CheckKind::Interface(name) => ["interface ", name].concat(),
+            CheckKind::File(path) => ["file ", path].concat(),
         }
     }
 
     /// Like [`Self::text`], with the whole URL or command line. It is stored, and never shown.
     pub fn identity(&self) -> String {
         match self {
-            Question::Http { url, .. } => url.clone(),
-            Question::Exec { command, .. } => command.join(" "),
+            CheckKind::Http { url, .. } => url.clone(),
+            CheckKind::Exec { command, .. } => command.join(" "),
             _ => self.text(),
         }
     }
@@ -267,32 +268,32 @@ impl Question {
     /// The protocol, or what a local check examines. It is the default label of a tracked check.
     pub(crate) fn short_name(&self) -> &str {
         match self {
-            Question::Service { protocol, .. } => protocol.word(),
-            Question::Http { .. } => "http",
-            Question::Icmp { .. } => "icmp",
-            Question::Dns { .. } => "dns",
-            Question::Exec { command, .. } => command.first().map_or("", String::as_str),
-            Question::Process(name) | Question::Interface(name) | Question::File(name) => name,
+            CheckKind::Service { protocol, .. } => protocol.word(),
+            CheckKind::Http { .. } => "http",
+            CheckKind::Icmp { .. } => "icmp",
+            CheckKind::Dns { .. } => "dns",
+            CheckKind::Exec { command, .. } => command.first().map_or("", String::as_str),
+            CheckKind::Process(name) | CheckKind::Interface(name) | CheckKind::File(name) => name,
         }
     }
 
     fn fields(&self) -> TomlEntries {
         match self {
-            Question::Service { protocol, host, port } => {
+            CheckKind::Service { protocol, host, port } => {
                 entry(protocol.word(), place(host, *port))
             }
-            Question::Http { url, status, contains, verify } => entry("http", url)
+            CheckKind::Http { url, status, contains, verify } => entry("http", url)
                 .optional("status", *status)
                 .optional("contains", contains.as_ref())
                 .changed("verify", *verify, true),
-            Question::Icmp { host } => entry("icmp", host),
-            Question::Process(name) => entry("process", name),
-            Question::Interface(name) => entry("interface", name),
-            Question::File(path) => entry("file", path),
-            Question::Dns { host, port, name, answer } => entry("dns", place(host, *port))
+            CheckKind::Icmp { host } => entry("icmp", host),
+            CheckKind::Process(name) => entry("process", name),
+            CheckKind::Interface(name) => entry("interface", name),
+            CheckKind::File(path) => entry("file", path),
+            CheckKind::Dns { host, port, name, answer } => entry("dns", place(host, *port))
                 .put("name", name)
                 .optional("answer", answer.as_ref()),
-            Question::Exec { command, user } => {
+            CheckKind::Exec { command, user } => {
                 entry("exec", command).optional("user", user.as_ref())
             }
         }

@@ -65,7 +65,7 @@ pub use balance::{BalanceConfig, ConnectionSync, IpvsPart, RealServer, VirtualSe
 pub use cable_addresses::{AddressedCable, CABLE_PREFIX, is_cable_address};
 pub use check::SERVICE_TIMEOUT;
 pub use check::{CONDITION_NAME, is_condition};
-pub use checks::{Check, CheckOptions, EACH_PORT, Protocol, Question};
+pub use checks::{Check, CheckKind, CheckOptions, EACH_PORT, Protocol};
 pub use compare::{Disagreement, LinkMismatch, deaf_links, differences, disagreements};
 pub use compare::{describe, other_spelling, rule_name};
 pub use ddns::{Ddns, DdnsFamily, DdnsProvider, TsigAlgorithm};

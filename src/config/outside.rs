@@ -1,5 +1,5 @@
 //! The checks of a group that another machine can run, to test the service as a client sees it.
-use super::{AddressConfig, Check, GroupConfig, Protocol, Question, Resource, Track, UrlParts};
+use super::{AddressConfig, Check, CheckKind, GroupConfig, Protocol, Resource, Track, UrlParts};
 use serde::{Deserialize, Serialize};
 use std::fmt;
 use std::net::IpAddr;
@@ -55,13 +55,13 @@ pub struct OutsideCheck {
     pub tracked: Option<String>,
 }
 
-impl Question {
+impl CheckKind {
     /// The target host of a network check.
     pub fn host(&self) -> Option<&str> {
         match self {
-            Question::Service { host, .. } | Question::Dns { host, .. } => Some(host),
-            Question::Icmp { host } => Some(host),
-            Question::Http { url, .. } => Some(UrlParts::of(url).host_and_port()?.0),
+            CheckKind::Service { host, .. } | CheckKind::Dns { host, .. } => Some(host),
+            CheckKind::Icmp { host } => Some(host),
+            CheckKind::Http { url, .. } => Some(UrlParts::of(url).host_and_port()?.0),
             _ => None,
         }
     }
@@ -69,10 +69,10 @@ impl Question {
     /// The target port of a network check.
     pub fn port(&self) -> Option<ServicePort> {
         let (transport, number) = match self {
-            Question::Service { protocol: Protocol::Ntp, port, .. }
-            | Question::Dns { port, .. } => (Transport::Udp, *port),
-            Question::Service { port, .. } => (Transport::Tcp, *port),
-            Question::Http { url, .. } => (Transport::Tcp, UrlParts::of(url).host_and_port()?.1),
+            CheckKind::Service { protocol: Protocol::Ntp, port, .. }
+            | CheckKind::Dns { port, .. } => (Transport::Udp, *port),
+            CheckKind::Service { port, .. } => (Transport::Tcp, *port),
+            CheckKind::Http { url, .. } => (Transport::Tcp, UrlParts::of(url).host_and_port()?.1),
             _ => return None,
         };
         Some(ServicePort { transport, number })
@@ -131,10 +131,12 @@ fn redirected(check: &Check, to: IpAddr) -> Option<Check> {
     let mut check = check.clone();
     let port = check.question.port();
     match &mut check.question {
-        Question::Service { host, .. } | Question::Dns { host, .. } | Question::Icmp { host } => {
+        CheckKind::Service { host, .. }
+        | CheckKind::Dns { host, .. }
+        | CheckKind::Icmp { host } => {
             *host = to.to_string();
         }
-        Question::Http { url, .. } => {
+        CheckKind::Http { url, .. } => {
             let UrlParts { scheme, login, server, path, query, .. } = UrlParts::of(url);
             check.options.host.get_or_insert_with(|| server.to_owned());
             let login = login.map_or(String::new(), |login| format!("{login}@"));
@@ -153,9 +155,9 @@ mod tests {
 
     fn outside(url: &str) -> Option<(String, bool)> {
         let url = url.to_owned();
-        let check = Check::new(Question::Http { url, status: None, contains: None, verify: true });
+        let check = Check::new(CheckKind::Http { url, status: None, contains: None, verify: true });
         let found = from_outside(&check, &[IpAddr::from([192, 168, 0, 20])])?;
-        let Question::Http { url, .. } = found.check.question else { return None };
+        let CheckKind::Http { url, .. } = found.check.question else { return None };
         Some((url, found.from_loopback))
     }
 

@@ -1,6 +1,6 @@
 //! `track` of a group: checks that run on every node, for services that Latido does not start.
 use super::write::{ToToml, TomlEntries};
-use super::{Check, NodeConfig, Question};
+use super::{Check, CheckKind, NodeConfig};
 use std::time::Duration;
 
 /// A check that decides where a group runs.
@@ -38,14 +38,14 @@ pub(super) fn is_label_character(c: char) -> bool {
 }
 
 /// A tracked check with the default settings.
-pub(super) fn default_check(question: Question) -> Check {
+pub(super) fn default_check(question: CheckKind) -> Check {
     let mut check = Check::new(question);
     check.every = Duration::from_secs(1);
     // Keep the longer timeout for SMTP, because mail servers delay their greeting.
-    if !matches!(check.question, Question::Service { protocol: super::Protocol::Smtp, .. }) {
+    if !matches!(check.question, CheckKind::Service { protocol: super::Protocol::Smtp, .. }) {
         check.timeout = Duration::from_secs(2);
     }
-    check.options.strict = matches!(check.question, Question::Exec { .. });
+    check.options.strict = matches!(check.question, CheckKind::Exec { .. });
     check
 }
 

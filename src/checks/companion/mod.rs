@@ -19,7 +19,7 @@ pub use tracking::tracked_result;
 use latido_api::checks::CompanionChecks;
 use latido_api::companion::{self, AfterEngine, CompanionExit, Privileges};
 use latido_api::{ChecksReport, Client};
-use latido_config::{Check, Question, virtual_services_of};
+use latido_config::{Check, CheckKind, virtual_services_of};
 use latido_platform::launcher::ProgramList;
 use latido_platform::role::CompanionRole;
 use scheduler::CheckLoop;
@@ -38,7 +38,7 @@ pub fn run(user: Option<String>) -> u8 {
         let all = listed.checks.iter().map(|it| &it.check).chain(servers.iter().map(|it| &it.1));
         let all = all.chain(listed.tracked.iter().map(|it| &it.check));
         let commands = all.filter_map(|check| match &check.question {
-            Question::Exec { command, user: named } if *named == user => Some(command.clone()),
+            CheckKind::Exec { command, user: named } if *named == user => Some(command.clone()),
             _ => None,
         });
         let (user, commands) = (user.clone(), commands.collect());
@@ -74,7 +74,7 @@ pub fn run(user: Option<String>) -> u8 {
 /// The user that a check's program is configured to run as.
 fn user_of(check: &Check) -> Option<&str> {
     match &check.question {
-        Question::Exec { user, .. } => user.as_deref(),
+        CheckKind::Exec { user, .. } => user.as_deref(),
         _ => None,
     }
 }

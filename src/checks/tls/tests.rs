@@ -2,7 +2,7 @@
 use crate::CheckVerdict::{self, Bad, Good, NotAsked};
 use crate::mock::{Mock, MockStep};
 use crate::{CheckOutcome, certificate_expiry};
-use latido_config::{Check, Question};
+use latido_config::{Check, CheckKind};
 use latido_testing::{TempDir, wait_until};
 use rcgen::{
     BasicConstraints, Certificate, CertificateParams, CertifiedIssuer, DnType, IsCa, KeyPair,
@@ -84,7 +84,7 @@ fn serve(
 
 fn check(site: &str, port: u16, verify: bool) -> Check {
     let url = format!("https://{site}:{port}/a/b");
-    let question = Question::Http { url, status: None, contains: None, verify };
+    let question = CheckKind::Http { url, status: None, contains: None, verify };
     Check { timeout: Duration::from_secs(30), ..Check::new(question) }
 }
 

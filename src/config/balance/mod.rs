@@ -2,7 +2,7 @@
 pub mod validate;
 mod write;
 
-use super::{Check, Protocol, Question};
+use super::{Check, CheckKind, Protocol};
 use latido_platform::ipvs::{IpvsServer, IpvsService, ServiceKey};
 use std::path::PathBuf;
 use std::time::Duration;
@@ -142,8 +142,8 @@ impl VirtualService {
 }
 
 /// Creates a real server's check with the default interval and timeout.
-pub(super) fn server_check(question: Question) -> Check {
-    let is_smtp = matches!(question, Question::Service { protocol: Protocol::Smtp, .. });
+pub(super) fn server_check(question: CheckKind) -> Check {
+    let is_smtp = matches!(question, CheckKind::Service { protocol: Protocol::Smtp, .. });
     let usual = Check::new(question);
     Check { every: CHECK_TIME, timeout: if is_smtp { usual.timeout } else { CHECK_TIME }, ..usual }
 }
@@ -153,8 +153,8 @@ pub(super) fn default_check(key: ServiceKey) -> Check {
     let host = super::monitor::EACH_HOST.to_owned();
     server_check(match key {
         ServiceKey::Tcp(listen) if listen.port() != 0 => {
-            Question::Service { protocol: Protocol::Tcp, host, port: 0 }
+            CheckKind::Service { protocol: Protocol::Tcp, host, port: 0 }
         }
-        _ => Question::Icmp { host },
+        _ => CheckKind::Icmp { host },
     })
 }

@@ -4,7 +4,7 @@ use crate::balance::server_check;
 use crate::checks::EACH_PORT;
 use crate::diagnostic::{Diagnostics, Located};
 use crate::monitor::EACH_HOST;
-use crate::{Check, CheckOptions, PerlRegex, Protocol, Question, values};
+use crate::{Check, CheckKind, CheckOptions, PerlRegex, Protocol, values};
 use std::time::Duration;
 use toml::de::DeValue;
 
@@ -149,7 +149,7 @@ fn validate_options(check: &Check, table: &TomlTable, report: &mut Diagnostics) 
         let fix = r"use single quotes and escape special characters: `matches = 'OK \(\d+\)'`";
         report.error(table.at("matches"), message, fix);
     }
-    let Question::Http { status, .. } = &check.question else { return };
+    let CheckKind::Http { status, .. } = &check.question else { return };
     if options
         .host
         .as_ref()
@@ -175,41 +175,41 @@ fn question(
     kind: &str,
     subject: CheckSubject,
     report: &mut Diagnostics,
-) -> Option<Question> {
+) -> Option<CheckKind> {
     let text = |key, report: &mut Diagnostics| table.string(key, report).map(|it| it.value);
     Some(match kind {
         "http" | "https" => {
             let url = table.string(if kind == "http" { "http" } else { "https" }, report)?;
             let status = table.integer("status", 100..=599, report);
-            Question::Http {
+            CheckKind::Http {
                 url: full_url(&url, kind, report),
                 status: status.and_then(|status| u16::try_from(status).ok()),
                 contains: text("contains", report),
                 verify: table.boolean("verify", report).unwrap_or(true),
             }
         }
-        "icmp" => Question::Icmp { host: text("icmp", report)? },
+        "icmp" => CheckKind::Icmp { host: text("icmp", report)? },
         "process" => {
             let name = text("process", report)?;
             if name.is_empty() || name.starts_with('/') {
                 let fix = "write the name as `ps -e` shows it, without a directory";
                 report.error(table.at(kind), "invalid process name", fix);
             }
-            Question::Process(name)
+            CheckKind::Process(name)
         }
         "interface" => {
             let name = text("interface", report)?;
             if let Err(fix) = values::interface(&name) {
                 report.error(table.at(kind), format!("`{name}` is not a valid interface"), fix);
             }
-            Question::Interface(name)
+            CheckKind::Interface(name)
         }
         "file" => {
             let path = text("file", report)?;
             if !path.starts_with('/') {
                 report.error(table.at(kind), "`file` needs an absolute path", "start it with `/`");
             }
-            Question::File(path)
+            CheckKind::File(path)
         }
         "dns" => {
             let (host, port) = place(&table.string("dns", report)?, Some(53), subject, report)?;
@@ -218,7 +218,7 @@ fn question(
                 report.error(table.at, "`name` is required for a dns check", cure);
                 return None;
             };
-            Question::Dns { host, port, name, answer: text("answer", report) }
+            CheckKind::Dns { host, port, name, answer: text("answer", report) }
         }
         "exec" => {
             let command = table.strings("exec", report)?;
@@ -227,13 +227,13 @@ fn question(
                 report.error(table.at("exec"), "`exec` needs the absolute path of a program", cure);
             }
             let command = command.into_iter().map(|word| word.value).collect();
-            Question::Exec { command, user: text("user", report) }
+            CheckKind::Exec { command, user: text("user", report) }
         }
         service => {
             let protocol = Protocol::ALL.into_iter().find(|known| known.word() == service)?;
             let written = table.string(protocol.word(), report)?;
             let (host, port) = place(&written, protocol.port(), subject, report)?;
-            Question::Service { protocol, host, port }
+            CheckKind::Service { protocol, host, port }
         }
     })
 }

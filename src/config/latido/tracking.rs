@@ -5,7 +5,7 @@ use crate::diagnostic::{Diagnostics, Located};
 use crate::raw::RawResource;
 use crate::suggest::did_you_mean;
 use crate::tracking::{LABEL_MAX, is_label_character};
-use crate::{NotifyProgram, Question, ResourceSpec, Track};
+use crate::{CheckKind, NotifyProgram, ResourceSpec, Track};
 use latido_core::tracking::GroupRole;
 use std::time::Duration;
 use toml::de::DeValue;
@@ -51,7 +51,7 @@ fn nodes(table: &TomlTable, all: &[Located<String>], report: &mut Diagnostics) -
     names
 }
 
-fn is_aimed_at(question: &Question, resources: &[RawResource]) -> bool {
+fn is_aimed_at(question: &CheckKind, resources: &[RawResource]) -> bool {
     let target = question.host().and_then(|host| host.trim_matches(['[', ']']).parse().ok());
     resources
         .iter()

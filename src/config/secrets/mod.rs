@@ -14,7 +14,7 @@ pub use finder::SecretFinder;
 pub use redacted::Redacted;
 
 use super::monitor::Service;
-use super::{Check, NodeConfig, NotifyMethod, Question, Webhook};
+use super::{Check, CheckKind, NodeConfig, NotifyMethod, Webhook};
 use latido_messages::Secrets;
 
 impl NodeConfig {
@@ -29,8 +29,8 @@ impl Check {
     pub fn secrets(&self) -> Secrets {
         let mut finder = SecretFinder::default();
         match &self.question {
-            Question::Http { url, .. } => finder.url(url),
-            Question::Exec { command, .. } => finder.command(command),
+            CheckKind::Http { url, .. } => finder.url(url),
+            CheckKind::Exec { command, .. } => finder.command(command),
             _ => {}
         }
         self.options.send.iter().for_each(|text| finder.text(text));

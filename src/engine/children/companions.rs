@@ -12,7 +12,7 @@ use crate::state::shared_threads::{Sensor, SharedThreads};
 use latido_api::companion::CHECK_USER;
 use latido_api::problems::ProblemKind;
 use latido_api::{Client, EXPIRING, Order, UNNAMED, UNSERVED, UNTOLD, watched};
-use latido_config::{NodeConfig, Question, format_duration};
+use latido_config::{CheckKind, NodeConfig, format_duration};
 use latido_messages::{Message, msg};
 use latido_platform::backoff::Backoff;
 use latido_platform::output::ScriptOutput;
@@ -240,8 +240,8 @@ impl Sensor for CompanionSet {
 /// One entry per checks companion: the user its programs run as, or `None` for all other checks.
 fn users(config: &NodeConfig, node: &str) -> BTreeSet<Option<String>> {
     let me = latido_config::position_of(&config.nodes, node).unwrap_or_default();
-    let user = |question: &Question| match question {
-        Question::Exec { user, .. } => user.clone(),
+    let user = |question: &CheckKind| match question {
+        CheckKind::Exec { user, .. } => user.clone(),
         _ => None,
     };
     config.checks(me).iter().map(|check| user(&check.question)).collect()

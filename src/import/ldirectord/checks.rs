@@ -5,7 +5,7 @@ use super::syntax::CfSection;
 use latido_config::EACH_PORT;
 use latido_config::diagnostic::{At, Diagnostics};
 use latido_config::monitor::{EACH_HOST, pattern};
-use latido_config::{Check, CheckOptions, PerlRegex, Protocol, Question, values};
+use latido_config::{Check, CheckKind, CheckOptions, PerlRegex, Protocol, values};
 use latido_platform::ipvs::ServiceKey;
 use std::net::IpAddr;
 use std::path::Path;
@@ -53,7 +53,7 @@ impl CfChecks<'_> {
 
     /// Creates a check with ldirectord's timing. If only one of `checktimeout` and
     /// `negotiatetimeout` is set, it is used for both.
-    fn timed(&self, question: Question, negotiates: bool) -> Check {
+    fn timed(&self, question: CheckKind, negotiates: bool) -> Check {
         let (own, other, default) = match negotiates {
             true => ("negotiatetimeout", "checktimeout", 30),
             false => ("checktimeout", "negotiatetimeout", 5),
@@ -71,11 +71,11 @@ impl CfChecks<'_> {
 
     fn tcp(&self, protocol: Protocol, negotiates: bool) -> Check {
         let (host, port) = (EACH_HOST.to_owned(), self.port());
-        self.timed(Question::Service { protocol, host, port }, negotiates)
+        self.timed(CheckKind::Service { protocol, host, port }, negotiates)
     }
 
     fn ping(&self) -> Check {
-        self.timed(Question::Icmp { host: EACH_HOST.to_owned() }, false)
+        self.timed(CheckKind::Icmp { host: EACH_HOST.to_owned() }, false)
     }
 
     fn is_udp(&self) -> bool {
@@ -120,7 +120,7 @@ impl CfChecks<'_> {
         };
         let program = program.value.clone();
         let command = vec![program, service, self.key.port().to_string(), host(EACH_HOST), port];
-        let mut check = self.timed(Question::Exec { command, user: Some("root".into()) }, false);
+        let mut check = self.timed(CheckKind::Exec { command, user: Some("root".into()) }, false);
         check.options.strict = true;
         Some(check)
     }
@@ -204,7 +204,7 @@ impl CfChecks<'_> {
                 false => url += &format!("%{byte:02X}"),
             }
         }
-        let question = Question::Http { url, status: None, contains: None, verify: false };
+        let question = CheckKind::Http { url, status: None, contains: None, verify: false };
         let mut check = self.timed(question, true);
         let options = &mut check.options;
         options.follow_redirects = true;
@@ -231,7 +231,7 @@ impl CfChecks<'_> {
             return vec![self.unsupported(what, self.section.at("request"), report)];
         }
         let (host, port) = (EACH_HOST.to_owned(), self.port());
-        let mut check = self.timed(Question::Dns { host, port, name, answer: None }, true);
+        let mut check = self.timed(CheckKind::Dns { host, port, name, answer: None }, true);
         check.options.matches = self.receive(report);
         match self.key {
             // The query uses UDP, so a TCP service also gets a connect check.

@@ -4,7 +4,7 @@
 //! hardening.conf.
 use super::local_machine::{HostFinding, written};
 use latido_config::monitor::{AlertBy, MonitorBy};
-use latido_config::{DeviceKind, Medium, NodeConfig, NotifyMethod, Question, ResourceSpec};
+use latido_config::{CheckKind, DeviceKind, Medium, NodeConfig, NotifyMethod, ResourceSpec};
 use latido_platform::systemd;
 use std::fs;
 use std::os::unix::fs::MetadataExt;
@@ -198,7 +198,7 @@ fn programs(config: &NodeConfig) -> (bool, Vec<String>) {
         config.groups.iter().flat_map(|it| &it.notify).filter_map(|it| it.command.first().cloned()),
     );
     for check in checks.chain(plan.services().filter_map(|(_, service)| service.check.as_ref())) {
-        if let Question::Exec { command, .. } = &check.question {
+        if let CheckKind::Exec { command, .. } = &check.question {
             programs.extend(command.first().cloned());
         }
     }

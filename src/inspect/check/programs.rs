@@ -1,7 +1,7 @@
 //! Checks for programs that are missing on this machine or unsafe to run as root.
 use super::local_machine::HostFinding;
 use latido_config::monitor::{AlertBy, MonitorBy};
-use latido_config::{NodeConfig, Question};
+use latido_config::{CheckKind, NodeConfig};
 use latido_messages::msg;
 use latido_platform::permissions::{reject_untrusted, reject_untrusted_command, untrusted_in_path};
 use latido_platform::user::User;
@@ -59,11 +59,11 @@ pub(super) fn of_real_servers(config: &NodeConfig) -> Vec<HostFinding> {
     let mut found: Vec<HostFinding> = Vec::new();
     for check in config.balance.checks() {
         let (word, why) = match &check.question {
-            Question::Exec { command, user } => (
+            CheckKind::Exec { command, user } => (
                 command.first().map_or("", String::as_str),
                 server_check_obstacle(command, user.as_deref()),
             ),
-            Question::Http { url, .. } if !supports_https && url.starts_with("https:") => {
+            CheckKind::Http { url, .. } if !supports_https && url.starts_with("https:") => {
                 ("https", Some(msg!(answer_no_curl)))
             }
             _ => continue,
@@ -87,7 +87,7 @@ pub(super) fn of_groups(config: &NodeConfig, node: usize) -> Vec<HostFinding> {
         found.extend(finding.filter(|it| !found.contains(it)));
     };
     for tracked in config.tracked_checks(node) {
-        if let Question::Exec { command, user } = &tracked.track.check.question {
+        if let CheckKind::Exec { command, user } = &tracked.track.check.question {
             examine(
                 command,
                 server_check_obstacle(command, user.as_deref()),
@@ -151,7 +151,7 @@ fn run_by_root(config: &NodeConfig) -> BTreeSet<Vec<String>> {
     let monitors = plan.settings.text("user");
     let alerts = plan.settings.text("alert_user").or(monitors);
     for (_, service) in plan.services() {
-        if let Some(Question::Exec { command, user }) =
+        if let Some(CheckKind::Exec { command, user }) =
             service.check.as_ref().map(|it| &it.question)
             && is_root(user.as_deref().or(monitors))
         {

@@ -11,7 +11,7 @@ use super::scheduler::RunResult;
 use latido_checks::CheckVerdict;
 use latido_checks::{CheckError, CheckLimit, CheckResult};
 use latido_config::monitor::{BuiltinCall, MonitorKind, Service, words};
-use latido_config::{Check, Question};
+use latido_config::{Check, CheckKind};
 use latido_messages::Message;
 use latido_messages::{Secrets, msg};
 use latido_platform::thread::lock;
@@ -75,7 +75,7 @@ pub(super) fn run_in_process(
     program: &dyn Fn() -> RunResult,
 ) -> Option<RunResult> {
     if let Some(check) = &service.check {
-        let is_program = matches!(check.question, Question::Exec { .. });
+        let is_program = matches!(check.question, CheckKind::Exec { .. });
         return (!is_program).then(|| run_check(check, hosts, None));
     }
     let line =

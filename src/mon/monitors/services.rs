@@ -4,7 +4,7 @@ use crate::service_state::one_line;
 use latido_checks::{CheckError, CheckLimit, CheckResult, Dialogue};
 use latido_config::PerlRegex;
 use latido_config::monitor::{Builtin, MonitorKind};
-use latido_config::{Check, Protocol, Question, format_duration};
+use latido_config::{Check, CheckKind, Protocol, format_duration};
 use latido_messages::Message;
 use latido_messages::msg;
 use std::time::{Duration, Instant};
@@ -28,14 +28,14 @@ pub(super) fn ask(builtin: &Builtin, host: &str, measures: &CheckMeasures) -> Ch
     let run_check = |question| measures.ask(&Check { timeout, ..Check::new(question) }, None);
     match &builtin.monitor {
         MonitorKind::Greeting(protocol @ (Protocol::Ssh | Protocol::Ntp)) => {
-            run_check(Question::Service { protocol: *protocol, host: host.to_owned(), port })
+            run_check(CheckKind::Service { protocol: *protocol, host: host.to_owned(), port })
         }
         MonitorKind::Greeting(protocol) => {
             measures.timed(&|| dialogues::ask(*protocol, server, limit))
         }
         MonitorKind::Https(path) => {
             let url = format!("https://{}:{port}{path}", in_url(host));
-            match run_check(Question::Http { url, status: None, contains: None, verify: false }) {
+            match run_check(CheckKind::Http { url, status: None, contains: None, verify: false }) {
                 Err(CheckError::Bad(said)) if said.starts_with("401") => Ok(said),
                 answer => answer,
             }

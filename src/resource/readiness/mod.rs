@@ -6,7 +6,7 @@ mod programs;
 mod storage;
 mod unit;
 
-use latido_config::{GroupConfig, Question, Resource, ResourceSpec};
+use latido_config::{CheckKind, GroupConfig, Resource, ResourceSpec};
 use latido_kind::{EarlierResources, Inspection, Readiness};
 use latido_messages::{Message, msg};
 use latido_platform::netlink::NetlinkSocket;
@@ -28,7 +28,7 @@ pub fn obstacles(group: &GroupConfig, all: &[GroupConfig], how: Inspection) -> V
         let own = of_resource(resource, &earlier, how).err();
         let checks = resource.checks.iter().filter(|_| how == Inspection::Files);
         let checks = checks.filter_map(|check| match &check.question {
-            Question::Exec { command, user } => {
+            CheckKind::Exec { command, user } => {
                 programs::check(command, user.as_deref(), &earlier).err()
             }
             _ => None,

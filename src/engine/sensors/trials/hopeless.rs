@@ -1,7 +1,7 @@
 //! The failed checks of a new owner that waiting will not cure. A service gets most of a minute to
 //! start, and in a drill its clients should not wait that long for one that is up, but broken.
 use super::listeners::is_bound_elsewhere;
-use latido_config::{Check, Question, Transport};
+use latido_config::{Check, CheckKind, Transport};
 use latido_messages::{Message, ids};
 use std::net::{IpAddr, SocketAddr};
 use std::time::Duration;
@@ -21,7 +21,7 @@ pub(super) fn is_hopeless(check: &Check, message: &Message) -> bool {
 
 /// Whether an answer comes from a server that has finished starting. One that has not is silent, or
 /// answers with a status of 5xx or with SERVFAIL.
-fn is_refusal(question: &Question, answer: &Message) -> bool {
+fn is_refusal(question: &CheckKind, answer: &Message) -> bool {
     let is_client_error = |said: Message| {
         // The status line is the server's own text, so it has no id.
         let word = said.split_whitespace().next().filter(|_| said.source().is_none());
@@ -29,10 +29,10 @@ fn is_refusal(question: &Question, answer: &Message) -> bool {
         status.is_some_and(|status| (400..500).contains(&status))
     };
     match question {
-        Question::Http { .. } => {
+        CheckKind::Http { .. } => {
             is_client_error(answer.part("said").unwrap_or_else(|| answer.clone()))
         }
-        Question::Dns { .. } => {
+        CheckKind::Dns { .. } => {
             answer.is(ids::answer_dns_nxdomain) || answer.is(ids::answer_dns_refused)
         }
         _ => false,
@@ -47,7 +47,7 @@ mod tests {
     #[test]
     fn a_server_that_is_still_starting_gets_its_time() {
         let url = "http://192.0.2.1/".to_owned();
-        let http = Question::Http { url, status: None, contains: None, verify: true };
+        let http = CheckKind::Http { url, status: None, contains: None, verify: true };
         for (said, expected) in [("403 Forbidden", true), ("503 Service Unavailable", false)] {
             let answer = msg!(answer_not_wanted, said, wanted = "200");
             assert_eq!(is_refusal(&http, &answer), expected, "{said}");

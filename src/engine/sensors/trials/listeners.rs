@@ -1,6 +1,6 @@
 //! The owner's search for the listening ports that belong to a group.
 use crate::state::trials::ports::ClientPort;
-use latido_config::{Check, GroupConfig, PerlRegex, Question};
+use latido_config::{Check, CheckKind, GroupConfig, PerlRegex};
 use latido_platform::netlink::{TcpSocket, tcp_connections, tcp_listeners};
 use latido_platform::process_list::ListedProcess;
 use std::collections::BTreeSet;
@@ -32,13 +32,13 @@ struct TrackedServer(String, Option<PerlRegex>);
 impl TrackedServer {
     fn all_of(check: &Check) -> Vec<TrackedServer> {
         match &check.question {
-            Question::Process(name) => {
+            CheckKind::Process(name) => {
                 let pattern = check.options.matches.as_ref().map(|it| PerlRegex::new(it, ""));
                 let pattern = pattern.transpose().into_iter();
                 pattern.map(|pattern| TrackedServer(name.clone(), pattern)).collect()
             }
             // An argument may be a server's name. The program is not: others run `python3` too.
-            Question::Exec { command, .. } => {
+            CheckKind::Exec { command, .. } => {
                 let words = command.iter().skip(1).flat_map(|it| it.split([' ', '/', '"', '\'']));
                 words
                     .map(|it| TrackedServer(it.trim_end_matches(".service").into(), None))
