@@ -232,7 +232,7 @@ impl ConfigChange {
             return Ok(Vec::new());
         }
         removed_groups::note(&gone, self.place.path()).map_err(|error| error.to_string())?;
-        // A refusal does not stop the reload: the next engine releases the groups from the note.
+        // A refused order does not stop the reload.
         if self.engine.order(Order::StopGroup, &gone).is_err() {
             return Ok(Vec::new());
         }

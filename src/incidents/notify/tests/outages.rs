@@ -149,7 +149,7 @@ fn an_outage_that_was_only_presumed_is_taken_back() {
 }
 
 #[test]
-fn an_earlier_release_is_understood_by_the_times_of_its_reports() {
+fn reports_without_names_are_matched_by_their_times() {
     let mut pair = Pair::new(&notify());
     pair.companions[1].on = false;
     pair.check_fails(0.0);
