@@ -233,10 +233,8 @@ pub(super) struct ReceiverReport {
     /// The message id and arguments of `trouble`.
     #[serde(skip_serializing_if = "MessageTable::is_empty")]
     pub(super) messages: MessageTable,
-    /// What it lacks besides the batches: files changed by hand, and in release 0.2.0 big files.
+    /// What it lacks besides the batches: files changed by hand.
     pub(super) deferred: Amount,
-    /// Sent by release 0.2.0: the versions of deferred big files that have now arrived.
-    pub(super) fetched: Vec<u64>,
     /// The generation in the receiver's on-disk record.
     pub(super) reached: Option<Generation>,
 }

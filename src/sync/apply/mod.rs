@@ -60,7 +60,7 @@ enum Caution {
     Usual,
     /// Those that differ only in their content: one of the disks may be failing.
     Content,
-    /// All: a backup was restored here, or an owner of release 0.1.0 lacks most files.
+    /// All: a backup was restored here, or an owner without a record lacks most files.
     All,
 }
 

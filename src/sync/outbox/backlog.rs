@@ -456,9 +456,8 @@ impl Backlog {
         let (mut names, mut bytes) = (0, 0);
         let fits = |(path, lack): &(&Arc<Path>, &BacklogEntry)| {
             names += path.as_os_str().len();
-            // Cap a file's share at `BIG`: release 0.2.0 fetches big files separately. Cuts must
-            // take every file, so they have no size limit.
-            bytes += lack.amount.bytes.min(if lack.tree { u64::MAX } else { BIG });
+            // Cuts must take every file, so they have no size limit.
+            bytes = lack.amount.bytes.saturating_add(bytes);
             names <= NAMES_MAX / 2 && (self.takes_cuts || bytes <= BYTES_MAX)
         };
         let after = |path: &Arc<Path>| last.as_ref().is_none_or(|last| path > last);

@@ -140,8 +140,6 @@ struct OutboxPeer {
     by_content: bool,
     /// The additional backlog that the receiver itself reports, and when it began.
     deferred: Option<(Amount, Instant)>,
-    /// The big files in `deferred`, each with its size and the time at which it was deferred.
-    big: BTreeMap<Arc<Path>, (u64, Instant)>,
 }
 
 impl OutboxPeer {
@@ -280,8 +278,7 @@ impl SyncOutbox {
     pub(super) fn pending(&self, most: usize) -> Vec<(String, PathBuf, u64, Duration)> {
         let state = self.lock();
         let all = state.peers.iter().flat_map(|(node, peer)| {
-            let big = peer.big.iter().map(|(path, (bytes, since))| (&**path, *bytes, *since));
-            let list = big.chain(peer.backlog.list()).take(most);
+            let list = peer.backlog.list().take(most);
             list.map(|(path, bytes, since)| (node.clone(), path.into(), bytes, since.elapsed()))
         });
         all.collect()

@@ -4,7 +4,7 @@ use super::cuts::Cutter;
 use super::{OutboxState, STACK, SyncOutbox};
 use crate::known_versions::{self, KnownVersions};
 use crate::protocol::{
-    Amount, BIG, ChangeBatch, ChangeEntry, CutRequest, CutSignal, Hello, LINE_MAX, OwnerLayout,
+    Amount, ChangeBatch, ChangeEntry, CutRequest, CutSignal, Hello, LINE_MAX, OwnerLayout,
     ReceiverReport, UsedAccount, Welcome, WirePath,
 };
 use latido_api::replica::{ChangeLog, ReplicaRecord, new_epoch};
@@ -337,19 +337,11 @@ impl SyncOutbox {
         peer.request = report.request.or(peer.request);
         let since = peer.deferred.map_or_else(Instant::now, |(_, since)| since);
         peer.deferred = (report.deferred.files > 0).then_some((report.deferred, since));
-        // Deferred big files have not arrived yet.
-        let most = if peer.deferred.is_some() && !peer.backlog.takes_cuts { BIG } else { u64::MAX };
-        if !report.fetched.is_empty() {
-            known.note(&report.fetched);
-        }
-        peer.big.retain(|_, _| report.deferred.files > 0);
         if let Some(flight) = peer.backlog.flight(report.done).cloned() {
-            let big = flight.handed.iter().filter(|one| one.amount.bytes > most);
-            peer.big.extend(big.map(|one| (one.path.clone(), (one.amount.bytes, one.begun.at))));
             drop(state);
             // Record the versions first: a waiting switchover may make this node a receiver, which
             // needs them.
-            self.note_arrived(known, &flight, most);
+            self.note_arrived(known, &flight);
             state = self.lock();
             let Some(peer) = state.current(node, session) else { return false };
             peer.backlog.arrived();
@@ -372,7 +364,7 @@ impl SyncOutbox {
             }
             self.changed.notify_all();
             if let Some(begun) = begun {
-                let mut notes = PendingVersions { known, begun, most, versions: Vec::new() };
+                let mut notes = PendingVersions { known, begun, versions: Vec::new() };
                 self.sync.paths.iter().for_each(|root| notes.add_below(self, root));
             }
         }
@@ -381,9 +373,8 @@ impl SyncOutbox {
     }
 
     /// Records the file versions that the receiver now has.
-    fn note_arrived(&self, known: &KnownVersions, flight: &InFlightBatch, most: u64) {
-        let mut notes =
-            PendingVersions { known, begun: StartTime::now(), most, versions: Vec::new() };
+    fn note_arrived(&self, known: &KnownVersions, flight: &InFlightBatch) {
+        let mut notes = PendingVersions { known, begun: StartTime::now(), versions: Vec::new() };
         for InFlightPath { path, tree, version, begun, .. } in &flight.handed {
             notes.begun = *begun;
             if *tree && path.symlink_metadata().is_ok_and(|it| it.is_dir()) {
@@ -391,7 +382,7 @@ impl SyncOutbox {
             } else if let (Some(version), Ok(found)) = (version, std::fs::symlink_metadata(path)) {
                 // Record only the announced version: the receiver may lack a later one.
                 if known_versions::version(path, &found) == *version {
-                    notes.add(&found, *version);
+                    notes.add(*version);
                 }
             }
         }
@@ -403,14 +394,12 @@ struct PendingVersions<'a> {
     known: &'a KnownVersions,
     /// When the receiver began to fetch.
     begun: StartTime,
-    /// Files larger than this have not arrived yet.
-    most: u64,
     versions: Vec<u64>,
 }
 
 impl PendingVersions<'_> {
-    fn add(&mut self, file: &std::fs::Metadata, version: u64) {
-        self.versions.extend((file.len() <= self.most).then_some(version));
+    fn add(&mut self, version: u64) {
+        self.versions.push(version);
         if self.versions.len() >= NOTED {
             self.write();
         }
@@ -430,7 +419,7 @@ impl PendingVersions<'_> {
             let seconds = u64::try_from(found.ctime()).unwrap_or(0);
             let nanos = u32::try_from(found.ctime_nsec()).unwrap_or(0);
             if !found.is_dir() && Duration::new(seconds, nanos) < before {
-                self.add(found, known_versions::version(path, found));
+                self.add(known_versions::version(path, found));
             }
             true
         });
