@@ -27,9 +27,7 @@ pub fn lines(data: &[u8]) {
         }
         command(&String::from_utf8_lossy(line));
     }
-    while receiver.take().is_some() {
-        receiver.committed();
-    }
+    receiver.committed();
     receiver.report(now);
     receiver.behind(now, Duration::from_secs(1));
 }

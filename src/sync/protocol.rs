@@ -4,7 +4,7 @@
 //! then sends a [`ChangeBatch`] whenever something has changed. The receiver fetches the files
 //! themselves with rsync, and reports what has arrived in a [`ReceiverReport`].
 //!
-//! If both releases know cuts, the owner only says that changes are due. The receiver then sends a
+//! The owner first only says that changes are due. The receiver then sends a
 //! [`CutRequest`] after each batch that it has staged, until the owner allows the commit.
 //!
 //! The protocol is compatible between successive releases: fields are only added, and unknown
@@ -40,7 +40,7 @@ pub(super) struct Hello {
     pub(super) shared: Generation,
     /// A person has moved the group away from the receiver, though its copy may be the better one.
     pub(super) yields: bool,
-    /// The receiver's release asks for cuts, and compares what diverged copies have written.
+    /// The receiver asks for cuts, and compares what diverged copies have written. 0.4.0 needs it.
     pub(super) cuts: bool,
 }
 

@@ -347,6 +347,10 @@ impl ReceiverShared {
                 return Err(msg!(sync_settings_differ, key, theirs, ours));
             }
         }
+        if welcome.layout.is_none() {
+            // It would never answer a request for a cut.
+            return Err(msg!(sync_unexpected_answer, answer = String::from_utf8_lossy(line)));
+        }
         let is_image = self.check_history(&welcome)?;
         let own = self.copy.recorder.replica();
         let mut trust = OwnerTrust::of(&welcome, &own);
@@ -355,7 +359,6 @@ impl ReceiverShared {
         *lock(&self.copy.layout) = welcome.layout.clone();
         *lock(&self.owner) = Some(Arc::clone(output));
         let mut state = lock(&self.state);
-        state.takes_cuts = welcome.layout.is_some();
         state.connected(Instant::now());
         if welcome.replica.is_none() {
             let has_history = own.generation != Generation::default();

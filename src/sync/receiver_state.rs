@@ -7,7 +7,6 @@ use latido_core::replica::Replica;
 use latido_core::time::Duration as Span;
 use latido_messages::{Message, MessageTable, msg};
 use latido_platform::backoff::Backoff;
-use std::collections::VecDeque;
 use std::time::{Duration, Instant};
 
 /// The owner sends a batch every 2 s. Its last one is outdated after this time.
@@ -18,8 +17,6 @@ const GRACE_PERIOD: Duration = Duration::from_secs(10);
 const AGAIN: Backoff = Backoff::millis(1000, 300_000);
 /// If only some files failed, the retry delay is at most `comparison time * SHARE.0 + SHARE.1`.
 const SHARE: (u32, Duration) = (20, Duration::from_secs(5));
-/// The most queued entries. Beyond that, a full comparison replaces the queue.
-const WAITING_MAX: usize = 16 * ENTRIES_MAX;
 /// The back-off between repairs of repeated local changes.
 const REPAIRS: Backoff = Backoff::millis(250, 60_000);
 
@@ -70,8 +67,6 @@ pub(super) struct ReceiverState {
     needs: u64,
     covers: u64,
     covered: u64,
-    /// The owner's release takes cuts.
-    pub(super) takes_cuts: bool,
     /// The owner has changes to ask for.
     is_due: bool,
     /// The latest request for a cut, and its answer.
@@ -87,9 +82,7 @@ pub(super) struct ReceiverState {
     repair_pause: Duration,
     /// The amount that the current comparison has yet to fetch.
     left: Amount,
-    waiting: VecDeque<ChangeBatch>,
-    entries: usize,
-    /// The numbers of the last batch taken from the queue, and of the last one committed.
+    /// The numbers of the last batch that was staged, and of the last one committed.
     taken: u64,
     arrived: u64,
     /// Changes were skipped, so a comparison is required.
@@ -129,7 +122,6 @@ impl ReceiverState {
             needs: 1,
             covers: 0,
             covered: 0,
-            takes_cuts: false,
             is_due: false,
             ticket: 0,
             cut: CutProgress::Overtaken,
@@ -139,8 +131,6 @@ impl ReceiverState {
             repair_at: now,
             repair_pause: REPAIRS.first,
             left: Amount::default(),
-            waiting: VecDeque::new(),
-            entries: 0,
             taken: 0,
             arrived: 0,
             needs_comparison: false,
@@ -162,7 +152,6 @@ impl ReceiverState {
         (self.is_connected, self.cut) = (true, CutProgress::Overtaken);
         self.unreached = None;
         (self.taken, self.arrived) = (0, 0);
-        self.forget_waiting();
         (self.needs_comparison, self.blocked) = (false, false);
         (self.reaches, self.reported) = (None, None);
         self.needs_comparison(now);
@@ -189,11 +178,6 @@ impl ReceiverState {
         self.unreached = Some((since, why));
     }
 
-    fn forget_waiting(&mut self) {
-        self.waiting.clear();
-        self.entries = 0;
-    }
-
     /// Processes a batch from the owner.
     pub(super) fn heard(&mut self, mut batch: ChangeBatch, now: Instant) {
         self.heard = Some(now);
@@ -203,10 +187,7 @@ impl ReceiverState {
         (self.files, self.bytes) = (batch.files, batch.bytes);
         self.by_content |= batch.by_content;
         if batch.whole || batch.by_content {
-            // Interrupt only with cuts: release 0.2.0 expects a report for each started comparison.
-            if self.takes_cuts {
-                self.cut = CutProgress::Overtaken;
-            }
+            self.cut = CutProgress::Overtaken;
             self.needs_comparison(now);
         }
         if let Some(accounts) = batch.accounts.take() {
@@ -220,7 +201,6 @@ impl ReceiverState {
                 self.taken = batch.number;
                 self.cut = CutProgress::Stage(Box::new(batch));
             }
-            None if batch.number > 0 => self.enqueue(batch, now),
             _ => {}
         }
     }
@@ -239,33 +219,6 @@ impl ReceiverState {
         }
     }
 
-    /// Keeps a batch of an owner that takes no cuts.
-    fn enqueue(&mut self, batch: ChangeBatch, now: Instant) {
-        self.entries += batch.entries.len();
-        self.waiting.push_back(batch);
-        if self.entries > WAITING_MAX {
-            self.taken = self.waiting.back().map_or(self.taken, |last| last.number);
-            self.forget_waiting();
-            self.needs_comparison = true;
-            self.needs_comparison(now);
-        }
-    }
-
-    /// Takes the next batch, merged with the following ones if they are small.
-    pub(super) fn take(&mut self) -> Option<ChangeBatch> {
-        let mut all = self.waiting.pop_front()?;
-        while let Some(next) = self.waiting.front()
-            && all.entries.len() + next.entries.len() <= ENTRIES_MAX
-        {
-            let next = self.waiting.pop_front().unwrap_or_default();
-            all.entries.extend(next.entries);
-            (all.number, all.size) = (next.number, all.size.saturating_add(next.size));
-        }
-        self.entries = self.entries.saturating_sub(all.entries.len());
-        self.taken = all.number;
-        Some(all)
-    }
-
     pub(super) fn next(&mut self, now: Instant) -> ReceiverTask {
         if !self.is_connected {
             return ReceiverTask::Wait(FRESH);
@@ -273,12 +226,7 @@ impl ReceiverState {
         if now >= self.compare_at {
             return ReceiverTask::Compare(self.by_content);
         }
-        if self.blocked {
-            // The next comparison finds these changes too.
-            self.taken = self.waiting.back().map_or(self.taken, |last| last.number);
-            self.forget_waiting();
-        }
-        if !self.waiting.is_empty() || self.is_due && !self.needs_comparison {
+        if self.is_due && !self.needs_comparison {
             return ReceiverTask::Follow;
         }
         let repairs = self.local.is_some() && !self.blocked;
@@ -329,7 +277,7 @@ impl ReceiverState {
     /// This copy's record, if it has all announced changes.
     pub(super) fn reached(&self) -> Option<Replica> {
         let sound = self.covered == self.needs && !self.needs_comparison && self.trouble.is_none();
-        let has_all = self.waiting.is_empty() && self.deferred().files == 0;
+        let has_all = self.deferred().files == 0;
         self.reaches.filter(|_| has_all && sound && !self.needs_repair())
     }
 
@@ -379,7 +327,7 @@ impl ReceiverState {
     pub(super) fn committed(&mut self) -> ReceiverReport {
         if !self.needs_comparison && self.trouble.is_none() {
             self.arrived = self.taken;
-            if self.last && self.waiting.is_empty() && self.deferred().files == 0 {
+            if self.last && self.deferred().files == 0 {
                 // Clear the backlog now: a takeover reports it, and the owner may die before
                 // updating it.
                 (self.oldest, self.files, self.bytes) = (None, 0, 0);

@@ -28,8 +28,8 @@ const STEP_BYTES: u64 = 256 << 20;
 pub(crate) trait CompareHooks {
     /// Reports the amount left to fetch.
     fn progress(&self, left: Amount);
-    /// The local files are going to be changed. `doubtful`: the owner may have lost some.
-    fn overwrites(&self, doubtful: bool);
+    /// The local files are going to be changed.
+    fn overwrites(&self);
     /// Commits what is staged, even though the owner never had exactly that state.
     fn commit_early(&self, applier: &mut Applier<'_>) -> Result<(), RsyncError>;
 }
@@ -51,8 +51,6 @@ struct CompareTotals {
     deleted: u64,
     /// The deletions that nobody has observed.
     unexplained: HeldFiles,
-    /// A file that the owner may have lost would be replaced or deleted.
-    doubtful: bool,
     /// The space figures of each disk, by device number.
     disks: BTreeMap<u64, DiskRoom>,
     /// The local versions that the owner has had.
@@ -130,7 +128,7 @@ impl Applier<'_> {
         }
         self.sample.merge(self.roots(), std::mem::take(&mut totals.sample));
         let is_backup = self.copy.recorder.with(|it| it.sample.clone()).has_reverted();
-        hooks.overwrites(totals.doubtful);
+        hooks.overwrites();
         let has_no_records = lock(&self.copy.trust).owner.is_none();
         if is_backup || has_no_records && totals.counts.is_mass_deletion(totals.deleted, false) {
             self.caution = Caution::All;
@@ -291,7 +289,6 @@ impl Applier<'_> {
         }
         let new = (!is_gone).then(|| (item.bytes, item.modified.unwrap_or(meta.mtime())));
         let provenance = self.provenance(path, meta, new);
-        totals.doubtful |= provenance == Provenance::MaybeLost;
         totals.counts.deleted_bytes += if is_gone { meta.len() } else { 0 };
         totals.deleted += u64::from(is_gone);
         // Files created by the losing side of a split brain are saved without confirmation.

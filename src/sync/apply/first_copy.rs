@@ -38,7 +38,7 @@ impl Applier<'_> {
         if !is_empty || self.copy.recorder.replica().integrity.is_whole() {
             return Ok(false);
         }
-        receiver.overwrites(false);
+        receiver.overwrites();
         self.stage.unstage(root);
         self.stage.removals.retain(|path, _| !path.starts_with(root));
         replace_file(&mark, b"", 0o600, Durability::PowerCut).map_err(|it| fault_of(&it, root))?;

@@ -15,8 +15,8 @@ use rustix::fd::AsFd;
 use std::path::PathBuf;
 use std::time::{Duration, Instant};
 
-/// An owner that takes no cuts announces a change within this time.
-const ANNOUNCED: Duration = Duration::from_millis(600);
+/// The longest sleep while an answer to a request for a cut is pending.
+const ANSWER_POLL: Duration = Duration::from_millis(600);
 
 impl ReceiverShared {
     /// The thread's main loop.
@@ -76,11 +76,6 @@ impl ReceiverShared {
     /// The next batch to stage, or `None` if the stage may be committed. `has_cut`: nothing has
     /// been staged since the owner's last batch.
     fn next_batch(&self, has_cut: bool) -> Result<Option<ChangeBatch>, RsyncError> {
-        if !lock(&self.state).takes_cuts {
-            // A release without cuts: each batch is committed by itself.
-            let mut state = lock(&self.state);
-            return state.request_cut().map(|_| state.take()).ok_or(RsyncError::Halted);
-        }
         let Some(ticket) = lock(&self.state).request_cut() else { return Err(RsyncError::Halted) };
         self.report(ReceiverReport {
             request: Some(CutRequest { ticket, has_cut }),
@@ -90,7 +85,7 @@ impl ReceiverShared {
             self.work.clear();
             let progress = lock(&self.state).cut_progress();
             match progress {
-                CutProgress::Pending => self.halt.wait(Some(self.work.as_fd()), ANNOUNCED),
+                CutProgress::Pending => self.halt.wait(Some(self.work.as_fd()), ANSWER_POLL),
                 CutProgress::Stage(batch) => return Ok(Some(*batch)),
                 CutProgress::Commit => return Ok(None),
                 CutProgress::Overtaken => break,
@@ -228,12 +223,8 @@ impl CompareHooks for ReceiverShared {
         self.report(progress);
     }
 
-    fn overwrites(&self, doubtful: bool) {
+    fn overwrites(&self) {
         let copy = &self.copy;
-        if doubtful && !lock(&self.state).takes_cuts {
-            // Wait for the owner's next batch, which explains its most recent deletions.
-            self.halt.wait(None, ANNOUNCED);
-        }
         let (owner, own) = (lock(&copy.trust).owner, copy.recorder.replica());
         let is_newer = owner.is_some_and(|owner| !owner.generation.contains(&own.generation));
         if is_newer && own.integrity == Integrity::Damaged {

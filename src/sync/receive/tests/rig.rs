@@ -1,5 +1,7 @@
-//! A mock owner on the same machine. Like an old release, it sends no generation record.
-use crate::protocol::{ChangeBatch, ChangeEntry, Hello, ReceiverReport, Welcome};
+//! A mock owner on the same machine. It sends no generation record.
+use crate::protocol::{
+    ChangeBatch, ChangeEntry, CutSignal, Hello, OwnerLayout, ReceiverReport, Welcome,
+};
 use crate::receive::{OwnerLink, Receiver};
 use crate::record::RecordWriter;
 use latido_config::FileSync;
@@ -59,6 +61,8 @@ struct Owner {
     reports: Mutex<Vec<ReceiverReport>>,
     /// The pipe to the receiver, once it has connected.
     down: Mutex<Option<File>>,
+    /// The changes that the receiver has yet to ask for. It is locked before `down`.
+    due: Mutex<ChangeBatch>,
 }
 
 impl Owner {
@@ -72,10 +76,20 @@ impl Owner {
         let down = OpenOptions::new().write(true).open(session.join("down"))?;
         write(self.down.lock().expect("no panic").insert(down), welcome)?;
         for line in lines {
-            let report = serde_json::from_str(&line).expect("a report");
+            let report: ReceiverReport = serde_json::from_str(&line).expect("a report");
+            let request = report.request;
             self.reports.lock().expect("no panic").push(report);
+            let Some(request) = request else { continue };
+            let mut due = self.due.lock().expect("no panic");
+            let signal = if due.entries.is_empty() { CutSignal::Commit } else { CutSignal::Stage };
+            let signal = Some(signal(request.ticket));
+            self.send(&ChangeBatch { signal, ..std::mem::take(&mut *due) })?;
         }
         Ok(())
+    }
+
+    fn send(&self, batch: &ChangeBatch) -> io::Result<()> {
+        write(self.down.lock().expect("no panic").as_mut().expect("connected"), batch)
     }
 }
 
@@ -128,7 +142,9 @@ impl Rig {
                 let owner = Arc::clone(&owner.lock().expect("no panic"));
                 let paths = sync.paths.iter().map(|path| path.as_path().into()).collect();
                 let (exclude, unseen) = (sync.exclude.clone(), unseen.exists());
-                let welcome = Welcome { term: TERM, paths, exclude, unseen, ..Welcome::default() };
+                let layout = Some(OwnerLayout::default());
+                let welcome =
+                    Welcome { term: TERM, layout, paths, exclude, unseen, ..Welcome::default() };
                 // Ignore the result: serving fails if the receiver has gone meanwhile.
                 std::thread::spawn(move || owner.serve(Path::new(&session), &welcome));
             }
@@ -164,15 +180,12 @@ impl Rig {
     pub(super) fn send(&self, entries: Vec<ChangeEntry>) {
         let mut number = self.number.lock().expect("no panic");
         *number += 1;
-        let news = ChangeBatch {
-            number: *number,
-            files: entries.len() as u64,
-            entries,
-            ..ChangeBatch::default()
-        };
         let owner = self.owner();
-        let mut down = owner.down.lock().expect("no panic");
-        write(down.as_mut().expect("connected"), &news).expect("heard");
+        let mut due = owner.due.lock().expect("no panic");
+        due.entries.extend(entries);
+        (due.number, due.files) = (*number, due.entries.len() as u64);
+        let (signal, files) = (Some(CutSignal::Due), due.files);
+        owner.send(&ChangeBatch { signal, files, ..ChangeBatch::default() }).expect("heard");
     }
 
     fn owner(&self) -> Arc<Owner> {
