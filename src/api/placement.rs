@@ -20,7 +20,7 @@ pub struct NodeRank {
     /// Why an order to send the group there would be refused.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub objection: Option<String>,
-    /// Its version, if that differs from the reporting node's; `older` for 0.2.0 and before.
+    /// Its version, if that differs from the reporting node's.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub other_version: Option<String>,
 }

@@ -346,10 +346,9 @@ impl TickleLoop {
             if std::mem::replace(&mut peer.destinations, destinations) != peer.destinations {
                 peer.exchange.greet();
             }
-            let mut ranks = groups.iter().filter_map(|group| rank_of(group, &peer.name));
             peer.should_answer = node.is_heard()
                 && !peer.destinations.is_empty()
-                && ranks.any(|rank| rank.other_version.is_none());
+                && groups.iter().any(|group| rank_of(group, &peer.name).is_some());
         }
     }
 

@@ -162,12 +162,6 @@ impl Cluster {
         self.peers.piece()
     }
 
-    /// Whether the frames of `node` carry its heartbeat times, so that a slow heartbeat is not
-    /// taken for a failure.
-    pub fn tells_its_times(&self, node: NodeId) -> bool {
-        self.peers.tells_its_times(node)
-    }
-
     /// Whether `node` has another configuration, whose `dead` is not known yet.
     pub fn waits_for_times(&self, node: NodeId) -> bool {
         self.cx().peers.waits_for_times(node)

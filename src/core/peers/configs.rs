@@ -65,8 +65,6 @@ pub(super) struct PeerConfigs {
     pub(super) piece: ConfigTextPiece,
     /// The groups that each peer has released although their stop failed.
     pub(super) left: [GroupSet; VOTERS_MAX],
-    /// Nodes whose release describes its configuration in frames.
-    pub(super) describing: NodeSet,
 }
 
 /// A peer's configuration, while it differs from ours.
@@ -163,7 +161,6 @@ impl PeerTable {
         if !peer.is_newest(header) {
             return;
         }
-        self.configs.describing.set(node, tail.is_some());
         self.configs.left[node.index()] = left;
         let differs = self.presence(cx).shows_another(node);
         let theirs = &mut self.configs.theirs[node.index()];
@@ -209,11 +206,6 @@ impl PeerTable {
         let ConfigTextPiece { from, len, at, bytes } = &self.configs.piece;
         let piece = Piece { len: *len, at: *at, bytes };
         from.filter(|_| !bytes.is_empty()).map(|from| (from, piece))
-    }
-
-    /// Whether the node's release sends its heartbeat times.
-    pub(crate) fn tells_its_times(&self, node: NodeId) -> bool {
-        self.configs.describing.contains(node)
     }
 }
 

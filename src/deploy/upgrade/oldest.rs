@@ -3,7 +3,6 @@ use super::plan::MachineUpgrade;
 use crate::console::localized;
 use crate::members::{ClusterMember, MemberRole};
 use latido_api::report::Report;
-use latido_core::io::version::NodeVersion;
 use latido_messages::msg;
 
 /// The oldest release that a node may come from, or go back to.
@@ -14,12 +13,12 @@ const OLDEST: [u8; 3] = [0, 4, 0];
 fn is_too_old(version: &str) -> bool {
     let numbers = version.trim_start_matches("latido ").split(['.', '-', '+', ' ']).take(3);
     let numbers: Result<Vec<u8>, _> = numbers.map(str::parse).collect();
-    version == latido_api::versions::word(NodeVersion::Unsaid)
-        || numbers.is_ok_and(|it| it.len() == 3 && it[..] < OLDEST[..])
+    // A node of 0.4.0 reports a peer that sends no version as `older`.
+    version == "older" || numbers.is_ok_and(|it| it.len() == 3 && it[..] < OLDEST[..])
 }
 
 fn oldest() -> String {
-    latido_api::versions::word(NodeVersion::Numbers(OLDEST))
+    OLDEST.map(|number| number.to_string()).join(".")
 }
 
 /// Refuses a new program of this `version` if it is too old.
