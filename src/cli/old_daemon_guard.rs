@@ -1,10 +1,11 @@
 //! Protection against a keepalived, ucarp or Heartbeat that manages one of Latido's addresses.
 use latido_api::Client;
 use latido_config::ConfigSource;
-use latido_engine::{Adoption, supervisor};
+use latido_engine::supervisor;
 use latido_import::load_without_keys;
 use latido_inspect::old_daemons::{OldDaemon, OldProgram, conflict};
 use latido_messages::{Message, msg};
+use latido_node::run_dir::Adoption;
 use latido_platform::threads;
 use std::path::Path;
 use std::time::{Duration, Instant};

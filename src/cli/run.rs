@@ -156,8 +156,9 @@ pub(super) fn engine(args: &RunArgs) -> ExitCode {
     let _shown = show(args, ProcessRole::Engine);
     // If the file is missing because it is being replaced, use the saved copy of the active
     // configuration.
-    let source =
-        args.source().or_else(|error| latido_engine::kept_source(&args.runtime_dir).ok_or(error));
+    let source = args
+        .source()
+        .or_else(|error| latido_node::run_dir::last_good::source(&args.runtime_dir).ok_or(error));
     let source = match source {
         Ok(source) => source,
         Err(error) => {

@@ -31,6 +31,7 @@ pub mod line;
 mod loading;
 mod locate;
 mod mac;
+pub mod membership;
 mod migrate;
 pub mod monitor;
 mod monitoring;

@@ -25,9 +25,9 @@ impl RunningNode {
 
     /// Like [`RunningNode::at`], for a caller that has its status.
     pub fn with_status(runtime_dir: &Path, status: Report) -> RunningNode {
-        let source = latido_engine::kept_source(runtime_dir)
+        let source = latido_node::run_dir::last_good::source(runtime_dir)
             .unwrap_or_else(|| latido_config::source_of(&status.config.source));
-        let config = latido_engine::active_config(&source, runtime_dir);
+        let config = latido_node::run_dir::last_good::active_config(&source, runtime_dir);
         RunningNode { status, source, config, runtime_dir: runtime_dir.to_owned() }
     }
 

@@ -4,6 +4,7 @@
 //!
 #![cfg_attr(doc, doc = include_str!("assumptions.md"))]
 
+pub mod announce;
 pub mod backoff;
 pub mod bpf;
 pub mod calendar;
@@ -39,6 +40,7 @@ pub mod neighbour_query;
 pub mod netlink;
 pub mod other_daemons;
 pub mod output;
+pub mod output_reader;
 pub mod packet;
 pub mod panic;
 pub mod password;
@@ -59,6 +61,7 @@ pub mod slew;
 pub mod supervised;
 pub mod sysctl;
 pub mod systemd;
+pub mod systemd_jobs;
 pub mod tap;
 pub mod terminal;
 pub mod thread;

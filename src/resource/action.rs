@@ -2,16 +2,16 @@
 //! output in the log.
 use super::events::log_warning;
 use super::kinds;
-use super::output_reader::OutputReader;
-use super::prerequisites::{QUEUED_START, end_waits};
 use super::script::{ScriptKind, ScriptStatus, knows_status, omits_status};
 use super::stop_wait::ServiceStop;
 use super::systemd::{SystemdService, hold_at_shutdown};
 use super::worker::{ScriptAbort, Worker};
 use latido_config::Resource;
 use latido_messages::{Message, msg};
+use latido_platform::output_reader::OutputReader;
 use latido_platform::process::{Child, ChildExit, Launch, spawn_as};
 use latido_platform::process_tree::WatchedProcess;
+use latido_platform::systemd_jobs::{QUEUED_START, end_waits};
 use log::{Level, debug, info};
 use rustix::fd::{AsFd, OwnedFd};
 use std::io;

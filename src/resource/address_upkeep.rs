@@ -7,7 +7,6 @@
 //! announced or defended, although the deadline is still extended. If this thread stalls between
 //! the check and the renewal, the lease gate blocks the address and the next turn removes it.
 use super::address::{AddressPlan, lifetime};
-use super::announce;
 use super::claim::{self, RivalClaim};
 use super::events::{kernel_error, log_error, log_warning};
 use super::held_address::{HeldAddress, Missing, NEVER, REFRESH, culprit};
@@ -19,6 +18,7 @@ use latido_config::Rule;
 use latido_core::id::GroupId;
 use latido_core::time::Instant;
 use latido_messages::{Message, msg};
+use latido_platform::announce;
 use latido_platform::neighbour::AddressHolder;
 use latido_platform::netlink::{IfAddress, Interface, NetlinkMonitor, NetlinkSocket};
 use latido_platform::process::wait_readable;

@@ -1,10 +1,10 @@
 //! A floating address that this node should hold, and its timers.
 use super::address::AddressPlan;
-use super::announce::AGAIN;
 use super::claim::AddressClaims;
 use super::listeners::Subscription;
 use super::neighbour_check::NeighbourCheck;
 use latido_messages::{Message, msg};
+use latido_platform::announce::AGAIN;
 use latido_platform::clock;
 use std::time::Duration;
 

@@ -12,7 +12,6 @@ mod action;
 mod address;
 mod address_events;
 mod address_upkeep;
-mod announce;
 mod claim;
 mod commands;
 mod definition;
@@ -32,7 +31,6 @@ mod native;
 mod neighbour_check;
 mod ocf;
 mod orders;
-mod output_reader;
 mod outside_daemon;
 mod own_address;
 mod pacemaker;
@@ -68,7 +66,6 @@ mod tests;
 pub use address::OwnAddress;
 pub use address::adopt_addresses;
 pub use address::{cards_in_subnet, home_card};
-pub use announce::send as announce;
 pub use commands::commands_of;
 pub use definition::{ResourceDefinition, definitions};
 pub use environment::environment;
@@ -79,7 +76,6 @@ pub use leftover::{Leftovers, is_same};
 pub use native::act;
 pub use ocf::described;
 pub use orders::Orders;
-pub use output_reader::{OutputReader, read_on};
 pub use own_address::{ExpectedAddress, ExpectedAddresses};
 pub use pacemaker::{CrmView, answer};
 pub use partial_change::{GroupChange, GroupChanger};
@@ -87,7 +83,7 @@ pub use preflight::{
     find_own_address, has_addresses_of, missing, own_address, own_address_among, processes_of,
     refuse_own, started_at_boot,
 };
-pub use prerequisites::{QUEUED_START, end_waits, is_rebooting, prepare_units};
+pub use prerequisites::prepare_units;
 pub use promotable::Roles;
 pub use readiness::{Obstacle, notify_obstacle, obstacles, server_check_obstacle};
 pub use recover::RepeatedFailure;
@@ -336,7 +332,7 @@ impl Resources {
 
     /// Keeps the latest output of services in `dir` after their scripts exit. A separate process
     /// reads it, and survives the engine. The running program must have the command `output` (see
-    /// [`read_on`]). Only the first call has an effect.
+    /// [`latido_platform::output_reader`]). Only the first call has an effect.
     pub fn keep_output(&self, dir: &Path) {
         let _ = self.shared.outputs.set(dir.to_owned());
         let runtime = dir.parent().unwrap_or(dir);

@@ -4,9 +4,9 @@
 //! from the address: with an ordinary ARP request, which every host must process (RFC 826), and a
 //! ping. The echo reply follows the neighbour's ARP entry, so receiving it proves the update.
 use super::address::{AddressPlan, on_link};
-use super::announce::ArpSender;
 use super::listeners::{HeardFrame, Subscription};
 use latido_messages::{Message, msg};
+use latido_platform::announce::ArpSender;
 use latido_platform::neighbour::AddressHolder;
 use latido_platform::netlink::NetlinkSocket;
 use latido_platform::packet;

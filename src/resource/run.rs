@@ -1,10 +1,10 @@
 //! Foreground programs: started, monitored and stopped without a script.
 use super::events::log_warning;
-use super::output_reader::OutputReader;
 use super::worker::{ScriptAbort, Worker};
 use latido_config::{Resource, RunSpec};
 use latido_messages::{Message, msg};
 use latido_platform::output::ScriptOutput;
+use latido_platform::output_reader::OutputReader;
 use latido_platform::process::{Child, ChildExit, Launch, spawn_as, wait_readable};
 use latido_platform::user::User;
 use latido_platform::{permissions, user_program};

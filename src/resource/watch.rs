@@ -7,7 +7,6 @@ use super::kinds;
 use super::liveness::{
     CONFIRM, LastStatus, Liveness, SeenRunning, StatusRecord, StatusSource, evaluate,
 };
-use super::output_reader::OutputReader;
 use super::preflight::family_name;
 use super::recover::Restarts;
 use super::script::unit_of;
@@ -21,6 +20,7 @@ use latido_config::{Monitoring, Resource, ResourceSpec, Stray};
 use latido_messages::{Message, msg};
 use latido_platform::clock;
 use latido_platform::output::ScriptOutput;
+use latido_platform::output_reader::OutputReader;
 use latido_platform::process::Child;
 use latido_platform::process_list::ListedProcess;
 use latido_platform::process_tree::{Family, WatchedProcess};

@@ -100,7 +100,7 @@ fn send(request: &SendArpArgs) -> std::io::Result<()> {
         if number > 0 {
             std::thread::sleep(request.interval);
         }
-        latido_resource::announce(&socket, link.index, mac, request.address, &mut kernel)?;
+        latido_platform::announce::send(&socket, link.index, mac, request.address, &mut kernel)?;
     }
     Ok(())
 }

@@ -28,11 +28,11 @@ pub struct ComposeSurvey {
     pub warnings: Vec<Message>,
     /// The images and mounts that a start would use, each with the message to show if the owner's
     /// differs.
-    pub images: Vec<(ImageNote, Message)>,
+    pub(crate) images: Vec<(ImageNote, Message)>,
     /// The Compose file's note, with the message to show if the owner's file differs.
-    pub file: Option<(ImageNote, Message)>,
+    pub(crate) file: Option<(ImageNote, Message)>,
     /// The file, the images and the mounts of the containers, if they run here.
-    pub running: Vec<ImageNote>,
+    pub(crate) running: Vec<ImageNote>,
     /// The TCP ports that it publishes.
     pub ports: Vec<std::net::SocketAddr>,
 }

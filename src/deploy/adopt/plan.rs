@@ -8,9 +8,9 @@ use latido_config::{
     GroupConfig, HA_DIR, KEYS_FILE, LATIDO_TOML, NodeConfig, Rule, identity, print_all,
 };
 use latido_core::id::GroupId;
-use latido_engine::Adoption;
 use latido_import::{HostFiles, KeepalivedNode, KeepalivedVersion, convert_keepalived};
 use latido_inspect::old_daemons::OldProgram;
+use latido_node::run_dir::Adoption;
 use latido_platform::systemd;
 use std::path::Path;
 

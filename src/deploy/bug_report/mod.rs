@@ -20,12 +20,12 @@ pub struct BugReportOptions {
 
 /// The text of the report. A part that cannot be collected contains the error instead.
 pub fn collect(args: &BugReportOptions) -> String {
-    let source = latido_engine::kept_source(&args.runtime_dir)
+    let source = latido_node::run_dir::last_good::source(&args.runtime_dir)
         .or_else(|| ConfigSource::find(None, None).ok());
     let source = source.unwrap_or(ConfigSource::Latido(WITNESS_TOML.into()));
     let (mut redactor, mut sections) = (Redactor::default(), Vec::new());
     let mut files = vec![source.path().to_owned(), LATIDO_TOML.into(), WITNESS_TOML.into()];
-    files.push(args.runtime_dir.join(latido_engine::LOADED_FILE));
+    files.push(args.runtime_dir.join(latido_node::run_dir::last_good::LOADED_FILE));
     let mut texts: Vec<_> =
         files.iter().filter_map(|it| Some((it, fs::read_to_string(it).ok()?))).collect();
     let is_toml = matches!(source, ConfigSource::Latido(_));

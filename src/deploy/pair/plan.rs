@@ -293,7 +293,7 @@ impl<'a> PairPlan<'a> {
         }
         let groups: String =
             self.summaries[source].checks.iter().map(|it| format!("{}\n", it.0)).collect();
-        let path = format!("{STATE_DIR}/{}", latido_engine::REPLACEMENT_FILE);
+        let path = format!("{STATE_DIR}/{}", latido_node::run_dir::REPLACEMENT_FILE);
         self.machines[1 - source].needs(&path, &FileContents::new(&groups, 0o644))
     }
 

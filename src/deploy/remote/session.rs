@@ -151,7 +151,7 @@ impl AgentSession {
     }
 
     pub(crate) fn loaded_path(&self) -> String {
-        format!("{}/{}", self.runtime_dir, latido_engine::LOADED_FILE)
+        format!("{}/{}", self.runtime_dir, latido_node::run_dir::last_good::LOADED_FILE)
     }
 
     pub(crate) fn write(&self, path: &str, file: &FileContents) -> Result<(), String> {

@@ -9,8 +9,8 @@ use crate::init_system::InitAction;
 use crate::members::ClusterMember;
 use crate::remote::{PROGRAM, UNDO_SECONDS};
 use latido_api::versions::PREVIOUS_PROGRAM;
-use latido_engine::supervisor::NEXT_PROGRAM;
 use latido_messages::msg;
+use latido_node::run_dir::NEXT_PROGRAM;
 
 /// The runtime drop-in that starts the previous program instead of a packaged one.
 pub(crate) const FALLBACK_DROP_IN: &str = "zz-previous.conf";

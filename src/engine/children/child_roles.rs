@@ -22,7 +22,7 @@ pub fn run_child_role() -> Option<u8> {
             return Some(latido_resource::act(&action.to_string_lossy()));
         }
         // Reads what a service prints after its script has ended.
-        ("output", [file]) => latido_resource::read_on(Path::new(file)),
+        ("output", [file]) => latido_platform::output_reader::read_on(Path::new(file)),
         // Calls a program for each event.
         ("hooks", []) => hooks::call(),
         // Starts a companion's programs.

@@ -1,7 +1,6 @@
 //! The engine's side of `[[sync]]`: the settings of the companion `sync`, the generation records
 //! that are passed to the core, and how starts, stops and switchovers wait for the companion.
 use crate::state::companion_reports::CompanionReports;
-use crate::store::last_good;
 use latido_api::replica::{FileTime, RecordFile, ReplicaRecord, retire_removed_groups};
 use latido_api::{ControlReply, SyncSettings};
 use latido_config::{
@@ -10,6 +9,7 @@ use latido_config::{
 use latido_core::group_input::GroupInput;
 use latido_core::id::{GroupId, JobId, NodeId};
 use latido_messages::msg;
+use latido_node::run_dir::last_good;
 use latido_node::run_dir::{RuntimeDir, uncopied_file};
 use latido_platform::mailbox::Sender;
 use latido_platform::thread::lock;

@@ -1,8 +1,8 @@
 //! The settings of the companion `tickle`.
-use crate::store::last_good;
 use latido_api::tickle::TickleSettings;
 use latido_config::{NodeConfig, tickle_key};
 use latido_node::run_dir::RuntimeDir;
+use latido_node::run_dir::last_good;
 use latido_resource::kinds::KINDS;
 use std::net::IpAddr;
 

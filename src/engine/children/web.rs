@@ -1,11 +1,11 @@
 //! Collection of the web companion's settings: passwords, certificates and keys that only root can
 //! read. The companion receives them over its connection, because it has no permission to read the
 //! files.
-use crate::store::last_good;
 use latido_api::{ControlReply, DeskReport};
 use latido_config::{ConfigSource, NodeConfig, NotifyMethod, Tls, WebConfig, desk_key};
 use latido_messages::{Message, MessageTable, msg};
 use latido_node::run_dir::RuntimeDir;
+use latido_node::run_dir::last_good;
 use std::path::{Path, PathBuf};
 
 /// Maximum number of bytes read from a file.

@@ -14,7 +14,7 @@ use latido_api::states::StateWord;
 use latido_api::watchdog::WatchdogReport;
 use latido_api::witness_board::BoardReport;
 use latido_core::id::{GroupId, LinkId, NodeId, NodeSet};
-use latido_core::io::{Counters, LinkState, NodeState, PeerLink, Phase, Status};
+use latido_core::io::{Counters, LinkState, NodeState, PeerLink, Phase};
 use latido_core::observations::Observation;
 use latido_core::time::Duration;
 use latido_messages::{Message, MessageTable, msg};

@@ -1,6 +1,7 @@
 //! Delivery of this node's roles to the groups' notify programs.
 use super::Engine;
 use latido_core::group_input::GroupInput;
+use latido_core::io::Input;
 use latido_core::tracking::GroupRole;
 use latido_node::logging::Notice;
 

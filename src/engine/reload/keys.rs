@@ -1,6 +1,5 @@
 //! The channel that passes key changes to the event loop. Other threads read the files and wait for
 //! peers, because the event loop must not block.
-use crate::store::last_good;
 use latido_api::{ControlReply, HEARD};
 use latido_api::{ControlRequest, Order, TRIAL_TIMEOUT};
 use latido_config::{ClusterKeys, NodeConfig};
@@ -10,6 +9,7 @@ use latido_core::limits::VOTERS_MAX;
 use latido_core::seal::Keys;
 use latido_messages::Message;
 use latido_node::run_dir::RuntimeDir;
+use latido_node::run_dir::last_good;
 use latido_platform::mailbox::{Mailbox, Sender, mailbox};
 use latido_state::EngineHandle;
 use rustix::fd::{AsFd, BorrowedFd};

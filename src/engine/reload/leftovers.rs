@@ -4,12 +4,12 @@
 //! A reload records what it is about to start. A crashed daemon leaves its configuration and its
 //! groups' deadlines, so the next daemon can stop the resources that are missing from its own file.
 use super::resource_changes::twin;
-use crate::store::last_good;
 use latido_api::problems::ProblemKind;
 use latido_config::{ClusterKeys, ConfigSource, GroupConfig, NodeConfig, Resource, ResourceSpec};
 use latido_core::id::{GroupId, JobId};
 use latido_core::io::Outcome;
 use latido_messages::msg;
+use latido_node::run_dir::last_good;
 use latido_node::run_dir::{BootId, RuntimeDir};
 use latido_platform::threads;
 use latido_resource::{JobResult, Leftovers, NodeContext, Resources, is_same};

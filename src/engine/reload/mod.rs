@@ -6,7 +6,6 @@
 mod conflicts;
 pub(crate) mod keys;
 pub(crate) mod leftovers;
-pub(crate) mod membership;
 pub(crate) mod removed_groups;
 mod resource_changes;
 mod trial;
@@ -17,12 +16,12 @@ use keys::{KeyChange, KeyHandle};
 use latido_api::ControlReply;
 use latido_config::NodeConfig;
 use latido_config::lease::Silencer;
+use latido_config::membership::{membership_refusal, other_voters};
 use latido_core::id::NodeId;
 use latido_messages::msg;
 use latido_node::logging::systemd::SdNotify;
 use latido_node::run_dir::RuntimeDir;
 use latido_resource::{GroupChanger, Leftovers};
-use membership::{membership_refusal, other_voters};
 use resource_changes::ConfigChange;
 use std::sync::{Arc, Mutex};
 
@@ -84,7 +83,7 @@ impl Reload {
         }
         let new = self.load()?;
         if new == self.config {
-            crate::store::last_good::keep_file(&new.source, self.place.path());
+            latido_node::run_dir::last_good::keep_file(&new.source, self.place.path());
             let note = match new.monitor.settings.text("mon_cf") {
                 Some(file) => format!("no changes; rereading {file}"),
                 None => "no changes".to_owned(),

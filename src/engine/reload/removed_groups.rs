@@ -1,11 +1,11 @@
 //! Groups that a reload has removed. They are stopped cluster-wide, as by `latido stop --group`,
 //! because a node with the old file would start them. No administrator requested that stop, so a
 //! group is restarted if it is added again or its reload was aborted.
-use crate::store::last_good::text_file;
 use latido_api::Order;
 use latido_api::report::Report;
 use latido_config::{NodeConfig, StateFile};
 use latido_core::io::NodeState;
+use latido_node::run_dir::last_good::text_file;
 use latido_platform::backoff::Backoff;
 use latido_platform::threads;
 use latido_state::EngineHandle;

@@ -6,13 +6,13 @@
 //! is rolled back and the old configuration stays active. The next engine corrects any remaining
 //! differences, such as an address whose interface has changed.
 use super::{conflicts, removed_groups};
-use crate::store::last_good;
 use latido_api::report::{GroupReport, Report};
 use latido_api::{ControlReply, Order};
 use latido_config::{GroupConfig, NodeConfig, Resource, Rule, shown_identity};
 use latido_core::io::Phase;
 use latido_messages::msg;
 use latido_node::run_dir::RuntimeDir;
+use latido_node::run_dir::last_good;
 use latido_resource::{GroupChange, GroupChanger, Leftovers, is_same};
 use latido_state::EngineHandle;
 use std::sync::Arc;

@@ -1,12 +1,12 @@
 //! The check that an edited `latido.toml` would still load. The daemon keeps its last good
 //! configuration, but the next boot has only the file.
 use crate::state::facts::Facts;
-use crate::store::last_good::LOADED_FILE;
 use latido_api::Level;
 use latido_api::event_log::log_event;
 use latido_api::problems::ProblemKind;
 use latido_config::ConfigSource;
 use latido_messages::msg;
+use latido_node::run_dir::last_good::LOADED_FILE;
 use std::fs;
 use std::path::Path;
 use std::time::Duration;

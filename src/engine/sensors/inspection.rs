@@ -10,6 +10,7 @@ use latido_config::{Durability, NodeConfig, StateFile};
 use latido_core::observations::Observation;
 use latido_messages::{Message, msg};
 use latido_node::hooks::NotifyCall;
+use latido_node::run_dir::REPLACEMENT_FILE;
 use latido_platform::threads;
 use latido_resource::ResourceStatus;
 use latido_state::{Observations, Observer};
@@ -17,9 +18,6 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 const INTERVAL: Duration = Duration::from_secs(3);
-/// In the state directory: the groups that a replacement node has not run yet, one on each line.
-/// `latido pair` writes it.
-pub const REPLACEMENT_FILE: &str = "replacement";
 /// The free bytes and inodes that a new engine needs in the runtime directory.
 const RUNTIME_SPACE: (u64, u64) = (256 << 10, 16);
 

@@ -21,7 +21,6 @@ use crate::state::options::EngineOptions;
 use crate::state::outside::OutsideChecks;
 use crate::state::shared_threads::SharedThreads;
 use crate::store::admin_state::AdminStopWriter;
-use crate::store::adoption::Adoption;
 use crate::store::last_writer::{WriterFile, WriterRecorder};
 use crate::store::notes::{OwnedResources, note};
 use crate::store::recorder_dumps::DumpSender;
@@ -42,6 +41,7 @@ use latido_node::link_stats::StatsRecorder;
 use latido_node::logging::systemd::SdNotify;
 use latido_node::logging::{self, Logger};
 use latido_node::reachability::{Diagnoser, GuardFinding, Guards, Rival};
+use latido_node::run_dir::Adoption;
 use latido_node::run_dir::{self, RuntimeDir, SharedDeadlines};
 use latido_platform::filter::HeaderFilter;
 use latido_platform::mailbox::{Mailbox, Sender, mailbox};
@@ -185,7 +185,7 @@ impl Startup<'_> {
 impl Startup<'_> {
     /// Sets up the lease gate, and makes the resource threads wait until it covers a new interface.
     fn gate(&self, resources: &latido_resource::Resources) -> LeaseGate {
-        let open = self.adoption.unwrap_or_default().open_until();
+        let open = adoption::open_until(self.adoption.unwrap_or_default());
         let gate =
             LeaseGate::open(self.config, self.runtime.path(), open, self.logger, &self.defects);
         gate.guard(resources);
@@ -348,7 +348,7 @@ impl Startup<'_> {
         let describe = |error: io::Error| format!("cannot start a thread: {error}");
         let wishes = self.wishes(&mut cluster).map_err(describe)?;
         if let Some(adoption) = self.adoption {
-            adoption.accept(self.config, self.runtime.path(), &mut cluster)?;
+            adoption::accept(adoption, self.config, self.runtime.path(), &mut cluster)?;
         }
         let senses = (sender.clone(), observations.clone());
         // Not earlier: until they are adopted, the addresses look like the machine's own.
@@ -497,7 +497,7 @@ fn identity(
     let draw = || {
         run_dir::draw_incarnation().map_err(|error| format!("cannot get random numbers: {error}"))
     };
-    Ok(Identity { incarnation: draw()?, memory, held_until, seed: draw()?.0 })
+    Ok(Identity { incarnation: draw()?, memory, held_until, periods: &[], seed: draw()?.0 })
 }
 
 /// The previous engine's deadline for each group, read before it is overwritten.

@@ -5,14 +5,6 @@ use latido_messages::{Message, msg};
 use latido_platform::netlink::{Interface, NetlinkSocket};
 use std::net::IpAddr;
 
-/// The kinds of master interface that consume the frames arriving at their ports. A VRF does not.
-const TAKES: [&str; 4] = ["bridge", "bond", "team", "openvswitch"];
-
-/// Whether `master` receives the frames that arrive at its ports.
-pub fn takes_all(master: &Interface) -> bool {
-    master.kind.as_deref().is_some_and(|kind| TAKES.contains(&kind))
-}
-
 /// What a link uses on this machine.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum LinkInterface {
@@ -95,7 +87,7 @@ fn in_the_way(name: &str, link: Option<&Interface>, master: Option<&Interface>) 
     let Some(link) = link else {
         return Some(msg!(link_interface_missing, name));
     };
-    if let Some(master) = master.filter(|master| takes_all(master)) {
+    if let Some(master) = master.filter(|master| master.takes_all()) {
         let (kind, master) = (master.kind.as_deref().unwrap_or("bridge"), &master.name);
         return Some(msg!(link_interface_enslaved, name, kind, master));
     }

@@ -1,12 +1,13 @@
 //! The daemon's part in `latido adopt`: it takes over running groups from keepalived or Heartbeat,
 //! and claims nothing else until its peer runs Latido too.
 use latido_api::problems::ProblemKind;
-use latido_config::{Durability, NodeConfig, replace_file};
+use latido_config::NodeConfig;
 use latido_core::id::{GroupId, GroupSet};
 use latido_core::time::{Duration, Instant};
 use latido_core::{Cluster, Config, Settings};
 use latido_messages::msg;
 use latido_node::hooks::NotifyCall;
+use latido_node::run_dir::{AWAITING_PEER, Adoption, OFFER_LASTS};
 use latido_platform::clock;
 use latido_platform::threads;
 use latido_resource::kinds::KINDS;
@@ -15,70 +16,28 @@ use latido_state::EngineHandle;
 use std::path::Path;
 use std::{fs, io};
 
-/// While this file is in the state directory, the peer may be running the old daemon.
-pub const AWAITING_PEER: &str = "awaiting-peer";
-/// The file in the runtime directory with the offer's expiry, the owned groups and the pinned ones.
-const OFFER: &str = "adoption";
-const OFFER_LASTS: Duration = Duration::from_millis(120_000);
 /// An effectively unlimited `initial_dead`: ten years.
 const UNLIMITED: Duration = Duration::from_millis(3650 * 86_400_000);
 const POLL: std::time::Duration = std::time::Duration::from_millis(250);
 
-/// The groups that the old daemon has left running, offered to the next engine for adoption.
-#[derive(Clone, Copy, Debug, Default, serde::Serialize, serde::Deserialize)]
-pub struct Adoption {
-    /// The groups that run on this node.
-    pub owned: GroupSet,
-    /// The groups that must not fail back automatically.
-    pub pinned: GroupSet,
+/// Returns the owned groups, and the time until which the lease gate must pass their traffic
+/// without renewal by the event loop.
+pub(crate) fn open_until(adoption: Adoption) -> (GroupSet, Instant) {
+    (adoption.owned, clock::now() + OFFER_LASTS)
 }
 
-impl Adoption {
-    /// Writes the offer to the runtime directory. The caller must ensure that the old daemon can no
-    /// longer act.
-    ///
-    /// # Errors
-    /// The runtime directory is not writable.
-    pub fn offer(self, runtime: &Path) -> io::Result<()> {
-        let expires = (clock::now() + OFFER_LASTS).micros();
-        let text = format!("{expires} {} {}", self.owned.0, self.pinned.0);
-        fs::create_dir_all(runtime)?;
-        replace_file(&runtime.join(OFFER), text.as_bytes(), 0o600, Durability::Process)
+/// Accepts the offer. From here on, the addresses expire unless this engine renews them.
+pub(crate) fn accept(
+    adoption: Adoption,
+    config: &NodeConfig,
+    runtime: &Path,
+    cluster: &mut Cluster,
+) -> Result<(), String> {
+    if !Adoption::close(runtime) {
+        return Err("`latido adopt` has given up waiting for this start".to_owned());
     }
-
-    /// Reads the offer. Returns `None` if there is none or it has expired.
-    pub fn offered(runtime: &Path) -> Option<Adoption> {
-        let text = fs::read_to_string(runtime.join(OFFER)).ok()?;
-        let mut words = text.split(' ');
-        let expires = Instant::from_micros(words.next()?.parse().ok()?);
-        let mut groups = || words.next()?.parse().ok().map(GroupSet);
-        Some(Adoption { owned: groups()?, pinned: groups()? }).filter(|_| clock::now() < expires)
-    }
-
-    /// Closes the offer, to accept or to withdraw it. Only the first caller gets `true`.
-    pub fn close(runtime: &Path) -> bool {
-        fs::remove_file(runtime.join(OFFER)).is_ok()
-    }
-
-    /// Returns the owned groups, and the time until which the lease gate must pass their traffic
-    /// without renewal by the event loop.
-    pub(crate) fn open_until(self) -> (GroupSet, Instant) {
-        (self.owned, clock::now() + OFFER_LASTS)
-    }
-
-    /// Accepts the offer. From here on, the addresses expire unless this engine renews them.
-    pub(crate) fn accept(
-        self,
-        config: &NodeConfig,
-        runtime: &Path,
-        cluster: &mut Cluster,
-    ) -> Result<(), String> {
-        if !Adoption::close(runtime) {
-            return Err("`latido adopt` has given up waiting for this start".to_owned());
-        }
-        cluster.inherit_groups(self.owned, self.pinned);
-        Ok(latido_resource::adopt_addresses(config)?)
-    }
+    cluster.inherit_groups(adoption.owned, adoption.pinned);
+    Ok(latido_resource::adopt_addresses(config)?)
 }
 
 /// Writes the initial state files for a daemon's first engine, and returns the pending adoption

@@ -188,7 +188,7 @@ impl WriterFile {
             return;
         }
         let is_on_battery = UPS_FLAGS.iter().any(|flag| Path::new(flag).exists());
-        let is_by_hand = !is_on_battery && !latido_resource::is_rebooting();
+        let is_by_hand = !is_on_battery && !latido_platform::systemd_jobs::is_rebooting();
         let stopped = self.stopped(&ThisMachine::now(self.file.path()), is_by_hand);
         if let Err(error) = self.file.write(&stopped) {
             let why = msg!(last_writer_unsaved, path = self.file.path().display(), error);

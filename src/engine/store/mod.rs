@@ -2,7 +2,6 @@
 pub(crate) mod admin_state;
 pub(crate) mod adoption;
 pub(crate) mod downtime;
-pub(crate) mod last_good;
 pub(crate) mod last_writer;
 pub(crate) mod leases;
 pub(crate) mod notes;

@@ -89,17 +89,7 @@ impl VoterListFile {
     }
 }
 
-/// Whether a reload gives a cluster under `assume-dead` its first witness. No other change of the
-/// voters can be reloaded: this one replaces no majority by another.
-pub(crate) fn gains_witness(old: &NodeConfig, new: &NodeConfig) -> bool {
-    let (was_alone, has_one) = (old.witnesses.is_empty(), new.witnesses.len() == 1);
-    (old.rule, new.rule) == (Rule::AssumeDead, Rule::Majority)
-        && old.nodes == new.nodes
-        && was_alone
-        && has_one
-}
-
-/// After such a reload: the previous engine's state under the new list. Its groups keep running
+/// After a reload that adds the first witness: the previous engine's state under the new list. Its groups keep running
 /// for one lease, within which the voters grant them.
 pub(crate) fn carry_over(
     config: &NodeConfig,

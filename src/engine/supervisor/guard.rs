@@ -109,7 +109,7 @@ impl SupervisorHooks for LeaseGuard {
     }
 
     fn next_program(&mut self) -> Option<PathBuf> {
-        let link = self.release.runtime_dir.join(super::NEXT_PROGRAM);
+        let link = self.release.runtime_dir.join(latido_node::run_dir::NEXT_PROGRAM);
         std::fs::read_link(&link).ok().inspect(|_| _ = std::fs::remove_file(link))
     }
 

@@ -12,7 +12,7 @@ mod programs;
 mod release;
 
 pub use guard::{LeaseGuard, services};
-pub use programs::{ENGINE_INTERFACE, NEXT_PROGRAM};
+pub use programs::ENGINE_INTERFACE;
 #[allow(deprecated)]
 pub use release::release_addresses;
 pub use release::{Release, addresses, release_noted};

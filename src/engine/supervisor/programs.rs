@@ -7,8 +7,6 @@ use std::path::{Path, PathBuf};
 /// the engine's arguments, environment, exit codes or runtime files change incompatibly, and when a
 /// change of the supervisor or the unit must not wait for the next restart.
 pub const ENGINE_INTERFACE: u32 = 1;
-/// In the runtime directory: a link to the program that the engine is to run after SIGUSR2.
-pub const NEXT_PROGRAM: &str = "next-program";
 
 /// The engine's executables, kept open because a package manager may replace their files.
 #[derive(Default)]

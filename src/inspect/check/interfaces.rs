@@ -2,7 +2,6 @@
 //! netmasks and addresses.
 use super::local_machine::HostFinding;
 use latido_config::{AddressConfig, Medium, NodeConfig, ResourceSpec, suggest};
-use latido_engine::control::own_links::takes_all;
 use latido_platform::netlink::{self, Interface, Ipv4Setting, NetlinkSocket};
 use std::net::IpAddr;
 
@@ -80,7 +79,7 @@ impl LocalNetwork {
 
     /// The bridge or bond that receives this interface's traffic.
     fn above(&self, link: &Interface) -> Option<&Interface> {
-        self.by_index(link.master?).filter(|master| takes_all(master))
+        self.by_index(link.master?).filter(|master| master.takes_all())
     }
 
     /// The names of the interfaces that a configuration can use.

@@ -11,7 +11,7 @@ pub(super) fn membership(change: &ProposedChange<'_>) -> Vec<Objection> {
     let (old, new, status) = (old.config, change.new.config, &running.status);
     let refusal = if change.occasion == GuardOccasion::Check {
         let knows_peer = status.nodes.iter().chain(&status.witnesses).any(|it| it.key.is_some());
-        latido_engine::membership_refusal(old, new, knows_peer)
+        latido_config::membership::membership_refusal(old, new, knows_peer)
     } else {
         // `apply` has none of a reload's exceptions, because it could not roll them back.
         let is_same =

@@ -163,7 +163,8 @@ pub fn against_daemon<T>(
     running: Option<&RunningNode>,
     consult: impl FnOnce(&ProposedChange<'_>) -> T,
 ) -> T {
-    let loaded = running.map(|it| (it.runtime_dir.join(latido_engine::LOADED_FILE), &it.status));
+    let loaded = running
+        .map(|it| (it.runtime_dir.join(latido_node::run_dir::last_good::LOADED_FILE), &it.status));
     let loaded = loaded.map(|(file, status)| latido_config::load_draft(&file, &status.node));
     // Without a copy of the old file, as for Heartbeat's, nothing shows that a diagnostic is new.
     let diagnostics = loaded.as_ref().filter(|it| it.config.is_some());

@@ -5,12 +5,13 @@
 use super::{HookSettings, await_exit};
 use latido_config::{NodeConfig, Redacted, name_hash};
 use latido_core::tracking::GroupRole;
+use latido_platform::output_reader::OutputReader;
 use latido_platform::process::{Child, Launch, spawn_as};
+use latido_platform::systemd_jobs::{QUEUED_START, end_waits};
 use latido_platform::thread::lock;
 use latido_platform::threads;
 use latido_platform::user::User;
 use latido_platform::{permissions, user_program};
-use latido_resource::{OutputReader, QUEUED_START, end_waits};
 use serde::{Deserialize, Serialize};
 use std::io::{self, Write};
 use std::path::{Path, PathBuf};

@@ -3,10 +3,11 @@
 //! Linux answers ARP on every card for all of its addresses. A peer may thus have learned the Wi-Fi
 //! card for our wired address, and its frames would miss a socket that is bound to the wired card.
 //! An ordinary request would correct that too, but its replies could spoil our entry for the peer.
+use latido_kind::machine::is_own_address;
+use latido_platform::announce;
 use latido_platform::netlink::NetlinkSocket;
 use latido_platform::packet::PacketSocket;
 use latido_platform::threads;
-use latido_resource::{announce, is_own_address};
 use std::error::Error;
 use std::net::IpAddr;
 use std::time::Duration;
@@ -36,7 +37,7 @@ fn repeat(index: u32, peers: &[IpAddr]) -> Result<(), Box<dyn Error>> {
         let used: Vec<_> = peers.iter().filter_map(|it| source(&mut netlink, index, *it)).collect();
         for own in netlink.addresses()?.iter().filter(|it| it.index == index) {
             if own.address.is_ipv4() && is_own_address(own) && used.contains(&own.address) {
-                announce(&socket, index, mac, own.address, &mut netlink)?;
+                announce::send(&socket, index, mac, own.address, &mut netlink)?;
             }
         }
         std::thread::sleep(INTERVAL);

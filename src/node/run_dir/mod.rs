@@ -18,12 +18,15 @@
 //! | `output` | the tail of services' output after their scripts have exited |
 //! | `agents` | OCF agent attributes and group locations |
 //! | `gaps` | how long the peers were silent between two heartbeats ([`Gaps`]) |
+mod adoption;
 mod gaps;
+pub mod last_good;
 mod memory;
 mod notes;
 mod other_daemons;
 mod services;
 
+pub use adoption::{Adoption, OFFER_LASTS};
 pub use gaps::Gaps;
 pub use memory::{MEMORY_FILE_MAX, MemoryFile};
 pub use notes::{not_stopped, supervisor};
@@ -48,6 +51,14 @@ pub const DEFAULT_DIR: &str = "/run/latido";
 
 /// The default directory for state that must survive a reboot.
 pub const STATE_DIR: &str = "/var/lib/latido";
+
+/// In the state directory: while it exists, the peer may be running the old daemon.
+pub const AWAITING_PEER: &str = "awaiting-peer";
+/// In the state directory: the groups that a replacement node has not run yet, one on each line.
+/// `latido pair` writes it.
+pub const REPLACEMENT_FILE: &str = "replacement";
+/// In the runtime directory: a link to the program that the engine is to run after SIGUSR2.
+pub const NEXT_PROGRAM: &str = "next-program";
 
 /// How long to wait for an exiting engine to release the lock.
 const LOCK_TIMEOUT: Duration = Duration::from_millis(300);

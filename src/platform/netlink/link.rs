@@ -72,6 +72,11 @@ pub struct Interface {
 }
 
 impl Interface {
+    /// Whether it is a master that receives the frames that arrive at its ports. A VRF does not.
+    pub fn takes_all(&self) -> bool {
+        matches!(self.kind.as_deref(), Some("bridge" | "bond" | "team" | "openvswitch"))
+    }
+
     /// Whether the interface is of a kind that VPNs use.
     pub fn is_vpn(&self) -> bool {
         let kinds = ["tun", "wireguard", "amneziawg", "ovpn", "ovpn-dco", "xfrm", "vti", "vti6"];

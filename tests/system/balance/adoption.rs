@@ -4,7 +4,7 @@ use super::client::assert_alive;
 use super::site::{Site, WEB, eventually, lan_servers};
 use crate::world::{NODES, uml};
 use latido_core::id::GroupSet;
-use latido_engine::Adoption;
+use latido_node::run_dir::Adoption;
 
 const CONF: &str = "vrrp_instance web {
   interface eth0

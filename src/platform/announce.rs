@@ -1,5 +1,5 @@
 //! Address announcements to the neighbours (gratuitous ARP, unsolicited NA), and queries to them.
-use latido_platform::{neighbour, netlink, packet};
+use crate::{neighbour, netlink, packet};
 use smoltcp::phy::ChecksumCapabilities;
 use smoltcp::wire::{
     ArpOperation, ArpPacket, ArpRepr, EthernetAddress, EthernetFrame, EthernetProtocol,
@@ -10,7 +10,7 @@ use std::io;
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr};
 
 /// The delays of the repetitions after the first announcement, in microseconds.
-pub(super) const AGAIN: [u64; 3] = [100_000, 1_000_000, 5_000_000];
+pub const AGAIN: [u64; 3] = [100_000, 1_000_000, 5_000_000];
 /// The link-local all-nodes multicast address (RFC 4291).
 const ALL_NODES: Ipv6Address = Ipv6Address::new(0xff02, 0, 0, 0, 0, 0, 0, 1);
 const ALL_NODES_MAC: EthernetAddress = EthernetAddress([0x33, 0x33, 0, 0, 0, 1]);
@@ -83,10 +83,13 @@ fn emit<'a>(
 
 /// The source of ARP and ICMP probes: a floating address with its interface.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) struct ArpSender {
-    pub(super) index: u32,
-    pub(super) mac: [u8; 6],
-    pub(super) address: Ipv4Addr,
+pub struct ArpSender {
+    /// The interface's index.
+    pub index: u32,
+    /// The MAC address that the frames come from.
+    pub mac: [u8; 6],
+    /// The floating address.
+    pub address: Ipv4Addr,
 }
 
 impl ArpSender {
@@ -95,7 +98,7 @@ impl ArpSender {
     ///
     /// # Errors
     /// Sending has failed.
-    pub(super) fn ask(
+    pub fn ask(
         self,
         socket: &packet::PacketSocket,
         neighbour: Ipv4Addr,
@@ -117,7 +120,7 @@ impl ArpSender {
     ///
     /// # Errors
     /// Sending has failed.
-    pub(super) fn ping(
+    pub fn ping(
         self,
         socket: &packet::PacketSocket,
         neighbour: (Ipv4Addr, [u8; 6]),
@@ -156,7 +159,7 @@ impl ArpSender {
     }
 
     /// The source and sequence number of an echo reply, if it was sent to our MAC address.
-    pub(super) fn answer(self, frame: &[u8], ident: u16) -> Option<(Ipv4Addr, u16)> {
+    pub fn answer(self, frame: &[u8], ident: u16) -> Option<(Ipv4Addr, u16)> {
         let frame = EthernetFrame::new_checked(frame).ok()?;
         // In promiscuous mode, frames for other machines arrive too.
         if frame.dst_addr() != EthernetAddress(self.mac) {

@@ -4,7 +4,7 @@
 //! die of SIGPIPE without a reader. So a small process keeps reading until all writers have exited,
 //! even after the engine and the supervisor end. It keeps the latest output in a file of bounded
 //! size.
-use latido_platform::process::{Child, spawn_to_stay, wait_readable};
+use crate::process::{Child, spawn_to_stay, wait_readable};
 use rustix::fd::{AsFd, OwnedFd};
 use rustix::fs::{Mode, OFlags};
 use rustix::io::Errno;

@@ -1,9 +1,9 @@
 //! The active configuration, saved in the runtime directory for a restarted engine. Edits to the
 //! configuration file have no effect until a reload.
+use super::RuntimeDir;
 use latido_config::{ConfigSource, Durability, NodeConfig, StateFile};
 use latido_core::wire::NameHash;
 use latido_core::{MEMORY_MAX, rename_groups};
-use latido_node::run_dir::RuntimeDir;
 use latido_platform::threads;
 use std::io;
 use std::path::{Path, PathBuf};
@@ -28,7 +28,7 @@ fn names(runtime: &RuntimeDir) -> PathBuf {
 }
 
 /// Saves `config` and the list of renamed groups for the next engine.
-pub(crate) fn replace(
+pub fn replace(
     config: &NodeConfig,
     renamed: &[(&str, &str)],
     runtime: &RuntimeDir,
@@ -40,7 +40,7 @@ pub(crate) fn replace(
 }
 
 /// The previous engine's saved state, with the current group names.
-pub(crate) fn rename(memory: Option<Vec<u8>>, runtime: &RuntimeDir) -> Option<Vec<u8>> {
+pub fn rename(memory: Option<Vec<u8>>, runtime: &RuntimeDir) -> Option<Vec<u8>> {
     let memory = memory?;
     let text = text_file(names(runtime)).load().unwrap_or_default();
     let name = |line: &str| {
@@ -59,7 +59,7 @@ pub(crate) fn rename(memory: Option<Vec<u8>>, runtime: &RuntimeDir) -> Option<Ve
 }
 
 /// Saves `config`. Must not be called from the real-time loop.
-pub(crate) fn keep(config: &NodeConfig, runtime: &RuntimeDir) -> io::Result<()> {
+pub fn keep(config: &NodeConfig, runtime: &RuntimeDir) -> io::Result<()> {
     let (file, keys) = paths(runtime);
     text_file(keys).write(&latido_config::key_file(&config.keys))?;
     let kind = match config.source {
@@ -77,7 +77,7 @@ pub(crate) fn keep(config: &NodeConfig, runtime: &RuntimeDir) -> io::Result<()> 
 
 /// Copies the configuration file to the runtime directory. The caller has just verified that the
 /// file matches the active configuration.
-pub(crate) fn keep_file(source: &ConfigSource, runtime_dir: &Path) {
+pub fn keep_file(source: &ConfigSource, runtime_dir: &Path) {
     let copy = runtime_dir.join(LOADED_FILE);
     let write =
         |bytes: Vec<u8>| latido_config::replace_file(&copy, &bytes, 0o600, Durability::Process);
@@ -105,12 +105,12 @@ pub fn source(runtime_dir: &Path) -> Option<ConfigSource> {
 }
 
 /// Whether a daemon has used this runtime directory and has not shut down cleanly.
-pub(crate) fn is_kept(runtime_dir: &Path) -> bool {
+pub fn is_kept(runtime_dir: &Path) -> bool {
     runtime_dir.join(FILE).exists()
 }
 
 /// The saved configuration, as if it had been read from `source`.
-pub(crate) fn recall(source: &ConfigSource, runtime: &RuntimeDir) -> Option<NodeConfig> {
+pub fn recall(source: &ConfigSource, runtime: &RuntimeDir) -> Option<NodeConfig> {
     active_config(source, runtime.path())
 }
 
@@ -126,7 +126,7 @@ pub fn active_config(source: &ConfigSource, runtime_dir: &Path) -> Option<NodeCo
 }
 
 /// Removes the saved copy, after a clean shutdown or a failed update.
-pub(crate) fn forget(runtime: &RuntimeDir) {
+pub fn forget(runtime: &RuntimeDir) {
     let (file, keys) = paths(runtime);
     for path in
         [file, keys, names(runtime), origin(runtime.path()), runtime.path().join(LOADED_FILE)]
@@ -138,7 +138,7 @@ pub(crate) fn forget(runtime: &RuntimeDir) {
 
 /// Logs a warning, in the background, if the file differs from the active configuration. An
 /// administrator who sees the engine restart might assume that the file was read.
-pub(crate) fn compare(config: &NodeConfig, me: usize, runtime_dir: &Path) -> io::Result<()> {
+pub fn compare(config: &NodeConfig, me: usize, runtime_dir: &Path) -> io::Result<()> {
     let (config, runtime_dir) = (config.clone(), runtime_dir.to_owned());
     let poll = move || {
         let path = config.source.path().display();
@@ -159,6 +159,6 @@ pub(crate) fn compare(config: &NodeConfig, me: usize, runtime_dir: &Path) -> io:
 }
 
 /// A file of the runtime directory that only root may read.
-pub(crate) fn text_file(path: PathBuf) -> StateFile<String> {
+pub fn text_file(path: PathBuf) -> StateFile<String> {
     StateFile::text(path, 0o600, Durability::Process)
 }
