@@ -1,8 +1,6 @@
 //! The engine's API: the client of the control socket, its requests and reports, and the files that
 //! the engine shares with its companions.
 //!
-//! Internal to `latido`, with no stable interface.
-//!
 //! Commands and companions see the engine only through this crate. Start with [`Client`] and
 //! [`report::Report`].
 pub mod address_conflicts;

@@ -1,7 +1,5 @@
 //! Load balancing with the kernel's IPVS.
 //!
-//! Internal to `latido`, with no stable interface.
-//!
 //! Other threads record facts in [`Balancer`]: which groups run here, check results, drains and the
 //! peers' states. After each change and once a second, the director thread derives the desired
 //! table from these facts (`plan`) and applies it to the kernel (`table`). The thread runs in the

@@ -1,7 +1,5 @@
 //! Health checks of servers, machines and programs.
 //!
-//! Internal to `latido`, with no stable interface.
-//!
 //! Every function runs one check, and blocks until the result or the timeout. The companions
 //! `watch`, `uplink` and `monitor` call them from threads.
 //!

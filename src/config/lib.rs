@@ -1,7 +1,5 @@
 //! Configuration loading: files → `Raw` (with line numbers) → one validated [`NodeConfig`].
 //!
-//! Internal to `latido`, with no stable interface.
-//!
 //! Higher layers read only [`NodeConfig`], which is the same whether it came from `latido.toml` or
 //! from Heartbeat's `ha.cf`, `haresources` and `authkeys`. `latido-import` parses the files of
 //! other programs, with the help of the public modules here.

@@ -1,6 +1,4 @@
 //! The containers of a Compose file, and those that services start by themselves.
-//!
-//! Internal to `latido`, with no stable interface.
 pub mod compose;
 mod driver;
 mod image_note;

@@ -1,7 +1,5 @@
 //! Latido's state machine for failure detection, quorum and the ownership of resource groups.
 //!
-//! Internal to `latido`, with no stable interface.
-//!
 //! The core has no heap, clock or I/O, so the same code runs in the daemon, in the simulator and on
 //! microcontrollers. It is deterministic, its work and memory are bounded ([`limits`]), and no
 //! input makes it panic. [The protocol](#the-protocol) defines its terms and rules.

@@ -1,16 +1,16 @@
 //! The service that runs Latido on a machine, whichever init system that has.
 use crate::console::localized;
 use crate::remote::{AgentSession, FileContents, UNDO_SECONDS};
-use latido_inspect::linked_file;
 use latido_messages::msg;
 use latido_platform::systemd;
 
-pub(crate) const UNIT: &str = linked_file(include_str!("packaging/latido.service"));
-pub(crate) const WITNESS_UNIT: &str = linked_file(include_str!("packaging/latido-witness.service"));
-pub(crate) const SYSUSERS: &str = linked_file(include_str!("packaging/sysusers.conf"));
-pub(crate) const TMPFILES: &str = linked_file(include_str!("packaging/tmpfiles.conf"));
-pub(crate) const OPENRC_SCRIPT: &str = linked_file(include_str!("packaging/latido.openrc"));
-pub(crate) const INIT_SCRIPT: &str = linked_file(include_str!("packaging/latido.init"));
+pub(crate) const UNIT: &str = include_str!("../../packaging/systemd/latido.service");
+pub(crate) const WITNESS_UNIT: &str =
+    include_str!("../../packaging/systemd/latido-witness.service");
+pub(crate) const SYSUSERS: &str = include_str!("../../packaging/sysusers.d/latido.conf");
+pub(crate) const TMPFILES: &str = include_str!("../../packaging/tmpfiles.d/latido.conf");
+pub(crate) const OPENRC_SCRIPT: &str = include_str!("../../packaging/init/latido.openrc");
+pub(crate) const INIT_SCRIPT: &str = include_str!("../../packaging/init/latido");
 
 /// What starts a machine's services.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -1,7 +1,5 @@
 //! Installation of Latido and its configuration: on machines over ssh, or on a mounted SD card.
 //!
-//! Internal to `latido`, with no stable interface.
-//!
 //! The init systems' files are included through the symbolic links in `packaging`, because a
 //! published crate contains only the files under its own directory.
 pub mod adopt;

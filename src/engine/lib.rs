@@ -1,7 +1,5 @@
 //! The real-time loop, which feeds inputs to the core and carries out its outputs.
 //!
-//! Internal to `latido`, with no stable interface.
-//!
 //! The loop is one thread that never blocks and does not allocate after start-up. Anything that can
 //! block (scripts, opening links, files, clients) runs on other threads, which report through
 //! bounded mailboxes.

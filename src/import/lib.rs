@@ -1,7 +1,5 @@
 //! Importers for the files of Heartbeat, keepalived, ldirectord, incron and lsyncd.
 //!
-//! Internal to `latido`, with no stable interface.
-//!
 //! A node can run directly from Heartbeat's files, so [`load`], which accepts either format, is
 //! here too. mon's files are parsed in `latido-config`, because the mon companion reads them.
 //!

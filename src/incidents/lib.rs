@@ -1,8 +1,6 @@
 //! The account that users get of what happened: the [`texts`] of events, the history's records, and
 //! the decisions to [`notify`].
 //!
-//! Internal to `latido`, with no stable interface.
-//!
 //! Nothing here reads a clock or does I/O, so the simulator runs it as the daemon does.
 pub mod notify;
 mod records;

@@ -2,18 +2,17 @@
 //!
 //! The profiles in `boards/NAME.toml` are compiled in. They are included through symbolic links,
 //! because a published crate contains only the files under its own directory.
-use crate::linked_file;
 use serde::Deserialize;
 use std::fs;
 use std::path::Path;
 
 const PROFILES: [&str; 6] = [
-    linked_file(include_str!("boards/pi-zero.toml")),
-    linked_file(include_str!("boards/pi-3.toml")),
-    linked_file(include_str!("boards/pi-4.toml")),
-    linked_file(include_str!("boards/pi-5.toml")),
-    linked_file(include_str!("boards/x86-laptop.toml")),
-    linked_file(include_str!("boards/qemu-virt-arm64.toml")),
+    include_str!("../../boards/pi-zero.toml"),
+    include_str!("../../boards/pi-3.toml"),
+    include_str!("../../boards/pi-4.toml"),
+    include_str!("../../boards/pi-5.toml"),
+    include_str!("../../boards/x86-laptop.toml"),
+    include_str!("../../boards/qemu-virt-arm64.toml"),
 ];
 /// The UART on pins 8 and 10 of every Raspberry Pi whose `config.txt` has its profile's lines.
 pub const PI_HEADER_PORT: &str = "/dev/ttyAMA0";

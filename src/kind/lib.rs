@@ -1,7 +1,5 @@
 //! The interface between a node and a kind of resource that lives in a crate of its own.
 //!
-//! Internal to `latido`, with no stable interface.
-//!
 //! Such a crate exports one [`KindDriver`], which `src/resource/kinds.rs` lists. Workers and the
 //! engine know the kind only through it, and through the [`KindSensor`] that it may start. Every
 //! method that a kind can do without has a default.

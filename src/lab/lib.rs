@@ -1,7 +1,5 @@
 //! A laboratory of network namespaces: nodes, a client, cables and faults on one machine.
 //!
-//! Internal to `latido`, with no stable interface.
-//!
 //! `latido demo` and the system tests both use it:
 //!
 //! ```text

@@ -1,7 +1,5 @@
 //! User-facing messages. Each is an id with arguments, rendered from a per-language catalogue.
 //!
-//! Internal to `latido`, with no stable interface.
-//!
 //! The catalogues are the [Fluent](https://projectfluent.org) files in `en/` and `es/`. [`msg!`]
 //! makes a [`Message`]; a wrong id, a wrong argument or a missing translation does not compile.
 //!

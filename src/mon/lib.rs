@@ -1,8 +1,6 @@
 //! The companion `monitor`: a cluster-aware mon, which watches any host's services and sends one
 //! alert for each failure.
 //!
-//! Internal to `latido`, with no stable interface.
-//!
 //! The engine starts it, as `latido monitor run`, if watches are configured. It is two processes,
 //! because monitors and alerts run as other users, and the process that faces the network may only
 //! ping, and must not be able to change its user:

@@ -1,8 +1,6 @@
 //! The parts that the engine drives: links, fencing devices, reachability tests, hooks, the
 //! log and the runtime directory.
 //!
-//! Internal to `latido`, with no stable interface.
-//!
 //! Nothing here decides who owns a group. The engine passes the core's outputs to these modules,
 //! and their results back to the core.
 pub mod fence;

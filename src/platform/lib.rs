@@ -1,7 +1,5 @@
 //! The Linux-specific layer: clock, netlink, packet sockets, scheduling, processes.
 //!
-//! Internal to `latido`, with no stable interface.
-//!
 #![cfg_attr(doc, doc = include_str!("assumptions.md"))]
 
 pub mod announce;

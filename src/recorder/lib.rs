@@ -1,8 +1,6 @@
 //! The flight recorder: the core's inputs and outputs, as they happened, so that the last minutes
 //! before a takeover can be looked at and replayed.
 //!
-//! Internal to `latido`, with no stable interface.
-//!
 //! [`RecordedCluster`] wraps a node and records its steps in two fixed-size buffers. Each starts
 //! with a snapshot of the node. When one is full the other is overwritten, so a full buffer of
 //! history remains. A [`Dump`] is a file with both. [`replay`](Dump::replay) feeds its inputs to a

@@ -1,6 +1,4 @@
 //! The decisions of file replication, without I/O. The companion `sync` and the simulator run them.
-//!
-//! Internal to `latido`, with no stable interface.
 pub mod cut;
 pub mod file;
 pub mod rewind;

@@ -1,7 +1,5 @@
 //! Starting, stopping and probing of resources, outside the engine's thread.
 //!
-//! Internal to `latido`, with no stable interface.
-//!
 //! Each group has a worker thread that runs its jobs in sequence. A stop aborts a running start or
 //! probe, and cannot be aborted itself. Another thread, the keeper, renews and announces the
 //! addresses. The engine keeps extending an ownership deadline for each group that it runs

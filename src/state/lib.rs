@@ -1,7 +1,5 @@
 //! The state that the threads of a node share: the engine's, and those of each kind of resource.
 //!
-//! Internal to `latido`, with no stable interface.
-//!
 //! Each table takes a lock, so the event loop uses none of them. It learns of changes through
 //! [`SensorEvent`]s.
 mod conditions;

@@ -1,7 +1,5 @@
 //! The `sync` companion, which replicates a group's files to all of its nodes.
 //!
-//! Internal to `latido`, with no stable interface.
-//!
 //! The owner of a group watches the files; the other nodes fetch what has changed, by the system's
 //! rsync over ssh. A node fetches only from the owner that its own engine knows, or from the best
 //! copy while there is no owner. It never fetches while it owns the group. Each node records its

@@ -1,8 +1,6 @@
 //! The companion `tickle`: after a move, it makes clients that wait on an open connection
 //! reconnect.
 //!
-//! Internal to `latido`, with no stable interface.
-//!
 //! The engine starts it ([`run`]) with only the capabilities to send raw packets and to read
 //! conntrack.
 //!

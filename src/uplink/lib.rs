@@ -1,8 +1,6 @@
 //! The companion `uplink`: tests the connections to the Internet, and chooses the best one that
 //! works.
 //!
-//! Internal to `latido`, with no stable interface.
-//!
 //! It is a separate process because it waits for untrusted hosts. The engine starts it ([`run`])
 //! with only the capabilities to open raw sockets and change routes. Its routes and rules survive a
 //! restart of the companion; the engine removes them on a clean shutdown.

@@ -1,8 +1,6 @@
 //! The web companion (`latido desk`): the engine's interface to the outside. It serves the page and
 //! the metrics, sends notifications, and points dynamic DNS names at the serving node.
 //!
-//! Internal to `latido`, with no stable interface.
-//!
 //! The companion is a separate process, because it faces the network, needs large libraries, and
 //! may block. It runs ([`run`]) as its own unprivileged user. Its standard input is a control
 //! socket connection restricted to what the status page offers. The process exits when that

@@ -1,7 +1,5 @@
 //! `latido witness`: a voter that runs no groups, for one cluster or for thousands.
 //!
-//! Internal to `latido`, with no stable interface.
-//!
 //! It keeps no state on disk. After a start it does not vote until any earlier grants have expired,
 //! unless its predecessor was stopped cleanly and has handed them over.
 //!

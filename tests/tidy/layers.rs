@@ -47,30 +47,6 @@ fn companions_see_the_engine_only_through_the_api() {
 }
 
 #[test]
-fn published_inner_crates_say_that_they_are_internal() {
-    const NOTICE: &str = "Internal to `latido`, with no stable interface.";
-    let mut published = 0;
-    for folder in fs::read_dir(repository("src")).expect("src").map(|it| it.expect("src").path()) {
-        let Ok(manifest) = fs::read_to_string(folder.join("Cargo.toml")) else { continue };
-        if manifest.lines().any(|line| line == "publish = false") {
-            continue;
-        }
-        published += 1;
-        let root = fs::read_to_string(folder.join("lib.rs")).expect("the crate's root");
-        for (file, text, start) in
-            [("Cargo.toml", manifest, "description = "), ("lib.rs", root, "//! ")]
-        {
-            assert!(
-                text.lines().any(|line| line.starts_with(start) && line.contains(NOTICE)),
-                "{}: add \"{NOTICE}\" to a line that starts with `{start}`",
-                folder.join(file).display()
-            );
-        }
-    }
-    assert!(published > 0, "no published crate in src");
-}
-
-#[test]
 fn the_map_names_every_crate_and_only_paths_that_exist() {
     let map = fs::read_to_string(repository("ARCHITECTURE.md")).expect("the map");
     let folders = fs::read_dir(repository("src")).expect("src").map(|it| it.expect("src").path());
